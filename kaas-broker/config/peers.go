@@ -31,7 +31,8 @@ func (b *builder) clusterNode(node int, dataDir string) int32 {
 func (b *builder) peers(c *Config) Peers {
 	text := b.text(keyPeerListener)
 	if c.Mode != ModeCluster {
-		if text != "" {
+		// A node id that is no number has been reported already.
+		if _, hasNodeID := b.winners[keyNodeID]; text != "" && !hasNodeID {
 			b.rejectValue(keyPeerListener, text, "Only the brokers of a cluster have peers: set --node-id, too")
 		}
 		return Peers{}

@@ -38,6 +38,7 @@ func TestRefusedNodes(t *testing.T) {
 		want string
 	}{
 		"no number":             {[]string{"--data-dir", "/d", "--node-id", "two"}, "--node-id: Invalid value two"},
+		"no number, with peers": {[]string{"--data-dir", "/d", "--node-id", "two", "--peer-listener", "9094"}, "1 problem in"},
 		"nothing":               {[]string{"--data-dir", "/d", "--node-id", ""}, "--node-id: Invalid value"},
 		"negative":              {[]string{"--data-dir", "/d", "--node-id", "-2"}, "must be 0 or higher, and another one for each broker"},
 		"minus one":             {[]string{"--data-dir", "/d", "--node-id", "-1"}, "must be 0 or higher, and another one for each broker"},
