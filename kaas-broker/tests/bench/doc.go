@@ -22,6 +22,7 @@
 //     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go: one work each
 //   - cluster.go, clusterlap.go, clusterreport.go, outage.go, application.go: three brokers each,
 //     some of which are struck down
+//   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits
 //   - ballast.go: the memory that works find
 //   - metric.go, target.go, statistics.go, table.go, report.go: what is measured, wanted and

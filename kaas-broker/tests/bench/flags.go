@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -11,9 +12,9 @@ import (
 
 // flags are the command line.
 type flags struct {
-	root, binary, dir, out, profiles, contestants, works string
-	rounds                                               int
-	quick, idle, large, cluster                          bool
+	root, binary, baseline, dir, out, profiles, contestants, works string
+	rounds                                                         int
+	quick, idle, large, cluster                                    bool
 }
 
 func parse(args []string, stderr io.Writer) (flags, error) {
@@ -22,6 +23,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.SetOutput(stderr)
 	set.StringVar(&f.root, "root", ".", "folder of the repository")
 	set.StringVar(&f.binary, "kaas", "", "kaas's binary (default bin/kaas in the repository)")
+	set.StringVar(&f.baseline, "baseline", "", "another binary of kaas: compare with it, request by request, instead of with Apache Kafka")
 	set.StringVar(&f.dir, "dir", "", "folder on the disk to be used (default .cache in the repository)")
 	set.StringVar(&f.out, "out", "", "folder for the report (default docs/benchmarks in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
@@ -36,6 +38,9 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	if err == nil && set.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q", set.Arg(0))
 	}
+	if err == nil && f.baseline != "" && (f.cluster || f.idle || f.large || f.works+f.out+f.profiles != "") {
+		err = errors.New("-baseline prints a table of its own: leave out -cluster, -idle, -large, -works, -out and -profiles")
+	}
 	return f, err
 }
 
@@ -43,6 +48,9 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 func (f *flags) complete() {
 	if f.binary == "" {
 		f.binary = filepath.Join(f.root, "bin", "kaas")
+	}
+	if f.baseline != "" {
+		f.contestants = nameKaas
 	}
 	if f.dir == "" {
 		f.dir = filepath.Join(f.root, ".cache")

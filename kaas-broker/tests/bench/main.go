@@ -33,6 +33,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(r.dir)
+	if f.baseline != "" {
+		return runBaseline(ctx, &f, r, stdout)
+	}
 	if f.cluster {
 		return runClusters(ctx, &f, r, stdout)
 	}

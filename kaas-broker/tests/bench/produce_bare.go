@@ -117,6 +117,14 @@ func (w *wire) readAnswers(count int, window chan struct{}) error {
 	return nil
 }
 
+// produce sends a prepared request and waits for its answer.
+func (w *wire) produce(request []byte) error {
+	if _, err := w.socket.Write(request); err != nil {
+		return err
+	}
+	return w.readProduced()
+}
+
 func (w *wire) readProduced() error {
 	if err := w.socket.SetDeadline(time.Now().Add(wireTimeout)); err != nil {
 		return err

@@ -46,16 +46,11 @@ func runRules(ctx context.Context, l *lap) (err error) {
 		return err
 	}
 	produce := preparedProduce(rulesTopic, 0, preparedBatch(l.values, 2*recordSize)) // one record
-	if err := l.noteDelay(rulesProduce, without, with, func(w *wire) error {
-		if _, err := w.socket.Write(produce); err != nil {
-			return err
-		}
-		return w.readProduced()
-	}); err != nil {
+	if err := l.noteDelay(ctx, rulesProduce, without, with, func(w *wire) error { return w.produce(produce) }); err != nil {
 		return err
 	}
 	fetch := bareFetch(rulesTopic, 0, 0, 1) // the first record, however large
-	return l.noteDelay(rulesFetch, without, with, func(w *wire) error {
+	return l.noteDelay(ctx, rulesFetch, without, with, func(w *wire) error {
 		_, _, err := w.fetch(fetch)
 		return err
 	})
@@ -73,31 +68,31 @@ func (l *lap) startForRules(ctx context.Context, name string, by launcher) (*ser
 
 // noteDelay notes by how many percent the median answer of one broker takes longer than that of the
 // other.
-func (l *lap) noteDelay(m metric, without, with *server, ask func(*wire) error) error {
+func (l *lap) noteDelay(ctx context.Context, m metric, without, with *server, ask func(*wire) error) error {
 	return without.try(func(first *wire) error {
 		return with.try(func(second *wire) error {
-			times, err := inTurn([2]*wire{first, second}, ask)
+			medians, err := inTurn(ctx, [2]*wire{first, second}, ruledRequests, ask)
 			if err != nil {
 				return err
 			}
-			before, after := percentile(times[0], 0.50), percentile(times[1], 0.50)
-			l.note(m, 100*(after.Seconds()/before.Seconds()-1))
+			l.note(m, 100*(medians[1].Seconds()/medians[0].Seconds()-1))
 			return nil
 		})
 	})
 }
 
-// inTurn tells how long each answer of two brokers takes.
-func inTurn(brokers [2]*wire, ask func(*wire) error) (times [2][]time.Duration, err error) {
-	for i := range 2 * ruledRequests {
+// inTurn asks two brokers alternately, count times each, and returns their median times.
+func inTurn[B any](ctx context.Context, brokers [2]B, count int, ask func(B) error) ([2]time.Duration, error) {
+	var times [2][]time.Duration
+	for i := 0; i < 2*count && ctx.Err() == nil; i++ {
 		asked := (i + i/2) % 2 // 0, 1, 1, 0: neither always follows the other
 		began := time.Now()
 		if err := ask(brokers[asked]); err != nil {
-			return times, err
+			return [2]time.Duration{}, err
 		}
 		times[asked] = append(times[asked], time.Since(began))
 	}
-	return times, nil
+	return [2]time.Duration{percentile(times[0], 0.50), percentile(times[1], 0.50)}, ctx.Err()
 }
 
 // createRules makes rules for a thousand users and for everybody, on topics and on beginnings of
