@@ -69,6 +69,9 @@ func (b *Broker) Report() health.Report {
 		r.ControllerEpoch, r.AssignmentVersion = &epoch, &version.Generation
 		heard, renewed := b.member.session.Heard()
 		r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(heard), ageMs(renewed)
+		if took, measured := b.member.session.RoundTrip(); measured {
+			r.HeartbeatRTTMs = new(took.Milliseconds())
+		}
 	}
 	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))

@@ -116,9 +116,11 @@ func TestReadyOnceInTheCluster(t *testing.T) {
 	}
 	unreachable.kill(t)
 	eventually(t, "ready", func() bool { status, _ := second.get(t, "/readyz"); return status == http.StatusOK })
-	if _, body := second.get(t, "/healthz"); strings.Contains(body, `"controller_epoch": null`) || strings.Contains(body, `"heartbeat_age_ms": null`) ||
-		strings.Contains(body, `"assignment_version": null`) || strings.Contains(body, `"assignment_age_ms": null`) {
-		t.Error(body)
+	_, body := second.get(t, "/healthz")
+	for _, field := range []string{"controller_epoch", "heartbeat_rtt_ms", "heartbeat_age_ms", "assignment_version", "assignment_age_ms"} {
+		if strings.Contains(body, `"`+field+`": null`) {
+			t.Errorf("%s is not measured: %s", field, body)
+		}
 	}
 }
 

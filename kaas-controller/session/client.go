@@ -55,6 +55,7 @@ type ClientOptions struct {
 // Client is a broker's session with whoever is controller.
 type Client struct {
 	options ClientOptions
+	created time.Time
 	told    chan struct{} // has one element when newest may have to be applied
 
 	mu      sync.Mutex
@@ -68,11 +69,13 @@ type Client struct {
 	changed chan struct{} // closed and replaced when applied changes
 	heard   time.Time     // when the controller said something last; zero before the first session
 	renewed time.Time     // when newest came
+
+	roundTrip *time.Duration // guarded by mu; nil until this session has measured one
 }
 
 // NewClient returns a client without a session.
 func NewClient(o ClientOptions) *Client {
-	return &Client{options: o, hello: o.Hello, told: make(chan struct{}, 1), changed: make(chan struct{})}
+	return &Client{options: o, created: time.Now(), hello: o.Hello, told: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
 // Run keeps a session with the controller until ctx ends, and then returns nil. It returns

@@ -115,7 +115,7 @@ func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time
 			return last != nil, decodeError(err)
 		}
 		silent.Reset(silence)
-		c.hear()
+		c.hear(response)
 		if data := response.GetPolicy(); data != nil {
 			if err := c.decide(data); err != nil {
 				return last != nil, err
@@ -138,6 +138,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 	defer func() { _ = stream.CloseRequest() }() // frees what waits for more
 	err := stream.Send(&controllerv1.SessionRequest{
 		Content: &controllerv1.SessionRequest_Hello{Hello: encodeHello(hello)},
+		Clock:   c.clock(),
 	})
 	if err != nil {
 		return
@@ -146,6 +147,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 	_ = c.report(ctx, func(r office.Report) error {
 		return stream.Send(&controllerv1.SessionRequest{
 			Content: &controllerv1.SessionRequest_Report{Report: known.encode(r)},
+			Clock:   c.clock(),
 		})
 	})
 }
@@ -211,14 +213,18 @@ func (c *Client) accept(controller calls, next *assignment.Assignment) error {
 	return nil
 }
 
-func (c *Client) hear() {
+func (c *Client) hear(response *controllerv1.SessionResponse) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.heard = time.Now()
+	if response.Echo != nil {
+		// The clocks of two machines may run at slightly different speeds.
+		c.roundTrip = new(max(0, c.heard.Sub(c.created)-time.Duration(response.GetEcho())))
+	}
 }
 
 func (c *Client) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.calls = nil
+	c.calls, c.roundTrip = nil, nil
 }

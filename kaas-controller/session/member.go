@@ -33,6 +33,8 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	if first.GetHello() == nil {
 		return connect.NewError(connect.CodeInvalidArgument, fmt.Errorf("%w: the first one must be hello", errMessage))
 	}
+	var clock echo
+	clock.set(first)
 	hello := decodeHello(first.GetHello())
 	d, err := s.deskFor(ctx, hello.Node)
 	if err != nil {
@@ -46,11 +48,11 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	defer cancel(nil)
 	heard := make(chan error, 1)
 	go func() {
-		err := listen(stream, c, member)
+		err := listen(stream, c, member, &clock)
 		cancel(err)
 		heard <- err
 	}()
-	told := tell(ctx, stream, c, member, d.policy)
+	told := tell(ctx, stream, c, member, &clock, d.policy)
 	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it has not
 	err = <-heard
 	silent := errors.Is(err, os.ErrDeadlineExceeded)
@@ -61,7 +63,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 }
 
 // listen hands on reports until the stream ends or is silent: os.ErrDeadlineExceeded.
-func listen(stream *stream, c caller, member office.Member) error {
+func listen(stream *stream, c caller, member office.Member, clock *echo) error {
 	said := reports{known: led{}}
 	for {
 		_ = c.stream.SetReadDeadline(time.Now().Add(silence))
@@ -69,6 +71,7 @@ func listen(stream *stream, c caller, member office.Member) error {
 		if err != nil {
 			return err
 		}
+		clock.set(request)
 		if request.GetReport() == nil {
 			return fmt.Errorf("%w: a report was expected", errMessage)
 		}
@@ -82,9 +85,10 @@ func listen(stream *stream, c caller, member office.Member) error {
 
 // tell sends assignments until ctx or the session ends, and each policy before the assignment that
 // names it. While one is sent, newer ones replace each other, so that a slow reader costs no memory.
-func tell(ctx context.Context, stream *stream, c caller, member office.Member, decided func() *policy.Policy) error {
+func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, decided func() *policy.Policy) error {
 	send := func(response *controllerv1.SessionResponse) error {
 		_ = c.stream.SetWriteDeadline(time.Now().Add(silence))
+		response.Echo = clock.now()
 		return stream.Send(response)
 	}
 	var sent *assignment.Assignment

@@ -27,8 +27,7 @@ type Report struct {
 	UptimeMs     int64  `json:"uptime_ms"`
 	IsController bool   `json:"is_controller"`
 	ControllerID *int32 `json:"controller_id"`
-	// The next five are measured in cluster mode only. There is no round trip yet: nobody answers a
-	// heartbeat.
+	// The next five are measured in cluster mode only.
 	ControllerEpoch   *int64 `json:"controller_epoch"`
 	HeartbeatRTTMs    *int64 `json:"heartbeat_rtt_ms"`
 	HeartbeatAgeMs    *int64 `json:"heartbeat_age_ms"`

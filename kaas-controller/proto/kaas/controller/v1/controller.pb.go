@@ -30,6 +30,7 @@ type SessionRequest struct {
 	//	*SessionRequest_Hello
 	//	*SessionRequest_Report
 	Content       isSessionRequest_Content `protobuf_oneof:"content"`
+	Clock         *int64                   `protobuf:"varint,3,opt,name=clock,proto3,oneof" json:"clock,omitempty"` // the broker's, in nanoseconds since a moment of its choice
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -89,6 +90,13 @@ func (x *SessionRequest) GetReport() *Report {
 	return nil
 }
 
+func (x *SessionRequest) GetClock() int64 {
+	if x != nil && x.Clock != nil {
+		return *x.Clock
+	}
+	return 0
+}
+
 type isSessionRequest_Content interface {
 	isSessionRequest_Content()
 }
@@ -112,7 +120,9 @@ type SessionResponse struct {
 	//	*SessionResponse_Assignment
 	//	*SessionResponse_Change
 	//	*SessionResponse_Policy
-	Content       isSessionResponse_Content `protobuf_oneof:"content"`
+	Content isSessionResponse_Content `protobuf_oneof:"content"`
+	// Echo is the clock of the last request, plus the time since that request arrived.
+	Echo          *int64 `protobuf:"varint,4,opt,name=echo,proto3,oneof" json:"echo,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -179,6 +189,13 @@ func (x *SessionResponse) GetPolicy() []byte {
 		}
 	}
 	return nil
+}
+
+func (x *SessionResponse) GetEcho() int64 {
+	if x != nil && x.Echo != nil {
+		return *x.Echo
+	}
+	return 0
 }
 
 type isSessionResponse_Content interface {
@@ -1843,18 +1860,22 @@ var File_kaas_controller_v1_controller_proto protoreflect.FileDescriptor
 
 const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\n" +
-	"#kaas/controller/v1/controller.proto\x12\x12kaas.controller.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\x84\x01\n" +
+	"#kaas/controller/v1/controller.proto\x12\x12kaas.controller.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x01\n" +
 	"\x0eSessionRequest\x121\n" +
 	"\x05hello\x18\x01 \x01(\v2\x19.kaas.controller.v1.HelloH\x00R\x05hello\x124\n" +
-	"\x06report\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ReportH\x00R\x06reportB\t\n" +
-	"\acontent\"\xae\x01\n" +
+	"\x06report\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ReportH\x00R\x06report\x12\x19\n" +
+	"\x05clock\x18\x03 \x01(\x03H\x01R\x05clock\x88\x01\x01B\t\n" +
+	"\acontentB\b\n" +
+	"\x06_clock\"\xd0\x01\n" +
 	"\x0fSessionResponse\x12@\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2\x1e.kaas.controller.v1.AssignmentH\x00R\n" +
 	"assignment\x124\n" +
 	"\x06change\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ChangeH\x00R\x06change\x12\x18\n" +
-	"\x06policy\x18\x03 \x01(\fH\x00R\x06policyB\t\n" +
-	"\acontent\"\xa1\x01\n" +
+	"\x06policy\x18\x03 \x01(\fH\x00R\x06policy\x12\x17\n" +
+	"\x04echo\x18\x04 \x01(\x03H\x01R\x04echo\x88\x01\x01B\t\n" +
+	"\acontentB\a\n" +
+	"\x05_echo\"\xa1\x01\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
