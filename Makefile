@@ -50,8 +50,8 @@ help: ## Lists the targets
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log
 	@scripts/go-version.sh
-	cd kaas-broker/cmd/kaas && GOWORK=off go build -o ../../../bin/kaas .
-	cd kaas-storage && GOWORK=off go build -o ../bin/kaas-log ./cmd/kaas-log
+	cd kaas-broker/cmd/kaas && GOWORK=auto go build -o ../../../bin/kaas .
+	cd kaas-storage/cmd/kaas-log && GOWORK=auto go build -o ../../../bin/kaas-log .
 
 .PHONY: run
 run: build ## Starts kaas on 127.0.0.1:9092, in memory unless ARGS say otherwise
@@ -90,7 +90,7 @@ RACED := TestKaas|TestExactlyOnce|Outlive|TestFrozen|GroupsUnderChurn|OddGroups|
 
 .PHONY: test-clients-race
 test-clients-race: client-suites ## Runs a part of every suite of clients with the race detector, in the broker and in the tests
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=off go build -race -o ../../../bin/kaas-race .
+	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
 		go test -count 1 -vet off -race -timeout 20m -run '$(RACED)' -skip OutliveBrokersOfACluster $(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
@@ -116,7 +116,7 @@ test-simulation: dependencies ## Plays whole clusters that meet trouble, in virt
 soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three brokers for CLUSTER_TIME, churn, hostile clients and SEEDS schedules, two hours and a half; then SIMULATED seeds of whole clusters, a night
 	cd kaas-storage && KAAS_LONG=1 KAAS_SOAK=1 KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
 		go test -count 1 -timeout 90m . ./internal/interleaving
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=off go build -race -o ../../../bin/kaas-race .
+	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
 	cd kaas-broker/tests && KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \

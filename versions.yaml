@@ -13,6 +13,7 @@ modules:
 # Never tagged: they hold programs, examples, tests and tools only.
 untagged:
   - kaas-broker/cmd/kaas
+  - kaas-storage/cmd/kaas-log
   - kaas-k8s
   - kaas-operator
   - kaas-storage/examples/journal

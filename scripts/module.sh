@@ -6,7 +6,8 @@
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 tools=${TOOLS:-$root/.cache/bin}
-export GOWORK=off
+# An installable program cannot have replace directives. Its own go.work points at the working tree.
+if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
 [[ -e go.mod ]] || {
   echo "module.sh: no go.mod in $PWD" >&2
   exit 2

@@ -18,5 +18,5 @@ export KAAS_NFS_ACREGMIN=${KAAS_NFS_ACREGMIN:-3} KAAS_NFS_ACREGMAX=${KAAS_NFS_AC
 export KAAS_NFS_ACDIRMIN=${KAAS_NFS_ACDIRMIN:-30} KAAS_NFS_ACDIRMAX=${KAAS_NFS_ACDIRMAX:-60}
 trap '"$KAAS_NFS_RIG/rig" down; rm -rf "$KAAS_NFS_RUN"' EXIT
 "$KAAS_NFS_RIG/up.sh" 3
-(cd kaas-storage && GOWORK=off ../scripts/timed.sh "substrate on NFS" go test -count 1 -timeout 20m -run OnNFS -v "$@" ./cmd/kaas-log)
+(cd kaas-storage/cmd/kaas-log && GOWORK=auto ../../../scripts/timed.sh "substrate on NFS" go test -count 1 -timeout 20m -run OnNFS -v "$@" .)
 (cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "cluster on NFS" go test -count 1 -timeout 2h -run OnNFS -v "$@" ./cluster)

@@ -62,15 +62,3 @@ require (
 	google.golang.org/grpc v1.83.2 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
-
-replace (
-	github.com/kaas-rs/kaas/kaas-broker => ../..
-	github.com/kaas-rs/kaas/kaas-codec => ../../../kaas-codec
-	github.com/kaas-rs/kaas/kaas-controller => ../../../kaas-controller
-	github.com/kaas-rs/kaas/kaas-coordinator => ../../../kaas-coordinator
-	github.com/kaas-rs/kaas/kaas-protocol => ../../../kaas-protocol
-	github.com/kaas-rs/kaas/kaas-storage => ../../../kaas-storage
-	github.com/kaas-rs/kaas/kaas-telemetry => ../../../kaas-telemetry
-)
-
-replace github.com/kaas-rs/kaas/kaas-auth => ../../../kaas-auth

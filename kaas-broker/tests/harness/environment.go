@@ -1,23 +1,39 @@
 package harness
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
 // Root is the folder of the repository.
 func Root(t testing.TB) string {
 	t.Helper()
-	_, file, _, ok := runtime.Caller(0)
-	if !ok {
-		t.Fatal("no caller information")
+	root, err := findRoot()
+	if err != nil {
+		t.Fatal(err)
 	}
-	return filepath.Join(filepath.Dir(file), "..", "..", "..")
+	return root
 }
+
+// findRoot searches upwards from the working directory, because -trimpath removes the paths of
+// source files. It searches once, so tests may change the directory afterwards.
+var findRoot = sync.OnceValues(func() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "versions.yaml")); err == nil {
+			return dir, nil
+		}
+	}
+	return "", errors.New("the working directory is outside of the repository")
+})
 
 // Shared is a path in the folder of shared scripts. The test is skipped when there is none.
 func Shared(t testing.TB, path string) string {

@@ -53,7 +53,7 @@ var build = func() func(root string) (string, error) {
 			binary = filepath.Join(root, "bin", "kaas")
 			command := exec.Command("go", "build", "-o", binary, ".")
 			command.Dir = filepath.Join(root, programDir)
-			command.Env = append(os.Environ(), "GOWORK=off")
+			command.Env = append(os.Environ(), "GOWORK=auto") // the program's own go.work
 			text, failure := command.CombinedOutput()
 			if failure != nil {
 				err = fmt.Errorf("build kaas: %w\n%s", failure, text)

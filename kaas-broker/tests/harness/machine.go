@@ -149,7 +149,7 @@ func staticBinary(t testing.TB) string {
 	binary := filepath.Join(t.TempDir(), "kaas")
 	build := exec.Command("go", "build", "-o", binary, ".") //nolint:noctx // the go command ends by itself
 	build.Dir = filepath.Join(Root(t), programDir)
-	build.Env = append(os.Environ(), "GOWORK=off", "CGO_ENABLED=0")
+	build.Env = append(os.Environ(), "GOWORK=auto", "CGO_ENABLED=0")
 	if text, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("build kaas: %v\n%s", err, text)
 	}
