@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"runtime/debug"
 
 	"github.com/rs/zerolog"
 
@@ -41,7 +40,7 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 		fmt.Fprint(stdout, config.Usage())
 		return exitOK
 	case errors.Is(err, config.ErrVersion):
-		fmt.Fprintln(stdout, "kaas", version())
+		fmt.Fprintln(stdout, versionLine(version(), stampedCommit))
 		return exitOK
 	case refusal != nil: // whatever is wrong beside it may only be its consequence
 		fmt.Fprintln(stderr, "kaas:", refusal)
@@ -136,30 +135,4 @@ func ended(ctx context.Context, log zerolog.Logger, err error, message string) i
 		log.Error().Err(err).Msg(message)
 		return exitFailed
 	}
-}
-
-// version is what the binary was built from: a version of the module, or where there is none the
-// commit.
-func version() string {
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "devel"
-	}
-	return versionOf(info)
-}
-
-func versionOf(info *debug.BuildInfo) string {
-	if info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
-	}
-	revision, modified := "", ""
-	for _, setting := range info.Settings {
-		switch {
-		case setting.Key == "vcs.revision":
-			revision = " " + setting.Value[:min(len(setting.Value), 12)]
-		case setting.Key == "vcs.modified" && setting.Value == "true":
-			modified = " with changes"
-		}
-	}
-	return "devel" + revision + modified
 }
