@@ -7,6 +7,9 @@ ARG BINARY=compiled
 FROM --platform=$BUILDPLATFORM golang:1.26 AS compiled
 ARG TARGETOS
 ARG TARGETARCH
+# What kaas --version prints.
+ARG VERSION
+ARG COMMIT
 WORKDIR /src
 COPY . .
 RUN GOOS=$TARGETOS GOARCH=$TARGETARCH scripts/build-static.sh /out
@@ -17,8 +20,11 @@ COPY bin/linux-$TARGETARCH/ /out/
 
 FROM $BINARY AS binary
 
+# tools/release builds the same image without an engine: change both.
 FROM scratch
-COPY --from=binary /out/kaas /out/kaas-operator /
+COPY --from=binary /out/kaas /out/kaas-operator /out/kaas-log /
+COPY --from=binary --chown=65532:0 /out/writable/ /
+ENV PATH=/
 # A number, because Kubernetes cannot tell from a name that it is not root.
 USER 65532
 ENTRYPOINT ["/kaas"]

@@ -12,6 +12,7 @@ JAVA    := $(CACHE)/clients/java
 WATCH   := $(CACHE)/clients/collector
 SOURCES := kaas-broker/tests/java
 KAFKA   := $(CACHE)/kafka
+RELEASE := $(CACHE)/bin/release
 TIMED   := scripts/timed.sh
 
 # RACE=1 runs the tests with the race detector, which needs a C compiler.
@@ -54,8 +55,8 @@ build: ## Builds bin/kaas and bin/kaas-log
 	cd kaas-storage/cmd/kaas-log && GOWORK=auto go build -o ../../../bin/kaas-log .
 
 .PHONY: run
-run: build ## Starts kaas on 127.0.0.1:9092, in memory unless ARGS say otherwise
-	exec bin/kaas $(ARGS)
+run: build ## Starts kaas on 127.0.0.1:9092, in memory unless ARGS say otherwise; its process id is in bin/kaas.pid
+	@echo $$$$ >bin/kaas.pid && exec bin/kaas $(ARGS)
 
 .PHONY: cluster
 cluster: build ## Starts three brokers on the directory DIR, for clients at PORT, 100 and 200 above
@@ -66,9 +67,25 @@ image: ## Builds the container image for Kubernetes; LOAD=kind or LOAD=minikube 
 	@scripts/go-version.sh
 	@IMAGE='$(IMAGE)' LOAD='$(LOAD)' scripts/image.sh
 
+.PHONY: pin
+pin: $(RELEASE) ## Makes each go.mod require its siblings at HEAD, and commits that
+	$(RELEASE) pin
+
+.PHONY: release
+release: $(RELEASE) ## Checks versions and changelogs, fills dist/ and creates the tags; pushes nothing
+	$(RELEASE) release
+
+$(RELEASE): $(wildcard tools/release/*)
+	@scripts/go-version.sh
+	cd tools/release && GOWORK=off go build -o $@ .
+
 .PHONY: test
-test: dependencies ## Runs the tests of every module, each on its own
-	scripts/each-module.sh portable $(if $(RACE),race,test)
+test: dependencies ## Runs the unit tests of every module, each on its own
+	scripts/each-module.sh $(if $(RACE),portable race,units test)
+
+.PHONY: test-install
+test-install: dependencies ## Tries go install, go get and make release on HEAD, from outside of this checkout
+	cd tools/release && KAAS_DIST=$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
 
 .PHONY: test-schedules
 test-schedules: dependencies ## Tries every schedule, power cut and failure of the log engine and the coordinator, of which `make test` tries a sample
@@ -186,7 +203,6 @@ check-generated: ## Checks that no generated file is stale
 
 .PHONY: check-modules
 check-modules: ## Builds and tidies each module without the workspace
-	$(TIMED) "versions in READMEs" scripts/check-readmes.sh
 	$(TIMED) "modules that come with brokertest" scripts/check-embedding.sh
 	scripts/each-module.sh all build tidy
 

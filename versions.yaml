@@ -1,5 +1,6 @@
-# The one list of module versions. A tag is `<module>/<version>`, for example `kaas-storage/v0.1.0`.
-# A module is released when its line here changes and its CHANGELOG.md has a heading for that version.
+# The version of every module of the workspace, dependencies first. A tag is `<module>/<version>`,
+# for example `kaas-storage/v0.1.0`. The archives, the image and the chart have the version of
+# kaas-broker/cmd/kaas. docs/releasing.md says how to release.
 modules:
   kaas-codec: v0.1.0
   kaas-auth: v0.1.0
@@ -10,18 +11,19 @@ modules:
   kaas-k8s/api: v0.1.0
   kaas-broker: v0.1.0
   kaas-telemetry: v0.1.0
-# Never tagged: they hold programs, examples, tests and tools only.
+  kaas-storage/examples/journal: v0.1.0
+  kaas-storage/cmd/kaas-log: v0.1.0
+  kaas-broker/cmd/kaas: v0.1.0
+  kaas-k8s: v0.1.0
+  kaas-operator: v0.1.0
+  kaas-broker/tests: v0.1.0
+  kaas-k8s/tests: v0.1.0
+# Tools for working on kaas. Like the modules below rigs/, they are outside of the workspace.
 untagged:
-  - kaas-broker/cmd/kaas
-  - kaas-storage/cmd/kaas-log
-  - kaas-k8s
-  - kaas-operator
-  - kaas-storage/examples/journal
-  - kaas-broker/tests
-  - kaas-k8s/tests
-  - tools/lint
   - tools/actionlint
+  - tools/collector
   - tools/controller-gen
   - tools/crds
   - tools/design
-  - tools/collector
+  - tools/lint
+  - tools/release

@@ -1,8 +1,34 @@
 #!/usr/bin/env bash
-# build-static.sh FOLDER: compiles kaas and kaas-operator for Kubernetes into FOLDER, an absolute
-# path. Neither needs another file. GOOS and GOARCH choose the platform.
+# build-static.sh FOLDER [image|archive]: compiles programs that need no other file into FOLDER, an
+# absolute path. GOOS and GOARCH choose the platform.
+#   image    kaas for Kubernetes, kaas-operator and kaas-log, and the writable directories (default)
+#   archive  kaas and kaas-log
+# VERSION, COMMIT  what kaas --version prints
 set -euo pipefail
 cd "$(dirname "$0")/.."
-export CGO_ENABLED=0 GOWORK=off
-go build -C kaas-k8s -trimpath -ldflags '-s -w' -o "$1/" ./cmd/kaas
-go build -C kaas-operator -trimpath -ldflags '-s -w' -o "$1/" ./cmd/kaas-operator
+out=$1
+stamp=github.com/kaas-rs/kaas/kaas-broker/command
+flags="-s -w -X $stamp.stampedVersion=${VERSION:-} -X $stamp.stampedCommit=${COMMIT:-}"
+
+# build MODULE PACKAGE
+build() {
+  local work=off
+  [[ ! -e $1/go.work ]] || work=$PWD/$1/go.work
+  CGO_ENABLED=0 GOWORK=$work go build -C "$1" -trimpath -ldflags "$flags" -o "$out/" "$2"
+}
+
+case ${2:-image} in
+  image)
+    build kaas-k8s ./cmd/kaas
+    build kaas-operator ./cmd/kaas-operator
+    # A named volume gets the owner of the directory that it is mounted on.
+    mkdir -p "$out"/writable/{data,tmp,var/lib/kafka/data,bitnami/kafka}
+    chmod -R 775 "$out/writable"
+    ;;
+  archive) build kaas-broker/cmd/kaas . ;;
+  *)
+    echo "build-static.sh: choose image or archive, not $2" >&2
+    exit 2
+    ;;
+esac
+build kaas-storage/cmd/kaas-log .

@@ -7,7 +7,7 @@ while read -r file; do
   grep -qE "^  (- )?$(dirname "$file")(:|\$)" versions.yaml && continue
   echo "$(dirname "$file"): not in versions.yaml" >&2
   status=1
-done < <(git ls-files '*go.mod')
+done < <(git ls-files '*go.mod' ':!rigs')
 for module in $(scripts/modules.sh all); do
   workflow=.github/workflows/${module//\//-}.yml
   if [[ ! -e $workflow ]]; then

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # cluster.sh [FLAG...]: starts three brokers on one directory, each with these flags of kaas, and labels what they write. Ctrl-C ends them all.
+# The process id of broker N is in bin/broker-N.pid.
 # DIR   the directory that they share (default cluster)
 # PORT  where broker 1 accepts clients (default 9092). Brokers 2 and 3 do so 100 and 200 ports above; each reaches the others 2 ports above its own.
 set -euo pipefail
@@ -30,6 +31,7 @@ for node in 1 2 3; do
     --peer-listener "127.0.0.1:$(($(port $node) + 2))" --health-addr 127.0.0.1:0 "$@")
   "${start[@]}" --log-format text > >(trap '' INT TERM HUP && exec sed -u "s/^/broker $node | /") 2>&1 &
   brokers[node]=$!
+  echo $! >"bin/broker-$node.pid"
   printf -v 'commands[node]' '%q ' "${start[@]}"
 done
 

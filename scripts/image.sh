@@ -43,7 +43,7 @@ done
 engine=$(engine)
 if [[ -z $engine ]]; then
   echo "No image was made: neither Docker nor Podman runs here. Start one of them and type make image again," >&2
-  echo "or copy both programs of bin/linux-* to / of an image of your own: they need no other file." >&2
+  echo "or copy the programs of bin/linux-* to / of an image of your own: they need no other file." >&2
   [[ -z $LOAD ]]
   exit
 fi

@@ -23,7 +23,9 @@ test() { go test -vet off -p 2 -timeout 20m ./...; }
 race() {
   CGO_ENABLED=1 go test -vet off -p 2 -timeout 20m -race -short -skip '^TestEveryRuleIsNeeded$' ./...
 }
-tidy() { go mod tidy -diff; }
+
+# A program without replace directives can only be tidied at its pinned commits, by make pin.
+tidy() { [[ -e go.work ]] || go mod tidy -diff; }
 lint() { "$tools/golangci-lint" run --config "$root/.golangci.yml" ./...; }
 
 # Nested modules are looked at in their own turn.
@@ -41,11 +43,10 @@ format() {
 }
 
 # Tests for another system cannot run here, but they must compile there. vet checks their types.
-# Nothing runs, so nothing is optimized.
 cross() {
   local system
   for system in darwin windows; do
-    CGO_ENABLED=0 GOOS=$system go vet -gcflags 'all=-N -l -dwarf=false' ./...
+    CGO_ENABLED=0 GOOS=$system go vet ./...
   done
 }
 

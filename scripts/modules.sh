@@ -1,43 +1,26 @@
 #!/usr/bin/env bash
-# modules.sh [all|libraries|portable|tests]: prints the folders of the Go modules that versions.yaml lists, dependencies first.
-#   all        every module but those of tools (default)
-#   libraries  the tagged ones
-#   portable   those that need nothing but Go and promise to compile for macOS and Windows: the tagged ones and the examples
-#   programs   those that are shipped as programs only
-#   tests      the modules of tests
+# modules.sh [SET]: prints the folders of the modules that versions.yaml gives a version, in its order.
+#   all        every one (default)
+#   libraries  those that other programs import
+#   programs   those that are shipped as programs
+#   tests      the modules of tests with real clients and clusters
+#   units      all but the tests: their own tests need nothing but Go
+#   portable   the libraries, the examples and kaas-log, whose tests compile for macOS and Windows
 set -euo pipefail
 cd "$(dirname "$0")/.."
-libraries() {
+all() {
   sed -n '/^modules:/,/^[^ ]/s/^  \([^:]*\): v.*/\1/p' versions.yaml
 }
-untagged() {
-  sed -n '/^untagged:/,/^[^ ]/s/^  - //p' versions.yaml
-}
-examples() {
-  untagged | grep /examples/
-}
-tests() {
-  untagged | grep '/tests$'
-}
-programs() {
-  untagged | grep -v '/examples/\|/tests$\|^tools/'
-}
+programs='/cmd/|^kaas-k8s$|^kaas-operator$' tests='/tests$'
 case ${1:-all} in
-  all)
-    libraries
-    examples
-    programs
-    tests
-    ;;
-  libraries) libraries ;;
-  portable)
-    libraries
-    examples
-    ;;
-  programs) programs ;;
-  tests) tests ;;
+  all) all ;;
+  libraries) all | grep -Ev "$programs|$tests|/examples/" ;;
+  programs) all | grep -E "$programs" ;;
+  tests) all | grep -E "$tests" ;;
+  units) all | grep -Ev "$tests" ;;
+  portable) all | grep -Ev "/cmd/kaas\$|^kaas-k8s\$|^kaas-operator\$|$tests" ;;
   *)
-    sed -n '2,7s/^# //p' "$0" >&2
+    sed -n '2,8s/^# //p' "$0" >&2
     exit 2
     ;;
 esac
