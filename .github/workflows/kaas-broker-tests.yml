@@ -12,6 +12,8 @@ on:
       - kaas-telemetry/**
       - kaas-k8s/api/**
       - README.md
+      - docs/**
+      - rigs/kafka/**
       - Makefile
       - kaas-auth/**
       - scripts/**
@@ -25,12 +27,14 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # the tests build released commits
+      - uses: actions/setup-go@v6
         with:
           go-version-file: kaas-broker/go.mod
           cache-dependency-path: "**/go.sum"
-      - uses: actions/setup-java@v4
+      - uses: actions/setup-java@v5
         with:
           distribution: temurin
           java-version: "17"

@@ -19,8 +19,8 @@ jobs:
     env:
       CHECK: ${{ github.workspace }}/scripts/module.sh
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-go@v5
+      - uses: actions/checkout@v6
+      - uses: actions/setup-go@v6
         with:
           go-version-file: ${{ inputs.module }}/go.mod
           cache-dependency-path: "**/go.sum"

@@ -1,0 +1,36 @@
+# Publishes a release when the tag of the program is pushed. Libraries need only their tags.
+name: release
+on:
+  push:
+    tags: ["kaas-broker/cmd/kaas/v*"]
+permissions:
+  contents: write
+  packages: write
+jobs:
+  publish:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 45
+    env:
+      GH_TOKEN: ${{ github.token }}
+      REGISTRY: ghcr.io/${{ github.repository_owner }}
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.work
+          cache: false
+      - run: echo "VERSION=${GITHUB_REF_NAME##*/v}" >>"$GITHUB_ENV"
+      - run: make release
+      - name: Push the tags of the other modules
+        run: git tag --points-at HEAD | grep -vxF "$GITHUB_REF_NAME" | xargs -r git push origin
+      - name: Push the image and the chart
+        run: |
+          docker login "${REGISTRY%%/*}" --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
+          skopeo copy --all "oci-archive:dist/kaas_${VERSION}_image.oci.tar:$VERSION" "docker://$REGISTRY/kaas:$VERSION"
+          helm push "dist/kaas-$VERSION.tgz" "oci://$REGISTRY/charts"
+      - name: Publish the files
+        run: |
+          awk -v heading="v$VERSION" '/^## / { inside = $2 == heading; next } inside' kaas-broker/cmd/kaas/CHANGELOG.md >"$RUNNER_TEMP/notes.md"
+          gh release create "$GITHUB_REF_NAME" dist/* --verify-tag --title "kaas $VERSION" --notes-file "$RUNNER_TEMP/notes.md"
