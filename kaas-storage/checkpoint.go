@@ -10,7 +10,8 @@ import (
 
 // checkpointBytes is how much is appended before the recovery point moves, at least; it bounds what
 // a takeover scans and copies. A checkpoint makes four calls that wait for the disk's journal, as
-// many as eight commits of 2 MiB: half as much would cost twice the share of a busy log.
+// many as eight commits of 2 MiB: half as much would cost twice the share of a busy log. Twice as
+// much makes recovery slower.
 const checkpointBytes = 16 << 20
 
 // frozen is the state of a partition at one log end, taken under one lock.

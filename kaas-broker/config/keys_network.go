@@ -32,9 +32,12 @@ var networkKeys = []Key{
 	ignored("socket.connection.setup.timeout.max.ms", configdef.TypeLong, "30000", static),
 	ignored("socket.connection.setup.timeout.ms", configdef.TypeLong, "10000", static),
 	ignored("socket.listen.backlog.size", configdef.TypeInt, "50", static),
+	// The system's own receive buffer costs less CPU per GB produced than a fixed one.
 	ignored("socket.receive.buffer.bytes", configdef.TypeInt, "102400", static),
 	served("socket.request.max.bytes", configdef.TypeInt, "104857600", static, configdef.AtLeast(1),
 		"Largest request; a connection that announces a larger one is closed."),
+	// Fetches are fastest around 256 KiB. A smaller buffer wakes the sender more often, and above
+	// 384 KiB the bytes in flight (the kernel doubles the number) outgrow a core's cache.
 	served("socket.send.buffer.bytes", configdef.TypeInt, "262144", static, nil,
 		"Send buffer of each connection in the kernel, larger than Kafka's default; a number below 1 leaves it to the system, for clients far away."),
 }

@@ -64,6 +64,8 @@ type Options struct {
 }
 
 const (
+	// Each takeover in a file call holds a thread. Fewer would save memory, but slow the start of
+	// many partitions, most of all on a distant file server.
 	defaultParallel        = 64
 	defaultTakeoverTimeout = 2 * time.Minute
 	firstRetry             = time.Second
