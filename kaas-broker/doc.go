@@ -2,9 +2,9 @@
 // listeners that a configuration names, and serves Kafka's protocol on them until it is told to
 // stop.
 //
-// It owns no behavior of its own, only the life of its parts and the order in which they are
-// opened, drained and closed; DESIGN.md names them. Command kaas is a thin layer over it, and so is
-// package brokertest, which runs a broker inside a Go test.
+// It opens, drains and closes the parts in order, and holds the control plane: cluster membership,
+// the controller's term, request forwarding and access control. DESIGN.md names the files. Command
+// kaas is a thin layer over it, and so is package brokertest, which runs a broker inside a Go test.
 //
 // # Life cycle
 //

@@ -49,7 +49,7 @@ func TestReadmeHasTheCodeThatRuns(t *testing.T) {
 	must(t, err)
 	source, err := os.ReadFile("readme_test.go")
 	must(t, err)
-	_, code, _ := strings.Cut(string(readme), "```go\n")
+	_, code, _ := strings.Cut(string(readme), "func sell(")
 	code, _, found := strings.Cut(code, "```")
 	if !found || !strings.Contains(string(source), code) {
 		t.Errorf("readme_test.go does not have this code of README.md:\n%s", code)

@@ -3,12 +3,12 @@
 //
 // [New] takes what the handlers work on ([Deps], small interfaces) and [Handlers.Table] gives the
 // rows for the protocol server. Who the brokers are, and who leads what, comes from a [Cluster]
-// alone. errors.go is the one place where a Go error becomes a Kafka error code. The package keeps
-// no topics, no partitions and no files; it holds the fetch sessions and bounds how many records
-// are decompressed at a time.
+// alone. errors.go turns the Go errors of other packages into Kafka error codes; a handler chooses
+// the code for a request that it refuses itself. The package keeps no topics, no partitions and no
+// files; it holds the fetch sessions and bounds how many records are decompressed at a time.
 //
-// Life cycle: New, then any number of requests. Handlers are safe for concurrent use, start no
-// goroutine that outlives its request, and have nothing to close.
+// Life cycle: New, then any number of requests. Handlers are safe for concurrent use and have
+// nothing to close. Only a measurement of stored sizes (stored_size.go) may outlive its request.
 //
 // Where a handler runs: what the row's Start does runs on the connection's reader, which reads
 // nothing meanwhile; the rest runs on its writer, in request order. Produce appends in Start, so

@@ -1,7 +1,6 @@
 package readme
 
 import (
-	"fmt"
 	"io"
 	"net"
 	"os"
@@ -39,9 +38,19 @@ func TestStepsOfATranscript(t *testing.T) {
 // A newcomer clones the repository and types what README.md says, in its order, and sees what it
 // says.
 func TestReadme(t *testing.T) {
-	harness.Find(t, "kcat")
-	read(t, "README.md", "PATH="+harness.ShellTools(t, "3.7.2")+":"+os.Getenv("PATH"), "KAFKA_JIT=1", "KAFKA_HEAP=256m")
+	programs := t.TempDir()
+	script := filepath.Join(harness.Root(t), "scripts", "local-origin.sh")
+	origin := harness.Command{Program: script, Arguments: []string{t.TempDir()}}.Run(t)
+	env := strings.Split(strings.TrimSpace(origin), "\n")
+	read(t, "README.md", append(env, "GOBIN="+programs, "PATH="+programs+":"+os.Getenv("PATH"))...)
 }
+
+func TestTutorialPage(t *testing.T) {
+	harness.Find(t, "kcat")
+	read(t, "docs/tutorial.md", "PATH="+harness.ShellTools(t, "3.7.2")+":"+os.Getenv("PATH"), "KAFKA_JIT=1", "KAFKA_HEAP=256m")
+}
+
+func TestSingleBrokerPage(t *testing.T) { read(t, "docs/single-broker.md") }
 
 func TestClusterPage(t *testing.T) {
 	harness.Find(t, "curl")
@@ -112,7 +121,7 @@ type newcomer struct {
 func (n *newcomer) follow(t *testing.T, s step) {
 	t.Helper()
 	switch {
-	case strings.HasPrefix(s.command, "make run"):
+	case strings.HasPrefix(s.command, "make run"), s.command == "kaas":
 		n.stopBroker(t)
 		n.startBroker(t, s.command, alone)
 		return
@@ -120,11 +129,13 @@ func (n *newcomer) follow(t *testing.T, s step) {
 		n.stopBroker(t)
 		n.startBroker(t, s.command, cluster)
 		return
-	case strings.HasPrefix(s.command, "pkill "):
+	case strings.HasPrefix(s.command, "kill "):
 		// The controller writes down who leads what a second after it has told so, and people type
 		// slower than that.
 		time.Sleep(5 * time.Second)
-		s.command = n.pkill(s.command)
+		// The page's next command finds the process gone.
+		pid := s.command[strings.Index(s.command, "$("):]
+		s.command += "; while kill -0 " + pid + " 2>/dev/null; do sleep 0.02; done"
 	}
 	command := harness.Command{Program: "bash", Arguments: []string{"-c", s.command}, Dir: n.dir, Env: n.env}
 	if strings.Contains(s.command, "curl ") {
@@ -137,14 +148,6 @@ func (n *newcomer) follow(t *testing.T, s step) {
 	if !s.matches(output) {
 		t.Fatalf("%s\nprinted\n%s\nbut %s says\n%s", s.command, output, n.page, strings.Join(s.want, "\n"))
 	}
-}
-
-// pkill kills only brokers of this test, not everything of that name, and returns when they have
-// ended.
-func (n *newcomer) pkill(command string) string {
-	arguments := strings.TrimPrefix(command, "pkill ")
-	which := strings.TrimPrefix(arguments, "-9 ")
-	return fmt.Sprintf("pkill -s %[1]d %[2]s && while pgrep -s %[1]d %[3]s >/dev/null; do sleep 0.02; done", n.broker.Process.Pid, arguments, which)
 }
 
 // startBroker starts one or more brokers in a session of their own, and waits until they listen.

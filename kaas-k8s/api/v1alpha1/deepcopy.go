@@ -8,7 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 )
 
-// The copies are written by hand: few fields hold references, and a test walks every field to see
+// The copies are not generated: few fields hold references, and a test walks every field to see
 // that none is shared.
 
 // DeepCopy returns a topic that shares nothing with this one; nil for nil.
