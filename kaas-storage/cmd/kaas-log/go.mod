@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.1.0
-	github.com/kaas-rs/kaas/kaas-storage v0.1.0
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261225212152-e6fc592cf8c5
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225212152-e6fc592cf8c5
 	golang.org/x/sys v0.50.0
 )
 
