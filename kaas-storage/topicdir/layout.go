@@ -1,6 +1,7 @@
 package topicdir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -29,9 +30,13 @@ func (t Topic) path() string { return t.parent() + "/" + t.ID.String() }
 
 // OpenPartition opens the directory of a partition. It never makes one: a directory that is missing
 // was lost. copyOf is 0 for the directory that the partition was made in, and the epoch of the
-// leader that moved it for a later one; see MakeCopy.
-func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch) (vfs.Dir, error) {
-	dir, err := v.FS().OpenDir(t.path() + "/" + Copy{partition, copyOf}.name())
+// leader that moved it for a later one; see MakeCopy. Without copyOf it is 0, which does not find a
+// partition that has moved. More than one is an error.
+func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storage.Epoch) (vfs.Dir, error) {
+	if len(copyOf) > 1 {
+		return nil, fmt.Errorf("open partition %s-%d: got %d epochs, want at most one", t.Name, partition, len(copyOf))
+	}
+	dir, err := v.FS().OpenDir(t.path() + "/" + Copy{partition, cmp.Or(copyOf...)}.name())
 	if err != nil {
 		return nil, fmt.Errorf("open partition %s-%d: %w", t.Name, partition, err)
 	}

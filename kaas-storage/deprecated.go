@@ -1,0 +1,6 @@
+package storage
+
+// ErrMoving is ErrMoved.
+//
+// Deprecated: Use ErrMoved.
+var ErrMoving = ErrMoved
