@@ -53,7 +53,7 @@ func (b *Broker) coordination() coordinator.Options {
 		Clock: clock.New(func() time.Time { return b.stores.slotsOn.Earlier(b.wall()) }),
 		Stamp: func() time.Time { return b.stores.slotsOn.Later(b.wall()) },
 
-		Transactions: transactions(b.config.Transactions),
+		Transactions: transactions(initialTransactions(b.config)),
 		ProducerIDs:  b.producerIDs,
 		Delivery:     b.delivery(),
 		Peers:        b.peersOfSlots(),

@@ -35,6 +35,7 @@ func (b *builder) build() *Config {
 		Authorization: b.authorization(),
 		Storage:       b.storage(),
 	}
+	c.ProducerIDExpiration = c.Transactions.ProducerExpiration
 	if c.DataDir != "" {
 		c.Mode = ModeSingle
 	}

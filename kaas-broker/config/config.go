@@ -51,6 +51,10 @@ type Config struct {
 	// Authorization is about who may do what.
 	Authorization Authorization
 	Storage       Storage
+	// ProducerIDExpiration is how long the state of an idle producer is kept.
+	//
+	// Deprecated: Use Transactions.ProducerExpiration.
+	ProducerIDExpiration time.Duration
 	// Values are all of Kafka's broker keys, for DescribeConfigs and as the defaults of topic
 	// configurations.
 	Values Values
