@@ -12,7 +12,7 @@ import (
 
 // API is one row of the dispatch table: the handler of one Kafka request key, for every version of
 // its codec.ApiSpec. Only keys with a row are advertised, and those that belong to this package and
-// have none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
+// need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
 type API struct {
 	// Key is the Kafka API key.
 	Key int16
@@ -20,6 +20,12 @@ type API struct {
 	// unanswered (Produce, Fetch). Any other request starts only when every earlier one has been
 	// answered, as in Kafka.
 	Pipelined bool
+	// BeforeAuth admits the request on a connection that has not authenticated. Only a handler of
+	// SaslHandshake or SaslAuthenticate may set it. Such a handler replaces the server's own, so no
+	// listener may have Mechanisms then.
+	//
+	// Deprecated: Set Listener.Mechanisms, and the server answers both requests.
+	BeforeAuth bool
 	// Start begins the request.
 	Start StartFunc
 }

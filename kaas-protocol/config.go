@@ -67,6 +67,11 @@ type Listener struct {
 	// error closes the connection. Clients without a certificate are Anonymous, as all are when it
 	// is nil.
 	Principal func(certificate *x509.Certificate) (string, error)
+	// Authenticator names the principal of each new connection. It excludes Mechanisms and
+	// Principal.
+	//
+	// Deprecated: Use Mechanisms for SASL, and Principal for client certificates.
+	Authenticator Authenticator
 	// MaxConnections and ConnectionRate (per second) bound this listener alone, in addition to the
 	// limits of the same name; 0 is no bound.
 	MaxConnections int

@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"crypto/tls"
 	"net"
 	"net/netip"
@@ -27,6 +28,10 @@ type ConnInfo struct {
 	// Subject is who the peer is; without a principal it has not authenticated yet. Without an
 	// address it gets that of Remote.
 	Subject auth.Subject
+	// Principal is used when Subject has none.
+	//
+	// Deprecated: Set Subject.Principal.
+	Principal string
 	// Draining is closed when the server begins to drain; nil never is.
 	Draining <-chan struct{}
 }
@@ -45,6 +50,7 @@ type Conn struct {
 // NewConn returns a Conn that belongs to no socket, for tests of handlers and for calls from within
 // the process.
 func NewConn(info ConnInfo) *Conn {
+	info.Subject.Principal = cmp.Or(info.Subject.Principal, info.Principal)
 	c := &Conn{info: info}
 	c.setSubject(info.Subject)
 	return c

@@ -43,12 +43,12 @@ type row struct {
 // newGate builds the table. Rows must have been checked by Config.validate.
 func newGate(apis []API, m *meters) *gate {
 	g := &gate{rows: make(map[int16]*row, len(apis)+3), meters: m}
-	for _, api := range apis {
+	g.add(API{Key: keyAPIVersions, BeforeAuth: true, Start: g.startAPIVersions}, m)
+	g.add(API{Key: keySaslHandshake, BeforeAuth: true, Start: startSASLHandshake}, m)
+	g.add(API{Key: keySaslAuthenticate, BeforeAuth: true, Start: startSASLAuthenticate}, m)
+	for _, api := range apis { // last, because a program may bring its own SASL handlers
 		g.add(api, m)
 	}
-	g.add(API{Key: keyAPIVersions, Start: g.startAPIVersions}, m)
-	g.add(API{Key: keySaslHandshake, Start: startSASLHandshake}, m)
-	g.add(API{Key: keySaslAuthenticate, Start: startSASLAuthenticate}, m)
 	answer := *g.rows[keyAPIVersions]
 	answer.Start = g.startRefusedVersion
 	g.refusedVersion = &answer
@@ -94,8 +94,8 @@ func (g *gate) decode(chosen *row, header codec.RequestHeader, body []byte) (kms
 }
 
 // beforeLogin reports whether clients may ask for this before anybody knows who they are.
-func (r *row) beforeLogin() bool { return r.Key == keyAPIVersions || r.aboutLogin() }
+func (r *row) beforeLogin() bool { return r.BeforeAuth }
 
 // aboutLogin reports whether the request changes who the client is, and with that what it may send
 // next.
-func (r *row) aboutLogin() bool { return r.Key == keySaslHandshake || r.Key == keySaslAuthenticate }
+func (a API) aboutLogin() bool { return a.Key == keySaslHandshake || a.Key == keySaslAuthenticate }

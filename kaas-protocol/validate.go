@@ -7,6 +7,7 @@ import (
 	"math"
 	"net"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
@@ -28,7 +29,7 @@ func (c Config) validate() error {
 	}
 	keys := make(map[int16]bool, len(c.APIs))
 	for _, api := range c.APIs {
-		problems = append(problems, api.validate())
+		problems = append(problems, api.validate(c))
 		if keys[api.Key] {
 			problems = append(problems, fmt.Errorf("API key %d has two handlers", api.Key))
 		}
@@ -52,6 +53,9 @@ func (l Listener) validate() error {
 	if l.TLS != nil && l.TLS.ClientAuth != ClientAuthNone && l.TLS.ClientCAFile == "" {
 		return fmt.Errorf("listener %s: client certificates need a file of authorities", l.Name)
 	}
+	if l.Authenticator != nil && (len(l.Mechanisms) > 0 || l.Principal != nil) {
+		return fmt.Errorf("listener %s: Authenticator excludes Mechanisms and Principal", l.Name)
+	}
 	names := make(map[string]bool, len(l.Mechanisms))
 	for _, mechanism := range l.Mechanisms {
 		if names[mechanism.Name()] {
@@ -62,15 +66,25 @@ func (l Listener) validate() error {
 	return nil
 }
 
-func (a API) validate() error {
+// mayReplaceSASL reports whether a program's handler may replace the server's own. The program must
+// use the deprecated way to authenticate, and no listener may need the server's handlers.
+func (c Config) mayReplaceSASL(a API) bool {
+	hasMechanisms := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return len(l.Mechanisms) > 0 })
+	hasAuthenticator := slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.Authenticator != nil })
+	return !hasMechanisms && (hasAuthenticator || a.BeforeAuth)
+}
+
+func (a API) validate(c Config) error {
 	spec, known := codec.Lookup(a.Key)
 	switch {
 	case !known:
 		return fmt.Errorf("API key %d is not in the registry", a.Key)
-	case a.Key == keyAPIVersions, a.Key == keySaslHandshake, a.Key == keySaslAuthenticate:
+	case a.Key == keyAPIVersions, a.aboutLogin() && !c.mayReplaceSASL(a):
 		return fmt.Errorf("%s is answered by the server itself", spec.Name)
 	case a.Start == nil:
 		return fmt.Errorf("%s has no handler", spec.Name)
+	case a.BeforeAuth && !a.aboutLogin():
+		return fmt.Errorf("%s must not be answered before authentication", spec.Name)
 	}
 	return nil
 }
