@@ -5,14 +5,16 @@ import (
 	"context"
 	"crypto/sha256"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
-	"os"
+	"slices"
+	"strings"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
 const defaultReloadInterval = 10 * time.Second
@@ -106,12 +108,19 @@ type tlsFiles struct{ certificate, key, authorities []byte }
 
 func (c TLSConfig) read() (files tlsFiles, err error) {
 	var certificateErr, keyErr, authoritiesErr error
-	files.certificate, certificateErr = os.ReadFile(c.CertFile)
-	files.key, keyErr = os.ReadFile(c.KeyFile)
+	files.certificate, certificateErr = c.readFile(c.CertFile)
+	files.key, keyErr = c.readFile(c.KeyFile)
 	if c.ClientCAFile != "" {
-		files.authorities, authoritiesErr = os.ReadFile(c.ClientCAFile)
+		files.authorities, authoritiesErr = c.readFile(c.ClientCAFile)
 	}
 	return files, errors.Join(certificateErr, keyErr, authoritiesErr)
+}
+
+func (c TLSConfig) readFile(path string) ([]byte, error) {
+	if path == "" && c.Decoder != nil {
+		return nil, nil
+	}
+	return userfile.ReadPromptly(path, userfile.MaxPEMBytes)
 }
 
 func (f tlsFiles) sum() [sha256.Size]byte {
@@ -119,21 +128,33 @@ func (f tlsFiles) sum() [sha256.Size]byte {
 }
 
 func (f tlsFiles) build(c TLSConfig) (*tls.Config, error) {
-	pair, err := tls.X509KeyPair(f.certificate, f.key)
+	keyPair, certPool := userfile.KeyPair, userfile.CertPool
+	if c.Decoder != nil {
+		keyPair, certPool = c.Decoder.KeyPair, c.Decoder.CertPool
+	}
+	pair, err := keyPair(f.certificate, f.key)
 	if err != nil {
-		return nil, fmt.Errorf("load certificate and key: %w", err)
+		return nil, fmt.Errorf("load certificate and key%s: %w", fromFiles(c.CertFile, c.KeyFile), err)
 	}
 	config := &tls.Config{MinVersion: max(c.MinVersion, tls.VersionTLS12), MaxVersion: c.MaxVersion, Certificates: []tls.Certificate{pair}}
 	if c.ClientAuth == ClientAuthNone {
 		return config, nil
 	}
-	config.ClientCAs = x509.NewCertPool()
-	if !config.ClientCAs.AppendCertsFromPEM(f.authorities) {
-		return nil, errors.New("load authorities: no certificate in the file")
+	if config.ClientCAs, err = certPool(f.authorities); err != nil {
+		return nil, fmt.Errorf("load client CAs%s: %w", fromFiles(c.ClientCAFile), err)
 	}
 	config.ClientAuth = tls.RequireAndVerifyClientCert
 	if c.ClientAuth == ClientAuthRequested {
 		config.ClientAuth = tls.VerifyClientCertIfGiven
 	}
 	return config, nil
+}
+
+// fromFiles names files in an error.
+func fromFiles(paths ...string) string {
+	paths = slices.DeleteFunc(slices.Compact(paths), func(path string) bool { return path == "" })
+	if len(paths) == 0 {
+		return ""
+	}
+	return " from " + strings.Join(paths, " and ")
 }

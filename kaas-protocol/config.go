@@ -2,6 +2,7 @@ package protocol
 
 import (
 	"context"
+	"crypto/tls"
 	"crypto/x509"
 	"net"
 	"time"
@@ -95,6 +96,17 @@ type TLSConfig struct {
 	MinVersion, MaxVersion uint16
 	// ReloadInterval is how often the files are looked at; 0 means 10 s.
 	ReloadInterval time.Duration
+	// Decoder reads files that are not unencrypted PEM, such as key stores; nil reads PEM. With a
+	// decoder a file name may be empty: the decoder then gets nil and supplies that part itself.
+	Decoder TLSDecoder
+}
+
+// TLSDecoder decodes the contents of a TLSConfig's files, at the start and after each change.
+type TLSDecoder interface {
+	// KeyPair decodes CertFile and KeyFile. The result has its Leaf set.
+	KeyPair(certificate, key []byte) (tls.Certificate, error)
+	// CertPool decodes ClientCAFile.
+	CertPool(cas []byte) (*x509.CertPool, error)
 }
 
 // ClientAuth says whether TLS clients present a certificate, as Kafka's ssl.client.auth.

@@ -50,7 +50,7 @@ func (l Listener) validate() error {
 	if _, _, err := net.SplitHostPort(l.Address); err != nil && l.Open == nil {
 		return fmt.Errorf("listener %s: %w", l.Name, err)
 	}
-	if l.TLS != nil && l.TLS.ClientAuth != ClientAuthNone && l.TLS.ClientCAFile == "" {
+	if l.TLS != nil && l.TLS.ClientAuth != ClientAuthNone && l.TLS.ClientCAFile == "" && l.TLS.Decoder == nil {
 		return fmt.Errorf("listener %s: client certificates need a file of authorities", l.Name)
 	}
 	if l.Authenticator != nil && (len(l.Mechanisms) > 0 || l.Principal != nil) {
