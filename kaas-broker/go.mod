@@ -10,17 +10,21 @@ require (
 	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261225212152-e6fc592cf8c5
 	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261225212152-e6fc592cf8c5
 	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225212152-e6fc592cf8c5
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 	github.com/rs/zerolog v1.35.1
 	github.com/spf13/pflag v1.1.0
 	github.com/twmb/franz-go v1.22.3
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1
+	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78
 	go.opentelemetry.io/otel v1.47.0
 	go.opentelemetry.io/otel/metric v1.47.0
 	go.opentelemetry.io/otel/trace v1.47.0
 	go.yaml.in/yaml/v3 v3.0.6
+	golang.org/x/crypto v0.57.0
 	golang.org/x/sys v0.50.0
-	golang.org/x/term v0.45.0
+	golang.org/x/term v0.46.0
 	google.golang.org/protobuf v1.36.12
+	software.sslmate.com/src/go-pkcs12 v0.7.4
 )
 
 require github.com/go-jose/go-jose/v4 v4.1.9 // indirect
