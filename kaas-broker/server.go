@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/keystore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -114,6 +115,7 @@ func listener(l config.Listener) protocol.Listener {
 			ClientAuth:   clientAuth(l.TLS.ClientAuth),
 			MinVersion:   l.TLS.MinVersion,
 			MaxVersion:   l.TLS.MaxVersion,
+			Decoder:      keystore.Settings(l.TLS.Stores),
 		}
 	}
 	if l.Names != nil {

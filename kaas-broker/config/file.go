@@ -1,10 +1,14 @@
 package config
 
 import (
-	"errors"
 	"fmt"
-	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
+
+// maxFileProblems ends the reading of a file that is evidently no configuration: the search for a
+// similar key is slow.
+const maxFileProblems = 50
 
 // readFile reads the properties file into a layer. Repeated keys are warned of; the last one wins,
 // as in Kafka.
@@ -14,39 +18,29 @@ func (s *settings) readFile(path string, named Origin, read func(string) ([]byte
 		s.reject(named, fmt.Errorf("read properties: %w", err))
 		return
 	}
-	properties, err := ParseProperties(string(data))
-	for _, problem := range lineErrors(err) {
-		s.reject(Origin{Layer: LayerFile, Name: path, Line: problem.Line}, problem.Err)
+	entries, err := properties.Parse(data)
+	if err != nil {
+		s.reject(Origin{Layer: LayerFile, Name: path}, err)
+		return
 	}
-	var layer []setting
-	for _, property := range properties {
-		origin := Origin{Layer: LayerFile, Name: path, Line: property.Line}
-		earlier := slices.IndexFunc(layer, func(other setting) bool { return other.key == property.Key })
-		if earlier >= 0 {
-			s.warn(origin, property.Key, fmt.Sprintf("replaces the value of line %d", layer[earlier].origin.Line))
-			layer = slices.Delete(layer, earlier, earlier+1)
-		}
-		layer = append(layer, setting{property.Key, property.Value, origin})
+	previous, last := make(map[string]int), make(map[string]int)
+	for _, entry := range entries {
+		last[entry.Key] = entry.Line
 	}
-	s.add(layer)
-}
-
-// lineErrors takes apart the error of ParseProperties.
-func lineErrors(err error) []*LineError {
-	var one *LineError
-	joined, several := err.(interface{ Unwrap() []error })
-	switch {
-	case err == nil:
-		return nil
-	case several:
-		var list []*LineError
-		for _, part := range joined.Unwrap() {
-			list = append(list, lineErrors(part)...)
+	for _, entry := range entries {
+		origin := Origin{Layer: LayerFile, Name: path, Line: entry.Line}
+		switch {
+		case len(s.problems) >= maxFileProblems:
+			s.reject(origin, fmt.Errorf("%w: too many problems, the rest of the file is not checked", ErrProperties))
+			return
+		case entry.Err != nil:
+			s.reject(origin, entry.Err)
+			continue
+		case previous[entry.Key] > 0:
+			s.warn(origin, entry.Key, fmt.Sprintf("replaces the value of line %d", previous[entry.Key]))
 		}
-		return list
-	case errors.As(err, &one):
-		return []*LineError{one}
-	default:
-		return nil
+		if previous[entry.Key] = entry.Line; entry.Line == last[entry.Key] {
+			s.add([]setting{{key: entry.Key, raw: entry.Value, origin: origin}})
+		}
 	}
 }

@@ -41,6 +41,7 @@ var ownKeys = []Key{
 		"Principals that may do everything whatever the rules say, separated by semicolons: User:ada;Group:ops."),
 	served(keyAllowUnruled, configdef.TypeBoolean, "false", static, nil,
 		"Lets everybody use what no rule is about. Without a rule for the cluster, everybody may then delete every topic."),
+	providerKey("config.providers"),
 	served(keyDataDir, configdef.TypeString, null, static, nil,
 		"Directory that holds the topics. Without it everything stays in memory."),
 	served(keyVolumes, configdef.TypeString, null, static, nil,
@@ -90,7 +91,7 @@ var ownKeys = []Key{
 // foreignKeys are names that Kafka's own parts read from the same file although they are no
 // documented broker keys of 3.7, or that a later Kafka knows. They are ignored with a warning.
 var foreignKeys = []string{
-	"config.providers", "compression.gzip.level", "compression.lz4.level",
+	"compression.gzip.level", "compression.lz4.level",
 	"compression.zstd.level", "cordoned.log.dirs", "follower.fetch.last.tiered.offset.enable", "log.dir.failure.timeout.ms",
 	"max.request.partition.size.limit", "add.partitions.to.txn.retry.backoff.max.ms",
 	"add.partitions.to.txn.retry.backoff.ms", "transaction.two.phase.commit.enable",
@@ -103,5 +104,5 @@ var foreignKeys = []string{
 // foreignPrefixes begin names that are ignored with a warning whatever follows.
 var foreignPrefixes = []string{
 	"zookeeper.", "controller.", "metadata.", "share.coordinator.", "group.share.", "group.streams.", "group.consumer.",
-	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "sasl.oauthbearer.", "config.providers.", "confluent.",
+	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "sasl.oauthbearer.", "confluent.",
 }

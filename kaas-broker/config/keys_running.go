@@ -32,7 +32,8 @@ var certificateKeys = []string{
 // listenerLimitKeys are those of one listener that can be set for all brokers at once.
 var listenerLimitKeys = []string{"max.connection.creation.rate", "max.connections", "num.network.threads"}
 
-// storeKeys say how Kafka opens a store of certificates. kaas reads PEM files, whatever they say.
+// storeKeys say how a store is opened. Scripts repeat them to have it reloaded, so they are accepted:
+// see replacesStorePassword.
 var storeKeys = []string{"ssl.key.password", "ssl.keystore.password", "ssl.keystore.type", "ssl.truststore.password", "ssl.truststore.type"}
 
 // startKeys are those that Kafka can change while a broker runs and kaas cannot: to accept them and

@@ -56,7 +56,8 @@ const (
 	ClientAuthRequired  ClientAuth = "required"
 )
 
-// TLS names the PEM files of a listener. CertFile and KeyFile may be the same file.
+// TLS names the files of a listener. CertFile and KeyFile are the same file for a key store, and a
+// name is empty where Stores has the PEM itself.
 type TLS struct {
 	CertFile string
 	KeyFile  string
@@ -65,6 +66,7 @@ type TLS struct {
 	ClientAuth   ClientAuth
 	// MinVersion and MaxVersion are 0 where all of TLS 1.2 and 1.3 is spoken, else as in crypto/tls.
 	MinVersion, MaxVersion uint16
+	Stores                 Stores
 }
 
 // encrypted reports whether the protocol runs over TLS.

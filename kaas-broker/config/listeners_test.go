@@ -90,8 +90,8 @@ func TestBadListeners(t *testing.T) {
 		{"array with authentication", `listeners=[{"name":"a","port":1,"authentication":{"type":"kerberos"}}]`, []string{"not served by this version: authentication kerberos of listener a"}},
 		{"TLS that is too old", "listeners=SSL://h:1\nssl.enabled.protocols=TLSv1.1\n" + tlsFiles, []string{"SSL speaks TLSv1.2 and TLSv1.3"}},
 		{"TLS without files", "listeners=SSL://h:1", []string{"SSL needs TLS files"}},
-		{"Java key store", "listeners=SSL://h:1\nssl.keystore.location=a.jks", []string{"server.properties:2: not served by this version: ssl.keystore.location of type JKS"}},
-		{"key in the configuration", "listeners=SSL://h:1\n" + tlsFiles + "ssl.keystore.key=secret", []string{"not served by this version: ssl.keystore.key"}},
+		{"type of key store", "listeners=SSL://h:1\nssl.keystore.location=a\nssl.keystore.type=PKCS11", []string{"server.properties:3: not served by this version: ssl.keystore.type: type PKCS11"}},
+		{"key in the configuration", "listeners=SSL://h:1\n" + tlsFiles + "ssl.keystore.key=secret", []string{"contradicting settings: ssl.keystore.key and kaas.ssl.certificate.file"}},
 		{"client certificates without authorities", "listeners=SSL://h:1\nssl.client.auth=required\n" + tlsFiles, []string{"SSL asks for client certificates"}},
 	}
 	for _, c := range cases {
@@ -125,6 +125,18 @@ func TestTLSFiles(t *testing.T) {
 		{
 			"of one listener", tlsFiles + "listener.name.SSL.kaas.ssl.certificate.file=own.pem\nlistener.name.ssl.ssl.client.auth=requested\nkaas.ssl.client.ca.file=ca.pem",
 			config.TLS{CertFile: "own.pem", KeyFile: "k.pem", ClientCAFile: "ca.pem", ClientAuth: config.ClientAuthRequested},
+		},
+		{
+			"stores of one listener", tlsFiles + "listener.name.ssl.ssl.keystore.location=s.jks\nssl.keystore.password=all\nlistener.name.ssl.ssl.keystore.password=own \n" +
+				"ssl.key.password=key\nssl.client.auth=required\nssl.truststore.location=t.p12\nssl.truststore.password=trust",
+			config.TLS{
+				CertFile: "s.jks", KeyFile: "s.jks", ClientCAFile: "t.p12", ClientAuth: config.ClientAuthRequired,
+				Stores: config.Stores{KeyStorePassword: "own", KeyPassword: "key", TrustStorePassword: "trust"},
+			},
+		},
+		{
+			"inline", "ssl.keystore.certificate.chain=c\nssl.keystore.key=k\nssl.client.auth=required\nssl.truststore.location=t.p12\nlistener.name.ssl.ssl.truststore.certificates=t",
+			config.TLS{ClientAuth: config.ClientAuthRequired, Stores: config.Stores{Chain: "c", Key: "k", CAs: "t"}},
 		},
 		{
 			"only new versions", tlsFiles + "ssl.enabled.protocols=TLSv1.3",

@@ -3,6 +3,8 @@ package config
 import (
 	"errors"
 	"os"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
 
 // ErrHelp and ErrVersion end Load without a Config when --help or --version was asked for.
@@ -17,7 +19,7 @@ type Input struct {
 	Args []string
 	// Environ has the form of os.Environ.
 	Environ []string
-	// ReadFile reads the properties file; nil is os.ReadFile.
+	// ReadFile reads the properties file and those of config providers; nil reads up to 1 MiB.
 	ReadFile func(path string) ([]byte, error)
 	// Hostname names this machine for listeners that bind all addresses; nil is os.Hostname.
 	Hostname func() (string, error)
@@ -27,7 +29,7 @@ type Input struct {
 // *ProblemsError with every problem found.
 func Load(in Input) (*Config, error) {
 	if in.ReadFile == nil {
-		in.ReadFile = os.ReadFile
+		in.ReadFile = properties.ReadFile
 	}
 	if in.Hostname == nil {
 		in.Hostname = os.Hostname
@@ -46,8 +48,10 @@ func Load(in Input) (*Config, error) {
 	all.problems = append(append(all.problems, variables.problems...), arguments.problems...)
 	all.warnings = append(all.warnings, variables.warnings...)
 
+	resolved := all.resolve(in)
 	b := &builder{settings: all, in: in, values: Values{given: all.parse()}}
 	config := b.build()
+	all.redact(resolved)
 	if err := all.err(); err != nil {
 		return nil, err
 	}

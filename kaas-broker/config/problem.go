@@ -4,6 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 )
 
 // Problem is one reason why a configuration cannot be used.
@@ -13,7 +15,7 @@ type Problem struct {
 }
 
 // String returns the problem as one line that begins with its origin.
-func (p Problem) String() string { return p.Origin.String() + ": " + p.Err.Error() }
+func (p Problem) String() string { return printable.Text(p.Origin.String() + ": " + p.Err.Error()) }
 
 // ProblemsError is every reason why a configuration cannot be used, in the order of the sources.
 type ProblemsError struct{ Problems []Problem }

@@ -96,6 +96,8 @@ func escape(text string) string {
 	var out strings.Builder
 	for _, char := range text {
 		switch {
+		case char == 0 || char == '\ufeff':
+			fmt.Fprintf(&out, `\u%04x`, char)
 		case char == '\n':
 			out.WriteString(`\n`)
 		case char == '\r':

@@ -87,7 +87,7 @@ func (v Values) CheckChange(name, text string, oneBroker bool) (kept string, kee
 	if err != nil {
 		return "", false, err
 	}
-	if readAtStart(name) {
+	if readAtStart(name) || v.replacesStorePassword(name, value.Text()) {
 		if started, set := v.given[name]; !set || started.Text() != value.Text() {
 			return "", false, notRunning("kaas reads these configs only when it starts", name, startAdvice)
 		}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
 
 // setting is one key with the text it was given and the place where.
@@ -84,6 +85,9 @@ func (s *settings) accept(given setting) bool {
 func lookup(name string) (Key, bool) {
 	if key, ok := find(name); ok {
 		return key, true
+	}
+	if properties.IsProviderKey(name) {
+		return providerKey(name), true
 	}
 	suffix, ok := listenerSuffix(name)
 	if !ok {

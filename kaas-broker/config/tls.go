@@ -1,43 +1,130 @@
 package config
 
 import (
+	"cmp"
+	"crypto/subtle"
 	"crypto/tls"
 	"fmt"
 	"slices"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/names"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/keystore"
 )
 
-// tls finds the files of a TLS listener: kaas's own keys first, then Kafka's key stores in PEM
-// form.
+// Stores has the secrets that go with the files of a TLS listener.
+type Stores struct {
+	// KeyStorePassword is ssl.keystore.password.
+	KeyStorePassword auth.Secret
+	// KeyPassword is ssl.key.password.
+	KeyPassword auth.Secret
+	// TrustStorePassword is ssl.truststore.password.
+	TrustStorePassword auth.Secret
+	// Chain, Key and CAs are ssl.keystore.certificate.chain, ssl.keystore.key and
+	// ssl.truststore.certificates (KIP-651).
+	Chain, Key, CAs auth.Secret
+}
+
+// tls finds the certificates of a TLS listener.
 func (b *builder) tls(l Listener) *TLS {
-	listener := l.Name
-	files := &TLS{
-		CertFile:   b.listenerText(listener, keyCertificateFile),
-		KeyFile:    b.listenerText(listener, keyPrivateKeyFile),
-		ClientAuth: b.clientAuth(l),
-	}
-	if store := b.store(listener, "ssl.keystore"); store != "" && files.CertFile == "" && files.KeyFile == "" {
-		files.CertFile, files.KeyFile = store, store
-	}
-	if files.CertFile == "" || files.KeyFile == "" {
-		b.rejectListenerf("%s needs TLS files: set %s and %s, or ssl.keystore.type=PEM and ssl.keystore.location",
-			listener, keyCertificateFile, keyPrivateKeyFile)
-	}
-	b.refuseInline(listener)
-	files.MinVersion, files.MaxVersion = b.versions(listener)
-	if files.ClientAuth == ClientAuthNone {
-		return files
-	}
-	if files.ClientCAFile = b.listenerText(listener, keyClientCAFile); files.ClientCAFile == "" {
-		files.ClientCAFile = b.store(listener, "ssl.truststore")
-	}
-	if files.ClientCAFile == "" {
-		b.rejectListenerf("%s asks for client certificates: set %s to the authorities that sign them", listener, keyClientCAFile)
+	files := &TLS{ClientAuth: b.clientAuth(l)}
+	b.keyStore(l.Name, files)
+	files.MinVersion, files.MaxVersion = b.versions(l.Name)
+	if files.ClientAuth != ClientAuthNone {
+		b.trustStore(l.Name, files)
 	}
 	return files
+}
+
+func (b *builder) keyStore(listener string, files *TLS) {
+	const location, chain, key = "ssl.keystore.location", "ssl.keystore.certificate.chain", "ssl.keystore.key"
+	text := func(key string) string { return b.listenerText(listener, key) }
+	switch b.source(listener, []string{keyCertificateFile, keyPrivateKeyFile}, []string{location}, []string{chain, key}) {
+	case fromOwnKeys:
+		files.CertFile, files.KeyFile = text(keyCertificateFile), text(keyPrivateKeyFile)
+	case fromLocation:
+		b.checkStoreType(listener, "ssl.keystore.type")
+		files.CertFile, files.KeyFile = text(location), text(location)
+	case fromInline:
+		files.Stores.Chain, files.Stores.Key = auth.Secret(text(chain)), auth.Secret(text(key))
+	}
+	if (files.CertFile == "" || files.KeyFile == "") && (files.Stores.Chain == "" || files.Stores.Key == "") {
+		b.rejectListenerf("%s needs TLS files: set %s, or %s and %s, or %s and %s", listener, location, keyCertificateFile, keyPrivateKeyFile, chain, key)
+	}
+	files.Stores.KeyStorePassword, files.Stores.KeyPassword = auth.Secret(text("ssl.keystore.password")), auth.Secret(text("ssl.key.password"))
+}
+
+func (b *builder) trustStore(listener string, files *TLS) {
+	const location, certificates = "ssl.truststore.location", "ssl.truststore.certificates"
+	switch b.source(listener, []string{keyClientCAFile}, []string{location}, []string{certificates}) {
+	case fromOwnKeys:
+		files.ClientCAFile = b.listenerText(listener, keyClientCAFile)
+	case fromLocation:
+		b.checkStoreType(listener, "ssl.truststore.type")
+		files.ClientCAFile = b.listenerText(listener, location)
+	case fromInline:
+		files.Stores.CAs = auth.Secret(b.listenerText(listener, certificates))
+	}
+	if files.ClientCAFile == "" && files.Stores.CAs == "" {
+		b.rejectListenerf("%s asks for client certificates: set %s or %s to the CAs that sign them", listener, location, keyClientCAFile)
+	}
+	files.Stores.TrustStorePassword = auth.Secret(b.listenerText(listener, "ssl.truststore.password"))
+}
+
+// storeSource is one of the ways to configure a key store or a trust store.
+type storeSource int
+
+const (
+	fromOwnKeys storeSource = iota
+	fromLocation
+	fromInline
+)
+
+// source chooses among the keys of the three ways. Keys with the listener's prefix win over those for
+// all listeners, and among equals kaas's own keys win. PEM beside a file is refused, as by Kafka.
+func (b *builder) source(listener string, own, location, inline []string) storeSource {
+	for _, prefixed := range []bool{true, false} {
+		find := func(keys []string) string {
+			for _, key := range keys {
+				if name := b.listenerKey(listener, key); (name != key) == prefixed && b.listenerText(listener, key) != "" {
+					return name
+				}
+			}
+			return ""
+		}
+		switch file, pem := cmp.Or(find(own), find(location)), find(inline); {
+		case file != "" && pem != "":
+			b.reject(b.origin(pem), fmt.Errorf("%w: %s and %s; keep one of them", ErrConflict, pem, file))
+			return fromInline
+		case pem != "":
+			return fromInline
+		case find(own) != "":
+			return fromOwnKeys
+		case file != "":
+			return fromLocation
+		}
+	}
+	return fromOwnKeys
+}
+
+func (b *builder) checkStoreType(listener, key string) {
+	if err := keystore.CheckType(b.listenerText(listener, key)); err != nil {
+		key = b.listenerKey(listener, key)
+		b.reject(b.origin(key), fmt.Errorf("%w: %s: %w", ErrNotServed, key, err))
+	}
+}
+
+// replacesStorePassword reports whether a dynamic change gives a listener's store another password
+// than the broker started with. It would have no effect, and the next reload would fail.
+func (v Values) replacesStorePassword(name, text string) bool {
+	base, ofListener := listenerSuffix(name)
+	if !ofListener || !slices.Contains(storeKeys, base) || !strings.HasSuffix(base, ".password") {
+		return false
+	}
+	started := cmp.Or(v.given[name].Text(), v.given[base].Text())
+	return started != "" && subtle.ConstantTimeCompare([]byte(started), []byte(text)) == 0
 }
 
 // clientAuth is whether the listener asks for certificates. Where clients log in by SASL only its
@@ -75,32 +162,6 @@ func (b *builder) names(l Listener) *names.Rules {
 		b.rejectValue(key, b.listenerText(l.Name, keyMappingRules), err.Error())
 	}
 	return rules
-}
-
-// store returns the location of a key or trust store, which must be PEM.
-func (b *builder) store(listener, prefix string) string {
-	location := b.listenerText(listener, prefix+".location")
-	if location == "" {
-		return ""
-	}
-	if kind := b.listenerText(listener, prefix+".type"); !strings.EqualFold(kind, "PEM") {
-		key := b.listenerKey(listener, prefix+".location")
-		b.reject(b.origin(key), fmt.Errorf("%w: %s of type %s; convert it to PEM, for example with openssl pkcs12 -nodes, and set %s.type=PEM",
-			ErrNotServed, key, kind, prefix))
-	}
-	return location
-}
-
-// refuseInline refuses secrets in the configuration itself: files can be replaced while the broker
-// runs.
-func (b *builder) refuseInline(listener string) {
-	for _, name := range []string{"ssl.keystore.key", "ssl.keystore.certificate.chain", "ssl.truststore.certificates", "ssl.key.password"} {
-		if b.listenerText(listener, name) == "" {
-			continue
-		}
-		key := b.listenerKey(listener, name)
-		b.reject(b.origin(key), fmt.Errorf("%w: %s; write an unencrypted PEM file and name it", ErrNotServed, key))
-	}
 }
 
 // listenerValue returns what was set for this listener alone.

@@ -1,4 +1,4 @@
-package config
+package properties
 
 import (
 	"fmt"
@@ -26,18 +26,18 @@ func unicodeEscape(text string) (char rune, length int, err error) {
 	}
 	char = utf16.DecodeRune(first, second)
 	if char == '\uFFFD' {
-		return 0, 0, fmt.Errorf("%w: \\u%s is half a character", ErrProperties, text[:4])
+		return 0, 0, fmt.Errorf("%w: \\u%s is half a character", ErrSyntax, text[:4])
 	}
 	return char, 10, nil
 }
 
 func hexDigits(text string) (rune, error) {
 	if len(text) < 4 {
-		return 0, fmt.Errorf("%w: \\u needs four hexadecimal digits", ErrProperties)
+		return 0, fmt.Errorf("%w: \\u needs four hexadecimal digits", ErrSyntax)
 	}
 	number, err := strconv.ParseUint(text[:4], 16, 16)
 	if err != nil {
-		return 0, fmt.Errorf("%w: \\u needs four hexadecimal digits, got %q", ErrProperties, text[:4])
+		return 0, fmt.Errorf("%w: \\u needs four hexadecimal digits; write a backslash as two", ErrSyntax)
 	}
 	return rune(number), nil
 }
