@@ -42,8 +42,11 @@ func (r *reader) config(node *yaml.Node) map[string]string {
 			r.reportf(key, "spec.config", "a key is empty; write a topic configuration of Kafka, such as retention.ms")
 		case value.Kind != yaml.ScalarNode:
 			r.reportf(value, field, "want one value and not %s; write a text, a number, true or false (several are one text: \"compact,delete\")", kindOf(value))
+		case r.ambiguous(field, value):
 		case value.ShortTag() != "!!null":
 			config[name] = configText(value)
+		case isPiece(name):
+			r.reportf(key, "spec.config", "%.200q has no value and looks like the rest of a value with commas; remove it and correct that value", name)
 		}
 	}
 	return config

@@ -1,6 +1,6 @@
-// Package manifest reads topics and users as people write them down: YAML documents of the kinds
-// KafkaTopic and KafkaUser, the same as on Kubernetes, where package v1alpha1 of kaas-k8s/api has
-// their Go types. This package imports nothing of Kubernetes, so that programs with a broker in
+// Package manifest reads topics and users as people write them down: YAML or JSON documents of the
+// kinds KafkaTopic and KafkaUser, the same as on Kubernetes, where package v1alpha1 of kaas-k8s/api
+// has their Go types. This package imports nothing of Kubernetes, so that programs with a broker in
 // their tests need none of its modules.
 //
 // Reading is strict: a field that does not exist is a [Problem] and not a default. Every problem of

@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
 
-// reader reads the fields of one document and collects what is wrong with them.
+// reader reads the fields of one file and collects what is wrong with them.
 type reader struct {
 	place    Place
 	problems []Problem
@@ -27,7 +27,23 @@ func (r *reader) at(node *yaml.Node) Place {
 }
 
 func (r *reader) reportf(node *yaml.Node, field, format string, arguments ...any) {
-	r.problems = append(r.problems, Problem{Place: r.at(node), Field: field, Message: fmt.Sprintf(format, arguments...)})
+	if r.exhausted() {
+		return
+	}
+	r.problems = append(r.problems, Problem{Place: r.at(node), Field: shorten(field), Message: shorten(fmt.Sprintf(format, arguments...))})
+	if r.exhausted() {
+		r.problems = append(r.problems, Problem{Place: r.at(node), Message: "too many problems; the rest of the file is not checked"})
+	}
+}
+
+func (r *reader) exhausted() bool { return len(r.problems) >= maxProblems }
+
+// shorten cuts a message that quotes a very long key or value.
+func shorten(text string) string {
+	if short := fmt.Sprintf("%.1000s", text); len(short) < len(text) {
+		return short + "..."
+	}
+	return text
 }
 
 // pairs are the keys and values of a mapping, nothing for one that is absent or null.
@@ -41,13 +57,17 @@ func (r *reader) pairs(path string, node *yaml.Node) iter.Seq2[*yaml.Node, *yaml
 			r.reportf(node, path, "want fields and not %s; write them below it, each as NAME: VALUE", kindOf(node))
 			return
 		}
-		for i := 0; i+1 < len(node.Content); i += 2 {
+		for i := 0; i+1 < len(node.Content) && !r.exhausted(); i += 2 {
 			key, value := target(node.Content[i]), target(node.Content[i+1])
 			switch {
 			case key.Kind != yaml.ScalarNode:
 				r.reportf(key, path, "want the name of a field and not %s", kindOf(key))
 			case key.ShortTag() == "!!merge":
 				r.reportf(key, path, "fields are not merged from elsewhere; write them out")
+			case isCut(node, i):
+				i = r.reportCut(path, node, i)
+			case bare(node, i):
+				r.reportf(key, path, "%.200q has no value; write NAME: VALUE with a blank after the colon, and put a value with commas in quotes", key.Value)
 			case !yield(key, value):
 				return
 			}
@@ -105,6 +125,7 @@ func (r *reader) count(field string, node *yaml.Node, maximum int64) int64 {
 	switch {
 	case node.Kind != yaml.ScalarNode:
 		r.reportf(node, field, "want a number and not %s", kindOf(node))
+	case r.ambiguous(field, node):
 	case node.ShortTag() == "!!str" && isNumber(node.Value):
 		r.reportf(node, field, "%q is a text; write %s without quotes", node.Value, node.Value)
 	case node.ShortTag() != "!!int" || node.Decode(&number) != nil || number < 0 || number > maximum:

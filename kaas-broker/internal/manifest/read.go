@@ -2,10 +2,13 @@ package manifest
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
 // Objects are what manifests declare.
@@ -18,24 +21,58 @@ func (o *Objects) add(more Objects) {
 	o.Topics, o.Users = append(o.Topics, more.Topics...), append(o.Users, more.Users...)
 }
 
-// Read reads all documents of a file, whose name is for the messages. Empty documents are skipped.
-// The objects are only complete when there is no problem.
+// Read reads all documents of a file in YAML or JSON, whose name is for the messages. Empty
+// documents are skipped. The objects are only complete when there is no problem.
 func Read(file string, from io.Reader) (objects Objects, problems []Problem) {
-	decoder := yaml.NewDecoder(from)
-	for document := 1; ; document++ {
-		var root yaml.Node
-		err := decoder.Decode(&root)
-		if errors.Is(err, io.EOF) {
-			return objects, problems
-		}
-		r := reader{place: Place{File: file, Document: document}}
-		if err != nil { // what follows cannot be found any more
-			r.reportf(nil, "", "it is not YAML, %s", near(err))
-			return objects, append(problems, r.problems...)
-		}
-		objects.add(r.document(target(root.Content[0])))
-		problems = append(problems, r.problems...)
+	r := reader{place: Place{File: file}}
+	next, err := parser(from)
+	if err != nil {
+		r.reportf(nil, "", "%v", err)
+		return objects, r.problems
 	}
+	var expanded expansion
+	for !r.exhausted() {
+		r.place.Document++
+		root, err := next()
+		if err != nil { // what follows cannot be found any more
+			if !errors.Is(err, io.EOF) {
+				r.reportf(nil, "", "%v", err)
+			}
+			break
+		}
+		if alias := expanded.check(root); alias != nil {
+			r.reportf(alias, "", "%v", errAliases)
+			break
+		}
+		objects.add(r.document(target(root)))
+	}
+	return objects, r.problems
+}
+
+// parser returns a function that parses the next document, and gives io.EOF after the last.
+func parser(from io.Reader) (next func() (*yaml.Node, error), err error) {
+	data, err := userfile.ReadAll(from, maxBytes)
+	if err != nil {
+		return nil, fmt.Errorf("read manifests: %w", err)
+	}
+	text, err := userfile.Text(data)
+	if err != nil {
+		return nil, err
+	}
+	if isJSON(text) {
+		return newJSONParser(text).document, nil
+	}
+	decoder := yaml.NewDecoder(strings.NewReader(text))
+	return func() (*yaml.Node, error) {
+		var root yaml.Node
+		switch err := decoder.Decode(&root); {
+		case errors.Is(err, io.EOF):
+			return nil, err
+		case err != nil:
+			return nil, fmt.Errorf("it is not YAML, %s", near(err))
+		}
+		return root.Content[0], nil
+	}, checkEntries(text)
 }
 
 // near is what the parser says. It counts lines from 0 in some of its messages.
@@ -71,8 +108,8 @@ func (r *reader) document(node *yaml.Node) (objects Objects) {
 		r.reportf(node, "items", "want the list of manifests; write each as an item of it")
 		return objects
 	}
-	for _, item := range items.Content {
-		objects.add(r.object(target(item)))
+	for _, item := range r.items("items", items) {
+		objects.add(r.object(item))
 	}
 	return objects
 }

@@ -48,6 +48,7 @@ func (r *reader) limit(field string, node *yaml.Node, whole bool) float64 {
 	var number float64
 	isNumber := node.Kind == yaml.ScalarNode && (node.ShortTag() == "!!int" || node.ShortTag() == "!!float") && node.Decode(&number) == nil
 	switch {
+	case r.ambiguous(field, node):
 	case !isNumber || number < 0 || math.IsNaN(number) || math.IsInf(number, 0):
 		r.reportf(node, field, "%s is not possible; write a number from 0 on", kindOf(node))
 	case whole && number != math.Trunc(number):

@@ -56,7 +56,7 @@ func (r *reader) items(path string, node *yaml.Node) iter.Seq2[string, *yaml.Nod
 			return
 		}
 		for i, item := range node.Content {
-			if !yield(fmt.Sprintf("%s[%d]", path, i), target(item)) {
+			if r.exhausted() || !yield(fmt.Sprintf("%s[%d]", path, i), target(item)) {
 				return
 			}
 		}
