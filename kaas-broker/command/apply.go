@@ -9,11 +9,13 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/apply"
 )
 
 // runApply is `kaas apply`.
 func runApply(args, environ []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	stderr = printable.Lines(stderr)
 	f, err := parseApply(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
@@ -43,7 +45,7 @@ func show(result apply.Result, format string, stdout, stderr io.Writer) error {
 	if format == formatText {
 		return result.Print(stdout, stderr)
 	}
-	encoder := json.NewEncoder(stdout)
+	encoder := json.NewEncoder(printable.JSON(stdout))
 	encoder.SetEscapeHTML(false)
 	encoder.SetIndent("", "  ")
 	return encoder.Encode(result)

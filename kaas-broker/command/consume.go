@@ -8,11 +8,14 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/console"
 )
 
 // runConsume is `kaas consume`.
 func runConsume(args, environ []string, _ io.Reader, stdout, stderr io.Writer) int {
+	watched := isTerminal(stderr)
+	stderr = printable.Lines(stderr)
 	f, err := parseConsume(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
@@ -22,7 +25,7 @@ func runConsume(args, environ []string, _ io.Reader, stdout, stderr io.Writer) i
 		fmt.Fprintf(stderr, "kaas consume: %v; see kaas consume --help\n", err)
 		return exitUsage
 	}
-	if isTerminal(stderr) && f.fromNowOn() {
+	if watched && f.fromNowOn() {
 		fmt.Fprintln(stderr, "Shows records that come from now on; --from-beginning shows earlier ones, too. Ctrl-C ends.")
 	}
 	f.Notice = noticeTo(stderr, commandConsume)

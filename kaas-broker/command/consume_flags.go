@@ -29,7 +29,7 @@ type consumeFlags struct {
 func (f *consumeFlags) set(environ []string) *pflag.FlagSet {
 	flags := newFlagSet(commandConsume)
 	flags.StringVar(&f.Topic, "topic", "", "read topic `NAME`")
-	addCluster(flags, environ, &f.Servers, &f.ClientConfig)
+	f.ClientConfig = addCluster(flags, environ, &f.Servers)
 	flags.BoolVar(&f.fromBeginning, "from-beginning", false, "begin with the first record that there is, instead of the next one to come")
 	flags.IntVar(&f.MaxMessages, "max-messages", 0, "end after `N` records")
 	flags.Int64Var(&f.idleMillis, "timeout-ms", 0, "end when no record has come for `N` milliseconds")

@@ -10,6 +10,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 )
@@ -27,9 +28,11 @@ func greet(ctx context.Context, out io.Writer, log zerolog.Logger, c *config.Con
 	}
 	cluster, is := b.Cluster(ctx)
 	if asText(c.Log, out) {
+		out = printable.Lines(out)
 		banner(out, c, b, health)
 		if is {
-			fmt.Fprintf(out, "  peers     %s\n  brokers   %s\n", cluster.PeerAddress, neighbors(c.BrokerID, cluster))
+			fmt.Fprintf(out, "  peers     %s\n", cluster.PeerAddress)
+			fmt.Fprintf(out, "  brokers   %s\n", neighbors(c.BrokerID, cluster))
 		}
 		if try := suggestion(c, b); try != "" {
 			fmt.Fprintf(out, "try         %s\n", try)

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 	"golang.org/x/term"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 )
 
@@ -20,7 +21,9 @@ func newLogger(c config.Log, out io.Writer) (zerolog.Logger, error) {
 		return zerolog.Nop(), fmt.Errorf("log level: %w", err)
 	}
 	if asText(c, out) {
-		out = zerolog.ConsoleWriter{Out: out, NoColor: !isTerminal(out), TimeFormat: time.TimeOnly}
+		out = printable.Console(zerolog.ConsoleWriter{Out: out, NoColor: !isTerminal(out), TimeFormat: time.TimeOnly})
+	} else {
+		out = printable.JSON(out)
 	}
 	return zerolog.New(out).Level(level).With().Timestamp().Logger(), nil
 }

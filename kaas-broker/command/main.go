@@ -8,6 +8,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 )
@@ -43,7 +44,7 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 		fmt.Fprintln(stdout, versionLine(version(), stampedCommit))
 		return exitOK
 	case refusal != nil: // whatever is wrong beside it may only be its consequence
-		fmt.Fprintln(stderr, "kaas:", refusal)
+		fmt.Fprintln(printable.Lines(stderr), "kaas:", refusal)
 		return exitUsage
 	case err != nil:
 		fmt.Fprintln(stderr, "kaas:", err)

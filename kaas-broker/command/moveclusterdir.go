@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
@@ -27,7 +28,7 @@ Flags:
 func runMoveClusterDir(args, _ []string, _ io.Reader, stdout, stderr io.Writer) int {
 	flags := newFlagSet(commandMoveClusterDir)
 	wait := flags.Bool("wait", false, "wait until the brokers of a cluster have stopped, instead of failing")
-	notice := noticeTo(stderr, commandMoveClusterDir)
+	notice := noticeTo(printable.Lines(stderr), commandMoveClusterDir)
 	err := flags.Parse(args)
 	if err == nil && flags.NArg() != 2 {
 		err = errors.New("name two directories")
@@ -45,7 +46,7 @@ func runMoveClusterDir(args, _ []string, _ io.Reader, stdout, stderr io.Writer) 
 	for {
 		err := broker.MoveClusterDir(ctx, flags.Arg(0), flags.Arg(1))
 		if err == nil {
-			fmt.Fprintln(stdout, "The cluster directory is now", flags.Arg(1))
+			fmt.Fprintln(stdout, "The cluster directory is now", printable.Text(flags.Arg(1)))
 			return exitOK
 		}
 		notice(err.Error())

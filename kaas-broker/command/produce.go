@@ -7,11 +7,13 @@ import (
 
 	"github.com/spf13/pflag"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/console"
 )
 
 // runProduce is `kaas produce`.
 func runProduce(args, environ []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	stderr = printable.Lines(stderr)
 	f, err := parseProduce(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):

@@ -28,7 +28,7 @@ type produceFlags struct {
 func (f *produceFlags) set(environ []string) *pflag.FlagSet {
 	flags := newFlagSet(commandProduce)
 	flags.StringVar(&f.Topic, "topic", "", "write to topic `NAME`, which is made if there is none")
-	addCluster(flags, environ, &f.Servers, &f.ClientConfig)
+	f.ClientConfig = addCluster(flags, environ, &f.Servers)
 	flags.StringArrayVar(&f.properties, "property", nil, "read lines as `KEY=VALUE` says: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")
 	flags.StringArrayVar(&f.headers, "header", nil, "add the header `KEY=VALUE` to each record; may be repeated")
 	flags.DurationVar(&f.Patience, "timeout", defaultPatience, "give up when the cluster does not answer for `TIME`")

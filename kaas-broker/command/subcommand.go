@@ -54,8 +54,9 @@ func newFlagSet(word string) *pflag.FlagSet {
 	return flags
 }
 
-// addCluster adds the flags that say which Kafka to talk to.
-func addCluster(flags *pflag.FlagSet, environ []string, servers *[]string, clientConfig *string) {
+// addCluster adds the flags that say which Kafka to talk to, and returns the file of
+// --command-config.
+func addCluster(flags *pflag.FlagSet, environ []string, servers *[]string) *clientconfig.File {
 	server := defaultServer
 	for _, entry := range environ {
 		if value, is := strings.CutPrefix(entry, serverVariable+"="); is && value != "" {
@@ -64,12 +65,14 @@ func addCluster(flags *pflag.FlagSet, environ []string, servers *[]string, clien
 	}
 	flags.StringSliceVar(servers, "bootstrap-server", strings.Split(server, ","), "begin with the Kafka broker at `HOST:PORT`; also "+serverVariable)
 	flags.Lookup("bootstrap-server").DefValue = server // without the brackets of a list
-	flags.StringVar(clientConfig, "command-config", "", "connect as `FILE` says, which holds Kafka's client properties: security.protocol, ssl.*, sasl.*")
+	file := &clientconfig.File{Environ: environ}
+	flags.StringVar(&file.Path, "command-config", "", "connect as `FILE` says, which holds Kafka's client properties: security.protocol, ssl.*, sasl.*")
+	return file
 }
 
 // addAdministered is addCluster for subcommands of administrators.
 func addAdministered(flags *pflag.FlagSet, environ []string, cluster *clientconfig.Cluster) {
-	addCluster(flags, environ, &cluster.Servers, &cluster.ClientConfig)
+	cluster.ClientConfig = addCluster(flags, environ, &cluster.Servers)
 	flags.StringVar(&cluster.DataDir, "data-dir", "", "log in to kaas as an administrator, which its data in `DIR` allows, without a password")
 }
 

@@ -13,11 +13,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/users"
 )
 
 // runUsers is `kaas users`.
 func runUsers(args, environ []string, stdin io.Reader, stdout, stderr io.Writer) int {
+	terminal := stderr
+	stderr = printable.Lines(stderr)
 	f, err := parseUsers(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):
@@ -30,7 +33,7 @@ func runUsers(args, environ []string, stdin io.Reader, stdout, stderr io.Writer)
 	var result usersResult
 	switch f.verb {
 	case verbAdd, verbPassword:
-		result, err = f.setPassword(stdin, stderr)
+		result, err = f.setPassword(stdin, terminal)
 	case verbRemove:
 		result, err = f.ask(f.remove)
 	default:
@@ -90,9 +93,9 @@ func (f *usersFlags) checkUser(ctx context.Context, cluster *kgo.Client) (usersR
 	case err != nil:
 		return usersResult{}, err
 	case exists && f.verb == verbAdd:
-		return usersResult{}, fmt.Errorf("there is a user %s, and nothing was changed; kaas users password %s sets a new password, kaas apply and kafka-acls.sh change rights", f.user, f.user)
+		return usersResult{}, fmt.Errorf("there is a user %s, and nothing was changed; kaas users password %s sets a new password, kaas apply and kafka-acls.sh change rights", f.user, users.ShellWord(f.user))
 	case !exists && f.verb == verbPassword:
-		return usersResult{}, fmt.Errorf("there is no user %s; kaas users add %s makes one", f.user, f.user)
+		return usersResult{}, fmt.Errorf("there is no user %s; kaas users add %s makes one", f.user, users.ShellWord(f.user))
 	}
 	return usersResult{}, nil
 }

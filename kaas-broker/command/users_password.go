@@ -13,10 +13,15 @@ import (
 	"golang.org/x/term"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
-// passwordLimit bounds a password, in bytes.
-const passwordLimit = 1024
+// The limits of a password in UTF-8 and of its file in any encoding, in bytes.
+const (
+	passwordLimit     = 1024
+	passwordFileLimit = 8 << 10
+)
 
 // choosePassword takes the password out of a file, or asks for it, or makes one.
 func (f *usersFlags) choosePassword(stdin io.Reader, stderr io.Writer) (password auth.Secret, made bool, err error) {
@@ -33,34 +38,32 @@ func (f *usersFlags) choosePassword(stdin io.Reader, stderr io.Writer) (password
 	return auth.Secret(rand.Text()), true, nil
 }
 
-// readPassword reads the first line of a file, or of standard input for "-".
+// readPassword reads the one line of a file, or of standard input for "-".
 func readPassword(path string, stdin io.Reader) (auth.Secret, error) {
-	if path != "-" {
-		file, err := os.Open(path)
-		if err != nil {
-			return "", fmt.Errorf("--password-file: %w", err)
-		}
-		defer file.Close()
-		stdin = file
+	var data []byte
+	var err error
+	if path == "-" {
+		data, err = userfile.ReadAll(stdin, passwordFileLimit)
+	} else {
+		data, err = userfile.Read(path, passwordFileLimit)
 	}
-	text, err := io.ReadAll(io.LimitReader(stdin, passwordLimit+2)) // with the end of the line
 	if err != nil {
 		return "", fmt.Errorf("--password-file: %w", err)
 	}
-	password := bytes.TrimSuffix(bytes.TrimSuffix(text, []byte("\n")), []byte("\r"))
+	password, err := userfile.Password(data)
 	switch {
-	case len(password) == 0:
-		return "", fmt.Errorf("--password-file %s: it is empty", path)
-	case len(password) > passwordLimit || bytes.ContainsAny(password, "\r\n"):
+	case err != nil:
+		return "", fmt.Errorf("--password-file %s: %w", path, err)
+	case len(password) > passwordLimit:
 		return "", fmt.Errorf("--password-file %s: want one line of up to %d bytes", path, passwordLimit)
 	}
-	return auth.Secret(password), nil
+	return password, nil
 }
 
 // askPassword asks twice, without showing what is typed. The password is empty when a random one is
 // wanted.
 func askPassword(user string, terminal *os.File, prompt io.Writer) (auth.Secret, error) {
-	fmt.Fprintf(prompt, "Password for %s (only Enter for a random one): ", user)
+	fmt.Fprintf(prompt, "Password for %s (only Enter for a random one): ", printable.Text(user))
 	password, err := readHidden(terminal, prompt)
 	if err != nil || len(password) == 0 {
 		return "", err

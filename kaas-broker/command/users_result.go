@@ -1,13 +1,14 @@
 package command
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 )
 
 // usersResult is what `kaas users` prints. Its JSON is what programs read.
@@ -35,12 +36,12 @@ func (r *usersResult) show(f *usersFlags, out io.Writer) error {
 		if r.Users == nil {
 			r.Users = []userResult{}
 		}
-		encoder := json.NewEncoder(out)
+		encoder := json.NewEncoder(printable.JSON(out))
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(r)
 	case f.output == formatProperties:
-		text, err := clientconfig.ForUser(f.cluster.ClientConfig, f.user, string(r.password))
+		text, err := f.cluster.ClientConfig.ForUser(context.Background(), f.user, string(r.password))
 		if err == nil {
 			_, err = io.WriteString(out, text)
 		}
@@ -54,17 +55,17 @@ func (r *usersResult) show(f *usersFlags, out io.Writer) error {
 }
 
 func (r *usersResult) sentence(f *usersFlags) string {
-	user := r.Users[0]
-	text := f.user + " can log in now\n"
+	user, name := r.Users[0], printable.Text(f.user)
+	text := name + " can log in now\n"
 	switch {
 	case f.verb == verbRemove:
-		text = f.user + " is removed"
+		text = name + " is removed"
 		if len(user.Rules) > 0 {
 			text += ", and so are its rules:"
 		}
 		text += "\n"
 	case user.Password != "":
-		text = fmt.Sprintf("%s can log in now, with this password, which is shown only once:\n%s\n", f.user, user.Password)
+		text = fmt.Sprintf("%s can log in now, with this password, which is shown only once:\n%s\n", name, user.Password)
 	}
 	return text + lines("  ", user.Rules)
 }
@@ -72,7 +73,7 @@ func (r *usersResult) sentence(f *usersFlags) string {
 func lines(indent string, texts []string) string {
 	var all strings.Builder
 	for _, text := range texts {
-		all.WriteString(indent + text + "\n")
+		all.WriteString(indent + printable.Text(text) + "\n")
 	}
 	return all.String()
 }
@@ -84,7 +85,7 @@ func (r *usersResult) table(out io.Writer) error {
 		if len(user.Mechanisms) > 0 {
 			login = strings.Join(user.Mechanisms, ", ")
 		}
-		text.WriteString(user.Name + "  " + login + "\n" + lines("  ", user.Rules))
+		text.WriteString(printable.Text(user.Name) + "  " + login + "\n" + lines("  ", user.Rules))
 	}
 	if len(r.Users) == 0 {
 		text.WriteString("there are no users; kaas users add NAME makes one\n")

@@ -11,11 +11,13 @@ import (
 	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/logdirs"
 )
 
 // runVolumes is `kaas volumes`.
 func runVolumes(args, environ []string, _ io.Reader, stdout, stderr io.Writer) int {
+	stderr = printable.Lines(stderr)
 	f, err := parseVolumes(args, environ)
 	switch {
 	case errors.Is(err, pflag.ErrHelp):

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/logdirs"
 )
 
@@ -38,7 +39,7 @@ func newProgressDisplay(f *volumesFlags, out io.Writer) *progressDisplay {
 func (d *progressDisplay) show(p logdirs.Progress) {
 	switch {
 	case d.format == formatJSON:
-		_ = json.NewEncoder(d.out).Encode(p) // who reads no more ends the program with a signal
+		_ = json.NewEncoder(printable.JSON(d.out)).Encode(p) // who reads no more ends the program with a signal
 	case p.Partitions == 0 && len(p.Silent) == 0 && p.Obstacle == "": // it is about to end
 	case d.terminal:
 		d.begun = true
@@ -70,7 +71,7 @@ func (d *progressDisplay) end(succeeded bool) {
 		fmt.Fprint(d.out, "\r\x1b[K")
 	}
 	if succeeded {
-		fmt.Fprintln(d.out, d.done)
+		fmt.Fprintln(d.out, printable.Text(d.done))
 	}
 }
 
@@ -83,7 +84,7 @@ func progressText(p logdirs.Progress) string {
 		text += fmt.Sprintf("; no answer from brokers %v", p.Silent)
 	}
 	if p.Obstacle != "" {
-		text += "; " + p.Obstacle
+		text += "; " + printable.Text(p.Obstacle)
 	}
 	return text
 }

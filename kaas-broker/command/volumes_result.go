@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/logdirs"
 )
 
@@ -62,7 +63,7 @@ const shownMoves = 10
 func showVolumes(out io.Writer, format string, view *logdirs.View) error {
 	volumes := volumeResults(view)
 	if format == formatJSON {
-		encoder := json.NewEncoder(out)
+		encoder := json.NewEncoder(printable.JSON(out))
 		encoder.SetEscapeHTML(false)
 		encoder.SetIndent("", "  ")
 		return encoder.Encode(struct {
@@ -75,13 +76,14 @@ func showVolumes(out io.Writer, format string, view *logdirs.View) error {
 	fmt.Fprintln(table, "VOLUME\tPARTITIONS\tSIZE\tFREE\tTOTAL\tPATH\t")
 	for i := range volumes {
 		v := &volumes[i]
-		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", v.Name, v.Partitions, logdirs.Bytes(v.Bytes), known(v.FreeBytes), known(v.TotalBytes), v.Path, v.remarks())
+		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", printable.Text(v.Name), v.Partitions, logdirs.Bytes(v.Bytes), known(v.FreeBytes), known(v.TotalBytes),
+			printable.Text(v.Path), printable.Text(v.remarks()))
 	}
 	if err := table.Flush(); err != nil {
 		return err
 	}
 	for i := range volumes {
-		volumes[i].describeMoves(&text)
+		volumes[i].describeMoves(printable.Lines(&text))
 	}
 	if len(view.Silent) > 0 {
 		fmt.Fprintf(&text, "Brokers that did not answer, and whose partitions are missing here: %v\n", view.Silent)
@@ -116,7 +118,7 @@ func (v *volumeResult) remarks() string {
 	return strings.Join(words, ", ")
 }
 
-func (v *volumeResult) describeMoves(text *strings.Builder) {
+func (v *volumeResult) describeMoves(text io.Writer) {
 	for i, m := range v.Moves {
 		if i == shownMoves {
 			fmt.Fprintf(text, "and %d more from %s\n", len(v.Moves)-i, v.Name)

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"text/tabwriter"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/manifest"
 )
 
@@ -16,6 +17,7 @@ func (r *Result) Print(out, problems io.Writer) error {
 	if err := printChanges(out, r.Topics, r.Users); err != nil {
 		return err
 	}
+	problems = printable.Lines(problems)
 	for _, p := range r.Problems {
 		fmt.Fprintln(problems, p)
 	}
@@ -62,7 +64,7 @@ func printChanges(out io.Writer, topics []Change, users []UserChange) error {
 }
 
 func (c *Change) print(table io.Writer) {
-	fmt.Fprintf(table, "%s\t%s\n", c.Topic, c.outcome())
+	printRow(table, c.Topic, c.outcome())
 	if c.Partitions != nil {
 		fmt.Fprintf(table, "  partitions\t%s\n", c.Partitions)
 	}
@@ -71,15 +73,19 @@ func (c *Change) print(table io.Writer) {
 		if c.Action == Create {
 			value = orBrokers(s.To)
 		}
-		fmt.Fprintf(table, "  %s\t%s\n", s.Key, value)
+		printRow(table, "  "+s.Key, value)
 	}
 	printEach(table, "note", c.Notes)
 	printEach(table, "error", c.Errors)
 }
 
+func printRow(table io.Writer, name, text string) {
+	fmt.Fprintf(table, "%s\t%s\n", printable.Text(name), printable.Text(text))
+}
+
 func printEach(table io.Writer, name string, texts []string) {
 	for _, text := range texts {
-		fmt.Fprintf(table, "  %s\t%s\n", name, text)
+		printRow(table, "  "+name, text)
 	}
 }
 

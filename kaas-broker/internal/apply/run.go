@@ -4,6 +4,7 @@ import (
 	"context"
 	"io"
 
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/manifest"
 )
@@ -25,11 +26,22 @@ type Options struct {
 // it as a whole.
 func Run(ctx context.Context, o Options) Result {
 	result := Result{DryRun: o.DryRun, Topics: []Change{}}
-	objects, problems := manifest.Load(o.Paths, o.Input)
-	if result.Problems = problems; len(problems) > 0 {
+	type loaded struct {
+		objects  manifest.Objects
+		problems []manifest.Problem
+	}
+	read, err := userfile.Await(ctx, func() (l loaded, _ error) {
+		l.objects, l.problems = manifest.Load(o.Paths, o.Input)
+		return l, nil
+	})
+	if err != nil {
+		result.Error = "read manifests: " + err.Error()
 		return result
 	}
-	if err := result.run(ctx, o, objects); err != nil {
+	if result.Problems = read.problems; len(read.problems) > 0 {
+		return result
+	}
+	if err := result.run(ctx, o, read.objects); err != nil {
 		result.Error = err.Error()
 	}
 	return result

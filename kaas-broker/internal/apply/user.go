@@ -139,7 +139,7 @@ func number(value float64) *string {
 func (c *UserChange) lookForPassword(ctx context.Context, cluster kmsg.Requestor) error {
 	found, err := users.Passwords(ctx, cluster, c.name)
 	if err == nil && len(found) == 0 {
-		c.Notes = append(c.Notes, fmt.Sprintf("%s has no password yet, and manifests set none: kaas users add %s does", c.name, c.name))
+		c.Notes = append(c.Notes, fmt.Sprintf("%s has no password yet, and manifests set none: kaas users add %s does", c.name, users.ShellWord(c.name)))
 	}
 	return err
 }
@@ -156,11 +156,11 @@ func (c *UserChange) carryOut(ctx context.Context, cluster kmsg.Requestor) {
 }
 
 func (c *UserChange) print(table io.Writer) {
-	fmt.Fprintf(table, "%s\t%s\n", c.Principal, outcome(c.Action, c.Done, c.Errors, c.Place))
+	printRow(table, c.Principal, outcome(c.Action, c.Done, c.Errors, c.Place))
 	printEach(table, "new rule", c.Added)
 	printEach(table, "rule removed", c.Removed)
 	for _, s := range c.Quotas {
-		fmt.Fprintf(table, "  %s\t%s\n", s.Key, s)
+		printRow(table, "  "+s.Key, s.String())
 	}
 	printEach(table, "note", c.Notes)
 	printEach(table, "error", c.Errors)

@@ -24,7 +24,7 @@ func Advice(err error) string {
 	case errors.As(err, &closed), errors.As(err, &plaintext):
 		return "--command-config names a file whose security.protocol is that of the broker's listener: SSL, SASL_SSL or SASL_PLAINTEXT"
 	case errors.As(err, &stranger):
-		return "in the file for --command-config, ssl.truststore.location has to name the certificate of the authority that signed the broker's, and ssl.truststore.type to be PEM"
+		return "in the file for --command-config, ssl.truststore.location has to name a trust store or PEM file with the CA that signed the broker's certificate"
 	case errors.As(err, &otherHost):
 		return "name the broker in --bootstrap-server as its certificate does"
 	case errors.As(err, &alert) && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate"):

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,8 +20,8 @@ import (
 type Cluster struct {
 	// Servers are its bootstrap servers, each as HOST:PORT.
 	Servers []string
-	// ClientConfig is the file for Load.
-	ClientConfig string
+	// ClientConfig says how to connect.
+	ClientConfig *File
 	// DataDir is the data directory of a kaas, to log in as the owner of the data instead of as the
 	// file says; empty for somebody else's.
 	DataDir string
@@ -56,9 +57,9 @@ func (c Cluster) advice(err error) string {
 
 func (c Cluster) options(ctx context.Context) ([]kgo.Opt, error) {
 	if c.DataDir == "" {
-		return Load(c.ClientConfig)
+		return c.ClientConfig.Options(ctx)
 	}
-	p, err := read(c.ClientConfig)
+	file, err := c.ClientConfig.load(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -66,11 +67,7 @@ func (c Cluster) options(ctx context.Context) ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
-	options, err := p.withoutLogin().options()
-	if err != nil {
-		return nil, fmt.Errorf("%w: %s: %w", ErrRefused, c.ClientConfig, err)
-	}
-	return append(options, kgo.SASL(login...)), nil
+	return append(slices.Clone(file.encryption), kgo.SASL(login...)), nil
 }
 
 // startTime is how long a broker may listen before it has written who may log in.
@@ -91,14 +88,4 @@ func (c Cluster) ownerLogin(ctx context.Context) ([]sasl.Mechanism, error) {
 			return nil, err
 		}
 	}
-}
-
-// withoutLogin leaves only whether and how the connection is encrypted.
-func (p properties) withoutLogin() properties {
-	rest := make(properties, len(p))
-	for key, value := range p {
-		rest[key] = value
-	}
-	rest["security.protocol"] = strings.TrimPrefix(strings.ToUpper(p["security.protocol"]), "SASL_")
-	return rest
 }

@@ -1,36 +1,50 @@
 package clientconfig
 
 import (
+	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"unicode/utf16"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
 
-// ForUser returns the client properties with which a user logs in to the cluster that the file at
-// path is for. They hold the password.
-func ForUser(path, user, password string) (string, error) {
-	p, err := read(path)
+// ForUser returns the client properties with which a user authenticates to the cluster that the
+// file is for. They hold the password, and trust what the file trusts. References of config
+// providers are copied, not their values.
+func (f *File) ForUser(ctx context.Context, user, password string) (string, error) {
+	c, err := f.load(ctx)
 	if err != nil {
 		return "", err
 	}
 	var text strings.Builder
+	write := func(key, value string) {
+		fmt.Fprintf(&text, "%s=%s\n", strings.NewReplacer(" ", `\ `, "=", `\=`, ":", `\:`).Replace(escape(key)), escape(value))
+	}
 	protocol := "SASL_PLAINTEXT"
-	if strings.HasSuffix(strings.ToUpper(p["security.protocol"]), "SSL") {
+	if strings.HasSuffix(c.resolved.protocol(), "SSL") {
 		protocol = "SASL_SSL"
 	}
-	quoted := strings.NewReplacer(`\`, `\\`, `"`, `\"`)
-	for _, entry := range [][2]string{
-		{"security.protocol", protocol},
-		{"ssl.truststore.type", p["ssl.truststore.type"]},
-		{"ssl.truststore.location", p["ssl.truststore.location"]},
-		{"sasl.mechanism", "SCRAM-SHA-512"},
-		{"sasl.jaas.config", fmt.Sprintf(`org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";`,
-			quoted.Replace(user), quoted.Replace(password))},
+	write("security.protocol", protocol)
+	for _, key := range []string{
+		"ssl.truststore.type", "ssl.truststore.location", "ssl.truststore.password", "ssl.truststore.certificates", keyHostnameCheck,
 	} {
-		if entry[1] != "" {
-			fmt.Fprintf(&text, "%s=%s\n", entry[0], escape(entry[1]))
+		if value, set := c.written[key]; set && (value != "" || key == keyHostnameCheck) {
+			write(key, strings.TrimSpace(value))
 		}
 	}
+	if strings.Contains(text.String(), "${") {
+		for _, key := range slices.Sorted(maps.Keys(c.written)) {
+			if properties.IsProviderKey(key) {
+				write(key, strings.TrimSpace(c.written[key]))
+			}
+		}
+	}
+	write("sasl.mechanism", "SCRAM-SHA-512")
+	write("sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required username="+quoteJAAS(user)+
+		" password="+quoteJAAS(password)+";")
 	return text.String(), nil
 }
 
@@ -41,6 +55,8 @@ func escape(value string) string {
 		switch {
 		case character == '\\':
 			text.WriteString(`\\`)
+		case character == '\n':
+			text.WriteString(`\n`)
 		case character < ' ' || character > '~':
 			for _, unit := range utf16.Encode([]rune{character}) {
 				fmt.Fprintf(&text, `\u%04x`, unit)

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"fmt"
 	"time"
 
@@ -13,9 +14,8 @@ import (
 type Cluster struct {
 	// Servers are its bootstrap servers, each as HOST:PORT.
 	Servers []string
-	// ClientConfig is a file of Kafka's client properties that say how to reach them; empty for
-	// plaintext.
-	ClientConfig string
+	// ClientConfig says how to reach them; nil for plaintext.
+	ClientConfig *clientconfig.File
 	// Patience is how long it may take to answer, whatever is wrong with it. It must be above 0.
 	Patience time.Duration
 	// Notice is told what is waited for, when that takes longer than usual.
@@ -29,8 +29,8 @@ type connection struct {
 	cluster Cluster
 }
 
-func (c Cluster) connect(options ...kgo.Opt) (*connection, error) {
-	secured, err := clientconfig.Load(c.ClientConfig)
+func (c Cluster) connect(ctx context.Context, options ...kgo.Opt) (*connection, error) {
+	secured, err := c.ClientConfig.Options(ctx)
 	if err != nil {
 		return nil, err
 	}

@@ -38,7 +38,7 @@ type Consumption struct {
 
 // Consume prints records until one of the bounds is reached or ctx ends, and returns how many.
 func Consume(ctx context.Context, c *Consumption) (count int, err error) {
-	scout, err := c.connect()
+	scout, err := c.connect(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -51,7 +51,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 		return 0, fmt.Errorf("topic %s has no partition %d: its %d are counted from 0", c.Topic, c.Partition, partitions)
 	}
 	r := reader{consumption: c, scout: scout}
-	if r.connection, err = c.connect(c.options()...); err != nil {
+	if r.connection, err = c.connect(ctx, c.options()...); err != nil {
 		return 0, err
 	}
 	defer r.leave(ctx)

@@ -11,12 +11,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Lines are the lines of a text, without their ends. An error is the last element.
+// maxLineBytes is the default of max.request.size in Java's producer.
+const maxLineBytes = 1 << 20
+
+// Lines are the lines of a text, without their ends and without a byte order mark. An error is the
+// last element.
 func Lines(text io.Reader) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		reader := bufio.NewReaderSize(text, 64<<10)
-		for {
-			line, err := reader.ReadBytes('\n')
+		const bufferBytes = 64 << 10
+		reader := bufio.NewReaderSize(withoutMark(bufio.NewReaderSize(text, bufferBytes)), bufferBytes)
+		for number := 1; ; number++ {
+			line, err := readLine(reader, number)
 			if err != nil && !errors.Is(err, io.EOF) {
 				yield(nil, err)
 				return
@@ -28,6 +33,18 @@ func Lines(text io.Reader) iter.Seq2[[]byte, error] {
 			if !yield(line, nil) || err != nil {
 				return
 			}
+		}
+	}
+}
+
+func readLine(reader *bufio.Reader, number int) (line []byte, err error) {
+	for {
+		part, err := reader.ReadSlice('\n')
+		if line = append(line, part...); len(line) > maxLineBytes {
+			return nil, fmt.Errorf("line %d is longer than the limit of %d MiB", number, maxLineBytes>>20)
+		}
+		if !errors.Is(err, bufio.ErrBufferFull) {
+			return line, err
 		}
 	}
 }
@@ -51,7 +68,7 @@ func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
 	}
 	key, value, is := bytes.Cut(line, []byte(p.KeySeparator))
 	if !is {
-		return nil, fmt.Errorf("line %d has no %q between key and value: %q", n, p.KeySeparator, line)
+		return nil, fmt.Errorf("line %d has no %q between key and value: %.200q", n, p.KeySeparator, line)
 	}
 	record.Key, record.Value = key, value
 	return record, nil

@@ -19,6 +19,9 @@ var ErrInterrupted = errors.New("interrupted")
 // errSilent means that records wait for their acknowledgement longer than Cluster.Patience.
 var errSilent = errors.New("the brokers acknowledge nothing")
 
+// maxBufferedBytes is the default of buffer.memory in Java's producer.
+const maxBufferedBytes = 32 << 20
+
 // Production is what to write, and where.
 type Production struct {
 	Cluster
@@ -36,7 +39,8 @@ type Production struct {
 // all replicas (acks=all). When ctx ends, it writes what has been read so far and returns
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
-	c, err := p.connect(kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()))
+	c, err := p.connect(ctx, kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.MaxBufferedBytes(maxBufferedBytes))
 	if err != nil {
 		return 0, err
 	}
