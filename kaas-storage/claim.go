@@ -17,6 +17,8 @@ type claim struct {
 	dir   vfs.Dir
 	epoch Epoch
 	held  vfs.Claim
+	// unnoticed decides whether a takeover goes on after ErrRemovalUnnoticed. Without it, it ends.
+	unnoticed func(error) error
 }
 
 // check is the fence check. nil: nobody had removed the claim when the file system answered.
@@ -207,9 +209,12 @@ func (c *claim) removeLower(names *partitionNames) error {
 		if number >= c.epoch.claim() {
 			continue
 		}
-		err := c.dir.Rmdir(claimName(number))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return &StorageError{Op: "remove claim", Path: c.dir.Path(), Err: err}
+		err := RemoveClaim(c.dir, claimName(number))
+		if errors.Is(err, ErrRemovalUnnoticed) && c.unnoticed != nil {
+			err = c.unnoticed(err)
+		}
+		if err != nil {
+			return err
 		}
 	}
 	if err := c.dir.Sync(); err != nil {

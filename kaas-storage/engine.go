@@ -135,12 +135,13 @@ type TakeOptions struct {
 //
 // Errors: *MovedError (it lies elsewhere and is to be taken there); ErrNoManifest, ErrDeleted,
 // ErrFutureVersion, *CorruptionError (all final until somebody acts); ErrFenced (another taker was
-// faster: read the assignment again); *StorageError and what ctx says (worth a retry).
+// faster: read the assignment again); ErrNotFencing (the volume is unsafe, see
+// Volume.FencingError); *StorageError and what ctx says (worth a retry).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
-	dir := newPartitionDir(directory)
 	if o.Volume == nil {
 		o.Volume = e.unnamed
 	}
+	dir := newPartitionDir(o.Volume.guard(directory))
 	var t *takeover
 	began := time.Now()
 	err := e.blocking(ctx, o.Volume, func() error {
@@ -168,6 +169,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	if err := e.adopt(p, t.garbage); err != nil {
 		return nil, err
 	}
+	e.warnIfNotFencing(o.Volume)
 	e.metrics.takeover(ctx, time.Since(began))
 	if t.tail.ignored > 0 {
 		p.log.Warn().Ctx(ctx).Int64("bytes", t.tail.ignored).Int64("log_end", t.tail.end).

@@ -52,6 +52,9 @@ var (
 	// ErrNotFencing: on this file system the owner of a log would not notice that another has taken
 	// over. Nothing is kept on it.
 	ErrNotFencing = errors.New("this file system cannot fence")
+	// ErrRemovalUnnoticed: a new leader has removed a claim, and the claim still passes its check, so
+	// the old leader would go on acknowledging. It matches ErrNotFencing too.
+	ErrRemovalUnnoticed = fmt.Errorf("%w: a removed claim still passes its check", ErrNotFencing)
 )
 
 // isGone reports that a name is not there, or that the directory it was in is not: for the latter

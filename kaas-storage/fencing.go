@@ -23,7 +23,7 @@ const probeLifetime = time.Hour
 // once, and that whoever holds it learns of its removal. It returns ErrNotFencing where that is not
 // so, a *StorageError where it could not be tried or what it made could not be removed, both where
 // both hold, and nil otherwise. One process cannot see whether a removal on another machine is
-// noticed, too; the program kaas-log tries that.
+// noticed, too; package storagecheck tries that.
 //
 // Four questions: mkdir is the atomic step; a probe that a crash leaves behind is removed by
 // whoever comes an hour later; nothing is written in its name, so that nobody need be fenced; and
@@ -73,7 +73,7 @@ func probe(dir vfs.Dir, name string) error {
 	defer held.Close()
 	if err := lookLinked(held); err != nil {
 		if errors.Is(err, vfs.ErrUnlinked) {
-			return notFencing(dir, "a directory that is there looks removed to whoever holds it")
+			return notFencing(dir, "a directory that exists fails the claim check ("+err.Error()+")")
 		}
 		return &StorageError{Op: "check probe", Path: dir.Path(), Err: err}
 	}
@@ -103,8 +103,8 @@ func lookLinked(held vfs.Claim) error {
 
 func notFencing(dir vfs.Dir, what string) error {
 	return fmt.Errorf("%s: %w: %s. Two brokers could acknowledge records to one log, and one of them would lose its own. "+
-		"Use a local file system (ext4, xfs, tmpfs) or NFS 4.1 and later, mounted by the kernel; "+
-		"what is mounted through FUSE, such as object stores, often cannot do it", dir.Path(), ErrNotFencing, what)
+		"Use a local file system (ext4, xfs, tmpfs), NFS 4.1 and later, CephFS, GlusterFS, JuiceFS or MooseFS; "+
+		"see docs/file-systems.md", dir.Path(), ErrNotFencing, what)
 }
 
 // removeOldProbes compares times of one clock, the file system's.

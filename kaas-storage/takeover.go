@@ -39,6 +39,7 @@ func takeOver(dir vfs.Dir, o TakeOptions) (*takeover, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.unnoticed = o.Volume.noteNotFencing
 	t := &takeover{claim: c}
 	if err := t.begin(dir, o); err != nil {
 		t.close()

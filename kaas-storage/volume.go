@@ -47,6 +47,9 @@ type VolumeOptions struct {
 	// larger counts. What is in flight has room of its own in any case.
 	MinFree        int64
 	MinFreePercent int
+	// AllowUnsafe uses a volume that does not fence, at the risk of losing acknowledged records. The
+	// engine logs the failure, and Volume.FencingError returns it.
+	AllowUnsafe bool
 }
 
 // Volume is an opened file system root that holds partitions: its identity, its room, and the bound
@@ -68,7 +71,8 @@ type Volume struct {
 
 	compactions compactions
 
-	fences     atomic.Bool // CheckFencing has succeeded
+	fencing fencingState
+
 	refreshing atomic.Bool // the engine is looking at it
 	toldFull   atomic.Bool // what the log said last
 	toldBroken time.Time   // when the log said last that it does not answer; of whoever refreshes
@@ -95,7 +99,7 @@ func newVolume(filesystem vfs.FS, id string, slots int) *Volume {
 	v.compactions = newCompactions()
 	v.room.Store(math.MaxInt64 / 2)
 	v.usage.Store(&vfs.Usage{})
-	v.fences.Store(filesystem == nil)
+	v.fencing.probed.Store(filesystem == nil)
 	return v
 }
 
@@ -115,6 +119,7 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	}
 	v := newVolume(filesystem, o.ID, o.Slots)
 	v.reserve, v.relieve, v.minFree, v.percent = o.Reserve, o.Relieve, o.MinFree, o.MinFreePercent
+	v.fencing.allowUnsafe = o.AllowUnsafe
 	// On a full volume takeovers try it: they need a directory, too.
 	if err := v.checkFencing(); err != nil && (errors.Is(err, ErrNotFencing) || !isFull(err)) {
 		return nil, err
@@ -131,23 +136,6 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 		return nil, &StorageError{Op: "write reserve file", Path: root.Path(), Err: err}
 	}
 	return v, v.Refresh()
-}
-
-// checkFencing tries it once for as long as the volume is open.
-func (v *Volume) checkFencing() error {
-	if v.fences.Load() {
-		return nil
-	}
-	root, err := v.fs.OpenDir(".")
-	if err != nil {
-		return &StorageError{Op: "open volume", Path: ".", Err: err}
-	}
-	defer root.Close()
-	if err := CheckFencing(root); err != nil {
-		return err
-	}
-	v.fences.Store(true)
-	return nil
 }
 
 // CheckStamp tells whether filesystem is the volume that o names, as OpenVolume does, and changes
@@ -219,7 +207,8 @@ func writeStamp(root vfs.Dir, o VolumeOptions) error {
 	return nil
 }
 
-// FS returns the file system that the volume is the root of.
+// FS returns the file system that the volume is the root of. Prefer OpenDir wherever a missing name
+// means something.
 func (v *Volume) FS() vfs.FS { return v.fs }
 
 // ID returns the volume's name in its cluster.
@@ -323,10 +312,10 @@ func (v *Volume) noteFull() error {
 func (v *Volume) Refresh() error {
 	usage, err := v.fs.Usage()
 	if err != nil {
-		return &StorageError{Op: "measure free space", Path: ".", Err: err}
+		return &StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
 	}
 	v.usage.Store(&usage)
-	v.room.Store(max(usage.Free-v.floor(), 0))
+	v.room.Store(max(usage.Free, v.floor()) - v.floor())
 	switch {
 	case usage.Free < v.margin():
 		return v.noteFull()
@@ -353,12 +342,20 @@ func (v *Volume) margin() int64 { return max(v.reserve/2, minMargin) }
 
 // floor is the free space in bytes below which appends stop.
 func (v *Volume) floor() int64 {
-	return max(v.margin(), v.minFree, v.usage.Load().Total/100*int64(v.percent))
+	return max(v.margin(), v.minFree, v.usage.Load().Total/100*int64(min(v.percent, 100)))
 }
 
 // reopensAt is the free space in bytes from which a full volume takes appends again: more than
 // where they stop, so that it does not flap.
-func (v *Volume) reopensAt() int64 { return v.reserve + v.margin() + v.floor() }
+func (v *Volume) reopensAt() int64 { return addBytes(addBytes(v.reserve, v.margin()), v.floor()) }
+
+// addBytes adds two amounts of bytes, and saturates.
+func addBytes(a, b int64) int64 {
+	if b > 0 && a > math.MaxInt64-b {
+		return math.MaxInt64
+	}
+	return a + b
+}
 
 // restoreReserve writes the reserve file anew. Nobody reads it; it may be torn, shared or missing
 // without harm.

@@ -22,14 +22,14 @@ type claim struct {
 
 // Claim takes the directory over from whoever holds it. It returns ErrFenced when another process
 // is taking it at the same time with a higher epoch: of two, the later one wins. A second call
-// takes a higher epoch.
+// takes a higher epoch. storage.ErrRemovalUnnoticed means that the file system does not fence.
 //
 // Atomic? Making the claim's directory is. Idempotent? Yes: the next attempt takes a higher epoch
 // and removes what this one left. One writer? Any number of takers; one claim is left. Name as
 // identity? No: the claim is held by a handle, and a directory of the same name made later is not
 // the same one.
 func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
-	taken, err := takeClaim(ctx, d.root)
+	taken, err := takeClaim(ctx, d.root, d.removeClaim)
 	if err != nil {
 		return 0, err
 	}
@@ -42,7 +42,10 @@ func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
 	return taken.epoch, nil
 }
 
-func takeClaim(ctx context.Context, dir vfs.Dir) (*claim, error) {
+// claimRemover is storage.RemoveClaim, or a variant of it.
+type claimRemover func(dir vfs.Dir, name string) error
+
+func takeClaim(ctx context.Context, dir vfs.Dir, remove claimRemover) (*claim, error) {
 	names := numbers{dir: dir, format: claimFormat}
 	epoch, err := names.takeNext()
 	if err != nil {
@@ -54,7 +57,7 @@ func takeClaim(ctx context.Context, dir vfs.Dir) (*claim, error) {
 	} else if err != nil {
 		return nil, fmt.Errorf("hold claim on cluster directory: %w", err)
 	}
-	if err := evict(ctx, names, epoch); err != nil {
+	if err := evict(ctx, names, epoch, remove); err != nil {
 		_ = held.Close()
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
 	}
@@ -69,7 +72,7 @@ func takeClaim(ctx context.Context, dir vfs.Dir) (*claim, error) {
 
 // evict removes every lower claim until one's own is the only one and the highest, and gives way
 // only to a higher one.
-func evict(ctx context.Context, names numbers, own int64) error {
+func evict(ctx context.Context, names numbers, own int64, remove claimRemover) error {
 	for {
 		if err := ctx.Err(); err != nil {
 			return err
@@ -85,8 +88,7 @@ func evict(ctx context.Context, names numbers, own int64) error {
 			}
 			if number < own {
 				lower++
-				err := names.dir.Rmdir(names.format.name(number))
-				if err != nil && !errors.Is(err, fs.ErrNotExist) {
+				if err := remove(names.dir, names.format.name(number)); err != nil {
 					return fmt.Errorf("remove earlier claim: %w", err)
 				}
 			}
@@ -99,6 +101,15 @@ func evict(ctx context.Context, names numbers, own int64) error {
 			return fmt.Errorf("sync removed claims: %w", err)
 		}
 	}
+}
+
+func (d *Dir) removeClaim(dir vfs.Dir, name string) error {
+	err := storage.RemoveClaim(dir, name)
+	if d.allowUnsafe && errors.Is(err, storage.ErrRemovalUnnoticed) {
+		d.logger.Error().Err(err).Msg("cluster directory does not fence, and is used because unsafe storage is allowed")
+		return nil
+	}
+	return err
 }
 
 // Claimed returns the highest epoch of all claims in the directory, whoever made them, and false
@@ -138,8 +149,8 @@ func checkHeld(held vfs.Claim) error {
 }
 
 // Watch checks the claim about every second. It returns ErrFenced when another process has taken
-// over, ErrNotClaimed without a claim, and nil when ctx ends. A check that could not be made is
-// logged and made again: it says nothing about the claim.
+// over, ErrNotClaimed without a claim, vfs.ErrMountLost on a dead mount, and nil when ctx ends. Any
+// other check that could not be made is logged and made again: it says nothing about the claim.
 func (d *Dir) Watch(ctx context.Context) error {
 	ticker := time.NewTicker(d.interval)
 	defer ticker.Stop()
@@ -150,7 +161,7 @@ func (d *Dir) Watch(ctx context.Context) error {
 		case <-ticker.C:
 		}
 		err := d.CheckClaim()
-		if errors.Is(err, ErrFenced) || errors.Is(err, ErrNotClaimed) {
+		if errors.Is(err, ErrFenced) || errors.Is(err, ErrNotClaimed) || errors.Is(err, vfs.ErrMountLost) {
 			return err
 		}
 		if err != nil {

@@ -29,6 +29,8 @@ type Options struct {
 	MustExist bool
 	// CheckInterval is the time between two checks of Watch; 0 means one second.
 	CheckInterval time.Duration
+	// AllowUnsafe lets Claim succeed, with an error in the log, after storage.ErrRemovalUnnoticed.
+	AllowUnsafe bool
 	// Logger hears of checks that could not be made and of leftovers that could not be removed.
 	Logger zerolog.Logger
 }
@@ -37,6 +39,8 @@ type Options struct {
 type Dir struct {
 	fs           vfs.FS
 	root         vfs.Dir
+	unguarded    vfs.Dir // the same handle as root
+	allowUnsafe  bool
 	floor        numbers
 	producers    numbers
 	incarnations numbers
@@ -63,7 +67,7 @@ func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 	if o.CheckInterval <= 0 {
 		o.CheckInterval = time.Second
 	}
-	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger}
+	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger, allowUnsafe: o.AllowUnsafe}
 	if err := d.open(ctx, o); err != nil {
 		_ = d.Close()
 		return nil, fmt.Errorf("open: %w", err) // callers know the path of a directory that may be a root here
@@ -93,14 +97,23 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 		return err
 	}
 	d.incarnations.format = incarnationFormat
+	d.unguarded = d.root
+	for _, dir := range []*vfs.Dir{&d.root, &d.floor.dir, &d.producers.dir, &d.incarnations.dir} {
+		*dir = vfs.Guard(*dir, d.CheckMounted)
+	}
 	return nil
 }
+
+// CheckMounted returns nil while the cluster directory can be reached, vfs.ErrMountLost if its mount
+// is dead, and another error if that is unknown. It asks the file server.
+func (d *Dir) CheckMounted() error { return vfs.CheckMounted(d.unguarded, IdentityName) }
 
 // ClusterID is the cluster's id: 22 characters, a UUID in URL-safe base64 without padding, as
 // Kafka's.
 func (d *Dir) ClusterID() string { return d.clusterID }
 
 // Root is the opened directory itself, for others who keep files in it. It is closed by Close.
+// On a dead mount it returns vfs.ErrMountLost, never fs.ErrNotExist.
 func (d *Dir) Root() vfs.Dir { return d.root }
 
 // Close releases all handles. The claim's name stays: the highest epoch of a directory never

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"time"
 
+	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -162,7 +163,7 @@ func (m *move) revert(ctx context.Context) error {
 
 // withClaim claims root and runs work, which calls check before each change.
 func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func() error) error) error {
-	own, err := takeClaim(ctx, root)
+	own, err := takeClaim(ctx, root, storage.RemoveClaim)
 	if err != nil {
 		return err
 	}
@@ -193,7 +194,7 @@ func takeClaimsBelow(ctx context.Context, root vfs.Dir) error {
 			if highest < 0 {
 				return takeClaimsBelow(ctx, dir)
 			}
-			taken, err := takeClaim(ctx, dir)
+			taken, err := takeClaim(ctx, dir, storage.RemoveClaim)
 			if err != nil {
 				return err
 			}

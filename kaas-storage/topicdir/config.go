@@ -35,7 +35,7 @@ func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 	if err != nil {
 		return fmt.Errorf("encode configuration of topic %s: %w", t.Name, err)
 	}
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if err != nil {
 		return fmt.Errorf("write configuration of topic %s: %w", t.Name, err)
 	}
@@ -49,7 +49,7 @@ func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 // ReadConfig returns the configurations set on a topic. The error wraps fs.ErrNotExist when none
 // were ever written, storage.ErrFutureVersion, or a *storage.CorruptionError.
 func ReadConfig(v *storage.Volume, t Topic) (map[string]string, error) {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if err != nil {
 		return nil, fmt.Errorf("read configuration of topic %s: %w", t.Name, err)
 	}

@@ -66,7 +66,7 @@ func listCopies(dir vfs.Dir) ([]Copy, error) {
 
 // Copies lists the directories that the partitions of a topic have on a volume, in order.
 func Copies(v *storage.Volume, t Topic) ([]Copy, error) {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil, nil
 	}
@@ -121,7 +121,7 @@ func DestroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 }
 
 func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil
 	}

@@ -28,7 +28,7 @@ const epochMargin = 8
 // HighestEpoch is the highest leader epoch that any partition of the topic has had on a volume,
 // storage.NoEpoch if the topic has no directories there.
 func HighestEpoch(ctx context.Context, v *storage.Volume, t Topic) (storage.Epoch, error) {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return storage.NoEpoch, nil
 	}
@@ -77,7 +77,7 @@ func Delete(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.
 }
 
 func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.Epoch) error) error {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil
 	}
@@ -147,7 +147,7 @@ func removeFiles(dir vfs.Dir) error {
 // deleteLevels removes the directory of the id and, when no other topic has or had the name, that
 // of the name.
 func deleteLevels(v *storage.Volume, t Topic) error {
-	named, err := v.FS().OpenDir(t.parent())
+	named, err := v.OpenDir(t.parent())
 	if isMissing(err) {
 		return nil
 	}
@@ -158,7 +158,7 @@ func deleteLevels(v *storage.Volume, t Topic) error {
 	if err := removeLevel(named, t.ID.String()); err != nil {
 		return err
 	}
-	root, err := v.FS().OpenDir(".")
+	root, err := v.OpenDir(".")
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storag
 	if len(copyOf) > 1 {
 		return nil, fmt.Errorf("open partition %s-%d: got %d epochs, want at most one", t.Name, partition, len(copyOf))
 	}
-	dir, err := v.FS().OpenDir(t.path() + "/" + Copy{partition, cmp.Or(copyOf...)}.name())
+	dir, err := v.OpenDir(t.path() + "/" + Copy{partition, cmp.Or(copyOf...)}.name())
 	if err != nil {
 		return nil, fmt.Errorf("open partition %s-%d: %w", t.Name, partition, err)
 	}
@@ -47,7 +47,7 @@ func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storag
 // highest number, 0 if the topic has no directory. Some may be missing or unfinished; what a topic
 // has by right is for its owner to record.
 func Partitions(v *storage.Volume, t Topic) (int32, error) {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return 0, nil
 	}
@@ -91,7 +91,7 @@ func Find(v *storage.Volume) (string, error) {
 
 // directories lists those in a directory of the volume.
 func directories(v *storage.Volume, path string) ([]string, error) {
-	dir, err := v.FS().OpenDir(path)
+	dir, err := v.OpenDir(path)
 	if isMissing(err) || errors.Is(err, fs.ErrPermission) {
 		return nil, nil // a directory that this process may not read is not its own
 	}

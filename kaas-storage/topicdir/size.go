@@ -23,7 +23,7 @@ func Size(ctx context.Context, v *storage.Volume, t Topic) (int64, error) {
 // Sizes is how many bytes the files of each directory have that the partitions of a topic have on a
 // volume. It asks for each file: do not call it often.
 func Sizes(ctx context.Context, v *storage.Volume, t Topic) (map[Copy]int64, error) {
-	dir, err := v.FS().OpenDir(t.path())
+	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil, nil
 	}

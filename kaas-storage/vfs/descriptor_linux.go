@@ -18,6 +18,7 @@ type descriptor struct {
 	file  *os.File
 	raw   syscall.RawConn
 	path  string
+	mount *osMount
 	spare atomic.Pointer[systemCall] // for the next use: every commit makes some
 }
 
@@ -41,14 +42,14 @@ func newSystemCall() *systemCall {
 	return s
 }
 
-func newDescriptor(fd int, path string) (*descriptor, error) {
+func newDescriptor(fd int, path string, mount *osMount) (*descriptor, error) {
 	file := os.NewFile(uintptr(fd), path)
 	raw, err := file.SyscallConn()
 	if err != nil {
 		file.Close()
 		return nil, err
 	}
-	return &descriptor{file: file, raw: raw, path: path}, nil
+	return &descriptor{file: file, raw: raw, path: path, mount: mount}, nil
 }
 
 // use runs a system call, again as long as a signal interrupts it, and wraps
@@ -86,7 +87,29 @@ func (d *descriptor) openAt(operation, name string, flags int, mode uint32) (*de
 	if err != nil {
 		return nil, err
 	}
-	return newDescriptor(opened, path.Join(d.path, name))
+	return newDescriptor(opened, path.Join(d.path, name), d.mount)
+}
+
+// openWithoutDelegation is openAt for a file on NFSv4. With O_DIRECT the client asks the server for
+// no delegation, which would block other machines for a whole lease if this one died. The flag is
+// cleared at once, so reads and writes use the page cache as usual.
+func (d *descriptor) openWithoutDelegation(operation, name string, flags int, mode uint32) (*descriptor, error) {
+	file, err := d.openAt(operation, name, flags|unix.O_DIRECT, mode)
+	if errors.Is(err, unix.EINVAL) && flags&unix.O_CREAT == 0 {
+		return d.openAt(operation, name, flags, mode) // not a regular file
+	}
+	if err != nil {
+		return nil, err
+	}
+	err = file.use(operation, "", func(fd int) error {
+		_, err := unix.FcntlInt(uintptr(fd), unix.F_SETFL, 0)
+		return err
+	})
+	if err != nil {
+		file.close()
+		return nil, err
+	}
+	return file, nil
 }
 
 // stat asks for attributes: of the descriptor itself when the name is empty.

@@ -5,7 +5,7 @@
 // directories, held directories whose removal can be noticed ([Claim]),
 // data syncs and directory syncs. Nothing here knows what a log is.
 //
-// There are four file systems:
+// There are five file systems:
 //
 //   - [OS] is the real one, on Linux.
 //   - [Mem] keeps everything in memory, within a budget of bytes.
@@ -13,8 +13,15 @@
 //     may fail it, shorten it or hold it.
 //   - [Crash] is a memory file system that knows what has been synced and can
 //     show what a power cut leaves behind.
+//   - [Stale] wraps another one and hides the removal of a claim, as the clients
+//     of some shared file systems do.
 //
 // All of them pass the conformance tests in package vfstest.
+//
+// # Claim checks
+//
+// The calls that notice a removal on another machine depend on the file system.
+// [OS] reads the [Mount] from mountinfo and chooses a [ClaimCheck] for it.
 //
 // # Life cycle
 //

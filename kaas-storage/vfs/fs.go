@@ -71,7 +71,7 @@ type Entry struct {
 	ModTime time.Time
 }
 
-// Usage is the space of a file system, in bytes.
+// Usage is the space of a file system, in bytes. Larger amounts are given as math.MaxInt64.
 type Usage struct {
 	Total int64
 	// Free is what this process's user may still write.

@@ -1,6 +1,8 @@
 package vfs
 
 import (
+	"math"
+	"math/bits"
 	"path/filepath"
 
 	"golang.org/x/sys/unix"
@@ -18,7 +20,16 @@ type osFS struct {
 // Sync of a file is fdatasync, of a directory fsync. After a removal of an
 // opened directory a network file system may answer syscall.ESTALE where a
 // local one answers fs.ErrNotExist; only Claim.Check treats both alike.
-func OS(root string) (FS, error) {
+//
+// Claims get the check that the mount needs; see Mount.NeededCheck and Describe.
+func OS(root string) (FS, error) { return OSWithCheck(root, CheckAuto) }
+
+// OSWithCheck is OS with a forced claim check. A weaker one than the mount needs can lose records.
+func OSWithCheck(root string, check ClaimCheck) (FS, error) {
+	return openOS(root, check, mountinfoPath)
+}
+
+func openOS(root string, check ClaimCheck, mountinfo string) (FS, error) {
 	root = filepath.Clean(root)
 	fd, err := retry(func() (int, error) {
 		return unix.Open(root, unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
@@ -26,12 +37,21 @@ func OS(root string) (FS, error) {
 	if err != nil {
 		return nil, pathError("open", root, "", err)
 	}
-	handle, err := newDescriptor(fd, root)
+	handle, err := newDescriptor(fd, root, nil)
 	if err != nil {
 		return nil, err
 	}
+	key, err := handle.mountKey("open")
+	if err != nil {
+		handle.close()
+		return nil, err
+	}
+	handle.mount = describeMount(key, check, mountinfo)
 	return &osFS{root: handle}, nil
 }
+
+// Description returns the root's mount and claim check.
+func (f *osFS) Description() Description { return f.root.mount.Description }
 
 // OpenDir implements FS. Each level is opened relative to the one above, so
 // that a link anywhere in the path is refused.
@@ -65,11 +85,24 @@ func (f *osFS) Usage() (Usage, error) {
 	if err != nil {
 		return Usage{}, err
 	}
-	block := int64(stat.Frsize) //nolint:unconvert // narrower on some architectures
+	return usageOf(&stat), nil
+}
+
+func usageOf(stat *unix.Statfs_t) Usage {
+	block := uint64(stat.Frsize)
 	if block == 0 {
-		block = int64(stat.Bsize) //nolint:unconvert // as above
+		block = uint64(stat.Bsize)
 	}
-	return Usage{Total: int64(stat.Blocks) * block, Free: int64(stat.Bavail) * block}, nil
+	return Usage{Total: bytesOf(stat.Blocks, block), Free: bytesOf(stat.Bavail, block)}
+}
+
+// bytesOf saturates: elastic file systems such as Amazon EFS report 2^63 bytes.
+func bytesOf(blocks, size uint64) int64 {
+	high, low := bits.Mul64(blocks, size)
+	if high != 0 || low > math.MaxInt64 {
+		return math.MaxInt64
+	}
+	return int64(low)
 }
 
 // Close implements FS.

@@ -10,6 +10,9 @@ func OS(root string) (FS, error) {
 	return nil, pathError("open", root, "", unsupportedError{system: runtime.GOOS})
 }
 
+// OSWithCheck answers ErrUnsupported, as OS does.
+func OSWithCheck(root string, _ ClaimCheck) (FS, error) { return OS(root) }
+
 type unsupportedError struct{ system string }
 
 func (e unsupportedError) Error() string {

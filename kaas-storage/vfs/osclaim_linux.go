@@ -29,21 +29,51 @@ func newForcedStat() *forcedStat {
 	return f
 }
 
-// Check makes one round trip to the server.
-func (c *osClaim) Check() error {
+// Description returns the claim's mount and check.
+func (c *osClaim) Description() Description { return c.handle.mount.Description }
+
+// Check implements Claim.
+func (c *osClaim) Check() error { return c.handle.mount.Check.run(c, c.handle.path) }
+
+func (c *osClaim) statx() (links uint32, err error) {
 	forced := c.spare.Swap(nil)
 	if forced == nil {
 		forced = newForcedStat()
 	}
-	err := c.handle.use("check", "", forced.call)
-	links := forced.stat.Nlink
+	err = c.handle.use("check", "", forced.call)
+	links = forced.stat.Nlink
 	c.spare.Store(forced)
-	switch {
-	case errors.Is(err, unix.ESTALE), errors.Is(err, unix.ENOENT), err == nil && links == 0:
-		return pathError("check", c.handle.path, "", ErrUnlinked)
-	default:
+	return links, err
+}
+
+// setattr sets both times to the present, which needs write permission but not ownership.
+func (c *osClaim) setattr() error {
+	return c.handle.use("check (setattr)", "", func(fd int) error {
+		return unix.UtimesNanoAt(fd, ".", nil, 0)
+	})
+}
+
+// absentAttribute is never set, so replacing it changes nothing and needs no space.
+const absentAttribute = "user.kaas.check"
+
+// setxattr opens the claim for the call, because an O_PATH handle does not take it.
+func (c *osClaim) setxattr() error {
+	return c.handle.use("check (setxattr)", "", func(fd int) error {
+		opened, err := unix.Openat(fd, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+		if err != nil {
+			return err
+		}
+		defer unix.Close(opened)
+		err = unix.Fsetxattr(opened, absentAttribute, []byte{0}, unix.XATTR_REPLACE)
+		// Where a file system lacks or forbids such attributes, the other calls must notice a
+		// removal. The fencing probe refuses the volume if they do not.
+		for _, harmless := range [...]error{unix.ENODATA, unix.EOPNOTSUPP, unix.ENOSYS, unix.EPERM, unix.EACCES, unix.EINVAL} {
+			if errors.Is(err, harmless) {
+				return nil
+			}
+		}
 		return err
-	}
+	})
 }
 
 // Parent implements Claim. The kernel knows the parent of an opened directory and keeps it when

@@ -86,7 +86,11 @@ func (d *osDir) openFile(operation, name string, flags int) (File, error) {
 	if err := checkName(operation, d.handle.path, name); err != nil {
 		return nil, err
 	}
-	handle, err := d.handle.openAt(operation, name, flags, fileMode)
+	open := d.handle.openAt
+	if d.handle.mount.Mount.nfs4() {
+		open = d.handle.openWithoutDelegation
+	}
+	handle, err := open(operation, name, flags, fileMode)
 	if err != nil {
 		return nil, err
 	}
@@ -129,6 +133,10 @@ func (d *osDir) Hold(name string) (Claim, error) {
 	}
 	handle, err := d.handle.openAt("hold", name, unix.O_PATH|unix.O_DIRECTORY, 0)
 	if err != nil {
+		return nil, err
+	}
+	if err := handle.followMount("hold"); err != nil {
+		handle.close()
 		return nil, err
 	}
 	return &osClaim{handle: handle}, nil

@@ -83,7 +83,8 @@ type vectorWrite func(fd int, bufs [][]byte, off int64) (int, error)
 
 func (f *osFile) Sync() error { return f.handle.use("sync", "", unix.Fdatasync) }
 
+// Size asks the server: it bounds the scan of a takeover, and a cached size would hide records.
 func (f *osFile) Size() (int64, error) {
-	stat, err := f.handle.stat("stat", "", unix.AT_EMPTY_PATH)
+	stat, err := f.handle.force("stat")
 	return int64(stat.Size), err
 }

@@ -1,0 +1,49 @@
+package vfs
+
+import (
+	"os"
+
+	"golang.org/x/sys/unix"
+)
+
+const mountinfoPath = "/proc/self/mountinfo"
+
+// osMount is what all handles of one opened file system know about its mount.
+type osMount struct {
+	Description
+
+	key       mountKey
+	forced    ClaimCheck
+	mountinfo string // path
+}
+
+// describeMount never fails: a mount that cannot be identified gets the strongest check.
+func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
+	m := &osMount{key: key, forced: forced, mountinfo: mountinfo}
+	if text, err := os.ReadFile(mountinfo); err == nil {
+		m.Mount = findMount(string(text), key)
+	}
+	if m.Check = forced; forced == CheckAuto {
+		m.Check = m.Mount.NeededCheck()
+	}
+	return m
+}
+
+// mountKey makes no call to a file server.
+func (d *descriptor) mountKey(operation string) (mountKey, error) {
+	var stat unix.Statx_t
+	err := d.use(operation, "", func(fd int) error {
+		return unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_DONT_SYNC, unix.STATX_MNT_ID, &stat)
+	})
+	return newMountKey(stat.Mnt_id, stat.Mask&unix.STATX_MNT_ID != 0, stat.Dev_major, stat.Dev_minor), err
+}
+
+// followMount describes the handle anew if it is on another mount than the root that it was opened
+// from.
+func (d *descriptor) followMount(operation string) error {
+	key, err := d.mountKey(operation)
+	if err == nil && key != d.mount.key {
+		d.mount = describeMount(key, d.mount.forced, d.mount.mountinfo)
+	}
+	return err
+}

@@ -1,0 +1,148 @@
+package vfs
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// openAs opens a real directory that mountinfo calls something else.
+func openAs(t *testing.T, root, line string) Dir {
+	t.Helper()
+	key := openRoot(t, root).mount.key
+	mountinfo := filepath.Join(t.TempDir(), "mountinfo")
+	if err := os.WriteFile(mountinfo, fmt.Appendf(nil, "%s 1 %s / /data rw - %s\n", key.id, key.device, line), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	fsys, err := openOS(root, CheckAuto, mountinfo)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fsys.Close()
+	dir, err := fsys.OpenDir(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { dir.Close() })
+	return dir
+}
+
+// On a local disk and on hard NFS a check only reads; the other checks write the claim's times.
+func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
+	for line, want := range map[string]ClaimCheck{
+		"ext4 /dev/vda rw":                 CheckStatx,
+		"nfs4 filer:/ rw,vers=4.1,hard":    CheckStatx,
+		"nfs4 filer:/ rw,vers=4.1,softerr": CheckSetattr,
+		"fuse.mfs master:9421 rw":          CheckSetxattr,
+	} {
+		t.Run(line, func(t *testing.T) {
+			root := t.TempDir()
+			dir := openAs(t, root, line)
+			if err := errors.Join(dir.Mkdir("c"), unix.Utimes(root+"/c", make([]unix.Timeval, 2))); err != nil {
+				t.Fatal(err)
+			}
+			claim, err := dir.Hold("c")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer claim.Close()
+			if d, _ := Describe(claim); d.Check != want {
+				t.Errorf("check %v, want %v", d.Check, want)
+			}
+			if err := claim.Check(); err != nil {
+				t.Fatal(err)
+			}
+			if entry, err := dir.Stat("c"); err != nil || (entry.ModTime.Unix() != 0) != (want != CheckStatx) {
+				t.Errorf("time of the claim after a check: %v, %v", entry.ModTime, err)
+			}
+			if err := dir.Rmdir("c"); err != nil { // all that an earlier release does to a claim
+				t.Fatal(err)
+			}
+			if err := claim.Check(); !errors.Is(err, ErrUnlinked) {
+				t.Errorf("after the removal: %v", err)
+			}
+		})
+	}
+}
+
+func TestUnreadableMountinfoMeansTheStrongestCheck(t *testing.T) {
+	fsys, err := openOS(t.TempDir(), CheckAuto, "/no/mountinfo")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer fsys.Close()
+	if d, _ := Describe(fsys); d != (Description{Check: strongestCheck}) {
+		t.Errorf("%+v", d)
+	}
+}
+
+func TestMountBehindALink(t *testing.T) {
+	link := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink("/proc/self", link); err != nil {
+		t.Fatal(err)
+	}
+	if m := openRoot(t, link).mount.Mount; m.Type != "proc" {
+		t.Errorf("%+v", m)
+	}
+}
+
+func TestClaimOnAMountBelowTheRoot(t *testing.T) {
+	claim, err := (&osDir{openRoot(t, "/")}).Hold("proc")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer claim.Close()
+	if d, _ := Describe(claim); d.Mount.Type != "proc" || d.Check != strongestCheck {
+		t.Errorf("%+v", d)
+	}
+}
+
+func TestFilesOnNFSAreOpenedDirectAndUsedBuffered(t *testing.T) {
+	root := t.TempDir()
+	direct, err := os.OpenFile(root+"/direct", os.O_CREATE|os.O_RDWR|unix.O_DIRECT, 0o600)
+	if err != nil {
+		t.Skipf("no O_DIRECT in the directory of temporary files: %v", err)
+	}
+	direct.Close()
+	const nfs = "nfs4 filer:/ rw,vers=4.1,hard"
+	dir := openAs(t, root, nfs)
+	for _, open := range []func(string) (File, error){dir.Create, dir.OpenWrite, dir.Open} {
+		file, err := open("f")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if flags, err := unix.FcntlInt(file.OSFile().Fd(), unix.F_GETFL, 0); err != nil || flags&unix.O_DIRECT != 0 {
+			t.Errorf("flags %#x, %v", flags, err)
+		}
+		file.Close()
+	}
+	if err := dir.Mkdir("d"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := dir.Open("d"); !errors.Is(err, syscall.EISDIR) {
+		t.Errorf("a directory as a file: %v", err)
+	}
+}
+
+func TestUsageSaturates(t *testing.T) {
+	for name, c := range map[string]struct {
+		stat unix.Statfs_t
+		want Usage
+	}{
+		"ordinary":   {unix.Statfs_t{Frsize: 4096, Bsize: 1 << 20, Blocks: 10, Bavail: 3}, Usage{40960, 12288}},
+		"no frsize":  {unix.Statfs_t{Bsize: 512, Blocks: 10, Bavail: 3}, Usage{5120, 1536}},
+		"2^63 bytes": {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 43, Bavail: 1<<43 - 1}, Usage{math.MaxInt64, 1<<63 - 1<<20}},
+		"2^64 bytes": {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 44, Bavail: 1 << 44}, Usage{math.MaxInt64, math.MaxInt64}},
+		"all ones":   {unix.Statfs_t{Frsize: 4096, Blocks: math.MaxUint64, Bavail: math.MaxUint64}, Usage{math.MaxInt64, math.MaxInt64}},
+	} {
+		if got := usageOf(&c.stat); got != c.want {
+			t.Errorf("%s: %+v, want %+v", name, got, c.want)
+		}
+	}
+}
