@@ -59,7 +59,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
-		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Logger: o.Logger,
+		Path: path, ClusterID: c.ClusterID, MustExist: stamped, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
 	})
 	const advice = "set --cluster-dir (in the chart: storage.controlPlane.enabled) to where the " +
 		"cluster directory is, or run kaas move-cluster-dir (storage.controlPlane.move)"

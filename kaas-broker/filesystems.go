@@ -22,13 +22,16 @@ func (s *stores) fileSystems(o Options) (data, cluster vfs.FS, path string, err 
 		s.closeable = append(s.closeable, inMemory)
 	}
 	if inMemory != nil {
+		if err := s.mounts.admit(o, volumeID, o.Config.DataDir, inMemory); err != nil {
+			return nil, nil, "", fmt.Errorf("data directory %s: %w", o.Config.DataDir, err)
+		}
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
-	if data, err = s.openDirectory(o.Config.DataDir, "data directory"); err != nil {
+	if data, err = s.openDirectory(o, volumeID, o.Config.DataDir, "data directory"); err != nil {
 		return nil, nil, "", err
 	}
-	if cluster, err = s.openDirectory(o.Config.ClusterDir, "cluster directory"); err != nil {
+	if cluster, err = s.openDirectory(o, clusterVolumeID, o.Config.ClusterDir, "cluster directory"); err != nil {
 		return nil, nil, "", err
 	}
 	return wrap(data), wrap(cluster), ".", nil
@@ -43,28 +46,42 @@ func (o Options) wrapFS(inner vfs.FS) vfs.FS {
 
 // openVolume opens the file system of a volume beside the data directory. What is missing is not
 // made: it would be made where a file system is to be mounted.
-func (o Options) openVolume(v config.Volume) (vfs.FS, error) {
+func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
 	open := o.OpenVolume
 	if open == nil {
-		open = func(v config.Volume) (vfs.FS, error) { return vfs.OS(v.Path) }
+		open = func(v config.Volume) (vfs.FS, error) { return openDisk(o.Config, v.Path) }
 	}
 	opened, err := open(v)
 	if err != nil {
 		return nil, err
 	}
+	if err := s.mounts.admit(o, v.Name, v.Path, opened); err != nil {
+		return nil, errors.Join(err, opened.Close())
+	}
 	return o.wrapFS(opened), nil
 }
 
-func (s *stores) openDirectory(path, what string) (vfs.FS, error) {
+func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, error) {
 	if err := makeDirectory(path); err != nil {
 		return nil, fmt.Errorf("make %s %s: %w", what, path, err)
 	}
-	opened, err := vfs.OS(path)
+	opened, err := openDisk(o.Config, path)
 	if err != nil {
 		return nil, fmt.Errorf("open %s %s: %w", what, path, err)
 	}
 	s.closeable = append(s.closeable, opened)
+	if err := s.mounts.admit(o, volume, path, opened); err != nil {
+		return nil, fmt.Errorf("%s %s: %w", what, path, err)
+	}
 	return opened, nil
+}
+
+func openDisk(c *config.Config, path string) (vfs.FS, error) {
+	check, err := vfs.ParseClaimCheck(c.Storage.ClaimCheck)
+	if err != nil {
+		return nil, err
+	}
+	return vfs.OSWithCheck(path, check)
 }
 
 // explainAccess says what to do when this process may not write where it should. On a file server

@@ -56,6 +56,7 @@ func (b *Broker) Report() health.Report {
 		StorageStalled:       partitions.Stalled,
 		StorageFull:          b.stores.isFull(),
 		VolumesAway:          b.volumesAway(),
+		FileSystems:          b.stores.mounts.report(),
 		Problems:             []string{},
 		RecordDecodes:        map[string]int64{},
 		BatchReencodes:       map[string]int64{},

@@ -36,6 +36,7 @@ type stores struct {
 	slotCount int
 	slotsOn   *storage.Volume // where that lies: volume, or one of its own with its own room and calls
 	closeable []vfs.FS
+	mounts    mounts
 }
 
 // slowStart is after how long a start says in the log that it waits for the file system.
@@ -66,7 +67,7 @@ func (s *stores) open(ctx context.Context, o Options) error {
 	if s.cluster, err = openClusterDir(ctx, o, data, cluster, path); err != nil {
 		return err
 	}
-	if err := storage.CheckFencing(s.cluster.Root()); err != nil {
+	if err := checkFencing(o, s.cluster.Root()); err != nil {
 		return fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
 	}
 	if c.Mode == config.ModeSingle {
@@ -84,7 +85,7 @@ func (s *stores) open(ctx context.Context, o Options) error {
 			return fmt.Errorf("data directory %s: %w", c.DataDir, err)
 		}
 	}
-	options := storage.VolumeOptions{ClusterID: s.cluster.ClusterID(), ID: volumeID, Reserve: c.Storage.ReserveBytes}
+	options := storage.VolumeOptions{ClusterID: s.cluster.ClusterID(), ID: volumeID, Reserve: c.Storage.ReserveBytes, AllowUnsafe: c.Storage.AllowUnsafe}
 	if c.Mode == config.ModeDev {
 		options.Reserve, options.Relieve = 0, true // a reserve would only take memory
 	} else {
@@ -96,7 +97,8 @@ func (s *stores) open(ctx context.Context, o Options) error {
 		return fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
 	s.volumes = volumes.New(volumes.Options{
-		Members: c.AllVolumes(), Default: s.volume, Open: o.openVolume, Volume: options, Cluster: s.cluster, Logger: o.Logger,
+		Members: c.AllVolumes(), Default: s.volume, Volume: options, Cluster: s.cluster, Logger: o.Logger,
+		Open: func(v config.Volume) (vfs.FS, error) { return s.openVolume(o, v) },
 	})
 	s.slotsOn = s.volume
 	if liesApart(c) {

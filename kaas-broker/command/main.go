@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Exit codes.
@@ -123,6 +124,9 @@ func open(ctx context.Context, o broker.Options) (*broker.Broker, error) {
 // ended logs why the broker is not there, and chooses the exit code.
 func ended(ctx context.Context, log zerolog.Logger, err error, message string) int {
 	switch {
+	case errors.Is(err, vfs.ErrMountLost):
+		log.Error().Err(err).Msg("kaas ends: its directory is gone or its mount is dead; mount the volume again and restart")
+		return exitFailed
 	case errors.Is(err, broker.ErrSameNode):
 		log.Error().Err(err).Msg("kaas ends: another process runs with this node id; give each broker of a cluster its own --node-id")
 		return exitFenced

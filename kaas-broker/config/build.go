@@ -233,6 +233,8 @@ func (b *builder) storage() Storage {
 		ReserveBytes:       b.values.value(keyReserveBytes).Int64(),
 		MinFreeBytes:       b.values.value(keyMinFreeBytes).Int64(),
 		MinFreePercent:     b.integer(keyMinFreePercent),
+		ClaimCheck:         b.text(keyClaimCheck),
+		AllowUnsafe:        b.values.value(keyAllowUnsafe).Bool(),
 		MoveBytesPerSecond: b.values.value(keyMoveBytes).Int64(),
 		MemoryBytes:        b.values.value(keyMemoryBytes).Int64(),
 	}

@@ -185,6 +185,10 @@ type Storage struct {
 	// the same as a share of its size.
 	MinFreeBytes   int64
 	MinFreePercent int
+	// ClaimCheck names the claim check of all volumes; empty or "auto" chooses one for each.
+	ClaimCheck string
+	// AllowUnsafe uses volumes on which acknowledged records can be lost.
+	AllowUnsafe bool
 	// MoveBytesPerSecond bounds the copying of each partition that moves to another volume; 0 sets
 	// no bound.
 	MoveBytesPerSecond int64

@@ -25,6 +25,8 @@ const (
 	keyReserveBytes    = "kaas.storage.reserve.bytes"
 	keyMinFreeBytes    = "kaas.storage.min.free.bytes"
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
+	keyClaimCheck      = "kaas.storage.claim.check"
+	keyAllowUnsafe     = "kaas.storage.allow.unsafe"
 	keyMoveBytes       = "kaas.volume.move.bytes.per.second"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
@@ -70,6 +72,10 @@ var ownKeys = []Key{
 		"Free space on each volume at which producers are stopped, while consumers read on. kaas always leaves as much as it needs itself."),
 	served(keyMinFreePercent, configdef.TypeInt, "0", static, configdef.Between(0, 90),
 		"The same as a share of the volume's size. The larger of the two counts."),
+	served(keyClaimCheck, configdef.TypeString, "auto", static, configdef.OneOf("auto", "statx", "setattr", "setxattr"),
+		"File calls by which a leader checks its claim; auto chooses them for each volume from its mount. A weaker check than a volume needs is refused unless kaas.storage.allow.unsafe is set."),
+	served(keyAllowUnsafe, configdef.TypeBoolean, "false", static, nil,
+		"Uses volumes that are known or found not to fence a replaced leader, such as SMB, SeaweedFS and object stores. Acknowledged records can be lost."),
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Bytes per second that are copied of each partition that moves to another volume; 0 sets no bound. Two partitions move to a volume at a time."),
 	served(keyMemoryBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),

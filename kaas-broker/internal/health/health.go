@@ -44,6 +44,7 @@ type Report struct {
 	StorageStalled       bool              `json:"storage_stalled"`
 	StorageFull          bool              `json:"storage_full"`
 	VolumesAway          []AwayVolume      `json:"volumes_away"`
+	FileSystems          []FileSystem      `json:"file_systems"`
 	Problems             []string          `json:"problems"` // manifests that cannot be followed, slots whose records cannot be understood
 	RecordDecodes        map[string]int64  `json:"codec_record_decode"`
 	BatchReencodes       map[string]int64  `json:"codec_batch_reencode"`
@@ -60,6 +61,15 @@ type AwayVolume struct {
 	Volume string `json:"volume"`
 	Path   string `json:"path"`
 	Reason string `json:"reason"`
+}
+
+// FileSystem says what a volume, or the cluster directory, is mounted on.
+type FileSystem struct {
+	Volume     string `json:"volume"`
+	Path       string `json:"path"`
+	Type       string `json:"type"` // empty if the mount could not be identified
+	ClaimCheck string `json:"claim_check"`
+	Unsafe     string `json:"unsafe,omitempty"` // why a cluster could lose records on it
 }
 
 // Source is what the server asks at each request.
