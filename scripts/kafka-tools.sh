@@ -2,7 +2,7 @@
 # kafka-tools.sh [TOOL...]: has each of Apache Kafka's shell tools work with bin/kaas, as the scripts in kafka-tools say, and fails when one does better or
 # worse than .parity-baseline.txt says.
 # KAFKA_HOME        has the jars of Apache Kafka in libs
-# KAAS_TEST_BROKER  "apache" asks an Apache Kafka instead, which is right when we disagree: a script that fails there is wrong. It comes from KAAS_SHARED
+# KAAS_TEST_BROKER  "apache" asks an Apache Kafka instead, which is right when we disagree: a script that fails there is wrong. rigs/kafka starts it
 # UPDATE            1 writes the baseline anew
 # JOBS              how many tools run beside each other (default: one for each processor)
 set -euo pipefail
@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 export baseline=scripts/.parity-baseline.txt
 touch "$baseline"
 export KAFKA_HOME=${KAFKA_HOME:-$PWD/.cache/kafka} KAAS=$PWD/bin/kaas
-apache=${KAAS_SHARED:-../shared}/kafka
+apache=rigs/kafka
 [[ ${KAAS_TEST_BROKER:-kaas} == apache ]] || apache=''
 export apache
 work=$(mktemp -d)

@@ -1,16 +1,10 @@
 #!/usr/bin/env bash
 # nfs.sh [FLAG...]: runs the tests that need an NFS server, with these flags of go test. It brings up a rig of virtual machines for them, and takes it down.
-# KAAS_SHARED    the folder that holds nfs-rig (default ../shared beside the repository)
 # KAAS_NFS_PORT  the first of some 350 ports that the rig takes on this machine (default 27000)
-# The rig's README tells its other settings. Everything that it makes is outside of the repository.
+# rigs/nfs-rig/README.md lists its other settings. Everything that it makes is outside of the repository.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-shared=${KAAS_SHARED:-../shared}
-[[ -x $shared/nfs-rig/up.sh ]] || {
-  echo "nfs.sh: there is no $shared/nfs-rig, the virtual machines with an NFS server that these tests need. Set KAAS_SHARED to the folder that holds nfs-rig" >&2
-  exit 1
-}
-KAAS_NFS_RIG=$(cd "$shared/nfs-rig" && pwd)
+KAAS_NFS_RIG=$PWD/rigs/nfs-rig
 KAAS_NFS_RUN=$(mktemp -d)
 export KAAS_NFS_RIG KAAS_NFS_RUN KAAS_NFS_PORT=${KAAS_NFS_PORT:-27000}
 # What a mount without options does on Linux. It sees the least of what other machines write.

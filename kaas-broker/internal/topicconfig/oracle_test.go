@@ -21,8 +21,7 @@ import (
 )
 
 // What the tables are compared with was recorded from a Kafka broker. This test asks a running one
-// again, where there is one to be started: KAAS_SHARED names the directory whose kafka/start.sh
-// starts it.
+// again, when KAAS_TEST_BROKER is apache.
 func TestRecordingsAreKafkas(t *testing.T) {
 	conn := startKafka(t)
 	createTopic(t, conn, "compared")
@@ -77,31 +76,17 @@ func compareRecording(t *testing.T, got, want []defaultRow) {
 
 func startKafka(t *testing.T) net.Conn {
 	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a Kafka broker, which -short leaves out")
+	if os.Getenv("KAAS_TEST_BROKER") != "apache" {
+		t.Skip("starts Apache Kafka, which needs Java and Maven: set KAAS_TEST_BROKER=apache")
 	}
-	shared := os.Getenv("KAAS_SHARED")
-	if shared == "" {
-		shared = filepath.Join("..", "..", "..", "..", "shared")
-	}
-	start := filepath.Join(shared, "kafka", "start.sh")
-	if _, err := os.Stat(start); err != nil {
-		t.Skipf("no Kafka to compare with: %v (KAAS_SHARED names the directory that holds kafka/start.sh)", err)
-	}
-	if _, err := exec.LookPath("java"); err != nil {
-		t.Skip("no Kafka to compare with: java is not installed")
-	}
-	home, _ := os.UserHomeDir()
-	if _, err := os.Stat(cmp.Or(os.Getenv("KAFKA_HOME"), filepath.Join(home, ".cache", "kaas-kafka", "3.7.2"))); err != nil {
-		t.Skip("no Kafka to compare with: run kafka/fetch.sh first")
-	}
+	scripts := filepath.Join("..", "..", "..", "rigs", "kafka")
 	directory, port := t.TempDir(), freePorts(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	defer cancel()
-	command := exec.CommandContext(ctx, start, directory, strconv.Itoa(port))
+	command := exec.CommandContext(ctx, filepath.Join(scripts, "start.sh"), directory, strconv.Itoa(port))
 	command.Env = append(os.Environ(), "KAFKA_HEAP=256m")
 	t.Cleanup(func() {
-		if output, err := exec.Command(filepath.Join(shared, "kafka", "stop.sh"), directory, "KILL").CombinedOutput(); err != nil {
+		if output, err := exec.Command(filepath.Join(scripts, "stop.sh"), directory, "KILL").CombinedOutput(); err != nil {
 			t.Logf("stop Kafka: %v %s", err, output)
 		}
 	})

@@ -13,22 +13,18 @@ import (
 // kafkaVersion is the Apache Kafka that is raced.
 const kafkaVersion = "3.7.2"
 
-// apacheLauncher runs Apache Kafka by the shared scripts, with the memory and garbage collector of
-// Apache's own launcher.
+// apacheLauncher runs Apache Kafka by the scripts in rigs/kafka, with the memory and garbage
+// collector of Apache's own launcher.
 type apacheLauncher struct {
 	scripts   string   // folder with start.sh
 	overrides []string // broker properties as key=value
 }
 
-// findScripts looks for start.sh in the folder of shared scripts.
+// findScripts returns the folder of start.sh in the repository at root.
 func findScripts(root string) (string, error) {
-	shared := os.Getenv("KAAS_SHARED")
-	if shared == "" {
-		shared = filepath.Join(root, "..", "shared")
-	}
-	scripts := filepath.Join(shared, "kafka")
+	scripts := filepath.Join(root, "rigs", "kafka")
 	if _, err := os.Stat(filepath.Join(scripts, "start.sh")); err != nil {
-		return "", fmt.Errorf("find the scripts that start Apache Kafka (KAAS_SHARED names the folder that holds kafka/start.sh; -contestants kaas does without): %w", err)
+		return "", fmt.Errorf("find the scripts that start Apache Kafka (-contestants kaas does without): %w", err)
 	}
 	return scripts, nil
 }

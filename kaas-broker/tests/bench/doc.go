@@ -9,8 +9,7 @@
 // that every figure stands beside what the machine could have given at that moment.
 //
 // `make bench` runs it; BENCH passes flags, as in `make bench BENCH='-quick'`. Apache Kafka is
-// started by the scripts in KAAS_SHARED (default ../shared relative to the repository). It runs on
-// Linux only.
+// started by the scripts in rigs/kafka. It runs on Linux only.
 //
 // # Files
 //

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// apache is an Apache Kafka 3.7.2 with one node, run by the shared scripts.
+// apache is an Apache Kafka 3.7.2 with one node, run by the scripts in rigs/kafka.
 type apache struct {
 	address string
 	options Options
@@ -22,7 +22,7 @@ func newApache(t testing.TB, address string, options Options) *apache {
 	if len(options.Flags) > 0 || len(options.Env) > 0 || len(options.Listeners) > 0 {
 		t.Skip("gives flags of kaas, which Apache Kafka does not have")
 	}
-	return &apache{address: address, options: options, scripts: filepath.Dir(Shared(t, "kafka/start.sh"))}
+	return &apache{address: address, options: options, scripts: filepath.Dir(RigFile(t, "kafka/start.sh"))}
 }
 
 func (a *apache) start(t testing.TB) {
@@ -78,7 +78,7 @@ func (a *apache) log() string {
 // is skipped when it cannot be.
 func ShellTools(t testing.TB, version string) string {
 	t.Helper()
-	fetch := exec.CommandContext(t.Context(), Shared(t, "kafka/fetch.sh"))
+	fetch := exec.CommandContext(t.Context(), RigFile(t, "kafka/fetch.sh"))
 	fetch.Env = append(os.Environ(), "KAFKA_VERSION="+version)
 	fetch.Stderr = os.Stderr
 	home, err := fetch.Output()

@@ -35,18 +35,22 @@ var findRoot = sync.OnceValues(func() (string, error) {
 	return "", errors.New("the working directory is outside of the repository")
 })
 
-// Shared is a path in the folder of shared scripts. The test is skipped when there is none.
-func Shared(t testing.TB, path string) string {
+// RigFile is a path in the repository's folder rigs. The test fails when nothing is there.
+func RigFile(t testing.TB, path string) string {
 	t.Helper()
-	shared := os.Getenv("KAAS_SHARED")
-	if shared == "" {
-		shared = filepath.Join(Root(t), "..", "shared")
-	}
-	full := filepath.Join(shared, path)
+	full := filepath.Join(Root(t), "rigs", path)
 	if _, err := os.Stat(full); err != nil {
-		t.Skipf("needs %s of the shared scripts: set KAAS_SHARED to the folder that holds it", path)
+		t.Fatal(err)
 	}
 	return full
+}
+
+// Shared is a path in the repository's folder rigs.
+//
+// Deprecated: Use [RigFile].
+func Shared(t testing.TB, path string) string {
+	t.Helper()
+	return RigFile(t, path)
 }
 
 // Suite is a path in the folder where `make client-suites` installs the clients of other languages.

@@ -4,8 +4,7 @@
 // Each test gets a server of its own, on free ports, that ends with the test, also when the test is
 // killed. The environment says where the programs are:
 //
-//	KAAS_SHARED              folder with k8s-rig/build.sh, api-up.sh and api-down.sh (default ../shared beside the repository)
-//	KAAS_RIG_HOME            folder in whose bin k8s-rig/build.sh has put the programs (default ~/.cache/kaas-rig)
+//	KAAS_RIG_HOME            folder in whose bin rigs/k8s-rig/build.sh has put the programs (default ~/.cache/kaas-rig)
 //	KAAS_REQUIRE_KUBERNETES  1 makes a missing program an error instead of a skipped test
 //
 // A Server may be used by several goroutines.

@@ -15,16 +15,9 @@ const Repository = "../../.."
 // find returns the folders of the scripts and of the programs.
 func find(t testing.TB) (scripts, programs string) {
 	t.Helper()
-	shared := os.Getenv("KAAS_SHARED")
-	if shared == "" {
-		shared = filepath.Join(Repository, "..", "shared")
-	}
-	scripts, err := filepath.Abs(filepath.Join(shared, "k8s-rig"))
+	scripts, err := filepath.Abs(filepath.Join(Repository, "rigs", "k8s-rig"))
 	if err != nil {
 		t.Fatal(err)
-	}
-	if _, err := os.Stat(filepath.Join(scripts, "api-up.sh")); err != nil {
-		missing(t, "needs the scripts that start a Kubernetes API server: set KAAS_SHARED to the folder that holds k8s-rig/api-up.sh")
 	}
 	home := os.Getenv("KAAS_RIG_HOME")
 	if home == "" {
