@@ -1,0 +1,17 @@
+#!/usr/bin/env bash
+# lint-rigs.sh: checks the formatting of the Go code in rigs, and lints it. `make tools` builds the
+# linters, and TOOLS names their folder (default .cache/bin).
+set -euo pipefail
+root=$(cd "$(dirname "$0")/.." && pwd)
+# The rigs run on Linux only.
+export GOOS=linux
+status=0
+for file in "$root"/rigs/*/go.mod; do
+  for step in format lint tidy; do
+    (cd "$(dirname "$file")" && "$root/scripts/module.sh" "$step") || status=1
+  done
+done
+# The modules in mods only pin other projects. Linting the list of CoreDNS's plugins would compile
+# all of CoreDNS.
+(cd "$root/rigs/k8s-rig/mods/coredns" && "$root/scripts/module.sh" format) || status=1
+exit "$status"

@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# lint-scripts.sh: runs shellcheck on the shell scripts of scripts, .ci and rigs, and ruff and mypy
+# on the Python of rigs. It installs these linters if they are missing.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+linters=(ruff==0.17.5 mypy==2.4.1)
+venv=.cache/python-linters
+
+scripts/dependencies.sh git=git shellcheck=shellcheck python3=python3
+if [[ $(cat "$venv/.complete" 2>/dev/null) != "${linters[*]}" ]]; then
+  python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
+  python3 -m venv --clear "$venv"
+  "$venv/bin/pip" install -q --disable-pip-version-check --no-compile "${linters[@]}"
+  echo "${linters[*]}" >"$venv/.complete"
+fi
+
+# Some scripts have no suffix, and sourced ones have no #! line.
+shell=() python=()
+while IFS= read -rd '' file; do
+  [[ -f $file ]] || continue
+  if [[ $file == *.sh ]] || head -n 1 "$file" | grep -qE '^#!.*\b(ba)?sh$'; then
+    shell+=("$file")
+  elif [[ $file == rigs/*.py ]]; then
+    python+=("$file")
+  fi
+done < <(git ls-files -z --cached --others --exclude-standard scripts .ci rigs)
+
+status=0
+shellcheck --external-sources --source-path SCRIPTDIR "${shell[@]}" || status=1
+"$venv/bin/ruff" check --quiet --no-cache "${python[@]}" || status=1
+"$venv/bin/ruff" format --quiet --no-cache --diff "${python[@]}" || status=1
+"$venv/bin/mypy" --strict --platform linux --no-error-summary --cache-dir "$venv/mypy" "${python[@]}" || status=1
+exit "$status"
