@@ -81,7 +81,7 @@ func (d *descriptor) close() error { return d.file.Close() }
 func (d *descriptor) openAt(operation, name string, flags int, mode uint32) (*descriptor, error) {
 	var opened int
 	err := d.use(operation, name, func(fd int) (err error) {
-		opened, err = unix.Openat(fd, name, flags|unix.O_CLOEXEC|unix.O_NOFOLLOW, mode)
+		opened, err = d.mount.openat(fd, name, flags|unix.O_CLOEXEC|unix.O_NOFOLLOW, mode)
 		return err
 	})
 	if err != nil {
@@ -116,7 +116,7 @@ func (d *descriptor) openWithoutDelegation(operation, name string, flags int, mo
 func (d *descriptor) stat(operation, name string, flags int) (unix.Statx_t, error) {
 	var stat unix.Statx_t
 	err := d.use(operation, name, func(fd int) error {
-		return unix.Statx(fd, name, flags|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &stat)
+		return d.mount.statx(fd, name, flags|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &stat)
 	})
 	return stat, err
 }

@@ -3,6 +3,7 @@ package vfs
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"syscall"
 )
 
@@ -11,10 +12,17 @@ import (
 // not answered from the kernel's cache.
 func CheckMounted(dir Dir, witness string) error {
 	file, err := dir.Open(witness)
-	if err != nil {
-		return MountError(err)
+	if err == nil {
+		return file.Close()
 	}
-	return file.Close()
+	if isGone(err) {
+		// Another machine may have replaced the file by a rename that this client has not seen yet.
+		entries, _ := dir.List()
+		if slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == witness }) {
+			return nil
+		}
+	}
+	return MountError(err)
 }
 
 // MountError turns the error of a call on something that must exist into ErrMountLost, if it is one

@@ -15,11 +15,15 @@ type osMount struct {
 	key       mountKey
 	forced    ClaimCheck
 	mountinfo string // path
+
+	// The system calls whose flags matter only on a file server, so that tests can see them.
+	openat func(dirfd int, path string, flags int, mode uint32) (int, error)
+	statx  func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
 }
 
 // describeMount never fails: a mount that cannot be identified gets the strongest check.
 func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
-	m := &osMount{key: key, forced: forced, mountinfo: mountinfo}
+	m := &osMount{key: key, forced: forced, mountinfo: mountinfo, openat: unix.Openat, statx: unix.Statx}
 	if text, err := os.ReadFile(mountinfo); err == nil {
 		m.Mount = findMount(string(text), key)
 	}

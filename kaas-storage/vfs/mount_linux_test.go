@@ -33,6 +33,42 @@ func openAs(t *testing.T, root, line string) Dir {
 	return dir
 }
 
+// recordFlags collects the flags of each openat and statx on the mount of dir.
+func recordFlags(dir Dir) (opens, stats *[]int) {
+	opens, stats = new([]int), new([]int)
+	mount := dir.(*osDir).handle.mount
+	mount.openat = func(fd int, path string, flags int, mode uint32) (int, error) {
+		*opens = append(*opens, flags)
+		return unix.Openat(fd, path, flags, mode)
+	}
+	mount.statx = func(fd int, path string, flags, mask int, stat *unix.Statx_t) error {
+		*stats = append(*stats, flags)
+		return unix.Statx(fd, path, flags, mask, stat)
+	}
+	return opens, stats
+}
+
+func requireOneForcedStat(t *testing.T, stats []int) {
+	t.Helper()
+	if len(stats) != 1 || stats[0]&unix.AT_STATX_FORCE_SYNC == 0 {
+		t.Errorf("statx with flags %#x, want one that is forced", stats)
+	}
+}
+
+func TestSizeAsksTheServer(t *testing.T) {
+	dir := openAs(t, t.TempDir(), "nfs filer:/ rw,vers=3,hard")
+	file, err := dir.Create("f")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	_, stats := recordFlags(dir)
+	if _, err := file.Size(); err != nil {
+		t.Fatal(err)
+	}
+	requireOneForcedStat(t, *stats)
+}
+
 // On a local disk and on hard NFS a check only reads; the other checks write the claim's times.
 func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
 	for line, want := range map[string]ClaimCheck{
@@ -55,9 +91,11 @@ func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
 			if d, _ := Describe(claim); d.Check != want {
 				t.Errorf("check %v, want %v", d.Check, want)
 			}
-			if err := claim.Check(); err != nil {
-				t.Fatal(err)
+			opens, stats := recordFlags(dir)
+			if err := claim.Check(); err != nil || len(*opens) > 0 {
+				t.Fatalf("%v, %d opens", err, len(*opens))
 			}
+			requireOneForcedStat(t, *stats)
 			if entry, err := dir.Stat("c"); err != nil || (entry.ModTime.Unix() != 0) != (want != CheckStatx) {
 				t.Errorf("time of the claim after a check: %v, %v", entry.ModTime, err)
 			}
@@ -113,9 +151,13 @@ func TestFilesOnNFSAreOpenedDirectAndUsedBuffered(t *testing.T) {
 	const nfs = "nfs4 filer:/ rw,vers=4.1,hard"
 	dir := openAs(t, root, nfs)
 	for _, open := range []func(string) (File, error){dir.Create, dir.OpenWrite, dir.Open} {
+		opens, _ := recordFlags(dir)
 		file, err := open("f")
 		if err != nil {
 			t.Fatal(err)
+		}
+		if len(*opens) != 1 || (*opens)[0]&unix.O_DIRECT == 0 {
+			t.Errorf("opened with flags %#x", *opens)
 		}
 		if flags, err := unix.FcntlInt(file.OSFile().Fd(), unix.F_GETFL, 0); err != nil || flags&unix.O_DIRECT != 0 {
 			t.Errorf("flags %#x, %v", flags, err)

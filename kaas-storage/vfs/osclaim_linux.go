@@ -21,10 +21,10 @@ type forcedStat struct {
 	call func(fd int) error
 }
 
-func newForcedStat() *forcedStat {
+func newForcedStat(mount *osMount) *forcedStat {
 	f := new(forcedStat)
 	f.call = func(fd int) error {
-		return unix.Statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &f.stat)
+		return mount.statx(fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC|unix.AT_SYMLINK_NOFOLLOW, unix.STATX_BASIC_STATS, &f.stat)
 	}
 	return f
 }
@@ -38,7 +38,7 @@ func (c *osClaim) Check() error { return c.handle.mount.Check.run(c, c.handle.pa
 func (c *osClaim) statx() (links uint32, err error) {
 	forced := c.spare.Swap(nil)
 	if forced == nil {
-		forced = newForcedStat()
+		forced = newForcedStat(c.handle.mount)
 	}
 	err = c.handle.use("check", "", forced.call)
 	links = forced.stat.Nlink
