@@ -94,17 +94,12 @@ func newFlags(name, help string, s streams) *flag.FlagSet {
 		fmt.Fprint(s.err, help)
 		fmt.Fprintln(s.err, "\nFlags:")
 		set.VisitAll(func(f *flag.Flag) {
-			if f.Usage != hidden {
-				value, text := flag.UnquoteUsage(f)
-				fmt.Fprintf(s.err, "  --%-18s %s\n", f.Name+" "+value, text)
-			}
+			value, text := flag.UnquoteUsage(f)
+			fmt.Fprintf(s.err, "  --%-18s %s\n", f.Name+" "+value, text)
 		})
 	}
 	return set
 }
-
-// hidden is the usage of a flag that only this program gives to itself.
-const hidden = ""
 
 // parse takes flags before and behind the one argument.
 func parse(set *flag.FlagSet, args []string, argument string) (string, error) {

@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// asProgram, when it is set, makes the test's binary the program: it starts itself again for the
-// holder.
+// asProgram, when it is set, makes the test's binary the program, for tests with two
+// processes.
 const asProgram = "KAAS_LOG_TEST_PROGRAM"
 
 func TestMain(m *testing.M) {

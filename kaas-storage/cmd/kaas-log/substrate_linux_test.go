@@ -4,15 +4,12 @@ import (
 	"bytes"
 	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -41,6 +38,17 @@ func place(t *testing.T) string {
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(dir) })
 	return dir
+}
+
+// report is the part of the JSON that scripts rely on.
+type report struct {
+	Holder, Taker string
+	Fences        bool
+	Steps         []struct {
+		Name, Detail string
+		OK           bool
+		Millis       float64 `json:"ms"`
+	}
 }
 
 // judgeReport wants every step to be fine, and nothing to be left.
@@ -106,80 +114,4 @@ func TestSubstrateLeavesAnotherTrialAlone(t *testing.T) {
 	if code != exitFailed || !strings.Contains(problems, "there already") {
 		t.Errorf("exit %d: %s", code, problems)
 	}
-}
-
-// deafFS is a file system on which nobody learns that a held directory was removed.
-type deafFS struct{ vfs.FS }
-
-type deafDir struct{ vfs.Dir }
-
-type deafClaim struct{ vfs.Claim }
-
-func (f deafFS) OpenDir(path string) (vfs.Dir, error) { return deaf(f.FS.OpenDir(path)) }
-
-func (d deafDir) OpenDir(name string) (vfs.Dir, error) { return deaf(d.Dir.OpenDir(name)) }
-
-func deaf(d vfs.Dir, err error) (vfs.Dir, error) {
-	if err != nil {
-		return nil, err
-	}
-	return deafDir{d}, nil
-}
-
-func (d deafDir) Hold(name string) (vfs.Claim, error) {
-	c, err := d.Dir.Hold(name)
-	return deafClaim{c}, err
-}
-
-func (deafClaim) Check() error { return nil }
-
-// standstill is a supervisor of a process that stands still while it asks for that.
-type standstill time.Duration
-
-func (s standstill) Write(p []byte) (int, error) {
-	time.Sleep(time.Duration(s))
-	return len(p), nil
-}
-
-// The judgement of a volume that does not fence, with both sides in one process.
-func TestSubstrateFindsWhatDoesNotFence(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		disk := deafFS{vfs.NewMem(64 << 20)}
-		o := &options{dir: "memory", peer: "x", freeze: 5 * time.Second, wait: time.Minute}
-		ended := make(chan error, 1)
-		go func() {
-			ended <- o.work(t.Context(), disk, streams{strings.NewReader(""), standstill(o.freeze), io.Discard})
-		}()
-		synctest.Wait()
-		dir, err := disk.OpenDir(o.meeting())
-		if err != nil {
-			t.Fatal(err)
-		}
-		var out bytes.Buffer
-		tried := &trial{
-			options: o, disk: disk, dir: dir, streams: streams{err: io.Discard},
-			holder: &mailbox{dir: dir, timeout: time.Minute}, acked: map[int64]string{}, report: newReport(false, &out),
-		}
-		if err := tried.run(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		failed := map[string]bool{}
-		for _, s := range tried.report.Steps {
-			failed[s.Name] = !s.OK
-		}
-		for _, name := range []string{"claims fence within the taker", "the holder notices that its claim was removed", "takeover from a holder at work"} {
-			if !failed[name] {
-				t.Errorf("%q is fine", name)
-			}
-		}
-		if err := tried.report.finish(); err == nil || !strings.Contains(out.String(), "Do not keep logs") {
-			t.Errorf("%v: %s", err, &out)
-		}
-		if t.Failed() {
-			fmt.Println(out.String())
-		}
-		if err := <-ended; err != nil {
-			t.Errorf("the holder ended with %v", err)
-		}
-	})
 }

@@ -1,4 +1,4 @@
-package main
+package storagecheck
 
 import (
 	"context"
@@ -6,53 +6,68 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// pollInterval is how often a mailbox looks for a file. Everything that is timed is timed within
-// one process, so it falsifies nothing.
+// pollInterval is how often a mailbox looks for a file. Every duration is measured within one
+// side, so polling distorts none.
 const pollInterval = 20 * time.Millisecond
 
-// messageLimit bounds a message in bytes: an answer lists some thousand acknowledgements.
+// messageLimit bounds a message in bytes: a reply lists some thousand acknowledgements.
 const messageLimit = 16 << 20
 
-// mailbox carries requests from the taker to the holder, and replies, by files of a directory that
-// both see. There is no other way between them.
+// mailbox carries the taker's requests and the holder's replies, as files. No name is used twice,
+// because a client may remember for a while what a name was.
 type mailbox struct {
 	dir     vfs.Dir
 	number  int
 	timeout time.Duration
 }
 
-// request is one thing that the holder is to do.
+// Operations of a request.
+const (
+	opHello  = "hello"
+	opProbe  = "trial"
+	opRace   = "race"
+	opClaim  = "claim"
+	opCheck  = "check"
+	opParent = "parent"
+	opWrite  = "write"
+	opLead   = "lead"
+	opQuit   = "quit"
+)
+
 type request struct {
-	Op     string        `json:"op"`
-	Name   string        `json:"name,omitempty"`
-	Count  int           `json:"count,omitempty"`
-	Freeze time.Duration `json:"freeze,omitempty"`
+	Op      string        `json:"op"`
+	Name    string        `json:"name,omitempty"`
+	Count   int           `json:"count,omitempty"`
+	Freeze  time.Duration `json:"freeze,omitempty"`
+	Verdict string        `json:"verdict,omitempty"`
 }
 
-// reply is what became of a request.
 type reply struct {
 	Error    string           `json:"error,omitempty"`
 	Unlinked bool             `json:"unlinked,omitempty"` // the error is that the claim is gone
 	Fenced   bool             `json:"fenced,omitempty"`   // the error is a fence
+	Unsafe   bool             `json:"unsafe,omitempty"`   // the error is evidence of a possible loss
 	Took     time.Duration    `json:"took"`
-	Host     string           `json:"host,omitempty"`
+	Side     sideInfo         `json:"side,omitzero"`
 	Names    []string         `json:"names,omitempty"`
 	Acked    map[int64]string `json:"acked,omitempty"` // value by offset
-	Frozen   time.Duration    `json:"frozen,omitempty"`
-	Noticed  time.Duration    `json:"noticed,omitempty"` // from the thaw to the fence
 }
 
 func (r reply) err() error {
-	if r.Error == "" {
-		return nil
+	switch {
+	case r.Unsafe:
+		return unsafef("%s", r.Error)
+	case r.Error != "":
+		return errors.New(r.Error)
 	}
-	return errors.New(r.Error)
+	return nil
 }
 
 func requestName(number int) string { return fmt.Sprintf("request.%04d", number) }
@@ -68,7 +83,8 @@ func (m *mailbox) send(r request) (receive func(ctx context.Context) (reply, err
 	return func(ctx context.Context) (answer reply, err error) {
 		ctx, cancel := context.WithTimeoutCause(ctx, m.timeout, fmt.Errorf("the holder has not answered %q within %v", r.Op, m.timeout))
 		defer cancel()
-		return answer, take(ctx, m.dir, replyName(number), &answer)
+		err = take(ctx, m.dir, replyName(number), &answer)
+		return answer, err
 	}, nil
 }
 
@@ -81,22 +97,23 @@ func (m *mailbox) ask(ctx context.Context, r request) (reply, error) {
 	return receive(ctx)
 }
 
+// do is ask for a request that must succeed.
+func (m *mailbox) do(ctx context.Context, r request) (reply, error) {
+	answer, err := m.ask(ctx, r)
+	return answer, errors.Join(err, answer.err())
+}
+
 // next waits for the next request.
 func (m *mailbox) next(ctx context.Context) (r request, err error) {
 	m.number++
-	ctx, cancel := context.WithTimeoutCause(ctx, m.timeout, fmt.Errorf("the taker has asked for nothing for %v", m.timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, m.timeout, fmt.Errorf("no request from the taker for %v", m.timeout))
 	defer cancel()
-	return r, take(ctx, m.dir, requestName(m.number), &r)
+	err = take(ctx, m.dir, requestName(m.number), &r)
+	return r, err
 }
 
-// answer replies to the request that came last.
+// answer replies to the latest request.
 func (m *mailbox) answer(r reply) error { return put(m.dir, replyName(m.number), r) }
-
-// replaced: a file that another machine replaces by renaming may be gone for a moment to whoever
-// opens it, to be there at the next look.
-func replaced(err error) bool {
-	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
-}
 
 func put(dir vfs.Dir, name string, message any) error {
 	data, err := json.Marshal(message)
@@ -106,7 +123,7 @@ func put(dir vfs.Dir, name string, message any) error {
 	return vfs.WriteFileAtomic(dir, name, data)
 }
 
-// take waits until the file is there and reads it.
+// take waits until the file can be read whole. It may be listed earlier than that.
 func take(ctx context.Context, dir vfs.Dir, name string, message any) error {
 	return until(ctx, func() (bool, error) {
 		found, err := listed(dir, name)
@@ -114,7 +131,7 @@ func take(ctx context.Context, dir vfs.Dir, name string, message any) error {
 			return false, err
 		}
 		data, err := vfs.ReadFile(dir, name, messageLimit)
-		if replaced(err) {
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) || err == nil && !json.Valid(data) {
 			return false, nil
 		}
 		if err != nil {
@@ -142,13 +159,5 @@ func until(ctx context.Context, done func() (bool, error)) error {
 
 func listed(dir vfs.Dir, name string) (bool, error) {
 	entries, err := dir.List()
-	if err != nil {
-		return false, err
-	}
-	for _, entry := range entries {
-		if entry.Name == name {
-			return true, nil
-		}
-	}
-	return false, nil
+	return slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name }), err
 }

@@ -1,4 +1,4 @@
-package main
+package storagecheck
 
 import (
 	"cmp"
@@ -59,4 +59,14 @@ func (c *callClock) times() []callTime {
 	}
 	slices.SortFunc(all, func(a, b callTime) int { return cmp.Or(cmp.Compare(b.Millis, a.Millis), cmp.Compare(a.Call, b.Call)) })
 	return all
+}
+
+// mean is how many milliseconds one call of a kind took.
+func (c *callClock) mean(kind vfs.OpKind) float64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if count := c.counts[kind]; count != nil {
+		return count.Millis / float64(count.Count)
+	}
+	return 0
 }

@@ -1,0 +1,158 @@
+package storagecheck
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+)
+
+const (
+	verdictSafe       = "safe"
+	verdictUnsafe     = "unsafe"
+	verdictIncomplete = "incomplete"
+
+	safeText   = "This volume fences: a leader that was replaced notices it before it acknowledges anything."
+	unsafeText = "Do not keep logs on this volume: acknowledged records could be lost on it."
+)
+
+// step is the result of one part of the check.
+type step struct {
+	Name   string     `json:"name"`
+	OK     bool       `json:"ok"`
+	Millis float64    `json:"ms"`
+	Detail string     `json:"detail,omitempty"`
+	Calls  []callTime `json:"calls,omitempty"`
+}
+
+// callTime is what one kind of file call took within a step.
+type callTime struct {
+	Call    string  `json:"call"`
+	Count   int     `json:"count"`
+	Millis  float64 `json:"ms"` // all of them together
+	Longest float64 `json:"longestMs"`
+}
+
+// report collects steps, and prints each at once unless JSON is wanted.
+type report struct {
+	Volume      string   `json:"volume"`
+	Type        string   `json:"type"`
+	Options     string   `json:"options"`
+	ClaimCheck  string   `json:"claimCheck"`
+	Holder      string   `json:"holder"`
+	Taker       string   `json:"taker"`
+	OneClient   bool     `json:"oneClient"` // both sides shared their caches
+	Verdict     string   `json:"verdict"`
+	Fences      bool     `json:"fences"`           // the verdict is safe
+	Unsafe      []string `json:"unsafe,omitempty"` // what is known against the mounts
+	Advice      []string `json:"advice,omitempty"`
+	SyncMillis  float64  `json:"syncMs"` // means
+	CheckMillis float64  `json:"checkMs"`
+	Steps       []*step  `json:"steps"`
+
+	json bool
+	out  io.Writer
+}
+
+func newReport(asJSON bool, out io.Writer) *report { return &report{json: asJSON, out: out} }
+
+func (r *report) begin(taker side, holder sideInfo) {
+	d := taker.info.Description
+	r.Volume, r.Type, r.Options, r.ClaimCheck = taker.describeVolume(), d.Mount.Type, d.Mount.Options, d.Check.String()
+	r.Holder, r.Taker = holder.Process+", "+roleHolder, taker.info.Process+", "+roleTaker
+	r.OneClient = holder.Client == taker.info.Client && holder.Client != ""
+	for _, info := range []sideInfo{taker.info, holder} {
+		if reason := info.Description.Unsafe(); reason != "" {
+			r.Unsafe = slices.Compact(append(r.Unsafe, reason))
+		}
+		r.advise(advise(info.Description.Mount)...)
+	}
+	if r.OneClient && !d.Mount.Local() {
+		r.advise("Both sides used one client of this file system, which hides stale caches. " +
+			"Before you run several brokers, repeat the check on two machines with --role and --peer.")
+	}
+	if !r.json {
+		fmt.Fprintf(r.out, "volume       %s\noptions      %s\nclaim check  %s\nholder       %s\ntaker        %s\n\n",
+			r.Volume, r.Options, r.ClaimCheck, holder.Process, taker.info.Process)
+	}
+}
+
+func (r *report) advise(advice ...string) {
+	for _, text := range advice {
+		if !slices.Contains(r.Advice, text) {
+			r.Advice = append(r.Advice, text)
+		}
+	}
+}
+
+func (r *report) add(s *step) {
+	r.Steps = append(r.Steps, s)
+	if r.json {
+		return
+	}
+	verdict := "ok  "
+	if !s.OK {
+		verdict = "FAIL"
+	}
+	fmt.Fprintf(r.out, "%s %9.1f ms  %s\n", verdict, s.Millis, s.Name)
+	if s.Detail != "" {
+		fmt.Fprintf(r.out, "%20s%s\n", "", s.Detail)
+	}
+	for _, c := range s.Calls {
+		fmt.Fprintf(r.out, "%20s%-16s %3d x  %8.1f ms, longest %.1f ms\n", "", c.Call, c.Count, c.Millis, c.Longest)
+	}
+}
+
+// finish prints the verdict and returns it as the result of Run. stopped is why the steps ended
+// early, or nil. Evidence against the volume outweighs it.
+func (r *report) finish(stopped error) error {
+	result := stopped
+	switch {
+	case len(r.Unsafe) > 0 || slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }):
+		r.Verdict, result = verdictUnsafe, ErrUnsafe
+		r.advise("docs/file-systems.md lists the file systems and mount options that work.")
+	case stopped != nil:
+		r.Verdict = verdictIncomplete
+	default:
+		r.Verdict, r.Fences = verdictSafe, true
+	}
+	if r.json {
+		encoder := json.NewEncoder(r.out)
+		encoder.SetIndent("", "  ")
+		return errors.Join(result, encoder.Encode(r))
+	}
+	r.printSummary()
+	return result
+}
+
+func (r *report) printSummary() {
+	fmt.Fprintln(r.out)
+	if r.SyncMillis+r.CheckMillis > 0 {
+		fmt.Fprintf(r.out, "On average a sync takes %.2f ms and a claim check %.2f ms. Each commit makes both.\n", r.SyncMillis, r.CheckMillis)
+	}
+	for _, text := range r.Advice {
+		fmt.Fprintln(r.out, "Note:", text)
+	}
+	for _, reason := range r.Unsafe {
+		fmt.Fprintf(r.out, "Unsafe: %s.\n", reason)
+	}
+	switch r.Verdict {
+	case verdictSafe:
+		fmt.Fprintln(r.out, safeText)
+	case verdictUnsafe:
+		fmt.Fprintln(r.out, unsafeText)
+	}
+}
+
+func printHolderVerdict(out io.Writer, result error) {
+	switch {
+	case result == nil:
+		fmt.Fprintln(out, safeText)
+	case errors.Is(result, ErrUnsafe):
+		fmt.Fprintln(out, unsafeText, "The taker's report says why.")
+	}
+}
+
+func millis(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package storagecheck
+
+func clientID(string) string { return "" }
