@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
+	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
 	policyv1 "k8s.io/api/policy/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,6 +38,13 @@ func checkPods(t *testing.T, found resources) {
 	checkRestricted(t, "test", &test.ObjectMeta, &test.Spec)
 	checkUnique(t, brokers.Spec.Template.Spec.Containers[0])
 	others := map[string]labels.Set{"helm test": test.Labels}
+	if _, ok := found["Job/kaas-test"]; ok {
+		var check batchv1.Job
+		found.read(t, "Job/kaas-test", &check)
+		pod := check.Spec.Template
+		checkRestricted(t, "storage check", &pod.ObjectMeta, &pod.Spec)
+		others["the storage check"] = pod.Labels
+	}
 	if _, ok := found["Deployment/kaas-operator"]; ok {
 		var operator appsv1.Deployment
 		found.read(t, "Deployment/kaas-operator", &operator)

@@ -3,6 +3,7 @@
 # expect StatefulSet/kaas {{ (index .spec.template.spec.affinity.podAffinity.requiredDuringSchedulingIgnoredDuringExecution 0).topologyKey }} = kubernetes.io/hostname
 # expect StatefulSet/kaas {{ .spec.template.spec.topologySpreadConstraints }} = <no value>
 # expect PersistentVolumeClaim/kaas-data {{ .spec.accessModes }} = [ReadWriteOnce]
+# expect no Job/kaas-test
 storage:
   accessMode: ReadWriteOnce
 broker:
