@@ -1,19 +1,16 @@
 package oauth
 
 import (
+	"cmp"
 	"context"
-	"crypto/ecdsa"
-	"crypto/ed25519"
-	"crypto/rsa"
-	"encoding/json"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
 	"net/http"
 	"net/url"
 	"os"
-
-	"github.com/go-jose/go-jose/v4"
+	"slices"
 )
 
 // The bounds of what an issuer may send, which are far beyond what real ones have.
@@ -22,10 +19,10 @@ const (
 	maxKeys     = 100
 )
 
-func (s *source) fetch(ctx context.Context) ([]jose.JSONWebKey, error) {
+func (s *source) fetch(ctx context.Context) (keySet, error) {
 	location, err := url.Parse(s.issuer.KeysURL)
 	if err != nil {
-		return nil, err
+		return keySet{}, err
 	}
 	var set []byte
 	switch location.Scheme {
@@ -37,7 +34,7 @@ func (s *source) fetch(ctx context.Context) ([]jose.JSONWebKey, error) {
 		set, err = s.download(ctx)
 	}
 	if err != nil {
-		return nil, err
+		return keySet{}, err
 	}
 	return parseKeys(set)
 }
@@ -50,7 +47,20 @@ func (s *source) download(ctx context.Context) ([]byte, error) {
 		return nil, err
 	}
 	request.Header.Set("Accept", "application/jwk-set+json, application/json")
-	response, err := s.client.Do(request)
+	if s.issuer.KeysToken != nil {
+		token, err := s.issuer.KeysToken()
+		if err != nil {
+			return nil, fmt.Errorf("read the bearer token: %w", err)
+		}
+		request.Header.Set("Authorization", "Bearer "+string(token))
+	}
+	client := *s.client
+	if s.issuer.KeysCAs != nil {
+		if client.Transport, err = s.trustingTransport(); err != nil {
+			return nil, err
+		}
+	}
+	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
 	}
@@ -59,6 +69,25 @@ func (s *source) download(ctx context.Context) ([]byte, error) {
 		return nil, fmt.Errorf("%s answers %s", s.issuer.KeysURL, response.Status)
 	}
 	return readBounded(response.Body)
+}
+
+// trustingTransport returns a transport for one fetch that trusts only the issuer's current CAs.
+func (s *source) trustingTransport() (*http.Transport, error) {
+	roots, err := s.issuer.KeysCAs()
+	if err != nil {
+		return nil, fmt.Errorf("read the CAs: %w", err)
+	}
+	base, ok := cmp.Or(s.client.Transport, http.DefaultTransport).(*http.Transport)
+	if !ok {
+		return nil, errors.New("an issuer with its own CAs needs a client whose transport is an *http.Transport")
+	}
+	transport := base.Clone()
+	transport.DisableKeepAlives = true
+	if transport.TLSClientConfig == nil {
+		transport.TLSClientConfig = &tls.Config{MinVersion: tls.VersionTLS12}
+	}
+	transport.TLSClientConfig.RootCAs = roots
+	return transport, nil
 }
 
 func readFile(path string) ([]byte, error) {
@@ -81,7 +110,8 @@ func readBounded(from io.Reader) ([]byte, error) {
 	return set, nil
 }
 
-// checkRedirect keeps an issuer's answer from leading to where its keys could be changed.
+// checkRedirect keeps an issuer's answer from leading to where its keys could be changed, and
+// the bearer token from reaching another server.
 func (i Issuer) checkRedirect(request *http.Request, via []*http.Request) error {
 	if len(via) > 3 {
 		return errors.New("it is redirected too often")
@@ -89,42 +119,12 @@ func (i Issuer) checkRedirect(request *http.Request, via []*http.Request) error 
 	if request.URL.Scheme != "https" && !i.PlaintextKeys {
 		return fmt.Errorf("it is redirected to %s, which is not https", request.URL.Redacted())
 	}
+	// net/http would pass the bearer token on to subdomains and to other ports.
+	elsewhere := func(earlier *http.Request) bool {
+		return earlier.URL.Scheme != request.URL.Scheme || earlier.URL.Host != request.URL.Host
+	}
+	if slices.ContainsFunc(via, elsewhere) {
+		request.Header.Del("Authorization")
+	}
 	return nil
-}
-
-// parseKeys leaves out keys that no token can be checked with. It reads them one by one, because one
-// of a new kind would spoil the whole set.
-func parseKeys(text []byte) ([]jose.JSONWebKey, error) {
-	var set struct {
-		Keys []json.RawMessage `json:"keys"`
-	}
-	if err := json.Unmarshal(text, &set); err != nil {
-		return nil, fmt.Errorf("read a key set: %w", err)
-	}
-	if set.Keys == nil || len(set.Keys) > maxKeys {
-		return nil, fmt.Errorf("expected a key set with at most %d `keys`", maxKeys)
-	}
-	keys := make([]jose.JSONWebKey, 0, len(set.Keys))
-	for _, text := range set.Keys {
-		var key jose.JSONWebKey
-		if err := key.UnmarshalJSON(text); err == nil && verifies(key) {
-			keys = append(keys, key)
-		}
-	}
-	return keys, nil
-}
-
-func verifies(key jose.JSONWebKey) bool {
-	if key.Use != "" && key.Use != "sig" {
-		return false
-	}
-	switch public := key.Key.(type) {
-	case *rsa.PublicKey:
-		bits := public.N.BitLen() // RFC 7518, section 3.3, wants 2048; longer ones take time
-		return bits >= 2048 && bits <= 8192
-	case *ecdsa.PublicKey, ed25519.PublicKey:
-		return true
-	default: // `oct`, a secret that would make everybody an issuer, and private keys
-		return false
-	}
 }

@@ -1,6 +1,7 @@
 package oauth
 
 import (
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/url"
@@ -9,6 +10,8 @@ import (
 	"time"
 
 	"github.com/go-jose/go-jose/v4"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
 // DefaultSkew is how far clocks may differ, as in Kafka.
@@ -23,15 +26,29 @@ type Issuer struct {
 	KeysURL string
 	// PlaintextKeys allows an http URL. Whoever can change what travels there can be anybody.
 	PlaintextKeys bool
+	// KeysCAs returns the CAs that sign the certificate of KeysURL. They are the only ones trusted
+	// for this issuer. It is called before each fetch. Nil: those of [KeysOptions.Client].
+	KeysCAs func() (*x509.CertPool, error)
+	// KeysToken returns a bearer token for KeysURL, as the API server of Kubernetes requires. It is
+	// called before each fetch. The token does not follow a redirect to another host or port.
+	KeysToken func() (auth.Secret, error)
 	// Algorithms are the signatures that are accepted. Empty: RS256, RS384, RS512, PS256, PS384,
 	// PS512, ES256, ES384, ES512 and EdDSA, all that can be allowed.
 	Algorithms []string
 	// Audiences are the values of the claim `aud` that are accepted; a token needs one of them.
-	// Empty: all are, and what the issuer has made for other services, too.
+	// Empty: only tokens without that claim are accepted, as in Kafka.
 	Audiences []string
+	// AnyAudience accepts all tokens of the issuer, also those for other services. It excludes
+	// Audiences.
+	AnyAudience bool
 	// PrincipalClaim has the user's name. Empty: `sub`. Like GroupsClaim it is the name of a claim,
-	// or the way to one inside of others, such as `realm_access.roles`.
+	// or the path to a nested one: `realm_access.roles`, or `['kubernetes.io'].['namespace']`.
 	PrincipalClaim string
+	// FallbackClaim has the user's name in tokens whose PrincipalClaim is missing or empty.
+	FallbackClaim string
+	// FallbackPrefix stands between Prefix and a name from FallbackClaim, so that such a name
+	// cannot be taken for one from PrincipalClaim.
+	FallbackPrefix string
 	// GroupsClaim has what the user belongs to: a list, or words with spaces between them as in
 	// `scope`. Empty: no groups.
 	GroupsClaim string
@@ -79,6 +96,12 @@ func (i Issuer) check() error {
 	if i.Skew < 0 {
 		return fmt.Errorf("clocks cannot differ by %s", i.Skew)
 	}
+	if i.AnyAudience && len(i.Audiences) > 0 {
+		return errors.New("it cannot both expect an audience and accept any")
+	}
+	if i.FallbackPrefix != "" && i.FallbackClaim == "" {
+		return errors.New("it has a fallback prefix but no fallback claim")
+	}
 	return i.checkKeysURL()
 }
 
@@ -96,6 +119,10 @@ func (i Issuer) checkKeysURL() error {
 		return fmt.Errorf("its keys come from %s, expected https, file or a path", i.KeysURL)
 	case location.Scheme == "file" && (location.Host != "" || location.Path == ""):
 		return fmt.Errorf("its keys come from %s, expected file:///path", i.KeysURL)
+	case i.KeysCAs != nil && location.Scheme != "https":
+		return fmt.Errorf("it has a CA, but its keys come from %s, which is not https", i.KeysURL)
+	case i.KeysToken != nil && location.Scheme != "https" && location.Scheme != "http":
+		return fmt.Errorf("it has a bearer token, but its keys come from the file %s", i.KeysURL)
 	}
 	return nil
 }

@@ -32,10 +32,11 @@ type issuers struct {
 	mu      sync.Mutex
 	answers map[string]func() (status int, body string) // by URL
 	fetches map[string][]time.Time
+	bearers map[string]string // the last Authorization header, by URL
 }
 
 func newIssuers() *issuers {
-	return &issuers{answers: map[string]func() (int, string){}, fetches: map[string][]time.Time{}}
+	return &issuers{answers: map[string]func() (int, string){}, fetches: map[string][]time.Time{}, bearers: map[string]string{}}
 }
 
 func (i *issuers) RoundTrip(request *http.Request) (*http.Response, error) {
@@ -43,6 +44,7 @@ func (i *issuers) RoundTrip(request *http.Request) (*http.Response, error) {
 	defer i.mu.Unlock()
 	url := request.URL.String()
 	i.fetches[url] = append(i.fetches[url], time.Now())
+	i.bearers[url] = request.Header.Get("Authorization")
 	answer, reachable := i.answers[url]
 	if !reachable {
 		return nil, errors.New("connection refused")
@@ -74,6 +76,12 @@ func (i *issuers) fetched(url string) []time.Time {
 	i.mu.Lock()
 	defer i.mu.Unlock()
 	return i.fetches[url]
+}
+
+func (i *issuers) bearer(url string) string {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	return i.bearers[url]
 }
 
 func newKey(t testing.TB, id string) jose.JSONWebKey {
@@ -113,7 +121,7 @@ type claims map[string]any
 
 // with returns claims of a good token of ada, changed.
 func with(changes claims) claims {
-	all := claims{"iss": here, "sub": "ada", "aud": "kafka", "exp": time.Now().Add(time.Hour).Unix()}
+	all := claims{"iss": here, "sub": "ada", "exp": time.Now().Add(time.Hour).Unix()}
 	for name, value := range changes {
 		all[name] = value
 		if value == nil {
@@ -139,7 +147,12 @@ func sign(t testing.TB, key jose.JSONWebKey, content claims) string {
 // run returns the mechanism for issuers whose keys are being fetched, and what ends that and waits.
 func run(t testing.TB, network *issuers, trusted ...oauth.Issuer) (mechanism auth.Mechanism, stop func()) {
 	t.Helper()
-	keys, err := oauth.NewKeys(trusted, oauth.KeysOptions{Client: &http.Client{Transport: network}})
+	return runWith(t, oauth.KeysOptions{Client: &http.Client{Transport: network}}, trusted...)
+}
+
+func runWith(t testing.TB, options oauth.KeysOptions, trusted ...oauth.Issuer) (mechanism auth.Mechanism, stop func()) {
+	t.Helper()
+	keys, err := oauth.NewKeys(trusted, options)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,6 +1,7 @@
 package oauth_test
 
 import (
+	"crypto/x509"
 	"errors"
 	"net/http"
 	"os"
@@ -180,6 +181,10 @@ func TestIssuersThatCannotBe(t *testing.T) {
 		}),
 		`"none" cannot be allowed`: change(func(i *oauth.Issuer) { i.Algorithms = []string{"none"} }),
 		"clocks cannot differ":     change(func(i *oauth.Issuer) { i.Skew = -1 }),
+		"both expect an audience":  change(func(i *oauth.Issuer) { i.AnyAudience, i.Audiences = true, []string{"kafka"} }),
+		"no fallback claim":        change(func(i *oauth.Issuer) { i.FallbackPrefix = "client-" }),
+		"it has a CA":              change(func(i *oauth.Issuer) { i.KeysURL, i.KeysCAs = "keys.json", x509.SystemCertPool }),
+		"it has a bearer token":    change(func(i *oauth.Issuer) { i.KeysURL, i.KeysToken = "keys.json", constant("t") }),
 		"is there twice":           {issuer(), issuer()},
 		`they are "" and ""`:       pair("", ""),
 		`they are "" and "b"`:      pair("", "b"),

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"sync"
 	"time"
 
@@ -31,6 +32,7 @@ type source struct {
 
 	mu      sync.Mutex
 	keys    []jose.JSONWebKey
+	dropped []droppedKey  // already logged
 	failure error         // of the last fetch
 	warned  bool          // of the failure
 	fetched chan struct{} // closed when the next fetch has ended, and replaced
@@ -63,11 +65,11 @@ func (s *source) run(ctx context.Context) {
 		case <-next.C:
 		case <-s.wanted:
 		}
-		keys, err := s.fetch(ctx)
+		set, err := s.fetch(ctx)
 		if ctx.Err() != nil {
 			return
 		}
-		s.publish(keys, err)
+		s.publish(set, err)
 		pause := s.refresh
 		if err != nil {
 			pause = min(pause, retryAfter)
@@ -82,17 +84,22 @@ func (s *source) run(ctx context.Context) {
 }
 
 // publish ends the wait of all who wanted this fetch.
-func (s *source) publish(keys []jose.JSONWebKey, err error) {
+func (s *source) publish(set keySet, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err != nil && !s.warned {
 		s.logger.Warn().Err(err).Int("old_keys", len(s.keys)).Msg("cannot fetch the keys of a token issuer")
 	}
 	if err == nil && s.failure != nil {
-		s.logger.Info().Int("keys", len(keys)).Msg("fetched the keys of a token issuer")
+		s.logger.Info().Int("keys", len(set.keys)).Msg("fetched the keys of a token issuer")
 	}
 	if err == nil {
-		s.keys = keys
+		for _, key := range set.dropped {
+			if !slices.Contains(s.dropped, key) {
+				s.logger.Warn().Str("kid", key.id).Str("reason", key.reason).Msg("dropped a key of a token issuer")
+			}
+		}
+		s.keys, s.dropped = set.keys, set.dropped
 	}
 	s.failure, s.warned = err, err != nil
 	select {

@@ -81,20 +81,20 @@ func (i Issuer) login(payload []byte, authorizationID string) (*auth.Login, erro
 	if err := i.validate(claims); err != nil {
 		return nil, err
 	}
-	claim := i.PrincipalClaim
-	if claim == "" {
-		claim = "sub"
+	if len(i.Audiences) == 0 && !i.AnyAudience && all["aud"] != nil {
+		return nil, refuse("the token has the audience %.200q, and the server has no expected audience", claims.Audience)
 	}
-	name, _ := find(all, claim).(string)
-	if name == "" {
-		return nil, refuse("the token has no name in its claim %q", claim)
+	name, err := i.userName(all)
+	if err != nil {
+		return nil, err
 	}
 	if authorizationID != "" && authorizationID != name && authorizationID != i.Prefix+name {
 		return nil, refuse("the authorization id is not the name in the token")
 	}
 	return &auth.Login{
 		Subject: auth.Subject{Principal: "User:" + i.Prefix + name, Groups: i.groups(all)},
-		Expires: claims.Expiry.Time(),
+		// A token is accepted until then, so an earlier end could lie in the past.
+		Expires: claims.Expiry.Time().Add(i.skew()),
 	}, nil
 }
 

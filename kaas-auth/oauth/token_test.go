@@ -27,15 +27,40 @@ func TestLogin(t *testing.T) {
 		key := newKey(t, "1")
 		network := newIssuers()
 		network.set(here+"/keys", http.StatusOK, setOf(t, key))
-		end := time.Now().Add(time.Hour)
+		end := time.Now().Add(time.Hour + oauth.DefaultSkew)
 		for _, test := range []struct {
 			name     string
 			issuer   oauth.Issuer
 			claims   claims
 			expected auth.Subject
 		}{
-			{"only what is needed", oauth.Issuer{}, with(claims{"aud": nil}), auth.Subject{Principal: "User:ada"}},
+			{"only what is needed", oauth.Issuer{}, with(nil), auth.Subject{Principal: "User:ada"}},
 			{"one of the audiences", oauth.Issuer{Audiences: []string{"a", "kafka"}}, with(claims{"aud": []string{"x", "kafka"}}), auth.Subject{Principal: "User:ada"}},
+			{"any audience", oauth.Issuer{AnyAudience: true}, with(claims{"aud": "wiki"}), auth.Subject{Principal: "User:ada"}},
+			{
+				"a fallback that is not needed",
+				oauth.Issuer{FallbackClaim: "azp", FallbackPrefix: "client-"},
+				with(claims{"azp": "app"}),
+				auth.Subject{Principal: "User:ada"},
+			},
+			{
+				"a fallback for a missing name",
+				oauth.Issuer{PrincipalClaim: "email", FallbackClaim: "azp", FallbackPrefix: "client-", Prefix: "x-"},
+				with(claims{"azp": "app"}),
+				auth.Subject{Principal: "User:x-client-app"},
+			},
+			{
+				"a fallback for an empty name",
+				oauth.Issuer{PrincipalClaim: "email", FallbackClaim: "sub"},
+				with(claims{"email": ""}),
+				auth.Subject{Principal: "User:ada"},
+			},
+			{
+				"a path with brackets",
+				oauth.Issuer{PrincipalClaim: "['kubernetes.io'].['serviceaccount'].name", GroupsClaim: "['kubernetes.io']['namespace']"},
+				with(claims{"kubernetes.io": claims{"namespace": "shop", "serviceaccount": claims{"name": "app"}}}),
+				auth.Subject{Principal: "User:app", Groups: []string{"Group:shop"}},
+			},
 			{"another name", oauth.Issuer{PrincipalClaim: "azp", Prefix: "x-"}, with(claims{"azp": "app"}), auth.Subject{Principal: "User:x-app"}},
 			{
 				"scopes",
@@ -76,6 +101,36 @@ func TestLogin(t *testing.T) {
 	})
 }
 
+func TestAudienceThatIsNotExpected(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key := newKey(t, "1")
+		network := newIssuers()
+		network.set(here+"/keys", http.StatusOK, setOf(t, key))
+		mechanism, stop := run(t, network, issuer())
+		defer stop()
+		for _, audience := range []any{"wiki", "", []string{"kafka", "wiki"}, []string{}} {
+			_, err := login(t, mechanism, sign(t, key, with(claims{"aud": audience})))
+			if !errors.Is(err, auth.ErrRefused) || !strings.Contains(err.Error(), "no expected audience") {
+				t.Errorf("audience %q: %v", audience, err)
+			}
+		}
+	})
+}
+
+func TestTokenThatExpiredWithinTheSkew(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		key := newKey(t, "1")
+		network := newIssuers()
+		network.set(here+"/keys", http.StatusOK, setOf(t, key))
+		mechanism, stop := run(t, network, oauth.Issuer{URL: here, KeysURL: here + "/keys", Skew: time.Minute})
+		defer stop()
+		login, err := login(t, mechanism, sign(t, key, with(claims{"exp": time.Now().Add(-10 * time.Second).Unix()})))
+		if err != nil || time.Until(login.Expires) != 50*time.Second {
+			t.Errorf("%+v, %v", login, err)
+		}
+	})
+}
+
 func TestForgeries(t *testing.T) {
 	// Outside of the virtual time, because it takes some.
 	private, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -99,7 +154,7 @@ func TestForgeries(t *testing.T) {
 		defer stop()
 
 		for _, key := range []jose.JSONWebKey{ours, long} {
-			if login, err := login(t, mechanism, sign(t, key, with(nil))); err != nil || login.Subject.Principal != "User:here-ada" {
+			if login, err := login(t, mechanism, sign(t, key, forKafka(nil))); err != nil || login.Subject.Principal != "User:here-ada" {
 				t.Fatalf("a good token: %+v, %v", login, err)
 			}
 		}
@@ -115,11 +170,18 @@ func TestForgeries(t *testing.T) {
 	})
 }
 
+// forKafka is with, for the audience kafka.
+func forKafka(changes claims) claims {
+	all := claims{"aud": "kafka"}
+	maps.Copy(all, changes)
+	return with(all)
+}
+
 type forgery struct{ token, says string }
 
 func forgeries(t *testing.T, ours, theirs, encryption, long, shared jose.JSONWebKey) map[string]forgery {
 	t.Helper()
-	good := sign(t, ours, with(nil))
+	good := sign(t, ours, forKafka(nil))
 	parts := strings.Split(good, ".")
 	renamed := theirs
 	renamed.KeyID = ours.KeyID
@@ -131,27 +193,27 @@ func forgeries(t *testing.T, ours, theirs, encryption, long, shared jose.JSONWeb
 		"no algorithm":                   {encode(`{}`) + "." + parts[1] + "." + parts[2], "are not accepted"},
 		"an empty signature":             {parts[0] + "." + parts[1] + ".", "signature is wrong"},
 		"a signature of another token":   {parts[0] + "." + encode(`{"iss":"`+here+`","sub":"root","exp":9999999999}`) + "." + parts[2], "signature is wrong"},
-		"another issuer's key":           {sign(t, theirs, with(nil)), `no key "theirs"`},
-		"another issuer's key, renamed":  {sign(t, renamed, with(nil)), "signature is wrong"},
-		"a key that is only to encrypt":  {sign(t, encryption, with(nil)), `no key "encryption"`},
-		"a secret that the issuer shows": {sign(t, shared, with(nil)), `"HS256" are not accepted`},
-		"an algorithm of another issuer": {sign(t, theirs, with(claims{"iss": elsewhere})), `"ES256" are not accepted`},
-		"an algorithm that is not its":   {sign(t, wrongHash, with(nil)), `"RS512" are not accepted`},
+		"another issuer's key":           {sign(t, theirs, forKafka(nil)), `no key "theirs"`},
+		"another issuer's key, renamed":  {sign(t, renamed, forKafka(nil)), "signature is wrong"},
+		"a key that is only to encrypt":  {sign(t, encryption, forKafka(nil)), `no key "encryption"`},
+		"a secret that the issuer shows": {sign(t, shared, forKafka(nil)), `"HS256" are not accepted`},
+		"an algorithm of another issuer": {sign(t, theirs, forKafka(claims{"iss": elsewhere})), `"ES256" are not accepted`},
+		"an algorithm that is not its":   {sign(t, wrongHash, forKafka(nil)), `"RS512" are not accepted`},
 		"its own key in the header":      {embed(t, theirs), "signature is wrong"},
-		"an issuer that nobody trusts":   {sign(t, ours, with(claims{"iss": here + "/"})), "are not accepted"},
-		"no issuer":                      {sign(t, ours, with(claims{"iss": nil})), `issuer "" are not accepted`},
-		"expired":                        {sign(t, ours, with(claims{"exp": time.Now().Add(-31 * time.Second).Unix()})), "ended at 1999-12-31T23:59:29Z"},
-		"without an end":                 {sign(t, ours, with(claims{"exp": nil})), "no end (exp)"},
-		"an end that is no number":       {sign(t, ours, with(claims{"exp": "never"})), "cannot be read"},
-		"not valid yet":                  {sign(t, ours, with(claims{"nbf": time.Now().Add(time.Minute).Unix()})), "compare the clocks"},
-		"for another service":            {sign(t, ours, with(claims{"aud": "mail"})), `for another service: its audience is ["mail"]`},
-		"for nobody":                     {sign(t, ours, with(claims{"aud": nil})), "for another service"},
-		"without a name":                 {sign(t, ours, with(claims{"sub": nil})), `no name in its claim "sub"`},
-		"a name of other letters":        {sign(t, ours, with(claims{"sub": nil, "SUB": "root"})), "no name"},
-		"a number as name":               {sign(t, ours, with(claims{"sub": 7})), "cannot be read"},
+		"an issuer that nobody trusts":   {sign(t, ours, forKafka(claims{"iss": here + "/"})), "are not accepted"},
+		"no issuer":                      {sign(t, ours, forKafka(claims{"iss": nil})), `issuer "" are not accepted`},
+		"expired":                        {sign(t, ours, forKafka(claims{"exp": time.Now().Add(-31 * time.Second).Unix()})), "ended at 1999-12-31T23:59:29Z"},
+		"without an end":                 {sign(t, ours, forKafka(claims{"exp": nil})), "no end (exp)"},
+		"an end that is no number":       {sign(t, ours, forKafka(claims{"exp": "never"})), "cannot be read"},
+		"not valid yet":                  {sign(t, ours, forKafka(claims{"nbf": time.Now().Add(time.Minute).Unix()})), "compare the clocks"},
+		"for another service":            {sign(t, ours, forKafka(claims{"aud": "mail"})), `for another service: its audience is ["mail"]`},
+		"for nobody":                     {sign(t, ours, forKafka(claims{"aud": nil})), "for another service"},
+		"without a name":                 {sign(t, ours, forKafka(claims{"sub": nil})), `no name in its claim "sub"`},
+		"a name of other letters":        {sign(t, ours, forKafka(claims{"sub": nil, "SUB": "root"})), "no name"},
+		"a number as name":               {sign(t, ours, forKafka(claims{"sub": 7})), "cannot be read"},
 		"two names":                      {signText(t, ours, `{"iss":"`+here+`","aud":"kafka","exp":9999999999,"sub":"ada","sub":"root"}`), "cannot be read"},
 		"claims that are none":           {signText(t, ours, `["iss"]`), "cannot be read"},
-		"one megabyte":                   {sign(t, ours, with(claims{"x": strings.Repeat("x", 1<<20)})), "longer than"},
+		"one megabyte":                   {sign(t, ours, forKafka(claims{"x": strings.Repeat("x", 1<<20)})), "longer than"},
 		"an encrypted token":             {good + ".AA.AA", "not a signed JWT"},
 		"no token":                       {"x", "not a signed JWT"},
 	}
@@ -177,7 +239,7 @@ func publicKeyAsSecret(t *testing.T, key jose.JSONWebKey) map[string]forgery {
 		"DER": der, "PEM": pem.EncodeToMemory(&pem.Block{Type: "PUBLIC KEY", Bytes: der}), "JWK": text, "modulus": public.N.Bytes(),
 	} {
 		hmac := jose.JSONWebKey{Key: secret, KeyID: key.KeyID, Algorithm: "HS256"}
-		forged["HS256 with the public key as "+name] = forgery{sign(t, hmac, with(nil)), `"HS256" are not accepted`}
+		forged["HS256 with the public key as "+name] = forgery{sign(t, hmac, forKafka(nil)), `"HS256" are not accepted`}
 	}
 	return forged
 }
@@ -190,7 +252,7 @@ func embed(t *testing.T, key jose.JSONWebKey) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	payload, err := json.Marshal(with(nil))
+	payload, err := json.Marshal(forKafka(nil))
 	if err != nil {
 		t.Fatal(err)
 	}
