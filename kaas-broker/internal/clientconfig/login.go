@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/jaas"
 )
 
 const mechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
@@ -21,7 +22,7 @@ const mechanisms = "PLAIN, SCRAM-SHA-256, SCRAM-SHA-512 or OAUTHBEARER"
 const maxTokenBytes = 1 << 20
 
 func (s settings) mechanism() (sasl.Mechanism, error) {
-	options, err := parseJAAS(s["sasl.jaas.config"])
+	options, err := jaas.ClientOptions(s["sasl.jaas.config"])
 	if err != nil {
 		return nil, fmt.Errorf("sasl.jaas.config: %w", err)
 	}

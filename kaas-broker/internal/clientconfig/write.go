@@ -8,6 +8,7 @@ import (
 	"strings"
 	"unicode/utf16"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/jaas"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
 
@@ -43,8 +44,8 @@ func (f *File) ForUser(ctx context.Context, user, password string) (string, erro
 		}
 	}
 	write("sasl.mechanism", "SCRAM-SHA-512")
-	write("sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required username="+quoteJAAS(user)+
-		" password="+quoteJAAS(password)+";")
+	write("sasl.jaas.config", "org.apache.kafka.common.security.scram.ScramLoginModule required username="+jaas.Quote(user)+
+		" password="+jaas.Quote(password)+";")
 	return text.String(), nil
 }
 

@@ -1,63 +1,24 @@
-package clientconfig
+package jaas
 
 import (
-	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"unicode/utf8"
 )
 
-// parseJAAS returns the options of sasl.jaas.config, which is MODULE FLAG NAME=VALUE...; in the
-// syntax of Java's StreamTokenizer. Beyond what Kafka's JaasConfig accepts, the module with its flag
-// and the semicolon may be missing, and a value may have digits and punctuation without quotes.
-// Errors quote no value.
-func parseJAAS(text string) (map[string]string, error) {
-	s := &jaasScanner{rest: text}
-	options := map[string]string{}
-	var head []string
-	for s.skipSpace(); s.rest != "" && s.rest[0] != ';'; s.skipSpace() {
-		name, err := s.token("=")
-		if err != nil {
-			return nil, err
-		}
-		if s.skipSpace(); !s.accept("=") {
-			if head = append(head, name); len(options) > 0 || len(head) > 2 {
-				return nil, errors.New("an option has no =; write NAME=\"VALUE\", and put a value with blanks in quotes")
-			}
-			continue
-		}
-		if s.skipSpace(); s.rest == "" || s.rest[0] == ';' {
-			return nil, errors.New("the last option has no value; put values in quotes")
-		}
-		if options[name], err = s.token(""); err != nil {
-			return nil, err
-		}
-	}
-	if len(head) == 2 && !slices.Contains([]string{"required", "requisite", "sufficient", "optional"}, strings.ToLower(head[1])) {
-		return nil, errors.New("want required after the login module")
-	}
-	if !s.accept(";") && s.endedInComment {
-		return nil, errors.New("a comment hides the semicolon; put a value with / in quotes")
-	}
-	if s.skipSpace(); strings.Trim(s.rest, "; ") != "" {
-		return nil, errors.New("text follows the semicolon; want one login module, and a value with ; in quotes")
-	}
-	return options, nil
-}
-
-type jaasScanner struct {
+// scanner splits a text as Java's StreamTokenizer does.
+type scanner struct {
 	rest           string
 	endedInComment bool
 }
 
-func (s *jaasScanner) accept(prefix string) (found bool) {
+func (s *scanner) accept(prefix string) (found bool) {
 	s.rest, found = strings.CutPrefix(s.rest, prefix)
 	return found
 }
 
 // skipSpace skips blanks and comments. For Java a single slash starts a line comment too.
-func (s *jaasScanner) skipSpace() {
+func (s *scanner) skipSpace() {
 	for {
 		s.rest = strings.TrimLeftFunc(s.rest, func(char rune) bool { return char <= ' ' })
 		switch {
@@ -80,7 +41,7 @@ func indexOrEnd(text, chars string) int {
 }
 
 // token reads a quoted string, or a word that also ends at any of the separators.
-func (s *jaasScanner) token(separators string) (string, error) {
+func (s *scanner) token(separators string) (string, error) {
 	first, _ := utf8.DecodeRuneInString(s.rest)
 	switch {
 	case first == '"' || first == '\'':
@@ -109,7 +70,7 @@ func startsComment(text string) bool {
 }
 
 // quoted reads a string up to its quote or, as Java does, the end of the line.
-func (s *jaasScanner) quoted() (string, error) {
+func (s *scanner) quoted() (string, error) {
 	quote, text := s.rest[0], s.rest[1:]
 	var value strings.Builder
 	for len(text) > 0 {
@@ -120,7 +81,7 @@ func (s *jaasScanner) quoted() (string, error) {
 			s.rest = text
 			return value.String(), nil
 		case char == '\\' && len(text) > 0:
-			text = unescapeJAAS(&value, text)
+			text = unescape(&value, text)
 		default:
 			value.WriteByte(char)
 		}
@@ -128,8 +89,8 @@ func (s *jaasScanner) quoted() (string, error) {
 	return "", fmt.Errorf("a closing %c is missing; in a properties file, a backslash in a value is written as four", quote)
 }
 
-// unescapeJAAS writes the character that follows a backslash, and returns the rest of the text.
-func unescapeJAAS(value *strings.Builder, text string) (rest string) {
+// unescape writes the character that follows a backslash, and returns the rest of the text.
+func unescape(value *strings.Builder, text string) (rest string) {
 	var code rune
 	digits := 0
 	for ; digits < min(3, len(text)) && text[digits] >= '0' && text[digits] <= '7' && code < 0o40; digits++ {
@@ -145,10 +106,4 @@ func unescapeJAAS(value *strings.Builder, text string) (rest string) {
 		value.WriteByte(text[0])
 	}
 	return text[1:]
-}
-
-// quoteJAAS writes a value that parseJAAS and Java read back. "${" would start the reference of a
-// config provider.
-func quoteJAAS(value string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "${", `$\{`).Replace(value) + `"`
 }

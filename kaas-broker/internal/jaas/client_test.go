@@ -1,4 +1,4 @@
-package clientconfig
+package jaas
 
 import (
 	"strings"
@@ -26,7 +26,7 @@ var javaAccepts = map[string]string{
 func TestParseJAAS(t *testing.T) {
 	check := func(entries map[string]string) {
 		for text, want := range entries {
-			if options, err := parseJAAS(text); err != nil || options["username"] != "ada" || options["password"] != want {
+			if options, err := ClientOptions(text); err != nil || options["username"] != "ada" || options["password"] != want {
 				t.Errorf("%s: got %q, %v; want the password %q", text, options, err, want)
 			}
 		}
@@ -52,7 +52,7 @@ func TestParseJAASNamesTheCause(t *testing.T) {
 		`a.B needed username="ada" password="hunter2";`:             "want required",
 		`a.B required username="a"; c.D required password=hunter2;`: "one login module",
 	} {
-		if _, err := parseJAAS(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
+		if _, err := ClientOptions(text); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
 			t.Errorf("%s: got %v, want %q", text, err, want)
 		}
 	}
@@ -63,8 +63,8 @@ func FuzzJAAS(f *testing.F) {
 		f.Add(text)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
-		parseJAAS(text)
-		if options, err := parseJAAS("a.B required password=" + quoteJAAS(text) + ";"); err != nil || options["password"] != text {
+		ClientOptions(text)
+		if options, err := ClientOptions("a.B required password=" + Quote(text) + ";"); err != nil || options["password"] != text {
 			t.Errorf("read back %q, %v", options, err)
 		}
 	})
