@@ -55,6 +55,9 @@ func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := refuseKafkaData(opened); err != nil {
+		return nil, errors.Join(err, opened.Close())
+	}
 	if err := s.mounts.admit(o, v.Name, v.Path, opened); err != nil {
 		return nil, errors.Join(err, opened.Close())
 	}
@@ -70,6 +73,9 @@ func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, er
 		return nil, fmt.Errorf("open %s %s: %w", what, path, err)
 	}
 	s.closeable = append(s.closeable, opened)
+	if err := refuseKafkaData(opened); err != nil {
+		return nil, fmt.Errorf("%s %s: %w", what, path, err)
+	}
 	if err := s.mounts.admit(o, volume, path, opened); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", what, path, err)
 	}
