@@ -49,11 +49,13 @@ func newLogins(listeners []config.Listener, known users, log zerolog.Logger) (*l
 				mechanism auth.Mechanism
 				err       error
 			)
-			switch name {
-			case config.MechanismPlain:
-				mechanism = passwords
-			case config.MechanismOAuth:
+			switch configured := listening.SASL.Users[name]; {
+			case name == config.MechanismOAuth:
 				mechanism, err = l.tokens(listening, log)
+			case len(configured) > 0:
+				mechanism, err = withConfiguredUsers(name, configured, known)
+			case name == config.MechanismPlain:
+				mechanism = passwords
 			default:
 				if mechanism, err = scram.New(name, verifiers, known.salt); err == nil {
 					mechanism = owner.Mechanism(mechanism)
@@ -70,6 +72,11 @@ func newLogins(listeners []config.Listener, known users, log zerolog.Logger) (*l
 
 // tokens makes OAUTHBEARER for the issuers of a listener.
 func (l *logins) tokens(listening config.Listener, log zerolog.Logger) (auth.Mechanism, error) {
+	for _, issuer := range listening.SASL.Issuers {
+		if err := checkIssuerFiles(issuer); err != nil {
+			return nil, fmt.Errorf("issuer %q: %w", issuer.URL, err)
+		}
+	}
 	keys, err := oauth.NewKeys(listening.SASL.Issuers, oauth.KeysOptions{
 		Refresh: listening.SASL.KeyRefresh, Logger: log.With().Str("listener", listening.Name).Logger(),
 	})
@@ -78,6 +85,21 @@ func (l *logins) tokens(listening config.Listener, log zerolog.Logger) (auth.Mec
 	}
 	l.keys = append(l.keys, keys)
 	return oauth.New(keys), nil
+}
+
+// checkIssuerFiles stops the start for a file without which no key could ever be fetched.
+func checkIssuerFiles(issuer oauth.Issuer) error {
+	if issuer.KeysCAs != nil {
+		if _, err := issuer.KeysCAs(); err != nil {
+			return fmt.Errorf("read its CAs: %w", err)
+		}
+	}
+	if issuer.KeysToken != nil {
+		if _, err := issuer.KeysToken(); err != nil {
+			return fmt.Errorf("read its bearer token: %w", err)
+		}
+	}
+	return nil
 }
 
 // run keeps the keys of issuers fresh until the context ends.

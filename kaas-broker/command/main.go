@@ -36,7 +36,7 @@ func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, pla
 
 func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platform) int {
 	completed, refusal := platform.environ(environ)
-	c, err := config.Load(config.Input{Args: args, Environ: completed})
+	c, err := config.Load(platform.input(args, completed))
 	switch {
 	case errors.Is(err, config.ErrHelp):
 		fmt.Fprint(stdout, config.Usage())

@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 )
 
 // Telemetry takes metrics and traces out of the process. Module kaas-telemetry has one.
@@ -38,6 +39,13 @@ type Platform struct {
 	// Beside works beside the opened broker. Its ctx ends when the broker has: after the drain, not
 	// at the signal. The program waits for its return.
 	Beside func(ctx context.Context, b *broker.Broker)
+	// KafkaImage and Container are those of config.Input, for a program that replaces a Kafka image.
+	KafkaImage, Container bool
+}
+
+// input says what the configuration is read from.
+func (p *Platform) input(args, environ []string) config.Input {
+	return config.Input{Args: args, Environ: environ, KafkaImage: p != nil && p.KafkaImage, Container: p != nil && p.Container}
 }
 
 func (p *Platform) environ(environ []string) ([]string, error) {

@@ -16,6 +16,9 @@ type builder struct {
 	*settings
 	in     Input
 	values Values
+
+	image    *image   // nil unless the configuration was written for a Kafka image
+	usedJAAS []string // the keys whose JAAS options took effect
 }
 
 func (b *builder) build() *Config {
@@ -45,7 +48,7 @@ func (b *builder) build() *Config {
 		c.Mode, c.BrokerID = ModeCluster, b.clusterNode(b.integer(keyNodeID), c.DataDir)
 	}
 	c.Health.Profiles = b.values.value(keyDebugProfiles).Bool()
-	c.Health.MayMove = c.Mode != ModeSingle && !b.values.Set(keyHealthAddr)
+	c.Health.MayMove = (c.Mode != ModeSingle || b.image != nil) && !b.values.Set(keyHealthAddr)
 	c.Listeners = b.listeners()
 	c.Peers = b.peers(c)
 	return c

@@ -6,6 +6,6 @@
 // starts kaas; what kaas adds is named kaas.*. Flags win over environment variables, these over the
 // file, the file over the defaults.
 //
-// The package touches the file system only to read the named properties file. A Config is not
+// The package touches the file system only to read files that settings come from. A Config is not
 // changed after Load and may be shared by goroutines.
 package config

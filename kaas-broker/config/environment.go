@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
 
 const variablePrefix = "KAAS_"
@@ -61,9 +62,31 @@ func parseEnvironment(environ []string) environment {
 			out.add(setting{key, value, Origin{Layer: LayerEnvironment, Name: name}})
 			continue
 		}
+		if key, ok := compoundKey(name); ok {
+			out.add(setting{key, value, Origin{Layer: LayerEnvironment, Name: name}})
+			continue
+		}
 		out.other(name, value, keyOf)
 	}
 	return out
+}
+
+// compoundKey returns the key of a variable that has the name of a listener or of a config provider
+// in it. As in other variables, the "kaas." of kaas's own keys may be left out.
+func compoundKey(name string) (string, bool) {
+	rest, ours := strings.CutPrefix(name, variablePrefix)
+	key := propertyName(rest)
+	if !ours || !strings.HasPrefix(key, listenerPrefix) {
+		return key, ours && properties.IsProviderKey(key)
+	}
+	for at := len(listenerPrefix); at < len(key); at++ {
+		for _, own := range []string{"", "kaas."} {
+			if _, known := find(own + key[at+1:]); known && key[at] == '.' {
+				return key[:at+1] + own + key[at+1:], true
+			}
+		}
+	}
+	return "", false
 }
 
 // variableKeys maps every variable to its key.
@@ -94,7 +117,7 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 	switch {
 	case name == "MY_POD_NAME":
 		e.reject(name, fmt.Errorf("%w: it asks for a cluster of several brokers", ErrNotServed))
-	case name == "KAAS_REQUIRE_SASL" && strings.EqualFold(value, "true"):
+	case name == "KAAS_REQUIRE_SASL" && !strings.EqualFold(value, "false"):
 		e.reject(name, fmt.Errorf("%w: give the listeners a protocol with a login instead, such as SASL_SSL", ErrNotServed))
 	case name == "KAAS_AUTHORIZATION_TYPE" && value == "simple":
 		e.add(setting{keyAuthorizer, StandardAuthorizer, Origin{Layer: LayerEnvironment, Name: name}})
@@ -109,11 +132,15 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 			names = append(names, known)
 		}
 		slices.Sort(names)
-		message := "is no variable of kaas and is ignored"
+		hint := ""
 		if nearest := configdef.Nearest(name, names); nearest != "" {
-			message += " (did you mean " + nearest + "?)"
+			hint = " (did you mean " + nearest + "?)"
 		}
-		e.warn(name, message)
+		if key := propertyName(strings.TrimPrefix(name, variablePrefix)); resemblesSecurity(key) && !foreign(key) {
+			e.reject(name, fmt.Errorf("%w%s; %s", configdef.ErrUnknownKey, hint, securityAdvice))
+			return
+		}
+		e.warn(name, "is no variable of kaas and is ignored"+hint)
 	}
 }
 

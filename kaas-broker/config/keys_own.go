@@ -38,7 +38,7 @@ const (
 )
 
 // ownKeys are those that are no documented broker keys of Kafka. DescribeConfigs leaves them out.
-var ownKeys = []Key{
+var ownKeys = append([]Key{
 	served(keySuperUsers, configdef.TypeString, "", static, nil,
 		"Principals that may do everything whatever the rules say, separated by semicolons: User:ada;Group:ops."),
 	served(keyAllowUnruled, configdef.TypeBoolean, "false", static, nil,
@@ -92,7 +92,7 @@ var ownKeys = []Key{
 		"Allows http in sasl.oauthbearer.jwks.endpoint.url, although whoever can change what travels there could then be anybody."),
 	served(keyPrefixes, configdef.TypeString, "", static, nil,
 		"Beginnings of the names of users, one for each issuer in sasl.oauthbearer.expected.issuer, separated by commas. Several issuers need them."),
-}
+}, ownSASLKeys...)
 
 // foreignKeys are names that Kafka's own parts read from the same file although they are no
 // documented broker keys of 3.7, or that a later Kafka knows. They are ignored with a warning.
@@ -110,5 +110,5 @@ var foreignKeys = []string{
 // foreignPrefixes begin names that are ignored with a warning whatever follows.
 var foreignPrefixes = []string{
 	"zookeeper.", "controller.", "metadata.", "share.coordinator.", "group.share.", "group.streams.", "group.consumer.",
-	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "sasl.oauthbearer.", "confluent.",
+	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "confluent.",
 }

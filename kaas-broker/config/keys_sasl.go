@@ -9,6 +9,16 @@ const (
 	keyIssuer      = "sasl.oauthbearer.expected.issuer"
 	keyKeysURL     = "sasl.oauthbearer.jwks.endpoint.url"
 	keyKeysRefresh = "sasl.oauthbearer.jwks.endpoint.refresh.ms"
+	keyAudience    = "sasl.oauthbearer.expected.audience"
+	keyJAAS        = "sasl.jaas.config"
+	keyValidator   = "sasl.oauthbearer.jwt.validator.class"
+
+	keyAnyAudience    = "kaas.sasl.oauthbearer.any.audience"
+	keyFallbackClaim  = "kaas.sasl.oauthbearer.fallback.claim.name"
+	keyFallbackPrefix = "kaas.sasl.oauthbearer.fallback.prefix"
+	keyKeysCAFiles    = "kaas.sasl.oauthbearer.jwks.ca.files"
+	keyKeysTokenFiles = "kaas.sasl.oauthbearer.jwks.token.files"
+	keyJAASFile       = "kaas.sasl.jaas.file"
 )
 
 // saslKeys are the keys about SASL.
@@ -16,7 +26,8 @@ var saslKeys = []Key{
 	ignored("sasl.client.callback.handler.class", configdef.TypeClass, null, static),
 	served(keyMechanisms, configdef.TypeList, "SCRAM-SHA-512,SCRAM-SHA-256", dynamic, nil,
 		"Ways to log in on listeners of protocol SASL_PLAINTEXT and SASL_SSL: SCRAM-SHA-512, SCRAM-SHA-256, PLAIN, OAUTHBEARER. Both SCRAM ones unless set, as Kafka's default, GSSAPI, is not served."),
-	ignored("sasl.jaas.config", configdef.TypePassword, null, dynamic),
+	served(keyJAAS, configdef.TypePassword, null, dynamic, nil,
+		"JAAS options, after the prefix of a listener and a mechanism: the users of PLAIN, and the trust store for the issuer of OAUTHBEARER."),
 	ignored("sasl.kerberos.kinit.cmd", configdef.TypeString, "/usr/bin/kinit", dynamic),
 	ignored("sasl.kerberos.min.time.before.relogin", configdef.TypeLong, "60000", dynamic),
 	ignored("sasl.kerberos.principal.to.local.rules", configdef.TypeList, "DEFAULT", dynamic),
@@ -37,8 +48,8 @@ var saslKeys = []Key{
 	ignored("sasl.mechanism.inter.broker.protocol", configdef.TypeString, "GSSAPI", dynamic),
 	served("sasl.oauthbearer.clock.skew.seconds", configdef.TypeInt, "30", static, configdef.AtLeast(0),
 		"How far the clocks of this machine and of the issuer of tokens may differ."),
-	served("sasl.oauthbearer.expected.audience", configdef.TypeList, null, static, nil,
-		"Audiences of which a token must name one. Unset, tokens that the issuer has made for other services are accepted, too."),
+	served(keyAudience, configdef.TypeList, null, static, nil,
+		"Audiences of which a token must name one. Unset, a token that has an audience is refused."),
 	served(keyIssuer, configdef.TypeString, null, static, nil,
 		"Who signs the tokens of OAUTHBEARER, as their claim iss says it. kaas takes several, separated by commas."),
 	served(keyKeysRefresh, configdef.TypeLong, "3600000", static, configdef.AtLeast(1),
@@ -55,4 +66,39 @@ var saslKeys = []Key{
 	ignored("sasl.server.callback.handler.class", configdef.TypeClass, null, static),
 	served("sasl.server.max.receive.size", configdef.TypeInt, "524288", static, configdef.AtLeast(1),
 		"Largest request of a client that has not logged in yet."),
+}
+
+// ownSASLKeys are the keys about SASL that Kafka 3.7 does not have.
+var ownSASLKeys = []Key{
+	served(keyAnyAudience, configdef.TypeBoolean, "false", static, nil,
+		"Accepts a token whatever its audience, also one that the issuer made for another service."),
+	served(keyFallbackClaim, configdef.TypeString, null, static, nil,
+		"Claim that has the user's name in tokens without the claim of sasl.oauthbearer.sub.claim.name."),
+	served(keyFallbackPrefix, configdef.TypeString, null, static, nil,
+		"Prefix of the names that come from the fallback claim."),
+	served(keyKeysCAFiles, configdef.TypeString, null, static, nil,
+		"PEM file with the CAs of the key set's URL, one for each issuer, separated by commas. Semicolons join several files of one issuer; an empty element means the system's CAs."),
+	served(keyKeysTokenFiles, configdef.TypeString, null, static, nil,
+		"File with a bearer token for the key set's URL, one for each issuer, separated by commas; an empty element means no token."),
+	served(keyJAASFile, configdef.TypeString, null, static, nil,
+		"JAAS file with a section KafkaServer, which Kafka takes from the Java property java.security.auth.login.config."),
+
+	// Kafka 4 has these. All but the first are about how a broker gets a token for itself.
+	ignored(keyValidator, configdef.TypeClass, null, static),
+	ignored("sasl.oauthbearer.assertion.algorithm", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.aud", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.exp.seconds", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.iss", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.jti.include", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.nbf.seconds", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.claim.sub", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.file", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.private.key.file", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.assertion.private.key.passphrase", configdef.TypePassword, null, static),
+	ignored("sasl.oauthbearer.assertion.template.file", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.client.credentials.client.id", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.client.credentials.client.secret", configdef.TypePassword, null, static),
+	ignored("sasl.oauthbearer.header.urlencode", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.jwt.retriever.class", configdef.TypeString, null, static),
+	ignored("sasl.oauthbearer.scope", configdef.TypeString, null, static),
 }

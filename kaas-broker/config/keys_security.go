@@ -3,6 +3,7 @@ package config
 import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 
 const (
+	keyClientAuth   = "ssl.client.auth"
 	keyMappingRules = "ssl.principal.mapping.rules"
 	keyTLSVersions  = "ssl.enabled.protocols"
 	keyPrincipals   = "principal.builder.class"
@@ -36,7 +37,7 @@ var securityKeys = []Key{
 	ignored("ssl.allow.dn.changes", configdef.TypeBoolean, "false", static),
 	ignored("ssl.allow.san.changes", configdef.TypeBoolean, "false", static),
 	ignored("ssl.cipher.suites", configdef.TypeList, "", dynamic),
-	served("ssl.client.auth", configdef.TypeString, "none", dynamic, configdef.OneOf("required", "requested", "none"),
+	served(keyClientAuth, configdef.TypeString, "none", dynamic, configdef.OneOf("required", "requested", "none"),
 		"Whether TLS clients must present a certificate, may, or are not asked."),
 	served(keyTLSVersions, configdef.TypeList, "TLSv1.2,TLSv1.3", dynamic, nil,
 		"Versions of TLS that clients may speak. Those before TLSv1.2 are never spoken, whatever stands here."),

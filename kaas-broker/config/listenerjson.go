@@ -3,7 +3,11 @@ package config
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
 
 // jsonListener is one element of the array that the chart writes into KAAS_LISTENERS. Fields that
@@ -28,6 +32,7 @@ func (b *builder) parseJSONListeners(text string) []Listener {
 		b.rejectListenerf("read the JSON array: %v", err)
 		return nil
 	}
+	b.checkJSONFields(text)
 	var listeners []Listener
 	for i, element := range elements {
 		if element.Enabled != nil && !*element.Enabled {
@@ -40,6 +45,29 @@ func (b *builder) parseJSONListeners(text string) []Listener {
 		listeners = append(listeners, Listener{Name: element.Name, Host: element.Host, Port: *element.Port, Protocol: b.protocolOf(element)})
 	}
 	return listeners
+}
+
+// checkJSONFields refuses the fields about security that jsonListener would drop.
+func (b *builder) checkJSONFields(text string) {
+	var elements []map[string]json.RawMessage
+	_ = json.Unmarshal([]byte(text), &elements) // it has been read as listeners
+	for i, element := range elements {
+		for _, name := range slices.Sorted(maps.Keys(element)) {
+			var inner map[string]any
+			switch {
+			case strings.EqualFold(name, "tls"):
+			case strings.EqualFold(name, "authentication"):
+				_ = json.Unmarshal(element[name], &inner)
+				maps.DeleteFunc(inner, func(field string, _ any) bool { return strings.EqualFold(field, "type") })
+			case securityName(name) || configdef.Nearest(name, []string{"authentication", "tsl", "protocol", "securityProtocol"}) != "":
+				b.rejectListenerf("element %d has the unknown field %q; there are tls and authentication", i, name)
+			}
+			if len(inner) > 0 {
+				b.rejectListenerf("element %d: authentication has only a type here; replace %q by properties with the prefix %sNAME",
+					i, slices.Sorted(maps.Keys(inner)), listenerPrefix)
+			}
+		}
+	}
 }
 
 // protocolOf says in Kafka's words how clients of an element log in.
@@ -56,7 +84,7 @@ func (b *builder) protocolOf(element jsonListener) Protocol {
 		if !element.TLS {
 			b.rejectListenerf("%s has authentication %s and no TLS", element.Name, kind)
 		}
-		b.imply(element.Name, "ssl.client.auth", string(ClientAuthRequired))
+		b.imply(element.Name, keyClientAuth, string(ClientAuthRequired))
 		return protocol
 	case "oauth":
 		mechanism = MechanismOAuth

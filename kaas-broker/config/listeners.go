@@ -1,6 +1,7 @@
 package config
 
 import (
+	"encoding/json"
 	"fmt"
 	"net"
 	"slices"
@@ -11,6 +12,7 @@ import (
 // are told, and the limits of each.
 func (b *builder) listeners() []Listener {
 	text := b.values.value("listeners").Text()
+	scopes := b.resolveListenerKeys(b.listenerNames(text))
 	var listeners []Listener
 	if isJSON(text) {
 		listeners = b.parseJSONListeners(text)
@@ -22,6 +24,7 @@ func (b *builder) listeners() []Listener {
 	}
 	b.checkUnique(listeners)
 	b.advertise(listeners)
+	b.imageSecurity(listeners)
 	for i := range listeners {
 		b.limit(&listeners[i])
 		if listeners[i].Protocol.encrypted() {
@@ -31,7 +34,27 @@ func (b *builder) listeners() []Listener {
 			listeners[i].SASL = b.sasl(listeners[i])
 		}
 	}
+	b.checkListenerKeys(listeners, scopes)
+	b.checkJAASKeys(listeners, scopes)
+	b.checkRestrictions(listeners)
+	b.checkClientAuth(listeners)
 	return listeners
+}
+
+// listenerNames returns the names that may follow listener.name., with those of controllers and of
+// disabled listeners. The parsers of the listeners report what is malformed.
+func (b *builder) listenerNames(text string) []string {
+	var names []string
+	endpoints, _ := parseEndpoints(text)
+	for _, end := range endpoints {
+		names = append(names, end.name)
+	}
+	var elements []jsonListener
+	_ = json.Unmarshal([]byte(text), &elements)
+	for _, element := range elements {
+		names = append(names, element.Name)
+	}
+	return append(names, splitList(b.text("controller.listener.names"))...)
 }
 
 func (b *builder) parseListeners(text string) []Listener {
@@ -78,6 +101,7 @@ func (b *builder) protocols() map[string]Protocol {
 	if text == "" {
 		return protocols
 	}
+	mapped := map[string]Protocol{}
 	for _, entry := range strings.Split(text, ",") {
 		name, protocol, ok := strings.Cut(strings.TrimSpace(entry), ":")
 		upper := Protocol(strings.ToUpper(strings.TrimSpace(protocol)))
@@ -85,7 +109,11 @@ func (b *builder) protocols() map[string]Protocol {
 			b.rejectValue(key, entry, "Entries must be NAME:PROTOCOL with one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL")
 			continue
 		}
-		protocols[strings.ToUpper(strings.TrimSpace(name))] = upper
+		name = strings.ToUpper(strings.TrimSpace(name))
+		if earlier, twice := mapped[name]; twice && earlier != upper {
+			b.rejectValue(key, entry, name+" already has the protocol "+string(earlier))
+		}
+		mapped[name], protocols[name] = upper, upper
 	}
 	return protocols
 }
@@ -133,6 +161,9 @@ func (b *builder) advertise(listeners []Listener) {
 func (b *builder) advertiseOne(listeners []Listener, end endpoint, told map[string]bool) {
 	const key = "advertised.listeners"
 	at := slices.IndexFunc(listeners, func(l Listener) bool { return strings.EqualFold(l.Name, end.name) })
+	if end.host == "" {
+		end.host = b.hostname() // as in Kafka
+	}
 	switch {
 	case b.forController(end.name):
 	case at < 0:

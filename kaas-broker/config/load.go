@@ -19,10 +19,16 @@ type Input struct {
 	Args []string
 	// Environ has the form of os.Environ.
 	Environ []string
-	// ReadFile reads the properties file and those of config providers; nil reads up to 1 MiB.
+	// ReadFile reads the properties file and others that settings come from; nil reads up to 1 MiB.
 	ReadFile func(path string) ([]byte, error)
 	// Hostname names this machine for listeners that bind all addresses; nil is os.Hostname.
 	Hostname func() (string, error)
+	// KafkaImage follows the variables, mounted files and defaults of the Apache, Confluent and
+	// Bitnami images of Kafka. Without it such variables cause a warning.
+	KafkaImage bool
+	// Container says that the process runs in a container. With KafkaImage and no settings at all,
+	// it then accepts clients on all addresses, as Apache's image does.
+	Container bool
 }
 
 // Load reads all sources and checks everything. The error is ErrHelp, ErrVersion, or a
@@ -40,9 +46,17 @@ func Load(in Input) (*Config, error) {
 	}
 	variables := parseEnvironment(in.Environ)
 	all := newSettings()
-	if path, named := propertiesFile(arguments, variables); path != "" {
+	kafka := parseKafkaVariables(in.Environ)
+	replaced := &image{variables: &kafkaVariables{}}
+	if in.KafkaImage {
+		replaced = newImage(in, kafka)
+	} else {
+		kafka.warnIgnored(all)
+	}
+	if path, named := propertiesFile(arguments, variables, replaced); path != "" {
 		all.readFile(path, named, in.ReadFile)
 	}
+	replaced.addTo(all, variables.settings)
 	all.add(variables.settings)
 	all.add(arguments.settings)
 	all.problems = append(append(all.problems, variables.problems...), arguments.problems...)
@@ -50,6 +64,7 @@ func Load(in Input) (*Config, error) {
 
 	resolved := all.resolve(in)
 	b := &builder{settings: all, in: in, values: Values{given: all.parse()}}
+	b.applyImage(replaced)
 	config := b.build()
 	all.redact(resolved)
 	if err := all.err(); err != nil {
@@ -61,9 +76,12 @@ func Load(in Input) (*Config, error) {
 }
 
 // propertiesFile returns the file to read and who named it.
-func propertiesFile(a arguments, e environment) (string, Origin) {
+func propertiesFile(a arguments, e environment, m *image) (string, Origin) {
 	if a.file != "" {
 		return a.file, Origin{Layer: LayerFlag, Name: "--config"}
+	}
+	if e.file == "" {
+		return m.file, Origin{Layer: LayerFile, Name: m.file}
 	}
 	return e.file, Origin{Layer: LayerEnvironment, Name: fileVariable}
 }

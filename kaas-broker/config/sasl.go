@@ -2,7 +2,7 @@ package config
 
 import (
 	"fmt"
-	"regexp"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -24,6 +24,9 @@ type SASL struct {
 	// MaxSession is the time after which a client has to log in again, by the mechanism's name;
 	// missing where there is none.
 	MaxSession map[string]time.Duration
+	// Users are the passwords of the users that the configuration itself names, by mechanism and
+	// name. If PLAIN has any, it accepts no others, as in Kafka. SCRAM prefers a stored user.
+	Users map[string]map[string]auth.Secret
 	// Issuers sign the tokens of OAUTHBEARER; empty without it.
 	Issuers []oauth.Issuer
 	// KeyRefresh is how often the issuers' keys are fetched.
@@ -37,7 +40,7 @@ var mechanisms = []string{auth.ScramSHA512, auth.ScramSHA256, MechanismPlain, Me
 var readable = []string{MechanismPlain, MechanismOAuth}
 
 func (b *builder) sasl(l Listener) *SASL {
-	s := &SASL{MaxSession: map[string]time.Duration{}}
+	s := &SASL{MaxSession: map[string]time.Duration{}, Users: map[string]map[string]auth.Secret{}}
 	for _, name := range b.listenerValueOrAll(l.Name, keyMechanisms).List() {
 		name = strings.ToUpper(name)
 		if !slices.Contains(mechanisms, name) {
@@ -52,14 +55,16 @@ func (b *builder) sasl(l Listener) *SASL {
 			s.MaxSession[name] = most
 		}
 		b.checkReadable(l, name)
-		b.checkJAAS(l.Name, name)
+		options, users := b.jaas(l.Name, name), b.imageUsers(l.Name)
+		maps.Copy(users, options.users)
+		if name == MechanismOAuth {
+			s.Issuers, s.KeyRefresh = b.issuers(l.Name, options.issuerCAs), b.ofTokens(l.Name, keyKeysRefresh).Milliseconds()
+		} else if len(users) > 0 {
+			s.Users[name] = users
+		}
 	}
 	if len(s.Mechanisms) == 0 && len(b.problems) == 0 {
 		b.rejectListenerf("%s has no mechanism to log in by: set %s", l.Name, keyMechanisms)
-	}
-	if slices.Contains(s.Mechanisms, MechanismOAuth) {
-		s.Issuers = b.issuers(l.Name)
-		s.KeyRefresh = b.listenerValueOrAll(l.Name, keyKeysRefresh).Milliseconds()
 	}
 	return s
 }
@@ -76,66 +81,18 @@ func (b *builder) rejectMechanism(listener, name string) {
 // checkReadable refuses passwords and tokens that travel for everybody to read, unless they are
 // allowed by name. Kafka allows them.
 func (b *builder) checkReadable(l Listener, mechanism string) {
-	if l.Protocol != ProtocolSASLPlaintext || !slices.Contains(readable, mechanism) ||
-		slices.Contains(b.listenerValueOrAll(l.Name, keyReadable).List(), mechanism) {
+	if l.Protocol != ProtocolSASLPlaintext || !slices.Contains(readable, mechanism) {
+		return
+	}
+	if key := b.listenerKey(l.Name, keyReadable); slices.Contains(b.values.value(key).List(), mechanism) {
+		if b.origin(key).Layer == LayerDefault {
+			b.warn(b.origin("listeners"), "listeners", fmt.Sprintf("has no TLS for %s: credentials of %s can be read on the network", l.Name, mechanism))
+		}
 		return
 	}
 	b.reject(b.origin(b.listenerKey(l.Name, keyMechanisms)), fmt.Errorf(
 		"%w: %s on listener %s, which has no TLS: everybody on the way could read what clients log in with. Give it protocol SASL_SSL, or allow this with %s=%s",
 		ErrListener, mechanism, l.Name, keyReadable, mechanism))
-}
-
-// jaasUser is an option of Kafka's PlainLoginModule that makes a user.
-var jaasUser = regexp.MustCompile(`\buser_([^\s=]+)\s*=`)
-
-// checkJAAS refuses a JAAS configuration that makes users: they could not log in. Whatever else
-// stands there is for brokers that log in to each other, which is not needed here.
-func (b *builder) checkJAAS(listener, mechanism string) {
-	key := listenerPrefix + strings.ToLower(listener+"."+mechanism) + ".sasl.jaas.config"
-	made := jaasUser.FindStringSubmatch(b.values.given[key].Text())
-	if made == nil {
-		return
-	}
-	b.reject(b.origin(key), fmt.Errorf("%w: users in %s. Make them with kafka-configs.sh --alter --entity-type users --entity-name %s --add-config 'SCRAM-SHA-512=[password=…]', "+
-		"which serves PLAIN too, and remove the user_ options", ErrNotServed, key, made[1]))
-}
-
-// issuers reads who signs tokens. Kafka has one for each listener; here the keys may be lists, so
-// that there can be several.
-func (b *builder) issuers(listener string) []oauth.Issuer {
-	list := func(key string) []string { return splitList(b.listenerText(listener, key)) }
-	names, urls, prefixes := list(keyIssuer), list(keyKeysURL), list(keyPrefixes)
-	if len(names) == 0 || len(names) != len(urls) {
-		b.rejectListenerf("%s accepts %s: set %s to who signs the tokens and %s to where its keys are, one for each",
-			listener, MechanismOAuth, keyIssuer, keyKeysURL)
-		return nil
-	}
-	if len(prefixes) > 0 && len(prefixes) != len(names) {
-		b.rejectListenerf("%s has %d issuers and %d of %s", listener, len(names), len(prefixes), keyPrefixes)
-		return nil
-	}
-	issuers := make([]oauth.Issuer, len(names))
-	for i := range issuers {
-		issuers[i] = oauth.Issuer{
-			URL: names[i], KeysURL: urls[i], PlaintextKeys: b.listenerValueOrAll(listener, keyPlaintextKeys).Bool(),
-			Audiences:      b.listenerValueOrAll(listener, "sasl.oauthbearer.expected.audience").List(),
-			PrincipalClaim: b.listenerText(listener, "sasl.oauthbearer.sub.claim.name"),
-			GroupsClaim:    b.listenerText(listener, "sasl.oauthbearer.scope.claim.name"),
-			Skew:           max(time.Duration(b.listenerValueOrAll(listener, "sasl.oauthbearer.clock.skew.seconds").Int64())*time.Second, 1),
-		}
-		if len(prefixes) > 0 {
-			issuers[i].Prefix = prefixes[i]
-		}
-		if strings.HasPrefix(strings.ToLower(urls[i]), "http:") && !issuers[i].PlaintextKeys {
-			b.rejectListenerf("%s trusts keys from %s: whoever can change what travels there could be anybody. Use https, or allow this with %s=true",
-				listener, urls[i], keyPlaintextKeys)
-			return nil
-		}
-	}
-	if _, err := oauth.NewKeys(issuers, oauth.KeysOptions{}); err != nil {
-		b.rejectListenerf("%s: %v", listener, err)
-	}
-	return issuers
 }
 
 func splitList(text string) []string {

@@ -1,11 +1,12 @@
 package config_test
 
 import (
-	"fmt"
+	"reflect"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-auth/oauth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 )
 
@@ -28,7 +29,7 @@ func TestSASLListeners(t *testing.T) {
 		},
 		{"array", `listeners=[{"name":"a","port":1,"tls":true,"host":"h","authentication":{"type":"plain"}}]` + "\n" + tlsFiles, "SASL_SSL PLAIN"},
 		{"array with certificates", `listeners=[{"name":"a","port":1,"tls":true,"host":"h","authentication":{"type":"mtls"}}]` + "\nkaas.ssl.client.ca.file=ca.pem\n" + tlsFiles, "SSL required"},
-		{"certificates are asked for by name", "listeners=SASL_SSL://h:1\nssl.client.auth=required\n" + tlsFiles, "SASL_SSL SCRAM-SHA-512 SCRAM-SHA-256"},
+		{"certificates are asked for by name", "listeners=SASL_SSL://h:1\nssl.client.auth=required\n" + tlsFiles, "SASL_SSL SCRAM-SHA-512 SCRAM-SHA-256 warning:ssl.client.auth"},
 		{
 			"certificates and a login", "listeners=SASL_SSL://h:1\nlistener.name.sasl_ssl.ssl.client.auth=required\nkaas.ssl.client.ca.file=ca.pem\n" + tlsFiles,
 			"SASL_SSL required SCRAM-SHA-512 SCRAM-SHA-256",
@@ -50,7 +51,10 @@ func TestSASLListeners(t *testing.T) {
 					words = append(words, name)
 				}
 			}
-			if text := strings.Join(words, " "); text != c.want || len(got.Warnings) != 0 {
+			for _, warning := range got.Warnings {
+				words = append(words, "warning:"+warning.Key)
+			}
+			if text := strings.Join(words, " "); text != c.want {
 				t.Errorf("got %s, want %s; warnings %v", text, c.want, got.Warnings)
 			}
 		})
@@ -60,13 +64,20 @@ func TestSASLListeners(t *testing.T) {
 func TestIssuers(t *testing.T) {
 	const listener = "listeners=SASL_SSL://h:1\nsasl.enabled.mechanisms=OAUTHBEARER\n" + tlsFiles
 	one := load(t, nil, nil, listener+issuer+"sasl.oauthbearer.expected.audience=kafka,events\nsasl.oauthbearer.jwks.endpoint.refresh.ms=60000\nlistener.name.sasl_ssl.sasl.oauthbearer.sub.claim.name=email").Listeners[0].SASL
-	if got, want := fmt.Sprint(one.Issuers, one.KeyRefresh), "[{https://id.example.com https://id.example.com/keys false [] [kafka events] email scope  30s}] 1m0s"; got != want {
-		t.Errorf("got  %s\nwant %s", got, want)
+	want := []oauth.Issuer{{
+		URL: "https://id.example.com", KeysURL: "https://id.example.com/keys", Audiences: []string{"kafka", "events"},
+		PrincipalClaim: "email", GroupsClaim: "scope", Skew: 30 * time.Second,
+	}}
+	if !reflect.DeepEqual(one.Issuers, want) || one.KeyRefresh != time.Minute {
+		t.Errorf("got %+v", one)
 	}
 	two := load(t, nil, nil, listener+"sasl.oauthbearer.expected.issuer=https://a,https://b\nsasl.oauthbearer.jwks.endpoint.url=https://a/keys,/etc/kaas/keys.json\n"+
-		"kaas.sasl.oauthbearer.principal.prefixes=a-,b-").Listeners[0].SASL.Issuers
+		"kaas.sasl.oauthbearer.principal.prefixes=a-,b-\nkaas.sasl.oauthbearer.jwks.ca.files=ca.pem,\nkaas.sasl.oauthbearer.jwks.token.files=token,").Listeners[0].SASL.Issuers
 	if len(two) != 2 || two[1].URL != "https://b" || two[1].KeysURL != "/etc/kaas/keys.json" || two[1].Prefix != "b-" || two[0].Skew != 30*time.Second {
-		t.Errorf("got %+v", two)
+		t.Fatalf("got %+v", two)
+	}
+	if two[0].KeysCAs == nil || two[0].KeysToken == nil || two[1].KeysCAs != nil || two[1].KeysToken != nil {
+		t.Errorf("only the first issuer has a CA and a token: %+v", two)
 	}
 }
 
@@ -82,8 +93,8 @@ func TestBadSASL(t *testing.T) {
 		{"readable passwords", open + "sasl.enabled.mechanisms=PLAIN", "allow this with kaas.sasl.plaintext.mechanisms=PLAIN"},
 		{"readable tokens", open + "kaas.sasl.plaintext.mechanisms=PLAIN\nsasl.enabled.mechanisms=OAUTHBEARER\n" + issuer, "allow this with kaas.sasl.plaintext.mechanisms=OAUTHBEARER"},
 		{
-			"users in the JAAS configuration", sealed + "sasl.enabled.mechanisms=PLAIN\nlistener.name.sasl_ssl.plain.sasl.jaas.config=" +
-				`org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="secret" user_ada="secret";`,
+			"SCRAM users in the JAAS configuration", sealed + "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=" +
+				`org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="secret" user_ada="secret";`,
 			"--entity-name ada",
 		},
 		{"tokens of nobody", sealed + "sasl.enabled.mechanisms=OAUTHBEARER", "set sasl.oauthbearer.expected.issuer to who signs the tokens and sasl.oauthbearer.jwks.endpoint.url"},

@@ -42,7 +42,6 @@ var groups = [][]string{
 // add takes over one layer. Of settings of one key the later wins.
 func (s *settings) add(layer []setting) {
 	for _, given := range layer {
-		given.key = lowerListener(given.key)
 		if !s.accept(given) {
 			continue
 		}
@@ -120,15 +119,6 @@ func listenerSuffix(name string) (string, bool) {
 	return suffix, ok
 }
 
-// lowerListener writes the listener's name in lower case, as Kafka looks it up.
-func lowerListener(name string) string {
-	suffix, ok := listenerSuffix(name)
-	if !ok {
-		return name
-	}
-	return strings.ToLower(strings.TrimSuffix(name, suffix)) + suffix
-}
-
 // perListener reports whether one listener can have its own value of a key.
 func perListener(name string) bool {
 	for _, prefix := range []string{"ssl.", "kaas.ssl.", "kaas.sasl.", "sasl.oauthbearer."} {
@@ -136,7 +126,7 @@ func perListener(name string) bool {
 			return true
 		}
 	}
-	return slices.Contains([]string{"max.connections", "max.connection.creation.rate", keyMechanisms, keyMaxSession}, name)
+	return slices.Contains([]string{"max.connections", "max.connection.creation.rate", keyMechanisms, keyMaxSession, keyJAAS}, name)
 }
 
 func foreign(name string) bool {
@@ -147,11 +137,15 @@ func foreign(name string) bool {
 }
 
 func unknown(name string) error {
+	return &configdef.UnknownKeyError{Kind: "broker", Name: name, Nearest: nearestKey(name)}
+}
+
+func nearestKey(name string) string {
 	var names []string
 	for _, key := range slices.Concat(Keys(), ownKeys) {
 		names = append(names, key.Name)
 	}
-	return &configdef.UnknownKeyError{Kind: "broker", Name: name, Nearest: configdef.Nearest(name, names)}
+	return configdef.Nearest(name, names)
 }
 
 // parse turns the winners into values. Those that do not parse are rejected and left out.

@@ -31,7 +31,7 @@ func deletable(s *setup) { s.config.Topics.DeleteEnabled = true }
 // brokerValues are those of a broker with these properties.
 func brokerValues(t testing.TB, settings ...string) func(*setup) {
 	t.Helper()
-	args := []string{"--listeners", "PLAINTEXT://127.0.0.1:0"}
+	args := []string{"--override", "listeners=PLAINTEXT://127.0.0.1:0"}
 	for _, setting := range settings {
 		args = append(args, "--override", setting)
 	}

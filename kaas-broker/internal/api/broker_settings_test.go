@@ -82,7 +82,8 @@ func TestIncrementalAlterConfigsOfBrokers(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			b := newBench(t, brokerValues(t, "listener.name.clients.ssl.keystore.location=/there"))
+			b := newBench(t, brokerValues(t, "listeners=CLIENTS://127.0.0.1:0", "listener.security.protocol.map=CLIENTS:SSL",
+				"listener.name.clients.ssl.keystore.location=/there"))
 			request := alterRequest(1, alterResource(ofBroker, c.broker, c.changes...))
 			for _, request.ValidateOnly = range []bool{true, false} {
 				row := b.alter(request)[0]

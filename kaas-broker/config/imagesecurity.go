@@ -1,0 +1,182 @@
+package config
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
+)
+
+// secretsDir is where Apache's and Confluent's images find stores and their passwords.
+const secretsDir = "/etc/kafka/secrets/"
+
+// jaasProperty finds the JAAS file among the options of the JVM.
+var jaasProperty = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:(?://)?)?([^\s"']+)`)
+
+// imageSecurity follows the variables that the start scripts of the Kafka images turn into TLS and
+// SASL settings. Like the scripts, it reads no file that no listener needs.
+func (b *builder) imageSecurity(listeners []Listener) {
+	if b.image == nil {
+		return
+	}
+	has := func(is func(Protocol) bool) bool {
+		return slices.ContainsFunc(listeners, func(l Listener) bool { return is(l.Protocol) })
+	}
+	if has(Protocol.encrypted) {
+		b.imageStores()
+		if b.image.bitnami {
+			b.bitnamiStores()
+		}
+	}
+	if b.image.bitnami && has(func(p Protocol) bool { return p == ProtocolSSL }) {
+		b.fallBack(keyClientAuth, string(ClientAuthRequired), Origin{})
+	}
+	if has(Protocol.login) {
+		b.imageSASL()
+	}
+}
+
+// imageStores follows KAFKA_SSL_*_FILENAME and KAFKA_SSL_*_CREDENTIALS. The scripts read them only
+// if the name of an advertised listener ends in SSL, and then prefer them to the plain settings.
+func (b *builder) imageStores() {
+	preferred := strings.Contains(b.text("advertised.listeners"), "SSL://")
+	for _, variable := range []struct{ name, key string }{
+		{"KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location"},
+		{"KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password"},
+		{"KAFKA_SSL_KEY_CREDENTIALS", "ssl.key.password"},
+		{"KAFKA_SSL_TRUSTSTORE_FILENAME", "ssl.truststore.location"},
+		{"KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"},
+	} {
+		given, set := b.image.variables.script[variable.name]
+		if origin := b.origin(variable.key); set && preferred && origin.Layer != LayerFlag && !strings.HasPrefix(origin.Name, variablePrefix) {
+			delete(b.winners, variable.key)
+		}
+		if !set || b.anySet(variable.key) {
+			continue
+		}
+		value := secretsDir + given.raw
+		if strings.HasSuffix(variable.key, ".password") {
+			value = b.readSecret(value, given.origin)
+		}
+		b.fallBack(variable.key, value, given.origin)
+	}
+}
+
+// bitnamiStores finds the stores under the fixed names of Bitnami's image.
+func (b *builder) bitnamiStores() {
+	given := b.scriptValue("KAFKA_TLS_TYPE")
+	kind := strings.ToUpper(cmp.Or(given.raw, "JKS"))
+	if kind != "JKS" && kind != "PEM" {
+		b.reject(given.origin, fmt.Errorf("%w: stores of type %q; use JKS or PEM", ErrNotServed, given.raw))
+		return
+	}
+	find := func(name string) string { return firstFile(b.in, bitnamiConfigDirs, "certs/kafka."+name) }
+	extension, passwords := "."+strings.ToLower(kind), []string{"ssl.key.password"}
+	switch store := find("keystore" + extension); {
+	case store == "" || b.anySet(keyCertificateFile, "ssl.keystore.location", "ssl.keystore.key"):
+	case kind == "PEM":
+		b.fallBack(keyCertificateFile, store, given.origin)
+		b.fallBack(keyPrivateKeyFile, strings.TrimSuffix(store, extension)+".key", given.origin)
+	default:
+		b.fallBack("ssl.keystore.location", store, given.origin)
+	}
+	if store := cmp.Or(b.scriptValue("KAFKA_TLS_TRUSTSTORE_FILE").raw, find("truststore"+extension)); store != "" && !b.anySet("ssl.truststore.certificates") {
+		b.fallBack("ssl.truststore.location", store, given.origin)
+	}
+	b.fallBack("ssl.keystore.type", kind, given.origin)
+	b.fallBack("ssl.truststore.type", kind, given.origin)
+	if kind == "JKS" {
+		passwords = append(passwords, "ssl.keystore.password", "ssl.truststore.password")
+	}
+	if password := b.scriptValue("KAFKA_CERTIFICATE_PASSWORD"); password.raw != "" {
+		for _, key := range passwords {
+			b.fallBack(key, password.raw, password.origin)
+		}
+	}
+}
+
+func (b *builder) imageSASL() {
+	// Kafka sends passwords without TLS if it is told to. checkReadable warns of this default.
+	b.fallBack(keyReadable, strings.Join(readable, ","), Origin{})
+	options := b.image.variables.script["KAFKA_OPTS"]
+	if matches := jaasProperty.FindAllStringSubmatch(options.raw, -1); matches != nil {
+		b.fallBack(keyJAASFile, matches[len(matches)-1][1], options.origin)
+	}
+	if !b.image.bitnami {
+		return
+	}
+	b.fallBack(keyMechanisms, strings.Join([]string{MechanismPlain, auth.ScramSHA256, auth.ScramSHA512}, ","), Origin{})
+	if file := firstFile(b.in, bitnamiConfigDirs, "kafka_jaas.conf"); file != "" {
+		b.fallBack(keyJAASFile, file, Origin{Layer: LayerFile, Name: file})
+	}
+	b.image.clients = b.bitnamiUsers("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS", ",; ")
+	b.image.brokers = b.bitnamiUsers("KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "")
+	if len(b.image.clients) == 0 && !b.anySet(keyJAASFile) {
+		b.warn(Origin{}, "KAFKA_CLIENT_PASSWORDS", "is not set, and kaas has no default password")
+	}
+}
+
+// bitnamiUsers pairs a list of users with a list of passwords. Bitnami's default user is followed,
+// its well-known default password is not.
+func (b *builder) bitnamiUsers(usersVariable, passwordsVariable, separators string) map[string]auth.Secret {
+	split := func(text string) []string {
+		return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
+	}
+	named, secret := b.scriptValue(usersVariable), b.scriptValue(passwordsVariable)
+	if secret.raw == "" && (named.raw == "" || separators == "") {
+		return nil
+	}
+	names, passwords := split(cmp.Or(named.raw, "user")), split(secret.raw)
+	if len(names) != len(passwords) {
+		b.reject(cmp.Or(named.origin, secret.origin), fmt.Errorf("%w: %s has %d users, and %s has %d passwords",
+			ErrConflict, usersVariable, len(names), passwordsVariable, len(passwords)))
+		return nil
+	}
+	users := map[string]auth.Secret{}
+	for i, name := range names {
+		users[name] = auth.Secret(passwords[i])
+	}
+	return users
+}
+
+// imageUsers returns the users that Bitnami's variables give a listener.
+func (b *builder) imageUsers(listener string) map[string]auth.Secret {
+	users := map[string]auth.Secret{}
+	if b.image == nil {
+		return users
+	}
+	if strings.EqualFold(listener, cmp.Or(b.text("inter.broker.listener.name"), "INTERNAL")) {
+		maps.Copy(users, b.image.brokers)
+	}
+	maps.Copy(users, b.image.clients)
+	return users
+}
+
+// scriptValue returns a variable of the start scripts, or the content of the file that its
+// companion with the suffix _FILE names.
+func (b *builder) scriptValue(name string) setting {
+	given, inFile := b.image.variables.script[name+"_FILE"]
+	if !inFile {
+		return b.image.variables.script[name]
+	}
+	given.raw = b.readSecret(given.raw, given.origin)
+	return given
+}
+
+func (b *builder) readSecret(path string, named Origin) string {
+	data, err := b.in.ReadFile(path)
+	if err != nil {
+		b.reject(named, err)
+		return ""
+	}
+	text, err := userfile.Text(data)
+	if err != nil {
+		b.reject(named, fmt.Errorf("%s: %w", path, err))
+	}
+	return strings.TrimSpace(text)
+}
