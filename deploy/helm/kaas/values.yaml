@@ -223,12 +223,14 @@ listeners:
     port: 9096
     type: internal
     tls: true
-    # Further fields, as in Strimzi: checkAudience, clientId, userNameClaim, userNamePrefix,
-    # groupsClaim, jwksRefreshSeconds, tlsTrustedCertificates.
+    # docs/listeners.md has further fields, which are Strimzi's.
     authentication:
       type: oauth
       validIssuerUri: https://id.example.com
       jwksEndpointUri: https://id.example.com/keys
+      # Only tokens whose audience is clientId. checkAudience: false accepts any audience.
+      checkAudience: true
+      clientId: kafka
 
 # Settings for the logins of all listeners.
 auth:

@@ -25,7 +25,7 @@ func TestLogins(t *testing.T) {
 		}
 	}
 	values = append(values, "listeners[0].authentication.clientCa.secretName=kaas-tls")
-	n.install(append(values, "listeners[1].authentication.validIssuerUri=https://issuer", "listeners[1].authentication.jwksEndpointUri=https://issuer/keys")...)
+	n.install(append(values, "listeners[1].authentication.checkAudience=false", "listeners[1].authentication.validIssuerUri=https://issuer", "listeners[1].authentication.jwksEndpointUri=https://issuer/keys")...)
 
 	if _, err := n.run("", "helm", "test", "kaas", "--namespace", n.name, "--timeout", patience.String()); err == nil {
 		t.Error("helm test writes without a login")

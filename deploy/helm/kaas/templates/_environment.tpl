@@ -60,10 +60,6 @@
   value: {{ join ";" .superUsers | quote }}
 {{- end }}
 {{- end }}
-{{- with (include "kaas.trusted" . | fromYaml).trusted }}
-- name: SSL_CERT_DIR
-  value: {{ range $i, $secret := . }}{{ if $i }}:{{ end }}/trust/{{ .name }}{{ end }}
-{{- end }}
 - name: KAAS_PEER_LISTENER
   value: "9094"
 - name: KAAS_HEALTH_ADDR

@@ -29,6 +29,9 @@ and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls
 {{ else if and (eq $login "oauth") (not .tls) (not (has "OAUTHBEARER" $readable)) }}
 {{ $at }}: everybody on the way could read the tokens and use them. Set tls=true.
 {{ end -}}
+{{- if and (eq $login "oauth") (not (kindIs "bool" .authentication.checkAudience)) (not .authentication.clientId) (not (include "kaas.configuredAudience" (list $root .))) }}
+{{ $at }}.authentication needs an audience: set checkAudience=true, and clientId to the aud of the tokens for Kafka. checkAudience=false also accepts the issuer's tokens for other services.
+{{ end -}}
 {{- include "kaas.checkLoginFields" (list $at $login (default dict .authentication)) -}}
 {{- end -}}
 {{- end -}}
@@ -45,7 +48,7 @@ and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls
 {{- $fields = append $fields "maxSecondsWithoutReauthentication" -}}
 {{- end -}}
 {{- if eq $login "oauth" -}}
-{{- $fields = concat $fields (list "validIssuerUri" "jwksEndpointUri" "checkAudience" "clientId" "userNameClaim" "userNamePrefix" "groupsClaim" "jwksRefreshSeconds" "tlsTrustedCertificates") -}}
+{{- $fields = concat $fields (list "validIssuerUri" "jwksEndpointUri" "checkAudience" "clientId" "userNameClaim" "userNamePrefix" "fallbackUserNameClaim" "fallbackUserNamePrefix" "groupsClaim" "jwksRefreshSeconds" "serverBearerTokenLocation" "tlsTrustedCertificates") -}}
 {{- end -}}
 {{- with index . 2 -}}
 {{- range $key, $_ := . -}}
@@ -60,11 +63,14 @@ and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls
 {{ end -}}
 {{- end -}}
 {{- if ne (empty .clientId) (not .checkAudience) }}
-{{ $at }}.authentication: set both checkAudience=true and clientId, and only tokens for that audience count. Or set neither.
+{{ $at }}.authentication: set both checkAudience=true and clientId, and only tokens for that audience count. Or set checkAudience=false alone.
+{{ end -}}
+{{- if and .fallbackUserNamePrefix (not .fallbackUserNameClaim) }}
+{{ $at }}.authentication.fallbackUserNamePrefix has no effect without fallbackUserNameClaim.
 {{ end -}}
 {{- range $i, $secret := .tlsTrustedCertificates -}}
-{{- if not .secretName }}
-{{ $at }}.authentication.tlsTrustedCertificates[{{ $i }}] needs secretName, and certificate if that is not ca.crt.
+{{- if eq (empty .secretName) (empty .path) }}
+{{ $at }}.authentication.tlsTrustedCertificates[{{ $i }}] needs secretName, and certificate if that is not ca.crt. For a file in the broker's pod, set path instead.
 {{ end -}}
 {{- end -}}
 {{- end -}}

@@ -54,19 +54,21 @@ trusted: {{ or $own $config.issuerRef | empty | ternary "ca.crt" $certificate | 
 {{- with get (include "kaas.mechanisms" . | fromYaml) $login -}}
 {{- $_ := set $settings "sasl.enabled.mechanisms" . -}}
 {{- end -}}
+{{- if eq $login "oauth" -}}
+{{- $_ := mergeOverwrite $settings (include "kaas.tokenSettings" . | fromYaml) -}}
+{{- end -}}
 {{- with .authentication -}}
 {{- with .maxSecondsWithoutReauthentication -}}
 {{- $_ := set $settings "connections.max.reauth.ms" (mul 1000 .) -}}
-{{- end -}}
-{{- if eq $login "oauth" -}}
-{{- $_ := mergeOverwrite $settings (include "kaas.tokenSettings" . | fromYaml) -}}
 {{- end -}}
 {{- end -}}
 {{- toYaml $settings -}}
 {{- end -}}
 
-{{/* tokenSettings are those of authentication with type oauth. Strimzi's paths to claims begin with "$.". */}}
+{{/* tokenSettings are those of a listener with the login oauth. Strimzi's paths to claims begin with "$.". */}}
 {{- define "kaas.tokenSettings" -}}
+{{- $name := .name -}}
+{{- with .authentication -}}
 sasl.oauthbearer.expected.issuer: {{ .validIssuerUri | quote }}
 sasl.oauthbearer.jwks.endpoint.url: {{ .jwksEndpointUri | quote }}
 {{- if .checkAudience }}
@@ -74,6 +76,12 @@ sasl.oauthbearer.expected.audience: {{ .clientId | quote }}
 {{- end }}
 {{- with .userNameClaim }}
 sasl.oauthbearer.sub.claim.name: {{ trimPrefix "$." . | quote }}
+{{- end }}
+{{- with .fallbackUserNameClaim }}
+kaas.sasl.oauthbearer.fallback.claim.name: {{ trimPrefix "$." . | quote }}
+{{- end }}
+{{- with .fallbackUserNamePrefix }}
+kaas.sasl.oauthbearer.fallback.prefix: {{ . | quote }}
 {{- end }}
 {{- with .groupsClaim }}
 sasl.oauthbearer.scope.claim.name: {{ trimPrefix "$." . | quote }}
@@ -84,14 +92,37 @@ kaas.sasl.oauthbearer.principal.prefixes: {{ . | quote }}
 {{- with .jwksRefreshSeconds }}
 sasl.oauthbearer.jwks.endpoint.refresh.ms: {{ mul 1000 . }}
 {{- end }}
+{{- with .serverBearerTokenLocation }}
+kaas.sasl.oauthbearer.jwks.token.files: {{ . | quote }}
+{{- end }}
+{{- $files := list }}
+{{- range $i, $ca := .tlsTrustedCertificates }}
+{{- $files = append $files (.path | default (printf "/trust/%s-%d/%s" $name $i (default "ca.crt" .certificate))) }}
+{{- end }}
+{{- if and $files (hasPrefix "https:" (lower .jwksEndpointUri)) }}
+kaas.sasl.oauthbearer.jwks.ca.files: {{ join ";" $files | quote }}
+{{- end }}
+{{- end -}}
 {{- end -}}
 
-{{/* arguments set what holds for one listener: such properties have no variables. broker.config is stronger. */}}
+{{/* configuredAudience takes (list $ LISTENER) and is "true" where broker.config says which audiences it accepts. */}}
+{{- define "kaas.configuredAudience" -}}
+{{- $own := printf "listener.name.%s." (index . 1).name -}}
+{{- range $key, $_ := (index . 0).Values.broker.config -}}
+{{- $base := lower $key | trimPrefix $own | trimPrefix "oauthbearer." -}}
+{{- if has $base (list "sasl.oauthbearer.expected.audience" "kaas.sasl.oauthbearer.any.audience") }}true{{ break }}{{ end -}}
+{{- end -}}
+{{- end -}}
+
+{{/* arguments set what holds for one listener. broker.config is stronger. */}}
 {{- define "kaas.arguments" -}}
 {{- $settings := dict -}}
 {{- range $listener := (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- range $key, $value := include "kaas.listenerSettings" . | fromYaml -}}
 {{- $_ := set $settings (printf "listener.name.%s.%s" $listener.name $key) $value -}}
+{{- end -}}
+{{- if and (eq .login "oauth") (eq .authentication.checkAudience false) (not (include "kaas.configuredAudience" (list $ .))) -}}
+{{- $_ := set $settings (printf "listener.name.%s.kaas.sasl.oauthbearer.any.audience" .name) true -}}
 {{- end -}}
 {{- end -}}
 {{- if and .Values.portForward.enabled (eq (include "kaas.loginRequired" .) "true") -}}
@@ -113,7 +144,9 @@ sasl.oauthbearer.jwks.endpoint.refresh.ms: {{ mul 1000 . }}
 {{- range $listener := (include "kaas.listeners" . | fromYaml).listeners -}}
 {{- if eq .login "oauth" -}}
 {{- range $i, $secret := .authentication.tlsTrustedCertificates -}}
+{{- if .secretName -}}
 {{- $trusted = append $trusted (dict "name" (printf "%s-%d" $listener.name $i) "secretName" .secretName "certificate" (default "ca.crt" .certificate)) -}}
+{{- end -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}
