@@ -10,8 +10,9 @@ import (
 // TestThreeBrokers kills, evicts and upgrades the brokers of one volume while an application
 // writes.
 func TestThreeBrokers(t *testing.T) {
+	needRig(t, "kills the processes of pods")
 	n := newNamespace(t, "three")
-	n.install("storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1")
+	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
 	n.apply(orders)
 	n.ready("orders")
 	l := n.startLoad(t, "orders")
@@ -43,7 +44,7 @@ func TestThreeBrokers(t *testing.T) {
 	n.evictWithinBudget(l)
 
 	t.Log("upgrading")
-	n.install("storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1", "broker.podAnnotations.upgraded=yes")
+	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1", "broker.podAnnotations.upgraded=yes")
 	n.allReady(3)
 	l.goesOn()
 	l.end()

@@ -14,7 +14,7 @@ import (
 func TestControlPlaneMove(t *testing.T) {
 	n := newNamespace(t, "control-plane")
 	values := func(more ...string) []string {
-		return append(more, "storage.className=kaas-rig", "storage.mountPath=/mnt/kaas",
+		return append(more, sharedStorage(), "storage.mountPath=/mnt/kaas",
 			"broker.replicaCount=2", "broker.minReadySeconds=1", "broker.clusterID=eu-1")
 	}
 	n.install(values()...)

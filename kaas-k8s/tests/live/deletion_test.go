@@ -78,12 +78,13 @@ func TestDeletions(t *testing.T) {
 	})
 
 	t.Run("another volume is mounted under old resources", func(t *testing.T) {
+		needRig(t, "replaces the folder of a volume")
 		n := n.in(t)
 		n.kubectl("scale", "statefulset/kaas", "--replicas=0")
 		n.eventually("no broker is left", func() bool { return n.get("pod/kaas-0", "{.metadata.name}") == "" })
 		volume := n.get("pv/"+n.get("pvc/kaas-data", "{.spec.volumeName}"), "{.spec.hostPath.path}")
 		if volume == "" {
-			t.Skip("the volume is no folder of this machine")
+			t.Fatal("the volume has no hostPath")
 		}
 		if err := os.Rename(volume, volume+".away"); err != nil {
 			t.Fatal(err)
@@ -125,6 +126,9 @@ func TestRestoreOfADeletedNamespace(t *testing.T) {
 	lost.write("orders", "one")
 	volume := lost.get("pvc/kaas-data", "{.spec.volumeName}")
 	lost.kubectl("patch", "pv", volume, "-p", `{"spec": {"persistentVolumeReclaimPolicy": "Retain"}}`)
+	t.Cleanup(func() { // or the volume would outlive the tests
+		_, _ = lost.tryKubectl("patch", "pv", volume, "-p", `{"spec": {"persistentVolumeReclaimPolicy": "Delete"}}`)
+	})
 	lost.kubectl("delete", "namespace", lost.name)
 
 	n := newNamespace(t, "restored")

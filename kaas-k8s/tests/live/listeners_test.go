@@ -43,6 +43,7 @@ listeners:
 
 // TestListeners has a listener of each type. Its clients know only the status of the KafkaCluster.
 func TestListeners(t *testing.T) {
+	needRig(t, "connects to nodes and Services, and replaces the CRDs of cert-manager and the Gateway API")
 	n := newNamespace(t, "listeners")
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -105,10 +106,9 @@ func TestListeners(t *testing.T) {
 
 func (n *namespace) installListeners(flags ...string) {
 	n.t.Helper()
-	repository, tag, _ := strings.Cut(os.Getenv("KAAS_LIVE_IMAGE"), ":")
 	if _, err := n.run(listenerValues, "helm", append([]string{
 		"upgrade", "--install", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--values", "-",
-		"--set", "image.repository=" + repository, "--set", "image.tag=" + tag,
+		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")),
 	}, flags...)...); err != nil {
 		n.t.Fatal(err)
 	}

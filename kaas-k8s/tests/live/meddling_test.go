@@ -11,7 +11,7 @@ import (
 func TestMeddling(t *testing.T) {
 	onlyLong(t)
 	n := newNamespace(t, "meddling")
-	n.install("storage.className=kaas-rig", "broker.replicaCount=2", "broker.minReadySeconds=1")
+	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")
 
 	t.Run("a finalizer holds the resource of a topic that a client deletes", func(t *testing.T) {
 		n := n.in(t)

@@ -26,12 +26,13 @@ type namespace struct {
 // it.
 func newNamespace(t *testing.T, name string) *namespace {
 	t.Helper()
-	if os.Getenv("KAAS_LIVE_IMAGE") == "" {
-		t.Skip("KAAS_LIVE_IMAGE is not set: `make test-kubernetes` starts a cluster and runs this test in it")
+	needCluster(t)
+	if !onRig() {
+		name = namespacePrefix + name
 	}
 	n := &namespace{t: t, name: name}
 	n.kubectl("create", "namespace", name)
-	n.kubectl("label", "namespace", name, "pod-security.kubernetes.io/enforce=restricted")
+	n.kubectl("label", "namespace", name, "pod-security.kubernetes.io/enforce=restricted", testLabel+"=true")
 	t.Cleanup(func() {
 		if t.Failed() {
 			n.describe()
@@ -42,8 +43,12 @@ func newNamespace(t *testing.T, name string) *namespace {
 	return n
 }
 
-// run runs a program until it ends, and returns what it has printed.
 func (n *namespace) run(stdin, program string, arguments ...string) (string, error) {
+	return run(stdin, program, arguments...)
+}
+
+// run runs a program until it ends, and returns what it has printed.
+func run(stdin, program string, arguments ...string) (string, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
 	defer cancel()
 	command := exec.CommandContext(ctx, program, arguments...)
@@ -97,10 +102,9 @@ func (n *namespace) install(values ...string) {
 
 // installFrom is install with any chart and image.
 func (n *namespace) installFrom(chart, image string, values ...string) error {
-	repository, tag, _ := strings.Cut(image, ":")
 	arguments := []string{
 		"upgrade", "--install", "kaas", chart, "--namespace", n.name, "--wait", "--timeout", patience.String(),
-		"--set", "image.repository=" + repository, "--set", "image.tag=" + tag,
+		"--set-string", imageValues(image),
 	}
 	for _, v := range values {
 		arguments = append(arguments, "--set", v)

@@ -20,11 +20,9 @@ func TestPageOnUsers(t *testing.T) { followPage(t, "users.md") }
 
 // followPage types the commands of a page in docs, in their order, and checks what they print.
 func followPage(t *testing.T, page string) {
+	needRig(t, "empties the namespace default, and uses the chart's default image")
 	n := &namespace{t: t, name: "default"}
 	chart := os.Getenv("KAAS_LIVE_CHART")
-	if chart == "" {
-		t.Skip("KAAS_LIVE_CHART is not set: `make test-kubernetes` runs this test")
-	}
 	if _, err := exec.LookPath("kcat"); err != nil {
 		t.Skip("kcat is not installed")
 	}

@@ -20,6 +20,9 @@ func (n *namespace) bootstrap() string { return "kaas-bootstrap." + n.name + ".s
 // client has the settings that applications have: those of the library.
 func (n *namespace) client(options ...kgo.Opt) *kgo.Client {
 	n.t.Helper()
+	if !onRig() {
+		options = append(options, kgo.Dialer(n.dialForwarded))
+	}
 	client, err := kgo.NewClient(append([]kgo.Opt{kgo.SeedBrokers(n.bootstrap())}, options...)...)
 	if err != nil {
 		n.t.Fatal(err)

@@ -19,7 +19,7 @@ func TestUpgradeAndRollback(t *testing.T) {
 	}
 	n := newNamespace(t, "upgrade")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")
-	values := []string{"storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1"}
+	values := []string{sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1"}
 	t.Cleanup(func() { n.applyCRDs(chart) })
 	n.applyCRDs(previousChart)
 	if err := n.installFrom(previousChart, previousImage, values...); err != nil {
@@ -79,9 +79,8 @@ func TestOldCRD(t *testing.T) {
 		_, err := n.run(strings.Replace(orders, "partitions", "replicas", 1), "kubectl", "create", "--dry-run=server", "-f", "-")
 		return err != nil
 	})
-	repository, tag, _ := strings.Cut(os.Getenv("KAAS_LIVE_IMAGE"), ":")
 	if _, err := n.run("", "helm", "install", "kaas", chart, "--namespace", n.name, "--skip-crds",
-		"--set", "operator.enabled=false,image.repository="+repository+",image.tag="+tag); err != nil {
+		"--set", "operator.enabled=false", "--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE"))); err != nil {
 		t.Fatal(err)
 	}
 	n.eventually("the broker names the field and the command", func() bool {

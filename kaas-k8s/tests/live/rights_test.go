@@ -15,7 +15,7 @@ import (
 func TestEveryRightIsUsed(t *testing.T) {
 	n := newNamespace(t, "rights")
 	schemas := n.countRequests(n.brokerRole())
-	n.install("storage.className=kaas-rig", "broker.replicaCount=2", "broker.minReadySeconds=1")
+	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")
 
 	n.apply(orders + userManifest("ada", "type: scram-sha-512"))
 	n.ready("orders")

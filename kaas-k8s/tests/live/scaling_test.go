@@ -9,7 +9,7 @@ import (
 func TestScaling(t *testing.T) {
 	onlyLong(t)
 	n := newNamespace(t, "scaling")
-	values := []string{"storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1"}
+	values := []string{sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1"}
 	n.install(values...)
 	n.apply(orders)
 	n.ready("orders")

@@ -28,7 +28,7 @@ spec:
 func (n *namespace) installWithLogins() {
 	n.t.Helper()
 	values := []string{
-		"storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1", "operator.replicaCount=2",
+		sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1", "operator.replicaCount=2",
 		"authorization.type=simple", "authorization.superUsers[0]=User:ANONYMOUS",
 		"listeners[0].name=plain", "listeners[0].port=9092",
 	}
@@ -50,6 +50,7 @@ func (n *namespace) awaitReason(object, reason string) {
 // TestUsers follows users from their manifests to their deletion. An application logs in again and
 // again while its password is rotated and the operator fails.
 func TestUsers(t *testing.T) {
+	needRig(t, "freezes the process of a pod, and connects to the addresses of pods")
 	n := newNamespace(t, "users")
 	n.installWithLogins()
 	n.apply(userManifest("ada", "type: scram-sha-512") + userManifest("cy", "type: tls") +
@@ -146,6 +147,7 @@ func TestManyUsers(t *testing.T) {
 	if os.Getenv("KAAS_LONG") == "" {
 		t.Skip("KAAS_LONG is not set: this takes minutes")
 	}
+	needRig(t, "connects to the addresses of pods")
 	const count = 1000
 	n := newNamespace(t, "many-users")
 	n.installWithLogins()

@@ -24,7 +24,7 @@ spec: {storage: {volumes: [fats]}}
 // TestVolumes moves a topic from one volume of the pool to another while an application writes.
 func TestVolumes(t *testing.T) {
 	n := newNamespace(t, "volumes")
-	n.install("storage.className=kaas-rig", "broker.replicaCount=2", "broker.minReadySeconds=1",
+	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1",
 		"storage.pool[0].name=fast", "storage.pool[0].size=1Gi", "storage.pool[0].defaultEligible=false",
 		"storage.pool[1].name=bulk", "storage.pool[1].size=1Gi")
 	n.apply(logs)

@@ -13,16 +13,17 @@ import (
 // dies meanwhile. The name of its file makes it the last test: other parts of Kubernetes need
 // minutes until they work again.
 func TestAPIServerIsAway(t *testing.T) {
+	needRig(t, "freezes the API server")
 	server, err := strconv.Atoi(os.Getenv("KAAS_LIVE_APISERVER"))
 	if err != nil {
-		t.Skip("KAAS_LIVE_APISERVER names no process")
+		t.Fatalf("KAAS_LIVE_APISERVER names no process: %v", err)
 	}
 	outage := 45 * time.Second
 	if os.Getenv("KAAS_LONG") != "" {
 		outage = 10 * time.Minute
 	}
 	n := newNamespace(t, "outage")
-	n.install("storage.className=kaas-rig", "broker.replicaCount=3", "broker.minReadySeconds=1")
+	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
 	n.apply(orders)
 	n.ready("orders")
 	l := n.startLoad(t, "orders")
