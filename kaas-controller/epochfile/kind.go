@@ -17,20 +17,26 @@ type Kind string
 // Name is that of the file which the controller of an epoch writes.
 func (k Kind) Name(epoch int32) string { return fmt.Sprintf("%s.%08x.json", string(k), epoch) }
 
+// readAttempts bounds how often a file may vanish between the listing and the read. A mount that
+// lists from a cache and cannot open anything would be asked for ever.
+const readAttempts = 100
+
 // ReadNewest returns the newest file in a cluster directory, of limit bytes at most. The error
-// wraps fs.ErrNotExist when there is none yet.
+// wraps fs.ErrNotExist only when a successful listing shows none: a dead mount answers ENOENT to
+// every call, and must not look like a new cluster.
 func (k Kind) ReadNewest(dir vfs.Dir, limit int64) (name string, data []byte, err error) {
-	for {
+	for attempt := 1; ; attempt++ {
 		newest, err := k.newest(dir)
 		if err != nil {
 			return "", nil, err
 		}
 		data, err := vfs.ReadFile(dir, newest, limit)
-		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) { // the latter on NFS
+		gone := errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) // the latter on NFS
+		if gone && attempt < readAttempts {
 			continue // a later controller has written its own and removed this one
 		}
 		if err != nil {
-			return "", nil, fmt.Errorf("read %s: %w", newest, err)
+			return "", nil, fmt.Errorf("read %s: %w", newest, notAbsence(err))
 		}
 		return newest, data, nil
 	}
@@ -39,7 +45,7 @@ func (k Kind) ReadNewest(dir vfs.Dir, limit int64) (name string, data []byte, er
 func (k Kind) newest(dir vfs.Dir) (name string, err error) {
 	entries, err := dir.List()
 	if err != nil {
-		return "", fmt.Errorf("list %s: %w", dir.Path(), err)
+		return "", fmt.Errorf("list %s: %w", dir.Path(), notAbsence(err))
 	}
 	for _, entry := range entries {
 		// All names are equally long, with zeros in front of the number.
@@ -51,6 +57,14 @@ func (k Kind) newest(dir vfs.Dir) (name string, err error) {
 		return "", fmt.Errorf("%s.*.json in %s: %w", string(k), dir.Path(), fs.ErrNotExist)
 	}
 	return name, nil
+}
+
+// notAbsence keeps the text of a failed call's error, but not its identity as fs.ErrNotExist.
+func notAbsence(err error) error {
+	if errors.Is(err, fs.ErrNotExist) {
+		return errors.New(err.Error() + "; is the file system still mounted?")
+	}
+	return err
 }
 
 // RemoveOlder removes the files of earlier controllers, also those that they had no time to finish.
