@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -37,12 +38,18 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 	if count < 1 || count > MaxCount {
 		return 0, fmt.Errorf("%d slots, not 1 to %d", count, MaxCount)
 	}
-	stamped, err := readStamp(dir)
-	if err == nil {
-		return stamped, checkSlots(dir, stamped)
+	// Only a successful listing shows that there is no stamp: a dead mount answers ENOENT to
+	// every call.
+	entries, err := dir.List()
+	if err != nil {
+		return 0, fmt.Errorf("list %s: %w", dir.Path(), err)
 	}
-	if !errors.Is(err, fs.ErrNotExist) {
-		return 0, fmt.Errorf("check %s: %w", dir.Path(), err)
+	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == stampName }) {
+		stamped, err := readStamp(dir)
+		if err != nil {
+			return 0, fmt.Errorf("check %s: %w", dir.Path(), err)
+		}
+		return stamped, checkSlots(dir, stamped)
 	}
 	for i := range count {
 		if err := ensureSlot(dir, DirName(i), floor); err != nil {

@@ -1,0 +1,30 @@
+package slot_test
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// With another number of slots, every group would look for its offsets in the wrong one.
+func TestMountThatFailsBrieflyKeepsItsSlotCount(t *testing.T) {
+	for failing := 1; failing <= 4; failing++ {
+		disk := vfs.NewMem(0)
+		healthy, err := disk.OpenDir(".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := slot.EnsureSlots(healthy, 4, 0); err != nil {
+			t.Fatal(err)
+		}
+		flaky, err := vfs.NewFault(disk, vfs.FailNth(1+failing, nil, syscall.ENOENT)).OpenDir(".")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if count, err := slot.EnsureSlots(flaky, 16, 0); err == nil && count != 4 {
+			t.Errorf("call %d fails with ENOENT: %d slots, want 4 or an error", failing, count)
+		}
+	}
+}
