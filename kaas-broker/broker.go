@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
@@ -96,6 +97,7 @@ type Broker struct {
 	traffic     *traffic.Topics
 	throttle    *throttle.Throttle
 	stores      *stores
+	liveness    *liveness.Monitor
 	engine      *storage.Engine
 	catalog     *catalog.Catalog
 	partitions  *ownership.Manager
@@ -160,6 +162,7 @@ func (b *Broker) open(ctx context.Context) error {
 	if b.stores, err = openStores(ctx, b.options); err != nil {
 		return err
 	}
+	b.liveness = b.monitorMounts()
 	if err := b.openEngine(); err != nil {
 		return err
 	}

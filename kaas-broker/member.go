@@ -129,6 +129,8 @@ func (m *member) compose() {
 		Ask:       m.askController,
 		Serve:     m.serve,
 		Logger:    b.log,
+
+		PeerHeartbeat: m.peerHeartbeat,
 	})
 	m.election.Watch(controllerChanged)
 	b.policies.inOffice = m.inOffice
@@ -222,7 +224,10 @@ func (m *member) controller() (session.Controller, bool) {
 // state is what the controller hears of this broker.
 func (m *member) state() office.Report {
 	r := office.Report{
-		Applied: m.placement.Current().Version, Reached: m.reached.Load(), Draining: m.draining.Load(), Volumes: m.broker.stores.volumes.Usable(),
+		Applied: m.placement.Current().Version, Reached: m.reached.Load(), Volumes: m.broker.stores.volumes.Usable(),
+		HeartbeatAge: m.election.HeartbeatAge(),
+		// Controllers of every release move all partitions away from a draining broker.
+		Draining: m.draining.Load() || m.broker.storageFault() != nil,
 	}
 	select {
 	case <-m.opened:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -115,6 +116,15 @@ func (m *member) signs() []office.Sign {
 		signs[i] = office.Sign(l)
 	}
 	return signs
+}
+
+// peerHeartbeat is when another broker last wrote to the cluster directory, as far as this
+// controller has heard.
+func (m *member) peerHeartbeat() time.Time {
+	if desk := m.desk.Load(); desk != nil {
+		return desk.PeerHeartbeat()
+	}
+	return time.Time{}
 }
 
 // metadata describes the store of topics of a controller whose cluster has other brokers.

@@ -37,6 +37,8 @@ type ruled struct {
 	bulk    func(node int) vfs.FS // a further volume as a broker sees it; nil: there is none
 	// beforeCall may delay a call to the data volume. It is set before a broker starts.
 	beforeCall func(vfs.Op)
+	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
+	settings   []string                            // further arguments
 	work       sync.WaitGroup
 	nodes      []*node
 }
@@ -68,7 +70,7 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 	if r.bulk != nil {
 		arguments = append(arguments, "--log-dirs", "bulk=/bulk")
 	}
-	c, err := config.Load(config.Input{Args: arguments})
+	c, err := config.Load(config.Input{Args: append(arguments, r.settings...)})
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -79,6 +81,9 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 		OpenVolume: func(config.Volume) (vfs.FS, error) { return r.bulk(number), nil },
 		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen, Dial: n.host.Dial,
 		WrapFS: func(inner vfs.FS) vfs.FS {
+			if r.wrap != nil {
+				inner = r.wrap(id, inner)
+			}
 			return vfs.NewFault(inner, func(op vfs.Op) error {
 				if n.killed.Load() {
 					return errors.New("killed")

@@ -44,6 +44,9 @@ func (b *Broker) Ready() error {
 	if b.draining.Load() {
 		return errDraining
 	}
+	if err := b.storageFault(); err != nil {
+		return err
+	}
 	return b.readiness.ask(b.findReady)
 }
 

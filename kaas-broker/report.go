@@ -89,6 +89,9 @@ func (b *Broker) Report() health.Report {
 	if len(r.PartitionsFailed)+len(r.VolumesAway)+len(r.Problems) > 0 || r.StorageFull {
 		r.Status = "degraded"
 	}
+	if err := b.liveness.Err(); err != nil {
+		r.Status, r.DeadMount = health.StatusFailed, err.Error()
+	}
 	return r
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // drainTimeout bounds how long Run waits, once its context has ended, for requests under way and
@@ -73,15 +74,22 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 	} else {
 		tasks["topics"] = b.govern
 	}
+	if b.config.Mode != config.ModeDev {
+		tasks["mounts"] = b.liveness.Run
+	}
 	if b.config.Mode == config.ModeSingle {
 		tasks["cluster directory"] = b.watchCluster
 	}
 	return tasks
 }
 
-// watchCluster ends the broker when the cluster directory's claim is lost.
+// watchCluster ends the broker when the cluster directory's claim, or its mount, is lost.
 func (b *Broker) watchCluster(ctx context.Context) error {
-	if err := b.stores.cluster.Watch(ctx); err != nil {
+	err := b.stores.cluster.Watch(ctx)
+	if errors.Is(err, vfs.ErrMountLost) {
+		return err // no other process has taken over, so a supervisor should restart this one
+	}
+	if err != nil {
 		b.fence(err)
 	}
 	return nil

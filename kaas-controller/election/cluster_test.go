@@ -256,7 +256,9 @@ type process struct {
 	slow    time.Duration
 	heard   time.Time // when the controller's last beat came
 	serving bool
-	unable  bool // to do the controller's work
+	unable  bool      // to do the controller's work
+	barred  bool      // from becoming controller
+	wrote   time.Time // when another broker last wrote its heartbeat, by the reports of this term
 }
 
 func (c *cluster) start(node int32) *process {
@@ -288,6 +290,7 @@ func (p *process) run(ctx context.Context, fsys vfs.FS) error {
 	e := election.New(election.Options{
 		Dir: dir, Node: p.node, Incarnation: p.incarnation, Address: fmt.Sprintf("broker-%d.example:9094", p.node),
 		Reached: func() bool { p.thawed(); return true }, InSession: p.inSession, Ask: p.ask, Serve: p.serve,
+		PeerHeartbeat: p.peerHeartbeat, Eligible: p.isEligible,
 		Logger: zerolog.New(zerolog.TestWriter{T: p.c}).With().Int32("broker", p.node).Timestamp().Logger().Level(zerolog.InfoLevel),
 	})
 	p.mu.Lock()
@@ -489,6 +492,7 @@ func (p *process) hold(ctx context.Context, given election.Term) error {
 				if shown, ok := other.finds(); ok && shown.Epoch == given.Epoch {
 					other.hear(time.Now())
 					heard[other.node] = time.Now()
+					p.noteHeartbeat(other.election.HeartbeatAge())
 				}
 			}
 		}
@@ -521,3 +525,15 @@ func (p *process) finds() (election.Controller, bool) {
 	}
 	return p.election.Controller()
 }
+
+func (p *process) noteHeartbeat(age time.Duration) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if wrote := time.Now().Add(-age); wrote.After(p.wrote) {
+		p.wrote = wrote
+	}
+}
+
+func (p *process) peerHeartbeat() time.Time { p.mu.Lock(); defer p.mu.Unlock(); return p.wrote }
+func (p *process) isEligible() bool         { p.mu.Lock(); defer p.mu.Unlock(); return !p.barred }
+func (p *process) bar()                     { p.mu.Lock(); p.barred = true; p.mu.Unlock() }

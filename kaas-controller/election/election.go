@@ -39,6 +39,16 @@ type Options struct {
 	// must then return soon, whatever hangs. When it returns earlier, the office is given up, and
 	// others may take it.
 	Serve func(ctx context.Context, term Term) error
+	// PeerHeartbeat returns the latest time at which another broker is known to have written to the
+	// cluster directory (see Election.HeartbeatAge), or the zero time. A controller that cannot
+	// write its own heartbeat resigns only if another broker can. It must not block. nil: the
+	// controller always resigns then.
+	PeerHeartbeat func() time.Time
+	// Eligible reports whether this broker may become controller. It must not block. nil: it may.
+	Eligible func() bool
+	// Unsafe is called when a claim has shown that the cluster directory does not fence, with an
+	// error that matches storage.ErrNotFencing. It must not block. May be nil.
+	Unsafe func(error)
 	// Logger hears who is controller and why that changes. The zero value is silent.
 	Logger zerolog.Logger
 }
@@ -65,6 +75,8 @@ type Election struct {
 	refused    storage.Epoch
 	office     *storage.Epoch // of this broker, nil when it is not controller
 	able       time.Time      // when the last quick renewal of this broker's sign was done
+	streak     int            // quick renewals in a row
+	steady     time.Time      // able, when streak was last at least steadyStreak
 	lives      lives
 	watchers   map[*watcher]struct{}
 }

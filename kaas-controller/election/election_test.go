@@ -179,7 +179,38 @@ func TestTroubles(t *testing.T) {
 					c.Errorf("broker %d took the office from broker %d, which could show itself as little as all others", by.node, former.node)
 				}
 			},
-			limit: 22 * time.Second, terms: 1,
+			limit: 20100 * time.Millisecond,
+		},
+		"file calls of all hang for 5 s, and the controller's recover a second later": {
+			play: func(c *cluster) {
+				former := c.elected()
+				c.each(func(p *process) { p.hang(true) })
+				time.Sleep(5 * time.Second)
+				c.each(func(p *process) { p.hang(p == former) })
+				time.Sleep(time.Second)
+				former.hang(false)
+			},
+			limit: 6100 * time.Millisecond,
+		},
+		"file calls of all hang for 20 s, and the controller's do not recover": {
+			play: func(c *cluster) {
+				former := c.elected()
+				c.each(func(p *process) { p.hang(true) })
+				time.Sleep(20 * time.Second)
+				c.each(func(p *process) { p.hang(p == former) })
+			},
+			limit: 26 * time.Second, terms: 1,
+		},
+		"the controller is killed, and the next in turn is not eligible": {
+			play: func(c *cluster) {
+				barred := c.other()
+				barred.bar()
+				c.elected().kill()
+				if c.elected() == barred {
+					c.Error("a broker that is not eligible became controller")
+				}
+			},
+			limit: 3 * time.Second, terms: 1,
 		},
 		"file calls of all hang for 2 s, ten times": {
 			play: func(c *cluster) {

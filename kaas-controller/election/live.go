@@ -29,14 +29,19 @@ func (e *Election) renew(ctx context.Context, own *pulse) {
 		word = reachedWord
 	}
 	began := time.Now()
-	if err := own.beat(ctx, word); err != nil {
+	err := own.beat(ctx, word)
+	if err != nil {
 		e.options.Logger.Warn().Err(err).Msg("other brokers may take this one for dead")
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	if err != nil || time.Since(began) > quick {
+		e.streak = 0
 		return
 	}
-	if time.Since(began) <= quick {
-		e.mu.Lock()
-		defer e.mu.Unlock()
-		e.able = time.Now()
+	e.able = time.Now()
+	if e.streak++; e.streak >= steadyStreak {
+		e.steady = e.able
 	}
 }
 

@@ -72,7 +72,7 @@ func (e *Election) consider(ctx context.Context, c *candidate, v view) time.Dura
 		}
 		return lookPause
 	}
-	if e.options.InSession() || !e.isAble() {
+	if e.options.InSession() || !e.isAble() || e.options.Eligible != nil && !e.options.Eligible() {
 		return lookPause
 	}
 	remaining := max(c.office.remaining(e.self, e.isRefused(v.controller), e.Lives()), time.Until(c.notBefore))
@@ -106,6 +106,9 @@ func (e *Election) clean(ctx context.Context, v view) {
 func (e *Election) attempt(ctx, claiming context.Context, before view) time.Duration {
 	logger := e.options.Logger
 	epoch, err := limit(ctx, e.calls, patienceAtClaim, func() (storage.Epoch, error) { return e.options.Dir.Claim(claiming) })
+	if errors.Is(err, storage.ErrNotFencing) && e.options.Unsafe != nil {
+		e.options.Unsafe(err)
+	}
 	if err != nil {
 		logger.Info().Err(err).Msg("this broker does not become controller")
 		return standBack

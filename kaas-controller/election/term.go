@@ -9,6 +9,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -52,7 +53,9 @@ func (e *Election) hold(ctx context.Context, term Term) error {
 	own := &pulse{calls: e.calls, dir: e.signs, sign: e.self}
 	own.sign.controller, own.sign.epoch = true, term.Epoch
 	var work sync.WaitGroup
-	work.Go(func() { e.show(serving, end, own) })
+	renewed := make(chan struct{})
+	work.Go(func() { e.show(serving, own, renewed) })
+	work.Go(func() { end(e.awaitIsolation(serving, renewed)) })
 	work.Go(func() { e.guard(serving, end) })
 	err := e.options.Serve(serving, term)
 	end(errors.Join(errGivenUp, err))
@@ -70,16 +73,16 @@ func (e *Election) setOffice(epoch *storage.Epoch) {
 	e.office = epoch
 }
 
-// show renews the controller's sign twice a second, and ends the term when none of that has
-// succeeded for three seconds.
-func (e *Election) show(ctx context.Context, end context.CancelCauseFunc, own *pulse) {
-	silent := time.AfterFunc(silence, func() { end(errSilent) })
-	defer silent.Stop()
+// show renews the controller's sign twice a second, and sends to renewed after each success.
+func (e *Election) show(ctx context.Context, own *pulse, renewed chan<- struct{}) {
 	for {
 		began := time.Now()
 		err := own.beat(ctx, e.options.Address)
 		if err == nil {
-			silent.Reset(silence)
+			select {
+			case renewed <- struct{}{}:
+			case <-ctx.Done():
+			}
 		} else {
 			e.options.Logger.Warn().Err(err).Msg("other brokers may take the controller for dead")
 		}
@@ -89,13 +92,16 @@ func (e *Election) show(ctx context.Context, end context.CancelCauseFunc, own *p
 	}
 }
 
-// guard ends the term when another broker has claimed the office.
+// guard ends the term when another broker has claimed the office, or the mount is dead.
 func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc) {
 	for pause(ctx, checkPause) {
 		err := e.calls.run(ctx, silence, e.options.Dir.CheckClaim)
 		switch {
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):
 			end(fmt.Errorf("another broker has claimed the office: %w", err))
+			return
+		case errors.Is(err, vfs.ErrMountLost):
+			end(err)
 			return
 		case err != nil && ctx.Err() == nil:
 			e.options.Logger.Warn().Err(err).Msg("the controller's claim could not be checked")

@@ -3,6 +3,7 @@ package office
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -58,6 +59,9 @@ type Report struct {
 	Reached  bool               // clients have reached it lately
 	Stalled  bool               // a file call of it hangs
 	Draining bool               // it is about to end, and waits until nothing is assigned to it
+	// HeartbeatAge is the time since it last wrote to the cluster directory without delay. A broker
+	// that does not measure it reports 0, and so counts as able to write.
+	HeartbeatAge time.Duration
 	// Volumes are those that it can use, all but the default one, in order. Partitions on others are
 	// for brokers that can.
 	Volumes []string

@@ -33,6 +33,8 @@ type Office struct {
 	changed bool // a broker has said something new
 	history map[Key][]Move
 	choices []*choice // of people; nobody has followed them yet
+	// peerWrote is what PeerHeartbeat returns.
+	peerWrote time.Time
 	// progress is closed, and replaced, when a broker has applied a newer assignment, or is no
 	// longer waited for.
 	progress chan struct{}

@@ -59,6 +59,9 @@ func (s *session) Report(r Report) {
 	// planned anew.
 	slices.SortFunc(r.Led, compareLed)
 	b.heard = time.Now()
+	if wrote := b.heard.Add(-r.HeartbeatAge); b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
+		s.office.peerWrote = wrote
+	}
 	if b.said.Applied != r.Applied {
 		defer s.office.advance()
 	}
@@ -70,6 +73,14 @@ func (s *session) Report(r Report) {
 	b.reported, b.said = true, r
 	s.office.changed = true
 	s.office.notice()
+}
+
+// PeerHeartbeat returns the latest time at which a broker other than the controller wrote to the
+// cluster directory, according to the reports; the zero time before the first report.
+func (o *Office) PeerHeartbeat() time.Time {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.peerWrote
 }
 
 // Next implements Member.

@@ -3,7 +3,9 @@ package session
 import (
 	"bytes"
 	"fmt"
+	"math"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -33,6 +35,7 @@ func unmoved(key office.Key) assignment.Home {
 func (known led) encode(r office.Report) *controllerv1.Report {
 	m := &controllerv1.Report{
 		Applied: encodeVersion(r.Applied), Reached: r.Reached, Stalled: r.Stalled, Draining: r.Draining, Volumes: r.Volumes,
+		HeartbeatAgeMs: uint32(min(max(r.HeartbeatAge.Milliseconds(), 0), math.MaxUint32)),
 	}
 	for _, l := range r.Led {
 		now := leadership{l.Epoch, l.Home}
@@ -120,8 +123,8 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	}
 	return office.Report{
 		Applied: decodeVersion(m.GetApplied()), Reached: m.GetReached(), Stalled: m.GetStalled(), Draining: m.GetDraining(),
-		Volumes: m.GetVolumes(),
-		Led:     slices.Clone(r.all), // the office keeps it
+		Volumes: m.GetVolumes(), HeartbeatAge: time.Duration(m.GetHeartbeatAgeMs()) * time.Millisecond,
+		Led: slices.Clone(r.all), // the office keeps it
 	}, nil
 }
 

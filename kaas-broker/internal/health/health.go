@@ -17,9 +17,13 @@ import (
 	"github.com/rs/zerolog"
 )
 
+// StatusFailed is the status of a broker that needs a restart. /healthz answers 503 with it, so that
+// a liveness probe fails.
+const StatusFailed = "failed"
+
 // Report is the body of /healthz. Pointers are null while there is no measurement.
 type Report struct {
-	Status       string `json:"status"` // ok or degraded
+	Status       string `json:"status"` // ok, degraded or StatusFailed
 	Version      string `json:"version"`
 	Mode         string `json:"mode"`
 	ClusterID    string `json:"cluster_id"`
@@ -43,6 +47,7 @@ type Report struct {
 	SlotsLed             int               `json:"coordinator_slots_led"`
 	StorageStalled       bool              `json:"storage_stalled"`
 	StorageFull          bool              `json:"storage_full"`
+	DeadMount            string            `json:"dead_mount,omitempty"` // the path, and what it answers
 	VolumesAway          []AwayVolume      `json:"volumes_away"`
 	FileSystems          []FileSystem      `json:"file_systems"`
 	Problems             []string          `json:"problems"` // manifests that cannot be followed, slots whose records cannot be understood
@@ -177,9 +182,13 @@ func handler(o Options) http.Handler {
 	}
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("content-type", "application/json")
+		report := o.Source.Report()
+		if report.Status == StatusFailed {
+			w.WriteHeader(http.StatusServiceUnavailable)
+		}
 		encoder := json.NewEncoder(w)
 		encoder.SetIndent("", "  ")
-		_ = encoder.Encode(o.Source.Report()) // the client has gone
+		_ = encoder.Encode(report) // the client has gone
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
 		if err := o.Source.Ready(); err != nil {

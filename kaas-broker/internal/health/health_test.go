@@ -72,6 +72,7 @@ func TestAnswers(t *testing.T) {
 	}{
 		"ready":            {fixed{}, http.MethodGet, "/readyz", http.StatusOK, "ready"},
 		"not ready":        {fixed{ready: errors.New("17 to go")}, http.MethodGet, "/readyz", http.StatusServiceUnavailable, "17 to go"},
+		"dead mount":       {fixed{report: health.Report{Status: health.StatusFailed, DeadMount: "/data"}}, http.MethodGet, "/healthz", http.StatusServiceUnavailable, `"dead_mount": "/data"`},
 		"not ready is fit": {fixed{ready: errors.New("17 to go")}, http.MethodGet, "/healthz", http.StatusOK, `"status"`},
 		"head":             {fixed{}, http.MethodHead, "/readyz", http.StatusOK, ""},
 		"no such page":     {fixed{}, http.MethodGet, "/metrics", http.StatusNotFound, ""},

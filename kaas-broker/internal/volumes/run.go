@@ -155,7 +155,8 @@ func (k *keeper) examine(fs vfs.FS) (*storage.Volume, error) {
 		if err := storage.CheckStamp(fs, o); err != nil {
 			return nil, k.explainStamp(err, true)
 		}
-		if before.Refresh() == nil {
+		// An evicted mount may still report its free space, so the stamp is looked for there, too.
+		if before.Refresh() == nil && before.CheckMounted() == nil {
 			return before, nil
 		}
 		// It was mounted anew, and what was opened before is of no use any more.

@@ -206,3 +206,30 @@ func TestVolumeIsMountedAnew(t *testing.T) {
 		}
 	})
 }
+
+// CephFS reports free space through an evicted mount, and ENOENT for every name.
+func TestEvictedMountIsReplaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		m, disk := newMachine(), vfs.NewMem(0)
+		var evicted atomic.Bool
+		m.mount("/a", vfs.NewFault(disk, func(op vfs.Op) error {
+			if evicted.Load() && op.Kind != vfs.OpUsage {
+				return syscall.ENOENT
+			}
+			return nil
+		}))
+		p, _ := m.start(t, true)
+		time.Sleep(longest)
+		before := usable(t, p, "a")
+		evicted.Store(true)
+		time.Sleep(longest)
+		if _, err := p.Volume("a"); !errors.Is(err, volumes.ErrAway) {
+			t.Errorf("an evicted mount: %v", err)
+		}
+		m.mount("/a", disk)
+		time.Sleep(longest)
+		if usable(t, p, "a") == before {
+			t.Error("the evicted mount is used again")
+		}
+	})
+}

@@ -106,8 +106,9 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 2
-          # /healthz answers while storage hangs and while partitions are taken over: no restart helps there. Only a
-          # process that answers nothing for a minute is ended. The others have taken its partitions long before.
+          # /healthz answers 200 while storage hangs and while partitions are taken over: no restart helps there. A
+          # process is ended after a minute without an answer, or of 503 for a dead mount. The others have taken its
+          # partitions long before.
           livenessProbe:
             httpGet:
               path: /healthz

@@ -302,16 +302,17 @@ func (x *Hello) GetPeer() string {
 
 // Report is how a broker is. The first one names all that it leads, later ones the differences.
 type Report struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Applied       *Version               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`    // the assignment that it works by
-	Reached       bool                   `protobuf:"varint,2,opt,name=reached,proto3" json:"reached,omitempty"`   // clients have reached it lately
-	Stalled       bool                   `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"`   // a file call of it hangs
-	Draining      bool                   `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"` // it is about to end
-	Led           []*Led                 `protobuf:"bytes,5,rep,name=led,proto3" json:"led,omitempty"`            // what it leads, where that is new or has another epoch or home
-	Lost          []*Led                 `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`          // what it leads no more; without epochs and homes
-	Volumes       []string               `protobuf:"bytes,7,rep,name=volumes,proto3" json:"volumes,omitempty"`    // that it can use, all but the default one
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Applied        *Version               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`                                        // the assignment that it works by
+	Reached        bool                   `protobuf:"varint,2,opt,name=reached,proto3" json:"reached,omitempty"`                                       // clients have reached it lately
+	Stalled        bool                   `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"`                                       // a file call of it hangs
+	Draining       bool                   `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`                                     // it is about to end
+	Led            []*Led                 `protobuf:"bytes,5,rep,name=led,proto3" json:"led,omitempty"`                                                // what it leads, where that is new or has another epoch or home
+	Lost           []*Led                 `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`                                              // what it leads no more; without epochs and homes
+	Volumes        []string               `protobuf:"bytes,7,rep,name=volumes,proto3" json:"volumes,omitempty"`                                        // that it can use, all but the default one
+	HeartbeatAgeMs uint32                 `protobuf:"varint,8,opt,name=heartbeat_age_ms,json=heartbeatAgeMs,proto3" json:"heartbeat_age_ms,omitempty"` // since it last wrote to the cluster directory without delay
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
@@ -391,6 +392,13 @@ func (x *Report) GetVolumes() []string {
 		return x.Volumes
 	}
 	return nil
+}
+
+func (x *Report) GetHeartbeatAgeMs() uint32 {
+	if x != nil {
+		return x.HeartbeatAgeMs
+	}
+	return 0
 }
 
 // Led names partitions of one topic, or slots of the coordinator.
@@ -1881,7 +1889,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x04 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x05 \x01(\tR\x04peer\"\x81\x02\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xab\x02\n" +
 	"\x06Report\x125\n" +
 	"\aapplied\x18\x01 \x01(\v2\x1b.kaas.controller.v1.VersionR\aapplied\x12\x18\n" +
 	"\areached\x18\x02 \x01(\bR\areached\x12\x18\n" +
@@ -1889,7 +1897,8 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\bdraining\x18\x04 \x01(\bR\bdraining\x12)\n" +
 	"\x03led\x18\x05 \x03(\v2\x17.kaas.controller.v1.LedR\x03led\x12+\n" +
 	"\x04lost\x18\x06 \x03(\v2\x17.kaas.controller.v1.LedR\x04lost\x12\x18\n" +
-	"\avolumes\x18\a \x03(\tR\avolumes\"\x83\x01\n" +
+	"\avolumes\x18\a \x03(\tR\avolumes\x12(\n" +
+	"\x10heartbeat_age_ms\x18\b \x01(\rR\x0eheartbeatAgeMs\"\x83\x01\n" +
 	"\x03Led\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\fR\x05topic\x12\x1e\n" +
 	"\n" +

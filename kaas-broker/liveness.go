@@ -1,0 +1,15 @@
+package broker
+
+import "github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
+
+// monitorMounts watches the two directories that the broker opens only once. Other volumes are
+// opened again by their path when their mount dies, and need no restart.
+func (b *Broker) monitorMounts() *liveness.Monitor {
+	return liveness.NewMonitor(b.log,
+		liveness.Mount{Path: b.config.DataDir, Check: b.stores.volume.CheckMounted},
+		liveness.Mount{Path: b.config.ClusterDir, Check: b.stores.cluster.CheckMounted},
+	)
+}
+
+// storageFault is why this broker should lead no partitions at all, or nil.
+func (b *Broker) storageFault() error { return b.liveness.Err() }

@@ -1,0 +1,58 @@
+package election
+
+import (
+	"context"
+	"time"
+)
+
+const (
+	// steadyStreak is how many quick heartbeats in a row show that a broker can write. Mounts do not
+	// recover from a stall at the same instant, so one is not enough.
+	steadyStreak = 3
+	// stallSkew is how far apart the last heartbeats of two brokers can be when a stall hits both.
+	stallSkew = 1500 * time.Millisecond
+	// stallPoll is how often a stalled controller looks at the heartbeats of the other brokers.
+	stallPoll = 100 * time.Millisecond
+	// maxHeartbeatAge caps HeartbeatAge, and stands for "never".
+	maxHeartbeatAge = time.Hour
+)
+
+// HeartbeatAge is the time since this broker last wrote its heartbeat quickly for the third time in
+// a row, capped at an hour. The active controller needs it for Options.PeerHeartbeat.
+func (e *Election) HeartbeatAge() time.Duration {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return min(time.Since(e.steady), maxHeartbeatAge)
+}
+
+// awaitIsolation returns errSilent when the controller has not written its heartbeat for three
+// seconds although another broker has written its own, and nil when ctx ends.
+//
+// While no broker can write, none can claim the cluster directory either, so resigning would only
+// leave the cluster without a controller. Staying is safe for any length of time: every decision
+// that needs it is still followed by a check of the claim.
+func (e *Election) awaitIsolation(ctx context.Context, renewed <-chan struct{}) error {
+	overdue := time.NewTimer(silence)
+	defer overdue.Stop()
+	for last, stalled := time.Now(), false; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-renewed:
+			if stalled {
+				e.options.Logger.Info().Dur("stalled", time.Since(last)).Msg("the cluster directory takes writes again")
+			}
+			last, stalled = time.Now(), false
+			overdue.Reset(silence)
+		case <-overdue.C:
+			if peer := e.options.PeerHeartbeat; peer == nil || peer().After(last.Add(stallSkew)) {
+				return errSilent
+			}
+			if !stalled {
+				e.options.Logger.Warn().Msg("no broker can write to the cluster directory; this one stays controller")
+			}
+			stalled = true
+			overdue.Reset(stallPoll)
+		}
+	}
+}
