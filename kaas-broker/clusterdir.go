@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -61,18 +62,23 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
 		Path: path, ClusterID: c.ClusterID, MustExist: stamped, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
 	})
-	const advice = "set --cluster-dir (in the chart: storage.controlPlane.enabled) to where the " +
-		"cluster directory is, or run kaas move-cluster-dir (storage.controlPlane.move)"
 	switch {
 	case errors.Is(err, clusterdir.ErrMissing):
-		return nil, fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s",
-			c.DataDir, c.ClusterDir, err, advice)
+		return nil, otherClusterDir(c, err)
 	case errors.Is(err, clusterdir.ErrMoved):
-		return nil, fmt.Errorf("cluster directory %s: %w: %s", c.ClusterDir, err, advice)
+		return nil, fmt.Errorf("cluster directory %s: %w: %s", c.ClusterDir, err, clusterDirAdvice)
 	case errors.Is(err, clusterdir.ErrForeignCluster):
 		return nil, fmt.Errorf("cluster directory %s: %w: correct or remove kaas.cluster.id", c.ClusterDir, err)
 	case err != nil:
 		return nil, fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
 	}
 	return dir, nil
+}
+
+const clusterDirAdvice = "set --cluster-dir (in the chart: storage.controlPlane.enabled) to where the " +
+	"cluster directory is, or run kaas move-cluster-dir (storage.controlPlane.move)"
+
+func otherClusterDir(c *config.Config, err error) error {
+	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s",
+		c.DataDir, c.ClusterDir, err, clusterDirAdvice)
 }

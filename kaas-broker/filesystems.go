@@ -28,6 +28,9 @@ func (s *stores) fileSystems(o Options) (data, cluster vfs.FS, path string, err 
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
+	if err := refuseBareMountPoint(o.Config); err != nil {
+		return nil, nil, "", err
+	}
 	if data, err = s.openDirectory(o, volumeID, o.Config.DataDir, "data directory"); err != nil {
 		return nil, nil, "", err
 	}

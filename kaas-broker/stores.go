@@ -211,6 +211,11 @@ func refuseEmpty(data vfs.FS, cluster vfs.Dir) error {
 	if entries, err := root.List(); err != nil || len(entries) > 0 {
 		return err
 	}
+	return refuseTopics(cluster)
+}
+
+// refuseTopics returns ErrNotMounted if the cluster has topics.
+func refuseTopics(cluster vfs.Dir) error {
 	a, err := assignment.Read(cluster)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
