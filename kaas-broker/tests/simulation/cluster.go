@@ -111,7 +111,8 @@ func (c *Cluster) start(node int) {
 		defer close(p.ended)
 		p.err = p.run(ctx)
 		p.mu.Lock()
-		expected := p.killed || p.err == nil || p.replaced && errors.Is(p.err, broker.ErrFenced) || isVolumeTrouble(p.err)
+		expected := p.killed || p.err == nil || p.replaced && errors.Is(p.err, broker.ErrFenced) || isVolumeTrouble(p.err) ||
+			p.lost && (errors.Is(p.err, vfs.ErrMountLost) || errors.Is(p.err, syscall.ENOENT))
 		p.mu.Unlock()
 		if !expected {
 			c.t.Errorf("broker %s ended: %v", p.name, p.err)

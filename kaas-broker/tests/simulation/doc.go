@@ -5,8 +5,10 @@
 // A seed chooses the schedule ([NewSchedule]): brokers are killed, frozen and thawed, replaced
 // while they are frozen, ended in order, cut from each other and from clients; file calls are slow
 // or hang, for one broker or, on one volume, for all; a volume is full; its file server crashes and
-// loses what nobody has synced; some machines have a clock that is eight days off. Partitions are
-// sent to other volumes, or all that lie on one, and something else goes wrong while they move.
+// loses what nobody has synced; a frozen broker blocks the cluster directory for the others, as on
+// CephFS; the mounts of a broker answer ENOENT to everything; some machines have a clock that is
+// eight days off. Partitions are sent to other volumes, or all that lie on one, and something else
+// goes wrong while they move.
 // Meanwhile two idempotent producers send to a topic, two clients commit offsets of groups, one
 // makes, grows and deletes topics and makes them again, and one gives users new passwords. Package
 // exactlyonce runs transactions and a group that copies over the same [Cluster].

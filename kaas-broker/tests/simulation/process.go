@@ -37,6 +37,8 @@ type process struct {
 	killed   bool
 	replaced bool // another process of this node was started while this one lived
 	frozen   bool
+	evicted  int  // troubles that make its mounts answer ENOENT
+	lost     bool // evicted has been above 0
 }
 
 // arguments let sessions and transactions end soon, and segments be small.
@@ -163,4 +165,16 @@ func (p *process) freeze(frozen bool) {
 	p.mu.Unlock()
 	p.hold(frozen)
 	p.cluster.relink()
+}
+
+// evict kills or revives all mounts of the process, as a CephFS server does with a client.
+func (p *process) evict(evicted bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if evicted {
+		p.evicted++
+		p.lost = true
+	} else {
+		p.evicted--
+	}
 }

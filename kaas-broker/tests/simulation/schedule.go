@@ -23,6 +23,8 @@ const (
 	CutAll        Kind = "cut from everybody"
 	HangFiles     Kind = "file calls hang"
 	SlowFiles     Kind = "file calls are slow"
+	FreezeMount   Kind = "freeze, and the others' calls on the cluster directory wait for it"
+	DeadMounts    Kind = "all its mounts answer ENOENT"
 	HangVolume    Kind = "file calls of all brokers hang"
 	SlowVolume    Kind = "file calls of all brokers are slow"
 	FullVolume    Kind = "the volume is full"
@@ -44,7 +46,7 @@ func (k Kind) aboutVolume() bool {
 
 var kinds = []Kind{
 	Kill, Kill, Kill, Stop, Freeze, Freeze, Replace, CutPeers, CutPeer, CutClients, CutAll, HangFiles, SlowFiles, HangVolume, SlowVolume, FullVolume, CrashVolume, RollingChange,
-	MoveSome, MoveSome, DrainVolume,
+	MoveSome, MoveSome, DrainVolume, FreezeMount, DeadMounts,
 }
 
 // Controller is whoever is controller when a trouble begins.

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
@@ -65,6 +66,16 @@ func (c *Cluster) Happen(t Trouble) {
 		c.isolate(p, t)
 	case HangFiles:
 		during(t.For, p.hold)
+	case FreezeMount:
+		mounts := c.mounts(assignment.DefaultVolume)
+		during(t.For, func(frozen bool) {
+			p.freeze(frozen)
+			for _, m := range mounts {
+				m.blockClusterDir(frozen)
+			}
+		})
+	case DeadMounts:
+		during(t.For, p.evict)
 	case SlowFiles:
 		together(slices.Collect(maps.Values(p.mounts)), func(m *mount) { m.slowFor(t.For) })
 	case HangVolume:

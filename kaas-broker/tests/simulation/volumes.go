@@ -44,6 +44,7 @@ type mount struct {
 	open chan struct{} // closed when no trouble holds them any more; nil when none does
 	full int           // troubles that leave no room on the volume
 	slow time.Duration // that each file call takes longer
+	caps int           // frozen clients that block its calls on the cluster directory
 }
 
 func newMount(p *process, volume string) *mount {
@@ -69,17 +70,40 @@ func (m *mount) call(op vfs.Op) error {
 	for {
 		m.process.mu.Lock()
 		held, killed, full := m.open, m.process.killed, m.full > 0
+		evicted, blocked := m.process.evicted > 0, m.caps > 0 && isClusterDir(op.Path)
 		m.process.mu.Unlock()
 		switch {
 		case killed:
 			return errKilled
 		case held != nil:
 			<-held
+		case blocked && !op.After:
+			time.Sleep(blockedPoll)
+		case evicted && !op.After:
+			return syscall.ENOENT
 		case full && !op.After && takesRoom(op.Kind):
 			return syscall.ENOSPC
 		default:
 			return nil
 		}
+	}
+}
+
+// blockedPoll is how often a call that waits for a frozen client is tried again.
+const blockedPoll = 100 * time.Millisecond
+
+// isClusterDir reports whether every broker uses a directory, and so has capabilities for it.
+func isClusterDir(path string) bool {
+	return path == config.ClusterName || path == config.ClusterName+"/signs"
+}
+
+func (m *mount) blockClusterDir(blocked bool) {
+	m.process.mu.Lock()
+	defer m.process.mu.Unlock()
+	if blocked {
+		m.caps++
+	} else {
+		m.caps--
 	}
 }
 
