@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -98,6 +99,7 @@ type Broker struct {
 	throttle    *throttle.Throttle
 	stores      *stores
 	liveness    *liveness.Monitor
+	trials      *trial.Prover
 	engine      *storage.Engine
 	catalog     *catalog.Catalog
 	partitions  *ownership.Manager
@@ -177,9 +179,11 @@ func (b *Broker) open(ctx context.Context) error {
 		if err := b.stores.openSlots(len(b.member.placement.Current().Slots)); err != nil {
 			return err
 		}
+	} else {
+		b.trials = b.newProver(nil)
 	}
 	b.partitions = ownership.New(b.ownership())
-	b.producerIDs = producerids.New(b.stores.cluster)
+	b.producerIDs = producerids.New(producerBlocks{b.stores})
 	b.groups = coordinator.New(b.coordination())
 	if b.member == nil {
 		if b.controller, err = b.openOffice(); err != nil {

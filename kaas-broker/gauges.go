@@ -28,7 +28,7 @@ type gauges struct {
 	controller, partitions, slots, stalled            metric.Int64Observable
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
-	moves, moveLeft                                   metric.Int64Observable
+	volumeUnsafe, moves, moveLeft                     metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -75,6 +75,7 @@ func (g *gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.volumeUsable, "kaas.log.dir.usable.bytes", "By", "What may still be written, by volume, as of the last answer."},
 		{&g.volumeFull, "kaas.log.dir.full", "", "1 while a volume takes no records because it is full."},
 		{&g.volumeAway, "kaas.log.dir.away", "", "1 while a volume cannot be used by this broker."},
+		{&g.volumeUnsafe, "kaas.log.dir.unsafe", "", "1 once this broker has found that a volume does not fence."},
 		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker moves to a volume, by state."},
 		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "What is still to be copied of them."},
 		{&g.logStart, "kaas.partition.log_start", "{offset}", "First offset that can be read, of partitions that are led here."},
@@ -157,6 +158,9 @@ func (g *gauges) observeVolumes(o metric.Observer) {
 	for _, m := range pool.Members() {
 		_, err := pool.Volume(m.Name)
 		o.ObserveInt64(g.volumeAway, oneIf(err != nil), attributes(attribute.String("volume", m.Name)))
+	}
+	for name, unsafe := range g.broker.trials.Verdicts() {
+		o.ObserveInt64(g.volumeUnsafe, oneIf(unsafe), attributes(attribute.String("volume", name)))
 	}
 }
 

@@ -1,6 +1,11 @@
 package broker
 
-import "github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
+import (
+	"cmp"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+)
 
 // monitorMounts watches the two directories that the broker opens only once. Other volumes are
 // opened again by their path when their mount dies, and need no restart.
@@ -12,4 +17,6 @@ func (b *Broker) monitorMounts() *liveness.Monitor {
 }
 
 // storageFault is why this broker should lead no partitions at all, or nil.
-func (b *Broker) storageFault() error { return b.liveness.Err() }
+func (b *Broker) storageFault() error {
+	return cmp.Or(b.liveness.Err(), b.stores.volumes.Refusal(volumeID, volumes.ClusterDir))
+}

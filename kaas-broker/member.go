@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -35,6 +36,7 @@ type member struct {
 	server    *session.Server
 	placement *placement.Placement
 	trust     atomic.Pointer[trust.Trust]
+	http      atomic.Pointer[http.Client] // for other brokers
 	peers     atomic.Pointer[peer.Client]
 	desk      atomic.Pointer[office.Office] // while this broker is controller
 
@@ -68,6 +70,7 @@ func (b *Broker) join(ctx context.Context) (*member, error) {
 	if m.listener, m.address, err = b.listenForPeers(ctx); err != nil {
 		return nil, err
 	}
+	b.trials = b.newProver(m)
 	m.compose()
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	m.stop = stop
@@ -131,6 +134,8 @@ func (m *member) compose() {
 		Logger:    b.log,
 
 		PeerHeartbeat: m.peerHeartbeat,
+		Eligible:      m.mayControl,
+		Unsafe:        func(err error) { b.trials.Fail(clusterVolumeID, err) },
 	})
 	m.election.Watch(controllerChanged)
 	b.policies.inOffice = m.inOffice

@@ -75,6 +75,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	defer work.Wait()
 	work.Go(func() { cancel(store.Run(ctx)) }) // it returns early when the ledger has ended
 	work.Go(func() { cancel(awaitEnd(ctx, decided)) })
+	work.Go(func() { cancel(m.awaitRefusal(ctx)) })
 	work.Go(func() { moved.record(ctx, store, b.log) })
 	work.Go(func() { b.elected(ctx, &Term{ledger: ledger, store: store, office: desk}) })
 	err = desk.Run(ctx)

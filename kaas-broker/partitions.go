@@ -66,6 +66,7 @@ func (b *Broker) ownership() ownership.Options {
 		Engine: b.engine, Volumes: b.stores.volumes, Catalog: b.catalog, Slots: b.slots(), Parallel: parallelTakeovers, Logger: b.log,
 	}
 	o.Tracer, o.MoveBytesPerSecond = b.options.tracer(), b.config.Storage.MoveBytesPerSecond
+	o.Unsafe = b.trials.Fail
 	switch b.config.Mode {
 	case config.ModeDev:
 		o.MaxSegmentBytes = config.MemorySegmentBytes

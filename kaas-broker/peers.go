@@ -30,7 +30,9 @@ const peerRenewal = 12 * time.Hour
 
 // renewPeers makes the client for peers.
 func (m *member) renewPeers() {
-	m.peers.Store(peer.NewClient(peer.ClientOptions{HTTP: session.NewHTTPClient(m.trust.Load().ClientTLS(trust.Anyone), m.broker.options.Dial)}))
+	client := session.NewHTTPClient(m.trust.Load().ClientTLS(trust.Anyone), m.broker.options.Dial)
+	m.http.Store(client)
+	m.peers.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
 }
 
 // at is the broker at an address for peers.
@@ -40,15 +42,20 @@ func (m *member) at(address string) peer.Service { return m.peers.Load().At(addr
 func (m *member) servePeers(ctx context.Context) error {
 	mux := http.NewServeMux()
 	mux.Handle(m.server.Handler())
-	path, service := peer.NewHandler(peerService{m})
-	mux.Handle(path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	mux.Handle(onlyBrokers(peer.NewHandler(peerService{m})))
+	mux.Handle(onlyBrokers(m.broker.trials.Handler()))
+	return session.Serve(ctx, m.listener, mux, m.trust.Load().ServerTLS(), m.broker.log)
+}
+
+// onlyBrokers requires a broker's certificate for a service.
+func onlyBrokers(path string, service http.Handler) (string, http.Handler) {
+	return path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, proved := trust.Peer(r.TLS); !proved {
 			http.Error(w, "only brokers of this cluster may ask", http.StatusForbidden)
 			return
 		}
 		service.ServeHTTP(w, r)
-	}))
-	return session.Serve(ctx, m.listener, mux, m.trust.Load().ServerTLS(), m.broker.log)
+	})
 }
 
 // askController asks the broker at an address whether it is the controller.

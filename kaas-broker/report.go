@@ -57,6 +57,7 @@ func (b *Broker) Report() health.Report {
 		StorageFull:          b.stores.isFull(),
 		VolumesAway:          b.volumesAway(),
 		FileSystems:          b.stores.mounts.report(),
+		VolumesUnsafe:        b.volumesUnsafe(),
 		Problems:             []string{},
 		RecordDecodes:        map[string]int64{},
 		BatchReencodes:       map[string]int64{},
@@ -86,7 +87,7 @@ func (b *Broker) Report() health.Report {
 	for site, counts := range b.tripwires.Snapshot() {
 		addCounts(&r, site, counts)
 	}
-	if len(r.PartitionsFailed)+len(r.VolumesAway)+len(r.Problems) > 0 || r.StorageFull {
+	if len(r.PartitionsFailed)+len(r.VolumesAway)+len(r.VolumesUnsafe)+len(r.Problems) > 0 || r.StorageFull {
 		r.Status = "degraded"
 	}
 	if err := b.liveness.Err(); err != nil {

@@ -76,6 +76,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 	}
 	if b.config.Mode != config.ModeDev {
 		tasks["mounts"] = b.liveness.Run
+		tasks["storage trials"] = b.runTrials
 	}
 	if b.config.Mode == config.ModeSingle {
 		tasks["cluster directory"] = b.watchCluster

@@ -22,15 +22,18 @@ import (
 // beside it.
 const (
 	volumeID        = assignment.DefaultVolume
-	clusterVolumeID = "cluster"
+	clusterVolumeID = volumes.ClusterDir
 )
 
 // stores are the places where a broker keeps things: topics on a volume, everything else in the
 // cluster directory.
 type stores struct {
-	volumes   *volumes.Pool   // that topics lie on
-	volume    *storage.Volume // the default one of them
-	cluster   *clusterdir.Dir
+	volumes *volumes.Pool   // that topics lie on
+	volume  *storage.Volume // the default one of them
+	cluster *clusterdir.Dir
+	// openClusterDir opens a new handle to the cluster directory.
+	openClusterDir func() (vfs.Dir, error)
+
 	epoch     storage.Epoch // of the claim on the cluster directory
 	slots     vfs.Dir       // of the coordinator, in the cluster directory
 	slotCount int
@@ -64,6 +67,7 @@ func (s *stores) open(ctx context.Context, o Options) error {
 	if err != nil {
 		return err
 	}
+	s.openClusterDir = func() (vfs.Dir, error) { return cluster.OpenDir(path) }
 	if s.cluster, err = openClusterDir(ctx, o, data, cluster, path); err != nil {
 		return err
 	}

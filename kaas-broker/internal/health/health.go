@@ -47,6 +47,7 @@ type Report struct {
 	SlotsLed             int               `json:"coordinator_slots_led"`
 	StorageStalled       bool              `json:"storage_stalled"`
 	StorageFull          bool              `json:"storage_full"`
+	VolumesUnsafe        []UnsafeVolume    `json:"volumes_unsafe"`
 	DeadMount            string            `json:"dead_mount,omitempty"` // the path, and what it answers
 	VolumesAway          []AwayVolume      `json:"volumes_away"`
 	FileSystems          []FileSystem      `json:"file_systems"`
@@ -59,6 +60,14 @@ type Report struct {
 type FailedPartition struct {
 	Partition string `json:"partition"`
 	Reason    string `json:"reason"`
+}
+
+// UnsafeVolume is a volume, or the cluster directory, that has failed a storage trial.
+type UnsafeVolume struct {
+	Volume    string `json:"volume"`
+	Path      string `json:"path"`
+	Reason    string `json:"reason"`
+	InService bool   `json:"in_service"` // only with kaas.storage.allow.unsafe
 }
 
 // AwayVolume is one that this broker cannot use, and why. Its partitions are not served here.

@@ -58,6 +58,9 @@ type Options struct {
 	// then left to it. It must not block. nil: the partition is taken back after a second, as those
 	// on other volumes are.
 	Fenced func(label string, err error)
+	// Unsafe is called when a takeover has shown that a volume, or volumes.ClusterDir, does not
+	// fence. It must not block. May be nil.
+	Unsafe func(volume string, err error)
 	Logger zerolog.Logger
 	// Tracer gets a span for each takeover; nil: there are none.
 	Tracer trace.Tracer
@@ -247,7 +250,7 @@ func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
 		m.enqueueLocked(e, true)
 	}
 	switch {
-	case e.partition != nil:
+	case e.partition != nil && !errors.Is(e.failure, volumes.ErrRefused):
 		return e.partition, nil // if its leadership has ended its own error tells, and reads go on
 	case e.failure != nil:
 		return nil, fmt.Errorf("%s: %w: %w", e.label, ErrUnavailable, e.failure)

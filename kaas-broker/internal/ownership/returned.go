@@ -9,7 +9,7 @@ import (
 )
 
 // followVolumes takes at once what lies on a volume that has come back, has old directories there
-// removed a little later, and ends moves to one that is away.
+// removed a little later, ends moves to one that is away, and leaderships on one that is refused.
 func (m *Manager) followVolumes() {
 	usable := make(map[string]*storage.Volume)
 	for _, member := range m.options.Volumes.Members() {
@@ -32,6 +32,9 @@ func (m *Manager) followVolumes() {
 		return v != nil && failure != nil && (errors.Is(failure, volumes.ErrAway) || before[name] != v)
 	}
 	for _, e := range m.entries {
+		if m.abandonRefusedLocked(e) {
+			continue
+		}
 		if returned(e.home.Volume, e.failure) && !errors.Is(e.failure, storage.ErrFenced) {
 			m.enqueueLocked(e, false)
 		}

@@ -56,6 +56,7 @@ func (m *Manager) takeQueued(q *queue) {
 			err = m.search(ctx, place, t.home, err)
 		}
 		cancel()
+		m.reportUnsafe(e.key, t.home, err)
 		m.taken(ctx, e, t, p, err)
 		endSpan(span, p, err)
 		close(done)
@@ -73,6 +74,9 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 
 // take opens a partition where it is thought to lie. asked says that its leader was asked to leave.
 func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked bool) (*storage.Partition, error) {
+	if err := m.refusal(e.key, t.home); err != nil {
+		return nil, err // before Vacate: the present leader may have a sound mount
+	}
 	if m.options.Plan != nil && !asked {
 		m.options.Plan.Vacate(ctx, e.key)
 	}
@@ -179,6 +183,9 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *term, p *storag
 	// It may have ended before it was recorded here: then ended took no notice of it.
 	if err := p.Err(); err != nil {
 		m.failedLocked(ctx, e, err)
+		return
+	}
+	if m.abandonRefusedLocked(e) { // refused during the takeover
 		return
 	}
 	e.announceLocked()

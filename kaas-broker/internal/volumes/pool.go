@@ -26,6 +26,7 @@ type Pool struct {
 
 	mu       sync.Mutex
 	states   map[string]state
+	refused  map[string]error // see Refuse
 	watchers map[*watcher]struct{}
 	opened   []vfs.FS // closed by Close; partitions may use those of volumes that were replaced
 }
@@ -49,7 +50,7 @@ func Only(path string, v *storage.Volume) *Pool {
 // Fixed returns a pool that opens nothing by itself: open are the volumes that can be used, the
 // default one among them. Replace changes that.
 func Fixed(members []config.Volume, open map[string]*storage.Volume) *Pool {
-	p := &Pool{members: members, states: make(map[string]state), watchers: make(map[*watcher]struct{})}
+	p := &Pool{members: members, states: make(map[string]state), refused: make(map[string]error), watchers: make(map[*watcher]struct{})}
 	for _, m := range members {
 		p.states[m.Name] = state{away: errNotOpened}
 		if v := open[m.Name]; v != nil {
@@ -76,6 +77,14 @@ func (p *Pool) Member(name string) (config.Volume, bool) {
 // Volume returns an open volume without waiting for it. Errors: ErrUnknown; ErrAway, with what is
 // in the way.
 func (p *Pool) Volume(name string) (*storage.Volume, error) {
+	if err := p.Refusal(name); err != nil {
+		return nil, err
+	}
+	return p.Mounted(name)
+}
+
+// Mounted is Volume, but also returns a volume that was refused.
+func (p *Pool) Mounted(name string) (*storage.Volume, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	s, known := p.states[name]
@@ -96,6 +105,9 @@ func (p *Pool) Usable() []string {
 	defer p.mu.Unlock()
 	var names []string
 	for name, s := range p.states {
+		if p.refused[name] != nil {
+			continue
+		}
 		if name != assignment.DefaultVolume && (s.away == nil || errors.Is(s.away, errNotOpened) || errors.Is(s.away, errNew)) {
 			names = append(names, name)
 		}
@@ -124,6 +136,10 @@ func (p *Pool) Replace(name string, v *storage.Volume, away error) {
 	if before.volume == v && (before.away == nil) == (away == nil) {
 		return
 	}
+	p.notifyLocked()
+}
+
+func (p *Pool) notifyLocked() {
 	for w := range p.watchers {
 		select {
 		case w.notify <- struct{}{}:

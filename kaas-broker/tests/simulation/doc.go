@@ -27,6 +27,7 @@
 //     more.
 //   - A minute after the last trouble each partition lies on the volume that it was sent to.
 //   - A broker that ends in order has nothing to complain of.
+//   - No storage trial takes a volume for unsafe.
 //   - In package exactlyonce: transactions are there as a whole or not at all, aborted ones are
 //     never read, and the copy has each record once.
 //

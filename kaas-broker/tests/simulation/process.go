@@ -73,6 +73,12 @@ func (p *process) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+	defer func() {
+		// The file servers here are safe, whatever happens to them.
+		if unsafe := b.Report().VolumesUnsafe; len(unsafe) > 0 {
+			p.cluster.t.Errorf("false alarm on broker %s: %+v", p.name, unsafe)
+		}
+	}()
 	return b.Run(ctx)
 }
 

@@ -71,6 +71,12 @@ groups:
         annotations:
           summary: 'Volume {{ $labels.volume }} cannot be used by a broker: its partitions are not served there'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumeaway
+      - alert: KaasVolumeUnsafe
+        expr: max by (job, namespace, volume) (kaas_log_dir_unsafe) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Volume {{ $labels.volume }} failed a storage trial: it could lose acknowledged records'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumeunsafe
       - alert: KaasVolumeAlmostFull
         expr: min by (job, namespace, volume) (kaas_log_dir_usable_bytes / kaas_log_dir_total_bytes) < 0.1
         for: 10m

@@ -14,6 +14,7 @@ tests:
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x600'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x600'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
+      - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
       - {series: 'kaas_log_dir_away{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
       - {series: 'kaas_log_dir_usable_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '500x600'}
       - {series: 'kaas_log_dir_total_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '1000x600'}
@@ -45,6 +46,7 @@ tests:
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x420 1x100'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x420 1x100'}
+      - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="bulk"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_away{job="kaas", namespace="kafka", pod="kaas-0", volume="bulk"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_usable_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '500x420 50x100'}
       - {series: 'kaas_log_dir_total_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '1000x600'}
@@ -73,6 +75,7 @@ tests:
           - {labels: '{alertname="KaasStorageStalled"}', value: 1}
           - {labels: '{alertname="KaasVolumeFull"}', value: 1}
           - {labels: '{alertname="KaasVolumeAway"}', value: 1}
+          - {labels: '{alertname="KaasVolumeUnsafe"}', value: 1}
           - {labels: '{alertname="KaasVolumeAlmostFull"}', value: 1}
           - {labels: '{alertname="KaasCommitsSlow"}', value: 1}
           - {labels: '{alertname="KaasServerErrors"}', value: 1}
