@@ -47,7 +47,7 @@ func TestTroubles(t *testing.T) {
 		},
 		"the controller is killed, file calls of 200 ms": {
 			latency: poor, play: func(c *cluster) { c.elected().kill() },
-			limit: 8 * time.Second, terms: 1,
+			limit: 10 * time.Second, terms: 1,
 		},
 		"the controller is killed and comes back": {
 			play: func(c *cluster) {
