@@ -99,9 +99,7 @@ func (b *Broker) takeOffice() (*controller, error) {
 	if err != nil {
 		return nil, fmt.Errorf("cluster directory %s: %w", b.config.ClusterDir, err)
 	}
-	if err := metastore.RemoveImported(root); err != nil {
-		b.log.Warn().Err(err).Msg("files of an earlier version of kaas could not be removed")
-	}
+	b.retireImported()
 	decided, err := b.openPolicies(ledger, o.Check)
 	if err != nil {
 		ledger.Close()

@@ -100,9 +100,7 @@ func (m *member) prepare(ctx context.Context, ledger *assignment.Ledger, slots i
 	if err != nil {
 		return err
 	}
-	if err := metastore.RemoveImported(m.broker.stores.cluster.Root()); err != nil {
-		m.broker.log.Warn().Err(err).Msg("files of an earlier version of kaas could not be removed")
-	}
+	m.broker.retireImported()
 	return nil
 }
 
