@@ -5,6 +5,7 @@
 //   - bench races kaas against Apache Kafka; it is a command, see `make bench`.
 //   - clients holds one file for each client, and the tests that cross them.
 //   - cluster kills, freezes and restarts the brokers of a cluster under load.
+//   - upgrade opens data directories that released commits have written.
 //   - exactlyonce checks transactions from the outside while everything fails.
 //   - transcripts compares the answers to raw requests with those of Apache Kafka.
 //   - telemetry takes what the program sends to a collector.

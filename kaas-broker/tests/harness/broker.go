@@ -24,6 +24,8 @@ const (
 // own and default settings.
 type Options struct {
 	Mode Mode
+	// Binary is the kaas to run; empty means this build.
+	Binary string
 	// Dir is the data directory; empty means a new one that is removed after the test.
 	Dir string
 	// Overrides are settings under Kafka's own names.
@@ -129,7 +131,7 @@ func NeedKaas(t testing.TB) {
 }
 
 func (o Options) plain() bool {
-	return o.Dir == "" && len(o.Overrides) == 0 && len(o.Listeners) == 0 && len(o.Flags) == 0 && len(o.Env) == 0
+	return o.Binary == "" && o.Dir == "" && len(o.Overrides) == 0 && len(o.Listeners) == 0 && len(o.Flags) == 0 && len(o.Env) == 0
 }
 
 // settings are the overrides as key=value, in a fixed order.

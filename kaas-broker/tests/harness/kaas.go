@@ -65,7 +65,10 @@ var build = func() func(root string) (string, error) {
 
 func newKaas(t testing.TB, address string, options Options) *kaas {
 	t.Helper()
-	return &kaas{binary: Binary(t), address: address, options: options, output: &output{}}
+	if options.Binary == "" {
+		options.Binary = Binary(t)
+	}
+	return &kaas{binary: options.Binary, address: address, options: options, output: &output{}}
 }
 
 func (k *kaas) arguments() []string {

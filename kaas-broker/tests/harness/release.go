@@ -1,0 +1,95 @@
+package harness
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+)
+
+// Release is the full hash of a commit in releases.txt.
+type Release string
+
+// FirstRelease is the only release without clusters, volumes, users, ACLs, quotas and dynamic
+// broker settings.
+const FirstRelease Release = "f1b8bb2d57040d5ed4904629dc58c50f284dfcd5"
+
+// Releases lists the released commits, oldest first.
+func Releases(t testing.TB) []Release {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(Root(t), "releases.txt"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var releases []Release
+	for line := range strings.Lines(string(text)) {
+		line, _, _ = strings.Cut(line, "#")
+		words := strings.Fields(line)
+		if len(words) == 0 {
+			continue
+		}
+		if len(words[0]) != len(FirstRelease) {
+			t.Fatalf("releases.txt: %q is not a full commit hash", words[0])
+		}
+		releases = append(releases, Release(words[0]))
+	}
+	if len(releases) == 0 {
+		t.Fatal("releases.txt lists no commit")
+	}
+	return releases
+}
+
+// String is the short hash.
+func (r Release) String() string { return string(r[:7]) }
+
+// Binary is kaas built from the release's sources, and cached below .cache. In a shallow clone the
+// test is skipped, or fails when KAAS_REQUIRE_CLIENTS is 1.
+func (r Release) Binary(t testing.TB) string {
+	t.Helper()
+	cache := filepath.Join(Root(t), ".cache", "released")
+	binary := filepath.Join(cache, "kaas-"+r.String())
+	if _, err := os.Stat(binary); err == nil {
+		return binary
+	}
+	sources, archive := t.TempDir(), filepath.Join(t.TempDir(), "sources.tar")
+	export := Command{Program: "git", Arguments: []string{"archive", "--output", archive, string(r)}, Dir: Root(t)}
+	if result := export.Try(t); result.Status != 0 {
+		Missing(t, "needs commit "+r.String()+"; run `git fetch --unshallow`: "+result.Errors)
+	}
+	Command{Program: "tar", Arguments: []string{"-xf", archive, "-C", sources}}.Run(t)
+
+	// The program's module finds its siblings by a go.work of its own, or else by replace directives.
+	program, workspace := filepath.Join(sources, programDir), "GOWORK=off"
+	if _, err := os.Stat(filepath.Join(program, "go.work")); err == nil {
+		workspace = "GOWORK=auto"
+	}
+	if err := os.MkdirAll(cache, 0o750); err != nil {
+		t.Fatal(err)
+	}
+	// Another package's test may build the same release, and must not run half a file.
+	private, err := os.MkdirTemp(cache, "build-") //nolint:usetesting // the rename needs one file system
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer os.RemoveAll(private)
+	built := filepath.Join(private, "kaas")
+	Command{Program: "go", Arguments: []string{"build", "-o", built, "."}, Dir: program, Env: []string{workspace}, Timeout: 20 * time.Minute}.Run(t)
+	if err := os.Rename(built, binary); err != nil {
+		t.Fatal(err)
+	}
+	return binary
+}
+
+// RollTo restarts one broker after the other with another binary. It calls between after each, when
+// the cluster has settled.
+func (c *Cluster) RollTo(t testing.TB, binary string, between func()) {
+	t.Helper()
+	for _, b := range c.Brokers {
+		b.Stop(t)
+		b.process.(*kaas).binary = binary
+		b.Resume(t)
+		c.Settle(t)
+		between()
+	}
+}

@@ -1,0 +1,134 @@
+package upgrade
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+)
+
+const (
+	timeout       = time.Minute
+	timeoutMillis = int32(timeout / time.Millisecond)
+	backoff       = 20 * time.Millisecond
+)
+
+// client sends single requests, because a producer or a group member of a client library cannot be
+// continued by another process.
+type client struct {
+	t     *testing.T
+	kafka *kgo.Client
+}
+
+func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *client {
+	t.Helper()
+	// With fixed versions, a newer broker or client library does not change the requests.
+	kafka, err := kgo.NewClient(append(more,
+		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.MaxVersions(kversion.V3_7_0()),
+		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.MetadataMinAge(backoff))...)
+	must(t, err)
+	t.Cleanup(kafka.Close)
+	return &client{t: t, kafka: kafka}
+}
+
+// partition names a partition of a topic.
+type partition struct {
+	topic string
+	index int32
+}
+
+func (p partition) String() string { return fmt.Sprintf("%s-%d", p.topic, p.index) }
+
+// ask fails the test unless the response is free of errors.
+func ask[R kmsg.Response](c *client, request kmsg.Request) R {
+	c.t.Helper()
+	response, err := c.send(request)
+	if err != nil {
+		c.t.Fatalf("%T: %v\n%+v", request, err, response)
+	}
+	return response.(R)
+}
+
+// do is ask for a response that has nothing else of interest.
+func (c *client) do(request kmsg.Request) {
+	c.t.Helper()
+	ask[kmsg.Response](c, request)
+}
+
+// send retries while leaders and coordinators change, and returns the response's first error.
+func (c *client) send(request kmsg.Request) (response kmsg.Response, err error) {
+	c.t.Helper()
+	ctx, cancel := context.WithTimeout(c.t.Context(), timeout)
+	defer cancel()
+	for ; ctx.Err() == nil; time.Sleep(backoff) {
+		if response, err = c.route(request).Request(ctx, request); err != nil {
+			continue
+		}
+		err = firstError(reflect.ValueOf(response))
+		retriable := kerr.IsRetriable(err) || errors.Is(err, kerr.ConcurrentTransactions)
+		if !retriable || errors.Is(err, kerr.UnstableOffsetCommit) {
+			break
+		}
+	}
+	return response, err
+}
+
+// route finds the leader for the requests that franz-go does not route.
+func (c *client) route(request kmsg.Request) kmsg.Requestor {
+	c.t.Helper()
+	var p partition
+	switch r := request.(type) {
+	case *kmsg.ProduceRequest:
+		p = partition{r.Topics[0].Topic, r.Topics[0].Partitions[0].Partition}
+	case *kmsg.FetchRequest:
+		p = partition{r.Topics[0].Topic, r.Topics[0].Partitions[0].Partition}
+	default:
+		return c.kafka
+	}
+	return c.kafka.Broker(int(c.topic(p.topic).Partitions[p.index].Leader))
+}
+
+func (c *client) topic(name string) kmsg.MetadataResponseTopic {
+	c.t.Helper()
+	return ask[*kmsg.MetadataResponse](c, &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &name}}}).Topics[0]
+}
+
+// firstError looks at the fields named ErrorCode, at any depth.
+func firstError(v reflect.Value) (err error) {
+	switch v = reflect.Indirect(v); v.Kind() {
+	case reflect.Struct:
+		if code := v.FieldByName("ErrorCode"); code.IsValid() {
+			err = kerr.ErrorForCode(int16(code.Int()))
+		}
+		for i := range v.NumField() {
+			err = cmp.Or(err, firstError(v.Field(i)))
+		}
+	case reflect.Slice:
+		for i := range v.Len() {
+			err = cmp.Or(err, firstError(v.Index(i)))
+		}
+	}
+	return err
+}
+
+func eventually(t *testing.T, check func() error) {
+	t.Helper()
+	for deadline := time.Now().Add(timeout); ; time.Sleep(backoff) {
+		err := check()
+		if err == nil {
+			return
+		}
+		if time.Now().After(deadline) {
+			t.Fatalf("after %v: %v", timeout, err)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package upgrade
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// fixture is the content of testdata/<commit>.json.
+type fixture struct {
+	Release harness.Release `json:"release"`
+	// Started is earlier than every time in the data.
+	Started time.Time `json:"started"`
+	// Producers are the clients that were active at the kill, by name.
+	Producers map[string]*producer `json:"producers"`
+	Member    member               `json:"member"`
+	Seen      observation          `json:"seen"`
+}
+
+func (f *fixture) path(suffix string) string {
+	return filepath.Join("testdata", f.Release.String()+suffix)
+}
+
+// isCluster reports whether the fixture has three brokers, two volumes, users, ACLs, quotas and
+// dynamic broker settings.
+func (f *fixture) isCluster() bool { return f.Release != harness.FirstRelease }
+
+// restore unpacks the fixture of a release into a new directory.
+func restore(t *testing.T, release harness.Release) (f *fixture, dir string) {
+	t.Helper()
+	f = &fixture{Release: release}
+	description, err := os.ReadFile(f.path(".json"))
+	if err != nil {
+		t.Fatalf("release %s has no fixture; record it with `KAAS_RECORD=1 go test -run TestRecord ./upgrade`: %v", release, err)
+	}
+	must(t, json.Unmarshal(description, f))
+	if f.Release != release || len(f.Seen) == 0 {
+		t.Fatalf("the fixture for %s is of release %q and has %d sections", release, string(f.Release), len(f.Seen))
+	}
+	packed, err := os.ReadFile(f.path(".tar.gz"))
+	must(t, err)
+	dir = filepath.Join(t.TempDir(), "another path")
+	must(t, os.Mkdir(dir, 0o700))
+	unpack(t, packed, dir)
+	return f, dir
+}
+
+// TestRecord writes the fixtures that are missing.
+func TestRecord(t *testing.T) {
+	if os.Getenv("KAAS_RECORD") != "1" {
+		t.Skip("set KAAS_RECORD=1 to record the fixtures of new releases")
+	}
+	for _, release := range harness.Releases(t) {
+		f := &fixture{Release: release}
+		if _, err := os.Stat(f.path(".json")); err != nil {
+			t.Run(release.String(), f.record)
+		}
+	}
+}
+
+func (f *fixture) record(t *testing.T) {
+	binary, dir := f.Release.Binary(t), t.TempDir()
+	f.Started = time.Now().UTC().Truncate(time.Second)
+	if f.isCluster() {
+		must(t, os.Mkdir(filepath.Join(dir, bulkVolume), 0o700))
+	}
+	cluster := &harness.Cluster{}
+	for _, n := range f.nodes(t, dir) {
+		cluster.Brokers = append(cluster.Brokers, harness.Start(t, harness.Options{
+			Binary: binary, Dir: filepath.Join(dir, dataVolume), Listeners: n.listeners, Flags: n.flags, Decodes: harness.ForcedSites(),
+		}))
+	}
+	settle := func() *client {
+		if f.isCluster() {
+			cluster.Settle(t)
+		}
+		return connect(t, cluster.Bootstrap())
+	}
+
+	w := &workload{client: settle(), fixture: f}
+	w.beforeRestart()
+	if f.isCluster() {
+		w.administer(dir)
+	}
+	w.kafka.Close()
+	for _, b := range cluster.Brokers {
+		b.Stop(t)
+	}
+	cluster.Resume(t)
+	w.client = settle()
+	w.afterRestart()
+	f.Seen = w.observe(f.isCluster())
+	for _, b := range cluster.Brokers {
+		b.Kill(t)
+	}
+	if t.Failed() {
+		return
+	}
+
+	description, err := json.MarshalIndent(f, "", "  ")
+	must(t, err)
+	must(t, os.WriteFile(f.path(".tar.gz"), pack(t, dir), 0o644))
+	must(t, os.WriteFile(f.path(".json"), append(description, '\n'), 0o644))
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
