@@ -19,6 +19,9 @@
 //	KAAS_FAULT=rolling go test ./cluster                # only faults with that in their name
 //	KAAS_CLUSTER_TIME=1h go test -timeout 0 ./cluster   # lap after lap
 //
+// TestRollingUpgradeAndRollback (upgrade_test.go) plays a lap in which the brokers change from a
+// released commit to this build and back.
+//
 // TestClusterOnNFS and TestBrokerOnNFS (rig_test.go) have brokers in virtual machines and a real
 // NFS server, and fewer clients: `make nfs`.
 package cluster

@@ -21,6 +21,9 @@ const dead = 4 * time.Second
 
 // faults are all faults in an order of chance.
 func (l *lap) faults() []fault {
+	if l.schedule != nil {
+		return l.schedule
+	}
 	all := []fault{
 		{name: "kill -9 of a follower", happen: func() { l.kill(l.cluster.Follower(l.t)) }},
 		{name: "kill -9 of the controller", happen: func() { l.kill(l.cluster.Controller(l.t)) }},

@@ -44,6 +44,8 @@ type lap struct {
 	// storage is the volumes among which partitions move all the time; nil: they stay.
 	storage *storage
 	moves   int
+	// schedule replaces the usual faults, if it is set.
+	schedule []fault
 }
 
 // worker is one client, or several that do one work.

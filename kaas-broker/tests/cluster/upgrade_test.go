@@ -1,0 +1,31 @@
+package cluster
+
+import (
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, and
+// then goes back. Every client makes progress after each step. The rollback has the same order as
+// the upgrade, so each version serves as controller of brokers of the other.
+func TestRollingUpgradeAndRollback(t *testing.T) {
+	harness.NeedKaas(t)
+	for _, release := range harness.Releases(t) {
+		if release == harness.FirstRelease {
+			continue
+		}
+		t.Run(release.String(), func(t *testing.T) {
+			released, current := release.Binary(t), harness.Binary(t)
+			c := harness.StartCluster(t, 3, harness.Options{Binary: released, Overrides: map[string]string{
+				"group.initial.rebalance.delay.ms": "0", "log.segment.bytes": "1000000",
+			}})
+			l := &lap{t: t, cluster: c, settle: func() { c.Settle(t) }}
+			l.schedule = []fault{
+				{name: "rolling upgrade", planned: true, happen: func() { c.RollTo(t, current, l.goOn) }},
+				{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
+			}
+			l.play(0)
+		})
+	}
+}
