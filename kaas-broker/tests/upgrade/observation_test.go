@@ -94,7 +94,9 @@ func difference(what string, got, want lines) error {
 
 type lines []string
 
-func (l *lines) addf(format string, arguments ...any) { *l = append(*l, fmt.Sprintf(format, arguments...)) }
+func (l *lines) addf(format string, arguments ...any) {
+	*l = append(*l, fmt.Sprintf(format, arguments...))
+}
 
 func (l lines) sorted() lines { return slices.Sorted(slices.Values(l)) }
 
