@@ -88,19 +88,33 @@ func (u *KafkaUser) DeepCopyInto(out *KafkaUser) {
 			rule.Operations = slices.Clone(rule.Operations)
 		}
 	}
-	if quotas := u.Spec.Quotas; quotas != nil {
-		out.Spec.Quotas = &UserQuotas{
-			ProducerMaxByteRatePerBroker: copyPointer(quotas.ProducerMaxByteRatePerBroker),
-			ConsumerMaxByteRatePerBroker: copyPointer(quotas.ConsumerMaxByteRatePerBroker),
-			ProducerByteRate:             copyPointer(quotas.ProducerByteRate),
-			ConsumerByteRate:             copyPointer(quotas.ConsumerByteRate),
-			RequestPercentage:            copyPointer(quotas.RequestPercentage),
-			ControllerMutationRate:       copyPointer(quotas.ControllerMutationRate),
-		}
-	}
+	out.Spec.Quotas = u.Spec.Quotas.deepCopy()
 	metadata := &out.Spec.Template.Secret.Metadata
 	metadata.Labels, metadata.Annotations = maps.Clone(metadata.Labels), maps.Clone(metadata.Annotations)
 	out.Status.Conditions = copyConditions(u.Status.Conditions)
+}
+
+func (q *UserQuotas) deepCopy() *UserQuotas {
+	if q == nil {
+		return nil
+	}
+	out := &UserQuotas{
+		ProducerMaxByteRatePerBroker: copyPointer(q.ProducerMaxByteRatePerBroker),
+		ConsumerMaxByteRatePerBroker: copyPointer(q.ConsumerMaxByteRatePerBroker),
+		ProducerByteRate:             copyPointer(q.ProducerByteRate),
+		ConsumerByteRate:             copyPointer(q.ConsumerByteRate),
+		RequestPercentage:            copyPointer(q.RequestPercentage),
+		ControllerMutationRate:       copyPointer(q.ControllerMutationRate),
+		Copied:                       CopiedRates{copyPointer(q.Copied.Producer), copyPointer(q.Copied.Consumer)},
+	}
+	// A copied rate is recognized by its address.
+	if q.Copied.Producer == q.ProducerMaxByteRatePerBroker {
+		out.Copied.Producer = out.ProducerMaxByteRatePerBroker
+	}
+	if q.Copied.Consumer == q.ConsumerMaxByteRatePerBroker {
+		out.Copied.Consumer = out.ConsumerMaxByteRatePerBroker
+	}
+	return out
 }
 
 // DeepCopyObject is DeepCopy for runtime.Object.

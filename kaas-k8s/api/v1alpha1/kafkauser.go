@@ -284,17 +284,23 @@ type UserQuotas struct {
 	// Partitions per second that the user may create or delete.
 	// +kubebuilder:validation:Minimum=0
 	ControllerMutationRate *float64 `json:"controllerMutationRate,omitempty"`
+
+	// Copied is set by UnmarshalJSON and is not part of the resource. Leave it as it is. It is
+	// exported because Kubernetes' equality.Semantic panics on unexported fields.
+	Copied CopiedRates `json:"-"`
 }
 
 // ProducerRate returns the limit of producing in bytes per second, under whichever name the author
 // wrote it; nil is none.
 func (q UserQuotas) ProducerRate() *int64 {
+	q = q.asWritten()
 	return cmp.Or(q.ProducerMaxByteRatePerBroker, q.ProducerByteRate)
 }
 
 // ConsumerRate returns the limit of consuming in bytes per second, under whichever name the author
 // wrote it; nil is none.
 func (q UserQuotas) ConsumerRate() *int64 {
+	q = q.asWritten()
 	return cmp.Or(q.ConsumerMaxByteRatePerBroker, q.ConsumerByteRate)
 }
 
