@@ -38,7 +38,7 @@ type ConnInfo struct {
 
 // Conn is a connection as handlers see it. It is safe for concurrent use.
 type Conn struct {
-	info    ConnInfo
+	info    transportInfo
 	login   *login // nil without SASL
 	subject atomic.Pointer[auth.Subject]
 
@@ -47,11 +47,19 @@ type Conn struct {
 	software struct{ name, version string }
 }
 
+// transportInfo is ConnInfo without the subject, which changes and is not comparable.
+type transportInfo struct {
+	ID, Listener  string
+	Local, Remote net.Addr
+	TLS           *tls.ConnectionState
+	Draining      <-chan struct{}
+}
+
 // NewConn returns a Conn that belongs to no socket, for tests of handlers and for calls from within
 // the process.
 func NewConn(info ConnInfo) *Conn {
 	info.Subject.Principal = cmp.Or(info.Subject.Principal, info.Principal)
-	c := &Conn{info: info}
+	c := &Conn{info: transportInfo{info.ID, info.Listener, info.Local, info.Remote, info.TLS, info.Draining}}
 	c.setSubject(info.Subject)
 	return c
 }
@@ -90,7 +98,12 @@ func (c *Conn) Draining() <-chan struct{} { return c.info.Draining }
 func (c *Conn) Subject() *auth.Subject { return c.subject.Load() }
 
 // Principal is that of Subject, for example "User:alice"; empty before authentication.
-func (c *Conn) Principal() string { return c.Subject().Principal }
+func (c *Conn) Principal() string {
+	if s := c.Subject(); s != nil { // nil in the zero Conn
+		return s.Principal
+	}
+	return ""
+}
 
 // authenticated reports whether the connection has a principal whose session has not expired.
 func (c *Conn) authenticated(now time.Time) bool {

@@ -163,7 +163,7 @@ func TestConflictingAuthenticationIsRefused(t *testing.T) {
 
 func TestConnWithoutServerHasASession(t *testing.T) {
 	now := time.Unix(1000, 0)
-	if protocol.NewConn(protocol.ConnInfo{}).Authenticated(now) {
+	if protocol.NewConn(protocol.ConnInfo{}).Authenticated(now) || new(protocol.Conn).Authenticated(now) {
 		t.Error("authenticated without a principal")
 	}
 	conn := protocol.NewConn(protocol.ConnInfo{Principal: "User:ada"})

@@ -32,8 +32,8 @@ type compactionFailure struct {
 	pause time.Duration
 }
 
-func newCompactions() compactions {
-	return compactions{token: make(chan struct{}, 1), last: time.Now(), failing: make(map[*Partition]compactionFailure)}
+func newCompactions() *compactions {
+	return &compactions{token: make(chan struct{}, 1), last: time.Now(), failing: make(map[*Partition]compactionFailure)}
 }
 
 // SetCompaction changes Options.CompactionInterval and Options.CompactionMemory while the engine
@@ -51,7 +51,7 @@ func (e *Engine) compactionInterval() time.Duration {
 // compactIfDue begins a pass over a volume, on a goroutine of the engine, when the last one ended
 // long enough ago.
 func (e *Engine) compactIfDue(v *Volume, partitions []*Partition) {
-	c := &v.compactions
+	c := v.compactions
 	if e.compactionInterval() < 0 || !c.passing.CompareAndSwap(false, true) {
 		return
 	}

@@ -69,7 +69,7 @@ type Volume struct {
 	relieve bool
 	clock   *volumeClock // nil where it has none
 
-	compactions compactions
+	compactions *compactions // a pointer keeps Volume comparable
 
 	fencing fencingState
 
