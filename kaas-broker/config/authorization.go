@@ -48,8 +48,8 @@ func (b *builder) authorization() Authorization {
 // that Kafka makes would be allowed to the one that kaas makes.
 func (b *builder) checkPrincipals() {
 	for _, name := range slices.Sorted(maps.Keys(b.values.given)) {
-		base, _ := listenerSuffix(name)
-		if class := b.values.given[name].Text(); cmp.Or(base, name) == keyPrincipals && class != defaultPrincipals && class != "" {
+		_, base, _ := splitListenerKey(name)
+		if class := b.values.given[name].Text(); cmp.Or(base.Name, name) == keyPrincipals && class != defaultPrincipals && class != "" {
 			b.reject(b.origin(name), fmt.Errorf("%w: %s=%s. Remove it if rules name users as docs/logins.md says; %s makes names of those in certificates",
 				ErrNotServed, name, class, keyMappingRules))
 		}

@@ -45,10 +45,11 @@ func TestAuthorization(t *testing.T) {
 func TestPrincipalBuilder(t *testing.T) {
 	const on = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer\n"
 	for file, refused := range map[string]bool{
-		"principal.builder.class=org.example.Builder":                                                              false,
-		on + "principal.builder.class=org.example.Builder":                                                         true,
-		on + "listener.name.plaintext.principal.builder.class=org.example.Builder":                                 true,
-		on + "principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder": false,
+		"principal.builder.class=org.example.Builder":      false,
+		on + "principal.builder.class=org.example.Builder": true,
+		on + "listeners=A_B://h:1\nlistener.security.protocol.map=A_B:PLAINTEXT\nlistener.name.a.b.principal.builder.class=x.Y": true,
+		on + "listener.name.plaintext.principal.builder.class=org.example.Builder":                                              true,
+		on + "principal.builder.class=org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder":              false,
 	} {
 		_, err := config.Load(input([]string{"--config=server.properties"}, nil, file))
 		if errors.Is(err, config.ErrNotServed) != refused || err != nil != refused {

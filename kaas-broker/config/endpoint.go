@@ -33,7 +33,7 @@ var endpointForm = regexp.MustCompile(`^([A-Za-z0-9_.-]+)://(\[[0-9A-Fa-f:.]+(?:
 func parseEndpoints(text string) ([]endpoint, error) {
 	var endpoints []endpoint
 	var problems []error
-	for _, element := range strings.Split(text, ",") {
+	for _, element := range strings.Split(strings.TrimRight(text, ", \n"), ",") {
 		element = strings.TrimSpace(element)
 		match := endpointForm.FindStringSubmatch(element)
 		if match == nil {

@@ -77,6 +77,7 @@ KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://kafka:9092
 KAFKA_SSL_ENDPOINT_IDENTIFICATION_ALGORITHM=
 KAFKA_HEAP_OPTS=-Xmx1g
 KAFKA_OPTS=-Djava.security.auth.login.config=/missing
+KAFKA_SECURITY_PROTOCOL=plaintext
 KAFKA_JMX_PORT=9101
 KAFKA_JMX_HOSTNAME=localhost
 KAFKA_LOG4J_LOGGERS=kafka.authorizer.logger=INFO
@@ -90,6 +91,15 @@ KAFKA_SSL_PORT_9093_TCP_ADDR=10.0.0.1`, nil)
 	c = loadImage(t, "KAFKA_CREATE_TOPICS=a:1:1\nKAFKA_CONFLUENT_METRICS_REPORTER_SASL_MECHANISM=PLAIN\nKAFKA_ZOOKEEPER_PASSWORD=x\nKAFKA_REST_SSL_CLIENT_AUTH=x", nil)
 	if warnings := fmt.Sprint(c.Warnings); strings.Count(warnings, "is ignored") != 4 {
 		t.Error(warnings)
+	}
+}
+
+func TestSecurityVariablesThatNoListenerUses(t *testing.T) {
+	c := loadImage(t, "KAFKA_CLIENT_USERS=ada\nKAFKA_SSL_KEYSTORE_FILENAME=k.jks", nil)
+	for _, want := range []string{"KAFKA_CLIENT_USERS has no effect: no listener has SASL", "KAFKA_SSL_KEYSTORE_FILENAME has no effect: no listener has TLS"} {
+		if warnings := fmt.Sprint(c.Warnings); !strings.Contains(warnings, want) {
+			t.Errorf("%s\nwant %s", warnings, want)
+		}
 	}
 }
 
@@ -111,6 +121,7 @@ func TestStoresOfTheImages(t *testing.T) {
 		"KAFKA_ADVERTISED_LISTENERS=SSL://h:1\nKAFKA_SSL_KEYSTORE_FILENAME=k.jks\nKAFKA_SSL_KEYSTORE_LOCATION=/unused\nKAFKA_SSL_KEYSTORE_CREDENTIALS=store\n" +
 			"KAFKA_SSL_KEY_CREDENTIALS=key\nKAFKA_SSL_TRUSTSTORE_FILENAME=t.jks\nKAFKA_SSL_TRUSTSTORE_CREDENTIALS=store\nKAFKA_SSL_CLIENT_AUTH=required": "/etc/kafka/secrets/k.jks /etc/kafka/secrets/t.jks required store-pw key-pw store-pw",
 		"KAFKA_CFG_LISTENERS=SSL://:1\nKAFKA_CERTIFICATE_PASSWORD_FILE=/run/secrets/pw":                                                      certs + "keystore.jks " + certs + "truststore.jks required bitnami-pw bitnami-pw bitnami-pw",
+		"KAFKA_LISTENERS=SSL://:1\nKAFKA_CFG_SSL_KEYSTORE_LOCATION=/k.jks":                                                                   "/k.jks " + certs + "truststore.jks required   ",
 		"KAFKA_CFG_LISTENERS=SSL://:1\nKAFKA_TLS_TYPE=pem\nKAFKA_TLS_CLIENT_AUTH=none":                                                       certs + "keystore.key  none   ",
 		"KAFKA_CFG_LISTENERS=SASL_SSL://:1\nKAFKA_TLS_TYPE=PEM\nKAFKA_TLS_SASL_SSL_CLIENT_AUTH=requested\nKAFKA_TLS_TRUSTSTORE_FILE=/ca.pem": certs + "keystore.key /ca.pem requested   ",
 	} {
@@ -160,6 +171,8 @@ func TestVariablesThatStopTheImage(t *testing.T) {
 		"KAFKA_NUM_PARTITIONS=many":                                         "variable KAFKA_NUM_PARTITIONS: Invalid value many",
 		"KAFKA_NUM_PARTITIONS=1\nKAFKA_CFG_NUM_PARTITIONS=2":                "contradicting settings",
 		"KAFKA_TLS_INTER_BROKER_AUTH=secret":                                "looks like a security setting",
+		"KAFKA_SECURITY_PROTOCOL=SASL_SSL":                                  `no listener has "SASL_SSL"`,
+		sasl + "KAFKA_CFG_SASL_MECHANISM=GSSAPI":                            `no listener has "GSSAPI"`,
 		"KAFKA_TLS_CLIENT_AUTH=yes":                                         "Invalid value yes",
 		ssl + "KAFKA_TLS_TYPE=P12":                                          "use JKS or PEM",
 		ssl + "KAFKA_SSL_KEYSTORE_CREDENTIALS=missing":                      "variable KAFKA_SSL_KEYSTORE_CREDENTIALS: open /etc/kafka/secrets/missing",

@@ -32,12 +32,44 @@ func (b *builder) imageSecurity(listeners []Listener) {
 		if b.image.bitnami {
 			b.bitnamiStores()
 		}
+	} else {
+		b.warnUnused("no listener has TLS", "KAFKA_SSL_KEYSTORE_FILENAME", "KAFKA_SSL_TRUSTSTORE_FILENAME", "KAFKA_CERTIFICATE_PASSWORD")
 	}
 	if b.image.bitnami && has(func(p Protocol) bool { return p == ProtocolSSL }) {
 		b.fallBack(keyClientAuth, string(ClientAuthRequired), Origin{})
 	}
 	if has(Protocol.login) {
 		b.imageSASL()
+	} else {
+		b.warnUnused("no listener has SASL", "KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS")
+	}
+}
+
+func (b *builder) warnUnused(reason string, variables ...string) {
+	for _, name := range variables {
+		if given, set := b.image.variables.script[name]; set {
+			b.warn(given.origin, name, "has no effect: "+reason)
+		}
+	}
+}
+
+// checkClientVariables accepts a setting of clients only if it describes a listener. Otherwise its
+// author expects a protection that is not there.
+func (b *builder) checkClientVariables(listeners []Listener) {
+	if b.image == nil {
+		return
+	}
+	offered := map[string][]string{}
+	for _, l := range listeners {
+		offered[keyClientProtocol] = append(offered[keyClientProtocol], string(l.Protocol))
+		if l.SASL != nil {
+			offered[keyClientMechanism] = append(offered[keyClientMechanism], l.SASL.Mechanisms...)
+		}
+	}
+	for _, key := range []string{keyClientProtocol, keyClientMechanism} {
+		if given, set := b.image.variables.script[key]; set && !slices.Contains(offered[key], strings.ToUpper(strings.TrimSpace(given.raw))) {
+			b.reject(given.origin, fmt.Errorf("%w: %s is a setting of clients, and no listener has %.40q", ErrListener, key, given.raw))
+		}
 	}
 }
 

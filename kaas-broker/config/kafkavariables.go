@@ -15,6 +15,12 @@ const (
 	bitnamiPrefix = "KAFKA_CFG_"
 )
 
+// These are settings of clients, but many compose files give them to the broker.
+const (
+	keyClientProtocol  = "security.protocol"
+	keyClientMechanism = "sasl.mechanism"
+)
+
 // jvmVariable matches the variables of Java, of its logging and of Kafka's start scripts.
 var jvmVariable = regexp.MustCompile(`^KAFKA_(\w*OPTS|(JMX|JVM|GC|LOG4J|TOOLS|HEAP)(_\w+)?|VERSION|HOME|DEBUG)$`)
 
@@ -51,7 +57,8 @@ var bitnamiClientAuth = regexp.MustCompile(`^KAFKA_TLS_(.+)_CLIENT_AUTH$`)
 // kafkaVariables are the variables that were written for a Kafka image.
 type kafkaVariables struct {
 	environment
-	// script has the variables that are no settings by themselves, by their current names.
+	// script has the variables that are no settings by themselves, by their current names, and
+	// the settings of clients by their keys.
 	script map[string]setting
 	// followed names all variables that mean something in a Kafka image.
 	followed []string
@@ -87,6 +94,8 @@ func (v *kafkaVariables) read(name string, given setting) {
 	switch {
 	case slices.Contains(scriptVariables, current) || isBitnamiVariable(current):
 		v.script[current] = given
+	case given.key == keyClientProtocol || given.key == keyClientMechanism:
+		v.script[given.key] = given
 	case known || foreign(given.key):
 		given.raw = propertyValue(given.raw)
 		v.add(given)
@@ -142,7 +151,8 @@ func (v *kafkaVariables) forBitnami() bool {
 	others := false
 	for _, given := range v.settings {
 		own := strings.HasPrefix(given.origin.Name, bitnamiPrefix)
-		if own && (given.key == "listeners" || given.key == "advertised.listeners") || strings.HasPrefix(given.origin.Name, "KAFKA_TLS_") {
+		decisive := given.key == "listeners" || given.key == "advertised.listeners" || securityName(given.key)
+		if own && decisive || strings.HasPrefix(given.origin.Name, "KAFKA_TLS_") {
 			return true
 		}
 		hinted, others = hinted || own, others || !own

@@ -38,6 +38,7 @@ func (b *builder) listeners() []Listener {
 	b.checkJAASKeys(listeners, scopes)
 	b.checkRestrictions(listeners)
 	b.checkClientAuth(listeners)
+	b.checkClientVariables(listeners)
 	return listeners
 }
 
@@ -102,8 +103,8 @@ func (b *builder) protocols() map[string]Protocol {
 		return protocols
 	}
 	mapped := map[string]Protocol{}
-	for _, entry := range strings.Split(text, ",") {
-		name, protocol, ok := strings.Cut(strings.TrimSpace(entry), ":")
+	for _, entry := range splitList(text) {
+		name, protocol, ok := strings.Cut(entry, ":")
 		upper := Protocol(strings.ToUpper(strings.TrimSpace(protocol)))
 		if !ok || !slices.Contains(known, upper) {
 			b.rejectValue(key, entry, "Entries must be NAME:PROTOCOL with one of PLAINTEXT, SSL, SASL_PLAINTEXT, SASL_SSL")

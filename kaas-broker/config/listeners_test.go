@@ -25,6 +25,7 @@ func TestListeners(t *testing.T) {
 		want       string
 	}{
 		{"one", "listeners=PLAINTEXT://10.0.0.1:1", "PLAINTEXT=10.0.0.1:1 PLAINTEXT as 10.0.0.1:1"},
+		{"commas at the end", "listeners=A://h:1,\nlistener.security.protocol.map=A:PLAINTEXT,", "A=h:1 PLAINTEXT as h:1"},
 		{"two", "listeners=PLAINTEXT://a:1, SSL://b:2\n" + tlsFiles, "PLAINTEXT=a:1 PLAINTEXT as a:1; SSL=b:2 SSL as b:2"},
 		{
 			"names by the map", "listeners=inside://a:1,outside://a:2\nlistener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:ssl\n" + tlsFiles,
