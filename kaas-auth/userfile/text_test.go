@@ -73,14 +73,14 @@ func TestTextRefuses(t *testing.T) {
 
 func TestPassword(t *testing.T) {
 	files := saved("pä ss\n")
-	files["no line end"], files["empty lines"], files["Latin-1"] = "pä ss", "\npä ss\n \n\n", "p\xe4 ss\n"
+	files["no line end"], files["empty lines"], files["Latin-1"] = "pä ss", "\npä ss \t\n \n\n", "p\xe4 ss\n"
 	for name, data := range files {
 		if got, err := userfile.Password([]byte(data)); got != "pä ss" || err != nil {
 			t.Errorf("%s: got %q, %v", name, string(got), err)
 		}
 	}
 	for data, want := range map[string]string{
-		"\ufeff\r\n": "empty", "hunter2 \n": "blank", "\thunter2": "blank", "hunter2\u00a0": "blank",
+		"\ufeff\r\n": "empty", "\thunter2": "blank", "hunter2\u00a0": "blank",
 		"hunter2\nmore": "one line", "hunter2\x1b": "control", "hunter2\x80": "UTF-8",
 	} {
 		if _, err := userfile.Password([]byte(data)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "hunter2") {
