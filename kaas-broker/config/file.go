@@ -2,6 +2,8 @@ package config
 
 import (
 	"fmt"
+	"regexp"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/properties"
 )
@@ -9,6 +11,14 @@ import (
 // maxFileProblems ends the reading of a file that is evidently no configuration: the search for a
 // similar key is slow.
 const maxFileProblems = 50
+
+// shellSyntax matches what a shell would remove or replace, and Kafka takes literally.
+var shellSyntax = regexp.MustCompile(`^["'~]|^\$\w|\s#`)
+
+// isPathKey reports whether a key names directories, which kaas creates under any name.
+func isPathKey(key string) bool {
+	return strings.HasSuffix(key, ".dir") || strings.HasSuffix(key, ".dirs")
+}
 
 // readFile reads the properties file into a layer. Repeated keys are warned of; the last one wins,
 // as in Kafka.
@@ -38,6 +48,9 @@ func (s *settings) readFile(path string, named Origin, read func(string) ([]byte
 			continue
 		case previous[entry.Key] > 0:
 			s.warn(origin, entry.Key, fmt.Sprintf("replaces the value of line %d", previous[entry.Key]))
+		}
+		if isPathKey(entry.Key) && shellSyntax.MatchString(entry.Value) {
+			s.warn(origin, entry.Key, "has a quote, ~, $ or # that becomes part of the path: a properties file is not read by a shell")
 		}
 		if previous[entry.Key] = entry.Line; entry.Line == last[entry.Key] {
 			s.add([]setting{{key: entry.Key, raw: entry.Value, origin: origin}})

@@ -18,6 +18,14 @@ func TestFileInUTF16(t *testing.T) {
 	}
 }
 
+func TestShellSyntaxInADirectoryIsWarnedOf(t *testing.T) {
+	for _, value := range []string{`"/data"`, "~/data", "$DATA", "/data # the large disk"} {
+		if c := load(t, nil, nil, "log.dirs="+value); len(c.Warnings) != 1 || !strings.Contains(c.Warnings[0].String(), "part of the path") {
+			t.Errorf("%s: warnings %v", value, c.Warnings)
+		}
+	}
+}
+
 func TestFileIsRefused(t *testing.T) {
 	var unknown strings.Builder
 	for i := range 5000 {

@@ -30,6 +30,8 @@ func TestMisreadValuesAreRefused(t *testing.T) {
 		head + "spec: {config: {a: 1, retention.ms}}":               `"retention.ms" has no value`,
 		head + `spec: {config: {retention.ms: 604, "800": null}}`:   `"800" has no value`,
 		head + "spec: {config: {retention.ms: 0600}}":               "octal",
+		head + "spec:\n\tpartitions: 1":                             "line 5 is indented with a tab",
+		"kind:\u00a0KafkaTopic\nspec: {}":                           "line 1 has a no-break space",
 		head + "spec: {partitions: 010}":                            "octal",
 		head + "spec: {config: {retention.ms: 60.000}}":             "write 60000 or 60",
 		userHead + "spec: {quotas: {producerByteRate: 500.000}}":    "write 500000 or 500",
@@ -75,8 +77,9 @@ func TestLimits(t *testing.T) {
 		nested += fmt.Sprintf("  a%d: &a%[1]d [*a%d, *a%[2]d, *a%[2]d]\n", i+1, i)
 	}
 	for text, want := range map[string]string{
-		nested:                   "f.yaml:16, document 1: with its aliases expanded",
-		head + "status: &a [*a]": "with its aliases expanded",
+		nested:                           "f.yaml:16, document 1: with its aliases expanded",
+		strings.Repeat("---\n", 100_001): "limit of 100000 documents",
+		head + "status: &a [*a]":         "with its aliases expanded",
 		head + "status: [&a " + strings.Repeat("x", 1<<20) + strings.Repeat(", *a", 9) + "]": "with its aliases expanded",
 		head + "status: [" + strings.Repeat("x,", 250_000) + "]":                             "limit of 250000 entries",
 		`{"status": [` + strings.Repeat("1,", 250_000) + "1]}":                               "limit of 250000 entries",

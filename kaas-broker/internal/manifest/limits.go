@@ -11,7 +11,8 @@ import (
 
 // The limits of one file.
 const (
-	maxBytes = 8 << 20
+	maxBytes     = 8 << 20
+	maxDocuments = 100_000
 	// maxEntries is per document. The parser takes about 200 bytes for each key and each value.
 	maxEntries = 250_000
 	// maxAliasValues bounds the keys and values that aliases add; their text may take maxBytes.
@@ -20,8 +21,9 @@ const (
 )
 
 var (
-	errEntries = fmt.Errorf("a document is %w of %d entries; split it", userfile.ErrTooLarge, maxEntries)
-	errAliases = fmt.Errorf("with its aliases expanded the file is %w: they may add %d values and %d MiB",
+	errDocuments = fmt.Errorf("the file is %w of %d documents; split it", userfile.ErrTooLarge, maxDocuments)
+	errEntries   = fmt.Errorf("a document is %w of %d entries; split it", userfile.ErrTooLarge, maxEntries)
+	errAliases   = fmt.Errorf("with its aliases expanded the file is %w: they may add %d values and %d MiB",
 		userfile.ErrTooLarge, maxAliasValues, maxBytes>>20)
 )
 

@@ -34,6 +34,9 @@ func Read(file string, from io.Reader) (objects Objects, problems []Problem) {
 	for !r.exhausted() {
 		r.place.Document++
 		root, err := next()
+		if err == nil && r.place.Document > maxDocuments {
+			err = errDocuments
+		}
 		if err != nil { // what follows cannot be found any more
 			if !errors.Is(err, io.EOF) {
 				r.reportf(nil, "", "%v", err)
@@ -69,7 +72,7 @@ func parser(from io.Reader) (next func() (*yaml.Node, error), err error) {
 		case errors.Is(err, io.EOF):
 			return nil, err
 		case err != nil:
-			return nil, fmt.Errorf("it is not YAML, %s", near(err))
+			return nil, fmt.Errorf("it is not YAML, %s%s", near(err), invisibleCause(text))
 		}
 		return root.Content[0], nil
 	}, checkEntries(text)
@@ -82,6 +85,21 @@ func near(err error) string {
 		return "near " + text
 	}
 	return text
+}
+
+// invisibleCause points at the first character that may have broken a text and that editors do not
+// show.
+func invisibleCause(text string) string {
+	number := 0
+	for line := range strings.Lines(text) {
+		switch number++; {
+		case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
+			return fmt.Sprintf("; line %d is indented with a tab, which YAML forbids", number)
+		case strings.Contains(line, "\u00a0"):
+			return fmt.Sprintf("; line %d has a no-break space, which is no blank in YAML", number)
+		}
+	}
+	return ""
 }
 
 // Kinds of lists that `kubectl get -o yaml` prints.
