@@ -81,7 +81,7 @@ func run(ctx context.Context, args []string, s streams) int {
 	case errors.Is(err, errBad):
 		return exitBad
 	case !errors.Is(err, errUsage):
-		fmt.Fprintf(s.err, "kaas-log %s: %v\n", args[0], err)
+		fmt.Fprintf(s.err, "kaas-log %s: %s\n", args[0], escaped(err.Error()))
 	}
 	return exitFailed
 }

@@ -76,7 +76,7 @@ func summary(verdicts []verdict, asJSON bool, s streams) error {
 		}
 	}
 	if asJSON {
-		encoder := json.NewEncoder(s.out)
+		encoder := json.NewEncoder(jsonEscaper{s.out})
 		encoder.SetIndent("", "  ")
 		if err := encoder.Encode(verdicts); err != nil {
 			return err
@@ -95,12 +95,12 @@ func (v *verdict) print(s streams) {
 	if !v.Sound {
 		word = "DAMAGED "
 	}
-	fmt.Fprintln(s.out, word, v.Path)
+	fmt.Fprintln(s.out, word, escaped(v.Path))
 	if v.Error != "" {
-		fmt.Fprintf(s.out, "          %s\n", v.Error)
+		fmt.Fprintf(s.out, "          %s\n", escaped(v.Error))
 	}
 	for _, f := range v.Findings {
-		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", f.File, f.Offset, f.What)
+		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", escaped(f.File), f.Offset, escaped(f.What))
 	}
 }
 
