@@ -10,6 +10,7 @@ import (
 	"github.com/go-logr/logr"
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	operator "github.com/kaas-rs/kaas/kaas-operator"
 )
 
@@ -57,8 +58,9 @@ func newLogger(levelName, format string, to io.Writer) (logr.Logger, error) {
 	}
 	switch format {
 	case "", "json":
+		to = printable.JSON(to)
 	case "text":
-		to = zerolog.ConsoleWriter{Out: to, NoColor: true, TimeFormat: time.RFC3339}
+		to = printable.Console(zerolog.ConsoleWriter{Out: to, NoColor: true, TimeFormat: time.RFC3339})
 	default:
 		return logr.Logger{}, fmt.Errorf("KAAS_LOG_FORMAT is %q; write json or text", format)
 	}

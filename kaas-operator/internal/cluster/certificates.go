@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
 )
@@ -87,14 +89,22 @@ func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) 
 		return nil, fmt.Errorf("read Secret %s: %w", ref.SecretName, err)
 	}
 	chainKey, privateKey := cmp.Or(ref.Certificate, corev1.TLSCertKey), cmp.Or(ref.Key, corev1.TLSPrivateKeyKey)
-	chain, _ := cert.ParseCertsPEM(secret.Data[chainKey]) // an unreadable chain counts as missing
+	chain, err := userfile.Certificates(secret.Data[chainKey])
+	if err != nil && !errors.Is(err, userfile.ErrNoCertificate) {
+		p.problemf(reasonCertificatePending, "%s of the Secret %s: %v", chainKey, ref.SecretName, err)
+		return nil, nil
+	}
 	if len(chain) == 0 || len(secret.Data[privateKey]) == 0 {
 		p.problemf(reasonCertificatePending, "brokers need the Secret %s with %s and %s in PEM",
 			ref.SecretName, chainKey, privateKey)
 		return nil, nil
 	}
-	if authorities, err := cert.ParseCertsPEM(secret.Data[pki.CertificateKey]); err == nil {
+	switch authorities, err := userfile.Certificates(secret.Data[pki.CertificateKey]); {
+	case err == nil:
 		return cert.EncodeCertificates(authorities...)
+	case !errors.Is(err, userfile.ErrNoCertificate):
+		p.problemf(reasonCertificatePending, "%s of the Secret %s: %v", pki.CertificateKey, ref.SecretName, err)
+		return nil, nil
 	}
 	if last := chain[len(chain)-1]; bytes.Equal(last.RawIssuer, last.RawSubject) {
 		return cert.EncodeCertificates(last)

@@ -121,6 +121,7 @@ func TestOwnSecret(t *testing.T) {
 	for name, test := range map[string]struct{ chain, ca, trusted []byte }{
 		"public CA":         {leaf, nil, nil},
 		"root in the chain": {slices.Concat(leaf, ca), nil, ca},
+		"byte order marks":  {slices.Concat([]byte("\ufeff"), leaf), slices.Concat([]byte("\ufeff"), ca), ca},
 		"a key in ca.crt":   {leaf, slices.Concat(ca, key), ca},
 	} {
 		own := &corev1.Secret{ObjectMeta: named("own"), Data: map[string][]byte{"c": test.chain, "k": key, "ca.crt": test.ca}}

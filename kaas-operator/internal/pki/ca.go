@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/util/cert"
 
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
@@ -103,7 +104,10 @@ func (ca *CA) loadOrRenew(secret *corev1.Secret) (err error) {
 // expire: they belong to a CA whose key was replaced, or an administrator has added them.
 func (ca *CA) addTo(bundle []byte) []byte {
 	result := encodeCertificate(ca.certificate.Raw)
-	others, _ := cert.ParseCertsPEM(bundle) // an empty or unreadable bundle is replaced
+	others, err := userfile.Certificates(bundle)
+	if err != nil { // the bundle is rewritten without its damaged parts, so keep what can be read
+		others, _ = cert.ParseCertsPEM(bundle)
+	}
 	for _, other := range others {
 		sameKey := bytes.Equal(other.RawSubjectPublicKeyInfo, ca.certificate.RawSubjectPublicKeyInfo)
 		if !sameKey && time.Now().Before(other.NotAfter) {

@@ -6,7 +6,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
-	"crypto/tls"
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
@@ -15,6 +14,8 @@ import (
 	"net"
 	"slices"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
 const (
@@ -42,7 +43,7 @@ type Pair struct{ Certificate, Key []byte }
 
 // Parse decodes a pair and checks that its halves belong together.
 func (p Pair) Parse() (*x509.Certificate, crypto.Signer, error) {
-	parsed, err := tls.X509KeyPair(p.Certificate, p.Key)
+	parsed, err := userfile.KeyPair(p.Certificate, p.Key)
 	if err != nil {
 		return nil, nil, err
 	}

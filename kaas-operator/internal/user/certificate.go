@@ -10,11 +10,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/client-go/util/cert"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"software.sslmate.com/src/go-pkcs12"
 
 	"github.com/kaas-rs/kaas/kaas-auth/names"
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
@@ -108,7 +108,7 @@ func (r *Reconciler) checkCertificate(ctx context.Context, user *v1alpha1.KafkaU
 		return outcome{}, err
 	}
 	var subject string
-	chain, err := cert.ParseCertsPEM(text)
+	chain, err := userfile.Certificates(text)
 	if err == nil {
 		subject, err = names.Distinguished(chain[0].RawSubject)
 	}

@@ -56,7 +56,7 @@ func TestCertificateFromElsewhereIsChecked(t *testing.T) {
 	n := newNamespace(t, operatortest.New(t))
 	ca, err := pki.Ensure(t.Context(), n.reconciler.Writer, "kafka", "elsewhere")
 	n.must(err)
-	n.put("mine", "tls.crt", string(ca.Bundle))
+	n.put("mine", "tls.crt", "\ufeff"+string(ca.Bundle))
 	n.create(authentication{Type: v1alpha1.AuthenticationTLSExternal, CertificateRef: &v1alpha1.NameReference{Name: "mine"}})
 	if !strings.HasSuffix(n.condition(), `set spec.principal to "User:CN=elsewhere,O=kaas"`) {
 		t.Error(n.condition())

@@ -1,7 +1,6 @@
 package user
 
 import (
-	"bytes"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -9,12 +8,12 @@ import (
 	"strings"
 	"time"
 	"unicode"
-	"unicode/utf8"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -91,12 +90,16 @@ func (r *Reconciler) followSpec(ctx context.Context, state *passwordState, a *v1
 }
 
 func (r *Reconciler) readPassword(ctx context.Context, from v1alpha1.SecretKey) (string, error) {
-	password, err := r.readKey(ctx, from.Name, from.Key)
-	if !utf8.Valid(password) || bytes.ContainsFunc(password, unicode.IsControl) {
+	stored, err := r.readKey(ctx, from.Name, from.Key)
+	if err != nil {
+		return "", err
+	}
+	password, err := userfile.Text(stored)
+	if err != nil || password == "" || strings.ContainsFunc(password, unicode.IsControl) {
 		return "", problemf(reasonInvalid, "the password in the Secret %s has a line break or other bytes that are "+
 			"not text; store it without them, for example with --from-literal", from.Name)
 	}
-	return string(password), err
+	return password, nil
 }
 
 func generatePassword() string { return (rand.Text() + rand.Text())[:passwordLength] }
@@ -109,7 +112,8 @@ func passwordData(state passwordState, name string, c connection) (secretData, e
 	data := secretData{stateKey: stored, "username": []byte(name)}
 	login := properties{"sasl.mechanism": state.Credential.Mechanism}
 	if state.Published != "" {
-		quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace
+		// A line break would end the JAAS string, and "${" would start a config provider's reference.
+		quote := strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`, "\r", `\r`, "${", `$\{`).Replace
 		data["password"] = []byte(state.Published)
 		login["sasl.jaas.config"] = fmt.Sprintf(
 			`org.apache.kafka.common.security.scram.ScramLoginModule required username="%s" password="%s";`,

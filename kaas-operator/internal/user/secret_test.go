@@ -66,7 +66,7 @@ func TestSecretDescribesTheListener(t *testing.T) {
 		{Name: "outside", BootstrapServers: "outside:443"},
 	}
 	n.must(n.Admin.Status().Update(t.Context(), cluster))
-	n.put("mine", "key", `"ë\`)
+	n.put("mine", "key", "\ufeff"+`"ë\`) // the byte order mark is no part of the password
 	n.create(fromSecret("mine"))
 	const want = `bootstrap.servers=apps:9093
 sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="ada" password="\\"\` + `u00eb\\\\";
