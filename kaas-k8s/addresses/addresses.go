@@ -7,17 +7,20 @@ import (
 	"io/fs"
 	"maps"
 	"net"
-	"os"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 )
 
-const pollInterval = time.Second
+const (
+	pollInterval = time.Second
+	maxFileBytes = 64 << 10
+)
 
 // File is the file of one broker. It is not safe for concurrent use.
 type File struct {
@@ -58,12 +61,16 @@ func (f *File) Follow(ctx context.Context, advertise func(map[string]broker.Addr
 }
 
 func parse(path string) (map[string]broker.Address, error) {
-	text, err := os.ReadFile(path)
+	data, err := userfile.ReadPromptly(path, maxFileBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
+	text, err := userfile.Text(data)
+	if err != nil {
+		return nil, err
+	}
 	addresses := map[string]broker.Address{}
-	for line := range strings.FieldsSeq(string(text)) {
+	for line := range strings.FieldsSeq(text) {
 		listener, address, _ := strings.Cut(line, "=")
 		host, portText, _ := net.SplitHostPort(address) // both are empty after an error
 		port, err := strconv.ParseUint(portText, 10, 16)

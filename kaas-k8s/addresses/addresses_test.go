@@ -26,6 +26,7 @@ func TestFollow(t *testing.T) {
 			{"no port", "a=example.com\n", ""},
 			{"no host", "a=:443\n", ""},
 			{"a new address", "a=192.0.2.1:443\n", "map[a:{192.0.2.1 443}]"},
+			{"saved on Windows", "\ufeffa=192.0.2.2:443 \r\n", "map[a:{192.0.2.2 443}]"},
 			{"no address", "", "map[]"},
 		} {
 			if err := os.WriteFile(file.Path, []byte(step.text), 0o600); err != nil {

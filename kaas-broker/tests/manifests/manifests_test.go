@@ -29,6 +29,10 @@ func TestBothReadTheSame(t *testing.T) {
 		"volumes twice":   head + "spec: {config: {kaas.volumes: a}, storage: {volumes: [a]}}",
 		"two choices":     head + "spec: {storage: {volumes: [a], volumeSelector: {b: c}}}",
 		"a list as value": head + "spec: {config: {cleanup.policy: [compact]}}",
+		"cut number":      head + "spec: {config: {retention.ms: 604,800,000}}",
+		"cut policy":      head + "spec: {config: {cleanup.policy: delete,compact}}",
+		"cut volumes":     head + "spec: {config: {kaas.volumes: a,b}}",
+		"no blank":        head + "spec: {config: {retention.ms:5}}",
 		"no name":         "apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\n",
 	} {
 		t.Run(name, func(t *testing.T) {

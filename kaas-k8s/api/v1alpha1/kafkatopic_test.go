@@ -215,3 +215,11 @@ func TestSchemeKnowsTheKinds(t *testing.T) {
 		}
 	}
 }
+
+func TestValuesThatYAMLHasCutAreRefused(t *testing.T) {
+	for _, config := range []string{"{retention.ms: 604,800,000}", "{cleanup.policy: delete,compact}", "{kaas.volumes: a,b}", "{retention.ms:5}"} {
+		if _, err := decodeTopic(t, "spec: {config: "+config+"}").Spec.Overrides(); !errors.Is(err, v1alpha1.ErrConfigValue) {
+			t.Errorf("%s: got %v", config, err)
+		}
+	}
+}

@@ -7,15 +7,17 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // Errors of Overrides.
 var (
 	// ErrConfigSpelling means that a key of spec.config stands there twice, in two spellings.
 	ErrConfigSpelling = errors.New("config key in two spellings")
-	// ErrConfigValue means that a value of spec.config is a list or an object.
+	// ErrConfigValue means that a value of spec.config is a list or an object, or was cut at a comma.
 	ErrConfigValue = errors.New("invalid config value")
 )
 
@@ -47,8 +49,8 @@ func ConfigFields() map[string]string {
 }
 
 // Overrides returns the configuration under Kafka's names; null values are left out. The error
-// wraps ErrConfigSpelling for each key that stands there twice and ErrConfigValue for each list and
-// object.
+// wraps ErrConfigSpelling for each key that stands there twice and ErrConfigValue for each list,
+// each object, and each piece that YAML has cut off a value with commas.
 func (c TopicConfig) Overrides() (map[string]string, error) {
 	spelled := make([]string, 0, len(c))
 	for name := range c {
@@ -71,9 +73,22 @@ func (c TopicConfig) Overrides() (map[string]string, error) {
 		}
 		if text, ok := c[name].Text(); ok {
 			overrides[kafka] = text
+		} else if c.isPiece(name) {
+			problems = append(problems, fmt.Errorf("%w: %q has no value. Between braces YAML ends a value at each comma: "+
+				`write numbers without commas, quote a list such as "compact,delete", and put a blank after each colon`, ErrConfigValue, name))
 		}
 	}
 	return overrides, errors.Join(problems...)
+}
+
+var configKey = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
+
+// isPiece reports whether a key without a value is the rest of another value, as "800" is in
+// {retention.ms: 604,800,000}. The YAML is gone by now, so only the key's name can tell.
+func (c TopicConfig) isPiece(key string) bool {
+	_, hasVolumes := c[ConfigVolumes]
+	return !configKey.MatchString(key) || key == "compact" || key == "delete" ||
+		hasVolumes && !strings.Contains(kafkaName(key), ".") && key != "preallocate"
 }
 
 // SetOverrides makes the configuration say exactly this, given under Kafka's names. Keys that stay
