@@ -9,8 +9,9 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"os"
 	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 )
 
 // The bounds of what an issuer may send, which are far beyond what real ones have.
@@ -91,12 +92,12 @@ func (s *source) trustingTransport() (*http.Transport, error) {
 }
 
 func readFile(path string) ([]byte, error) {
-	file, err := os.Open(path)
+	data, err := userfile.ReadPromptly(path, maxSetBytes)
 	if err != nil {
 		return nil, err
 	}
-	defer file.Close()
-	return readBounded(file)
+	text, err := userfile.Text(data)
+	return []byte(text), err
 }
 
 func readBounded(from io.Reader) ([]byte, error) {

@@ -118,7 +118,8 @@ func TestNobodyFetches(t *testing.T) {
 func TestKeysInAFile(t *testing.T) {
 	key := newKey(t, "")
 	path := filepath.Join(t.TempDir(), "keys.json")
-	if err := os.WriteFile(path, []byte(setOf(t, key)), 0o600); err != nil {
+	inUTF16 := "\xff\xfe" + strings.Join(strings.Split(setOf(t, key), ""), "\x00") + "\x00" // as PowerShell saves it
+	if err := os.WriteFile(path, []byte(inUTF16), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for _, location := range []string{path, "file://" + filepath.ToSlash(path)} {
