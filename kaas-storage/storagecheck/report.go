@@ -7,6 +7,8 @@ import (
 	"io"
 	"slices"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 )
 
 const (
@@ -75,7 +77,7 @@ func (r *report) begin(taker side, holder sideInfo) {
 	}
 	if !r.json {
 		fmt.Fprintf(r.out, "volume       %s\noptions      %s\nclaim check  %s\nholder       %s\ntaker        %s\n\n",
-			r.Volume, r.Options, r.ClaimCheck, holder.Process, taker.info.Process)
+			printable.Text(r.Volume), printable.Text(r.Options), r.ClaimCheck, printable.Text(holder.Process), printable.Text(taker.info.Process))
 	}
 }
 
@@ -98,7 +100,7 @@ func (r *report) add(s *step) {
 	}
 	fmt.Fprintf(r.out, "%s %9.1f ms  %s\n", verdict, s.Millis, s.Name)
 	if s.Detail != "" {
-		fmt.Fprintf(r.out, "%20s%s\n", "", s.Detail)
+		fmt.Fprintf(r.out, "%20s%s\n", "", printable.Text(s.Detail))
 	}
 	for _, c := range s.Calls {
 		fmt.Fprintf(r.out, "%20s%-16s %3d x  %8.1f ms, longest %.1f ms\n", "", c.Call, c.Count, c.Millis, c.Longest)
@@ -119,7 +121,7 @@ func (r *report) finish(stopped error) error {
 		r.Verdict, r.Fences = verdictSafe, true
 	}
 	if r.json {
-		encoder := json.NewEncoder(r.out)
+		encoder := json.NewEncoder(printable.JSON(r.out))
 		encoder.SetIndent("", "  ")
 		return errors.Join(result, encoder.Encode(r))
 	}
@@ -133,10 +135,10 @@ func (r *report) printSummary() {
 		fmt.Fprintf(r.out, "On average a sync takes %.2f ms and a claim check %.2f ms. Each commit makes both.\n", r.SyncMillis, r.CheckMillis)
 	}
 	for _, text := range r.Advice {
-		fmt.Fprintln(r.out, "Note:", text)
+		fmt.Fprintln(r.out, "Note:", printable.Text(text))
 	}
 	for _, reason := range r.Unsafe {
-		fmt.Fprintf(r.out, "Unsafe: %s.\n", reason)
+		fmt.Fprintf(r.out, "Unsafe: %s.\n", printable.Text(reason))
 	}
 	switch r.Verdict {
 	case verdictSafe:

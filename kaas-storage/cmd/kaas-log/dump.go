@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -62,7 +63,7 @@ func dump(args []string, s streams) error {
 	defer dir.Close()
 	inspection, err := storage.Inspect(dir)
 	if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
-		fmt.Fprintln(s.out, "DAMAGED ", escaped(err.Error()))
+		fmt.Fprintln(s.out, "DAMAGED ", printable.Text(err.Error()))
 		return errBad
 	}
 	if err != nil {
@@ -74,7 +75,7 @@ func dump(args []string, s streams) error {
 
 func (d *dumper) summary(path string, i *storage.Inspection) {
 	line := func(name, format string, values ...any) {
-		fmt.Fprintf(d.out, "%-14s%s\n", name, escaped(fmt.Sprintf(format, values...)))
+		fmt.Fprintf(d.out, "%-14s%s\n", name, printable.Text(fmt.Sprintf(format, values...)))
 	}
 	line("partition", "%s", path)
 	line("claims", "%s", orNone(strings.Join(i.Claims, " ")))
@@ -106,10 +107,10 @@ func (d *dumper) batches(i *storage.Inspection) error {
 		if s.End >= 0 && s.End <= d.from {
 			continue
 		}
-		fmt.Fprintf(d.out, "\nsegment %s, epoch %d, %d bytes of %d\n", escaped(s.Name), s.Epoch, s.Valid, s.Bytes)
+		fmt.Fprintf(d.out, "\nsegment %s, epoch %d, %d bytes of %d\n", printable.Text(s.Name), s.Epoch, s.Valid, s.Bytes)
 		for placed, err := range i.Batches(number) {
 			if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
-				fmt.Fprintf(d.out, "  at byte %d: %s\n", placed.Position, escaped(corrupt.Cause))
+				fmt.Fprintf(d.out, "  at byte %d: %s\n", placed.Position, printable.Text(corrupt.Cause))
 				break
 			}
 			if err != nil {

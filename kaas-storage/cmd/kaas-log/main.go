@@ -17,6 +17,8 @@ import (
 	"os"
 	"os/signal"
 	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 )
 
 // Exit codes.
@@ -81,7 +83,7 @@ func run(ctx context.Context, args []string, s streams) int {
 	case errors.Is(err, errBad):
 		return exitBad
 	case !errors.Is(err, errUsage):
-		fmt.Fprintf(s.err, "kaas-log %s: %s\n", args[0], escaped(err.Error()))
+		fmt.Fprintf(s.err, "kaas-log %s: %s\n", args[0], printable.Text(err.Error()))
 	}
 	return exitFailed
 }

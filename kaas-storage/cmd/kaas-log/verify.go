@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -76,7 +77,7 @@ func summary(verdicts []verdict, asJSON bool, s streams) error {
 		}
 	}
 	if asJSON {
-		encoder := json.NewEncoder(jsonEscaper{s.out})
+		encoder := json.NewEncoder(printable.JSON(s.out))
 		encoder.SetIndent("", "  ")
 		if err := encoder.Encode(verdicts); err != nil {
 			return err
@@ -95,12 +96,12 @@ func (v *verdict) print(s streams) {
 	if !v.Sound {
 		word = "DAMAGED "
 	}
-	fmt.Fprintln(s.out, word, escaped(v.Path))
+	fmt.Fprintln(s.out, word, printable.Text(v.Path))
 	if v.Error != "" {
-		fmt.Fprintf(s.out, "          %s\n", escaped(v.Error))
+		fmt.Fprintf(s.out, "          %s\n", printable.Text(v.Error))
 	}
 	for _, f := range v.Findings {
-		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", escaped(f.File), f.Offset, escaped(f.What))
+		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", printable.Text(f.File), f.Offset, printable.Text(f.What))
 	}
 }
 

@@ -1,4 +1,6 @@
-package main
+// Package printable escapes paths and file names in the output of tools, because whoever can write
+// to a volume chooses them.
+package printable
 
 import (
 	"fmt"
@@ -9,9 +11,8 @@ import (
 	"unicode/utf16"
 )
 
-// escaped shows line breaks, terminal codes and bidirectional controls as Go's escapes. Paths and
-// the names of files are chosen by whoever can write to the volume.
-func escaped(text string) string {
+// Text shows line breaks, terminal codes and bidirectional controls as Go's escapes.
+func Text(text string) string {
 	var out strings.Builder
 	for _, char := range text {
 		if unicode.IsGraphic(char) {
@@ -23,7 +24,9 @@ func escaped(text string) string {
 	return out.String()
 }
 
-// jsonEscaper escapes the characters that encoding/json leaves raw although they are not graphic.
+// JSON returns a writer that escapes what encoding/json leaves raw although it is not graphic.
+func JSON(out io.Writer) io.Writer { return jsonEscaper{out} }
+
 type jsonEscaper struct{ out io.Writer }
 
 func (e jsonEscaper) Write(p []byte) (int, error) {
