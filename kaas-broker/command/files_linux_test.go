@@ -137,6 +137,7 @@ func TestNamesAreEscaped(t *testing.T) {
 		{exitUsage, "", []string{"produce", "--" + name}},
 		{exitUsage, "", []string{"volumes", "--" + name}},
 		{exitUsage, "", []string{"move-cluster-dir", "--" + name}},
+		{exitUsage, "", []string{"check-storage", "--" + name}},
 		{exitUsage, "", []string{"--override", name + "=1"}},
 	} {
 		stdout, stderr := call(t, server, step.code, step.input, step.arguments...)

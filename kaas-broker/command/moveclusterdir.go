@@ -28,7 +28,7 @@ Flags:
 func runMoveClusterDir(args, _ []string, _ io.Reader, stdout, stderr io.Writer) int {
 	flags := newFlagSet(commandMoveClusterDir)
 	wait := flags.Bool("wait", false, "wait until the brokers of a cluster have stopped, instead of failing")
-	notice := noticeTo(printable.Lines(stderr), commandMoveClusterDir)
+	notice := noticeTo(stderr, commandMoveClusterDir)
 	err := flags.Parse(args)
 	if err == nil && flags.NArg() != 2 {
 		err = errors.New("name two directories")

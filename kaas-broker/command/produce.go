@@ -58,5 +58,5 @@ func counted(records int) string {
 
 // noticeTo tells what a subcommand waits for.
 func noticeTo(stderr io.Writer, word string) func(text string) {
-	return func(text string) { fmt.Fprintf(stderr, "kaas %s: %s\n", word, text) }
+	return func(text string) { fmt.Fprintf(stderr, "kaas %s: %s\n", word, printable.Text(text)) }
 }

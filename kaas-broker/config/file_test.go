@@ -35,6 +35,7 @@ func TestFileIsRefused(t *testing.T) {
 		"large":                 {strings.Repeat("#", 1<<20+1), "larger than the limit of 1 MiB"},
 		"many entries":          {strings.Repeat("a\n", 10_001), "larger than the limit of 10000 entries"},
 		"many problems":         {unknown.String(), ":51: malformed properties: too many problems"},
+		"many listeners":        {"listeners=A://:1" + strings.Repeat(",A://:1", 100), "the limit is 100"},
 		"long key":              {strings.Repeat("a.", 1000), "the key is longer"},
 		"binary":                {"PK\x03\x04\x00", "not a text file"},
 		"blank after backslash": {"a=1\nlisteners=A://:1,\\ \nB://:2", ":2: malformed properties: a blank follows the backslash"},

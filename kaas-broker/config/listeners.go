@@ -8,11 +8,19 @@ import (
 	"strings"
 )
 
+// maxListeners bounds the checks that compare each listener with each other one.
+const maxListeners = 100
+
 // listeners builds the listeners from their four keys: where to bind, which protocol, what clients
 // are told, and the limits of each.
 func (b *builder) listeners() []Listener {
 	text := b.values.value("listeners").Text()
-	scopes := b.resolveListenerKeys(b.listenerNames(text))
+	names := b.listenerNames(text)
+	if len(names) > maxListeners {
+		b.rejectListenerf("there are %d, and the limit is %d", len(names), maxListeners)
+		return nil
+	}
+	scopes := b.resolveListenerKeys(names)
 	var listeners []Listener
 	if isJSON(text) {
 		listeners = b.parseJSONListeners(text)
