@@ -30,6 +30,9 @@ func (f *faulty) expectUnsafe(want string, nodes ...*node) {
 		var names []string
 		for _, v := range n.Report().VolumesUnsafe {
 			names = append(names, v.Volume)
+			if !n.trials.Verdicts()[v.Volume] {
+				f.t.Errorf("the metric does not show that %s is unsafe", v.Volume)
+			}
 		}
 		if got := fmt.Sprint(names); got != want {
 			f.t.Errorf("broker %d finds %s unsafe, want %s", n.config.BrokerID, got, want)

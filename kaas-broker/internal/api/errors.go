@@ -22,6 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // codes says which Kafka error stands for which Go error. The first row that errors.Is finds
@@ -107,6 +108,7 @@ var codes = [...]struct {
 	{storage.ErrNoManifest, kerr.KafkaStorageError},
 	{storage.ErrFutureVersion, kerr.KafkaStorageError},
 	{storage.ErrForeignVolume, kerr.KafkaStorageError},
+	{vfs.ErrMountLost, kerr.KafkaStorageError},
 	// fetch sessions
 	{fetchsession.ErrNotFound, kerr.FetchSessionIDNotFound},
 	{fetchsession.ErrEpoch, kerr.InvalidFetchSessionEpoch},
