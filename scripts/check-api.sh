@@ -1,0 +1,15 @@
+#!/usr/bin/env bash
+# check-api.sh [go|names|update]: fails when something that a released commit offered is gone.
+#   go      compares the Go API of each library with each commit in releases.txt
+#   names   compares flags, settings, variables, routes, metrics, chart values and CRD fields with api/
+#   update  records new names in api/; it never accepts a removal
+# Without an argument it tests the checker, and then runs go and names.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+export GOWORK=off
+tools=$PWD/.cache/api/bin
+(cd tools/api && go build -o "$tools/" . tool)
+if (($# == 0)); then
+  (cd tools/api && go test ./...)
+fi
+exec "$tools/api" -apidiff "$tools/apidiff" "$@"
