@@ -376,7 +376,13 @@ func (v *Volume) restoreReserve() error {
 	if err := root.Remove(reserveName); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return fillReserve(root, v.reserve)
+	err = fillReserve(root, v.reserve)
+	// Another broker took the unfinished file for a torn one, and writes its own. A write to the
+	// removed file gives ESTALE on NFS, ENOENT on some FUSE mounts, and EBADF on JuiceFS.
+	if errors.Is(err, syscall.ESTALE) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EBADF) {
+		return nil
+	}
+	return err
 }
 
 // fillReserve writes real bytes: a sparse file would reserve nothing.
