@@ -1,0 +1,128 @@
+// Command relay runs in the server's machine, between one client and nfsd. It makes a client lose
+// the server at an exact point: after a write, and before the next request for attributes.
+//
+//	relay ADDRESS FLAG
+//
+// While the file FLAG exists, requests that only get or set attributes are not answered. While
+// FLAG.cut exists too, the first such request after a WRITE ends the relay, and so the connection.
+package main
+
+import (
+	"context"
+	"encoding/binary"
+	"io"
+	"log"
+	"net"
+	"os"
+)
+
+// Operations of NFS 4.1 (RFC 8881).
+const (
+	opGetattr  = 9
+	opPutFH    = 22
+	opSetattr  = 34
+	opWrite    = 38
+	opSequence = 53
+)
+
+func main() {
+	if len(os.Args) != 3 {
+		log.Fatal("usage: relay ADDRESS FLAG")
+	}
+	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", os.Args[1])
+	if err != nil {
+		log.Fatal(err)
+	}
+	for {
+		client, err := listener.Accept()
+		if err != nil {
+			log.Fatal(err)
+		}
+		go func() { log.Print(relay(client, os.Args[2])) }()
+	}
+}
+
+func relay(client net.Conn, flag string) error {
+	defer client.Close()
+	server, err := dialServer()
+	if err != nil {
+		return err
+	}
+	defer server.Close()
+	go func() { _, _ = io.Copy(client, server) }()
+	for written := false; ; {
+		record, err := readRecord(client)
+		if err != nil {
+			return err
+		}
+		switch op := operation(record[4:]); {
+		case op == opWrite && exists(flag+".cut"):
+			written = true
+		case (op == opGetattr || op == opSetattr) && exists(flag):
+			if written {
+				log.Fatal("cut after a write")
+			}
+			continue
+		}
+		if _, err := server.Write(record); err != nil {
+			return err
+		}
+	}
+}
+
+// dialServer connects from a privileged port, which the export requires.
+func dialServer() (conn net.Conn, err error) {
+	for port := 700; port < 800; port++ {
+		dialer := net.Dialer{LocalAddr: &net.TCPAddr{IP: net.IPv4(10, 77, 0, 1), Port: port}}
+		if conn, err = dialer.DialContext(context.Background(), "tcp", "10.77.0.1:2049"); err == nil {
+			break
+		}
+	}
+	return conn, err
+}
+
+// readRecord returns one RPC message with its record mark. Linux sends each in one fragment.
+func readRecord(r io.Reader) ([]byte, error) {
+	record := make([]byte, 4)
+	if _, err := io.ReadFull(r, record); err != nil {
+		return nil, err
+	}
+	record = append(record, make([]byte, binary.BigEndian.Uint32(record)&^(1<<31))...)
+	_, err := io.ReadFull(r, record[4:])
+	return record, err
+}
+
+// operation returns the operation after SEQUENCE and PUTFH of a COMPOUND call, and 0 for other calls.
+func operation(call []byte) uint32 {
+	skip := func(n uint32) { call = call[min(int(n), len(call)):] }
+	word := func() (value uint32) {
+		if len(call) >= 4 {
+			value = binary.BigEndian.Uint32(call)
+		}
+		skip(4)
+		return value
+	}
+	skipOpaque := func() { skip((word() + 3) &^ 3) }
+
+	skip(24)      // xid, message type, RPC version, program, version, procedure
+	for range 2 { // credential and verifier
+		skip(4)
+		skipOpaque()
+	}
+	skipOpaque() // tag
+	skip(8)      // minor version, count of operations
+	if word() != opSequence {
+		return 0
+	}
+	skip(32)
+	if word() != opPutFH {
+		return 0
+	}
+	skipOpaque()
+	return word()
+}
+
+func exists(name string) bool {
+	_, err := os.Stat(name)
+	return err == nil
+}
