@@ -1,0 +1,194 @@
+package filesystems
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"sync"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const partitions = 6
+
+// A fault takes a broker away, and returns the function that brings it back.
+type fault func(t *testing.T, f *fileSystem, b *harness.Broker) (undo func())
+
+func kill(t *testing.T, _ *fileSystem, b *harness.Broker) func() {
+	b.Kill(t)
+	return func() { b.Resume(t) }
+}
+
+func freeze(t *testing.T, _ *fileSystem, b *harness.Broker) func() {
+	b.Freeze(t)
+	return func() { b.Thaw(t) }
+}
+
+// freezeNode freezes a broker together with its mount, as a paused machine would be.
+func freezeNode(t *testing.T, f *fileSystem, b *harness.Broker) func() {
+	b.Freeze(t)
+	mount := mountOf(b)
+	f.signalMount(t, mount, syscall.SIGSTOP)
+	t.Cleanup(func() { f.signalMount(t, mount, syscall.SIGCONT) }) // or the broker could not be killed
+	return func() {
+		b.Thaw(t)
+		f.signalMount(t, mount, syscall.SIGCONT)
+	}
+}
+
+func TestNoAcknowledgedRecordIsLost(t *testing.T) {
+	follower, controller := (*harness.Cluster).Follower, (*harness.Cluster).Controller
+	for _, name := range chosen(t, "gluster", "juicefs", "moosefs", "ceph") {
+		t.Run(name, func(t *testing.T) {
+			f := startFileSystem(t, name, 5) // two spares for evicted mounts
+			t.Run("live takeover", func(t *testing.T) {
+				l, survivor := takeOverLive(t, f, defaultOptions())
+				l.expectNoLoss(survivor)
+			})
+			if name != "ceph" { // there statx is enough
+				t.Run("control with statx", func(t *testing.T) {
+					l, survivor := takeOverLive(t, f, withCheck("statx"))
+					l.expectLoss(survivor)
+				})
+			}
+			for _, test := range []struct {
+				name   string
+				fault  fault
+				victim func(*harness.Cluster, testing.TB) *harness.Broker
+			}{
+				{"killed broker", kill, follower},
+				{"killed controller", kill, controller},
+				{"frozen broker", freeze, follower},
+				{"frozen controller", freeze, controller},
+				{"frozen node of a broker", freezeNode, follower},
+				{"frozen node of the controller", freezeNode, controller},
+			} {
+				t.Run(test.name, func(t *testing.T) {
+					c := harness.StartClusterOnMounts(t, f.newDirectory(3), defaultOptions())
+					l := startLoad(t, partitions, c.Brokers...)
+					l.expectNoLoss(failOver(t, f, c, l, test.victim(c, t), test.fault))
+				})
+			}
+		})
+	}
+}
+
+// failOver has the other brokers replace a victim, and lets it come back to the requests that its
+// producers sent meanwhile. It returns a healthy broker.
+func failOver(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, victim *harness.Broker, happen fault) *harness.Broker {
+	t.Helper()
+	began := time.Now()
+	undo := happen(t, f, victim)
+	l.awaitAcks(time.Now(), victim)
+	l.logOutage(began, victim)
+	undo()
+	l.awaitResults(victim)
+	if f.dropIfDead(mountOf(victim)) {
+		await(t, "the liveness probe of the broker on the evicted mount to fail", func() bool { return !victim.Live(t) })
+		t.Log("the mount was evicted, and its broker fails its liveness probe")
+		victim.Kill(t)
+	}
+	c.Settle(t)
+	l.awaitAcks(time.Now(), nil)
+	return c.Controller(t)
+}
+
+// takeOverLive takes the partitions over through another mount while their leader works, as when
+// it is cut off from the other brokers. That is the sharpest case: only the volume tells the old
+// leader, and its mount has just cached that the claims exist.
+func takeOverLive(t *testing.T, f *fileSystem, options harness.Options) (*load, *harness.Broker) {
+	t.Helper()
+	paths := f.newDirectory(2)
+	options.Dir = paths[0]
+	old := harness.Start(t, options)
+	l := startLoad(t, partitions, old)
+
+	other, err := vfs.OS(paths[1])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer other.Close()
+	logs, err := fs.Glob(os.DirFS(paths[1]), topic+"/*/[0-9]")
+	if err != nil || len(logs) != partitions {
+		t.Fatalf("directories of the partitions: %v, %v", logs, err)
+	}
+	var takeovers sync.WaitGroup
+	for _, name := range logs {
+		takeovers.Go(func() {
+			log, err := storage.OpenLog(t.Context(), other, name)
+			if err == nil {
+				err = log.Close(t.Context())
+			}
+			if err != nil && !errors.Is(err, storage.ErrFenced) { // the broker may take it back
+				t.Errorf("take %s over: %v", name, err)
+			}
+		})
+	}
+	takeovers.Wait()
+	l.awaitResults(old)
+	old.Kill(t)
+	options.Dir = paths[1]
+	return l, harness.Start(t, options)
+}
+
+// With its trash, JuiceFS moves a removed claim instead, and the old leader's handle stays valid.
+// The check at the start cannot see a trash that is switched on later.
+func TestJuiceFSTrashIsSwitchedOn(t *testing.T) {
+	chosen(t, "juicefs")
+	play := func(t *testing.T, options harness.Options) (*load, *harness.Broker) {
+		f := startFileSystem(t, "juicefs", 3, "VOLUME_OPTIONS=--trash-days 0")
+		c := harness.StartClusterOnMounts(t, f.newDirectory(3), options)
+		l := startLoad(t, partitions, c.Brokers...)
+		switchTrashOn(t, f)
+		return l, failOver(t, f, c, l, c.Follower(t), freeze)
+	}
+	t.Run("default", func(t *testing.T) {
+		l, b := play(t, defaultOptions())
+		l.expectNoLoss(b)
+	})
+	t.Run("control with statx", func(t *testing.T) {
+		l, b := play(t, withCheck("statx"))
+		l.expectLoss(b)
+	})
+}
+
+// switchTrashOn returns when every mount has reloaded the volume's settings.
+func switchTrashOn(t *testing.T, f *fileSystem) {
+	t.Helper()
+	harness.Command{Program: "nsenter", Arguments: []string{
+		"--net=/run/netns/" + f.state(t, "netns"), "juicefs", "config", "--no-agent", "--yes", "--trash-days", "1", "redis://127.0.0.1:31900/1",
+	}}.Run(t)
+	for _, mount := range f.mounts {
+		name := "probe" + strconv.Itoa(mount)
+		await(t, "the trash to be in use", func() bool {
+			probe := filepath.Join(f.root(mount), name)
+			if os.Mkdir(probe, 0o700) != nil || os.Remove(probe) != nil {
+				return false
+			}
+			trashed, _ := filepath.Glob(filepath.Join(f.root(mount), ".trash", "*", "*"+name))
+			return len(trashed) > 0
+		})
+	}
+}
+
+func TestSeaweedFSIsRefused(t *testing.T) {
+	chosen(t, "seaweedfs")
+	dir := startFileSystem(t, "seaweedfs", 1).newDirectory(1)[0]
+	result := harness.Command{Program: harness.Binary(t), Arguments: []string{
+		"--data-dir", dir, "--node-id", "1", "--listeners", "PLAINTEXT://" + harness.FreeAddress(t), "--peer-listener", "0", "--health-addr", "off",
+	}}.Try(t)
+	if result.Status == 0 || !strings.Contains(result.Errors, "SeaweedFS") {
+		t.Errorf("a broker of a cluster: status %d\n%s", result.Status, result.Errors)
+	}
+	if log := harness.Start(t, harness.Options{Dir: dir}).Log(); !strings.Contains(log, "SeaweedFS") {
+		t.Errorf("a single broker does not warn:\n%s", log)
+	}
+}

@@ -1,0 +1,76 @@
+package filesystems
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"io"
+	"net"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+)
+
+// rawProducer writes to one partition at one broker, and never looks for another leader. A real
+// client would leave a replaced leader before that could acknowledge anything wrongly.
+type rawProducer struct {
+	address   string
+	partition int32
+	conn      net.Conn
+}
+
+// produce sends one record with acks=all, without a retry. It returns the record's offset, or -1
+// if the broker answered with an error code.
+func (p *rawProducer) produce(ctx context.Context, value string) (offset int64, err error) {
+	if p.conn == nil {
+		if p.conn, err = new(net.Dialer).DialContext(ctx, "tcp", p.address); err != nil {
+			return -1, err
+		}
+	}
+	conn := p.conn
+	defer context.AfterFunc(ctx, func() { conn.Close() })()
+	if offset, err = p.exchange(value); err != nil {
+		p.close()
+	}
+	return offset, err
+}
+
+func (p *rawProducer) exchange(value string) (int64, error) {
+	builder := batch.NewBuilder()
+	builder.Add(time.Now().UnixMilli(), nil, []byte(value))
+	records, err := builder.Build()
+	if err != nil {
+		return -1, err
+	}
+	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{{
+		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.partition, Records: records}},
+	}}}
+	if _, err := p.conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+		return -1, err
+	}
+	var header struct{ Size, CorrelationID int32 }
+	if err := binary.Read(p.conn, binary.BigEndian, &header); err != nil {
+		return -1, err
+	}
+	body := make([]byte, header.Size-4)
+	if _, err := io.ReadFull(p.conn, body); err != nil {
+		return -1, err
+	}
+	response := kmsg.ProduceResponse{Version: request.Version}
+	if err := response.ReadFrom(body); err != nil {
+		return -1, fmt.Errorf("read the response: %w", err)
+	}
+	if result := response.Topics[0].Partitions[0]; result.ErrorCode == 0 {
+		return result.BaseOffset, nil
+	}
+	return -1, nil
+}
+
+func (p *rawProducer) close() {
+	if p.conn != nil {
+		p.conn.Close()
+		p.conn = nil
+	}
+}
