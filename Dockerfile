@@ -25,6 +25,7 @@ FROM scratch
 COPY --from=binary /out/kaas /out/kaas-operator /out/kaas-log /
 COPY --from=binary --chown=65532:0 /out/writable/ /
 ENV PATH=/
+EXPOSE 9092
 # A number, because Kubernetes cannot tell from a name that it is not root.
 USER 65532
 ENTRYPOINT ["/kaas"]

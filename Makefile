@@ -41,8 +41,10 @@ BENCH ?=
 CLIENTS ?=
 # Which of Apache's shell tools `make kafka-tools` runs, for example TOOL=kafka-topics; all unless set.
 TOOL ?=
+# The file systems of `make test-file-systems`. JuiceFS needs the program juicefs on the PATH.
+FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs
 
-export FUZZTIME TOOLS KAAS_SHARED
+export FUZZTIME TOOLS
 
 .PHONY: help
 help: ## Lists the targets
@@ -147,16 +149,26 @@ soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three b
 test-hostile: build ## Tries to break bin/kaas at length, about a quarter of an hour
 	cd kaas-broker/tests && KAAS_HOSTILE=full GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
 
+.PHONY: test-file-systems
+test-file-systems: dependencies ## Kills and freezes three brokers on three mounts of each of FILE_SYSTEMS, as root; two to five minutes each
+	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 $(if $(findstring gluster,$(FILE_SYSTEMS)),glusterd=glusterfs-server)
+	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
+		go test -count 1 -timeout 2h -skip OnNFS -v $(CLIENTS) ./filesystems
+
 .PHONY: nfs
 nfs: dependencies ## Freezes, cuts off and crashes three brokers and their NFS server, in virtual machines; half an hour
 	@scripts/nfs.sh
 
 .PHONY: test-kubernetes
-test-kubernetes: $(KAFKA)/.complete ## Installs the chart on a real Kubernetes and breaks things there, ten minutes; the first time half an hour
+test-kubernetes: $(KAFKA)/.complete ## Installs the chart on a real Kubernetes and breaks things there, ten minutes; KUBECONFIG names a cluster of your own
 	@KAFKA_HOME=$(KAFKA) scripts/test-kubernetes.sh
 
+.PHONY: test-packaged-chart
+test-packaged-chart: ## Installs the chart and the image that `make test-install` has released, on a real Kubernetes
+	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
+
 .PHONY: bench
-bench: build ## Races kaas against Apache Kafka and writes docs/benchmarks, a bit more than an hour
+bench: build ## Races kaas against Apache Kafka and writes docs/benchmarks, about 80 minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench $(BENCH)
@@ -172,6 +184,11 @@ oracle: $(JAVA)/.complete ## Records anew what Apache Kafka answers to the trans
 	@scripts/dependencies.sh go=golang java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecord -v ./transcripts
 	cd kaas-broker/tests && KAAS_TEST_BROKER=apache KAAS_RECORD=1 GOWORK=off go test -count 1 -run 'TestConsumerGroupsTool|TestTransactionsTool|TestConfigsTool' -v ./clients
+	cd kaas-broker && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecordingsAreKafkas ./internal/topicconfig
+
+.PHONY: fixtures
+fixtures: ## Records a data directory for each commit in releases.txt that has none
+	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -count 1 -timeout 30m -run TestRecord -v ./upgrade
 
 .PHONY: golden
 golden: ## Writes the golden messages and batches of kaas-codec anew with Apache Kafka's own classes
@@ -181,6 +198,18 @@ golden: ## Writes the golden messages and batches of kaas-codec anew with Apache
 .PHONY: lint
 lint: tools ## Formatting and static analysis, vet included
 	scripts/each-module.sh all format lint
+	cd tools/release && ../../scripts/module.sh format lint
+	cd tools/api && ../../scripts/module.sh format lint
+	scripts/lint-rigs.sh
+	scripts/lint-scripts.sh
+
+.PHONY: check-api
+check-api: ## Checks that everything a released commit offered is still there
+	$(TIMED) "API of released commits" scripts/check-api.sh
+
+.PHONY: update-api
+update-api: ## Records new flags, settings, variables, routes, metrics, chart values and CRD fields
+	scripts/check-api.sh update
 
 .PHONY: check-workflows
 check-workflows: tools ## Checks the workflows of continuous integration
@@ -220,7 +249,7 @@ vulnerabilities: tools ## Looks for known vulnerabilities, when their database c
 
 .PHONY: format
 format: tools ## Formats all Go files
-	$(TOOLS)/gofumpt -w $(shell scripts/modules.sh all)
+	$(TOOLS)/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/release
 
 .PHONY: tools
 tools: ## Builds the pinned tools into .cache/bin

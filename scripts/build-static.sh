@@ -22,8 +22,9 @@ case ${2:-image} in
     build kaas-k8s ./cmd/kaas
     build kaas-operator ./cmd/kaas-operator
     # A named volume gets the owner of the directory that it is mounted on.
-    mkdir -p "$out"/writable/{data,tmp,var/lib/kafka/data,bitnami/kafka}
+    mkdir -p "$out"/writable/{tmp/{kafka-logs,kraft-combined-logs},var/lib/kafka/data,bitnami/kafka/data}
     chmod -R 775 "$out/writable"
+    chmod 1777 "$out/writable/tmp"
     ;;
   archive) build kaas-broker/cmd/kaas . ;;
   *)

@@ -14,3 +14,4 @@ trap '"$KAAS_NFS_RIG/rig" down; rm -rf "$KAAS_NFS_RUN"' EXIT
 "$KAAS_NFS_RIG/up.sh" 3
 (cd kaas-storage/cmd/kaas-log && GOWORK=auto ../../../scripts/timed.sh "substrate on NFS" go test -count 1 -timeout 20m -run OnNFS -v "$@" .)
 (cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "cluster on NFS" go test -count 1 -timeout 2h -run OnNFS -v "$@" ./cluster)
+(cd kaas-broker/tests && GOWORK=off ../../scripts/timed.sh "dead and soft NFS clients" go test -count 1 -timeout 1h -run OnNFS -v "$@" ./filesystems)

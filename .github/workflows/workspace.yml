@@ -19,4 +19,16 @@ jobs:
       - run: .cache/bin/actionlint
       - run: scripts/check-workflows.sh
       - run: scripts/check-designs.sh
-      - run: shellcheck scripts/*.sh .ci/run
+      - run: scripts/lint-scripts.sh
+  compatibility:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: go.work
+          cache-dependency-path: "**/go.sum"
+      - run: make check-api

@@ -70,6 +70,7 @@ func (d *dist) image(ctx context.Context, p platform) (v1.Image, error) {
 		OS: p.os, Architecture: p.arch, Created: v1.Time{Time: d.time}, RootFS: v1.RootFS{Type: "layers"},
 		Config: v1.Config{
 			User: strconv.Itoa(imageUser), Entrypoint: []string{"/kaas"}, Env: []string{"PATH=/"},
+			ExposedPorts: map[string]struct{}{"9092/tcp": {}},
 			Labels: map[string]string{
 				"org.opencontainers.image.source":   "https://" + strings.TrimSuffix(pathPrefix, "/"),
 				"org.opencontainers.image.licenses": "Apache-2.0",
@@ -94,6 +95,9 @@ func (d *dist) layer(ctx context.Context, p platform) (v1.Layer, error) {
 		if name, ok := strings.CutPrefix(e.name, writableDir+"/"); ok {
 			// Group 0 may write too: OpenShift and Bitnami's compose files run as other users in it.
 			e = entry{name: name, mode: 0o775, owner: imageUser}
+			if name == "tmp" {
+				e.mode = 0o1777
+			}
 		}
 		if e.name != writableDir {
 			entries = append(entries, e)

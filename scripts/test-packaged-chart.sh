@@ -1,0 +1,22 @@
+#!/usr/bin/env bash
+# test-packaged-chart.sh DIST: installs the CRDs, the chart package and the image that `make release`
+# has put into the folder DIST on rigs/k8s-rig, and produces and consumes a record there.
+set -euo pipefail
+dist=$(cd "$1" && pwd)
+cd "$(dirname "$0")/.."
+rig=$PWD/rigs/k8s-rig
+scripts/test-kubernetes.sh build
+PATH=${KAAS_RIG_HOME:-$HOME/.cache/kaas-rig}/bin:$PATH
+trap '"$rig/down.sh"' EXIT
+KUBECONFIG=$("$rig/up.sh")
+export KUBECONFIG
+
+chart=("$dist"/kaas-*.tgz)
+version=$(helm show chart "${chart[0]}" | awk '/^appVersion:/ { print $2 }')
+repository=$(helm show values "${chart[0]}" | awk '/^  repository:/ && !seen++ { print $2 }')
+"$rig/import.sh" "$repository:$version" "$dist"/*_image.oci.tar
+kubectl apply --server-side -f "$dist"/*_crds.yaml
+helm install kaas "${chart[0]}" --wait --timeout 5m
+helm test kaas
+kubectl exec kaas-0 -- kaas --version | grep -F "kaas v$version (commit "
+kubectl exec kaas-0 -- kaas-log --help >/dev/null
