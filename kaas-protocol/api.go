@@ -26,6 +26,10 @@ type API struct {
 	//
 	// Deprecated: Set Listener.Mechanisms, and the server answers both requests.
 	BeforeAuth bool
+	// Grace keeps the context of the FinishFunc alive for so long after the connection has ended,
+	// unless the server stops. It is for requests that change something: Kafka carries out a
+	// request that it has read, whether or not the client waits for the response.
+	Grace time.Duration
 	// Start begins the request.
 	Start StartFunc
 }
@@ -39,8 +43,8 @@ type StartFunc func(ctx context.Context, r *Request) FinishFunc
 
 // FinishFunc completes a request on the connection's writer goroutine, when every earlier response
 // has been sent. It is called exactly once, also when the connection has ended meanwhile: then its
-// context is already canceled, and its reply is released and settled instead of sent. An error
-// closes the connection and is logged, unless it is the context's.
+// context is already canceled (but see API.Grace), and its reply is released and settled instead of
+// sent. An error closes the connection and is logged, unless it is the context's.
 type FinishFunc func(ctx context.Context) (Reply, error)
 
 // Request is one decoded request.

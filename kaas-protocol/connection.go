@@ -46,8 +46,9 @@ type connection struct {
 	pipeline *pipeline
 	queue    chan *exchange
 	cancel   context.CancelCauseFunc
-	closing  chan struct{} // closed by the writer when a handler has said Close
-	login    *login        // nil without SASL
+	stopping <-chan struct{} // closed when the server stops
+	closing  chan struct{}   // closed by the writer when a handler has said Close
+	login    *login          // nil without SASL
 
 	// Of the reader:
 	used     bool          // a request has come that needs a login where there is one
@@ -75,6 +76,7 @@ type exchange struct {
 
 // serve runs the connection until it has ended. It is the reader goroutine.
 func (c *connection) serve(ctx context.Context) {
+	c.stopping = ctx.Done()
 	ctx, c.cancel = context.WithCancelCause(ctx)
 	stop := context.AfterFunc(ctx, func() { c.end(errServerStops) })
 	defer stop()

@@ -31,6 +31,11 @@ func (c *connection) runFinish(ctx context.Context, x *exchange) (reply Reply, e
 	if x.finish == nil {
 		return Reply{}, fmt.Errorf("handler of %s returned nothing to finish", x.row.spec.Name)
 	}
+	if x.row.Grace > 0 {
+		var release func()
+		ctx, release = withGrace(ctx, x.row.Grace, c.stopping)
+		defer release()
+	}
 	return x.finish(ctx)
 }
 

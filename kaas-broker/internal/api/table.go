@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -16,13 +17,18 @@ const (
 	keyAlterReplicaLogDirs int16 = 34
 )
 
+// changeGrace is how long an administrative change may still begin after its client has left. It is
+// short, because a change that begins late may overtake what the client has sent since. Metadata
+// has it because it creates topics.
+const changeGrace = 2 * time.Second
+
 // Table lists the APIs that this broker serves. Only these are advertised.
 func (h *Handlers) Table() []protocol.API {
 	return []protocol.API{
 		{Key: keyProduce, Pipelined: true, Start: atOnce(h.produce)},
 		{Key: keyFetch, Pipelined: true, Start: atOnce(h.fetch)},
 		{Key: 2, Start: inTurn(h.listOffsets)},
-		{Key: 3, Start: inTurn(h.metadata)},
+		{Key: 3, Grace: changeGrace, Start: inTurn(h.metadata)},
 		{Key: 8, Start: inTurn(h.offsetCommit)},
 		{Key: 9, Start: inTurn(h.offsetFetch)},
 		{Key: 10, Start: inTurn(h.findCoordinator)},
@@ -32,9 +38,9 @@ func (h *Handlers) Table() []protocol.API {
 		{Key: 14, Start: inTurn(h.syncGroup)},
 		{Key: 15, Start: inTurn(h.describeGroups)},
 		{Key: 16, Start: inTurn(h.listGroups)},
-		{Key: 19, Start: inTurn(h.createTopics)},
-		{Key: 20, Start: inTurn(h.deleteTopics)},
-		{Key: 21, Start: inTurn(h.deleteRecords)},
+		{Key: 19, Grace: changeGrace, Start: inTurn(h.createTopics)},
+		{Key: 20, Grace: changeGrace, Start: inTurn(h.deleteTopics)},
+		{Key: 21, Grace: changeGrace, Start: inTurn(h.deleteRecords)},
 		{Key: 22, Start: inTurn(h.initProducerID)},
 		{Key: 23, Start: inTurn(h.offsetForLeaderEpoch)},
 		{Key: 24, Start: inTurn(h.addPartitionsToTxn)},
@@ -43,28 +49,28 @@ func (h *Handlers) Table() []protocol.API {
 		{Key: 27, Start: inTurn(h.writeTxnMarkers)},
 		{Key: 28, Start: inTurn(h.txnOffsetCommit)},
 		{Key: 29, Start: inTurn(h.describeACLs)},
-		{Key: 30, Start: inTurn(h.createACLs)},
-		{Key: 31, Start: inTurn(h.deleteACLs)},
+		{Key: 30, Grace: changeGrace, Start: inTurn(h.createACLs)},
+		{Key: 31, Grace: changeGrace, Start: inTurn(h.deleteACLs)},
 		{Key: 32, Start: inTurn(h.describeConfigs)},
-		{Key: 33, Start: inTurn(h.alterConfigs)},
-		{Key: keyAlterReplicaLogDirs, Start: inTurn(h.alterReplicaLogDirs)},
+		{Key: 33, Grace: changeGrace, Start: inTurn(h.alterConfigs)},
+		{Key: keyAlterReplicaLogDirs, Grace: changeGrace, Start: inTurn(h.alterReplicaLogDirs)},
 		{Key: 35, Start: inTurn(h.describeLogDirs)},
-		{Key: 37, Start: inTurn(h.createPartitions)},
-		{Key: 42, Start: inTurn(h.deleteGroups)},
+		{Key: 37, Grace: changeGrace, Start: inTurn(h.createPartitions)},
+		{Key: 42, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
 		{Key: 43, Start: inTurn(h.electLeaders)},
-		{Key: 44, Start: inTurn(h.incrementalAlterConfigs)},
-		{Key: 45, Start: inTurn(h.alterPartitionReassignments)},
+		{Key: 44, Grace: changeGrace, Start: inTurn(h.incrementalAlterConfigs)},
+		{Key: 45, Grace: changeGrace, Start: inTurn(h.alterPartitionReassignments)},
 		{Key: 46, Start: inTurn(h.listPartitionReassignments)},
-		{Key: 47, Start: inTurn(h.offsetDelete)},
+		{Key: 47, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
 		{Key: 48, Start: inTurn(h.describeClientQuotas)},
-		{Key: 49, Start: inTurn(h.alterClientQuotas)},
+		{Key: 49, Grace: changeGrace, Start: inTurn(h.alterClientQuotas)},
 		{Key: 50, Start: inTurn(h.describeUserScramCredentials)},
-		{Key: 51, Start: inTurn(h.alterUserScramCredentials)},
+		{Key: 51, Grace: changeGrace, Start: inTurn(h.alterUserScramCredentials)},
 		{Key: 55, Start: inTurn(h.describeQuorum)},
 		{Key: 57, Start: inTurn(h.updateFeatures)},
 		{Key: 60, Start: inTurn(h.describeCluster)},
 		{Key: 61, Start: inTurn(h.describeProducers)},
-		{Key: 64, Start: inTurn(h.unregisterBroker)},
+		{Key: 64, Grace: changeGrace, Start: inTurn(h.unregisterBroker)},
 		{Key: 65, Start: inTurn(h.describeTransactions)},
 		{Key: 66, Start: inTurn(h.listTransactions)},
 		{Key: 74, Start: inTurn(h.listClientMetricsResources)},

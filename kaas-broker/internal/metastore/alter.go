@@ -165,7 +165,7 @@ type Alteration struct {
 func (s *Store) AlterConfigs(ctx context.Context, alterations []Alteration, validateOnly bool) []Outcome {
 	all := make([]Outcome, len(alterations))
 	ids := make([]uuid.UUID, len(alterations))
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, a := range alterations {
 			next, err := s.altered(draft, a)
 			if all[i].Err = err; err != nil {

@@ -29,7 +29,7 @@ type NewTopic struct {
 // An error is about the name (ErrTopicExists, catalog.ErrInvalidName, catalog.ErrReservedName),
 // ErrInvalidPartitions, ErrNoRoom, ErrInvalidConfig (also ErrInvalidVolumeBinding),
 // volumes.ErrAway, one of the ledger's, or what storage said; after the last the topic is deleted
-// again.
+// again. After assignment.ErrUncertain, Run finishes the topics.
 //
 // Atomic? No: rows, directories, rows. Repeatable? The next controller finishes what is "making".
 // One writer? The ledger, which checks the controller's claim; a controller that was replaced in
@@ -39,7 +39,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 	all := make([]Outcome, len(topics))
 	ids := make([]uuid.UUID, len(topics))
 	var rows []*assignment.Topic
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	addRows := func(draft *assignment.Draft) error {
 		rows = nil
 		checks := s.checksOf(draft)
 		deleted := deletedSince(draft, requestOf(ctx))
@@ -60,8 +60,8 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 			rows = append(rows, row)
 		}
 		return nil
-	})
-	if err != nil {
+	}
+	if err := s.changeOrResume(ctx, addRows, func(ctx context.Context) { s.makeLive(ctx, rows) }); err != nil {
 		return outcomes(len(topics), err)
 	}
 	if validateOnly {

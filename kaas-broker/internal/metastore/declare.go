@@ -128,7 +128,7 @@ func outlived(draft *assignment.Draft, uid string) bool {
 func (s *Store) changeDeclared(ctx context.Context, id uuid.UUID, uid string, change func(next *assignment.Topic) error) (*assignment.Topic, error) {
 	var row *assignment.Topic
 	var refused error
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		refused = nil
 		now, found := draft.Topic(id)
 		if !found || now.State != assignment.Live || outlived(draft, uid) {
@@ -164,7 +164,7 @@ func sameRow(a, b *assignment.Topic) bool {
 // Atomic? Yes. Repeatable? Yes. One writer? The ledger. Names again? The row goes by the topic's
 // id.
 func (s *Store) Undeclare(ctx context.Context, id uuid.UUID) error {
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		if row, found := draft.Topic(id); found && row.Declared != nil {
 			next := row.Clone()
 			next.Declared = nil

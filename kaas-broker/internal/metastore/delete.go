@@ -18,7 +18,7 @@ import (
 // never comes back.
 func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	errs := make([]error, len(ids))
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, id := range ids {
 			errs[i] = deleteRow(draft, id, requestOf(ctx))
 		}

@@ -14,6 +14,8 @@
 //   - The floor of leader epochs is raised above those of a deleted topic before a namesake is
 //     made.
 //
+// A change that has begun is finished, also when its caller stops waiting.
+//
 // All topics of one request are one change of the assignment. A Store lives as long as its ledger:
 // when a write has failed nobody knows what topics there are, so the controller's epoch ends, and
 // the next one reads what is on the disk. All methods may be called concurrently.

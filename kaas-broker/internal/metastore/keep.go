@@ -27,7 +27,7 @@ const (
 // another id, and epochs above those of the kept topic.
 func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) error {
 	var refused error
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		refused = nil
 		row, found := draft.Topic(id)
 		switch {
@@ -62,7 +62,7 @@ func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) e
 func (s *Store) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
 	var restored *assignment.Topic
 	var refused error
-	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+	err := s.change(ctx, func(draft *assignment.Draft) error {
 		restored, refused = s.restored(draft, id)
 		return nil
 	})

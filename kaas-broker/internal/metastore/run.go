@@ -44,6 +44,11 @@ type attempt struct {
 // and tools. It returns nil when ctx ends, and why the ledger has ended when it has.
 func (s *Store) Run(ctx context.Context) error {
 	s.adopt()
+	var resuming sync.WaitGroup
+	defer resuming.Wait()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	resuming.Go(func() { s.resumeInterrupted(ctx) })
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

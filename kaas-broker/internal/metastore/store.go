@@ -66,6 +66,8 @@ type Store struct {
 	options  Options
 	problems problems
 	wake     chan struct{} // capacity 1: Run has something to do
+
+	interrupted interrupted
 	// retryAt is when what failed for a topic is tried again; only Run uses it.
 	retryAt map[chore]attempt
 	// troubles are the problems of chores that have failed; only Run uses it.
@@ -90,7 +92,7 @@ func New(o Options) *Store {
 		o.MaxPartitions = DefaultMaxPartitions
 	}
 	return &Store{
-		options: o, wake: make(chan struct{}, 1),
+		options: o, wake: make(chan struct{}, 1), interrupted: interrupted{wake: make(chan struct{}, 1)},
 		retryAt: map[chore]attempt{}, troubles: map[chore]Problem{}, files: map[uuid.UUID]shown{},
 		countedAt: map[uuid.UUID]time.Time{},
 	}
