@@ -8,7 +8,7 @@ type Cluster struct {
 	Leaving []int32 // who keeps what it has until somebody else takes it
 	Away    []int32 // who keeps what it has, and gets nothing: it cannot be told now
 	// Topics tell who shall lead each partition of each topic: a broker's id, or any other number
-	// for nobody. The slots of the coordinator are a topic, too.
+	// for nobody.
 	Topics [][]int32
 	// Drain is how many partitions may leave those that are leaving.
 	Drain int

@@ -95,7 +95,7 @@ func (o *Office) assign(all []table, now time.Time) {
 	}
 	o.followVolumes(all, cluster)
 	cluster.Drain, cluster.Even = o.desk.limits(now, leaving)
-	for _, m := range balancer.Plan(cluster) {
+	for _, m := range balance(cluster) {
 		row := &all[m.Topic].next[m.Partition]
 		row.Assigned, row.Pinned = m.To, false
 		if m.Reason == balancer.Evened {
@@ -116,6 +116,29 @@ func (o *Office) assign(all []table, now time.Time) {
 			}
 		}
 	}
+}
+
+// balance plans the slots, which are the first of c.Topics, apart from the partitions. Slots then
+// move only when the brokers change, and never to make up for a topic that was created or deleted:
+// each move interrupts the groups and transactions of a slot. They use the limits first.
+func balance(c balancer.Cluster) []balancer.Move {
+	slots, topics := c, c
+	slots.Topics, topics.Topics = c.Topics[:1], c.Topics[1:]
+	moves := balancer.Plan(slots)
+	for _, m := range moves {
+		switch m.Reason {
+		case balancer.Drained:
+			topics.Drain--
+		case balancer.Evened:
+			topics.Even--
+		case balancer.Placed:
+		}
+	}
+	for _, m := range balancer.Plan(topics) {
+		m.Topic++
+		moves = append(moves, m)
+	}
+	return moves
 }
 
 // cluster is the brokers as the balancer wants them.

@@ -293,14 +293,20 @@ func (w *world) state(id int32) assignment.BrokerState {
 
 func (w *world) expectEven() {
 	w.t.Helper()
-	count, _ := w.leaders()
-	least, most := 1<<30, 0
-	for _, b := range w.ledger.Current().Brokers {
-		if b.State == assignment.Alive {
-			least, most = min(least, count[b.ID]), max(most, count[b.ID])
-		}
+	a := w.ledger.Current()
+	counts := map[bool]map[int32]int{true: {}, false: {}} // of slots, and of partitions
+	for key, row := range rows(a) {
+		counts[key.IsSlot()][row.Leader]++
 	}
-	if most-least > 1 {
-		w.t.Errorf("brokers are not even: %v", count)
+	for ofSlots, count := range counts {
+		least, most := 1<<30, 0
+		for _, b := range a.Brokers {
+			if b.State == assignment.Alive {
+				least, most = min(least, count[b.ID]), max(most, count[b.ID])
+			}
+		}
+		if most-least > 1 {
+			w.t.Errorf("brokers are not even (slots: %t): %v", ofSlots, count)
+		}
 	}
 }
