@@ -205,7 +205,11 @@ func (t clusterTopics) CreateTopics(ctx context.Context, topics []metastore.NewT
 	}
 	for _, n := range topics {
 		topic := kmsg.NewCreateTopicsRequestTopic()
-		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = n.Name, n.Partitions, 1
+		topic.Topic, topic.NumPartitions, topic.ReplicationFactor = n.Name, n.Partitions, int16(cmp.Or(n.ReplicationFactor, -1))
+		for partition, replicas := range n.Replicas {
+			topic.NumPartitions, topic.ReplicationFactor = -1, -1
+			topic.ReplicaAssignment = append(topic.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(partition), Replicas: replicas})
+		}
 		for name, value := range n.Config {
 			config := kmsg.NewCreateTopicsRequestTopicConfig()
 			config.Name, config.Value = name, &value

@@ -588,7 +588,7 @@ spec:
                 type: integer
               replicas:
                 description: |-
-                  Accepted so that manifests written for Apache Kafka apply, without effect:
+                  How many brokers clients are shown as replicas. It adds no copies:
                   kaas keeps one copy of the records, on the shared volume, whose storage has
                   to protect them.
                 format: int32

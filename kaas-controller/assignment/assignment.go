@@ -83,6 +83,12 @@ type Topic struct {
 	State      TopicState        `json:"state"`
 	Config     map[string]string `json:"config,omitempty"` // what is set on the topic, by Kafka's names
 	Partitions []Partition       `json:"partitions"`
+	// ReplicationFactor is how many replicas clients are shown. It adds no copies. 0: the brokers'
+	// default.
+	ReplicationFactor int32 `json:"replicationFactor,omitzero"`
+	// Replicas are the lists of brokers that administrators gave for partitions, by partition. They
+	// are only shown: Partition.Assigned says who shall lead. Nobody may change a list.
+	Replicas map[int32][]int32 `json:"replicas,omitempty"`
 	// Request names the client's request that made the topic, and later the one that deleted it, so
 	// that a repeat of it is recognized. Empty when nobody may repeat it.
 	Request string `json:"request,omitempty"`
@@ -106,6 +112,8 @@ type Declaration struct {
 	UID        string            `json:"uid,omitempty"`        // tells objects of one name apart
 	Partitions int32             `json:"partitions,omitempty"` // 0: the cluster's default
 	Config     map[string]string `json:"config,omitempty"`     // by Kafka's names
+	// ReplicationFactor is that of Topic; 0 leaves it as it is.
+	ReplicationFactor int32 `json:"replicationFactor,omitzero"`
 }
 
 // Partition is a partition of a topic, or a slot of the coordinator. A cluster of one broker keeps
@@ -150,6 +158,7 @@ type Move struct {
 func (t *Topic) Clone() *Topic {
 	clone := *t
 	clone.Config, clone.Partitions = maps.Clone(t.Config), slices.Clone(t.Partitions)
+	clone.Replicas = maps.Clone(t.Replicas)
 	return &clone
 }
 

@@ -147,7 +147,8 @@ func decodePartition(m *controllerv1.Partition) assignment.Partition {
 func encodeTopic(t *assignment.Topic) *controllerv1.Topic {
 	m := &controllerv1.Topic{
 		Name: t.Name, Id: encodeID(t.ID), State: string(t.State), Config: t.Config, Request: t.Request,
-		Partitions: mapAll(t.Partitions, encodePartition),
+		Partitions: mapAll(t.Partitions, encodePartition), ReplicationFactor: t.ReplicationFactor,
+		Replicas: mapValues(t.Replicas, func(nodes []int32) *controllerv1.Replicas { return &controllerv1.Replicas{Nodes: nodes} }),
 	}
 	if !t.Cleared.IsZero() {
 		m.Cleared = timestamppb.New(t.Cleared)
@@ -162,7 +163,8 @@ func decodeTopic(m *controllerv1.Topic) (*assignment.Topic, error) {
 	}
 	t := &assignment.Topic{
 		Name: m.GetName(), ID: id, State: assignment.TopicState(m.GetState()), Config: m.GetConfig(), Request: m.GetRequest(),
-		Partitions: mapAll(m.GetPartitions(), decodePartition),
+		Partitions: mapAll(m.GetPartitions(), decodePartition), ReplicationFactor: m.GetReplicationFactor(),
+		Replicas: mapValues(m.GetReplicas(), (*controllerv1.Replicas).GetNodes),
 	}
 	if m.GetCleared() != nil {
 		t.Cleared = m.GetCleared().AsTime()
@@ -200,6 +202,17 @@ func mapAll[From, To any](all []From, convert func(From) To) []To {
 	converted := make([]To, len(all))
 	for i, one := range all {
 		converted[i] = convert(one)
+	}
+	return converted
+}
+
+func mapValues[From, To any](all map[int32]From, convert func(From) To) map[int32]To {
+	if len(all) == 0 {
+		return nil
+	}
+	converted := make(map[int32]To, len(all))
+	for key, one := range all {
+		converted[key] = convert(one)
 	}
 	return converted
 }

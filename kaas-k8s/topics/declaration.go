@@ -13,12 +13,16 @@ func declarationOf(o *v1alpha1.KafkaTopic) (assignment.Declaration, error) {
 		return assignment.Declaration{}, err
 	}
 	config, err := o.Spec.Overrides()
-	return assignment.Declaration{Name: o.Name, UID: string(o.UID), Partitions: o.Spec.Partitions, Config: config}, err
+	d := assignment.Declaration{Name: o.Name, UID: string(o.UID), Partitions: o.Spec.Partitions, Config: config}
+	if o.Spec.Replicas != nil {
+		d.ReplicationFactor = *o.Spec.Replicas
+	}
+	return d, err
 }
 
 func sameDeclaration(former *assignment.Declaration, d assignment.Declaration) bool {
 	return former != nil && former.Name == d.Name && former.UID == d.UID && former.Partitions == d.Partitions &&
-		maps.Equal(former.Config, d.Config)
+		former.ReplicationFactor == d.ReplicationFactor && maps.Equal(former.Config, d.Config)
 }
 
 // agree reports whether a topic is what its declaration says. If not, a client has changed it.

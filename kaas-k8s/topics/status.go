@@ -119,7 +119,7 @@ func warning(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string) {
 	case sentence != "":
 		return aboutMove, sentence
 	case o.Spec.Replicas != nil && *o.Spec.Replicas > 1:
-		return reasonNoEffect, "spec.replicas has no effect: kaas keeps one copy of the records, on storage that has to protect them"
+		return reasonNoEffect, "spec.replicas adds no copies: kaas keeps one copy of the records, on storage that has to protect them"
 	}
 	return "", ""
 }

@@ -2,30 +2,35 @@ package api
 
 // AlterPartitionReassignments, key 45, v0 (KIP-455).
 //
-// A partition has one replica, the broker that leads it. So a list of one broker names the next
-// leader, and the partition stays with it until it ends or dies. A list that is missing ends a move
+// The first broker of a list is the next leader, and the partition stays with it until it stops or
+// fails. The others are only shown as replicas; see replicas.go. A list that is missing ends a move
 // that is under way: the partition stays where it is.
 //
-// Deviations: a list of several brokers is refused with INVALID_REPLICA_ASSIGNMENT.
+// Deviations: no records are copied, and the leader changes without an election. Canceling a move
+// does not bring the former list back.
 
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // reassignment is one partition of a request.
 type reassignment struct {
-	key office.Key
-	to  int32
-	err error
+	key      office.Key
+	to       int32
+	replicas []int32 // nil cancels a move
+	err      error
 }
 
 func (h *Handlers) alterPartitionReassignments(
@@ -41,7 +46,7 @@ func (h *Handlers) alterPartitionReassignments(
 	var all []*reassignment
 	for _, asked := range request.Topics {
 		for i := range asked.Partitions {
-			one := &reassignment{err: refused}
+			one := &reassignment{replicas: asked.Partitions[i].Replicas, err: refused}
 			if refused == nil {
 				one.key, one.to, one.err = h.checkReassignment(snapshot, asked.Topic, &asked.Partitions[i])
 			}
@@ -83,26 +88,32 @@ func (h *Handlers) checkReassignment(
 	if err := h.checkReplicas(wanted.Replicas); err != nil {
 		return key, NoBroker, err
 	}
-	if len(wanted.Replicas) > 1 {
-		return key, NoBroker, refuse(kerr.InvalidReplicaAssignment,
-			"one broker writes a partition, and its records are kept by the volume: name one broker, not %d", len(wanted.Replicas))
-	}
 	return key, wanted.Replicas[0], nil
 }
 
 // reassign carries out everything that nothing speaks against, as one change.
 func (h *Handlers) reassign(ctx context.Context, client patience, all []*reassignment) {
 	leaders := map[office.Key]int32{}
+	var lists []metastore.ReplicaList
 	for _, one := range all {
-		if one.err == nil {
-			leaders[one.key] = one.to
+		if one.err != nil {
+			continue
+		}
+		leaders[one.key] = one.to
+		if one.replicas != nil {
+			lists = append(lists, metastore.ReplicaList{Topic: one.key.Topic, Partition: one.key.Partition, Replicas: one.replicas})
 		}
 	}
 	if len(leaders) == 0 {
 		return
 	}
 	var failed error
-	late := client.change(ctx, func(ctx context.Context) { failed = h.Office.Assign(ctx, leaders) })
+	late := client.change(ctx, func(ctx context.Context) {
+		// Lists that are still being written need their leaders too. Assign begins even if ctx has ended.
+		if failed = timely(ctx, h.Topics.SetReplicas(ctx, lists)); failed == nil || errors.Is(failed, assignment.ErrUncertain) {
+			failed = cmp.Or(h.Office.Assign(ctx, leaders), failed)
+		}
+	})
 	for _, one := range all {
 		one.err = cmp.Or(one.err, late, failed)
 	}

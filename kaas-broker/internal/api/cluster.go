@@ -82,6 +82,8 @@ type clusterView struct {
 	endpoints []kmsg.MetadataResponseBroker // of living brokers with that listener
 	nodes     []int32                       // the ids of all brokers, in order
 	codes     []int16                       // for each of nodes: what partitions that it leads are answered
+	// ring is the ids of endpoints, twice in a row: the brokers that follow any one are a slice of it.
+	ring []int32
 }
 
 // viewFor makes the view for one answer. Partitions whose leader does not have the listener are
@@ -103,9 +105,10 @@ func (h *Handlers) viewFor(listener string, knowsListenerNotFound bool) *cluster
 		case !reached:
 			v.codes[i] = kerr.ListenerNotFound.Code
 		default:
-			v.endpoints = append(v.endpoints, row)
+			v.endpoints, v.ring = append(v.endpoints, row), append(v.ring, row.NodeID)
 		}
 	}
+	v.ring = append(v.ring, v.ring...)
 	return v
 }
 
@@ -119,27 +122,6 @@ func (v *clusterView) orReachable(node int32) int32 {
 		return v.endpoints[0].NodeID
 	}
 	return node
-}
-
-// placement is what clients are told of who has a partition. The one that leads it stands for
-// Kafka's replicas; while nobody does, the one that shall.
-type placement struct {
-	code          int16
-	leader, epoch int32
-	replicas      []int32 // shared; in sync without a code, offline with one
-}
-
-func (v *clusterView) placement(topic *catalog.Topic, partition int32) placement {
-	led := v.cluster.Leader(topic, partition)
-	if led.Leader == NoBroker {
-		replicas, _ := v.replica(led.Assigned)
-		return placement{kerr.LeaderNotAvailable.Code, NoBroker, led.Epoch, replicas}
-	}
-	replicas, code := v.replica(led.Leader)
-	if code != 0 {
-		return placement{code, NoBroker, led.Epoch, replicas}
-	}
-	return placement{0, led.Leader, led.Epoch, replicas}
 }
 
 // likelyLeader returns the broker at which a client should try a partition that nobody leads.

@@ -4,10 +4,12 @@ package api
 //
 // The count is the new total and must be above the present one. Every topic gets one row. The
 // answer comes when the new partitions are durable, known to Metadata, and served or the client's
-// time is up.
+// time is up. The first replica of a manual assignment leads the partition until that broker stops
+// or fails.
 //
 // Deviations: a topic stays within 10,000 partitions, and one request within 10,000 new ones
-// (POLICY_VIOLATION; Kafka answers UNKNOWN_SERVER_ERROR).
+// (POLICY_VIOLATION; Kafka answers UNKNOWN_SERVER_ERROR). The lists of a manual assignment may have
+// any length.
 
 import (
 	"cmp"
@@ -114,7 +116,7 @@ func (h *Handlers) grow(ctx context.Context, client patience, growths []*growth,
 			planned = append(planned, g)
 			growth := metastore.Growth{Topic: g.wanted.Topic, Total: g.wanted.Count}
 			for _, partition := range g.wanted.Assignment {
-				growth.Leaders = append(growth.Leaders, partition.Replicas[0])
+				growth.Replicas = append(growth.Replicas, partition.Replicas)
 			}
 			wanted = append(wanted, growth)
 		}

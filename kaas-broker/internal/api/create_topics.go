@@ -6,12 +6,14 @@ package api
 // Checks come in Kafka's order: name, existence, configuration, replication factor or assignment,
 // number of partitions. One topic's fault is no other's, except that a request for more than 10,000
 // partitions is refused as a whole. The answer comes when the topic is durable and its partitions
-// are served or the client's time is up.
+// are served or the client's time is up. The first replica of a manual assignment leads the
+// partition until that broker stops or fails.
 //
 // Deviations: there is one copy of each partition, on shared storage, so a replication factor above
-// 1 is accepted and the answer says 1 (Kafka with one broker: INVALID_REPLICATION_FACTOR).
-// validate_only answers no topic id (Kafka: one that is never used). Two names of one request that
-// differ in dots and underscores only collide. A topic stays within 10,000 partitions.
+// the number of brokers is accepted (Kafka: INVALID_REPLICATION_FACTOR), and the answer has the
+// number that Metadata shows; see replicas.go. The lists of a manual assignment may differ in
+// length. validate_only answers no topic id (Kafka: one that is never used). Two names of one
+// request that differ in dots and underscores only collide. A topic stays within 10,000 partitions.
 
 import (
 	"cmp"
@@ -91,7 +93,7 @@ func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request 
 
 // planTopic is the topic that the client wants. The metadata store judges again, under its lock.
 func (h *Handlers) planTopic(snapshot *catalog.Snapshot, wanted *kmsg.CreateTopicsRequestTopic) (metastore.NewTopic, error) {
-	plan := metastore.NewTopic{Name: wanted.Topic}
+	plan := metastore.NewTopic{Name: wanted.Topic, ReplicationFactor: int32(max(wanted.ReplicationFactor, 0))}
 	if err := checkNewName(snapshot, wanted.Topic); err != nil {
 		return plan, err
 	}
@@ -102,10 +104,11 @@ func (h *Handlers) planTopic(snapshot *catalog.Snapshot, wanted *kmsg.CreateTopi
 	if plan.Partitions, err = h.partitionsOf(wanted); err != nil || len(wanted.ReplicaAssignment) == 0 {
 		return plan, err
 	}
-	plan.Leaders = make([]int32, plan.Partitions)
+	plan.Replicas = make([][]int32, plan.Partitions)
 	for _, partition := range wanted.ReplicaAssignment {
-		plan.Leaders[partition.Partition] = partition.Replicas[0]
+		plan.Replicas[partition.Partition] = partition.Replicas
 	}
+	plan.ReplicationFactor = int32(len(plan.Replicas[0]))
 	return plan, nil
 }
 
@@ -215,7 +218,7 @@ func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, c *cre
 		row.ConfigErrorCode = kerr.TopicAuthorizationFailed.Code
 		return row
 	}
-	row.NumPartitions, row.ReplicationFactor = c.topic.Partitions, 1
+	row.NumPartitions, row.ReplicationFactor = c.topic.Partitions, int16(replicaCount(c.topic, 0, len(h.Cluster.Brokers())))
 	for _, entry := range topicconfig.Describe(h.values(), c.topic.Overrides, nil) {
 		config := kmsg.NewCreateTopicsResponseTopicConfig()
 		config.Name, config.Value, config.Source = entry.Name, entry.Value, int8(entry.Source)

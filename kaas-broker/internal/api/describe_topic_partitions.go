@@ -3,8 +3,8 @@ package api
 // DescribeTopicPartitions, key 75, v0 (KIP-966).
 //
 // Topics come in order of their names, so that the cursor says where the next page begins.
-// Authorized operations are always told, as Kafka does. Deviations: there is one replica, so no
-// eligible leader replicas.
+// Authorized operations are always told, as Kafka does. Deviations: replicas and ISR are those of
+// Metadata, and there are no eligible leader replicas.
 
 import (
 	"context"
@@ -110,12 +110,7 @@ func (h *Handlers) described(conn *protocol.Conn, brokers *clusterView, topic *c
 		told := brokers.placement(topic, index)
 		partition.Partition, partition.ErrorCode = index, told.code
 		partition.LeaderID, partition.LeaderEpoch = told.leader, told.epoch
-		partition.Replicas = told.replicas
-		if told.code == 0 {
-			partition.ISR = told.replicas
-		} else {
-			partition.OfflineReplicas = told.replicas
-		}
+		partition.Replicas, partition.ISR, partition.OfflineReplicas = told.replicas, told.isr, told.offline
 		partition.EligibleLeaderReplicas, partition.LastKnownELR = []int32{}, []int32{}
 		row.Partitions = append(row.Partitions, partition)
 	}

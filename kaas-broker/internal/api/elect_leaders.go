@@ -2,8 +2,8 @@ package api
 
 // ElectLeaders, key 43, v0-v2 (KIP-183, KIP-460).
 //
-// A partition has one replica, the broker that leads it. So there is never another one to elect:
-// either no election is needed, or nobody can lead now. Who asks about all topics gets each of them
+// The leader is always the first replica of its partition. So there is never another one to elect:
+// either no election is needed, or nobody can lead now. A request about all topics gets each of them
 // with the partitions that nobody leads.
 //
 // Deviations: none.

@@ -41,6 +41,7 @@ type Topics interface {
 	CreatePartitions(ctx context.Context, growths []metastore.Growth, validateOnly bool) []metastore.Outcome
 	AlterConfigs(ctx context.Context, alterations []metastore.Alteration, validateOnly bool) []metastore.Outcome
 	DeleteTopics(ctx context.Context, ids []uuid.UUID) []error
+	SetReplicas(ctx context.Context, lists []metastore.ReplicaList) error
 	// Made and Deleted find what an earlier attempt of the same request has done, see
 	// metastore.WithRequest.
 	Made(ctx context.Context, name string) (*catalog.Topic, bool)

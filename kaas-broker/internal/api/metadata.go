@@ -11,10 +11,11 @@ package api
 // Deviations: a topic that the request creates is answered when its partitions are served, not with
 // UNKNOWN_TOPIC_OR_PARTITION; if it cannot be created the answer says why (Kafka:
 // UNKNOWN_TOPIC_OR_PARTITION for ever, also for a name that collides). Replicas and ISR are the
-// leader. A topic without name and id is INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR). A request
-// of v10 or v11 by topic id, or without a name, is refused (INVALID_REQUEST for its topics, as
-// Kafka does) but lists the brokers. Up to v8 a partition with LEADER_NOT_AVAILABLE names a living
-// broker as its leader (Kafka: -1); see metadataRetriesWithoutLeader.
+// leader and brokers that can take over, not copies; see replicas.go. A topic without name and id is
+// INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR). A request of v10 or v11 by topic id, or without a
+// name, is refused (INVALID_REQUEST for its topics, as Kafka does) but lists the brokers. Up to v8 a
+// partition with LEADER_NOT_AVAILABLE names a living broker as its leader (Kafka: -1); see
+// metadataRetriesWithoutLeader.
 
 import (
 	"context"
@@ -201,12 +202,7 @@ func (c *metadataCall) topic(topic *catalog.Topic) kmsg.MetadataResponseTopic {
 		if told.code == kerr.LeaderNotAvailable.Code && c.request.Version < metadataRetriesWithoutLeader {
 			partition.Leader = c.brokers.likelyLeader(told)
 		}
-		partition.Replicas = told.replicas
-		if told.code == 0 {
-			partition.ISR = told.replicas
-		} else {
-			partition.OfflineReplicas = told.replicas
-		}
+		partition.Replicas, partition.ISR, partition.OfflineReplicas = told.replicas, told.isr, told.offline
 	}
 	return row
 }

@@ -71,7 +71,7 @@ func TestReassignments(t *testing.T) {
 	}{
 		{"to another broker", 0, []int32{second}, nil, second},
 		{"to a dead one", 0, []int32{dead}, kerr.InvalidReplicaAssignment, 0},
-		{"to two", 0, []int32{second, third}, kerr.InvalidReplicaAssignment, 0},
+		{"to two", 0, []int32{third, second}, nil, third},
 		{"canceled on its way", 1, nil, nil, second},
 		{"canceled between two leaders", 2, nil, kerr.NoReassignmentInProgress, 0},
 		{"canceled where nothing moves", 0, nil, kerr.NoReassignmentInProgress, 0},

@@ -84,7 +84,8 @@ func (f *Follower) Applied() assignment.Version {
 // differ reports whether there is a difference beside the leaders.
 func differ(before, now *assignment.Topic) bool {
 	return before != now &&
-		(before.State != now.State || !maps.Equal(before.Config, now.Config) || !slices.EqualFunc(before.Partitions, now.Partitions, sameHome))
+		(before.State != now.State || !maps.Equal(before.Config, now.Config) || !slices.EqualFunc(before.Partitions, now.Partitions, sameHome) ||
+			before.ReplicationFactor != now.ReplicationFactor || !maps.EqualFunc(before.Replicas, now.Replicas, slices.Equal))
 }
 
 func sameHome(a, b assignment.Partition) bool { return a.Home() == b.Home() && a.Target == b.Target }
@@ -121,6 +122,7 @@ func (f *Follower) topic(t *assignment.Topic) *Topic {
 	homes, targets := homesOf(t)
 	return &Topic{
 		Name: t.Name, ID: t.ID, Partitions: int32(len(t.Partitions)), Homes: homes, Targets: targets,
+		ReplicationFactor: t.ReplicationFactor, Replicas: t.Replicas,
 		Overrides: overrides, Effective: effective, Internal: IsInternal(t.Name),
 	}
 }

@@ -17,6 +17,9 @@ type Topic struct {
 	ID uuid.UUID
 	// Partitions is the number of partitions, numbered from 0.
 	Partitions int32
+	// ReplicationFactor and Replicas are those of assignment.Topic: what clients asked for.
+	ReplicationFactor int32
+	Replicas          map[int32][]int32
 	// Homes are where the partitions lie, by number. nil: on the default volume, and none has moved.
 	Homes []assignment.Home
 	// Targets are the volumes that partitions shall move to, by number. nil: none shall.

@@ -129,6 +129,15 @@ func (a *Access) SetTargets(ctx context.Context, targets []Target) []error {
 	return s.SetTargets(ctx, targets)
 }
 
+// SetReplicas is that of the store, or ErrNoController.
+func (a *Access) SetReplicas(ctx context.Context, lists []ReplicaList) error {
+	s, err := a.await(ctx)
+	if err != nil {
+		return err
+	}
+	return s.SetReplicas(ctx, lists)
+}
+
 // Arrived is that of the store, or ErrNoController.
 func (a *Access) Arrived(ctx context.Context, topic uuid.UUID, partition int32, home assignment.Home) error {
 	s, err := a.await(ctx)

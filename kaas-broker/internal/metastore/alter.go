@@ -15,8 +15,8 @@ import (
 type Growth struct {
 	Topic string
 	Total int32 // how many it shall have; more than now
-	// Leaders name who shall lead each new partition; nil leaves it to the controller.
-	Leaders []int32
+	// Replicas are a manual assignment of the new partitions, as in NewTopic.
+	Replicas [][]int32
 	// binding is the configuration that says which volumes are for the new partitions; nil: the
 	// topic's.
 	binding map[string]string
@@ -139,9 +139,9 @@ func (s *Store) putGrown(draft *assignment.Draft, id uuid.UUID, g Growth, volume
 	next.Partitions = append(next.Partitions, make([]assignment.Partition, g.Total-present)...)
 	settle(next, volumes[len(volumes)-int(g.Total-present):])
 	s.place(draft, next, present)
-	for i, leader := range g.Leaders {
-		if at := int(g.Total) - len(g.Leaders) + i; at >= int(present) {
-			next.Partitions[at].Assigned = leader
+	for i, replicas := range g.Replicas {
+		if at := g.Total - int32(len(g.Replicas)-i); at >= present {
+			s.assign(next, at, replicas)
 		}
 	}
 	draft.Put(next)

@@ -16,8 +16,11 @@ type NewTopic struct {
 	Partitions int32
 	// Config are the topic's overrides by Kafka's dotted names.
 	Config map[string]string
-	// Leaders name who shall lead each partition; nil leaves it to the controller.
-	Leaders []int32
+	// ReplicationFactor is how many replicas clients are shown; 0 is the brokers' default.
+	ReplicationFactor int32
+	// Replicas are a manual assignment, one list for each partition. The first broker of a list shall
+	// lead. nil leaves that to the controller.
+	Replicas [][]int32
 	// Declared is the declaration that asks for the topic; nil for a client's request.
 	Declared *assignment.Declaration
 }
@@ -68,6 +71,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 		for i, n := range topics {
 			if all[i].Err == nil {
 				all[i].Topic = s.preview(n.Name, n.Partitions, n.Config)
+				all[i].Topic.ReplicationFactor = n.ReplicationFactor
 			}
 		}
 		return all
@@ -98,12 +102,12 @@ func (c *checks) newRow(n NewTopic, request string) (*assignment.Topic, error) {
 	}
 	row := &assignment.Topic{
 		Name: n.Name, ID: id, State: assignment.Making, Config: n.Config, Partitions: make([]assignment.Partition, n.Partitions), Request: request,
-		Declared: n.Declared,
+		Declared: n.Declared, ReplicationFactor: n.ReplicationFactor,
 	}
 	settle(row, volumes)
 	c.store.place(c.draft, row, 0)
-	for i, leader := range n.Leaders {
-		row.Partitions[i].Assigned = leader
+	for i, replicas := range n.Replicas {
+		c.store.assign(row, int32(i), replicas)
 	}
 	return row, nil
 }

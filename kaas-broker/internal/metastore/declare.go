@@ -1,6 +1,7 @@
 package metastore
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -57,6 +58,7 @@ func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declara
 			return err
 		}
 		next.Config, next.Declared = config, d
+		next.ReplicationFactor = cmp.Or(d.ReplicationFactor, next.ReplicationFactor)
 		return nil
 	})
 }
@@ -66,7 +68,9 @@ func (s *Store) declareNew(ctx context.Context, topic string, d *assignment.Decl
 	if partitions == 0 {
 		partitions = defaultPartitions
 	}
-	made := s.CreateTopics(ctx, []NewTopic{{Name: topic, Partitions: partitions, Config: maps.Clone(d.Config), Declared: d}}, false)[0]
+	made := s.CreateTopics(ctx, []NewTopic{{
+		Name: topic, Partitions: partitions, ReplicationFactor: d.ReplicationFactor, Config: maps.Clone(d.Config), Declared: d,
+	}}, false)[0]
 	if made.Err != nil {
 		return nil, made.Err
 	}
@@ -156,7 +160,7 @@ func (s *Store) changeDeclared(ctx context.Context, id uuid.UUID, uid string, ch
 func sameRow(a, b *assignment.Topic) bool {
 	return maps.Equal(a.Config, b.Config) && a.Declared != nil && b.Declared != nil &&
 		a.Declared.Name == b.Declared.Name && a.Declared.UID == b.Declared.UID && a.Declared.Partitions == b.Declared.Partitions &&
-		maps.Equal(a.Declared.Config, b.Declared.Config)
+		a.Declared.ReplicationFactor == b.Declared.ReplicationFactor && maps.Equal(a.Declared.Config, b.Declared.Config)
 }
 
 // Undeclare forgets the declaration of a topic, also of a deleted one: its object is gone.

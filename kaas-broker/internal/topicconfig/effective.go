@@ -40,6 +40,9 @@ type Effective struct {
 	ProducerExpiry time.Duration
 	// VerifyTransactions is the broker's transaction.partition.verification.enable.
 	VerifyTransactions bool
+	// MinInSyncReplicas, and the broker's default.replication.factor, only decide how many replicas
+	// clients are shown.
+	MinInSyncReplicas, DefaultReplicationFactor int32
 }
 
 // Resolve computes what holds for a topic with these own values. Values that are not valid are left
@@ -128,6 +131,9 @@ func (r resolver) effective() Effective {
 		DownConversion:       r.value("message.downconversion.enable").Bool(),
 		ProducerExpiry:       r.producerExpiry(),
 		VerifyTransactions:   r.verifyTransactions(),
+
+		MinInSyncReplicas:        int32(r.value("min.insync.replicas").Int64()),
+		DefaultReplicationFactor: r.defaultReplicationFactor(),
 	}
 }
 
@@ -211,6 +217,11 @@ func (r resolver) producerExpiry() time.Duration {
 func (r resolver) verifyTransactions() bool {
 	value, _ := r.broker.Lookup("transaction.partition.verification.enable")
 	return value.Bool()
+}
+
+func (r resolver) defaultReplicationFactor() int32 {
+	value, _ := r.broker.Lookup("default.replication.factor")
+	return int32(value.Int64())
 }
 
 // compression is the codec that a valid compression.type names.

@@ -66,7 +66,7 @@ type KafkaTopicSpec struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000
 	Partitions int32 `json:"partitions,omitempty"`
-	// Accepted so that manifests written for Apache Kafka apply, without effect:
+	// How many brokers clients are shown as replicas. It adds no copies:
 	// kaas keeps one copy of the records, on the shared volume, whose storage has
 	// to protect them.
 	// +kubebuilder:validation:Minimum=1

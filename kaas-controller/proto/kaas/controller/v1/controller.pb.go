@@ -995,16 +995,18 @@ func (x *Endpoint) GetPort() int32 {
 }
 
 type Topic struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
-	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`                                                                                   // as Kafka writes it: 22 characters, URL-safe base64
-	State         string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`                                                                             // making, live, kept or deleting
-	Config        map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // what is set on the topic
-	Partitions    []*Partition           `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
-	Request       string                 `protobuf:"bytes,6,opt,name=request,proto3" json:"request,omitempty"` // the client's request that made it, or deletes it
-	Cleared       *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=cleared,proto3" json:"cleared,omitempty"` // when the last of a deleted topic was gone
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Id                string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`                                                                                   // as Kafka writes it: 22 characters, URL-safe base64
+	State             string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`                                                                             // making, live, kept or deleting
+	Config            map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // what is set on the topic
+	Partitions        []*Partition           `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Request           string                 `protobuf:"bytes,6,opt,name=request,proto3" json:"request,omitempty"`                                                                              // the client's request that made it, or deletes it
+	Cleared           *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=cleared,proto3" json:"cleared,omitempty"`                                                                              // when the last of a deleted topic was gone
+	ReplicationFactor int32                  `protobuf:"varint,8,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`                                // how many replicas clients are shown; 0: the brokers' default
+	Replicas          map[int32]*Replicas    `protobuf:"bytes,9,rep,name=replicas,proto3" json:"replicas,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the lists that administrators gave, by partition
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Topic) Reset() {
@@ -1086,6 +1088,64 @@ func (x *Topic) GetCleared() *timestamppb.Timestamp {
 	return nil
 }
 
+func (x *Topic) GetReplicationFactor() int32 {
+	if x != nil {
+		return x.ReplicationFactor
+	}
+	return 0
+}
+
+func (x *Topic) GetReplicas() map[int32]*Replicas {
+	if x != nil {
+		return x.Replicas
+	}
+	return nil
+}
+
+type Replicas struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Nodes         []int32                `protobuf:"varint,1,rep,packed,name=nodes,proto3" json:"nodes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Replicas) Reset() {
+	*x = Replicas{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Replicas) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Replicas) ProtoMessage() {}
+
+func (x *Replicas) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
+func (*Replicas) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *Replicas) GetNodes() []int32 {
+	if x != nil {
+		return x.Nodes
+	}
+	return nil
+}
+
 type Partition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Volume        string                 `protobuf:"bytes,1,opt,name=volume,proto3" json:"volume,omitempty"`      // that it lies on; empty: the default one
@@ -1100,7 +1160,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1112,7 +1172,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1125,7 +1185,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Partition) GetVolume() string {
@@ -1180,7 +1240,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1192,7 +1252,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1205,7 +1265,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ConfirmRequest) GetNode() int32 {
@@ -1231,7 +1291,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1243,7 +1303,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1256,7 +1316,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ConfirmResponse) GetVersion() *Version {
@@ -1277,7 +1337,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1289,7 +1349,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1302,7 +1362,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *GetTopicRequest) GetNode() int32 {
@@ -1335,7 +1395,7 @@ type GetTopicResponse struct {
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1347,7 +1407,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1360,7 +1420,7 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
@@ -1378,7 +1438,7 @@ type DescribeClusterRequest struct {
 
 func (x *DescribeClusterRequest) Reset() {
 	*x = DescribeClusterRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1450,7 @@ func (x *DescribeClusterRequest) String() string {
 func (*DescribeClusterRequest) ProtoMessage() {}
 
 func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1463,7 @@ func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterRequest.ProtoReflect.Descriptor instead.
 func (*DescribeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
 }
 
 type DescribeClusterResponse struct {
@@ -1423,7 +1483,7 @@ type DescribeClusterResponse struct {
 
 func (x *DescribeClusterResponse) Reset() {
 	*x = DescribeClusterResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1495,7 @@ func (x *DescribeClusterResponse) String() string {
 func (*DescribeClusterResponse) ProtoMessage() {}
 
 func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1508,7 @@ func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterResponse.ProtoReflect.Descriptor instead.
 func (*DescribeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *DescribeClusterResponse) GetClusterId() string {
@@ -1522,7 +1582,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1594,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1607,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
 }
 
 type ListBrokersResponse struct {
@@ -1559,7 +1619,7 @@ type ListBrokersResponse struct {
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1571,7 +1631,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1584,7 +1644,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -1602,7 +1662,7 @@ type GetAssignmentRequest struct {
 
 func (x *GetAssignmentRequest) Reset() {
 	*x = GetAssignmentRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1614,7 +1674,7 @@ func (x *GetAssignmentRequest) String() string {
 func (*GetAssignmentRequest) ProtoMessage() {}
 
 func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1627,7 +1687,7 @@ func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentRequest.ProtoReflect.Descriptor instead.
 func (*GetAssignmentRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
 }
 
 type GetAssignmentResponse struct {
@@ -1639,7 +1699,7 @@ type GetAssignmentResponse struct {
 
 func (x *GetAssignmentResponse) Reset() {
 	*x = GetAssignmentResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1651,7 +1711,7 @@ func (x *GetAssignmentResponse) String() string {
 func (*GetAssignmentResponse) ProtoMessage() {}
 
 func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1664,7 +1724,7 @@ func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentResponse.ProtoReflect.Descriptor instead.
 func (*GetAssignmentResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *GetAssignmentResponse) GetAssignment() *Assignment {
@@ -1686,7 +1746,7 @@ type GetPartitionRequest struct {
 
 func (x *GetPartitionRequest) Reset() {
 	*x = GetPartitionRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1698,7 +1758,7 @@ func (x *GetPartitionRequest) String() string {
 func (*GetPartitionRequest) ProtoMessage() {}
 
 func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1711,7 +1771,7 @@ func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionRequest.ProtoReflect.Descriptor instead.
 func (*GetPartitionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetPartitionRequest) GetTopic() string {
@@ -1746,7 +1806,7 @@ type GetPartitionResponse struct {
 
 func (x *GetPartitionResponse) Reset() {
 	*x = GetPartitionResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1758,7 +1818,7 @@ func (x *GetPartitionResponse) String() string {
 func (*GetPartitionResponse) ProtoMessage() {}
 
 func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1771,7 +1831,7 @@ func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionResponse.ProtoReflect.Descriptor instead.
 func (*GetPartitionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetPartitionResponse) GetPartition() *Partition {
@@ -1808,7 +1868,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1820,7 +1880,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1833,7 +1893,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Move) GetTime() *timestamppb.Timestamp {
@@ -1949,7 +2009,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
-	"\x04port\x18\x03 \x01(\x05R\x04port\"\xca\x02\n" +
+	"\x04port\x18\x03 \x01(\x05R\x04port\"\x99\x04\n" +
 	"\x05Topic\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x0e\n" +
 	"\x02id\x18\x02 \x01(\tR\x02id\x12\x14\n" +
@@ -1959,10 +2019,17 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"partitions\x18\x05 \x03(\v2\x1d.kaas.controller.v1.PartitionR\n" +
 	"partitions\x12\x18\n" +
 	"\arequest\x18\x06 \x01(\tR\arequest\x124\n" +
-	"\acleared\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\acleared\x1a9\n" +
+	"\acleared\x18\a \x01(\v2\x1a.google.protobuf.TimestampR\acleared\x12-\n" +
+	"\x12replication_factor\x18\b \x01(\x05R\x11replicationFactor\x12C\n" +
+	"\breplicas\x18\t \x03(\v2'.kaas.controller.v1.Topic.ReplicasEntryR\breplicas\x1a9\n" +
 	"\vConfigEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x99\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\x1aY\n" +
+	"\rReplicasEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x05R\x03key\x122\n" +
+	"\x05value\x18\x02 \x01(\v2\x1c.kaas.controller.v1.ReplicasR\x05value:\x028\x01\" \n" +
+	"\bReplicas\x12\x14\n" +
+	"\x05nodes\x18\x01 \x03(\x05R\x05nodes\"\x99\x01\n" +
 	"\tPartition\x12\x16\n" +
 	"\x06volume\x18\x01 \x01(\tR\x06volume\x12\x1a\n" +
 	"\bassigned\x18\x02 \x01(\x05R\bassigned\x12\x16\n" +
@@ -2039,7 +2106,7 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 29)
+var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 31)
 var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
 	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
@@ -2055,22 +2122,24 @@ var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*Broker)(nil),                  // 11: kaas.controller.v1.Broker
 	(*Endpoint)(nil),                // 12: kaas.controller.v1.Endpoint
 	(*Topic)(nil),                   // 13: kaas.controller.v1.Topic
-	(*Partition)(nil),               // 14: kaas.controller.v1.Partition
-	(*ConfirmRequest)(nil),          // 15: kaas.controller.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),         // 16: kaas.controller.v1.ConfirmResponse
-	(*GetTopicRequest)(nil),         // 17: kaas.controller.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),        // 18: kaas.controller.v1.GetTopicResponse
-	(*DescribeClusterRequest)(nil),  // 19: kaas.controller.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 20: kaas.controller.v1.DescribeClusterResponse
-	(*ListBrokersRequest)(nil),      // 21: kaas.controller.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),     // 22: kaas.controller.v1.ListBrokersResponse
-	(*GetAssignmentRequest)(nil),    // 23: kaas.controller.v1.GetAssignmentRequest
-	(*GetAssignmentResponse)(nil),   // 24: kaas.controller.v1.GetAssignmentResponse
-	(*GetPartitionRequest)(nil),     // 25: kaas.controller.v1.GetPartitionRequest
-	(*GetPartitionResponse)(nil),    // 26: kaas.controller.v1.GetPartitionResponse
-	(*Move)(nil),                    // 27: kaas.controller.v1.Move
-	nil,                             // 28: kaas.controller.v1.Topic.ConfigEntry
-	(*timestamppb.Timestamp)(nil),   // 29: google.protobuf.Timestamp
+	(*Replicas)(nil),                // 14: kaas.controller.v1.Replicas
+	(*Partition)(nil),               // 15: kaas.controller.v1.Partition
+	(*ConfirmRequest)(nil),          // 16: kaas.controller.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),         // 17: kaas.controller.v1.ConfirmResponse
+	(*GetTopicRequest)(nil),         // 18: kaas.controller.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),        // 19: kaas.controller.v1.GetTopicResponse
+	(*DescribeClusterRequest)(nil),  // 20: kaas.controller.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 21: kaas.controller.v1.DescribeClusterResponse
+	(*ListBrokersRequest)(nil),      // 22: kaas.controller.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),     // 23: kaas.controller.v1.ListBrokersResponse
+	(*GetAssignmentRequest)(nil),    // 24: kaas.controller.v1.GetAssignmentRequest
+	(*GetAssignmentResponse)(nil),   // 25: kaas.controller.v1.GetAssignmentResponse
+	(*GetPartitionRequest)(nil),     // 26: kaas.controller.v1.GetPartitionRequest
+	(*GetPartitionResponse)(nil),    // 27: kaas.controller.v1.GetPartitionResponse
+	(*Move)(nil),                    // 28: kaas.controller.v1.Move
+	nil,                             // 29: kaas.controller.v1.Topic.ConfigEntry
+	nil,                             // 30: kaas.controller.v1.Topic.ReplicasEntry
+	(*timestamppb.Timestamp)(nil),   // 31: google.protobuf.Timestamp
 }
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	2,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
@@ -2084,7 +2153,7 @@ var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	5,  // 8: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
 	6,  // 9: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
 	11, // 10: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
-	14, // 11: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
+	15, // 11: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
 	13, // 12: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
 	6,  // 13: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
 	6,  // 14: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
@@ -2093,38 +2162,40 @@ var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	13, // 17: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
 	6,  // 18: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
 	11, // 19: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
-	14, // 20: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
+	15, // 20: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
 	12, // 21: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
-	28, // 22: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
-	14, // 23: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
-	29, // 24: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
-	6,  // 25: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
-	13, // 26: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
-	6,  // 27: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
-	11, // 28: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
-	7,  // 29: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	14, // 30: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
-	27, // 31: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
-	29, // 32: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
-	0,  // 33: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
-	15, // 34: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
-	17, // 35: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
-	19, // 36: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
-	21, // 37: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
-	23, // 38: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
-	25, // 39: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
-	1,  // 40: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
-	16, // 41: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
-	18, // 42: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
-	20, // 43: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
-	22, // 44: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
-	24, // 45: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
-	26, // 46: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
-	40, // [40:47] is the sub-list for method output_type
-	33, // [33:40] is the sub-list for method input_type
-	33, // [33:33] is the sub-list for extension type_name
-	33, // [33:33] is the sub-list for extension extendee
-	0,  // [0:33] is the sub-list for field type_name
+	29, // 22: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
+	15, // 23: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
+	31, // 24: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
+	30, // 25: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
+	6,  // 26: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
+	13, // 27: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
+	6,  // 28: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
+	11, // 29: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
+	7,  // 30: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	15, // 31: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
+	28, // 32: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
+	31, // 33: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
+	14, // 34: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
+	0,  // 35: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
+	16, // 36: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
+	18, // 37: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
+	20, // 38: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
+	22, // 39: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
+	24, // 40: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
+	26, // 41: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
+	1,  // 42: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
+	17, // 43: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
+	19, // 44: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
+	21, // 45: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
+	23, // 46: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
+	25, // 47: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
+	27, // 48: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
+	42, // [42:49] is the sub-list for method output_type
+	35, // [35:42] is the sub-list for method input_type
+	35, // [35:35] is the sub-list for extension type_name
+	35, // [35:35] is the sub-list for extension extendee
+	0,  // [0:35] is the sub-list for field type_name
 }
 
 func init() { file_kaas_controller_v1_controller_proto_init() }
@@ -2147,7 +2218,7 @@ func file_kaas_controller_v1_controller_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_controller_v1_controller_proto_rawDesc), len(file_kaas_controller_v1_controller_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   29,
+			NumMessages:   31,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
