@@ -1,28 +1,13 @@
 package batch
 
-import (
-	"bytes"
-	"encoding/binary"
+import "encoding/binary"
 
-	"github.com/klauspost/compress/zstd"
-)
-
-const (
-	gzipMagic    = "\x1f\x8b\x08" // with the one method that there is
-	gzipOverhead = 10 + 8         // header and trailer
-)
-
-// checkStructure refuses records that no reader gets through, as far as that shows without decoding
-// them: a log that holds such a batch stops every consumer in front of it. Uncompressed records
-// have to fill the batch, and compressed ones to begin as their codec does. Kafka decodes all of
-// them and also finds damage inside a record or a compressed stream.
+// checkStructure refuses uncompressed records that do not fill their batch: a log that holds such a
+// batch stops every consumer in front of it. Kafka decodes all records and also finds damage inside
+// one.
 func checkStructure(batch Batch) error {
-	records, codec := batch.records(), batch.Compression()
-	switch {
-	case codec == None && !fillExactly(records, batch.Count()):
+	if records := batch.records(); batch.Compression() == None && !fillExactly(records, batch.Count()) {
 		return reject(ErrInvalidRecord, "the lengths of %d records do not add up to %d bytes", batch.Count(), len(records))
-	case codec != None && !beginsAs(codec, records):
-		return reject(ErrInvalidRecord, "the records are not compressed with %v", codec)
 	}
 	return nil
 }
@@ -75,22 +60,4 @@ func recordLength(b []byte, word uint32) (size, width int) {
 		return int(length), len(b) - len(rest)
 	}
 	return int(zigzag>>1) ^ -int(zigzag&1), width
-}
-
-// beginsAs reports whether the bytes have the header of a codec.
-func beginsAs(codec Compression, records []byte) bool {
-	switch codec {
-	case Gzip:
-		return len(records) > gzipOverhead && bytes.HasPrefix(records, []byte(gzipMagic))
-	case Snappy:
-		_, ok := snappySize(records)
-		return ok
-	case Lz4:
-		at, ok := lz4ChecksumAt(records)
-		return ok && records[at] == lz4HeaderChecksum(records[len(lz4Magic):at])
-	case Zstd:
-		return new(zstd.Header).Decode(records) == nil
-	default:
-		return false
-	}
 }

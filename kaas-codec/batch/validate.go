@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 )
@@ -18,7 +19,7 @@ const definedBits = compressionMask | appendTimeBit | transactionalBit | control
 // a maximum timestamp that the producer left unset, for another codec and for the formats v0 and
 // v1; each is counted in t at its site. What a decode brings to light (a wrong maximum timestamp,
 // offsets that do not count up) is put right as Kafka does. Records that nobody had to decode fill
-// their batch or, when compressed, begin as their codec does; more is not known of them.
+// their batch or, when compressed, are framed as their codec requires; no more is known of them.
 //
 // Validate may change attributes, maximum timestamp and CRC of the argument in place. It does not
 // stamp the append time: the log does when it knows it.
@@ -66,9 +67,14 @@ func validateBatch(records []byte, r Rules, t *Tripwires) (Batch, error) {
 	}
 	clearForeignBits(batch, r)
 	if site, decode := decodeSite(batch, r); decode {
-		return validateRecords(batch, r, t, site)
+		// Our decoders read more than those of some consumers, so the framing counts here too.
+		valid, err := validateRecords(batch, r, t, site)
+		if err = cmp.Or(err, checkFraming(batch)); err != nil {
+			return nil, err
+		}
+		return valid, nil
 	}
-	if err := checkStructure(batch); err != nil {
+	if err := cmp.Or(checkStructure(batch), checkFraming(batch)); err != nil {
 		return nil, err
 	}
 	return batch, nil

@@ -81,6 +81,7 @@ func structureCases(t testing.TB) []validation {
 	counted := func(count int32) []byte { return edited(good, set32(57, count), set32(23, count-1)) }
 	padded := append(bytes.Clone(good[batch.HeaderSize:]), 0, 0, 0, 0, 0, 0, 0, 0)
 	raw := s2.EncodeSnappy(nil, []byte{12, 0, 0, 0, 1, 1, 0})
+	flagged := func(codec batch.Compression) []byte { return withPayload(t, codec, 3, good[batch.HeaderSize:]) }
 	cut := func(codec batch.Compression) []byte {
 		whole := build(t, codec, 3)
 		return withPayload(t, codec, 3, whole[batch.HeaderSize:batch.HeaderSize+3])
@@ -116,6 +117,10 @@ func structureCases(t testing.TB) []validation {
 		{"no snappy", coded(batch.Snappy, strings.Repeat("\xff", 99)), nil, batch.ErrInvalidRecord, 0},
 		{"no lz4", coded(batch.Lz4, strings.Repeat("x", 99)), nil, batch.ErrInvalidRecord, 0},
 		{"no zstd", coded(batch.Zstd, strings.Repeat("x", 99)), nil, batch.ErrInvalidRecord, 0},
+		{"plain records, gzip", flagged(batch.Gzip), nil, batch.ErrInvalidRecord, 0},
+		{"plain records, snappy", flagged(batch.Snappy), nil, batch.ErrInvalidRecord, 0},
+		{"plain records, lz4", flagged(batch.Lz4), nil, batch.ErrInvalidRecord, 0},
+		{"plain records, zstd", flagged(batch.Zstd), nil, batch.ErrInvalidRecord, 0},
 		{"raw snappy", withPayload(t, batch.Snappy, 1, raw), nil, nil, 0},
 		{"zstd behind a skippable frame", withPayload(t, batch.Zstd, 1, append([]byte("\x5a\x2a\x4d\x18\x01\x00\x00\x00x"), build(t, batch.Zstd, 1)[batch.HeaderSize:]...)), nil, nil, 0},
 		{"cut in the header, gzip", cut(batch.Gzip), nil, batch.ErrInvalidRecord, 0},
