@@ -8,7 +8,8 @@ package api
 // which a partition already lies ends a move that has not finished.
 //
 // Deviations: topics of every name can be moved, where Kafka refuses those with more than about 210
-// characters. A volume that takes no further partitions is refused with INVALID_REQUEST.
+// characters. A volume that takes no further partitions is refused with INVALID_REQUEST. A
+// directory may also be named as it is configured, where Kafka takes only its absolute path.
 
 import (
 	"cmp"
@@ -96,7 +97,9 @@ func relocations(request *kmsg.AlterReplicaLogDirsRequest) []*relocation {
 // in Kafka.
 func (h *Handlers) checkRelocation(snapshot *catalog.Snapshot, one *relocation) (volume string, err error) {
 	members := h.Volumes.Members()
-	i := slices.IndexFunc(members, func(member config.Volume) bool { return pathOf(member) == one.dir })
+	i := slices.IndexFunc(members, func(member config.Volume) bool {
+		return one.dir == h.pathOf(member) || one.dir != "" && one.dir == member.Path
+	})
 	if i < 0 {
 		return "", kerr.LogDirNotFound
 	}

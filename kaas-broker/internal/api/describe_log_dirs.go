@@ -2,9 +2,9 @@ package api
 
 // DescribeLogDirs, key 35, v0-v4 (KIP-113, KIP-827).
 //
-// Each volume is a log directory, under the path that this broker has for it, with the room of its
-// file system. A volume that cannot be used has KAFKA_STORAGE_ERROR and no partitions. Unknown
-// partitions are left out.
+// Each volume is a log directory, under the absolute path that this broker has for it, with the room
+// of its file system. A volume that cannot be used has KAFKA_STORAGE_ERROR and no partitions.
+// Unknown partitions are left out.
 //
 // All brokers have the same volumes. Tools ask each broker and add up what they hear (kafka-ui), or
 // count what the leader says (AKHQ, kafka-reassign-partitions.sh). So each partition is in the

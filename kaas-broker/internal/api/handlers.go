@@ -2,6 +2,7 @@ package api
 
 import (
 	"context"
+	"os"
 	"sync/atomic"
 	"time"
 
@@ -121,6 +122,7 @@ type Deps struct {
 type Handlers struct {
 	Deps
 
+	workDir  string // that relative paths of volumes begin at
 	sessions *fetchsession.Cache
 	decodes  decodeSlots
 	timers   timers
@@ -151,8 +153,10 @@ func New(d Deps) *Handlers {
 	if d.Now == nil {
 		d.Now = time.Now
 	}
+	workDir, _ := os.Getwd() // without one, a relative path is told as it is
 	return &Handlers{
 		Deps:     d,
+		workDir:  workDir,
 		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
 		decodes:  newDecodeSlots(),
 	}

@@ -1,7 +1,7 @@
 package api
 
 import (
-	"cmp"
+	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -29,8 +29,17 @@ type Moves interface {
 // memoryDir is what clients are told when topics are in no directory.
 const memoryDir = "memory"
 
-// pathOf is a volume as clients name it.
-func pathOf(v config.Volume) string { return cmp.Or(v.Path, memoryDir) }
+// pathOf is a volume as clients name it: by its absolute path, as in Kafka.
+func (h *Handlers) pathOf(v config.Volume) string {
+	switch {
+	case v.Path == "":
+		return memoryDir
+	case filepath.IsAbs(v.Path):
+		return filepath.Clean(v.Path)
+	default:
+		return filepath.Join(h.workDir, v.Path)
+	}
+}
 
 // logDirs are the directories of an answer.
 type logDirs struct {
@@ -44,7 +53,7 @@ func (h *Handlers) logDirs() *logDirs {
 	for i, member := range members {
 		row := &dirs.rows[i]
 		row.Default()
-		row.Dir = pathOf(member)
+		row.Dir = h.pathOf(member)
 		volume, err := h.Volumes.Volume(member.Name)
 		if err != nil {
 			row.ErrorCode = codeOf(err)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -25,9 +26,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// poolOf has the bench's volume at the path /data, and others at /vols/NAME.
-func poolOf(data *storage.Volume, others map[string]*storage.Volume) *volumes.Pool {
-	members := []config.Volume{{Name: assignment.DefaultVolume, Path: "/data"}}
+// poolOf has the bench's volume at a path, and others at /vols/NAME.
+func poolOf(path string, data *storage.Volume, others map[string]*storage.Volume) *volumes.Pool {
+	members := []config.Volume{{Name: assignment.DefaultVolume, Path: path}}
 	open := map[string]*storage.Volume{assignment.DefaultVolume: data}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
 		members = append(members, config.Volume{Name: name, Path: "/vols/" + name, Reserved: true})
@@ -269,4 +270,18 @@ func TestLogDirsOfAHungVolume(t *testing.T) {
 		synctest.Wait()
 		expectDirs(t, b, "/data error 0 room true", "/vols/bulk error 0 room true t-0:0")
 	})
+}
+
+func TestLogDirsAreAbsolute(t *testing.T) {
+	work := t.TempDir()
+	t.Chdir(work)
+	want := filepath.Join(work, "data")
+	for _, configured := range []string{"data", "./data/", "other/../data", want + "/"} {
+		b := newBench(t, func(s *setup) { s.dataDir = configured })
+		b.topic("t", 1)
+		expectDirs(t, b, want+" error 0 room true t-0:0")
+		for dir, code := range map[string]*kerr.Error{want: nil, configured: nil, work: kerr.LogDirNotFound, "": kerr.LogDirNotFound} {
+			expectCode(t, "a move to "+dir, ask[*kmsg.AlterReplicaLogDirsResponse](b, relocateRequest(dir, "t", 0)).Topics[0].Partitions[0].ErrorCode, code)
+		}
+	}
 }

@@ -103,13 +103,14 @@ type setup struct {
 	policies func(api.Policies) api.Policies
 	// volumes are beside the default one, by their names; nil: it is away.
 	volumes map[string]*storage.Volume
+	dataDir string // the path of the default one
 	moves   api.Moves
 	targets api.Targets // nil: those of the bench
 }
 
 func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	t.Helper()
-	s := setup{fs: vfs.NewMem(256 << 20), office: &desk{}, config: config.Config{
+	s := setup{fs: vfs.NewMem(256 << 20), office: &desk{}, dataDir: "/data", config: config.Config{
 		Topics: config.Topics{AutoCreate: true, Partitions: 2},
 		Fetch:  config.Fetch{MaxBytes: 50 << 20, SessionSlots: 4},
 		Values: config.Values{},
@@ -125,7 +126,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	must(t, err)
 	b.engine, err = storage.NewEngine(storage.Options{Tripwires: b.tripwires, RetentionInterval: -1})
 	must(t, err)
-	pool := poolOf(b.volume, s.volumes)
+	pool := poolOf(s.dataDir, b.volume, s.volumes)
 	owned := ownership.Options{Engine: b.engine, Volumes: pool, Catalog: b.catalog}
 	if s.groups != nil {
 		owned.Slots = b.slots(cluster)
