@@ -320,7 +320,7 @@ func (m *member) watchClients(ctx context.Context) error {
 	tick := time.NewTicker(sightPause)
 	defer tick.Stop()
 	renewal := time.Now()
-	var checked session.Controller
+	var checked reachCheck
 	for {
 		select {
 		case <-ctx.Done():

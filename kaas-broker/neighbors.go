@@ -69,33 +69,56 @@ func (m *member) reach(ctx context.Context, node int32, address string) error {
 
 // Reach connects back to a broker that has joined this one.
 func (s peerService) Reach(ctx context.Context, node int32, address string) (problem string, err error) {
-	if err := s.reach(ctx, node, address); err != nil {
-		s.broker.log.Warn().Err(err).Int32("broker", node).Str("address", address).
-			Msg("a broker of this cluster cannot be reached; its --peer-listener must give an address that the others can connect to")
-		return err.Error(), nil
+	err = s.reach(ctx, node, address)
+	if err == nil || ctx.Err() != nil {
+		return "", ctx.Err()
 	}
-	return "", nil
+	problem, message := err.Error(), "a broker of this cluster cannot be reached; its --peer-listener must give an address that the others can connect to"
+	if session.Unanswered(err) {
+		problem, message = noAnswer, "a broker of this cluster does not answer; it may be frozen or overloaded, or a firewall drops the packets"
+	}
+	s.broker.log.Warn().Err(err).Int32("broker", node).Str("address", address).Msg(message)
+	return problem, nil
+}
+
+// noAnswer is the problem that Reach reports for a timeout.
+const noAnswer = "no answer in time"
+
+// reachAttempts is how many timeouts in a row it takes to blame the network: this broker or the
+// controller may have been frozen during one.
+const reachAttempts = 3
+
+// reachCheck is how far checkReach has come with one controller.
+type reachCheck struct {
+	controller session.Controller
+	timeouts   int
+	done       bool
 }
 
 // checkReach has each new controller connect to this broker. Others must reach it to get partitions
 // from it, and to join it when it is controller.
-func (m *member) checkReach(ctx context.Context, checked session.Controller) session.Controller {
+func (m *member) checkReach(ctx context.Context, check reachCheck) reachCheck {
 	controller, known := m.controller()
-	if !known || controller == checked || !m.session.InSession() {
-		return checked
+	if known && controller != check.controller {
+		check = reachCheck{controller: controller, done: controller.Node == m.broker.config.BrokerID}
 	}
-	if controller.Node == m.broker.config.BrokerID {
-		return controller
+	if !known || check.done || !m.session.InSession() {
+		return check
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*reachTimeout)
 	defer cancel()
 	problem, err := m.at(controller.Address).Reach(ctx, m.broker.config.BrokerID, m.address)
 	if err != nil {
-		return checked // the controller has other troubles
+		return check // the controller has other troubles
 	}
-	if problem != "" {
+	if problem == noAnswer {
+		if check.timeouts++; check.timeouts < reachAttempts {
+			return check
+		}
+	}
+	if check.done = true; problem != "" {
 		m.broker.log.Warn().Str("address", m.address).Int32("asked", controller.Node).Str("problem", problem).
 			Msg("other brokers cannot reach this one; --peer-listener HOST:PORT must give an address that they can connect to")
 	}
-	return controller
+	return check
 }

@@ -2,6 +2,7 @@ package session
 
 import (
 	"errors"
+	"net"
 
 	"connectrpc.com/connect"
 
@@ -19,6 +20,16 @@ var (
 	errOutdated    = errors.New("a controller that was replaced has answered")
 	errMessage     = errors.New("message cannot be understood")
 )
+
+// Unanswered reports whether a call to another broker failed for lack of any answer. Unlike a
+// refusal or an unknown host, that is no sign of a wrong address: a frozen broker looks the same.
+func Unanswered(err error) bool {
+	if lookup := (*net.DNSError)(nil); errors.As(err, &lookup) {
+		return false
+	}
+	var timeout net.Error
+	return errors.Is(err, errSilent) || errors.As(err, &timeout) && timeout.Timeout()
+}
 
 // meanings are the errors of the office that travel, and the codes that they travel as. None of
 // these codes is given by connect itself.

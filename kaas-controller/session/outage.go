@@ -43,7 +43,10 @@ func (o *outage) lasts(controller Controller, err error) {
 		return
 	}
 	advice := "that must be reachable at the address that its --peer-listener gives"
-	if onlyItsMachine(controller.Address) {
+	switch {
+	case Unanswered(err):
+		advice = "it does not answer: it may be frozen or overloaded, or a firewall drops the packets"
+	case onlyItsMachine(controller.Address):
 		advice = "only brokers on the same machine reach its address: if there are several, start each with --advertised-listeners"
 	}
 	o.logger.Warn().Err(err).Int32("controller", controller.Node).Str("address", controller.Address).

@@ -1,7 +1,9 @@
 package session_test
 
 import (
+	"context"
 	"encoding/json"
+	"net"
 	"slices"
 	"strings"
 	"testing"
@@ -61,6 +63,32 @@ func TestControllerThatGivesALoopbackAddress(t *testing.T) {
 			end()
 			if got := messages(t, log.String()); len(got) != 1 || !strings.Contains(got[0], want) {
 				t.Errorf("with the controller at %s: %q, want advice about %s", address, got, want)
+			}
+		})
+	}
+}
+
+// A frozen controller accepts connections and never answers. Its address is right.
+func TestFrozenControllerGetsNoAdviceAboutAddresses(t *testing.T) {
+	for _, address := range []string{"127.0.0.1:9094", "10.0.0.1:9094"} {
+		synctest.Test(t, func(t *testing.T) {
+			network := memnet.New()
+			c, stop := serve(t, network, 1, 1)
+			stop()
+			b := newBroker(t, network, c)
+			b.controller.Address = address
+			b.options.Dial = func(context.Context, string, string) (net.Conn, error) {
+				near, far := net.Pipe()
+				t.Cleanup(func() { _ = far.Close() })
+				return near, nil
+			}
+			var log strings.Builder
+			b.options.Logger = zerolog.New(&log)
+			end := start(t, session.NewClient(b.options).Run)
+			time.Sleep(20 * time.Second)
+			end()
+			if got := messages(t, log.String()); len(got) != 1 || !strings.Contains(got[0], "frozen") || strings.Contains(got[0], "--") {
+				t.Errorf("with the controller at %s: %q", address, got)
 			}
 		})
 	}
