@@ -18,7 +18,13 @@
 //     http/protobuf. Without them the port decides: 4317 is grpc, 4318 is http/protobuf. For other
 //     ports, metrics go by http/protobuf and traces by grpc.
 //   - KAAS_METRIC_EXPORT_INTERVAL: the time between two pushes of metrics, 30s by default.
-//   - OTEL_TRACES_SAMPLER_ARG: the share of traces that is kept, 0.1 by default.
+//     Without it, OTEL_METRIC_EXPORT_INTERVAL gives that in milliseconds.
+//   - OTEL_METRICS_EXPORTER, OTEL_TRACES_EXPORTER: otlp, or none to send nothing of that signal.
+//   - OTEL_SDK_DISABLED: true sends nothing at all. The handler for Prometheus still answers.
+//   - OTEL_TRACES_SAMPLER: always_on, always_off or traceidratio, or one of these behind
+//     parentbased_. The default is parentbased_traceidratio.
+//   - OTEL_TRACES_SAMPLER_ARG: the share of traces that a ratio keeps: by default 0.1, or 1 if the
+//     sampler is named.
 //   - OTEL_SERVICE_NAME, OTEL_SERVICE_VERSION, OTEL_RESOURCE_ATTRIBUTES: what the process is
 //     called.
 //

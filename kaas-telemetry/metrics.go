@@ -5,10 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"strconv"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
+	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetrichttp"
 	otelprometheus "go.opentelemetry.io/otel/exporters/prometheus"
@@ -27,12 +29,12 @@ const (
 	maxScrapes = 4
 )
 
-// newMeterProvider makes the provider, which pushes when there is an endpoint, and what answers
-// Prometheus.
+// newMeterProvider makes the provider, which pushes when it may and there is an endpoint, and what
+// answers Prometheus.
 func newMeterProvider(
-	ctx context.Context, of *resource.Resource, traced bool, failures *complaints,
+	ctx context.Context, of *resource.Resource, push, traced bool, failures *complaints,
 ) (*metric.MeterProvider, http.Handler, error) {
-	interval, err := exportInterval()
+	interval, err := exportInterval(failures.log)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -48,9 +50,11 @@ func newMeterProvider(
 	if !traced { // an exemplar is the trace of a value
 		options = append(options, metric.WithExemplarFilter(exemplar.AlwaysOffFilter))
 	}
-	exporter, err := newMetricExporter(ctx)
-	if err != nil {
-		return nil, nil, err
+	var exporter metric.Exporter
+	if push {
+		if exporter, err = newMetricExporter(ctx); err != nil {
+			return nil, nil, err
+		}
 	}
 	if exporter != nil {
 		pushed := metric.NewPeriodicReader(metricExporter{exporter, failures}, metric.WithInterval(interval))
@@ -78,16 +82,29 @@ func newMetricExporter(ctx context.Context) (metric.Exporter, error) {
 	}
 }
 
-func exportInterval() (time.Duration, error) {
+func exportInterval(log zerolog.Logger) (time.Duration, error) {
 	text := os.Getenv(intervalVariable)
 	if text == "" {
-		return defaultInterval, nil
+		return standardInterval(log), nil
 	}
 	interval, err := time.ParseDuration(text)
 	if err != nil || interval <= 0 {
 		return 0, fmt.Errorf("%s is %q: write seconds or minutes, such as 30s", intervalVariable, text)
 	}
 	return interval, nil
+}
+
+// standardInterval reads OpenTelemetry's own variable, which is in milliseconds.
+func standardInterval(log zerolog.Logger) time.Duration {
+	const name = "OTEL_METRIC_EXPORT_INTERVAL"
+	text := keyword(name)
+	if millis, err := strconv.ParseInt(text, 10, 32); err == nil && millis > 0 {
+		return time.Duration(millis) * time.Millisecond
+	}
+	if text != "" {
+		warnOfValue(log, name, text, "write milliseconds, such as 30000")
+	}
+	return defaultInterval
 }
 
 // aggregation gives histograms bounds for seconds, from a write to a fast disk to the longest

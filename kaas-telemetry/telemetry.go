@@ -42,10 +42,14 @@ func New(ctx context.Context, o Options) (*Telemetry, error) {
 		return nil, err
 	}
 	t := &Telemetry{other: newComplaints(o.Logger, "telemetry")}
-	if t.traces, err = newTracerProvider(ctx, resource, newComplaints(o.Logger, "traces")); err != nil {
-		return nil, fmt.Errorf("export traces: %w", err)
+	enabled := !sdkDisabled(o.Logger)
+	if enabled && traces.byOTLP(o.Logger) {
+		if t.traces, err = newTracerProvider(ctx, resource, newComplaints(o.Logger, "traces")); err != nil {
+			return nil, fmt.Errorf("export traces: %w", err)
+		}
 	}
-	t.metrics, t.handler, err = newMeterProvider(ctx, resource, t.traces != nil, newComplaints(o.Logger, "metrics"))
+	push := enabled && metrics.byOTLP(o.Logger)
+	t.metrics, t.handler, err = newMeterProvider(ctx, resource, push, t.traces != nil, newComplaints(o.Logger, "metrics"))
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("export metrics: %w", err), t.Close())
 	}

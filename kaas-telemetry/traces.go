@@ -2,9 +2,6 @@ package telemetry
 
 import (
 	"context"
-	"fmt"
-	"os"
-	"strconv"
 
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace"
 	"go.opentelemetry.io/otel/exporters/otlp/otlptrace/otlptracegrpc"
@@ -13,18 +10,13 @@ import (
 	"go.opentelemetry.io/otel/sdk/trace"
 )
 
-const (
-	ratioVariable = "OTEL_TRACES_SAMPLER_ARG"
-	defaultRatio  = 0.1
-)
-
 // newTracerProvider returns nil when there is no endpoint.
 func newTracerProvider(ctx context.Context, of *resource.Resource, failures *complaints) (*trace.TracerProvider, error) {
 	client, err := newTraceClient()
 	if err != nil || client == nil {
 		return nil, err
 	}
-	ratio, err := samplingRatio()
+	sampler, err := newSampler(failures.log)
 	if err != nil {
 		return nil, err
 	}
@@ -33,7 +25,7 @@ func newTracerProvider(ctx context.Context, of *resource.Resource, failures *com
 		return nil, err
 	}
 	return trace.NewTracerProvider(
-		trace.WithResource(of), trace.WithSampler(trace.ParentBased(trace.TraceIDRatioBased(ratio))),
+		trace.WithResource(of), trace.WithSampler(sampler),
 		trace.WithBatcher(traceExporter{exporter, failures}),
 	), nil
 }
@@ -50,19 +42,6 @@ func newTraceClient() (otlptrace.Client, error) {
 	default:
 		return nil, nil //nolint:nilnil // no client is an answer
 	}
-}
-
-// samplingRatio is the share of traces that is kept.
-func samplingRatio() (float64, error) {
-	text := os.Getenv(ratioVariable)
-	if text == "" {
-		return defaultRatio, nil
-	}
-	ratio, err := strconv.ParseFloat(text, 64)
-	if err != nil || !(ratio >= 0 && ratio <= 1) { // NaN is no ratio either
-		return 0, fmt.Errorf("%s is %q: write a share between 0 and 1, such as 0.1", ratioVariable, text)
-	}
-	return ratio, nil
 }
 
 // traceExporter tells the log of failures, at its own pace.
