@@ -30,6 +30,9 @@ func runUsers(args, environ []string, stdin io.Reader, stdout, stderr io.Writer)
 		fmt.Fprintf(stderr, "kaas users: %v; see kaas users --help\n", err)
 		return exitUsage
 	}
+	for _, warning := range users.Warnings(f.rules) {
+		fmt.Fprintln(stderr, "kaas users: warning:", warning)
+	}
 	var result usersResult
 	switch f.verb {
 	case verbAdd, verbPassword:

@@ -97,3 +97,12 @@ func TestFirstUser(t *testing.T) {
 	_, said = call(t, server, exitFailed, "", "users", "list", "--command-config", file)
 	mention(t, "without the right", said, []string{"only administrators may do this", "--data-dir", "CLUSTER_AUTHORIZATION_FAILED"})
 }
+
+func TestUsersWarnsOfAStarWithinAName(t *testing.T) {
+	server := brokertest.Start(t, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
+		brokertest.Config("super.users", "User:ANONYMOUS")).Addr()
+	_, stderr := call(t, server, exitOK, "", "users", "add", "ada", "--allow", "read,write topic *-orders")
+	mention(t, "standard error", stderr, []string{`warning: the literal name "*-orders" matches no topic`})
+	stdout, _ := call(t, server, exitOK, "", "users", "list")
+	mention(t, "standard output", stdout, []string{`allow read topic "*-orders" (literal)`})
+}

@@ -81,6 +81,25 @@ func TestResourceSaysWhatToChange(t *testing.T) {
 	})
 }
 
+func TestStarInALiteralName(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		spec := reads("secret-*")
+		spec.Authorization.ACLs[0].Type = "deny"
+		c.apply("ada", spec)
+		const want = `spec.authorization.acls[0]: the literal name "secret-*" matches no topic, so the ACL denies nothing`
+		if got := c.condition("ada", "Warning"); !strings.HasPrefix(got, "True NoEffect") || !strings.Contains(got, want) || !c.api.Told("NoEffect", want) {
+			t.Errorf("the condition or the event is missing: %s", got)
+		}
+		c.api.Edit("ada", func(o *v1alpha1.KafkaUser) {
+			o.Spec.Authorization.ACLs[0].Resource = v1alpha1.ACLResource{Type: "topic", Name: "secret-", PatternType: "prefix"}
+		})
+		c.settle()
+		if got := c.condition("ada", "Warning"); strings.Contains(got, "acls[0]") {
+			t.Errorf("with a prefix: %s", got)
+		}
+	})
+}
+
 // Only a deletion that the controller saw takes rights away.
 func TestLostResourceTakesNothing(t *testing.T) {
 	for name, happens := range map[string]func(c *cluster){

@@ -100,6 +100,10 @@ func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became out
 	if became.reason == reasonRefused { // the operator writes the events for its own reasons
 		r.source.Tell(ctx, o, corev1.EventTypeWarning, became.reason, became.message)
 	}
+	before := meta.FindStatusCondition(o.Status.Conditions, conditionWarning)
+	if text := aclWarning(o); text != "" && (before == nil || !strings.Contains(before.Message, text)) {
+		r.source.Tell(ctx, o, corev1.EventTypeWarning, reasonNoEffect, text)
+	}
 	return r.view.Update(changed)
 }
 
@@ -116,6 +120,9 @@ func (r *reconciler) warning(o *v1alpha1.KafkaUser) string {
 	if o.Spec.Authorization != nil && !r.term.HasRules() {
 		texts = append(texts, "spec.authorization has no effect: the brokers go by no rules, so that everybody may do everything. "+
 			"Set authorization.type=simple in the chart.")
+	}
+	if text := aclWarning(o); text != "" {
+		texts = append(texts, text)
 	}
 	return strings.Join(texts, " ")
 }

@@ -31,6 +31,8 @@ type UserChange struct {
 	Quotas []Setting `json:"quotas,omitempty"`
 	// Notes tell what the manifest cannot do.
 	Notes []string `json:"notes,omitempty"`
+	// Warnings name ACLs that probably do not match what they are meant to.
+	Warnings []string `json:"warnings,omitempty"`
 	// Errors are why the user cannot be what the manifest says.
 	Errors []string `json:"errors,omitempty"`
 
@@ -46,7 +48,7 @@ const userPrincipal = "User:"
 func lookAtUsers(ctx context.Context, cluster kmsg.Requestor, manifests []manifest.User) []UserChange {
 	changes := make([]UserChange, 0, len(manifests))
 	for _, m := range manifests {
-		c := UserChange{Principal: m.Principal, Place: m.Place, Action: None}
+		c := UserChange{Principal: m.Principal, Place: m.Place, Action: None, Warnings: users.Warnings(m.Rules)}
 		if name, is := strings.CutPrefix(m.Principal, userPrincipal); is && m.Principal != auth.Everybody {
 			c.name = name
 		}
@@ -163,5 +165,6 @@ func (c *UserChange) print(table io.Writer) {
 		printRow(table, "  "+s.Key, s.String())
 	}
 	printEach(table, "note", c.Notes)
+	printEach(table, "warning", c.Warnings)
 	printEach(table, "error", c.Errors)
 }

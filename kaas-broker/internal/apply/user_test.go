@@ -55,3 +55,14 @@ func TestRunWithoutAuthorizer(t *testing.T) {
 	}
 	expect(t, broker, user("ada", ""), false, "User:ada unchanged")
 }
+
+func TestStarInALiteralName(t *testing.T) {
+	broker := ruled(t)
+	literal := user("ada", "authorization: {type: simple, acls: [{resource: {type: topic, name: secret-*}, operations: [Read], type: deny}]}")
+	const warning = `warning the literal name "secret-*" matches no topic, so the ACL denies nothing: ` +
+		`for all names that begin with "secret-", use the pattern type prefix without the star`
+	expect(t, broker, literal, false, "User:ada changed", `new rule deny read topic "secret-*" (literal)`, warning)
+	expect(t, broker, literal, false, "User:ada unchanged", warning)
+	prefix := strings.Replace(literal, "secret-*", "secret-, patternType: prefix", 1)
+	expect(t, broker, prefix, false, "User:ada changed", "new rule deny read topic secret-*", `rule removed deny read topic "secret-*" (literal)`)
+}

@@ -2,6 +2,7 @@ package users
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -51,19 +52,41 @@ func pattern(name string) (string, auth.PatternType) {
 }
 
 // Text is a rule as people read it: "allow read topic orders-*". What is allowed reads as
-// ParseGrant takes it.
+// ParseGrant takes it, unless the name has a star of its own.
 func Text(r auth.Rule) string {
 	text := word(r.Permission) + " " + word(r.Operation) + " " + word(r.Resource)
 	if r.Resource != auth.Cluster {
-		text += " " + r.Name
-		if r.Pattern == auth.Prefixed {
-			text += auth.Wildcard
-		}
+		text += " " + patternText(r)
 	}
 	if r.Host != auth.Wildcard {
 		text += " from " + r.Host
 	}
 	return text
+}
+
+// patternText spells the pattern type out where a star in the name would pass for a wildcard.
+func patternText(r auth.Rule) string {
+	switch {
+	case r.Pattern == auth.Literal && r.Name == auth.Wildcard:
+		return r.Name
+	case strings.Contains(r.Name, auth.Wildcard):
+		return fmt.Sprintf("%q (%s)", r.Name, word(r.Pattern))
+	case r.Pattern == auth.Prefixed:
+		return r.Name + auth.Wildcard
+	}
+	return r.Name
+}
+
+// Warnings are those of the rules, each once.
+func Warnings(rules []auth.Rule) []string {
+	var all []string
+	for _, rule := range rules {
+		if warning := rule.Warning(); warning != "" {
+			all = append(all, warning)
+		}
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 func word(value fmt.Stringer) string {

@@ -11,6 +11,8 @@ func TestParseGrant(t *testing.T) {
 	for text, want := range map[string]string{
 		"read topic orders":           "allow read topic orders",
 		"read,Write  TOPIC orders-*":  "allow read topic orders-*, allow write topic orders-*",
+		"read topic *-a":              `allow read topic "*-a" (literal)`,
+		"read topic a**":              `allow read topic "a*" (prefixed)`,
 		"all topic *":                 "allow all topic *",
 		"describe-configs topic a":    "allow describe-configs topic a",
 		"write transactional-id shop": "allow write transactional-id shop",
