@@ -32,7 +32,7 @@ type gauges struct {
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
-	oldestTransaction, throttled                      metric.Float64Observable
+	oldestTransaction, throttled, aclsAge             metric.Float64Observable
 }
 
 // showGauges registers them until close is called.
@@ -106,8 +106,10 @@ func (g *gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		metric.WithDescription("Time since the oldest transaction that has not ended was begun; 0 without one."))
 	throttled, failed := meter.Float64ObservableCounter("kaas.quota.throttle", metric.WithUnit("s"),
 		metric.WithDescription("Time for which clients were held back, by quota and by the user and client id that it is for."))
-	g.oldestTransaction, g.throttled = age, throttled
-	return append(all, age, throttled), errors.Join(append(errs, err, failed)...)
+	aclsAge, noACLsAge := meter.Float64ObservableGauge("kaas.acls.age", metric.WithUnit("s"),
+		metric.WithDescription("Time since this broker last knew that its ACLs and users were current."))
+	g.oldestTransaction, g.throttled, g.aclsAge = age, throttled, aclsAge
+	return append(all, age, throttled, aclsAge), errors.Join(append(errs, err, failed, noACLsAge)...)
 }
 
 // attributes makes the option for an observation.
@@ -120,6 +122,7 @@ func (g *gauges) observe(_ context.Context, o metric.Observer) error {
 	g.observeCounts(o, g.partitions, health.Counts)
 	g.observeCounts(o, g.slots, health.Slots)
 	o.ObserveInt64(g.stalled, oneIf(health.Stalled))
+	o.ObserveFloat64(g.aclsAge, g.broker.policyAge().Seconds())
 	controller := g.broker.isController()
 	o.ObserveInt64(g.controller, oneIf(controller))
 	if controller {

@@ -144,12 +144,16 @@ func (m *member) compose() {
 // readDecisions reads what the last controller has decided, for a broker without a session. Users
 // can log in before clients are served.
 func (b *Broker) readDecisions() (*assignment.Assignment, error) {
-	root := b.stores.cluster.Root()
+	root, began := b.stores.cluster.Root(), time.Now()
 	a, err := assignment.Read(root)
 	if err != nil {
 		return nil, err
 	}
-	return a, b.policies.read(root, a.Policy)
+	if err := b.policies.read(root, a.Policy); err != nil {
+		return nil, err
+	}
+	b.policies.readAt.Store(&began)
+	return a, nil
 }
 
 // run runs a task until the member leaves. An error ends the broker.

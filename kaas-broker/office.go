@@ -63,7 +63,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	store := metastore.New(m.metadata(ledger, desk))
 	b.topics.Set(store)
 	defer b.topics.Set(nil)
-	b.policies.set(&policyOffice{ledger: decided, applied: func(ctx context.Context) error { return desk.Applied(ctx, ledger.Current().Version) }})
+	b.policies.set(&policyOffice{ledger: decided, applied: func(ctx context.Context) error { return desk.Propagated(ctx, ledger.Current().Version) }})
 	defer b.policies.set(nil)
 	defer m.server.Open(desk, ledger.Current, decided.Current)()
 	m.desk.Store(desk)

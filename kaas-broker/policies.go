@@ -20,8 +20,6 @@ const (
 	// changePatience is how long a change of the policy is tried: requests for one have no time of
 	// their own, and clients wait so long by default (request.timeout.ms).
 	changePatience = 30 * time.Second
-	// spreadPatience is how long an answer waits for other brokers to apply a change that is made.
-	spreadPatience = 5 * time.Second
 )
 
 // policies are what administrators have decided about users and brokers: the newest that this
@@ -32,6 +30,8 @@ type policies struct {
 	// always is.
 	inOffice func() bool
 	current  atomic.Pointer[policy.Policy]
+	// readAt is when the last successful look at the cluster directory began; nil before the first.
+	readAt atomic.Pointer[time.Time]
 
 	applying  sync.Mutex // held while a policy is applied
 	followers []func(*policy.Policy)
@@ -46,8 +46,8 @@ var _ api.Policies = (*policies)(nil)
 // policyOffice changes the policy in one epoch of the controller.
 type policyOffice struct {
 	ledger *policy.Ledger
-	// applied waits until all living brokers have applied the newest policy. nil: there are no
-	// others.
+	// applied waits some seconds for all brokers to apply the newest policy, or else returns
+	// office.ErrUnconfirmed. nil: there are no others.
 	applied func(ctx context.Context) error
 }
 
@@ -104,7 +104,7 @@ func (p *policies) read(root vfs.Dir, named assignment.Version) error {
 }
 
 // Change implements api.Policies. Other errors than those of edit: metastore.ErrNoController, and
-// those of policy.Ledger.
+// those of policy.Ledger. With office.ErrUnconfirmed the change is made.
 func (p *policies) Change(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
 	ctx, cancel := context.WithTimeout(ctx, changePatience)
 	defer cancel()
@@ -116,10 +116,7 @@ func (p *policies) Change(ctx context.Context, edit func(next *policy.Policy) er
 	if err != nil || office.applied == nil {
 		return made, err
 	}
-	spreading, cancel := context.WithTimeout(ctx, spreadPatience)
-	defer cancel()
-	_ = office.applied(spreading) // it is changed all the same
-	return made, nil
+	return made, office.applied(ctx)
 }
 
 // await waits for an epoch of this broker that is about to begin: its first one, or the next after a

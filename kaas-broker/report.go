@@ -78,6 +78,8 @@ func (b *Broker) Report() health.Report {
 	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))
 	}
+	age := b.policyAge()
+	r.ACLsAgeMs, r.Problems = age.Milliseconds(), append(r.Problems, policyProblems(age)...)
 	for _, p := range b.topics.Problems() {
 		r.Problems = append(r.Problems, p.String())
 	}

@@ -3,8 +3,10 @@ package broker
 import (
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -54,6 +56,10 @@ func (t *Term) writePolicy(ctx context.Context, edits []*policyEdit) {
 		}
 		return nil
 	})
+	if errors.Is(err, office.ErrUnconfirmed) {
+		t.broker.log.Warn().Err(err).Msg("a declared user has not reached every broker")
+		err = nil // it is stored, and a repeat would change nothing
+	}
 	for _, edit := range edits {
 		edit.result <- cmp.Or(err, edit.refusal)
 	}

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"github.com/spf13/pflag"
-	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
@@ -43,7 +43,7 @@ func runUsers(args, environ []string, stdin io.Reader, stdout, stderr io.Writer)
 		result, err = f.ask(f.list)
 	}
 	if err == nil {
-		err = result.show(&f, stdout)
+		err = cmp.Or(result.show(&f, stdout), result.unconfirmed)
 	}
 	if err != nil {
 		fmt.Fprintln(stderr, "kaas users:", err)
@@ -53,7 +53,7 @@ func runUsers(args, environ []string, stdin io.Reader, stdout, stderr io.Writer)
 }
 
 // ask connects and runs one verb.
-func (f *usersFlags) ask(verb func(ctx context.Context, cluster *kgo.Client) (usersResult, error)) (usersResult, error) {
+func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error)) (usersResult, error) {
 	ctx, stop := interruptible()
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
@@ -63,7 +63,10 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster *kgo.Client) (us
 		return usersResult{}, err
 	}
 	defer cluster.Close()
-	return verb(ctx, cluster)
+	steps := &users.Sequence{Cluster: cluster}
+	result, err := verb(ctx, steps)
+	result.unconfirmed = steps.Unconfirmed
+	return result, err
 }
 
 // setPassword is `kaas users add` and `kaas users password`. Whether that is possible is found out
@@ -76,7 +79,7 @@ func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult
 	if err != nil {
 		return usersResult{}, err
 	}
-	return f.ask(func(ctx context.Context, cluster *kgo.Client) (usersResult, error) {
+	return f.ask(func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
 		// Rights first: a user without them could be mistaken for one that is ready.
 		if err := users.AddRules(ctx, cluster, f.rules); err != nil {
 			return usersResult{}, err
@@ -90,7 +93,7 @@ func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult
 }
 
 // checkUser makes sure that nobody gets a new password by accident.
-func (f *usersFlags) checkUser(ctx context.Context, cluster *kgo.Client) (usersResult, error) {
+func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
 	found, err := users.Passwords(ctx, cluster, f.user)
 	switch exists := len(found) > 0; {
 	case err != nil:
@@ -105,7 +108,7 @@ func (f *usersFlags) checkUser(ctx context.Context, cluster *kgo.Client) (usersR
 
 // remove ends a user's login first, so that no connection begins between the two steps. Rules go,
 // too: the next user of that name shall not inherit them.
-func (f *usersFlags) remove(ctx context.Context, cluster *kgo.Client) (usersResult, error) {
+func (f *usersFlags) remove(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
 	removed, err := users.RemovePassword(ctx, cluster, f.user)
 	if err != nil {
 		return usersResult{}, err
@@ -123,7 +126,7 @@ func (f *usersFlags) remove(ctx context.Context, cluster *kgo.Client) (usersResu
 	return usersResult{Users: []userResult{{Name: f.user, Rules: texts(rules)}}}, nil
 }
 
-func (f *usersFlags) list(ctx context.Context, cluster *kgo.Client) (usersResult, error) {
+func (f *usersFlags) list(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
 	found, err := users.Passwords(ctx, cluster)
 	if err != nil {
 		return usersResult{}, err

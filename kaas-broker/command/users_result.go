@@ -17,6 +17,8 @@ type usersResult struct {
 
 	password auth.Secret // of a user who can log in now
 	unruled  bool        // the brokers go by no rules
+	// unconfirmed says that the change is stored, and which brokers may not have it yet.
+	unconfirmed error
 }
 
 type userResult struct {

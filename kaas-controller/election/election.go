@@ -77,6 +77,7 @@ type Election struct {
 	able       time.Time      // when the last quick renewal of this broker's sign was done
 	streak     int            // quick renewals in a row
 	steady     time.Time      // able, when streak was last at least steadyStreak
+	readAt     time.Time      // when the last successful reading of the directory began
 	lives      lives
 	watchers   map[*watcher]struct{}
 }
@@ -147,6 +148,13 @@ func (e *Election) Controller() (Controller, bool) {
 	return e.controller, e.shown
 }
 
+// LastRead returns when Controller was last known to be up to date; zero before the first reading.
+func (e *Election) LastRead() time.Time {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.readAt
+}
+
 // InOffice returns the epoch at which this broker is controller, as far as it knows. This is what a
 // broker answers who is asked by Options.Ask.
 func (e *Election) InOffice() (storage.Epoch, bool) {
@@ -186,6 +194,7 @@ func (e *Election) publish(v view) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	e.lives.note(v)
+	e.readAt = v.began
 	now := Controller{Epoch: v.controller.epoch, Node: v.controller.node, Incarnation: v.controller.incarnation, Address: v.controller.detail}
 	if v.shown == e.shown && now == e.controller {
 		return

@@ -24,6 +24,8 @@ type broker struct {
 
 	silent bool // it was not heard for some time
 	cut    bool // and yet it lives
+
+	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 }
 
 func (b *broker) inSession() bool { return b.session != nil && !b.left }
@@ -97,6 +99,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
 			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
 		b.State, b.why = state, why
+		o.suspect(b, now)
 		o.changed = true
 		o.advance()
 		o.desk.evenAt = now.Add(calm)

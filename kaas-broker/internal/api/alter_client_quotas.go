@@ -9,6 +9,8 @@ package api
 // Deviations: of an entity that a request names twice nothing is changed (Kafka: what it is named
 // with first). The name of a host is no address. What is no number is no limit, and "<default>" no
 // name.
+// A change that is stored, but that some broker has not confirmed, is answered with
+// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
 
 import (
 	"cmp"

@@ -10,11 +10,14 @@ package api
 // DUPLICATE_RESOURCE, with ZooKeeper it does the same as we do). An empty salt, and a password
 // whose length is not that of the mechanism's hash, are UNACCEPTABLE_CREDENTIAL (Kafka takes most
 // of them, and every login fails).
+// A change that is stored, but that some broker has not confirmed, is answered with
+// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
 
 import (
 	"bytes"
 	"cmp"
 	"context"
+	"errors"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,6 +25,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -145,10 +149,10 @@ func (h *Handlers) alterCredentials(ctx context.Context, changes []credentialCha
 		}
 		return nil
 	})
-	if err != nil {
+	if err != nil && !errors.Is(err, office.ErrUnconfirmed) {
 		return nil, err
 	}
-	return found, nil
+	return found, err
 }
 
 func (c *credentialChange) apply(users map[string]map[string]auth.Verifier) {

@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -140,7 +141,8 @@ func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validat
 	}
 	ctx, end := context.WithTimeout(ctx, alterPatience)
 	defer end()
-	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) {
+	// Like those of topics, settings are answered once they are durable: they keep nobody out.
+	if _, err := h.Policies.Change(ctx, edit); err != nil && !errors.Is(err, errNothingNew) && !errors.Is(err, office.ErrUnconfirmed) {
 		for _, a := range planned {
 			if a.err == nil {
 				a.err = err

@@ -8,6 +8,8 @@ package api
 // Deviations: what Kafka answers with UNKNOWN_SERVER_ERROR for all rows (the operation ANY, the
 // pattern MATCH) is INVALID_REQUEST for its own. A host that is neither an address nor a network is
 // refused; in Kafka the rule is made, and matches nobody.
+// A change that is stored, but that some broker has not confirmed, is answered with
+// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
 
 import (
 	"cmp"

@@ -6,6 +6,8 @@ package api
 // change. v0 knows literal patterns only, and deletes no others.
 //
 // Deviations: one request lists 100,000 rules at most (Kafka: 10,000).
+// A change that is stored, but that some broker has not confirmed, is answered with
+// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
 
 import (
 	"cmp"

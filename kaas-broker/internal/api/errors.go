@@ -79,6 +79,7 @@ var codes = [...]struct {
 	{policy.ErrTooLarge, kerr.PolicyViolation},
 	{scram.ErrMechanism, kerr.UnsupportedSaslMechanism},
 	{scram.ErrUnacceptable, kerr.UnacceptableCredential},
+	{office.ErrUnconfirmed, kerr.RequestTimedOut},
 	{office.ErrEnded, kerr.NotController},
 	{assignment.ErrUncertain, kerr.RequestTimedOut},
 	{assignment.ErrEnded, kerr.KafkaStorageError},

@@ -55,7 +55,8 @@ type Policies interface {
 	Current() *policy.Policy
 	// Change runs edit on a copy and returns when the result is durable. An error of edit is
 	// returned as it is and changes nothing; edit must not keep the copy. Only the controller can
-	// do it: the rows that call Change are passed on to it.
+	// do it: the rows that call Change are passed on to it. office.ErrUnconfirmed: the result is
+	// durable, but some broker may not work by it yet.
 	Change(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error)
 }
 

@@ -38,7 +38,7 @@ func (r *Result) end() string {
 	switch {
 	case r.OK() && r.DryRun:
 		return "dry run: nothing was changed"
-	case r.OK():
+	case r.OK(), r.begun && !r.refused(): // all is stored, though a broker may not have confirmed it
 		return ""
 	case r.begun:
 		return "not everything was changed: mend what is wrong, and the same command does the rest"

@@ -7,6 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/users"
 )
 
 // Options say what to apply and where.
@@ -69,8 +70,9 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 		c := &r.Topics[i]
 		c.Done = c.Action != None && len(c.Errors) == 0
 	}
+	steps := &users.Sequence{Cluster: client}
 	for i := range r.Users {
-		r.Users[i].carryOut(ctx, client)
+		r.Users[i].carryOut(ctx, steps)
 	}
-	return nil
+	return steps.Unconfirmed
 }

@@ -38,6 +38,9 @@ type Report struct {
 	AssignmentVersion *int64 `json:"assignment_version"`
 	AssignmentAgeMs   *int64 `json:"assignment_age_ms"`
 
+	// ACLsAgeMs is how long ago the broker last knew that its ACLs and users were current.
+	ACLsAgeMs int64 `json:"acls_age_ms"`
+
 	Topics               int               `json:"topics"`
 	PartitionsAssigned   int               `json:"partitions_assigned"`
 	PartitionsLed        int               `json:"partitions_led"`

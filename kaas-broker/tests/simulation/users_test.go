@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // firstIterations is the least that brokers take for a password.
@@ -82,7 +85,11 @@ func (u *users) send() (code int16, err error) {
 	if err != nil {
 		return 0, err
 	}
-	return response.(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0].ErrorCode, nil
+	row := response.(*kmsg.AlterUserSCRAMCredentialsResponse).Results[0]
+	if row.ErrorMessage != nil && strings.HasPrefix(*row.ErrorMessage, office.ErrUnconfirmed.Error()) {
+		return 0, nil // it is stored, so all brokers must come to show it
+	}
+	return row.ErrorCode, nil
 }
 
 // look compares what a broker shows with what is known, and reports whether it shows the newest.

@@ -50,6 +50,12 @@ groups:
         annotations:
           summary: 'Brokers that are gone: {{ $value }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbrokergone
+      - alert: KaasACLsStale
+        expr: kaas_acls_age_seconds > 30
+        labels: {severity: critical}
+        annotations:
+          summary: 'A broker has not refreshed its ACLs and users for {{ $value | humanizeDuration }}'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasaclsstale
       - alert: KaasStorageStalled
         expr: kaas_storage_stalled > 0
         for: 1m

@@ -12,6 +12,7 @@ tests:
       - {series: 'kaas_coordinator_slots{job="kaas", namespace="kafka", pod="kaas-0", state="led"}', values: '16x600'}
       - {series: 'kaas_coordinator_slots{job="kaas", namespace="kafka", pod="kaas-0", state="failed"}', values: '0x600'}
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x600'}
+      - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x600'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x600'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
       - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
@@ -44,6 +45,7 @@ tests:
       - {series: 'kaas_cluster_partitions_leaderless{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 3x100'}
       - {series: 'kaas_coordinator_slots{job="kaas", namespace="kafka", pod="kaas-0", state="failed"}', values: '0x420 1x100'}
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x420 1x100'}
+      - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x420 60+60x100'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="bulk"}', values: '0x420 1x100'}
@@ -72,6 +74,7 @@ tests:
           - {labels: '{alertname="KaasPartitionsWithoutLeader"}', value: 1}
           - {labels: '{alertname="KaasCoordinatorSlotsNotServed"}', value: 1}
           - {labels: '{alertname="KaasBrokerGone"}', value: 1}
+          - {labels: '{alertname="KaasACLsStale"}', value: 1}
           - {labels: '{alertname="KaasStorageStalled"}', value: 1}
           - {labels: '{alertname="KaasVolumeFull"}', value: 1}
           - {labels: '{alertname="KaasVolumeAway"}', value: 1}

@@ -1,0 +1,89 @@
+package office
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// ErrUnconfirmed means that a broker may still work by an older version. Its text reaches clients,
+// whose tools recognize it.
+var ErrUnconfirmed = errors.New("the change is stored, but not every broker has confirmed it")
+
+const (
+	// confirmTimeout is how long Propagated waits for a broker.
+	confirmTimeout = 5 * time.Second
+	// suspectFor is how long a fenced broker is expected to confirm changes, unless it is known to
+	// have stopped. It may only be cut off, and still serve clients. There has to be a bound, because
+	// a machine that has lost its power looks the same.
+	suspectFor = time.Minute
+)
+
+// Propagated is Applied for changes that take access away: it also asks for the confirmation of
+// brokers without a session, and of those that were fenced within the last minute and may still run.
+// It waits five seconds at most. Any error wraps ErrUnconfirmed and names the brokers.
+func (o *Office) Propagated(ctx context.Context, version assignment.Version) error {
+	ctx, cancel := context.WithTimeout(ctx, confirmTimeout)
+	defer cancel()
+	stopped := map[string]bool{} // by peer address, for those that were probed
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	for {
+		o.mu.Lock()
+		late, progress := o.unconfirmed(version), o.progress
+		o.mu.Unlock()
+		var nodes []int32
+		hope := false
+		for _, b := range late {
+			if _, probed := stopped[b.Peer]; !probed && !b.leads() {
+				stopped[b.Peer] = o.hasStopped(ctx, b.Peer)
+			}
+			if !stopped[b.Peer] {
+				nodes, hope = append(nodes, b.ID), hope || time.Since(b.heard) < confirmTimeout
+			}
+		}
+		if len(nodes) == 0 {
+			return nil
+		}
+		if !hope || ctx.Err() != nil || o.hasEnded() {
+			return fmt.Errorf("%w: brokers %v may go by the former state until they reach the controller or the cluster directory", ErrUnconfirmed, nodes)
+		}
+		select {
+		case <-progress:
+		case <-tick.C:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// unconfirmed returns copies of the brokers that may run without a version, in order.
+func (o *Office) unconfirmed(version assignment.Version) []broker {
+	var late []broker
+	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
+		b := o.brokers[id]
+		if (b.leads() || time.Now().Before(b.suspectUntil)) && b.said.Applied.Compare(version) < 0 {
+			late = append(late, *b)
+		}
+	}
+	return late
+}
+
+// suspect notes, when a broker's state changes, how long it may run on unseen.
+func (o *Office) suspect(b *broker, now time.Time) {
+	b.suspectUntil = now.Add(suspectFor)
+	// It has shut down if it closed its session while draining, or has removed its heartbeat.
+	if !b.silent && b.left && b.said.Draining || b.silent && o.desk.signs.pulse(b.ID) == gone {
+		b.suspectUntil = time.Time{}
+	}
+}
+
+func (o *Office) hasStopped(ctx context.Context, address string) bool {
+	ctx, cancel := context.WithTimeout(ctx, dialTimeout)
+	defer cancel()
+	return o.options.Refuses(ctx, address)
+}
