@@ -39,6 +39,8 @@ type ruled struct {
 	beforeCall func(vfs.Op)
 	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
 	settings   []string                            // further arguments
+	single     bool                                // the only broker runs without a node id
+	overrides  []string                            // settings of all brokers; with any, CreateAcls has its real handler
 	work       sync.WaitGroup
 	nodes      []*node
 }
@@ -64,8 +66,12 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 	for _, other := range cut {
 		r.network.Cut(n.host, other.host)
 	}
-	arguments := []string{
-		"--listeners", "PLAINTEXT://" + ip + ":9092", "--node-id", fmt.Sprint(id), "--health-addr", "off", "--data-dir", "/in-memory",
+	arguments := []string{"--listeners", "PLAINTEXT://" + ip + ":9092", "--health-addr", "off", "--data-dir", "/in-memory"}
+	if !r.single {
+		arguments = append(arguments, "--node-id", fmt.Sprint(id))
+	}
+	for _, override := range r.overrides {
+		arguments = append(arguments, "--override", override)
 	}
 	if r.bulk != nil {
 		arguments = append(arguments, "--log-dirs", "bulk=/bulk")
@@ -105,8 +111,9 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 		r.t.Errorf("broker %d serves clients before it knows their rights", len(r.nodes))
 	}
 	r.nodes = append(r.nodes, n)
-	// As the handler of CreateAcls would.
-	n.member.carriers[createACLs] = n.allow
+	if r.overrides == nil {
+		n.member.carriers[createACLs] = n.allow // as the handler of CreateAcls would
+	}
 	r.work.Go(func() { _ = n.Run(ctx) })
 	return n
 }

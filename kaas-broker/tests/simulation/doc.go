@@ -10,8 +10,9 @@
 // eight days off. Partitions are sent to other volumes, or all that lie on one, and something else
 // goes wrong while they move.
 // Meanwhile two idempotent producers send to a topic, two clients commit offsets of groups, one
-// makes, grows and deletes topics and makes them again, and one gives users new passwords. Package
-// exactlyonce runs transactions and a group that copies over the same [Cluster].
+// makes, grows and deletes topics and makes them again, one gives users new passwords, and one
+// disconnects in the middle of its requests. Package exactlyonce runs transactions and a group that
+// copies over the same [Cluster].
 //
 // The judge is this, while it happens and when all is quiet:
 //
@@ -21,6 +22,7 @@
 //   - A committed offset is never lower than one that anybody was told before.
 //   - A topic that was made is there with its id, its partitions and its records; one that was
 //     deleted is not, and its id never comes back.
+//   - A topic whose client left while it was created or deleted exists, or can be created.
 //   - No broker shows an older password of a user than it has shown before, and a password that was
 //     confirmed is soon shown by all.
 //   - No trouble reaches a producer as an error, and a minute after the last one nobody waits any

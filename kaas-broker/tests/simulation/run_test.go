@@ -64,6 +64,8 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	work.Go(func() { topics.change(working) })
 	users := newUsers(r)
 	work.Go(func() { users.change(working) })
+	leaver := newLeaver(r)
+	work.Go(func() { leaver.change(working) })
 	watching.Go(func() { r.observe(observing) })
 
 	r.cluster.Play(schedule)
@@ -80,6 +82,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	}
 	topics.judge()
 	users.judge()
+	leaver.judge()
 	r.counts.records, r.counts.topics, r.counts.passwords = r.records.count(), topics.made, users.changes
 	r.cluster.Notef("judged")
 	return r

@@ -1,0 +1,172 @@
+package broker
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/memnet"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+// adminChange is a request, and how to see at a broker that it has been carried out.
+type adminChange struct {
+	request kmsg.Request
+	done    func(n *node) bool
+}
+
+// adminChanges has one of each kind, about things of one name. Later ones need earlier ones.
+func adminChanges(name string, at int32) []adminChange {
+	const timeout = 30_000
+	auto := name + "-auto"
+	partitions := func(topic string, want int32) func(*node) bool {
+		return func(n *node) bool {
+			t, known := n.catalog.Snapshot().ByName(topic)
+			return known && t.Partitions == want || !known && want == 0
+		}
+	}
+	retention := func(want string) func(*node) bool {
+		return func(n *node) bool {
+			t, known := n.catalog.Snapshot().ByName(name)
+			return known && t.Overrides["retention.ms"] == want
+		}
+	}
+	hasACL := func(want bool) func(*node) bool {
+		return func(n *node) bool {
+			return slices.ContainsFunc(n.policies.Current().Rules, func(r auth.Rule) bool { return r.Name == name }) == want
+		}
+	}
+	return []adminChange{
+		{&kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: timeout, Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: name, NumPartitions: 1, ReplicationFactor: 1},
+		}}, partitions(name, 1)},
+		{&kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: &auto}}}, partitions(auto, 1)},
+		{&kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: timeout, Topics: []kmsg.CreatePartitionsRequestTopic{{Topic: name, Count: 2}}}, partitions(name, 2)},
+		{&kmsg.AlterConfigsRequest{Version: 2, Resources: []kmsg.AlterConfigsRequestResource{{
+			ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name,
+			Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: new("1000")}},
+		}}}, retention("1000")},
+		{&kmsg.IncrementalAlterConfigsRequest{Version: 1, Resources: []kmsg.IncrementalAlterConfigsRequestResource{
+			{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: new("2000")}}},
+			{ResourceType: kmsg.ConfigResourceTypeClientMetrics, ResourceName: name, Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "interval.ms", Value: new("2000")}}},
+		}}, func(n *node) bool { return retention("2000")(n) && n.policies.Current().Subscriptions[name] != nil }},
+		{&kmsg.AlterPartitionAssignmentsRequest{TimeoutMillis: timeout, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{
+			Topic: name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: 0, Replicas: []int32{at}}, {Partition: 1, Replicas: []int32{at}}},
+		}}}, func(n *node) bool {
+			t, known := n.catalog.Snapshot().ByName(name)
+			return known && len(t.Replicas) == 2 && n.view().Leader(t, 0).Leader == at && n.view().Leader(t, 1).Leader == at
+		}},
+		{&kmsg.AlterReplicaLogDirsRequest{Version: 2, Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
+			Dir: "/bulk", Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: []int32{0, 1}}},
+		}}}, func(n *node) bool {
+			t, known := n.catalog.Snapshot().ByName(name)
+			return known && t.Home(0).Volume == "bulk" && t.Home(1).Volume == "bulk"
+		}},
+		{&kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: name, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:bob", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
+		}}}, hasACL(true)},
+		{&kmsg.DeleteACLsRequest{Version: 3, Filters: []kmsg.DeleteACLsRequestFilter{{
+			ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: &name, ResourcePatternType: kmsg.ACLResourcePatternTypeAny,
+			Operation: kmsg.ACLOperationAny, PermissionType: kmsg.ACLPermissionTypeAny,
+		}}}, hasACL(false)},
+		{&kmsg.AlterUserSCRAMCredentialsRequest{Upsertions: []kmsg.AlterUserSCRAMCredentialsRequestUpsertion{
+			{Name: name, Mechanism: 1, Iterations: 4096, Salt: []byte("salt"), SaltedPassword: make([]byte, 32)},
+		}}, func(n *node) bool { return n.policies.Current().Users[name] != nil }},
+		{&kmsg.AlterClientQuotasRequest{Version: 1, Entries: []kmsg.AlterClientQuotasRequestEntry{{
+			Entity: []kmsg.AlterClientQuotasRequestEntryEntity{{Type: "user", Name: &name}},
+			Ops:    []kmsg.AlterClientQuotasRequestEntryOp{{Key: "producer_byte_rate", Value: 1000}},
+		}}}, func(n *node) bool {
+			return slices.ContainsFunc(n.policies.Current().Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
+		}},
+		{&kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: timeout, TopicNames: []string{name, auto}}, func(n *node) bool {
+			a, err := assignment.Read(n.stores.cluster.Root())
+			uncleared := func(t *assignment.Topic) bool { return t.Cleared.IsZero() }
+			return err == nil && partitions(name, 0)(n) && partitions(auto, 0)(n) && !slices.ContainsFunc(a.Topics(), uncleared)
+		}},
+	}
+}
+
+// send writes a request to a broker and disconnects after some time, without reading.
+func (r *ruled) send(to *node, request kmsg.Request, leaveAfter time.Duration) {
+	r.t.Helper()
+	conn, err := r.network.Host("10.1.0.1").Dial(context.Background(), "tcp", to.Addr("PLAINTEXT").String())
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	defer conn.Close()
+	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+		r.t.Fatal(err)
+	}
+	time.Sleep(leaveAfter)
+}
+
+// As in Kafka, a request that has arrived is carried out whenever its client leaves.
+func TestClientLeavesDuringChange(t *testing.T) {
+	for name, test := range map[string]struct{ brokers, at int }{"a single broker": {1, 0}, "the controller": {2, 0}, "forwarded": {2, 1}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				bulk := fileserver.New(fileserver.Policy{})
+				r := &ruled{
+					t: t, network: memnet.New(), server: fileserver.New(fileserver.Policy{}), single: test.brokers == 1,
+					bulk:      func(node int) vfs.FS { return bulk.Client(fmt.Sprint(node)).Process("broker") },
+					overrides: []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"},
+				}
+				defer time.Sleep(time.Minute) // connections that nobody waits for end, too
+				defer r.end()
+				for range test.brokers {
+					r.start()
+				}
+				time.Sleep(10 * time.Second)
+				at := r.nodes[test.at]
+				// A file operation takes 100 µs, and a write of the assignment several of them.
+				for i, after := range []time.Duration{0, 50, 250, 550, 950, 1550, 2550, 4050, 8050} {
+					for _, change := range adminChanges(fmt.Sprint("name-", i), at.config.BrokerID) {
+						r.send(at, change.request, after*time.Microsecond)
+						time.Sleep(time.Second)
+						for _, n := range r.nodes {
+							if !change.done(n) {
+								t.Fatalf("%T, left after %d µs: not done at broker %d", change.request, after, n.config.BrokerID)
+							}
+						}
+					}
+				}
+			})
+		})
+	}
+}
+
+// The first replica leads, however uneven that is, and the lists reach every broker.
+func TestManualAssignmentStays(t *testing.T) {
+	withThreeBrokers(t, func(t *testing.T, r *ruled) {
+		lists := [][]int32{{2, 1}, {2, 0}, {2, 1}, {2, 0}, {2, 1}, {2, 0}}
+		topic := kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1}
+		growth := kmsg.CreatePartitionsRequestTopic{Topic: "t", Count: int32(len(lists))}
+		for i, list := range lists[:3] {
+			topic.ReplicaAssignment = append(topic.ReplicaAssignment, kmsg.CreateTopicsRequestTopicReplicaAssignment{Partition: int32(i), Replicas: list})
+			growth.Assignment = append(growth.Assignment, kmsg.CreatePartitionsRequestTopicAssignment{Replicas: lists[3+i]})
+		}
+		r.send(r.nodes[1], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{topic}}, time.Second)
+		r.send(r.nodes[0], &kmsg.CreatePartitionsRequest{Version: 3, TimeoutMillis: 5000, Topics: []kmsg.CreatePartitionsRequestTopic{growth}}, time.Second)
+		time.Sleep(time.Minute)
+		for _, n := range r.nodes {
+			made, known := n.catalog.Snapshot().ByName("t")
+			if !known || made.ReplicationFactor != 2 {
+				t.Fatalf("broker %d has %+v", n.config.BrokerID, made)
+			}
+			for i, list := range lists {
+				if leader := n.view().Leader(made, int32(i)).Leader; leader != list[0] || !slices.Equal(made.Replicas[int32(i)], list) {
+					t.Errorf("broker %d: partition %d has leader %d and replicas %v, want %v", n.config.BrokerID, i, leader, made.Replicas[int32(i)], list)
+				}
+			}
+		}
+	})
+}
