@@ -74,7 +74,9 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 				t.Run(test.name, func(t *testing.T) {
 					c := harness.StartClusterOnMounts(t, f.newDirectory(3), defaultOptions())
 					l := startLoad(t, partitions, c.Brokers...)
-					l.expectNoLoss(failOver(t, f, c, l, test.victim(c, t), test.fault))
+					victim := test.victim(c, t)
+					failOver(t, f, l, victim, test.fault)
+					l.expectNoLoss(awaitRecovery(t, f, c, l, victim))
 				})
 			}
 		})
@@ -82,8 +84,8 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 }
 
 // failOver has the other brokers replace a victim, and lets it come back to the requests that its
-// producers sent meanwhile. It returns a healthy broker.
-func failOver(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, victim *harness.Broker, happen fault) *harness.Broker {
+// producers sent meanwhile.
+func failOver(t *testing.T, f *fileSystem, l *load, victim *harness.Broker, happen fault) {
 	t.Helper()
 	began := time.Now()
 	undo := happen(t, f, victim)
@@ -91,6 +93,11 @@ func failOver(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, victim *
 	l.logOutage(began, victim)
 	undo()
 	l.awaitResults(victim)
+}
+
+// awaitRecovery returns a healthy broker when the cluster is stable again.
+func awaitRecovery(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, victim *harness.Broker) *harness.Broker {
+	t.Helper()
 	if f.dropIfDead(mountOf(victim)) {
 		await(t, "the liveness probe of the broker on the evicted mount to fail", func() bool { return !victim.Live(t) })
 		t.Log("the mount was evicted, and its broker fails its liveness probe")
@@ -148,7 +155,10 @@ func TestJuiceFSTrashIsSwitchedOn(t *testing.T) {
 		c := harness.StartClusterOnMounts(t, f.newDirectory(3), options)
 		l := startLoad(t, partitions, c.Brokers...)
 		switchTrashOn(t, f)
-		return l, failOver(t, f, c, l, c.Follower(t), freeze)
+		victim := c.Follower(t)
+		failOver(t, f, l, victim, freeze)
+		victim.Kill(t) // with the weak check it would never give up what it led
+		return l, c.Controller(t)
 	}
 	t.Run("default", func(t *testing.T) {
 		l, b := play(t, defaultOptions())

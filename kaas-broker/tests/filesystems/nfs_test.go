@@ -1,9 +1,9 @@
 package filesystems
 
 import (
-	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -53,42 +53,39 @@ func TestSoftRevalidationOnNFS(t *testing.T) {
 
 // timeOutAfterWrite mounts the old leader's volume through the rig's relay at this port.
 func timeOutAfterWrite(t *testing.T, rig *harness.Rig, options harness.Options, port int) (*load, *harness.Broker) {
+	const late = "late-record"
 	name := fmt.Sprintf("soft%d", port)
 	server := func(script string) string { return rig.Do(t, "exec", "server", "--", "sh", "-c", script) }
-	rig.Do(t, "spawn", "server", name, "--", "relay", fmt.Sprintf(":%d", port), "/tmp/"+name)
+	rig.Do(t, "spawn", "server", name, "--", "relay", fmt.Sprintf(":%d", port), late, "/tmp/"+name)
 	rig.Do(t, "exec", "c3", "--", "sh", "-c", fmt.Sprintf(
 		"umount -l /data; mkdir /%[1]s && agent nfsmount 10.77.0.1:/ /%[1]s vers=4.1,port=%[2]d,softerr,timeo=20,retrans=1,clientaddr=10.77.0.13", name, port))
-	t.Cleanup(func() {
-		// The mount cannot be removed while its relay is gone.
-		rig.Do(t, "crash", "c3")
+	options.Dir = "/" + name + "/" + name
+	options.Flags = []string{"--override", fmt.Sprint("kaas.fsync.max.latency.ms=", timeout.Milliseconds())}
+	old := rig.StartOn(t, 3, options)
+	t.Cleanup(func() { // the mount cannot be removed without its relay
+		old.PowerOff(t)
 		rig.Do(t, "boot", "c3")
 	})
-	options.Dir = "/" + name + "/" + name
-	first := rig.StartOn(t, 3, options)
-	l := newLoad(t, 1, first)
-	producer := &rawProducer{address: first.Bootstrap()}
+	l := newLoad(t, 1, old)
+	producer := &rawProducer{address: old.Bootstrap()}
 	defer producer.close()
 	produce := func(value string) bool {
-		ctx, cancel := context.WithTimeout(t.Context(), timeout)
-		defer cancel()
-		offset, err := producer.produce(ctx, value)
-		t.Logf("%s: offset %d, %v", value, offset, err)
-		l.note(ack{broker: first, offset: offset, value: value})
+		offset, err := producer.produce(t.Context(), value)
+		t.Logf("%s: offset %d, error %v", value, offset, err)
+		l.note(ack{broker: old, offset: offset, value: value})
 		return offset >= 0
 	}
 	attempts := 0
-	await(t, "the first record", func() bool { attempts++; return produce(fmt.Sprint("before the takeover ", attempts)) })
+	await(t, "the first record", func() bool { attempts++; return produce(fmt.Sprint("record ", attempts)) })
+	var inFlight sync.WaitGroup
+	inFlight.Go(func() { produce(late) })
+	await(t, "the relay to hold the write", func() bool { return strings.Contains(server("ls /tmp"), name) })
 
-	server("touch /tmp/" + name) // from now on the old leader cannot notice a takeover
 	options.Dir = "/data/" + name
-	second := rig.StartOn(t, 2, options)
-	l.produceAt(second)
-	l.awaitAcks(time.Time{}, first)
-
-	server("touch /tmp/" + name + ".cut")
-	produce("after the takeover")
-	if found := server("grep -rl 'after the takeover' /srv/data/" + name + " || true"); found == "" {
-		t.Error("the old leader's write did not reach the server, so its claim check was not tested")
-	}
-	return l, second
+	next := rig.StartOn(t, 2, options)
+	l.produceAt(next)
+	l.awaitAcks(time.Time{}, old)
+	server("rm /tmp/" + name)
+	inFlight.Wait()
+	return l, next
 }

@@ -44,7 +44,7 @@ func (p *rawProducer) exchange(value string) (int64, error) {
 	if err != nil {
 		return -1, err
 	}
-	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: 30_000, Topics: []kmsg.ProduceRequestTopic{{
+	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: int32(timeout.Milliseconds()), Topics: []kmsg.ProduceRequestTopic{{
 		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.partition, Records: records}},
 	}}}
 	if _, err := p.conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {

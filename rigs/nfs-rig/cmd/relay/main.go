@@ -1,19 +1,23 @@
 // Command relay runs in the server's machine, between one client and nfsd. It makes a client lose
 // the server at an exact point: after a write, and before the next request for attributes.
 //
-//	relay ADDRESS FLAG
+//	relay ADDRESS TEXT FLAG
 //
-// While the file FLAG exists, requests that only get or set attributes are not answered. While
-// FLAG.cut exists too, the first such request after a WRITE ends the relay, and so the connection.
+// It holds back the first WRITE that contains TEXT, and creates the file FLAG. From then on it drops
+// requests that only get or set attributes. When FLAG is removed it forwards the WRITE, and the next
+// such request ends the relay, and so the connection.
 package main
 
 import (
+	"bytes"
 	"context"
 	"encoding/binary"
 	"io"
 	"log"
 	"net"
 	"os"
+	"sync/atomic"
+	"time"
 )
 
 // Operations of NFS 4.1 (RFC 8881).
@@ -26,8 +30,8 @@ const (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: relay ADDRESS FLAG")
+	if len(os.Args) != 4 {
+		log.Fatal("usage: relay ADDRESS TEXT FLAG")
 	}
 	listener, err := new(net.ListenConfig).Listen(context.Background(), "tcp", os.Args[1])
 	if err != nil {
@@ -38,11 +42,11 @@ func main() {
 		if err != nil {
 			log.Fatal(err)
 		}
-		go func() { log.Print(relay(client, os.Args[2])) }()
+		go func() { log.Print(relay(client, os.Args[2], os.Args[3])) }()
 	}
 }
 
-func relay(client net.Conn, flag string) error {
+func relay(client net.Conn, text, flag string) error {
 	defer client.Close()
 	server, err := dialServer()
 	if err != nil {
@@ -50,17 +54,24 @@ func relay(client net.Conn, flag string) error {
 	}
 	defer server.Close()
 	go func() { _, _ = io.Copy(client, server) }()
-	for written := false; ; {
+	var released atomic.Bool
+	for holding := false; ; {
 		record, err := readRecord(client)
 		if err != nil {
 			return err
 		}
 		switch op := operation(record[4:]); {
-		case op == opWrite && exists(flag+".cut"):
-			written = true
-		case (op == opGetattr || op == opSetattr) && exists(flag):
-			if written {
-				log.Fatal("cut after a write")
+		case op == opWrite && !holding && bytes.Contains(record, []byte(text)):
+			holding = true
+			go func() {
+				awaitRemoval(flag)
+				released.Store(true)
+				_, _ = server.Write(record) // the client notices a failure
+			}()
+			continue
+		case (op == opGetattr || op == opSetattr) && holding:
+			if released.Load() {
+				os.Exit(0)
 			}
 			continue
 		}
@@ -122,7 +133,9 @@ func operation(call []byte) uint32 {
 	return word()
 }
 
-func exists(name string) bool {
-	_, err := os.Stat(name)
-	return err == nil
+// awaitRemoval creates a file, and returns when it is gone.
+func awaitRemoval(name string) {
+	for err := os.WriteFile(name, nil, 0o600); err == nil; _, err = os.Stat(name) {
+		time.Sleep(50 * time.Millisecond)
+	}
 }
