@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
+	"syscall"
 )
 
 // guard checks one repository.
@@ -26,7 +27,7 @@ func main() {
 	flag.StringVar(&g.root, "root", ".", "root of the repository")
 	flag.StringVar(&g.apidiff, "apidiff", "apidiff", "path of apidiff")
 	flag.Parse()
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt)
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	problems, err := g.run(ctx, flag.Arg(0))
 	stop()
 	for _, problem := range problems {
