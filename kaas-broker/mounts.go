@@ -7,6 +7,8 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/rs/zerolog"
+
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -19,8 +21,10 @@ var ErrUnsafeStorage = errors.New("unsafe storage")
 
 // mounts remembers what each volume is mounted on. The zero value is ready to use.
 type mounts struct {
-	mu   sync.Mutex
-	seen map[mountedVolume]vfs.Description
+	mu      sync.Mutex
+	seen    map[mountedVolume]vfs.Description
+	running bool
+	unsent  []zerolog.Logger // choices that are logged when the broker runs
 }
 
 // mountedVolume has the path too, because a volume may have the name of the cluster directory.
@@ -52,9 +56,30 @@ func (m *mounts) admit(o Options, volume, path string, opened vfs.FS) error {
 		log.Warn().Str("reason", unsafe).
 			Msg("file system is unsafe for more than one broker: never start a second one on this directory")
 	default:
-		log.Info().Msg("claim check chosen")
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.unsent = append(m.unsent, log)
+		m.logChoicesLocked()
 	}
 	return nil
+}
+
+// beginLogging lets the chosen checks into the log. A start that fails logs only its error.
+func (m *mounts) beginLogging() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.running = true
+	m.logChoicesLocked()
+}
+
+func (m *mounts) logChoicesLocked() {
+	if !m.running {
+		return
+	}
+	for _, log := range m.unsent {
+		log.Info().Msg("claim check chosen")
+	}
+	m.unsent = nil
 }
 
 func refusal(d vfs.Description) error {

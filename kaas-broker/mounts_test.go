@@ -3,6 +3,7 @@ package broker_test
 import (
 	"bytes"
 	"errors"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -69,15 +70,14 @@ func TestUnsafeStorage(t *testing.T) {
 				t.Fatal(err)
 			}
 			shown := b.Report().FileSystems
-			if err := b.Close(); err != nil {
+			if err := serve(t, b)(); err != nil {
 				t.Fatal(err)
 			}
 			if len(shown) != 1 || shown[0].Type != c.kind || shown[0].ClaimCheck != c.check.String() || (shown[0].Unsafe == "") != (c.level == "info") {
 				t.Errorf("/healthz: %+v", shown)
 			}
-			first, _, _ := strings.Cut(log.String(), "\n")
-			if !strings.Contains(first, `"level":"`+c.level+`"`) || !strings.Contains(first, `"claim_check":"`+c.check.String()+`"`) {
-				t.Errorf("log: %s", first)
+			if !regexp.MustCompile(`"level":"` + c.level + `".*"claim_check":"` + c.check.String()).Match(log.Bytes()) {
+				t.Errorf("log: %s", &log)
 			}
 		})
 	}

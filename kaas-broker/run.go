@@ -21,6 +21,7 @@ const drainTimeout = 25 * time.Second
 // another process took over, else why the broker could not go on. Everything is closed when it
 // returns.
 func (b *Broker) Run(ctx context.Context) error {
+	b.stores.mounts.beginLogging()
 	// The tasks outlive ctx: draining needs them.
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
