@@ -31,7 +31,7 @@ func TestCheckAndSafetyOfMounts(t *testing.T) {
 		{`fuse mfs\043master:9421 rw`, CheckSetxattr, ""},
 		{"9p none rw,trans=fd,rfdno=4,wfdno=4", CheckSetxattr, ""},
 		{"virtiofs kataShared rw", CheckSetxattr, ""},
-		{"lustre 10.0.0.1@tcp:/fs rw", CheckSetxattr, ""},
+		{"gpfs fs1 rw", CheckSetxattr, ""},
 		{"fuse.sshfs s3fs:/home rw", CheckSetxattr, ""},
 		{"cifs //account/share rw,vers=3.1.1,soft", CheckSetxattr, "SMB"},
 		{"smb3 //server/share rw", CheckSetxattr, "SMB"},

@@ -51,7 +51,7 @@ func NewStale(inner FS, check ClaimCheck) *Stale {
 	return s
 }
 
-// Set changes the behaviour, also of the handles that are open.
+// Set changes the behavior, also of the handles that are open.
 func (s *Stale) Set(staleness Staleness) { s.staleness.Store(uint32(staleness)) }
 
 func (s *Stale) is(staleness Staleness) bool { return s.staleness.Load() == uint32(staleness) }
