@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20261225212152-e6fc592cf8c5
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20261225212152-e6fc592cf8c5
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20261225221023-3d57424e86d5
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20261225221023-3d57424e86d5
 	go.opentelemetry.io/otel v1.47.0
 )
 
@@ -18,16 +18,17 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.30.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261225212152-fa93c1b1bd36 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261225212152-fa93c1b1bd36 // indirect
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20261225212152-fa93c1b1bd36 // indirect
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261225212152-fa93c1b1bd36 // indirect
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261225212152-fa93c1b1bd36 // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225212152-fa93c1b1bd36 // indirect
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261225221023-3d57424e86d5 // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261225221023-3d57424e86d5 // indirect
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20261225221023-3d57424e86d5 // indirect
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261225221023-3d57424e86d5 // indirect
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261225221023-3d57424e86d5 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225221023-3d57424e86d5 // indirect
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
 	github.com/munnerz/goautoneg v0.0.0-20191010083416-a7dc8b61c822 // indirect
+	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0 // indirect
 	github.com/pierrec/lz4/v4 v4.1.33 // indirect
 	github.com/prometheus/client_golang v1.24.1 // indirect
 	github.com/prometheus/client_model v0.6.3 // indirect
@@ -38,6 +39,7 @@ require (
 	github.com/spf13/pflag v1.1.0 // indirect
 	github.com/twmb/franz-go v1.22.3 // indirect
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1 // indirect
+	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78 // indirect
 	go.opentelemetry.io/auto/sdk v1.2.1 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc v1.47.0 // indirect
 	go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetrichttp v1.47.0 // indirect
@@ -52,6 +54,7 @@ require (
 	go.opentelemetry.io/otel/trace v1.47.0 // indirect
 	go.opentelemetry.io/proto/otlp v1.11.0 // indirect
 	go.yaml.in/yaml/v3 v3.0.6 // indirect
+	golang.org/x/crypto v0.57.0 // indirect
 	golang.org/x/net v0.59.0 // indirect
 	golang.org/x/sys v0.50.0 // indirect
 	golang.org/x/term v0.46.0 // indirect
@@ -61,4 +64,5 @@ require (
 	google.golang.org/genproto/googleapis/rpc v0.0.0-20260928230214-8a89bd6388cc // indirect
 	google.golang.org/grpc v1.83.2 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
+	software.sslmate.com/src/go-pkcs12 v0.7.4 // indirect
 )

@@ -3,9 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261225212152-e6fc592cf8c5
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225212152-e6fc592cf8c5
-	golang.org/x/sys v0.50.0
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261225221023-3d57424e86d5
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261225221023-3d57424e86d5
 )
 
 require (
@@ -18,4 +17,5 @@ require (
 	github.com/rs/zerolog v1.35.1 // indirect
 	go.opentelemetry.io/otel v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
+	golang.org/x/sys v0.50.0 // indirect
 )
