@@ -23,7 +23,7 @@ func refuseBareMountPoint(c *config.Config) error {
 	case data && !cluster:
 		root, err := openRoot(c.ClusterDir)
 		if err != nil {
-			return nil //nolint:nilerr // opening it for good says why
+			return nil // the start reports the same error
 		}
 		defer root.Close()
 		if err := refuseTopics(root); errors.Is(err, ErrNotMounted) {
@@ -32,7 +32,7 @@ func refuseBareMountPoint(c *config.Config) error {
 	case cluster && !data:
 		disk, err := vfs.OS(c.DataDir)
 		if err != nil {
-			return nil //nolint:nilerr // as above
+			return nil
 		}
 		defer disk.Close()
 		if stamped, _ := storage.IsStamped(disk); stamped {
