@@ -36,7 +36,7 @@ func deleteRequest(name string) *kmsg.DeleteTopicsRequest {
 	return &kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: 15_000, TopicNames: []string{name}}
 }
 
-// leaver creates and deletes topics without waiting for the outcome, while the cluster meets trouble.
+// leaver creates and deletes topics in a troubled cluster, and never waits for the outcome.
 type leaver struct {
 	run    *run
 	random *rand.Rand
