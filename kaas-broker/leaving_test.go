@@ -128,9 +128,9 @@ func TestClientLeavesDuringChange(t *testing.T) {
 				time.Sleep(10 * time.Second)
 				at := r.nodes[test.at]
 				// A file operation takes 100 µs, and a write of the assignment several of them.
-				for i, after := range []time.Duration{0, 50, 250, 550, 950, 1550, 2550, 4050, 8050} {
+				for i, after := range []int{0, 50, 250, 550, 950, 1550, 2550, 4050, 8050} {
 					for _, change := range adminChanges(fmt.Sprint("name-", i), at.config.BrokerID) {
-						r.send(at, change.request, after*time.Microsecond)
+						r.send(at, change.request, time.Duration(after)*time.Microsecond)
 						time.Sleep(time.Second)
 						for _, n := range r.nodes {
 							if !change.done(n) {
