@@ -65,7 +65,7 @@ func parser(from io.Reader) (next func() (*yaml.Node, error), err error) {
 	if isJSON(text) {
 		return newJSONParser(text).document, nil
 	}
-	decoder := yaml.NewDecoder(strings.NewReader(text))
+	decoder := yaml.NewDecoder(strings.NewReader(joinSurrogates(text)))
 	return func() (*yaml.Node, error) {
 		var root yaml.Node
 		switch err := decoder.Decode(&root); {
