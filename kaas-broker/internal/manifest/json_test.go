@@ -42,3 +42,10 @@ func TestSurrogatePairsOutsideOfJSONStayText(t *testing.T) {
 		t.Errorf("read %+v, problems %v", got, problems)
 	}
 }
+
+func TestBrokenJSONIsNotBlamedOnTabs(t *testing.T) {
+	_, problems := manifest.Read("f.json", strings.NewReader("{\n\t\"kind\": \"KafkaTopic\"\n\t\"spec\": {}\n}\n"))
+	if len(problems) != 1 || strings.Contains(problems[0].String(), "tab") || !strings.Contains(problems[0].String(), "','") {
+		t.Errorf("problems %v, want the missing comma alone", problems)
+	}
+}

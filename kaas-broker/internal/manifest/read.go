@@ -91,9 +91,10 @@ func near(err error) string {
 // show.
 func invisibleCause(text string) string {
 	number := 0
+	braces := strings.HasPrefix(strings.TrimSpace(text), "{") // between them, tabs are allowed
 	for line := range strings.Lines(text) {
 		switch number++; {
-		case strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
+		case !braces && strings.HasPrefix(strings.TrimLeft(line, " "), "\t"):
 			return fmt.Sprintf("; line %d is indented with a tab, which YAML forbids", number)
 		case strings.Contains(line, "\u00a0"):
 			return fmt.Sprintf("; line %d has a no-break space, which is no blank in YAML", number)
