@@ -12,15 +12,16 @@ import (
 // not answered from the kernel's cache.
 func CheckMounted(dir Dir, witness string) error {
 	file, err := dir.Open(witness)
-	if err == nil {
-		return file.Close()
-	}
 	if isGone(err) {
-		// Another machine may have replaced the file by a rename that this client has not seen yet.
+		// Another machine may have replaced the file by a rename that this client has not seen yet,
+		// and a listing refreshes the name. The listing proves nothing itself: it may be cached.
 		entries, _ := dir.List()
 		if slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == witness }) {
-			return nil
+			file, err = dir.Open(witness)
 		}
+	}
+	if err == nil {
+		return file.Close()
 	}
 	return MountError(err)
 }

@@ -12,18 +12,23 @@ func TestCheckMounted(t *testing.T) {
 	for name, c := range map[string]struct {
 		witness    string
 		open, list error
+		refreshes  bool // a listing ends the failure of opens
 		want       error
 	}{
-		"alive":                 {"stamp", nil, nil, nil},
-		"witness just replaced": {"stamp", syscall.ENOENT, nil, nil},
-		"directory emptied":     {"absent", nil, nil, vfs.ErrMountLost},
-		"evicted":               {"stamp", syscall.ENOENT, syscall.ENOENT, vfs.ErrMountLost},
-		"export withdrawn":      {"stamp", syscall.ESTALE, syscall.ESTALE, vfs.ErrMountLost},
-		"client process ended":  {"stamp", syscall.ENOTCONN, syscall.ENOTCONN, vfs.ErrMountLost},
-		"timeout":               {"stamp", syscall.ETIMEDOUT, nil, syscall.ETIMEDOUT},
+		"alive":                 {"stamp", nil, nil, false, nil},
+		"witness just replaced": {"stamp", syscall.ENOENT, nil, true, nil},
+		"cached listing":        {"stamp", syscall.ENOENT, nil, false, vfs.ErrMountLost},
+		"directory emptied":     {"absent", nil, nil, false, vfs.ErrMountLost},
+		"evicted":               {"stamp", syscall.ENOENT, syscall.ENOENT, false, vfs.ErrMountLost},
+		"export withdrawn":      {"stamp", syscall.ESTALE, syscall.ESTALE, false, vfs.ErrMountLost},
+		"client process ended":  {"stamp", syscall.ENOTCONN, syscall.ENOTCONN, false, vfs.ErrMountLost},
+		"timeout":               {"stamp", syscall.ETIMEDOUT, nil, false, syscall.ETIMEDOUT},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, err := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+				if op.Kind == vfs.OpList && c.refreshes {
+					c.open = nil
+				}
 				return map[vfs.OpKind]error{vfs.OpOpen: c.open, vfs.OpList: c.list}[op.Kind]
 			}).OpenDir(".")
 			if err == nil {
