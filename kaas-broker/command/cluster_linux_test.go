@@ -93,9 +93,9 @@ func TestDataDirectoryThatIsNotMounted(t *testing.T) {
 	dir, cluster := t.TempDir(), t.TempDir()
 	first := start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "1")
 	produce(t, newClient(t, first.address), "orders", "before")
-	for _, missing := range []string{t.TempDir(), filepath.Join(t.TempDir(), "below")} {
+	for missing, state := range map[string]string{t.TempDir(): " is empty", filepath.Join(t.TempDir(), "below"): " is missing"} {
 		launch(t, single(missing, "--cluster-dir", cluster, "--node-id", "2")...).
-			exits(t, exitFailed, "data directory "+missing+" is empty", "cluster directory "+cluster, "mounted")
+			exits(t, exitFailed, "data directory "+missing+state, "cluster directory "+cluster, "mounted")
 	}
 	start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "2").stop(t)
 }
