@@ -45,7 +45,7 @@ func (b *Broker) Report() health.Report {
 		ClusterID:            b.ClusterID(),
 		BrokerID:             id,
 		UptimeMs:             time.Since(b.started).Milliseconds(),
-		IsController:         controller == id,
+		IsController:         b.isController(),
 		Topics:               b.catalog.Snapshot().Len(),
 		PartitionsAssigned:   partitions.Assigned,
 		PartitionsLed:        partitions.Served,

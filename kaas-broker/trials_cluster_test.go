@@ -59,7 +59,8 @@ func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
 		}
 		for _, n := range f.nodes {
 			r := n.Report()
-			if r.Status != "degraded" || r.PartitionsLed+r.SlotsLed > 0 || n.member.inOffice() || !errors.Is(n.Ready(), volumes.ErrRefused) {
+			if r.Status != "degraded" || r.PartitionsLed+r.SlotsLed > 0 || n.member.inOffice() || r.IsController ||
+				!errors.Is(n.Ready(), volumes.ErrRefused) {
 				t.Errorf("controller %t, ready %v, %+v", n.member.inOffice(), n.Ready(), r)
 			}
 			if _, err := n.producerIDs.Next(f.t.Context()); !errors.Is(err, volumes.ErrRefused) {
@@ -84,6 +85,8 @@ func TestOneBadMountStopsOneBroker(t *testing.T) {
 			f.expectLed(good...)
 			if controller, _ := f.roles(); controller == bad {
 				t.Error("the broker with the bad mount is controller")
+			} else if !controller.Report().IsController {
+				t.Error("/healthz of the controller says that it is not")
 			}
 		})
 	}
