@@ -15,7 +15,7 @@ jobs:
         with:
           go-version-file: tools/actionlint/go.mod
           cache-dependency-path: "tools/**/go.sum"
-      - run: cd tools/actionlint && go build -o "$GITHUB_WORKSPACE/.cache/bin/" tool
+      - run: cd tools/actionlint && GOWORK=off go build -o "$GITHUB_WORKSPACE/.cache/bin/" tool
       - run: .cache/bin/actionlint
       - run: scripts/check-workflows.sh
       - run: scripts/check-designs.sh
