@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
@@ -99,8 +100,8 @@ func (r *report) add(s *step) {
 		verdict = "FAIL"
 	}
 	fmt.Fprintf(r.out, "%s %9.1f ms  %s\n", verdict, s.Millis, s.Name)
-	if s.Detail != "" {
-		fmt.Fprintf(r.out, "%20s%s\n", "", printable.Text(s.Detail))
+	for line := range strings.Lines(s.Detail) { // joined errors have a line each
+		fmt.Fprintf(r.out, "%20s%s\n", "", printable.Text(strings.TrimSuffix(line, "\n")))
 	}
 	for _, c := range s.Calls {
 		fmt.Fprintf(r.out, "%20s%-16s %3d x  %8.1f ms, longest %.1f ms\n", "", c.Call, c.Count, c.Millis, c.Longest)
