@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"os"
 	"path"
@@ -58,7 +59,7 @@ func (g guard) cacheOfTools() (string, error) {
 		return "", err
 	}
 	sum := sha256.Sum256(program)
-	return filepath.Join(g.cache, fmt.Sprintf("%x", sum[:6])), nil
+	return filepath.Join(g.cache, hex.EncodeToString(sum[:6])), nil
 }
 
 // compareModule returns apidiff's incompatible changes of one module since a release.

@@ -59,7 +59,7 @@ func openRepository(ctx context.Context, dir string) (*repository, error) {
 
 func (r *repository) readVersions() error {
 	var file struct {
-		Modules  map[string]string `yaml:"modules"`
+		Modules map[string]string `yaml:"modules"`
 	}
 	if err := r.readYAML("versions.yaml", &file); err != nil {
 		return err

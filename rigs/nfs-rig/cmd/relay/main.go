@@ -94,11 +94,11 @@ func dialServer() (conn net.Conn, err error) {
 
 // readRecord returns one RPC message with its record mark. Linux sends each in one fragment.
 func readRecord(r io.Reader) ([]byte, error) {
-	record := make([]byte, 4)
-	if _, err := io.ReadFull(r, record); err != nil {
+	var mark [4]byte
+	if _, err := io.ReadFull(r, mark[:]); err != nil {
 		return nil, err
 	}
-	record = append(record, make([]byte, binary.BigEndian.Uint32(record)&^(1<<31))...)
+	record := append(mark[:], make([]byte, binary.BigEndian.Uint32(mark[:])&^(1<<31))...)
 	_, err := io.ReadFull(r, record[4:])
 	return record, err
 }
