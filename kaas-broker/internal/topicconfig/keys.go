@@ -80,7 +80,7 @@ var keys = []Key{
 	key("min.compaction.lag.ms", configdef.TypeLong, "0", "log.cleaner.min.compaction.lag.ms", configdef.AtLeast(0),
 		"Age that a record of a compacted topic must have before compaction may remove it."),
 	key("min.insync.replicas", configdef.TypeInt, "1", "min.insync.replicas", configdef.AtLeast(1),
-		"Copies that Kafka demands before it acknowledges. kaas keeps one copy on the volume, and only lists at least so many brokers as replicas, if there are so many."),
+		"In-sync replicas that Kafka requires for an acknowledgement. kaas stores one copy, and lists at least this many brokers as replicas if the cluster has them."),
 	key("preallocate", configdef.TypeBoolean, "false", "log.preallocate", nil,
 		"Whether Kafka reserves a segment's space when it creates the file. Stored without effect."),
 	key("remote.storage.enable", configdef.TypeBoolean, "false", "", notTiered,

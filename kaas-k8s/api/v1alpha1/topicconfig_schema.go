@@ -132,8 +132,8 @@ type TopicConfig struct {
 	// Age that a record of a compacted topic must have before compaction may
 	// remove it.
 	MinCompactionLagMs zeroOrMore `json:"min.compaction.lag.ms,omitempty"`
-	// Copies that Kafka demands before it acknowledges. Stored without effect: one
-	// copy on the volume is what there is.
+	// In-sync replicas that Kafka requires for an acknowledgement. kaas stores one copy, and lists at
+	// least this many brokers as replicas if the cluster has them.
 	MinInsyncReplicas oneOrMore `json:"min.insync.replicas,omitempty"`
 	// Whether Kafka reserves a segment's space when it creates the file. Stored
 	// without effect.

@@ -368,8 +368,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Copies that Kafka demands before it acknowledges. Stored without effect: one
-                      copy on the volume is what there is.
+                      In-sync replicas that Kafka requires for an acknowledgement. kaas stores one copy, and lists at
+                      least this many brokers as replicas if the cluster has them.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
