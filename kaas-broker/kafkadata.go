@@ -1,42 +1,52 @@
 package broker
 
 import (
-	"errors"
 	"fmt"
-	"io/fs"
+	"regexp"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// kafkaFiles are the files that Apache Kafka keeps at the top of a log directory.
-var kafkaFiles = []string{"meta.properties", "bootstrap.checkpoint", "recovery-point-offset-checkpoint", "replication-offset-checkpoint"}
+var kafkaPartition = regexp.MustCompile(`-\d+$`)
 
-// refuseKafkaData refuses a log directory of Apache Kafka, and only reads. kaas would show none of
-// its topics, and Kafka does not start beside directories that it does not know. A directory that
-// kaas already uses stays usable.
+// refuseKafkaData refuses a log directory that Apache Kafka has run on, and only reads. kaas would
+// show none of its topics, and Kafka does not start beside directories that it does not know. A
+// directory that is only formatted, or that kaas already uses, stays usable.
 func refuseKafkaData(directory vfs.FS) error {
 	root, err := directory.OpenDir(".")
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	for _, name := range kafkaFiles {
-		entry, err := root.Stat(name)
-		switch {
-		case errors.Is(err, fs.ErrNotExist), err == nil && entry.IsDir: // a topic may have this name
-			continue
-		case err != nil:
-			return err
-		}
-		if _, err := root.Stat(clusterdir.IdentityName); err == nil {
-			return nil
-		}
-		if stamped, err := storage.IsStamped(directory); err != nil || stamped {
-			return err
-		}
-		return fmt.Errorf("it holds the data of Apache Kafka (%s), which kaas cannot read and has not changed: use an empty directory", name)
+	if _, err := root.Stat(clusterdir.IdentityName); err == nil {
+		return nil
 	}
-	return nil
+	entries, err := root.List()
+	if err != nil {
+		return err
+	}
+	name := kafkaEntry(entries)
+	if name == "" {
+		return nil
+	}
+	if stamped, err := storage.IsStamped(directory); err != nil || stamped {
+		return err
+	}
+	return fmt.Errorf("it holds the data of Apache Kafka (%q), which kaas cannot read and has not changed: use an empty directory", name)
+}
+
+// kafkaEntry names an entry that a running Kafka has made, and kafka-storage.sh format does not.
+func kafkaEntry(entries []vfs.Entry) string {
+	formatted := slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == "meta.properties" && !e.IsDir })
+	for _, e := range entries {
+		isCheckpoint := !e.IsDir && (e.Name == "recovery-point-offset-checkpoint" || e.Name == "replication-offset-checkpoint")
+		isPartition := formatted && e.IsDir && kafkaPartition.MatchString(e.Name) && e.Name != "__cluster_metadata-0"
+		if isCheckpoint || isPartition {
+			return e.Name
+		}
+	}
+	return ""
 }

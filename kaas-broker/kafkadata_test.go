@@ -52,5 +52,22 @@ func TestOwnDataOpensBesideFilesOfApacheKafka(t *testing.T) {
 		t.Fatal(err)
 	}
 	writeFile(t, filepath.Join(dir, "meta.properties"), "version=1\n")
+	writeFile(t, filepath.Join(dir, "recovery-point-offset-checkpoint"), "0\n0\n")
 	open(t, broker.Options{Config: c})
+}
+
+// Provisioning scripts run kafka-storage.sh format before they start a broker.
+func TestFormattedDirectoryIsUsed(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"meta.properties", "bootstrap.checkpoint", "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint"} {
+		writeFile(t, filepath.Join(dir, name), "")
+	}
+	c := load(t, "--data-dir", dir, "--health-addr", "off", "--listeners", "PLAINTEXT://127.0.0.1:0")
+	b, err := broker.Open(within(t), broker.Options{Config: c})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if err := b.Close(); err != nil {
+		t.Error(err)
+	}
 }
