@@ -20,6 +20,8 @@ type Owner struct {
 	judging atomic.Bool // the judge reads: its calls do not wait and leave no trace
 	lead    *leadership // the latest; only the owner's goroutine changes it, while nobody else runs
 	work    sync.WaitGroup
+	// unchecked is the claim that the owner has held last, until its first check.
+	unchecked atomic.Pointer[watchedClaim]
 
 	mu         sync.Mutex
 	history    uint64

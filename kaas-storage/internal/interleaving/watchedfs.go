@@ -1,6 +1,8 @@
 package interleaving
 
 import (
+	"sync/atomic"
+
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -34,21 +36,36 @@ func (d watchedDir) Hold(name string) (vfs.Claim, error) {
 	if err != nil {
 		return nil, err
 	}
-	return watchedClaim{held, d.owner, name}, nil
+	claim := &watchedClaim{Claim: held, owner: d.owner, name: name}
+	d.owner.unchecked.Store(claim)
+	return claim, nil
+}
+
+// Rmdir recognizes the handle by which storage.RemoveClaim confirms a removal: it is the only one
+// whose claim is removed before its first check.
+func (d watchedDir) Rmdir(name string) error {
+	if claim := d.owner.unchecked.Load(); claim != nil && claim.name == name {
+		claim.confirmsRemoval.Store(true)
+	}
+	return d.Dir.Rmdir(name)
 }
 
 type watchedClaim struct {
 	vfs.Claim
 	owner *Owner
 	name  string
+	// confirmsRemoval marks a handle whose checks acknowledge nothing. They may succeed when a
+	// server crash has undone the removal.
+	confirmsRemoval atomic.Bool
 }
 
-func (c watchedClaim) Check() error {
+func (c *watchedClaim) Check() error {
+	c.owner.unchecked.CompareAndSwap(c, nil)
 	err := c.Claim.Check()
-	if err == nil {
+	if err == nil && !c.confirmsRemoval.Load() {
 		c.owner.world.judge.checkSucceeded(c.owner, c.name)
 	}
 	return err
 }
 
-func (c watchedClaim) Parent() (vfs.Dir, error) { return watch(c.owner)(c.Claim.Parent()) }
+func (c *watchedClaim) Parent() (vfs.Dir, error) { return watch(c.owner)(c.Claim.Parent()) }
