@@ -87,6 +87,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 			}
 		}
 	}
+	s.confirmExisting(ctx, topics, all)
 	s.awaitLeaders(ctx, ids)
 	return s.shown(ctx, all, ids)
 }
