@@ -13,8 +13,9 @@ export KUBECONFIG
 
 chart=("$dist"/kaas-*.tgz)
 version=$(helm show chart "${chart[0]}" | awk '/^appVersion:/ { print $2 }')
-repository=$(helm show values "${chart[0]}" | awk '/^  repository:/ && !seen++ { print $2 }')
-"$rig/import.sh" "$repository:$version" "$dist"/*_image.oci.tar
+# The archive names its image as the chart does. Importing the whole archive under that same name
+# would replace one with the other, and containerd could collect it before it is unpacked.
+"$rig/import.sh" kaas:archive "$dist"/*_image.oci.tar
 kubectl apply --server-side -f "$dist"/*_crds.yaml
 helm install kaas "${chart[0]}" --wait --timeout 5m
 helm test kaas
