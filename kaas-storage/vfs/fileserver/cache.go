@@ -66,6 +66,7 @@ type clientFile struct {
 	at       time.Time
 	unsent   []*change // writes that the server has not seen
 	unsynced []*change // writes since the last sync, unsent ones included
+	failures int       // failed write-backs
 	handles  map[*Process]int
 }
 

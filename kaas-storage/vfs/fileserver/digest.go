@@ -40,6 +40,7 @@ func (c *Client) digest(w io.Writer, inodes []*inode) {
 			fmt.Fprintf(w, " %s %t %x %d", n.id, file.version == n.version, file.view, len(file.handles))
 			writeChanges(w, file.unsent)
 			writeChanges(w, file.unsynced)
+			fmt.Fprintf(w, " %d", file.failures)
 		}
 		if c.lost[n] > 0 {
 			fmt.Fprintf(w, " lost %d", c.lost[n])

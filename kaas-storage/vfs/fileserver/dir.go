@@ -114,7 +114,7 @@ func (d *dir) open(n *inode, name string, writable bool) *file {
 	cached.handles[d.process]++
 	cached.revalidate(n)
 	c.ask(n)
-	return &file{process: d.process, node: n, directory: d.path, name: name, writable: writable}
+	return &file{process: d.process, node: n, directory: d.path, name: name, writable: writable, failures: cached.failures}
 }
 
 func (d *dir) Stat(name string) (vfs.Entry, error) {

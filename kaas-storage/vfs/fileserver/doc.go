@@ -17,6 +17,8 @@
 //     too, go on. A client that still has what it wrote sends it again at its next sync. A client
 //     that lost a directory entry is told at its next sync of that directory (EIO): a sync that
 //     succeeds is true.
+//   - [Client.PowerOff] loses the writes that a client has not sent. [Client.FailWriteBack] loses
+//     unsynced writes of a running client, and only handles that were open then get the error.
 //   - A client may answer names and attributes from a cache up to [CacheLifetime] old when
 //     [Policy.Stale] says so. Listings and checks of claims ask the server; opening a file asks for
 //     its attributes (close-to-open), but reading through an old handle does not.

@@ -17,6 +17,7 @@ type file struct {
 	directory string
 	name      string
 	writable  bool
+	failures  int // failed write-backs that this handle has reported, or that preceded it
 	closed    bool
 }
 
@@ -106,6 +107,10 @@ func (f *file) Sync() error {
 	defer f.lock()()
 	if err := f.usable(); err != nil {
 		return f.fail("sync", err)
+	}
+	if failures := f.process.client.file(f.node).failures; failures != f.failures {
+		f.failures = failures
+		return f.fail("sync", syscall.EIO)
 	}
 	f.process.client.sync(f.node)
 	return nil
