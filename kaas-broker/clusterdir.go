@@ -23,7 +23,7 @@ func MoveClusterDir(ctx context.Context, from, to string) error {
 		return err
 	}
 	defer source.Close()
-	if err := makeDirectory(to); err != nil {
+	if err := makeDirectory(to, vfs.Modes{}); err != nil {
 		return err
 	}
 	target, err := openRoot(to)

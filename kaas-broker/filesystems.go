@@ -68,7 +68,7 @@ func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
 }
 
 func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, error) {
-	if err := makeDirectory(path); err != nil {
+	if err := makeDirectory(path, fileModes(o.Config)); err != nil {
 		return nil, fmt.Errorf("make %s %s: %w", what, path, err)
 	}
 	opened, err := openDisk(o.Config, path)
@@ -90,27 +90,12 @@ func openDisk(c *config.Config, path string) (vfs.FS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return vfs.OSWithCheck(path, check)
-}
-
-// explainAccess says what to do when this process may not write where it should. On a file server
-// that is usual: it may take root for nobody.
-func explainAccess(err error, c *config.Config) error {
-	if !errors.Is(err, fs.ErrPermission) {
-		return err
-	}
-	where := c.DataDir
-	if liesApart(c) {
-		where += " or " + c.ClusterDir
-	}
-	user := os.Getuid()
-	return fmt.Errorf("%s is not writable by uid %d: run kaas as the user that owns it, or make uid %d its owner with chown -R; "+
-		"an NFS server that squashes users makes another one of them: %w", where, user, user, err)
+	return vfs.OSWithModes(path, check, fileModes(c))
 }
 
 // makeDirectory makes a directory and what is missing above it, durably: what is acknowledged in it
 // must not depend on a name that a crash takes away.
-func makeDirectory(path string) error {
+func makeDirectory(path string, modes vfs.Modes) error {
 	path, err := filepath.Abs(path)
 	if err != nil {
 		return err
@@ -131,7 +116,7 @@ func makeDirectory(path string) error {
 	if err != nil || missing == "." {
 		return err
 	}
-	parent, err := vfs.OS(existing)
+	parent, err := vfs.OSWithModes(existing, vfs.CheckAuto, modes)
 	if err != nil {
 		return err
 	}

@@ -79,6 +79,9 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		tasks["mounts"] = b.liveness.Run
 		tasks["storage trials"] = b.runTrials
 	}
+	if b.config.Mode != config.ModeDev && b.config.Storage.GroupAccess {
+		tasks["file modes"] = b.shareFiles
+	}
 	if b.config.Mode == config.ModeSingle {
 		tasks["cluster directory"] = b.watchCluster
 	}

@@ -105,6 +105,9 @@ func prepare(ctx context.Context, c *config.Config, log zerolog.Logger, platform
 	if err != nil {
 		return broker.Options{}, err
 	}
+	if c.Storage.GroupAccess {
+		unmaskGroup()
+	}
 	options := broker.Options{Config: c, Version: version(), Logger: log, OpenFiles: files}
 	return options, platform.prepare(ctx, &options)
 }

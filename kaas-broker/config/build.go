@@ -238,6 +238,7 @@ func (b *builder) storage() Storage {
 		MinFreePercent:     b.integer(keyMinFreePercent),
 		ClaimCheck:         b.text(keyClaimCheck),
 		AllowUnsafe:        b.values.value(keyAllowUnsafe).Bool(),
+		GroupAccess:        b.values.value(keyGroupAccess).Bool(),
 		MoveBytesPerSecond: b.values.value(keyMoveBytes).Int64(),
 		MemoryBytes:        b.values.value(keyMemoryBytes).Int64(),
 	}

@@ -189,6 +189,9 @@ type Storage struct {
 	ClaimCheck string
 	// AllowUnsafe uses volumes on which acknowledged records can be lost.
 	AllowUnsafe bool
+	// GroupAccess gives the files' group access to them. A program that embeds the broker must also
+	// clear the group's bits of its umask.
+	GroupAccess bool
 	// MoveBytesPerSecond bounds the copying of each partition that moves to another volume; 0 sets
 	// no bound.
 	MoveBytesPerSecond int64

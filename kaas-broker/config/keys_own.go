@@ -27,6 +27,7 @@ const (
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
 	keyClaimCheck      = "kaas.storage.claim.check"
 	keyAllowUnsafe     = "kaas.storage.allow.unsafe"
+	keyGroupAccess     = "kaas.storage.group.access"
 	keyMoveBytes       = "kaas.volume.move.bytes.per.second"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
@@ -76,6 +77,8 @@ var ownKeys = append([]Key{
 		"File calls by which a leader checks its claim; auto chooses them for each volume from its mount. A weaker check than a volume needs is refused unless kaas.storage.allow.unsafe is set."),
 	served(keyAllowUnsafe, configdef.TypeBoolean, "false", static, nil,
 		"Uses volumes that are known or found not to fence a replaced leader, such as SMB, SeaweedFS and object stores. Acknowledged records can be lost."),
+	served(keyGroupAccess, configdef.TypeBoolean, "false", static, nil,
+		"Lets the files' group read and write the data, and read the keys, so that another user of that group can run the broker. It is true in the Helm chart's pods."),
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Bytes per second that are copied of each partition that moves to another volume; 0 sets no bound. Two partitions move to a volume at a time."),
 	served(keyMemoryBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),

@@ -54,7 +54,7 @@ func MakeKey(root vfs.Dir, epoch storage.Epoch) error {
 	return nil
 }
 
-// writeNew makes a file, which only this process's user can read (vfs.Dir.Create).
+// writeNew makes a file with the permissions that the file system was opened with (vfs.Modes).
 func writeNew(root vfs.Dir, name string, data []byte) error {
 	file, err := root.Create(name)
 	if err != nil {

@@ -8,7 +8,7 @@ import "time"
 type FS interface {
 	// OpenDir opens a directory that must exist. Links are not followed.
 	OpenDir(path string) (Dir, error)
-	// MkdirAll makes a directory (mode 0700) and every missing level above it.
+	// MkdirAll makes a directory (see Modes) and every missing level above it.
 	// The parent of each level is synced, also of those that were there
 	// already, because whoever made them may not have come to it.
 	MkdirAll(path string) error
@@ -28,7 +28,7 @@ type Dir interface {
 	Path() string
 	// OpenDir opens a sub-directory without following a link.
 	OpenDir(name string) (Dir, error)
-	// Mkdir makes a directory of mode 0700, atomically; fs.ErrExist if the
+	// Mkdir makes a directory (see Modes), atomically; fs.ErrExist if the
 	// name is taken, by whatever it is.
 	Mkdir(name string) error
 	// Rmdir removes an empty directory; ErrNotEmpty if it is not empty.
@@ -37,7 +37,7 @@ type Dir interface {
 	Remove(name string) error
 	// Rename renames within this directory and replaces an existing file atomically.
 	Rename(oldName, newName string) error
-	// Create makes a file of mode 0600 for reading and writing; fs.ErrExist
+	// Create makes a file (see Modes) for reading and writing; fs.ErrExist
 	// if the name is taken.
 	Create(name string) (File, error)
 	// Open opens a file for reading only, without following a link.

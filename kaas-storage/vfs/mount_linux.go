@@ -15,6 +15,7 @@ type osMount struct {
 	key       mountKey
 	forced    ClaimCheck
 	mountinfo string // path
+	modes     Modes
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
 	openat func(dirfd int, path string, flags int, mode uint32) (int, error)
@@ -47,7 +48,9 @@ func (d *descriptor) mountKey(operation string) (mountKey, error) {
 func (d *descriptor) followMount(operation string) error {
 	key, err := d.mountKey(operation)
 	if err == nil && key != d.mount.key {
+		modes := d.mount.modes
 		d.mount = describeMount(key, d.mount.forced, d.mount.mountinfo)
+		d.mount.modes = modes
 	}
 	return err
 }

@@ -29,6 +29,15 @@ func OSWithCheck(root string, check ClaimCheck) (FS, error) {
 	return openOS(root, check, mountinfoPath)
 }
 
+// OSWithModes is OSWithCheck with other permissions for new files and directories.
+func OSWithModes(root string, check ClaimCheck, modes Modes) (FS, error) {
+	opened, err := OSWithCheck(root, check)
+	if disk, is := opened.(*osFS); is {
+		disk.root.mount.modes = modes
+	}
+	return opened, err
+}
+
 func openOS(root string, check ClaimCheck, mountinfo string) (FS, error) {
 	root = filepath.Clean(root)
 	fd, err := retry(func() (int, error) {

@@ -13,6 +13,9 @@ func OS(root string) (FS, error) {
 // OSWithCheck answers ErrUnsupported, as OS does.
 func OSWithCheck(root string, _ ClaimCheck) (FS, error) { return OS(root) }
 
+// OSWithModes answers ErrUnsupported, as OS does.
+func OSWithModes(root string, _ ClaimCheck, _ Modes) (FS, error) { return OS(root) }
+
 type unsupportedError struct{ system string }
 
 func (e unsupportedError) Error() string {

@@ -8,12 +8,6 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Only the process's user reads what is stored: others would get around all rights.
-const (
-	dirMode  = 0o700
-	fileMode = 0o600
-)
-
 // osDir is an opened directory of the real file system.
 type osDir struct {
 	handle *descriptor
@@ -52,7 +46,7 @@ func (d *osDir) OpenDir(name string) (Dir, error) {
 }
 
 func (d *osDir) Mkdir(name string) error {
-	return d.named("mkdir", name, func(fd int) error { return unix.Mkdirat(fd, name, dirMode) })
+	return d.named("mkdir", name, func(fd int) error { return unix.Mkdirat(fd, name, d.handle.mount.modes.dir()) })
 }
 
 func (d *osDir) Rmdir(name string) error {
@@ -90,7 +84,7 @@ func (d *osDir) openFile(operation, name string, flags int) (File, error) {
 	if d.handle.mount.Mount.nfs4() {
 		open = d.handle.openWithoutDelegation
 	}
-	handle, err := open(operation, name, flags, fileMode)
+	handle, err := open(operation, name, flags, d.handle.mount.modes.file(name))
 	if err != nil {
 		return nil, err
 	}

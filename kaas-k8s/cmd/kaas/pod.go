@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"slices"
+	"strings"
 	"sync"
 
 	"github.com/rs/zerolog"
@@ -31,7 +33,17 @@ type pod struct {
 
 func (p *pod) identify(environ []string) (completed []string, err error) {
 	p.Pod, completed, err = identity.Read(environ)
-	return completed, err
+	return withGroupAccess(completed), err
+}
+
+// withGroupAccess makes kaas.storage.group.access true unless it is set: on Kubernetes a pod's
+// group is stable, and its user may change.
+func withGroupAccess(environ []string) []string {
+	const assignment = "KAAS_STORAGE_GROUP_ACCESS="
+	if slices.ContainsFunc(environ, func(entry string) bool { return strings.HasPrefix(entry, assignment) }) {
+		return environ
+	}
+	return append(environ, assignment+"true")
 }
 
 // prepare asks the API server nothing: it may be away for hours, and the broker serves all the

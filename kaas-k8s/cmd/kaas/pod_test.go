@@ -73,6 +73,9 @@ func TestBrokerInAPod(t *testing.T) {
 	if len(c.Warnings) > 0 {
 		t.Errorf("warnings: %v", c.Warnings)
 	}
+	if !c.Storage.GroupAccess {
+		t.Error("a pod's files are not shared with its group")
+	}
 	b, err := broker.Open(t.Context(), broker.Options{Config: c, Elected: p.elected})
 	if err != nil {
 		t.Fatal(err)
@@ -118,5 +121,12 @@ func TestPlatformIsForPods(t *testing.T) {
 	}
 	if platform([]string{"POD_NAME=kaas-0"}).Environ == nil {
 		t.Error("a pod is taken for a machine")
+	}
+}
+
+func TestGroupAccessCanBeTurnedOff(t *testing.T) {
+	c, err := config.Load(config.Input{Environ: withGroupAccess([]string{"KAAS_STORAGE_GROUP_ACCESS=false"})})
+	if err != nil || c.Storage.GroupAccess {
+		t.Errorf("got %+v, %v", c, err)
 	}
 }
