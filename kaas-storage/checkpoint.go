@@ -178,34 +178,6 @@ func (p *Partition) checkpointed(m *manifest, state frozen, size int) {
 	p.dirty.limit = max(checkpointBytes, 4*int64(size))
 }
 
-// housekeep is called about once a second. It takes no time itself.
-func (p *Partition) housekeep(retain bool) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.err != nil || p.handover {
-		return
-	}
-	idle := time.Since(p.dirty.last) >= p.engine.options.IdleAfter
-	if idle && p.dirty.bytes > 0 {
-		p.startCheckpointLocked()
-	}
-	// A file, or the directory, that was changed stays open until its sync has returned: a handle
-	// that is opened later may not be told what was lost.
-	settled := idle && !p.committing && len(p.unsynced.segments) == 0
-	quiet := *p.segments.Load()
-	if !settled && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {
-		quiet = quiet[:len(quiet)-1]
-	}
-	if directory := settled && p.dir.opened.Load(); !p.tidying && (directory || anyOpen(quiet)) {
-		p.tidying = true
-		p.work.Go(func() { p.closeIdle(quiet, directory) })
-	}
-	if retain && !p.retaining {
-		p.retaining = true
-		p.work.Go(p.retain)
-	}
-}
-
 // settleOn moves the recovery point to the log end when the volume is full: a takeover then has no
 // tail to copy, for which there might be no room.
 func (p *Partition) settleOn(v *Volume) {
@@ -214,31 +186,4 @@ func (p *Partition) settleOn(v *Volume) {
 	if p.volume == v && p.dirty.bytes > 0 {
 		p.startCheckpointLocked()
 	}
-}
-
-func anyOpen(segments []*segment) bool {
-	for _, s := range segments {
-		for _, file := range s.files() {
-			if file.opened.Load() {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// closeIdle closes what nobody has used since the last time. Closing may wait for the file server,
-// so no lock of the partition is held.
-func (p *Partition) closeIdle(segments []*segment, directory bool) {
-	for _, s := range segments {
-		for _, file := range s.files() {
-			file.closeIdle()
-		}
-	}
-	if directory {
-		p.dir.closeIdle()
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.tidying = false
 }

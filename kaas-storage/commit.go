@@ -10,15 +10,17 @@ import (
 // by an endless queue.
 const maxGroup = 4 << 20
 
-// unsynced is what was written and not synced: a few milliseconds' worth with FlushMessages 1, at
-// most a second's otherwise.
+// unsynced is what was written and not synced. Journaled commits stay so until the journal is
+// trimmed, others for a second at most.
 type unsynced struct {
 	segments  []*segment // oldest first
 	directory bool       // a new segment's name
-	bytes     int64
-	records   int64
-	due       bool // the longest delay has passed
+	bytes     int64      // that are not in a journal either
+	records   int64      // likewise
+	due       bool       // the longest delay has passed
 	timer     *time.Timer
+	// unjournaled is set when a group was published without a sync or a journal entry.
+	unjournaled bool
 }
 
 // clear keeps the room of the list, which every commit fills again.
@@ -60,17 +62,37 @@ func (p *Partition) startCommitterLocked() {
 func (p *Partition) commitQueued() {
 	defer p.commitWatch.end()
 	for {
+		p.awaitCommitInterval()
 		g, sync, more := p.nextCommit()
 		if !more {
 			return
 		}
 		began := time.Now()
+		p.lastCommit = began
 		if err := p.commit(&p.commitWatch, g, sync); err != nil {
 			p.fail(p.claim.explain(err))
 			return
 		}
 		if g != nil {
 			p.engine.metrics.commit(p.engine.ctx, time.Since(began), g.bytes)
+		}
+	}
+}
+
+// awaitCommitInterval lets a small group of an unbound partition grow. For a bound one the journal
+// keeps the interval.
+func (p *Partition) awaitCommitInterval() {
+	o := &p.engine.options
+	if o.CommitInterval <= 0 || p.journaling.binding.Load() != nil || p.config.Load().FlushMessages > 1 {
+		return
+	}
+	p.mu.Lock()
+	small := len(p.groups) == 1 && p.groups[0].bytes <= o.Journal.MaxGroupBytes
+	p.mu.Unlock()
+	if wait := o.CommitInterval - time.Since(p.lastCommit); small && wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-p.ended:
 		}
 	}
 }
@@ -106,42 +128,84 @@ func (p *Partition) syncDueLocked(g *commitGroup) bool {
 		return true
 	}
 	return p.unsynced.due || len(p.syncWaits) > 0 ||
-		p.unsynced.records >= flush || p.unsynced.bytes >= maxUnsynced || len(p.unsynced.segments) >= maxUnsyncedSegments
+		p.unsynced.records >= max(flush, 1) || p.unsynced.bytes >= maxUnsynced || len(p.unsynced.segments) >= maxUnsyncedSegments
 }
 
 // commit takes one group to the disk. The order is the promise: written, synced with everything
 // before it, checked, and only then published and acknowledged.
 func (p *Partition) commit(watch *watchdog, g *commitGroup, sync bool) error {
+	defer watch.end()
+	if !sync {
+		if err := p.inSlot(watch, func() error { return p.writeDirect(watch, g) }); err != nil {
+			return err
+		}
+		p.publishWritten(g)
+		return nil
+	}
+	// Loaded after the group was taken: a rebind that clears it from now on waits for this commit.
+	if b := p.journaling.binding.Load(); b != nil && b.journal.Err() == nil {
+		return p.commitBound(watch, b.journal, g)
+	}
+	return p.commitDirect(watch, nil, g)
+}
+
+// commitDirect syncs the segments. Unless j is nil, a shared check of its claim stands in for a
+// check of the partition's.
+func (p *Partition) commitDirect(watch *watchdog, j *ownJournal, g *commitGroup) error {
+	err := p.inSlot(watch, func() error {
+		if err := p.writeDirect(watch, g); err != nil {
+			return err
+		}
+		if err := p.syncWritten(watch); err != nil || j != nil {
+			return err
+		}
+		return p.checkClaim(watch)
+	})
+	if err == nil && j != nil {
+		watch.end() // the journal has its own deadline
+		if j.Check(p.engine.ctx) != nil {
+			err = p.inSlot(watch, func() error { return p.checkClaim(watch) })
+		}
+	}
+	if err != nil {
+		return err
+	}
+	watch.end()
+	p.publishSynced(g)
+	return nil
+}
+
+// writeDirect writes g, unless it is nil or an attempt to journal it has written it.
+func (p *Partition) writeDirect(watch *watchdog, g *commitGroup) error {
+	if g == nil || g.inSegment {
+		return nil
+	}
+	if err := p.writeGroup(watch, g, p.config.Load().FlushMessages <= 1); err != nil {
+		return err
+	}
+	p.releaseBuffers(g)
+	return nil
+}
+
+func (p *Partition) checkClaim(watch *watchdog) error {
+	watch.begin()
+	began := time.Now()
+	if err := p.claim.check(); err != nil {
+		return err
+	}
+	p.engine.metrics.check(p.engine.ctx, time.Since(began))
+	p.checks.succeeded(began)
+	return nil
+}
+
+// inSlot makes file calls in a slot of the volume.
+func (p *Partition) inSlot(watch *watchdog, calls func() error) error {
 	watch.begin()
 	if err := p.enterVolume(); err != nil {
 		return err
 	}
 	defer p.volume.leave()
-	if g != nil {
-		if err := p.writeGroup(watch, g); err != nil {
-			return err
-		}
-	}
-	if !sync {
-		p.publishWritten(g)
-		watch.end()
-		return nil
-	}
-	syncing := time.Now()
-	if err := p.syncWritten(watch); err != nil {
-		return err
-	}
-	watch.begin()
-	began := time.Now()
-	p.engine.metrics.sync(p.engine.ctx, began.Sub(syncing))
-	if err := p.claim.check(); err != nil {
-		return err
-	}
-	watch.end()
-	p.engine.metrics.check(p.engine.ctx, time.Since(began))
-	p.checks.succeeded(began)
-	p.publishSynced(g)
-	return nil
+	return calls()
 }
 
 // enterVolume waits for a slot; the watchdog ends the wait by ending the leadership.
@@ -154,100 +218,6 @@ func (p *Partition) enterVolume() error {
 	}
 }
 
-// writeGroup writes at the segment's end. The position was never written before: it was assigned
-// under the mutex, and a failed write ends the epoch. A new file is made here, by exclusive
-// creation, not at the roll: a segment without a batch has no file.
-func (p *Partition) writeGroup(watch *watchdog, g *commitGroup) error {
-	if err := p.leaveSegment(watch, g.segment); err != nil {
-		return err
-	}
-	made := g.segment.log.missing()
-	file, err := g.segment.log.acquire()
-	if err != nil {
-		return g.segment.fail("open segment", err)
-	}
-	defer g.segment.log.release()
-	watch.begin()
-	config := p.config.Load()
-	g.segment.preallocate(file, g.position, g.bytes, config.SegmentBytes)
-	if _, err := file.WriteVec(g.buffers, g.position); err != nil {
-		return g.segment.fail("write", err)
-	}
-	g.segment.written = g.position + g.bytes
-	if config.FlushMessages <= 1 {
-		g.segment.extend(file, g.bytes, config.SegmentBytes)
-	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	g.forget()
-	g.written.reach(nil)
-	p.unsynced.directory = p.unsynced.directory || made
-	if n := len(p.unsynced.segments); n == 0 || p.unsynced.segments[n-1] != g.segment {
-		p.unsynced.segments = append(p.unsynced.segments, g.segment)
-	}
-	return nil
-}
-
-// leaveSegment completes the segment that was written last, before a next one has a file, and
-// closes it if it is synced: there may be any number of these.
-func (p *Partition) leaveSegment(watch *watchdog, next *segment) error {
-	last := p.lastWritten
-	p.lastWritten = next
-	if last == nil || last == next {
-		return nil
-	}
-	watch.begin()
-	if err := last.cutZeros(); err != nil {
-		return err
-	}
-	p.mu.Lock()
-	n := len(p.unsynced.segments)
-	synced := n == 0 || p.unsynced.segments[n-1] != last
-	p.mu.Unlock()
-	if synced {
-		last.log.closeUnused()
-	}
-	return nil
-}
-
-// syncWritten syncs every segment written since the last sync, oldest first, and the directory if a
-// segment is new: a walk over the segments after a crash ends at the first gap, so a newer segment
-// must not survive an older one.
-func (p *Partition) syncWritten(watch *watchdog) error {
-	p.mu.Lock()
-	segments, directory := p.unsynced.segments, p.unsynced.directory
-	p.mu.Unlock()
-	for _, s := range segments {
-		watch.begin()
-		if err := s.sync(); err != nil {
-			return err
-		}
-		if s != p.lastWritten {
-			s.log.closeUnused() // as in leaveSegment
-		}
-	}
-	if !directory {
-		return nil
-	}
-	watch.begin()
-	if err := p.dir.Sync(); err != nil {
-		return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
-	}
-	return nil
-}
-
-func (s *segment) sync() error {
-	file, err := s.log.acquire()
-	if err != nil {
-		return s.fail("open segment", err)
-	}
-	defer s.log.release()
-	if err := file.Sync(); err != nil {
-		return s.fail("sync", err)
-	}
-	return nil
-}
-
 // publishWritten moves the watermark behind a write that was not synced (FlushMessages > 1), and
 // sees to it that a sync follows.
 func (p *Partition) publishWritten(g *commitGroup) {
@@ -257,6 +227,7 @@ func (p *Partition) publishWritten(g *commitGroup) {
 		return
 	}
 	p.publishLocked(g)
+	p.unsynced.unjournaled = true
 	if p.unsynced.timer == nil {
 		p.unsynced.timer = time.AfterFunc(p.config.Load().syncDelay(), func() {
 			p.mu.Lock()
@@ -281,6 +252,7 @@ func (p *Partition) publishSynced(g *commitGroup) {
 	p.unsynced.clear()
 	if g != nil {
 		p.publishLocked(g)
+		p.engine.metrics.commitPaths.Add(p.engine.ctx, 1, directPath...)
 	}
 	p.synced = p.watermark.Load()
 	p.finishSyncWaitsLocked(nil)

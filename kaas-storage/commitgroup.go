@@ -21,6 +21,8 @@ type commitGroup struct {
 	sync     bool  // a sync is asked for whatever FlushMessages says
 	started  bool  // the committer has taken it: it takes no more appends
 
+	inSegment bool // the committer has written it; its own
+
 	written milestone
 	durable milestone
 

@@ -28,6 +28,13 @@ func (g *checkGate) succeeded(began time.Time) {
 	}
 }
 
+// since reports whether a check that began at notBefore or later has succeeded.
+func (g *checkGate) since(notBefore time.Time) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return !g.last.Before(notBefore)
+}
+
 // join returns nil when a check that began at notBefore or later has succeeded; else the run to
 // wait for, and whether the caller is to start it.
 func (g *checkGate) join(notBefore time.Time) (run *checkRun, start bool) {
@@ -55,8 +62,17 @@ func (g *checkGate) finish(run *checkRun, ok bool) {
 
 // Confirm returns nil when a fence check that began at or after notBefore has succeeded: at that
 // time no other owner could have acknowledged anything. Answers that are computed without an append
-// need it. All waiters share checks, also those of commits.
+// need it. All waiters share checks, also those of commits, and so do all partitions of a journal.
 func (p *Partition) Confirm(ctx context.Context, notBefore time.Time) error {
+	if err := p.Err(); err != nil || p.checks.since(notBefore) {
+		return err
+	}
+	switch confirmed, err := p.confirmByJournal(ctx, notBefore); {
+	case err != nil:
+		return err
+	case confirmed:
+		return p.Err()
+	}
 	for {
 		if err := p.Err(); err != nil {
 			return err

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -17,9 +18,21 @@ import (
 //
 // A file that an old owner made meanwhile lets the removal begin again; the end of ctx ends it
 // between two tries. What comes back each time, or is not ours, ends in vfs.ErrNotEmpty.
+//
+// A partition that is bound to a journal needs Volume.DestroyPartition.
 func DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
+	return destroyPartition(ctx, nil, parent, name)
+}
+
+// DestroyPartition is the function of that name for a partition that may be bound to a journal in
+// the volume's root. It fences that journal too.
+func (v *Volume) DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
+	return destroyPartition(ctx, v, parent, name)
+}
+
+func destroyPartition(ctx context.Context, v *Volume, parent vfs.Dir, name string) error {
 	for try := 1; ; try++ {
-		err := destroyOnce(parent, name)
+		err := destroyOnce(v, parent, name)
 		again := errors.Is(err, vfs.ErrNotEmpty) || errors.Is(err, fs.ErrExist) || errors.Is(err, ErrDeleted) || isGone(err)
 		if !again || try == destroyTries {
 			return err
@@ -34,7 +47,7 @@ func DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
 const destroyTries = 16
 
 // destroyOnce fails when somebody else removes the directory, or adds to it, meanwhile.
-func destroyOnce(parent vfs.Dir, name string) error {
+func destroyOnce(v *Volume, parent vfs.Dir, name string) error {
 	dir, err := parent.OpenDir(name)
 	if isGone(err) {
 		return syncRemoval(parent) // whoever removed it may not have come to syncing that
@@ -42,7 +55,7 @@ func destroyOnce(parent vfs.Dir, name string) error {
 	if err != nil {
 		return &StorageError{Op: "open", Path: parent.Path() + "/" + name, Err: err}
 	}
-	err = emptyPartition(dir)
+	err = emptyPartition(v, dir)
 	if closed := dir.Close(); err == nil && closed != nil {
 		err = closed
 	}
@@ -63,7 +76,7 @@ func syncRemoval(parent vfs.Dir) error {
 }
 
 // emptyPartition fences, then removes manifests, then the rest, then the fence.
-func emptyPartition(dir vfs.Dir) error {
+func emptyPartition(v *Volume, dir vfs.Dir) error {
 	if err := dir.Mkdir(claimName(claimDeleted)); err != nil && !errors.Is(err, fs.ErrExist) {
 		return &StorageError{Op: "make claim", Path: dir.Path(), Err: err}
 	}
@@ -72,7 +85,11 @@ func emptyPartition(dir vfs.Dir) error {
 	if err := dir.Sync(); err != nil {
 		return &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 	}
-	if err := removeOtherClaims(dir); err != nil {
+	names, err := removeOtherClaims(dir)
+	if err != nil {
+		return err
+	}
+	if err := fenceBoundJournal(v, dir, names); err != nil {
 		return err
 	}
 	manifests := func(name string) bool { _, ok := parseManifest(name); return ok }
@@ -95,11 +112,11 @@ func emptyPartition(dir vfs.Dir) error {
 
 // removeOtherClaims lists again after removing, as a taker does: one that listed before our claim
 // was made may have claimed in between.
-func removeOtherClaims(dir vfs.Dir) error {
+func removeOtherClaims(dir vfs.Dir) (*partitionNames, error) {
 	for {
 		names, err := listPartition(dir)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		others := 0
 		for _, number := range names.claims {
@@ -108,16 +125,48 @@ func removeOtherClaims(dir vfs.Dir) error {
 			}
 			others++
 			if err := dir.Rmdir(claimName(number)); err != nil && !isGone(err) {
-				return &StorageError{Op: "remove claim", Path: dir.Path(), Err: err}
+				return nil, &StorageError{Op: "remove claim", Path: dir.Path(), Err: err}
 			}
 		}
 		if err := dir.Sync(); err != nil {
-			return &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
+			return nil, &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 		}
 		if others == 0 {
-			return nil
+			return names, nil
 		}
 	}
+}
+
+// fenceBoundJournal stops a leader that checks its journal's claim instead of the partition's. names
+// was listed after the claims were removed. v is nil if the volume is unknown.
+func fenceBoundJournal(v *Volume, dir vfs.Dir, names *partitionNames) error {
+	if len(names.manifests) == 0 {
+		return nil // they are removed after this step
+	}
+	m, err := readManifest(dir, names.manifests[len(names.manifests)-1])
+	switch {
+	case isGone(err):
+		return err // another deleter is ahead: begin again
+	case err == nil && m.Journal == nil:
+		return nil
+	case v == nil && err == nil:
+		return fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
+	case v == nil:
+		return nil // without a volume there are no journals to fence
+	case err == nil:
+		err = journalPlace{v, "."}.withFenced(m.Journal.Name, func(*journal.Fenced) error { return nil })
+		if damage := (*CorruptionError)(nil); errors.As(err, &damage) {
+			return nil // the journal is lost, and its claim with it
+		}
+		return err
+	}
+	// The manifest is unreadable, and could name any journal.
+	root, err := v.OpenDir(".")
+	if err != nil {
+		return &StorageError{Op: "open volume", Path: ".", Err: err}
+	}
+	defer root.Close()
+	return FenceJournals(root)
 }
 
 // removeMoved removes the pointer to where the partition has moved. Until then it shows to those

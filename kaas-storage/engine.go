@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -25,6 +26,17 @@ type Options struct {
 	IdleAfter         time.Duration        // without an append before files are closed; 0 means 5 s
 	Clock             *clock.Clock         // by which records and producers are old, unless their volume has an earlier time; nil: one of its own
 	MaxProducers      int                  // that all partitions remember together, 400 bytes each; 0 means 1,000,000. One remembers 250,000 at most
+
+	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle before
+	// a checkpoint; 0 means IdleAfter.
+	CheckpointAfter time.Duration
+	// MaxOpenPartitions is how many partitions, the most recently appended to, keep their active
+	// segment open while they are idle. That takes one descriptor each, and four at most.
+	MaxOpenPartitions int
+	// CommitInterval is the least time between two syncs of a journal, and between two small commits
+	// of an unbound partition. It trades latency for fewer file calls.
+	CommitInterval time.Duration
+	Journal        JournalOptions
 
 	CompactionInterval time.Duration // between passes over compacted logs; 0 means 15 s, negative means never [log.cleaner.backoff.ms]
 	CompactionMemory   int           // bytes for the keys of the one compaction that runs on a volume; 0 means 16 MiB [log.cleaner.dedupe.buffer.size]
@@ -52,8 +64,13 @@ func (o Options) withDefaults() Options {
 	if o.Clock == nil {
 		o.Clock = clock.New(time.Now)
 	}
+	o.Journal = o.Journal.withDefaults()
 	return o
 }
+
+// journalDeadline bounds a file call on a journal. It is shorter than IODeadline because a direct
+// commit follows a journal call that has timed out.
+func (o *Options) journalDeadline() time.Duration { return o.IODeadline / 2 }
 
 // Engine owns what the partitions of one process share: background work and the bounds on it.
 type Engine struct {
@@ -64,6 +81,7 @@ type Engine struct {
 	work    sync.WaitGroup
 
 	compaction compactionLimits
+	journals   journals
 
 	mu         sync.Mutex
 	closed     bool
@@ -79,6 +97,7 @@ func NewEngine(o Options) (*Engine, error) {
 		return nil, fmt.Errorf("storage metrics: %w", err)
 	}
 	e := &Engine{options: o, metrics: m, partitions: make(map[*Partition]struct{}), unnamed: newVolume(nil, "", 0)}
+	e.journals.homes, e.journals.takeovers = map[journalPlace]*journalHome{}, map[chan struct{}]struct{}{}
 	e.SetCompaction(o.CompactionInterval, o.CompactionMemory)
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	e.work.Go(e.housekeep)
@@ -102,6 +121,9 @@ func (e *Engine) Close() error {
 	done := make(chan struct{})
 	go func() {
 		e.work.Wait()
+		for _, home := range e.journals.list() {
+			home.foreign.closeUnused(0)
+		}
 		close(done)
 	}()
 	timer := time.NewTimer(e.options.IODeadline)
@@ -120,6 +142,12 @@ type TakeOptions struct {
 	Volume   *Volume // nil: its identity, free space and time are not looked at
 	MinEpoch Epoch   // the new epoch is not below it: what the assignment says
 	Config   Config
+	// JournalRoot is the directory of Volume whose JournalDir the partition uses; "" is the volume's
+	// root. All leaders of a partition must pass the same, also while the journal is disabled.
+	JournalRoot string
+	// Path is the partition's directory, relative to JournalRoot. Without it the partition is never
+	// bound to a journal.
+	Path string
 	// Entitled is asked once the claim is made, and before any other is removed: an error leaves
 	// the partition to its owner. A process that was told to own the partition and has been
 	// replaced since must answer with one, or it would fence its successor. May be nil.
@@ -143,11 +171,11 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	dir := newPartitionDir(o.Volume.guard(directory))
 	var t *takeover
-	began := time.Now()
+	began, home, endTakeover := time.Now(), e.journalHome(o.Volume, o.JournalRoot), e.journals.beginTakeover()
 	err := e.blocking(ctx, o.Volume, func() error {
 		take := func() (err error) {
 			if err = o.Volume.checkFencing(); err == nil {
-				t, err = takeOver(dir, o)
+				t, err = takeOver(dir, o, home)
 			}
 			return err
 		}
@@ -161,17 +189,22 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 			t.close()
 		}
 		_ = dir.Close()
+		endTakeover()
 	})
 	if err != nil {
 		return nil, fmt.Errorf("take over %s: %w", o.Label, err)
 	}
+	defer endTakeover()
 	p := newPartition(e, dir, o, t)
 	if err := e.adopt(p, t.garbage); err != nil {
 		return nil, err
 	}
 	e.warnIfNotFencing(o.Volume)
 	e.metrics.takeover(ctx, time.Since(began))
-	if t.tail.ignored > 0 {
+	if t.tail.replayed > 0 {
+		e.metrics.replayed.Add(ctx, t.tail.replayed)
+		p.log.Info().Ctx(ctx).Int64("records", t.tail.replayed).Str("journal", t.replayedFrom).Msg("recovered records from the journal")
+	} else if t.tail.ignored > 0 {
 		p.log.Warn().Ctx(ctx).Int64("bytes", t.tail.ignored).Int64("log_end", t.tail.end).
 			Msg("bytes behind the last valid batch are no part of the log: a write that a crash cut short, or damage")
 	}
@@ -228,6 +261,22 @@ func (e *Engine) start(f func()) error {
 	}
 	e.work.Go(f)
 	return nil
+}
+
+// startUnless is start for periodic work, which is skipped while running is set by its last run.
+func (e *Engine) startUnless(running *atomic.Bool, f func()) {
+	if running.CompareAndSwap(false, true) {
+		_ = e.start(func() { // fails only when the engine is closed
+			defer running.Store(false)
+			f()
+		})
+	}
+}
+
+func (e *Engine) isClosed() bool {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	return e.closed
 }
 
 // blocking runs f, which makes file calls, in a slot of the volume. When ctx ends first, f goes on
@@ -318,9 +367,10 @@ func (e *Engine) sweep(retain bool) {
 			})
 		}
 	}
-	for _, p := range partitions {
-		p.housekeep(retain)
+	for _, home := range e.journals.list() {
+		home.housekeep(volumes[home.volume])
 	}
+	e.tendPartitions(partitions, retain)
 	e.boundProducers(partitions)
 }
 

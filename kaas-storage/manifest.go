@@ -7,14 +7,17 @@ import (
 	"hash/crc32"
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Versions of manifests. One that names compacted files has a version that software which does not
-// know them refuses: it would serve files that are dead.
+// know them refuses: it would serve files that are dead. So has one that names a journal: such
+// software would miss acknowledged records.
 const (
 	plainVersion     = 1
-	compactedVersion = 2 // the newest that this software reads
+	compactedVersion = 2
+	boundVersion     = 3 // the newest that this software reads
 )
 
 // maxManifest bounds what is read of a manifest: about 150 bytes for each live producer.
@@ -66,7 +69,17 @@ type manifest struct {
 	Modified     map[string]int64 `json:"modified,omitempty"`
 	LeaderEpochs leaderEpochs     `json:"leaderEpochs"` // up to the recovery point
 	Producers    []producer       `json:"producers"`    // at the recovery point
+	// Journal is set while the partition is bound: records of this epoch may be durable only there.
+	Journal *journalReference `json:"journal,omitempty"`
 }
+
+// journalReference names a journal, and the path by which its entries name this partition.
+type journalReference struct {
+	Name      string `json:"name"`
+	Partition string `json:"partition"`
+}
+
+func (m *manifest) names(journal string) bool { return m.Journal != nil && m.Journal.Name == journal }
 
 // envelope is the file's outer form. The checksum is CRC-32C over the body's bytes.
 type envelope struct {
@@ -89,7 +102,10 @@ func (m *manifest) encode() ([]byte, error) {
 
 // version is the lowest that says what the manifest says.
 func (m *manifest) version() int {
-	if len(m.Compacted) > 0 {
+	switch {
+	case m.Journal != nil:
+		return boundVersion
+	case len(m.Compacted) > 0:
 		return compactedVersion
 	}
 	return plainVersion
@@ -100,8 +116,8 @@ func decodeManifest(data []byte) (*manifest, error) {
 	if err := json.Unmarshal(data, &e); err != nil {
 		return nil, fmt.Errorf("not a manifest: %w", err)
 	}
-	if e.Version > compactedVersion {
-		return nil, fmt.Errorf("manifest version %d, this software knows up to %d: %w", e.Version, compactedVersion, ErrFutureVersion)
+	if e.Version > boundVersion {
+		return nil, fmt.Errorf("manifest version %d, this software knows up to %d: %w", e.Version, boundVersion, ErrFutureVersion)
 	}
 	if e.Version < 1 {
 		return nil, fmt.Errorf("manifest version %d", e.Version)
@@ -114,7 +130,7 @@ func decodeManifest(data []byte) (*manifest, error) {
 		return nil, fmt.Errorf("manifest body: %w", err)
 	}
 	if m.version() > e.Version {
-		return nil, fmt.Errorf("version %d with compacted files", e.Version)
+		return nil, fmt.Errorf("version %d with compacted files or a journal", e.Version)
 	}
 	return &m, m.validate()
 }
@@ -130,6 +146,9 @@ func (m *manifest) validate() error {
 	}
 	if m.RecoverySegment < m.OwnFirst || m.RecoverySegment > m.RecoveryPoint {
 		return fmt.Errorf("recovery segment %d is not in [%d, %d]", m.RecoverySegment, m.OwnFirst, m.RecoveryPoint)
+	}
+	if j := m.Journal; j != nil && (!journal.ValidName(j.Name) || j.Partition == "") {
+		return fmt.Errorf("impossible journal %q for partition %q", j.Name, j.Partition)
 	}
 	if !m.LeaderEpochs.ascending() {
 		return errors.New("leader epochs are out of order")

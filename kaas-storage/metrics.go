@@ -24,6 +24,21 @@ type metrics struct {
 	compactions metric.Float64Histogram
 	compacted   metric.Int64Counter
 	kept        metric.Int64Counter
+
+	commitPaths   metric.Int64Counter
+	journalSize   metric.Int64UpDownCounter
+	journalClosed metric.Int64Counter
+	replayed      metric.Int64Counter
+}
+
+// Slices, so that passing them allocates nothing on the commit path.
+var (
+	directPath    = []metric.AddOption{metric.WithAttributes(attribute.String("path", "direct"))}
+	journaledPath = []metric.AddOption{metric.WithAttributes(attribute.String("path", "journaled"))}
+)
+
+func volumeAttribute(v *Volume) metric.AddOption {
+	return metric.WithAttributes(attribute.String("volume", v.id))
 }
 
 func newMetrics(provider metric.MeterProvider) (*metrics, error) {
@@ -35,7 +50,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	var m metrics
-	var errs [9]error
+	var errs [13]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time from claim to service of a partition"))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
@@ -54,6 +69,14 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 		metric.WithDescription("Time in which the file system has made the records of one group commit durable"))
 	m.checks, errs[8] = meter.Float64Histogram("kaas.storage.claim.check.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time of the check behind a sync that the partition's claim is still held"))
+	m.commitPaths, errs[9] = meter.Int64Counter("kaas.storage.commits", metric.WithUnit("{commit}"),
+		metric.WithDescription("Commit groups made durable; path is direct or journaled"))
+	m.journalSize, errs[10] = meter.Int64UpDownCounter("kaas.storage.journal.size", metric.WithUnit("By"),
+		metric.WithDescription("Bytes in this broker's open journals on a volume"))
+	m.journalClosed, errs[11] = meter.Int64Counter("kaas.storage.journal.closed", metric.WithUnit("{journal}"),
+		metric.WithDescription("Journals that a fence or an error has closed, so that their partitions had to rebind"))
+	m.replayed, errs[12] = meter.Int64Counter("kaas.storage.journal.replayed.records", metric.WithUnit("{record}"),
+		metric.WithDescription("Records that takeovers found in a journal and not in segments"))
 	return &m, errors.Join(errs[:]...)
 }
 
@@ -81,4 +104,20 @@ func (m *metrics) compaction(ctx context.Context, d time.Duration, stats compact
 		m.compacted.Add(ctx, stats.BytesRead)
 		m.kept.Add(ctx, stats.BytesKept)
 	}
+}
+
+// journalObserver reports one journal to the metrics and to its volume's count of free space.
+type journalObserver struct {
+	engine     *Engine
+	volume     *Volume
+	attributes metric.AddOption
+}
+
+func (o journalObserver) Synced(took time.Duration)  { o.engine.metrics.sync(o.engine.ctx, took) }
+func (o journalObserver) Checked(took time.Duration) { o.engine.metrics.check(o.engine.ctx, took) }
+
+func (o journalObserver) Resized(delta int64) {
+	o.volume.journaled.Add(delta)
+	o.volume.room.Add(-max(delta, 0)) // Append has counted the segment's bytes
+	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }

@@ -121,6 +121,10 @@ func (m *mover) move(ctx context.Context) error {
 		return err
 	}
 	defer m.p.unlockMaintenance()
+	// The copy's manifest must name no journal: that stays on this volume.
+	if err := m.p.bind(serving, nil); err != nil {
+		return err
+	}
 	m.hurry = true
 	if err := m.round(serving); err != nil { // what has come while somebody else wrote the manifest
 		return err

@@ -28,6 +28,8 @@ type Partition struct {
 	checks checkGate
 	onEnd  func(error)
 
+	journaling journaling
+
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]
 	segments  atomic.Pointer[[]*segment] // ascending by base, copied on change but for a segment more at the end
@@ -47,9 +49,10 @@ type Partition struct {
 	epochs       leaderEpochs
 	groups       []*commitGroup // queued, the first may be under way
 	committing   bool
-	committer    func()   // runs commitQueued
-	commitWatch  watchdog // of the committer
-	lastWritten  *segment // the committer's own
+	committer    func()    // runs commitQueued
+	commitWatch  watchdog  // of the committer
+	lastWritten  *segment  // the committer's own
+	lastCommit   time.Time // when it began; the committer's own
 	unsynced     unsynced
 	synced       int64 // behind the last record that is synced and checked
 	syncWaits    []syncWait
@@ -140,6 +143,8 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		p.dirty = dirtyBytes{bytes: t.tail.size(), limit: checkpointBytes, last: time.Now()}
 	}
 	p.cleaned.Store(t.manifest.Cleaned)
+	p.journaling.home, p.journaling.path = t.home, o.Path
+	p.journaling.use(t.journal)
 	dir.fenced = p.fail
 	return p
 }
@@ -274,6 +279,7 @@ func (p *Partition) fail(err error) {
 	if !first {
 		return
 	}
+	p.closeJournal(err)
 	if !errors.Is(err, ErrClosed) {
 		p.engine.metrics.ended.Add(p.engine.ctx, 1)
 		level := zerolog.ErrorLevel
@@ -293,7 +299,8 @@ func (p *Partition) fail(err error) {
 }
 
 // Abandon ends the leadership and closes everything without writing anything: for a partition that
-// is fenced, failed, or being deleted. The claim's name stays: the next taker removes it.
+// is fenced, failed, or being deleted. The claim's name stays: the next taker removes it. The
+// journal of a bound partition is closed; see Unbind.
 func (p *Partition) Abandon() {
 	p.fail(fmt.Errorf("%s: %w", p.label, ErrClosed))
 	p.engine.dispose(p)
@@ -306,6 +313,7 @@ func (p *Partition) Handover(ctx context.Context) error {
 	p.mu.Lock()
 	p.handover = true
 	p.mu.Unlock()
+	p.journaling.never.Store(true)
 	err := p.handOver(ctx)
 	p.Abandon()
 	return err
@@ -313,6 +321,9 @@ func (p *Partition) Handover(ctx context.Context) error {
 
 func (p *Partition) handOver(ctx context.Context) error {
 	err := p.maintain(ctx, func() error {
+		if err := p.bind(ctx, nil); err != nil {
+			return err
+		}
 		if p.behindRecoveryPoint() {
 			return p.checkpoint(ctx, func(*manifest) {})
 		}
@@ -383,6 +394,9 @@ func (p *Partition) behindRecoveryPoint() bool {
 // are released.
 func (p *Partition) close() {
 	p.work.Wait()
+	for _, s := range p.unsynced.segments {
+		s.unpin()
+	}
 	for _, s := range *p.segments.Load() {
 		s.close()
 	}

@@ -37,6 +37,7 @@ type segment struct {
 	written  int64 // bytes of batches in the file
 	ahead    int64 // where zeros written behind them end; below written when there are none
 	inert    bool  // the file system gains nothing by zeros
+	pinned   bool  // the log has unsynced bytes, and is held open
 
 	modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
 

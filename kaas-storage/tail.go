@@ -25,6 +25,7 @@ type tail struct {
 	seen         int64
 	config       Config
 	ignored      int64 // bytes behind the last valid batch of a file
+	replayed     int64 // records that only the journal had
 }
 
 func newTail(old *manifest, epoch Epoch) tail {
@@ -41,7 +42,7 @@ func newTail(old *manifest, epoch Epoch) tail {
 
 // copyFrom walks the last epoch's segments from the recovery point on. The walk ends at the first
 // gap or invalid batch: a commit syncs older segments before newer ones and appends nowhere twice,
-// so whatever was acknowledged lies before it.
+// so whatever was acknowledged lies before it, or in the journal.
 func (t *tail) copyFrom(dir vfs.Dir, old *manifest, names *partitionNames, config Config) error {
 	t.config = config
 	bases := names.bases(old.Epoch, old.RecoverySegment, math.MaxInt64)
@@ -56,7 +57,7 @@ func (t *tail) copyFrom(dir vfs.Dir, old *manifest, names *partitionNames, confi
 			from = old.Recovery.ValidBytes
 		case t.end:
 		default:
-			return t.seal(dir)
+			return nil
 		}
 		err := t.copySegment(dir, segmentName{base: base, epoch: old.Epoch, suffix: logSuffix}, from)
 		if isGone(err) && base == old.RecoverySegment && old.RecoveryPoint <= old.LogStart {
@@ -66,7 +67,7 @@ func (t *tail) copyFrom(dir vfs.Dir, old *manifest, names *partitionNames, confi
 			return err
 		}
 	}
-	return t.seal(dir)
+	return nil
 }
 
 // copySegment copies the valid batches of one file from a position on.

@@ -16,6 +16,10 @@ type takeover struct {
 	segments []*segment // all of the log, ascending; the last is one's own if the copy was not empty
 	tail     tail
 	garbage  []string // names of older epochs that no later leader reads
+
+	home         *journalHome // nil without a volume
+	journal      *ownJournal  // that the manifest names, or nil
+	replayedFrom string       // the journal that the old manifest named
 }
 
 // takeOver makes this process the leader of a partition, in five steps. Each needs the one before
@@ -27,20 +31,21 @@ type takeover struct {
 //	             acknowledged behind our back. Whatever was acknowledged was durable before its
 //	             check, so the scan below finds it.
 //	3 scan       Read with handles opened now: older ones may answer from a cache that was
-//	             filled before the last write.
+//	             filled before the last write. A bound partition's journal comes first, see
+//	             readJournal.
 //	4 copy       The old owner may never have made its tail durable, and another client's sync
 //	             does not. Without our own synced copy, a record that we show could vanish when
 //	             the server crashes.
 //	5 manifest   Written, synced, and the claim checked after it. A taker above us that listed
 //	             before our manifest would scan the old chain. If there is one, the check fails,
 //	             and we never answered anybody.
-func takeOver(dir vfs.Dir, o TakeOptions) (*takeover, error) {
+func takeOver(dir vfs.Dir, o TakeOptions, home *journalHome) (*takeover, error) {
 	c, err := makeClaim(dir, o.MinEpoch)
 	if err != nil {
 		return nil, err
 	}
 	c.unnoticed = o.Volume.noteNotFencing
-	t := &takeover{claim: c}
+	t := &takeover{claim: c, home: home}
 	if err := t.begin(dir, o); err != nil {
 		t.close()
 		return nil, err
@@ -84,11 +89,28 @@ func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
 	if err != nil {
 		return err
 	}
+	var journaled []byte
+	if old.Journal != nil {
+		if journaled, names, err = t.readJournal(dir, old); err != nil {
+			return err
+		}
+		t.replayedFrom = old.Journal.Name
+	}
 	t.tail = newTail(old, t.claim.epoch)
 	if err := t.tail.copyFrom(dir, old, names, o.Config); err != nil {
 		return err
 	}
+	if err := t.tail.replay(dir, journaled); err != nil {
+		return err
+	}
+	if err := t.tail.seal(dir); err != nil {
+		return err
+	}
+	if t.home.admits(o.Path) {
+		t.journal = t.home.open()
+	}
 	t.manifest = succeedManifest(old, t.claim.epoch)
+	t.manifest.Journal = t.journal.reference(o.Path)
 	if err := t.listSegments(dir, names); err != nil {
 		return err
 	}

@@ -16,13 +16,18 @@ import (
 )
 
 const (
-	stampName    = ".kaas-volume.json"
-	stampVersion = 1
-	reserveName  = ".kaas-reserve"
+	stampName   = ".kaas-volume.json"
+	reserveName = ".kaas-reserve"
 	// DefaultReserve is the size of the reserve file in bytes: enough for the claims and manifests
 	// of many takeovers.
 	DefaultReserve = 16 << 20
 	minMargin      = 256 << 10
+)
+
+// Versions of the stamp; see Volume.AllowJournals.
+const (
+	plainStampVersion   = 1
+	journalStampVersion = 2 // the newest that this software reads
 )
 
 // stamp is the identity of a volume, so that a wrong mount is noticed before anything is written to
@@ -68,6 +73,10 @@ type Volume struct {
 	usage   atomic.Pointer[vfs.Usage]
 	relieve bool
 	clock   *volumeClock // nil where it has none
+
+	// journaled is the size of this process's journals. As many bytes of segments are unsynced, and
+	// NFS reserves no space for those, so they are subtracted from the free space.
+	journaled atomic.Int64
 
 	compactions *compactions // a pointer keeps Volume comparable
 
@@ -125,7 +134,7 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 		return nil, err
 	}
 	if !stamped {
-		if err := writeStamp(root, o); err != nil {
+		if err := (stamp{plainStampVersion, o.ClusterID, o.ID}).write(root); err != nil {
 			return nil, err
 		}
 	}
@@ -170,23 +179,14 @@ func IsStamped(filesystem vfs.FS) (bool, error) {
 
 // checkStamp compares the stamp, if there is one or must be.
 func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
-	data, err := vfs.ReadFile(root, stampName, 1<<16)
-	if errors.Is(err, fs.ErrNotExist) {
-		if o.Known {
-			return false, fmt.Errorf("%s: %w", root.Path(), ErrUnstamped)
-		}
-		return false, nil
-	}
-	if err != nil {
-		return false, &StorageError{Op: "read volume stamp", Path: root.Path(), Err: err}
-	}
-	var s stamp
-	if err := json.Unmarshal(data, &s); err != nil {
-		return false, &CorruptionError{Dir: root.Path(), File: stampName, Offset: -1, Cause: err.Error()}
-	}
+	s, err := readStamp(root)
 	switch {
-	case s.Version > stampVersion:
-		return false, fmt.Errorf("%s/%s has version %d, this software knows up to %d: %w", root.Path(), stampName, s.Version, stampVersion, ErrFutureVersion)
+	case errors.Is(err, fs.ErrNotExist) && o.Known:
+		return false, fmt.Errorf("%s: %w", root.Path(), ErrUnstamped)
+	case errors.Is(err, fs.ErrNotExist):
+		return false, nil
+	case err != nil:
+		return false, err
 	case s.ClusterID != o.ClusterID || s.VolumeID != o.ID:
 		return false, fmt.Errorf("%s is stamped for cluster %s volume %s, expected %s %s: %w",
 			root.Path(), s.ClusterID, s.VolumeID, o.ClusterID, o.ID, ErrForeignVolume)
@@ -194,10 +194,25 @@ func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
 	return true, nil
 }
 
-// writeStamp makes the volume ours. Two first openers may both do it: rename is atomic, and both
-// write the same cluster.
-func writeStamp(root vfs.Dir, o VolumeOptions) error {
-	data, err := json.Marshal(stamp{stampVersion, o.ClusterID, o.ID})
+func readStamp(root vfs.Dir) (stamp, error) {
+	data, err := vfs.ReadFile(root, stampName, 1<<16)
+	if err != nil {
+		return stamp{}, &StorageError{Op: "read volume stamp", Path: root.Path(), Err: err}
+	}
+	var s stamp
+	if err := json.Unmarshal(data, &s); err != nil {
+		return stamp{}, &CorruptionError{Dir: root.Path(), File: stampName, Offset: -1, Cause: err.Error()}
+	}
+	if s.Version > journalStampVersion {
+		return stamp{}, fmt.Errorf("%s/%s has version %d, this software knows up to %d: %w", root.Path(), stampName, s.Version, journalStampVersion, ErrFutureVersion)
+	}
+	return s, nil
+}
+
+// write makes the volume ours. Two first openers may both do it: rename is atomic, and both write
+// the same cluster.
+func (s stamp) write(root vfs.Dir) error {
+	data, err := json.Marshal(s)
 	if err != nil {
 		return fmt.Errorf("encode volume stamp: %w", err)
 	}
@@ -248,6 +263,9 @@ func (v *Volume) spare(size int64) bool {
 
 // fits reports whether so many bytes would leave some room to appends.
 func (v *Volume) fits(size int64) bool { return !v.full.Load() && v.room.Load()-size >= v.margin() }
+
+// hasJournalRoom is false near the floor, early enough for a trim to make room before appends stop.
+func (v *Volume) hasJournalRoom() bool { return v.fits(v.journaled.Load() + v.margin()) }
 
 // enter waits for a slot for blocking calls; leave gives it back.
 func (v *Volume) enter(ctx context.Context) error {
@@ -315,7 +333,7 @@ func (v *Volume) Refresh() error {
 		return &StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
 	}
 	v.usage.Store(&usage)
-	v.room.Store(max(usage.Free, v.floor()) - v.floor())
+	v.room.Store(max(usage.Free-v.journaled.Load(), v.floor()) - v.floor())
 	switch {
 	case usage.Free < v.margin():
 		return v.noteFull()

@@ -38,6 +38,15 @@ func (v *Volume) noteNotFencing(failure error) error {
 	return failure
 }
 
+// removeClaim is RemoveClaim, with the volume's verdict on a removal that goes unnoticed.
+func (v *Volume) removeClaim(dir vfs.Dir, name string) error {
+	err := RemoveClaim(dir, name)
+	if errors.Is(err, ErrRemovalUnnoticed) {
+		return v.noteNotFencing(err)
+	}
+	return err
+}
+
 // checkFencing runs the probe once, and again after a failure.
 func (v *Volume) checkFencing() error {
 	if v.fencing.probed.Load() {

@@ -129,7 +129,7 @@ func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 		return err
 	}
 	defer func() { _ = dir.Close() }()
-	if err := destroyPartition(ctx, dir, c); err != nil {
+	if err := destroyPartition(ctx, v, dir, c); err != nil {
 		return err
 	}
 	if left, err := listCopies(dir); isMissing(err) {

@@ -101,7 +101,7 @@ func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise fun
 	errs := make([]error, len(copies))
 	sideBySide(len(copies), func(i int) {
 		if errs[i] = ctx.Err(); errs[i] == nil {
-			errs[i] = destroyPartition(ctx, dir, copies[i])
+			errs[i] = destroyPartition(ctx, v, dir, copies[i])
 		}
 	})
 	if err := cmp.Or(errs...); err != nil {
@@ -115,10 +115,10 @@ func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise fun
 // file on NFS, or a directory that is not ours, comes back or stays.
 const destroyPatience = time.Second
 
-func destroyPartition(ctx context.Context, topic vfs.Dir, c Copy) error {
+func destroyPartition(ctx context.Context, v *storage.Volume, topic vfs.Dir, c Copy) error {
 	limited, cancel := context.WithTimeout(ctx, destroyPatience)
 	defer cancel()
-	err := storage.DestroyPartition(limited, topic, c.name())
+	err := v.DestroyPartition(limited, topic, c.name())
 	if errors.Is(err, vfs.ErrNotEmpty) {
 		return fmt.Errorf("%w: %s/%s", ErrLeftovers, topic.Path(), c.name())
 	}

@@ -28,6 +28,11 @@ func (t Topic) parent() string { return Escape(t.Name) }
 
 func (t Topic) path() string { return t.parent() + "/" + t.ID.String() }
 
+// PartitionPath is the path on its volume of the directory that OpenPartition opens.
+func PartitionPath(t Topic, partition int32, copyOf storage.Epoch) string {
+	return t.path() + "/" + Copy{partition, copyOf}.name()
+}
+
 // OpenPartition opens the directory of a partition. It never makes one: a directory that is missing
 // was lost. copyOf is 0 for the directory that the partition was made in, and the epoch of the
 // leader that moved it for a later one; see MakeCopy. Without copyOf it is 0, which does not find a
@@ -36,7 +41,7 @@ func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storag
 	if len(copyOf) > 1 {
 		return nil, fmt.Errorf("open partition %s-%d: got %d epochs, want at most one", t.Name, partition, len(copyOf))
 	}
-	dir, err := v.OpenDir(t.path() + "/" + Copy{partition, cmp.Or(copyOf...)}.name())
+	dir, err := v.OpenDir(PartitionPath(t, partition, cmp.Or(copyOf...)))
 	if err != nil {
 		return nil, fmt.Errorf("open partition %s-%d: %w", t.Name, partition, err)
 	}

@@ -1,0 +1,152 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// parallelRebinds bounds the partitions that rebind at once. Each syncs its segment and writes its
+// manifest, and commits must still get their share of the file server.
+const parallelRebinds = 8
+
+// journaling is a partition's relation to the journals of its volume.
+type journaling struct {
+	home *journalHome // nil without a volume
+	path string       // in entries; empty if the partition never binds
+
+	// binding is set after a manifest that names the journal was written and the partition's claim
+	// checked, and cleared before any other manifest is written.
+	binding atomic.Pointer[binding]
+	named   atomic.Bool // the manifest names a journal
+	never   atomic.Bool // Unbind or Handover has been called
+}
+
+// binding is one period in which a partition uses a journal. It is compared by address.
+type binding struct{ journal *ownJournal }
+
+// Unbind makes the partition independent of the journal for the rest of this leadership. Call it
+// before Abandon where the partition is given up as planned: abandoning a bound partition closes
+// the journal, and all others have to rebind. Handover and Move unbind by themselves.
+func (p *Partition) Unbind(ctx context.Context) error {
+	p.journaling.never.Store(true)
+	if err := p.rebind(ctx); err != nil {
+		return fmt.Errorf("unbind %s: %w", p.label, err)
+	}
+	return nil
+}
+
+func (p *Partition) mayBind() bool {
+	return !p.journaling.never.Load() && p.journaling.home.admits(p.journaling.path)
+}
+
+// needsRebind reports whether the partition's binding differs from what it should be. current is
+// the journal of its place, nil if there is none yet.
+func (p *Partition) needsRebind(enabled bool, current *ownJournal) bool {
+	select {
+	case <-p.ended:
+		return false
+	default:
+	}
+	if !enabled || !p.mayBind() {
+		return p.journaling.named.Load()
+	}
+	b := p.journaling.binding.Load()
+	return b == nil || b.journal != current
+}
+
+// rebind binds the partition to the journal that is usable now, or to none.
+func (p *Partition) rebind(ctx context.Context) error {
+	return p.maintain(ctx, func() error {
+		var next *ownJournal
+		if p.mayBind() {
+			next = p.journaling.home.usable()
+		}
+		return p.bind(ctx, next)
+	})
+}
+
+// bind changes the journal that the manifest names; nil is none. The caller holds maintenance.
+//
+//  1. Stop using the old journal, for checks too: a new leader that reads the next manifest does
+//     not fence it. The one commit that may still use it is below the checkpoint's log end.
+//  2. The checkpoint syncs the segments, writes the manifest, and checks the partition's claim.
+//  3. Use the next journal. Because that check succeeded, every later leader reads this manifest.
+func (p *Partition) bind(ctx context.Context, next *ownJournal) error {
+	j := &p.journaling
+	if b := j.binding.Load(); b != nil && b.journal == next || next == nil && p.manifest.Journal == nil {
+		return nil
+	}
+	j.binding.Store(nil)
+	if err := p.checkpoint(ctx, func(m *manifest) { m.Journal = next.reference(j.path) }); err != nil {
+		return err
+	}
+	j.use(next)
+	return nil
+}
+
+// use records what the manifest names, after the check that followed it.
+func (j *journaling) use(next *ownJournal) {
+	j.named.Store(next != nil)
+	if next != nil {
+		j.binding.Store(&binding{next})
+	}
+}
+
+// reference is what a manifest says about the journal, nil for a nil journal.
+func (j *ownJournal) reference(partition string) *journalReference {
+	if j == nil {
+		return nil
+	}
+	return &journalReference{Name: j.Name(), Partition: partition}
+}
+
+// closeJournal is called when the leadership has ended. If the partition is still bound, its
+// entries must stay for its next leader, who will fence the journal anyway.
+func (p *Partition) closeJournal(cause error) {
+	b := p.journaling.binding.Load()
+	if b == nil {
+		return
+	}
+	first := b.journal.Close(fmt.Errorf("leadership of %s ended: %w", p.label, cause))
+	if first && !errors.Is(cause, ErrClosed) && !errors.Is(cause, ErrFenced) {
+		p.journaling.home.quarantine(p.journaling.path)
+	}
+}
+
+// rebindAll rebinds the busiest partitions first. It ignores those whose leadership has ended.
+func rebindAll(ctx context.Context, partitions []*Partition) error {
+	partitions = byLastAppend(partitions)
+	errs := make([]error, len(partitions))
+	var next atomic.Int64
+	var workers sync.WaitGroup
+	for range min(parallelRebinds, len(partitions)) {
+		workers.Go(func() {
+			for i := next.Add(1) - 1; i < int64(len(partitions)); i = next.Add(1) - 1 {
+				if err := partitions[i].rebind(ctx); partitions[i].Err() == nil {
+					errs[i] = err
+				}
+			}
+		})
+	}
+	workers.Wait()
+	return cmp.Or(errs...)
+}
+
+// byLastAppend returns the partitions in a new slice, the most recently appended to first.
+func byLastAppend(partitions []*Partition) []*Partition {
+	last := make(map[*Partition]time.Time, len(partitions))
+	for _, p := range partitions {
+		p.mu.Lock()
+		last[p] = p.dirty.last
+		p.mu.Unlock()
+	}
+	return slices.SortedFunc(slices.Values(partitions), func(a, b *Partition) int {
+		return cmp.Or(last[b].Compare(last[a]), cmp.Compare(a.label, b.label))
+	})
+}

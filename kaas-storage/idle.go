@@ -1,0 +1,97 @@
+package storage
+
+import "time"
+
+const (
+	// shortTail is how many bytes after the recovery point may wait for Options.CheckpointAfter. A
+	// takeover copies that much with one read and one write.
+	shortTail = 1 << 20
+	// lateCheckpoints is how many of those checkpoints begin in a second: partitions often fall
+	// idle together.
+	lateCheckpoints = 8
+)
+
+// tendPartitions is called once a second. It makes no file call itself.
+func (e *Engine) tendPartitions(partitions []*Partition, retain bool) {
+	open, checkpoints := e.options.MaxOpenPartitions, lateCheckpoints
+	if open > 0 && len(partitions) > open {
+		partitions = byLastAppend(partitions)
+	}
+	for i, p := range partitions {
+		if p.checkpointIfIdle(checkpoints > 0) {
+			checkpoints--
+		}
+		p.housekeep(i < open, retain)
+	}
+}
+
+// checkpointIfIdle reports whether it has begun the checkpoint of a short tail, which needs mayBeLate.
+func (p *Partition) checkpointIfIdle(mayBeLate bool) (late bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	o, idleFor := &p.engine.options, time.Since(p.dirty.last)
+	if p.err != nil || p.dirty.bytes == 0 || p.dirty.checkpointed || idleFor < o.IdleAfter {
+		return false
+	}
+	late = p.dirty.bytes < shortTail && o.CheckpointAfter > o.IdleAfter
+	if late && (idleFor < o.CheckpointAfter || !mayBeLate) {
+		return false
+	}
+	p.startCheckpointLocked()
+	return late
+}
+
+// housekeep closes files that are not in use, and begins a retention pass if asked to. With
+// keepOpen, the files of the active segment stay open while the partition is idle.
+func (p *Partition) housekeep(keepOpen, retain bool) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.err != nil || p.handover {
+		return
+	}
+	idle := time.Since(p.dirty.last) >= p.engine.options.IdleAfter
+	settled := idle && !p.committing && len(p.unsynced.segments) == 0
+	if idle && !keepOpen && len(p.unsynced.segments) > 0 {
+		p.unsynced.due = true // the file can be closed only after its sync
+		p.startCommitterLocked()
+	}
+	quiet := *p.segments.Load()
+	if (keepOpen || !settled) && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {
+		quiet = quiet[:len(quiet)-1]
+	}
+	if directory := settled && p.dir.opened.Load(); !p.tidying && (directory || anyOpen(quiet)) {
+		p.tidying = true
+		p.work.Go(func() { p.closeIdle(quiet, directory) })
+	}
+	if retain && !p.retaining {
+		p.retaining = true
+		p.work.Go(p.retain)
+	}
+}
+
+func anyOpen(segments []*segment) bool {
+	for _, s := range segments {
+		for _, file := range s.files() {
+			if file.opened.Load() {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// closeIdle closes what nobody has used since the last time. Closing may wait for the file server,
+// so no lock of the partition is held.
+func (p *Partition) closeIdle(segments []*segment, directory bool) {
+	for _, s := range segments {
+		for _, file := range s.files() {
+			file.closeIdle()
+		}
+	}
+	if directory {
+		p.dir.closeIdle()
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.tidying = false
+}

@@ -1,0 +1,93 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// checks lets all partitions of a journal share its claim checks, including those of its commits.
+type checks struct {
+	begun    uint64        // how many have begun
+	passed   uint64        // the number of the latest that succeeded
+	passedAt time.Time     // when that one began
+	running  bool          // one is under way outside of a commit
+	progress chan struct{} // closed and replaced when one has returned
+}
+
+// Check returns nil once a claim check that began after this call has succeeded. It counts checks,
+// because two clock readings can be equal.
+func (w *Writer) Check(ctx context.Context) error {
+	w.mu.Lock()
+	before := w.checks.begun
+	w.mu.Unlock()
+	return w.awaitCheck(ctx, func() bool { return w.checks.passed > before })
+}
+
+// Confirm returns nil once a claim check that began at notBefore or later has succeeded.
+func (w *Writer) Confirm(ctx context.Context, notBefore time.Time) error {
+	return w.awaitCheck(ctx, func() bool { return w.checks.passed > 0 && !w.checks.passedAt.Before(notBefore) })
+}
+
+func (w *Writer) awaitCheck(ctx context.Context, enoughLocked func() bool) error {
+	for {
+		w.mu.Lock()
+		if err := w.Err(); err != nil || enoughLocked() {
+			w.mu.Unlock()
+			return err
+		}
+		if !w.checks.running {
+			w.checks.running = true
+			w.helpers.Go(w.checkForWaiters)
+		}
+		progress := w.checks.progress
+		w.mu.Unlock()
+		select {
+		case <-progress:
+		case <-w.ctx.Done():
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+func (w *Writer) checkForWaiters() {
+	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
+	defer watchdog.Stop()
+	if err := w.check(); err != nil {
+		w.Close(err)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.checks.running = false
+	w.checks.notify()
+}
+
+func (w *Writer) check() error {
+	w.mu.Lock()
+	w.checks.begun++
+	number, began := w.checks.begun, time.Now()
+	w.mu.Unlock()
+	switch err := w.claim.Check(); {
+	case errors.Is(err, vfs.ErrUnlinked):
+		return ErrFenced
+	case err != nil:
+		return fmt.Errorf("check journal claim: %w", err)
+	}
+	w.options.Observer.Checked(time.Since(began))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if number > w.checks.passed {
+		w.checks.passed, w.checks.passedAt = number, began
+		w.checks.notify()
+	}
+	return nil
+}
+
+func (c *checks) notify() {
+	close(c.progress)
+	c.progress = make(chan struct{})
+}

@@ -1,0 +1,87 @@
+package journal
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Create makes a new, durable journal below root. The caller must call Run.
+//
+// Four questions: the rename is the atomic step, so a journal without a claim is always a fenced
+// one; a repeated call makes another journal; others only remove it, starting with its claim; and
+// the random name is never used again.
+func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
+	name := newName(owner)
+	if !ValidName(name) {
+		return nil, fmt.Errorf("journal owner %q must be 1 to 64 letters, digits and hyphens", owner)
+	}
+	if err := root.Mkdir(Dir); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, err
+	}
+	// Also if it exists: its creator may have died before the sync.
+	if err := root.Sync(); err != nil {
+		return nil, err
+	}
+	parent, err := root.OpenDir(Dir)
+	if err != nil {
+		return nil, err
+	}
+	defer parent.Close()
+	dir, claim, err := createIn(parent, name)
+	if err != nil {
+		// Best effort. The sweeper removes what is left when this process has ended.
+		_ = removeUnused(parent, temporaryName(name))
+		_ = removeUnused(parent, name)
+		return nil, err
+	}
+	return newWriter(name, dir, claim, o), nil
+}
+
+func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
+	if err := prepare(parent, temporaryName(name)); err != nil {
+		return nil, nil, err
+	}
+	if err := parent.Rename(temporaryName(name), name); err != nil {
+		return nil, nil, err
+	}
+	if err := parent.Sync(); err != nil {
+		return nil, nil, err
+	}
+	dir, err := parent.OpenDir(name)
+	if err != nil {
+		return nil, nil, err
+	}
+	claim, err := dir.Hold(claimName)
+	if err != nil {
+		return nil, nil, errors.Join(err, dir.Close())
+	}
+	return dir, claim, nil
+}
+
+func prepare(parent vfs.Dir, name string) error {
+	if err := parent.Mkdir(name); err != nil {
+		return err
+	}
+	dir, err := parent.OpenDir(name)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if err := dir.Mkdir(claimName); err != nil {
+		return err
+	}
+	return dir.Sync()
+}
+
+// removeUnused removes a journal that no manifest has ever named.
+func removeUnused(parent vfs.Dir, name string) error {
+	fenced, err := Fence(parent, name, vfs.Dir.Rmdir)
+	if err != nil {
+		return err
+	}
+	defer fenced.Close()
+	return fenced.Remove()
+}

@@ -1,0 +1,101 @@
+package journal
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math"
+)
+
+// An entry on disk, big-endian:
+//
+//	uint32  length of the body
+//	uint32  CRC-32C of the body
+//	body:
+//	uint8   version
+//	int32   leader epoch
+//	int64   offset after the last record
+//	uint16  length of the partition's path
+//	        the path, then the record batches
+const (
+	entryVersion = 1
+	headerSize   = 8
+	fixedSize    = 15
+
+	// MaxBatchBytes is the most that one entry holds. It bounds the memory that a damaged length can
+	// claim.
+	MaxBatchBytes = 4 << 20
+	maxBodySize   = fixedSize + math.MaxUint16 + MaxBatchBytes
+)
+
+var (
+	// ErrFutureVersion is returned for an intact entry that a later release wrote.
+	ErrFutureVersion = errors.New("journal entry has a later version")
+
+	errInvalid   = errors.New("invalid journal entry")
+	errTruncated = errors.New("truncated journal entry")
+
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+)
+
+// Entry is one commit group of one partition.
+type Entry struct {
+	Partition string // path of the partition's directory, relative to the parent of Dir
+	Epoch     int32  // of the leader that appended the batches
+	End       int64  // offset after the last record
+	Batches   []byte
+}
+
+// appendEntry encodes e, with batches in place of e.Batches.
+func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
+	start := len(out)
+	out = append(out, make([]byte, headerSize)...)
+	out = append(out, entryVersion)
+	out = binary.BigEndian.AppendUint32(out, uint32(e.Epoch))
+	out = binary.BigEndian.AppendUint64(out, uint64(e.End))
+	out = binary.BigEndian.AppendUint16(out, uint16(len(e.Partition)))
+	out = append(out, e.Partition...)
+	for _, b := range batches {
+		out = append(out, b...)
+	}
+	body := out[start+headerSize:]
+	binary.BigEndian.PutUint32(out[start:], uint32(len(body)))
+	binary.BigEndian.PutUint32(out[start+4:], crc32.Checksum(body, castagnoli))
+	return out
+}
+
+// parseEntry decodes the entry at the start of data, which e.Batches points into. With errTruncated,
+// size is the number of bytes that the next attempt needs.
+func parseEntry(data []byte) (e Entry, size int, err error) {
+	if len(data) < headerSize {
+		return Entry{}, headerSize, errTruncated
+	}
+	length := binary.BigEndian.Uint32(data)
+	if length == 0 || length > maxBodySize {
+		return Entry{}, 0, errInvalid
+	}
+	size = headerSize + int(length)
+	if len(data) < size {
+		return Entry{}, size, errTruncated
+	}
+	body := data[headerSize:size]
+	switch {
+	case crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(data[4:]):
+		return Entry{}, 0, errInvalid
+	case body[0] > entryVersion:
+		return Entry{}, 0, fmt.Errorf("%w: %d, this software knows %d", ErrFutureVersion, body[0], entryVersion)
+	case body[0] != entryVersion || len(body) < fixedSize:
+		return Entry{}, 0, errInvalid
+	}
+	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[13:]))
+	if pathEnd > len(body) {
+		return Entry{}, 0, errInvalid
+	}
+	return Entry{
+		Partition: string(body[fixedSize:pathEnd]),
+		Epoch:     int32(binary.BigEndian.Uint32(body[1:])),
+		End:       int64(binary.BigEndian.Uint64(body[5:])),
+		Batches:   body[pathEnd:],
+	}, size, nil
+}

@@ -1,0 +1,105 @@
+package journal
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/hex"
+	"errors"
+	"hash/crc32"
+	"reflect"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+var sample = Entry{Partition: "t/0", Epoch: 7, End: 258, Batches: []byte("ab")}
+
+func encode(e Entry) []byte { return appendEntry(nil, e, [][]byte{e.Batches}) }
+
+// scanBytes scans a file with this content.
+func scanBytes(t *testing.T, data []byte) (entries []Entry, valid int64, err error) {
+	t.Helper()
+	dir, err := vfs.NewMem(64 << 20).OpenDir(".")
+	if err != nil {
+		t.Fatal(err)
+	}
+	file, err := dir.Create("f")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := file.WriteAt(data, 0); err != nil {
+		t.Fatal(err)
+	}
+	valid, err = Scan(file, func(e Entry, _ Extent) error {
+		e.Batches = bytes.Clone(e.Batches)
+		entries = append(entries, e)
+		return nil
+	})
+	return entries, valid, err
+}
+
+func TestEntryFormatIsStable(t *testing.T) {
+	const want = "00000014" + "f55a9d00" + "01" + "00000007" + "0000000000000102" + "0003" + "742f30" + "6162"
+	if got := hex.EncodeToString(encode(sample)); got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestScanEndsAtEveryTornOrDamagedByte(t *testing.T) {
+	one := encode(sample)
+	for i := range one {
+		damaged := bytes.Clone(one)
+		damaged[i] ^= 0x40
+		for _, rest := range [][]byte{one[:i], append(damaged, one...), make([]byte, i)} {
+			entries, valid, err := scanBytes(t, append(bytes.Clone(one), rest...))
+			if err != nil || valid != int64(len(one)) || !reflect.DeepEqual(entries, []Entry{sample}) {
+				t.Fatalf("byte %d: got %v up to byte %d, %v", i, entries, valid, err)
+			}
+		}
+	}
+}
+
+func TestScanReadsEntriesAcrossChunks(t *testing.T) {
+	var want []Entry
+	var data []byte
+	for i, size := range []int{scanChunk - 30, 1, MaxBatchBytes, 100, scanChunk} {
+		want = append(want, Entry{Partition: "p", End: int64(i), Batches: bytes.Repeat([]byte{byte(i)}, size)})
+		data = append(data, encode(want[i])...)
+	}
+	if got, valid, err := scanBytes(t, data); err != nil || valid != int64(len(data)) || !reflect.DeepEqual(got, want) {
+		t.Errorf("got %d entries up to byte %d of %d, %v", len(got), valid, len(data), err)
+	}
+}
+
+func TestLaterVersionIsRefused(t *testing.T) {
+	data := encode(sample)
+	data[headerSize]++
+	binary.BigEndian.PutUint32(data[4:], crc32.Checksum(data[headerSize:], castagnoli))
+	if _, _, err := scanBytes(t, data); !errors.Is(err, ErrFutureVersion) {
+		t.Errorf("got %v", err)
+	}
+}
+
+// Whatever a scan accepts encodes to the same bytes.
+func FuzzScan(f *testing.F) {
+	f.Add(encode(sample), false)
+	f.Add(append(encode(Entry{}), encode(sample)...), true)
+	f.Fuzz(func(t *testing.T, data []byte, repair bool) {
+		// The fuzzer would never find a matching length and checksum by itself.
+		if data = bytes.Clone(data); repair && len(data) >= headerSize {
+			binary.BigEndian.PutUint32(data, uint32(len(data)-headerSize))
+			binary.BigEndian.PutUint32(data[4:], crc32.Checksum(data[headerSize:], castagnoli))
+		}
+		entries, valid, err := scanBytes(t, data)
+		if err != nil && !errors.Is(err, ErrFutureVersion) {
+			t.Fatal(err)
+		}
+		var again []byte
+		for _, e := range entries {
+			again = append(again, encode(e)...)
+		}
+		if !bytes.Equal(again, data[:valid]) {
+			t.Errorf("%x was read as %x", data[:valid], again)
+		}
+	})
+}

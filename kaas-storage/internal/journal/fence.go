@@ -1,0 +1,99 @@
+package journal
+
+import (
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// fenceAttempts bounds the server crashes that one Fence outlasts.
+const fenceAttempts = 4
+
+// Fenced is a journal that acknowledges nothing more.
+type Fenced struct {
+	parent vfs.Dir
+	name   string
+	dir    vfs.Dir  // nil if the journal has been removed
+	files  []string // listed after the fence
+}
+
+// Fence durably removes the claim of a journal, with removeClaim. A journal that a fresh listing
+// lacks has been removed, and is empty. parent must stay open as long as the result.
+//
+// Four questions: rmdir is the atomic step; it can be repeated; any process may do it; and the claim
+// is never made again.
+func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name string) error) (*Fenced, error) {
+	f := &Fenced{parent: parent, name: name}
+	dir, err := parent.OpenDir(name)
+	if err == nil {
+		if f.files, err = fence(dir, removeClaim); err == nil {
+			f.dir = dir
+			return f, nil
+		}
+		_ = dir.Close()
+	}
+	if isGone(err) {
+		err = confirmGone(parent, name, err)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, error) {
+	for range fenceAttempts {
+		if err := removeClaim(dir, claimName); err != nil && !isGone(err) {
+			return nil, err
+		}
+		// Also if the claim was gone: the process that removed it may have died before its sync.
+		if err := dir.Sync(); err != nil {
+			return nil, err
+		}
+		// A server crash before the sync brings the claim back.
+		files, open, err := Files(dir)
+		if err != nil || !open {
+			return files, err
+		}
+	}
+	return nil, fmt.Errorf("the claim of journal %s is still listed after its removal", dir.Path())
+}
+
+// Remove deletes the journal. The caller knows that no takeover needs its entries.
+//
+// Four questions: it is not atomic, and each file is unneeded on its own; any process can finish
+// it; the fenced owner can still create a file, and then it fails and is repeated; the name is
+// never used again.
+func (f *Fenced) Remove() error {
+	if f.dir == nil {
+		return nil
+	}
+	for _, name := range f.files {
+		if err := f.dir.Remove(name); err != nil && !isGone(err) {
+			return err
+		}
+	}
+	if err := f.parent.Rmdir(f.name); err != nil && !isGone(err) {
+		return err
+	}
+	return f.parent.Sync()
+}
+
+// Close releases the journal's directory.
+func (f *Fenced) Close() {
+	if f.dir != nil {
+		_ = f.dir.Close()
+	}
+}
+
+// unlessTrimmed returns err, an error of reading a file, unless the file has been removed. Its
+// entries are then in synced segments, or no longer needed.
+func (f *Fenced) unlessTrimmed(file string, err error) error {
+	if err == nil {
+		return nil
+	}
+	if err = confirmGone(f.dir, file, err); isGone(err) {
+		return confirmGone(f.parent, f.name, err)
+	}
+	return err
+}

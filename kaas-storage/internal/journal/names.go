@@ -1,0 +1,90 @@
+package journal
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"regexp"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Dir is the name of the directory that holds journals. No topic's directory can have it.
+const Dir = "__cluster.journal"
+
+const claimName = "open"
+
+var (
+	namePattern = regexp.MustCompile(`^[A-Za-z0-9-]{1,64}\.[A-Z2-7]{26,64}$`)
+	filePattern = regexp.MustCompile(`^[0-9]{20}\.journal$`)
+)
+
+func newName(owner string) string { return owner + "." + rand.Text() }
+
+func fileName(number int64) string { return fmt.Sprintf("%020d.journal", number) }
+
+// temporaryName is what a journal is called until it has its claim.
+func temporaryName(name string) string { return "." + name + ".tmp" }
+
+// ValidName reports whether a journal can have this name.
+func ValidName(name string) bool { return namePattern.MatchString(name) }
+
+// Info describes one directory in Dir.
+type Info struct {
+	Name  string
+	Owner string
+	// Unfinished is set for a journal that is being created, or whose creator died. It has no files.
+	Unfinished bool
+}
+
+// List returns the journals in parent, which is a Dir, from a fresh listing.
+func List(parent vfs.Dir) ([]Info, error) {
+	entries, err := parent.List()
+	if err != nil {
+		return nil, err
+	}
+	var journals []Info
+	for _, entry := range entries {
+		name := strings.TrimSuffix(strings.TrimPrefix(entry.Name, "."), ".tmp")
+		unfinished := entry.Name == temporaryName(name)
+		if entry.IsDir && ValidName(name) && (unfinished || entry.Name == name) {
+			owner, _, _ := strings.Cut(name, ".")
+			journals = append(journals, Info{Name: entry.Name, Owner: owner, Unfinished: unfinished})
+		}
+	}
+	return journals, nil
+}
+
+// Files returns the files of a journal, oldest first, and whether it still has its claim.
+func Files(dir vfs.Dir) (names []string, open bool, err error) {
+	entries, err := dir.List()
+	for _, entry := range entries {
+		open = open || entry.Name == claimName
+		if !entry.IsDir && filePattern.MatchString(entry.Name) {
+			names = append(names, entry.Name)
+		}
+	}
+	return names, open, err
+}
+
+// isGone includes ESTALE, which NFS returns for what another client has removed.
+func isGone(err error) bool {
+	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
+}
+
+// confirmGone returns nil if a fresh listing of dir lacks name, and otherwise cause. The error of a
+// call alone proves nothing: it can come from a cached lookup or a stale handle.
+func confirmGone(dir vfs.Dir, name string, cause error) error {
+	entries, err := dir.List()
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name }) {
+		return cause
+	}
+	return nil
+}

@@ -1,0 +1,271 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"sync"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// maxPending bounds the bytes that wait for the next write. A journal is one stream of writes: more
+// than this is committed sooner by each partition on its own.
+const maxPending = 4 << 20
+
+var (
+	// ErrFenced closes a Writer whose claim another process has removed.
+	ErrFenced = errors.New("journal is fenced")
+	// ErrStalled closes a Writer whose file call has not returned within Options.Deadline.
+	ErrStalled = errors.New("journal call timed out")
+)
+
+// Options configure a Writer.
+type Options struct {
+	FileBytes int64         // size from which the next write begins a new file
+	MaxBytes  int64         // size of all files from which Append refuses
+	Interval  time.Duration // least time between the beginnings of two writes
+	Deadline  time.Duration // for one write with its sync and check
+	Observer  Observer
+}
+
+// Observer is told what a Writer does. Its methods must not block.
+type Observer interface {
+	Synced(took time.Duration)
+	Checked(took time.Duration)
+	Resized(delta int64)
+}
+
+// Source is a partition whose segments hold, unsynced, what its entries hold.
+type Source interface {
+	// Synced is the offset below which the segments and their names are durable.
+	Synced() int64
+	// SyncTo returns when Synced has reached offset.
+	SyncTo(ctx context.Context, offset int64) error
+}
+
+// Writer appends to one journal. After the first error it is closed for good: a second sync could
+// report success for bytes that are lost. It is safe for concurrent use.
+type Writer struct {
+	name    string
+	dir     vfs.Dir
+	claim   vfs.Claim
+	options Options
+
+	ctx     context.Context // its cause is why the writer is closed
+	cancel  context.CancelCauseFunc
+	wake    chan struct{}  // there is work for Run
+	helpers sync.WaitGroup // checks and trimming
+
+	current *appendFile // Run's own; nil between files
+	number  int64       // of the last file; Run's own
+
+	mu       sync.Mutex // never held across a file call
+	pending  *Commit    // takes the next Append
+	spare    []byte     // the buffer of the last commit
+	files    []*liveFile
+	size     int64 // of the entries in files
+	checks   checks
+	trimming bool
+	draining bool // every file is to be trimmed, the current one too
+}
+
+// Commit is the entries that share one write, one sync and one claim check.
+type Commit struct {
+	writer  *Writer
+	data    []byte
+	ends    map[Source]int64
+	durable chan struct{}
+}
+
+// Wait returns nil once the entries are durable and a claim check after that has succeeded, or
+// else why the journal is closed.
+func (c *Commit) Wait() error {
+	select {
+	case <-c.durable:
+		return nil
+	case <-c.writer.ctx.Done():
+		return c.writer.Err()
+	}
+}
+
+func newWriter(name string, dir vfs.Dir, claim vfs.Claim, o Options) *Writer {
+	w := &Writer{name: name, dir: dir, claim: claim, options: o, wake: make(chan struct{}, 1)}
+	w.ctx, w.cancel = context.WithCancelCause(context.Background())
+	w.checks.progress = make(chan struct{})
+	return w
+}
+
+// Name is the journal's name in Dir.
+func (w *Writer) Name() string { return w.name }
+
+// Err returns nil until the writer is closed, and then the cause.
+func (w *Writer) Err() error { return context.Cause(w.ctx) }
+
+// Close fails every commit and check that waits, and all later ones. It makes no file call, and
+// reports whether it was the first.
+func (w *Writer) Close(cause error) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	first := w.ctx.Err() == nil
+	w.cancel(cause)
+	return first
+}
+
+// Append copies batches into an entry of the next commit; e.Batches is not used. source must have
+// written them to its segment. The result is nil if the journal is closed, full or behind.
+func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
+	size := 0
+	for _, b := range batches {
+		size += len(b)
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if size > MaxBatchBytes || len(e.Partition) > math.MaxUint16 || w.ctx.Err() != nil || w.size >= w.options.MaxBytes {
+		return nil
+	}
+	if w.pending == nil {
+		w.pending = &Commit{writer: w, data: w.spare[:0], ends: make(map[Source]int64), durable: make(chan struct{})}
+		w.spare = nil
+		w.wakeRun()
+	}
+	c := w.pending
+	if len(c.data) >= maxPending {
+		return nil
+	}
+	c.data = appendEntry(c.data, e, batches)
+	c.ends[source] = e.End
+	return c
+}
+
+func (w *Writer) wakeRun() {
+	select {
+	case w.wake <- struct{}{}:
+	default:
+	}
+}
+
+// Run makes the commits, one at a time, until the writer is closed. It returns when the last file
+// call has returned and every handle is closed. The journal is then to be fenced.
+func (w *Writer) Run() {
+	defer w.release()
+	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
+	defer watchdog.Stop()
+	var last time.Time
+	for watchdog.Stop(); w.awaitWork(last); watchdog.Stop() {
+		watchdog.Reset(w.options.Deadline)
+		w.mu.Lock()
+		c, draining := w.pending, w.draining
+		w.pending = nil
+		w.mu.Unlock()
+		if c != nil {
+			last = time.Now()
+			if err := w.commit(c); err != nil {
+				w.Close(err)
+				return
+			}
+		}
+		if w.current != nil && (draining || w.current.size >= w.options.FileBytes) {
+			w.finishFile()
+		}
+	}
+}
+
+// awaitWork returns false once the writer is closed.
+func (w *Writer) awaitWork(lastCommit time.Time) bool {
+	select {
+	case <-w.wake:
+	case <-w.ctx.Done():
+	}
+	if wait := w.options.Interval - time.Since(lastCommit); w.options.Interval > 0 && wait > 0 {
+		select {
+		case <-time.After(wait):
+		case <-w.ctx.Done():
+		}
+	}
+	return w.ctx.Err() == nil
+}
+
+// commit writes, syncs, checks the claim, and only then acknowledges. A process that fences the
+// journal afterwards finds the entries.
+func (w *Writer) commit(c *Commit) error {
+	if w.current == nil {
+		if err := w.beginFile(); err != nil {
+			return fmt.Errorf("create journal file: %w", err)
+		}
+	}
+	w.account(c)
+	if err := w.current.append(c.data); err != nil {
+		return fmt.Errorf("write journal: %w", err)
+	}
+	began := time.Now()
+	if err := w.current.Sync(); err != nil {
+		return fmt.Errorf("sync journal: %w", err)
+	}
+	w.options.Observer.Synced(time.Since(began))
+	if err := w.check(); err != nil {
+		return err
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.spare, c.data = c.data, nil
+	close(c.durable)
+	return nil
+}
+
+// beginFile makes the name durable before anything is acknowledged from the file.
+func (w *Writer) beginFile() error {
+	w.number++
+	name := fileName(w.number)
+	file, err := w.dir.Create(name)
+	if err != nil {
+		return err
+	}
+	w.current = &appendFile{File: file}
+	w.mu.Lock()
+	w.files = append(w.files, &liveFile{name: name, ends: make(map[Source]int64)})
+	w.mu.Unlock()
+	return w.dir.Sync()
+}
+
+// account records in the current file what trimming must wait for.
+func (w *Writer) account(c *Commit) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	file := w.files[len(w.files)-1]
+	for source, end := range c.ends {
+		file.ends[source] = end
+	}
+	file.size += int64(len(c.data))
+	w.resizeLocked(int64(len(c.data)))
+}
+
+func (w *Writer) resizeLocked(delta int64) {
+	w.size += delta
+	w.options.Observer.Resized(delta)
+}
+
+// finishFile hands the current file, which is synced, over to trimming.
+func (w *Writer) finishFile() {
+	_ = w.current.Close()
+	w.current = nil
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.files[len(w.files)-1].finished = true
+	w.startTrimLocked()
+}
+
+func (w *Writer) release() {
+	// Helpers start under the mutex and only while the writer is open, so none starts after Close.
+	w.helpers.Wait()
+	if w.current != nil {
+		_ = w.current.Close()
+	}
+	_ = w.claim.Close()
+	_ = w.dir.Close()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.resizeLocked(-w.size)
+}

@@ -1,0 +1,78 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// errNeedsVolume is returned where a journal must be fenced and its place is unknown.
+var errNeedsVolume = errors.New("the partition is bound to a journal, which only a caller that passes its Volume can reach")
+
+// readJournal fences the journal that the old manifest names, and returns the partition's batches
+// in it, with a new listing of the partition. The order matters:
+//
+//  1. The manifest was read after the lower claims were removed, so the old leader cannot bind to
+//     another journal.
+//  2. Fence, then read: every acknowledged entry was synced before a check that succeeded.
+//  3. Read, then list and scan the segments. The old leader syncs a segment and then trims, so a
+//     record is in at least one of the two. It could also roll a segment until the fence.
+func (t *takeover) readJournal(dir vfs.Dir, old *manifest) (batches []byte, names *partitionNames, err error) {
+	if t.home == nil {
+		return nil, nil, fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
+	}
+	err = t.home.foreign.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
+		batches, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
+		return err
+	})
+	if err != nil {
+		return nil, nil, err
+	}
+	if names, err = listPartition(dir); err != nil {
+		return nil, nil, err
+	}
+	// A higher leader may have removed files, which would look like damage.
+	return batches, names, t.claim.giveWay(names)
+}
+
+// replay continues the tail with batches from a journal: it skips those that the segments had, and
+// stops at a gap.
+func (t *tail) replay(dir vfs.Dir, batches []byte) error {
+	for {
+		b, rest, err := batch.Next(batches)
+		if err != nil || b.LastOffset() >= t.end {
+			break
+		}
+		batches = rest
+	}
+	reader, before := batchReader{unread: batches}, t.end
+	run, _ := reader.run(t.end)
+	if err := t.append(dir, run); err != nil {
+		return err
+	}
+	t.replayed = t.end - before
+	return nil
+}
+
+// BoundJournal returns the name of the journal that a partition is bound to, or "". The segments of
+// a bound partition can lack acknowledged records until it has been taken over.
+func BoundJournal(dir vfs.Dir) (name string, err error) {
+	_, m, err := readHighestManifest(dir)
+	if err != nil || m == nil || m.Journal == nil {
+		return "", err
+	}
+	return m.Journal.Name, nil
+}
+
+// readHighestManifest returns a nil manifest if the listing has none.
+func readHighestManifest(dir vfs.Dir) (*partitionNames, *manifest, error) {
+	names, err := listPartition(dir)
+	if err != nil || len(names.manifests) == 0 {
+		return names, nil, err
+	}
+	m, err := readManifest(dir, names.manifests[len(names.manifests)-1])
+	return names, m, err
+}

@@ -1,0 +1,140 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+)
+
+// JournalDir is the name of the directory that holds the journals of a volume. It is never removed.
+const JournalDir = journal.Dir
+
+// JournalOptions tune the journal, which Engine.EnableJournal switches on. The zero value has the
+// defaults.
+type JournalOptions struct {
+	MaxBytes      int64 // size of one journal at which commits go directly to segments; 0 means 128 MiB
+	FileBytes     int64 // size of one of its files; 0 means an eighth of MaxBytes
+	MaxGroupBytes int64 // larger commit groups are written once, directly; 0 means 32 KiB, and 4 MiB is the most
+	Always        bool  // also journal a commit that has no other to share the write with
+}
+
+func (o JournalOptions) withDefaults() JournalOptions {
+	if o.MaxBytes <= 0 {
+		o.MaxBytes = 128 << 20
+	}
+	if o.FileBytes <= 0 {
+		o.FileBytes = o.MaxBytes / 8
+	}
+	o.FileBytes = min(o.FileBytes, o.MaxBytes/2) // the current file is not trimmed
+	if o.MaxGroupBytes <= 0 {
+		o.MaxGroupBytes = 32 << 10
+	}
+	o.MaxGroupBytes = min(o.MaxGroupBytes, journal.MaxBatchBytes)
+	return o
+}
+
+// journals is the engine's switch for the journal, and its list of places that have journals.
+type journals struct {
+	mu        sync.Mutex
+	owner     string // empty while the journal is disabled
+	homes     map[journalPlace]*journalHome
+	takeovers map[chan struct{}]struct{} // under way; each channel is closed at the end
+}
+
+type journalPlace struct {
+	volume *Volume
+	root   string
+}
+
+// EnableJournal lets the partitions that have a TakeOptions.Path share a journal, on the volumes
+// that allow it; see Volume.AllowJournals. Takeovers bind from now on, and partitions that are led
+// already are bound in the background. owner, of at most 64 letters, digits and hyphens, identifies
+// this process to SweepJournals.
+func (e *Engine) EnableJournal(owner string) {
+	e.journals.mu.Lock()
+	defer e.journals.mu.Unlock()
+	e.journals.owner = owner
+}
+
+// DisableJournal unbinds every partition that is led here, and removes this engine's journals
+// unless a partition whose leadership has ended needs them. After an error the unbinding goes on in
+// the background, and the call can be repeated.
+func (e *Engine) DisableJournal(ctx context.Context) error {
+	e.journals.mu.Lock()
+	e.journals.owner = ""
+	takeovers := slices.Collect(maps.Keys(e.journals.takeovers))
+	e.journals.mu.Unlock()
+	for _, done := range takeovers {
+		if err := await(ctx, done); err != nil {
+			return fmt.Errorf("disable journal: %w", err)
+		}
+	}
+	partitions, _ := e.snapshot()
+	if err := rebindAll(ctx, partitions); err != nil {
+		return fmt.Errorf("disable journal: %w", err)
+	}
+	var errs []error
+	for _, home := range e.journals.list() {
+		errs = append(errs, home.retireAll(ctx))
+	}
+	if err := errors.Join(errs...); err != nil {
+		return fmt.Errorf("disable journal: %w", err)
+	}
+	return nil
+}
+
+func await(ctx context.Context, done <-chan struct{}) error {
+	select {
+	case <-done:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (j *journals) currentOwner() string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.owner
+}
+
+// beginTakeover makes DisableJournal wait for a takeover that may bind, until the engine knows the
+// partition or the last file call of the attempt has returned.
+func (j *journals) beginTakeover() (end func()) {
+	done := make(chan struct{})
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.takeovers[done] = struct{}{}
+	return sync.OnceFunc(func() {
+		j.mu.Lock()
+		defer j.mu.Unlock()
+		delete(j.takeovers, done)
+		close(done)
+	})
+}
+
+// journalHome returns nil for the volume that stands for unknown ones.
+func (e *Engine) journalHome(v *Volume, root string) *journalHome {
+	if v.fs == nil {
+		return nil
+	}
+	place := journalPlace{v, cmp.Or(root, ".")}
+	e.journals.mu.Lock()
+	defer e.journals.mu.Unlock()
+	if e.journals.homes[place] == nil {
+		e.journals.homes[place] = newJournalHome(e, place)
+	}
+	return e.journals.homes[place]
+}
+
+func (j *journals) list() []*journalHome {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return slices.Collect(maps.Values(j.homes))
+}
