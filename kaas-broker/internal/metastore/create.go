@@ -127,6 +127,9 @@ func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid
 		return nil
 	}
 	ctx = context.WithoutCancel(ctx)
+	for _, row := range rows {
+		defer s.builders.enter(row.ID)()
+	}
 	failed := s.makeDirectories(ctx, rows)
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		for _, row := range rows {

@@ -136,7 +136,14 @@ func (s *Store) note(ctx context.Context, t *assignment.Topic, trouble string, e
 	}
 }
 
-func (s *Store) finishMaking(ctx context.Context, orphans []*assignment.Topic) {
+func (s *Store) finishMaking(ctx context.Context, making []*assignment.Topic) {
+	var orphans []*assignment.Topic
+	for _, t := range making {
+		if leave := s.builders.tryEnter(t.ID); leave != nil {
+			defer leave()
+			orphans = append(orphans, t)
+		}
+	}
 	if len(orphans) == 0 {
 		return
 	}

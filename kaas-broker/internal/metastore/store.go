@@ -68,6 +68,7 @@ type Store struct {
 	wake     chan struct{} // capacity 1: Run has something to do
 
 	interrupted interrupted
+	builders    builders
 	// retryAt is when what failed for a topic is tried again; only Run uses it.
 	retryAt map[chore]attempt
 	// troubles are the problems of chores that have failed; only Run uses it.
