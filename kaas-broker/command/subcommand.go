@@ -23,13 +23,14 @@ const (
 
 	commandMoveClusterDir = "move-cluster-dir"
 	commandCheckStorage   = "check-storage"
+	commandRepairVolumes  = "repair-volumes"
 )
 
 // subcommands run what each word stands for; args are those behind the word.
 func subcommands() map[string]func(args, environ []string, stdin io.Reader, stdout, stderr io.Writer) (code int) {
 	return map[string]func(args, environ []string, stdin io.Reader, stdout, stderr io.Writer) int{
 		commandApply: runApply, commandProduce: runProduce, commandConsume: runConsume, commandUsers: runUsers, commandVolumes: runVolumes,
-		commandMoveClusterDir: runMoveClusterDir, commandCheckStorage: runCheckStorage,
+		commandMoveClusterDir: runMoveClusterDir, commandCheckStorage: runCheckStorage, commandRepairVolumes: runRepairVolumes,
 	}
 }
 

@@ -22,6 +22,7 @@ Usage: kaas [flags]
        kaas users add NAME                     let somebody log in; see kaas users --help
        kaas volumes                            show volumes, and move topics between them; see kaas volumes --help
        kaas move-cluster-dir FROM TO           move the cluster directory; see kaas move-cluster-dir --help
+       kaas repair-volumes --data-dir DIR      make restored volumes agree; see kaas repair-volumes --help
        kaas check-storage DIR                  test whether a volume is safe; see kaas check-storage --help
 
 Try it, in memory, gone when it stops; the other commands in a second terminal:

@@ -1,0 +1,111 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+)
+
+// epochJump is more than the leaders that a partition has had since its snapshot. Clients ignore
+// metadata with a leader epoch below one that they have seen, or have read from a committed offset.
+const epochJump = 1 << 16
+
+// repairPartition takes a partition over, ends its transactions and returns its log end offset.
+func (r *repair) repairPartition(ctx context.Context, t *topic, index int32, state *coordinatorState) (int64, error) {
+	row, label := &t.row.Partitions[index], fmt.Sprintf("%s-%d", t.row.Name, index)
+	home, err := r.locate(ctx, t, index, label)
+	if err != nil {
+		return 0, err
+	}
+	highest := max(r.Floor, storage.Epoch(row.Epoch), storage.Epoch(row.Copy))
+	for _, d := range t.dirs[index] {
+		highest = max(highest, d.Highest)
+	}
+	if row.Volume, row.Copy = home.Volume, home.Copy; home.Volume == assignment.DefaultVolume {
+		row.Volume = ""
+	}
+	if row.Target == home.Volume {
+		row.Target = ""
+	}
+	config, err := r.Config(t.row.Config)
+	if err != nil {
+		return 0, err
+	}
+	volume := r.Volumes[home.Volume]
+	dir, err := topicdir.OpenPartition(volume, t.onDisk(), index, storage.Epoch(home.Copy))
+	if err != nil {
+		return 0, err
+	}
+	if err := storage.UndoMove(dir); err != nil {
+		return 0, errors.Join(err, dir.Close())
+	}
+	p, err := r.Engine.Take(ctx, dir, storage.TakeOptions{Label: label, Volume: volume, Config: config, MinEpoch: highest + epochJump})
+	if err != nil {
+		return 0, err
+	}
+	if err := r.endTransactions(ctx, p, partitionID{t.row.ID, index}, state); err != nil {
+		p.Abandon()
+		return 0, err
+	}
+	return p.Offsets().LogEnd, p.Handover(ctx)
+}
+
+// locate returns the directory that shall be the partition's, and creates one if there is none.
+func (r *repair) locate(ctx context.Context, t *topic, index int32, label string) (assignment.Home, error) {
+	recorded := t.row.Partitions[index].Home()
+	if d, found := newest(t.dirs[index]); found {
+		if _, listed := r.Ledger.Current().Topic(t.row.ID); listed && d.home.Volume != recorded.Volume {
+			r.report("partition %s: found on the volume %s instead of %s", label, d.home.Volume, recorded.Volume)
+		}
+		return d.home, nil
+	}
+	home, volume := assignment.Home{Volume: recorded.Volume}, r.Volumes[recorded.Volume]
+	for _, d := range t.dirs[index] {
+		if d.home == recorded && d.HasSegments && !d.Deleted && d.Highest > storage.Epoch(d.home.Copy) {
+			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, so the snapshot is not atomic: "+
+				"restore another one, or remove the directory to start empty", d.home.Volume)
+		}
+		if d.home == home && d.Deleted {
+			if err := topicdir.DestroyCopy(ctx, volume, t.onDisk(), topicdir.Copy{Partition: index}); err != nil {
+				return home, err
+			}
+		}
+	}
+	if err := topicdir.CreateAll(ctx, volume, []topicdir.Growth{{Topic: t.onDisk(), New: []int32{index}}}, r.Floor)[0]; err != nil {
+		return home, err
+	}
+	if t.row.State != assignment.Making {
+		r.report("partition %s: is on no volume, and starts EMPTY; it was created, deleted or moved between the snapshots", label)
+	}
+	return home, nil
+}
+
+// endTransactions writes a marker for each open transaction. No coordinator would end one that it
+// does not know, and read_committed consumers would wait behind it for ever.
+func (r *repair) endTransactions(ctx context.Context, p *storage.Partition, id partitionID, state *coordinatorState) error {
+	for _, producer := range p.Producers() {
+		if producer.TransactionStart < 0 {
+			continue
+		}
+		commit := state.commitsIn(producer, id)
+		ticket, err := p.AppendMarker(storage.MarkerAppend{
+			ProducerID: producer.ID, Epoch: producer.Epoch,
+			Marker: batch.Marker{Commit: commit, CoordinatorEpoch: max(producer.CoordinatorEpoch, 0)},
+		})
+		if err == nil {
+			err = ticket.WaitDurable(ctx)
+		}
+		if err != nil {
+			return fmt.Errorf("end the transaction of producer %d: %w", producer.ID, err)
+		}
+		if !commit {
+			r.report("partition %s: aborted the transaction that was open from offset %d", p.Label(), producer.TransactionStart)
+		}
+	}
+	return nil
+}

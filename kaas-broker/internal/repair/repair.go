@@ -1,0 +1,122 @@
+// Package repair makes volumes agree that were restored from snapshots of different times. Each
+// snapshot must be atomic by itself, and all brokers must be stopped.
+//
+//	difference                                       repair
+//	a volume has a topic or partition that is        it joins the assignment
+//	not in the assignment
+//	a partition is not in its recorded directory     its newest directory counts, or an empty one
+//	a transaction is open in a partition             it ends as the coordinator had decided, or aborts
+//	an offset is beyond the end of its log           it moves to the end
+//	partitions know later producers than the         all producers get new ids
+//	cluster directory
+//	the assignment, offsets or clients know later    leader epochs jump
+//	leader epochs than a partition
+//
+// Atomic? No. Repeatable? Yes: the coordinator's decisions are removed last, and every other step
+// finds its work done. Other writers? None, and the caller's claim and the takeovers fence a frozen
+// broker. Names again? No: epochs only rise.
+package repair
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// parallel is how many partitions are open at a time.
+const parallel = 16
+
+// Options are the opened parts of a stopped cluster. All are required.
+type Options struct {
+	Ledger  *assignment.Ledger
+	Volumes map[string]*storage.Volume // by name
+	// Engine must neither apply retention nor compact.
+	Engine *storage.Engine
+	// Slots are the coordinator's partitions, taken over.
+	Slots []*storage.Partition
+	// Floor is the cluster's floor of leader epochs.
+	Floor storage.Epoch
+	// Config resolves the configuration of a topic.
+	Config func(overrides map[string]string) (storage.Config, error)
+	// Report gets one line for each change that an operator should know, never two at once.
+	Report func(line string)
+}
+
+// partitionID names a partition of one incarnation of a topic.
+type partitionID struct {
+	topic uuid.UUID
+	index int32
+}
+
+type repair struct {
+	Options
+
+	mutex sync.Mutex
+	ends  map[partitionID]int64 // log end offsets
+}
+
+// Run repairs all but the producer ids, which are the cluster directory's.
+func Run(ctx context.Context, o Options) error {
+	r := &repair{Options: o, ends: make(map[partitionID]int64)}
+	state, err := readSlots(ctx, o.Slots)
+	if err != nil {
+		return err
+	}
+	defer state.close()
+	topics, err := r.survey()
+	if err != nil {
+		return err
+	}
+	if err := r.repairPartitions(ctx, topics, state); err != nil {
+		return err
+	}
+	_, err = o.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+		for _, t := range topics {
+			draft.Put(t.row)
+		}
+		return nil
+	})
+	if err != nil {
+		return fmt.Errorf("write the assignment: %w", err)
+	}
+	if err := r.repairOffsets(ctx, state); err != nil {
+		return err
+	}
+	return state.forgetTransactions(ctx)
+}
+
+// repairPartitions goes on after a failure, so that one run names every damaged partition.
+func (r *repair) repairPartitions(ctx context.Context, topics []*topic, state *coordinatorState) error {
+	var work sync.WaitGroup
+	var failures []error
+	turns := make(chan struct{}, parallel)
+	for _, t := range topics {
+		for index := int32(0); int(index) < len(t.row.Partitions) && ctx.Err() == nil; index++ {
+			turns <- struct{}{}
+			work.Go(func() {
+				defer func() { <-turns }()
+				end, err := r.repairPartition(ctx, t, index, state)
+				r.mutex.Lock()
+				defer r.mutex.Unlock()
+				if r.ends[partitionID{t.row.ID, index}] = end; err != nil {
+					failures = append(failures, fmt.Errorf("partition %s-%d: %w", t.row.Name, index, err))
+				}
+			})
+		}
+	}
+	work.Wait()
+	return cmp.Or(context.Cause(ctx), errors.Join(failures...))
+}
+
+func (r *repair) report(format string, arguments ...any) {
+	r.mutex.Lock()
+	defer r.mutex.Unlock()
+	r.Report(fmt.Sprintf(format, arguments...))
+}

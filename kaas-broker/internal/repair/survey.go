@@ -1,0 +1,178 @@
+package repair
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+)
+
+// keepUnlisted is how long the records of an unlisted topic stay when another topic has its name.
+const keepUnlisted = 7 * 24 * time.Hour
+
+// topic is a row of the assignment, which may be changed, and what the volumes have of it.
+type topic struct {
+	row  *assignment.Topic
+	dirs map[int32][]directory // by partition
+}
+
+// directory is one of a partition's, on any volume.
+type directory struct {
+	storage.DirState
+
+	home assignment.Home
+}
+
+func (d directory) usable() bool { return d.HasManifest && !d.Deleted }
+
+func (t *topic) onDisk() topicdir.Topic { return topicdir.Topic{Name: t.row.Name, ID: t.row.ID} }
+
+// survey returns all topics that are not deleted. It writes nothing.
+func (r *repair) survey() ([]*topic, error) {
+	byID := make(map[uuid.UUID]*topic)
+	for _, row := range r.Ledger.Current().Topics() {
+		byID[row.ID] = &topic{row: row.Clone(), dirs: make(map[int32][]directory)}
+	}
+	for name, volume := range r.Volumes {
+		if err := scan(name, volume, byID); err != nil {
+			return nil, fmt.Errorf("volume %s: %w", name, err)
+		}
+	}
+	all := slices.SortedFunc(maps.Values(byID), func(a, b *topic) int {
+		return cmp.Or(cmp.Compare(a.row.Name, b.row.Name), slices.Compare(a.row.ID[:], b.row.ID[:]))
+	})
+	var topics []*topic
+	adopted := make(map[string]bool)
+	for _, t := range all {
+		_, listed := r.Ledger.Current().Topic(t.row.ID)
+		if t.row.State == assignment.Deleting || !listed && t.withRecords() == 0 {
+			continue
+		}
+		if err := r.checkVolumes(t.row); err != nil {
+			return nil, err
+		}
+		if !listed {
+			if err := r.adopt(t, adopted); err != nil {
+				return nil, err
+			}
+		} else if count := t.withRecords(); count > len(t.row.Partitions) {
+			r.report("topic %s: grows from %d to the %d partitions that the volumes have", t.row.Name, len(t.row.Partitions), count)
+			t.growTo(count)
+		}
+		topics = append(topics, t)
+	}
+	return topics, nil
+}
+
+// scan adds the directories on a volume to their topics.
+func scan(name string, volume *storage.Volume, topics map[uuid.UUID]*topic) error {
+	found, err := topicdir.List(volume)
+	if err != nil {
+		return err
+	}
+	for _, onDisk := range found {
+		t := topics[onDisk.ID]
+		if t == nil {
+			t = &topic{row: &assignment.Topic{Name: onDisk.Name, ID: onDisk.ID}, dirs: make(map[int32][]directory)}
+			topics[onDisk.ID] = t
+		}
+		copies, err := topicdir.Copies(volume, onDisk)
+		if err != nil {
+			return err
+		}
+		for _, c := range copies {
+			dir, err := topicdir.OpenPartition(volume, onDisk, c.Partition, c.Of)
+			if err != nil {
+				return err
+			}
+			state, err := storage.ReadDirState(dir)
+			if err := errors.Join(err, dir.Close()); err != nil {
+				return err
+			}
+			t.dirs[c.Partition] = append(t.dirs[c.Partition], directory{state, assignment.Home{Volume: name, Copy: int32(c.Of)}})
+		}
+	}
+	return nil
+}
+
+// checkVolumes refuses to take the partitions of a volume that was left out for lost ones.
+func (r *repair) checkVolumes(row *assignment.Topic) error {
+	for _, p := range row.Partitions {
+		if name := p.Home().Volume; r.Volumes[name] == nil {
+			return fmt.Errorf("topic %s is stored on the volume %s: add it to --log-dirs (in the chart: storage.pool)", row.Name, name)
+		}
+	}
+	return nil
+}
+
+// withRecords is the number of partitions that the directories show, 0 if none has a segment. Empty
+// directories beyond the row's partitions are what an unfinished creation leaves, so they count only
+// beside a partition that was written to.
+func (t *topic) withRecords() int {
+	count, written := 0, false
+	for index, dirs := range t.dirs {
+		for _, d := range dirs {
+			if d.usable() && int(index) >= len(t.row.Partitions) {
+				count, written = max(count, int(index)+1), written || d.HasSegments
+			}
+		}
+	}
+	if !written {
+		return 0
+	}
+	return count
+}
+
+// growTo adds partitions. A missing one is created on the volume of the last partition.
+func (t *topic) growTo(count int) {
+	last, _ := newest(t.dirs[int32(count-1)])
+	for len(t.row.Partitions) < count {
+		t.row.Partitions = append(t.row.Partitions, assignment.Partition{
+			Volume: last.home.Volume, Assigned: assignment.NoBroker, Leader: assignment.NoBroker,
+		})
+	}
+}
+
+// adopt completes the row of a topic that was created after the cluster directory's snapshot.
+func (r *repair) adopt(t *topic, adopted map[string]bool) error {
+	for _, name := range slices.Sorted(maps.Keys(r.Volumes)) {
+		config, err := topicdir.ReadConfig(r.Volumes[name], t.onDisk())
+		if err == nil {
+			t.row.Config = config
+			break
+		}
+		if !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+	}
+	t.growTo(t.withRecords())
+	if _, taken := r.Ledger.Current().Named(t.row.Name); taken || adopted[t.row.Name] {
+		t.row.State, t.row.KeepFor = assignment.Kept, keepUnlisted
+		r.report("topic %s: the volumes have another topic of this name, with id %s; it is kept as a deleted topic for 7 days", t.row.Name, t.row.ID)
+		return nil
+	}
+	t.row.State, adopted[t.row.Name] = assignment.Live, true
+	r.report("topic %s: is only on the volumes, and is added with %d partitions; check its configuration", t.row.Name, len(t.row.Partitions))
+	return nil
+}
+
+// newest chooses the directory with the most recent log. A move names its target for the mover's
+// epoch, so with equal epochs nobody has led the target, and the source has all records.
+func newest(dirs []directory) (directory, bool) {
+	dirs = slices.DeleteFunc(slices.Clone(dirs), func(d directory) bool { return !d.usable() })
+	if len(dirs) == 0 {
+		return directory{}, false
+	}
+	return slices.MaxFunc(dirs, func(a, b directory) int {
+		return cmp.Or(cmp.Compare(a.Highest, b.Highest), cmp.Compare(b.home.Copy, a.home.Copy))
+	}), true
+}

@@ -1,0 +1,35 @@
+package clusterdir
+
+import (
+	"context"
+	"fmt"
+	"time"
+)
+
+// CheckIdle watches the directory for a few seconds. The error wraps ErrInUse if a broker of a
+// cluster runs on it. A single broker goes unnoticed; Claim ends it.
+func (d *Dir) CheckIdle(ctx context.Context) error {
+	return unchangedDuring(d.root, func() error { return sleep(ctx, quietPeriod) })
+}
+
+// skippedBlocks is more than brokers take between two snapshots.
+const skippedBlocks = 1_000_000
+
+// SkipProducerIDs makes sure that a restored directory gives no producer id that was given after
+// its snapshot. Partitions would take the new producer's batches for retries, and drop them.
+//
+// The next block is at least the number of milliseconds since 1970, so that two restores of one
+// backup get different ids too.
+//
+// Atomic? Making the name is. Idempotent? A repeated call skips more. One writer? Any number. Name
+// as identity? The name is the block's number.
+func (d *Dir) SkipProducerIDs(now time.Time) error {
+	highest, err := d.producers.highest()
+	if err == nil {
+		err = d.producers.raise(min(max(highest+skippedBlocks, now.UnixMilli()), maxBlock))
+	}
+	if err != nil {
+		return fmt.Errorf("skip producer ids: %w", err)
+	}
+	return nil
+}
