@@ -139,7 +139,7 @@ func (c *cluster) whole(ctx context.Context, topics []string) error {
 			if err != nil {
 				return err
 			}
-			return complete(metadata)
+			return complete(metadata, len(c.brokers))
 		})
 		if err != nil {
 			return err
@@ -148,8 +148,8 @@ func (c *cluster) whole(ctx context.Context, topics []string) error {
 	return nil
 }
 
-func complete(metadata *kmsg.MetadataResponse) error {
-	if len(metadata.Brokers) != clusterSize {
+func complete(metadata *kmsg.MetadataResponse, brokers int) error {
+	if len(metadata.Brokers) != brokers {
 		return fmt.Errorf("%d brokers: %w", len(metadata.Brokers), errNotWhole)
 	}
 	for _, topic := range metadata.Topics {

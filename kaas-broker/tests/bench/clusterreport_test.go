@@ -36,7 +36,7 @@ func TestComplete(t *testing.T) {
 			}}},
 		}
 	}
-	if err := complete(whole()); err != nil {
+	if err := complete(whole(), clusterSize); err != nil {
 		t.Error(err)
 	}
 	for name, spoil := range map[string]func(*kmsg.MetadataResponse){
@@ -48,7 +48,7 @@ func TestComplete(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			m := whole()
 			spoil(m)
-			if complete(m) == nil {
+			if complete(m, clusterSize) == nil {
 				t.Error("taken for complete")
 			}
 		})

@@ -11,6 +11,9 @@
 // `make bench` runs it; BENCH passes flags, as in `make bench BENCH='-quick'`. Apache Kafka is
 // started by the scripts in rigs/kafka. It runs on Linux only.
 //
+// With -filer (`make bench-filer`) it measures the latency and the file calls of many partitions
+// instead, with three brokers on rigs/filer.
+//
 // # Files
 //
 //   - race.go, lap.go: rounds, contestants, the order of works
@@ -21,6 +24,9 @@
 //     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go: one work each
 //   - cluster.go, clusterlap.go, clusterreport.go, outage.go, application.go: three brokers each,
 //     some of which are struck down
+//   - filerplan.go, testbed.go, filer.go: the workloads of -filer, and what they run on
+//   - traffic.go, steady.go, saturate.go, takeover.go: their load
+//   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits
 //   - ballast.go: the memory that works find

@@ -8,13 +8,19 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 )
 
 // flags are the command line.
 type flags struct {
 	root, binary, baseline, dir, out, profiles, contestants, works string
 	rounds                                                         int
-	quick, idle, large, cluster                                    bool
+	quick, idle, large, cluster, filer                             bool
+
+	// Only for -filer.
+	duration  time.Duration
+	overrides []string
+	logs      string
 }
 
 func parse(args []string, stderr io.Writer) (flags, error) {
@@ -27,19 +33,38 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.StringVar(&f.dir, "dir", "", "folder on the disk to be used (default .cache in the repository)")
 	set.StringVar(&f.out, "out", "", "folder for the report (default docs/benchmarks in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
-	set.StringVar(&f.contestants, "contestants", everybody(), "who runs")
-	set.StringVar(&f.works, "works", "", "part of the names of the works to run (default all)")
+	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+everybody()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
+	set.StringVar(&f.works, "works", "", "part of the names of the works to run; with -filer whole names, with commas (default all)")
 	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 5; 1 with -quick); on a cluster, how many brokers are struck down for each line (default 2)")
 	set.BoolVar(&f.quick, "quick", false, "one short round, to see that everything works")
 	set.BoolVar(&f.idle, "idle", false, "measure 10,000 idle partitions of kaas, which may open 20,000 files, too")
 	set.BoolVar(&f.large, "large", false, "measure the recovery of 2 GB by kaas, too")
 	set.BoolVar(&f.cluster, "cluster", false, "compare clusters of three brokers instead of single ones")
+	set.BoolVar(&f.filer, "filer", false, "measure many partitions on the model of a file server; needs root and bin/filer")
+	set.DurationVar(&f.duration, "duration", 0, "with -filer, how long a workload is measured at least (default 10s; 2s with -quick)")
+	set.StringVar(&f.logs, "logs", "", "with -filer, folder for the logs of the brokers")
+	set.Func("set", "with -filer, a further setting of kaas as `KEY=VALUE`; may be repeated", func(setting string) error {
+		f.overrides = append(f.overrides, setting)
+		return nil
+	})
 	err := set.Parse(args)
+	if f.contestants == "" {
+		f.contestants = f.usualContestants()
+	}
 	if err == nil && set.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q", set.Arg(0))
 	}
 	if err == nil && f.baseline != "" && (f.cluster || f.idle || f.large || f.works+f.out+f.profiles != "") {
 		err = errors.New("-baseline prints a table of its own: leave out -cluster, -idle, -large, -works, -out and -profiles")
+	}
+	switch {
+	case err != nil:
+	case f.filer && (f.cluster || f.idle || f.large || f.rounds != 0 || f.baseline != ""):
+		err = errors.New("-filer has workloads of its own: leave out -cluster, -idle, -large, -rounds and -baseline")
+	case !f.filer && (f.duration != 0 || f.logs != "" || f.overrides != nil):
+		err = errors.New("-duration, -logs and -set need -filer")
+	case f.duration != 0 && f.duration < time.Second:
+		err = errors.New("-duration must be at least 1s")
 	}
 	return f, err
 }
@@ -52,12 +77,29 @@ func (f *flags) complete() {
 	if f.baseline != "" {
 		f.contestants = nameKaas
 	}
+	if f.duration == 0 {
+		f.duration = f.usualDuration()
+	}
 	if f.dir == "" {
 		f.dir = filepath.Join(f.root, ".cache")
 	}
 	if f.out == "" && !f.quick && f.works == "" {
 		f.out = filepath.Join(f.root, "docs", "benchmarks")
 	}
+}
+
+func (f *flags) usualContestants() string {
+	if f.filer {
+		return everybody() + "," + nameKaasInterval
+	}
+	return everybody()
+}
+
+func (f *flags) usualDuration() time.Duration {
+	if f.quick {
+		return 2 * time.Second
+	}
+	return 10 * time.Second
 }
 
 func (f *flags) settings() settings {
@@ -116,11 +158,18 @@ func (f *flags) command() string {
 	}
 	add(f.quick, "-quick")
 	add(f.rounds > 0, fmt.Sprintf("-rounds %d", f.rounds))
-	add(f.contestants != everybody(), "-contestants "+f.contestants)
+	add(f.contestants != f.usualContestants(), "-contestants "+f.contestants)
 	add(f.works != "", "-works \""+f.works+"\"")
 	add(f.idle, "-idle")
 	add(f.large, "-large")
+	add(f.filer && f.duration != f.usualDuration(), "-duration "+f.duration.String())
+	for _, setting := range f.overrides {
+		add(true, "-set "+setting)
+	}
 	target := "make bench"
+	if f.filer {
+		target = "make bench-filer"
+	}
 	if f.cluster {
 		target = "make bench-cluster"
 	}

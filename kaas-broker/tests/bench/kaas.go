@@ -16,8 +16,8 @@ import (
 // node id.
 type kaasLauncher struct {
 	binary string
-	// profiles are served at healthAddress.
-	profiles bool
+	// health and profiles are served at healthAddress.
+	health, profiles bool
 	// files is how many files the broker may open; 0 leaves that as it is.
 	files int
 	// overrides are settings, each as KEY=VALUE.
@@ -33,8 +33,8 @@ func (k kaasLauncher) launch(dir, address string) (process, error) {
 		return nil, err
 	}
 	health := []string{"--health-addr", "off"}
-	if k.profiles {
-		health = []string{"--health-addr", healthAddress(address), "--override", "kaas.debug.pprof=true"}
+	if k.health || k.profiles {
+		health = []string{"--health-addr", healthAddress(address), "--override", "kaas.debug.pprof=" + strconv.FormatBool(k.profiles)}
 	}
 	data := []string{"--data-dir", filepath.Join(dir, "data")}
 	if k.node > 0 {
@@ -64,7 +64,7 @@ func (k kaasLauncher) launch(dir, address string) (process, error) {
 	return waitFor(command, logged), nil
 }
 
-// healthAddress is where a kaas that is profiled serves its health: the same port in the next
+// healthAddress is where a kaas that is watched serves its health: the same port in the next
 // thousand.
 func healthAddress(address string) string {
 	host, port, _ := net.SplitHostPort(address)

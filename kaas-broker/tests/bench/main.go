@@ -36,6 +36,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if f.baseline != "" {
 		return runBaseline(ctx, &f, r, stdout)
 	}
+	if f.filer {
+		return runFiler(ctx, &f, r, stdout)
+	}
 	if f.cluster {
 		return runClusters(ctx, &f, r, stdout)
 	}
@@ -77,8 +80,10 @@ func newRace(f flags, progress io.Writer) (*race, error) {
 		r.profiles = profiles{dir: f.profiles, length: profileLength}
 	}
 	var err error
-	if r.contestants, err = f.choose(); err != nil {
-		return nil, err
+	if !f.filer { // which has servers of its own
+		if r.contestants, err = f.choose(); err != nil {
+			return nil, err
+		}
 	}
 	if err := os.MkdirAll(f.dir, 0o750); err != nil {
 		return nil, err

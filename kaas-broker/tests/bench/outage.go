@@ -50,6 +50,7 @@ type outage struct {
 	topics  []string
 	victim  int
 	batch   []byte
+	most    int // partitions that are written to; 0 for all
 	began   time.Time
 
 	mu      sync.Mutex
@@ -67,7 +68,7 @@ func (o *outage) strike(ctx context.Context, blow func() error) error {
 	}
 	o.waiting = map[place]bool{}
 	for p, leader := range before {
-		if leader == o.victim {
+		if leader == o.victim && (o.most == 0 || len(o.waiting) < o.most) {
 			o.waiting[p] = true
 		}
 	}

@@ -1,0 +1,191 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+)
+
+// The workloads of -filer, as -works and the JSON file name them.
+const (
+	workOne          = "one"
+	workMany         = "many"
+	workCreate       = "create"
+	workIdle         = "idle"
+	workSparse       = "sparse"
+	workBusy         = "busy"
+	workFailoverBusy = "failover-busy"
+	workFailover     = "failover"
+	workLocal        = "local"
+	workSaturate     = "saturate"
+)
+
+const thousand = 1000
+
+type workload struct {
+	name, title string
+	run         func(context.Context, *testbed, *measurement) error
+	// kaasOnly is for failovers: Apache Kafka with one replica has none.
+	kaasOnly bool
+}
+
+// stage is workloads that run in order on one testbed.
+type stage struct {
+	filer     []string // its options; nil for the local disk
+	workloads []workload
+}
+
+func stages() []stage {
+	cloud := []string{"-profile", "cloud"}
+	return []stage{
+		{cloud, []workload{
+			{workOne, "1 partition, 2,000 records/s", steady{1, 2000, false}.run, false},
+			{workMany, "300 partitions, 2,000 records/s", steady{300, 2000, true}.run, false},
+		}},
+		{cloud, []workload{
+			{workCreate, "a new topic of 1,000 partitions, until each has a record", runCreate, false},
+			{workIdle, "1,000 idle partitions, a consumer waiting", steady{thousand, 0, false}.run, false},
+			{workSparse, "1,000 partitions, 100 records/s", steady{thousand, 100, false}.run, false},
+			{workBusy, "1,000 partitions, 10,000 records/s", steady{thousand, 10000, true}.run, false},
+			{workFailoverBusy, "a broker killed right after `busy`", runFailoverBusy, true},
+		}},
+		{cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
+		{nil, []workload{{workLocal, "local disk, one broker, 1,000 partitions, 10,000 records/s", steady{thousand, 10000, false}.run, false}}},
+		{append(cloud, "-write", "16ms"), []workload{
+			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
+		}},
+	}
+}
+
+func workloads() []workload {
+	var all []workload
+	for _, s := range stages() {
+		all = append(all, s.workloads...)
+	}
+	return all
+}
+
+func runCreate(ctx context.Context, b *testbed, m *measurement) error {
+	m.Partitions = thousand
+	return b.measure(ctx, m, func() error { return b.newTraffic(ctx, thousand) })
+}
+
+// lineup is one stage, reduced to the workloads that one server runs.
+type lineup struct {
+	stage
+	kind serverKind
+}
+
+// plan returns what -works and -contestants select. What the targets need comes first.
+func (f *flags) plan() ([]lineup, error) {
+	works, err := selected("-works", f.works, workloads(), func(w workload) string { return w.name })
+	if err != nil {
+		return nil, err
+	}
+	servers, err := selected("-contestants", f.contestants, serverKinds(), func(k serverKind) string { return k.name })
+	if err != nil {
+		return nil, err
+	}
+	var plan []lineup
+	for _, kind := range serverKinds() {
+		for _, s := range stages() {
+			left := slices.DeleteFunc(slices.Clone(s.workloads), func(w workload) bool {
+				return !slices.Contains(works, w.name) || w.kaasOnly && kind.kafka || kind.only != nil && !slices.Contains(kind.only, w.name)
+			})
+			if len(left) > 0 && slices.Contains(servers, kind.name) {
+				plan = append(plan, lineup{stage{s.filer, left}, kind})
+			}
+		}
+	}
+	if len(plan) == 0 {
+		return nil, errors.New("none of these -contestants runs any of these -works")
+	}
+	return plan, nil
+}
+
+// selected returns the names of a list with commas, and all names for an empty one.
+func selected[T any](flag, list string, all []T, nameOf func(T) string) ([]string, error) {
+	var known []string
+	for _, item := range all {
+		known = append(known, nameOf(item))
+	}
+	if list == "" {
+		return known, nil
+	}
+	names := strings.Split(list, ",")
+	for _, name := range names {
+		if !slices.Contains(known, name) {
+			return nil, fmt.Errorf("%s %s: choose from %s", flag, name, strings.Join(known, ", "))
+		}
+	}
+	return names, nil
+}
+
+// runFiler measures the cost of many partitions, and writes the report after each testbed.
+func runFiler(ctx context.Context, f *flags, r *race, stdout io.Writer) error {
+	plan, err := f.plan()
+	if err != nil {
+		return err
+	}
+	r.profiles.length = f.duration
+	written := &filerReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Duration: f.duration}
+	for _, l := range plan {
+		if err := l.run(ctx, f, r, written); err != nil {
+			r.sayf("  failed: %v", err)
+			written.Failures = append(written.Failures, fmt.Sprintf("%s: %v", l.kind.name, err))
+		}
+		if f.out != "" {
+			if err := written.write(f.out); err != nil {
+				return err
+			}
+		}
+		if ctx.Err() != nil {
+			break
+		}
+	}
+	fmt.Fprintln(stdout, written.markdown())
+	if len(written.Failures) > 0 {
+		return fmt.Errorf("%d workloads failed", len(written.Failures))
+	}
+	return ctx.Err()
+}
+
+func (l lineup) run(ctx context.Context, f *flags, r *race, written *filerReport) (err error) {
+	name := l.kind.name + "-" + l.workloads[0].name
+	r.sayf("start %s", l.kind.name)
+	b := &testbed{race: r, flags: f, kind: l.kind}
+	dir := filepath.Join(r.dir, name)
+	defer func() { err = errors.Join(err, b.stop(ctx), keepLogs(dir, f.logs)) }()
+	if err := b.start(ctx, dir, l.filer); err != nil {
+		return fmt.Errorf("start for %s: %w", l.workloads[0].name, err)
+	}
+	for _, w := range l.workloads {
+		m := &measurement{Workload: w.name, Server: l.kind.name}
+		if err := w.run(ctx, b, m); err != nil {
+			return fmt.Errorf("%s: %w", w.name, err)
+		}
+		written.Measurements = append(written.Measurements, m)
+		r.sayf("  %s", m.summary())
+	}
+	return nil
+}
+
+// keepLogs copies the logs of a testbed's brokers into a folder, if one is given.
+func keepLogs(dir, folder string) error {
+	if folder == "" {
+		return nil
+	}
+	logs, _ := filepath.Glob(filepath.Join(dir, "[0-9]", "server.log"))
+	err := os.MkdirAll(folder, 0o750)
+	for _, log := range logs {
+		text, readErr := os.ReadFile(log)
+		kept := filepath.Join(folder, fmt.Sprintf("%s.broker%s.log", filepath.Base(dir), filepath.Base(filepath.Dir(log))))
+		err = errors.Join(err, readErr, os.WriteFile(kept, text, 0o600))
+	}
+	return err
+}

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+)
+
+// filerReportName is the file name of both reports of -filer, without extension.
+const filerReportName = "filer-kafka-" + kafkaVersion
+
+// filerReport is everything that -filer writes.
+type filerReport struct {
+	Command      string         `json:"command"`
+	Machine      machine        `json:"machine"`
+	Duration     time.Duration  `json:"duration_ns"`
+	Measurements []*measurement `json:"measurements"`
+	Failures     []string       `json:"failures,omitempty"`
+}
+
+func (r *filerReport) find(workload, server string) *measurement {
+	for _, m := range r.Measurements {
+		if m.Workload == workload && m.Server == server {
+			return m
+		}
+	}
+	return nil
+}
+
+func (r *filerReport) write(dir string) error {
+	if err := os.MkdirAll(dir, 0o750); err != nil {
+		return err
+	}
+	raw, err := json.MarshalIndent(r, "", "  ")
+	if err != nil {
+		return err
+	}
+	base := filepath.Join(dir, filerReportName)
+	if err := os.WriteFile(base+".json", append(raw, '\n'), 0o600); err != nil {
+		return err
+	}
+	return os.WriteFile(base+".md", []byte(r.markdown()), 0o600)
+}
+
+func (r *filerReport) markdown() string {
+	m := r.Machine
+	text := fmt.Sprintf("# Many partitions on a file server: kaas and Apache Kafka %s\n\n"+
+		"Brokers, client and the [filer](../../rigs/filer), a model of a file server, share one machine:\n"+
+		"%d cores (%s), %.0f GB of memory, %s, %s.\nTo repeat it:\n\n    %s\n",
+		kafkaVersion, m.Cores, m.Processor, m.MemoryGB, m.System, m.FileSystem, r.Command)
+	if m.busy() {
+		text += fmt.Sprintf("\n**The machine was not quiet**: its load was %.1f before. Draw no conclusions.\n", m.LoadBefore)
+	}
+	names := newTable("workload", "what")
+	for _, w := range workloads() {
+		names.add("`"+w.name+"`", w.title)
+	}
+	targets := newTable("workload", "server", "what", "measured", "target", "verdict")
+	for _, t := range filerTargets() {
+		value, limit, verdict := t.judge(r)
+		targets.add(t.workload, t.server, t.what, value, limit, verdict)
+	}
+	load, events, calls := r.tables()
+	text += fmt.Sprintf("\n%s\n## Targets\n\n%s\n## Under load\n\n%s\n## New topics and failover\n\n%s\n## Calls by kind\n\n%s\n## How it is measured\n\n%s",
+		names, targets, load, events, calls, r.method())
+	if len(r.Failures) > 0 {
+		text += "\n## What failed\n\n- " + strings.Join(r.Failures, "\n- ") + "\n"
+	}
+	return text
+}
+
+func (r *filerReport) tables() (load, events, calls *table) {
+	load = newTable("workload", "server", "s", "records/s", "MB/s", "p50, ms", "p99, ms", "calls/s", "calls per record",
+		"bytes per record byte", "journals trimmed", "cores: brokers, filer, client", "peak MB")
+	events = newTable("workload", "server", "partitions", "s", "with a waiting request, s", "calls per partition", "cores: brokers, filer, client")
+	calls = newTable("workload", "server", "per second", "per record, or per partition")
+	for _, w := range workloads() {
+		for _, m := range r.Measurements {
+			if m.Workload != w.name {
+				continue
+			}
+			units := float64(m.Records)
+			if m.Partitions > 0 {
+				units = float64(m.Partitions)
+				events.add(m.Workload, m.Server, fmt.Sprint(m.Partitions), number(m.Seconds), nonzero(m.WaitingSeconds), number(float64(m.Calls["all"])/units), m.coresText())
+			} else {
+				load.add(m.Workload, m.Server, number(m.Seconds), number(units/m.Seconds), number(float64(m.RecordBytes)/1e6/m.Seconds), nonzero(m.P50), nonzero(m.P99),
+					m.onFiler((*measurement).callsPerSecond), m.onFiler(callsPerRecord), m.onFiler(amplification), m.trimmedText(), m.coresText(), number(float64(m.PeakBytes)/1e6))
+			}
+			if m.Calls != nil {
+				calls.add(m.Workload, m.Server, m.callsText(m.Seconds), m.callsText(units))
+			}
+		}
+	}
+	return load, events, calls
+}
+
+func nonzero(value float64) string {
+	if value == 0 {
+		return absent
+	}
+	return number(value)
+}
+
+// onFiler is a figure that only the filer can count.
+func (m *measurement) onFiler(of figure) string {
+	if m.Calls == nil {
+		return absent
+	}
+	return finite(of(m))
+}
+
+func (m *measurement) trimmedText() string {
+	if m.Journals == 0 {
+		return absent
+	}
+	return fmt.Sprintf("%d of %d", m.Trimmed, m.Journals)
+}
+
+func (m *measurement) coresText() string {
+	return fmt.Sprintf("%.2f, %.2f, %.2f", m.Cores["brokers"], m.Cores["filer"], m.Cores["client"])
+}
+
+// callsText lists the kinds of calls, the most frequent first, each divided by per. It leaves out
+// kinds below 1 % of all calls.
+func (m *measurement) callsText(per float64) string {
+	kinds := slices.SortedFunc(maps.Keys(m.Calls), func(a, b string) int {
+		return cmp.Or(cmp.Compare(m.Calls[b], m.Calls[a]), cmp.Compare(a, b))
+	})
+	var parts []string
+	for _, kind := range kinds {
+		if kind != "all" && 100*m.Calls[kind] >= m.Calls["all"] && per > 0 {
+			parts = append(parts, kind+" "+number(float64(m.Calls[kind])/per))
+		}
+	}
+	return cmp.Or(strings.Join(parts, ", "), absent)
+}
+
+// summary is the line of progress.
+func (m *measurement) summary() string {
+	return fmt.Sprintf("%s: %.1f s, p50 %s ms, p99 %s ms, %s calls/s, trimmed %s, cores %s",
+		m.Workload, m.Seconds, nonzero(m.P50), nonzero(m.P99), m.onFiler((*measurement).callsPerSecond), m.trimmedText(), m.coresText())
+}
+
+// method writes ~ for the backquote, which a raw string cannot hold.
+func (r *filerReport) method() string {
+	text := fmt.Sprintf(`- Three brokers have one mount each of ~filer -profile cloud~: 1 ms for a read, 3 ms for a durable
+  write, 6 ms for a change of a name, 3,000 calls a second in all. That is an assumed file share.
+- kaas runs with ~%s~ and ~%s~. That is the claim
+  check of an NFS mount, which the filer models; an unknown FUSE file system gets a stronger one.
+  ~kaas-interval~ adds ~kaas.commit.interval.ms=20~, and ~kaas-direct~ ~kaas.journal.enable=false~.
+- Apache Kafka has its logs on the same mounts, with one replica, so it has no failover.
+  ~kafka-fsync~ has ~log.flush.interval.messages=1~. ~kafka-cache~ has the defaults and
+  acknowledges from the page cache, whose background write-back the filer does not charge for.
+- One franz-go producer (idempotent, ~acks=all~, no linger) spreads records of %d bytes evenly, on
+  a schedule that does not wait for acknowledgments. Latency counts from the time at which a record
+  was due. One consumer reads the tail, and must receive as many records as were acknowledged.
+- A workload warms up for %v (~local~ for %v) and is measured for %v. That is short for Apache
+  Kafka's just-in-time compiler. Before ~many~ and ~busy~ the journals are filled to %d MiB, and
+  the measurement lasts until each was trimmed, at most %v. With the default duration, ~idle~ ends
+  before the single checkpoint that follows a partition's last record.
+- In a failover the killed broker is not the controller. %d of its partitions get requests, and the
+  slowest counts. All are led again when the health endpoints of the other brokers say so.
+- ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'
+  buffers of %d records each. Its throughput includes the filer's processor cost.
+- Where the cores add up to those of the machine, the processor bounds the result. Peak memory is
+  that of the largest broker since its start. Kinds below 1 %% of the calls are only in
+  ~%s.json~.
+`, asOnNFS()[0], asOnNFS()[1], recordSize, r.Duration/2, 2*r.Duration, r.Duration, fillBytes>>20, trimTimeout, waitingPartitions, bulkLinger, bufferedRecords, filerReportName)
+	return strings.ReplaceAll(text, "~", "`")
+}

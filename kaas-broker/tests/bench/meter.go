@@ -1,0 +1,106 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"time"
+)
+
+// measurement is one workload on one server.
+type measurement struct {
+	Workload string  `json:"workload"`
+	Server   string  `json:"server"`
+	Seconds  float64 `json:"seconds"`
+	// Records were acknowledged in that time, with values of RecordBytes in all.
+	Records     int64 `json:"records,omitempty"`
+	RecordBytes int64 `json:"record_bytes,omitempty"`
+	// Partitions were created or taken over.
+	Partitions int     `json:"partitions,omitempty"`
+	P50        float64 `json:"p50_ms,omitempty"`
+	P99        float64 `json:"p99_ms,omitempty"`
+	// WaitingSeconds is the failover time of partitions with a waiting request.
+	WaitingSeconds float64 `json:"waiting_seconds,omitempty"`
+	// Calls are by kind, with "all"; nil on the local disk.
+	Calls        map[string]int64 `json:"calls,omitempty"`
+	WrittenBytes int64            `json:"written_bytes,omitempty"`
+	Journals     int              `json:"journals,omitempty"`
+	Trimmed      int              `json:"journals_trimmed,omitempty"`
+	// Cores is the processor time per second of "brokers", "filer" and "client".
+	Cores map[string]float64 `json:"cores"`
+	// PeakBytes is the highest resident memory of a broker since it started.
+	PeakBytes int64 `json:"peak_bytes"`
+}
+
+func (m *measurement) callsPerSecond() float64 { return float64(m.Calls["all"]) / m.Seconds }
+
+func (m *measurement) setLatencies(latencies []time.Duration) {
+	m.P50, m.P99 = milliseconds(percentile(latencies, 0.50)), milliseconds(percentile(latencies, 0.99))
+}
+
+// reading is the state of all counters at one time.
+type reading struct {
+	at    time.Time
+	calls map[string]int64
+	cpu   map[int]time.Duration // by process id
+}
+
+// processes are the running processes of a testbed, with the name of their part.
+func (b *testbed) processes() map[int]string {
+	parts := map[int]string{os.Getpid(): "client"}
+	if b.filer != nil {
+		parts[b.filer.command.Process.Pid] = "filer"
+	}
+	for _, s := range b.cluster.brokers {
+		if s.running {
+			parts[s.number] = "brokers"
+		}
+	}
+	return parts
+}
+
+func (b *testbed) read() (r reading, err error) {
+	r = reading{at: time.Now(), cpu: map[int]time.Duration{}}
+	for pid := range b.processes() {
+		if r.cpu[pid], err = cpuTime(pid); err != nil {
+			return r, err
+		}
+	}
+	if b.filer != nil {
+		r.calls, err = b.filer.totals()
+	}
+	return r, err
+}
+
+// measure runs work, and fills in what it cost.
+func (b *testbed) measure(ctx context.Context, m *measurement, work func() error) error {
+	profiled := b.profile(ctx, m.Workload)
+	before, err := b.read()
+	if err == nil {
+		err = work()
+	}
+	after, readErr := b.read()
+	if err := errors.Join(err, readErr, profiled()); err != nil {
+		return err
+	}
+	m.Seconds = after.at.Sub(before.at).Seconds()
+	m.Cores = map[string]float64{}
+	for pid, part := range b.processes() {
+		m.Cores[part] += (after.cpu[pid] - before.cpu[pid]).Seconds() / m.Seconds
+	}
+	for _, s := range b.cluster.brokers {
+		s.notePeak()
+		m.PeakBytes = max(m.PeakBytes, s.peak)
+	}
+	if b.filer == nil {
+		return nil
+	}
+	m.WrittenBytes = after.calls["bytes"] - before.calls["bytes"]
+	m.Calls = map[string]int64{"all": 0}
+	for kind, total := range after.calls {
+		if made := total - before.calls[kind]; made > 0 && kind != "bytes" {
+			m.Calls[kind] = made
+		}
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"runtime/pprof"
+	"slices"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+)
+
+// Further servers of -filer: kaas with other settings.
+const (
+	nameKaasInterval = "kaas-interval"
+	nameKaasDirect   = "kaas-direct"
+)
+
+// serverKind is a broker program with its settings.
+type serverKind struct {
+	name     string
+	kafka    bool
+	settings []string
+	// only names its workloads; nil for all.
+	only []string
+}
+
+func serverKinds() []serverKind {
+	return []serverKind{
+		{name: nameKaas},
+		{name: nameKaasInterval, settings: []string{"kaas.commit.interval.ms=20"}, only: []string{workMany, workBusy}},
+		{name: nameKaasDirect, settings: []string{"kaas.journal.enable=false"}},
+		{name: nameKafkaCache, kafka: true},
+		{name: nameKafkaFsync, kafka: true, settings: []string{"log.flush.interval.messages=1"}},
+	}
+}
+
+// asOnNFS gives kaas the claim check of an NFS mount, whose cost the filer models. For an unknown
+// FUSE file system kaas would choose a stronger one.
+func asOnNFS() []string {
+	return []string{"kaas.storage.claim.check=statx", "kaas.storage.allow.unsafe=true"}
+}
+
+// testbed is new brokers of one kind: three on a filer, or one on the local disk.
+type testbed struct {
+	*race
+	flags   *flags
+	kind    serverKind
+	filer   *filer // nil on the local disk
+	cluster *cluster
+	// dataDir is kaas's data directory, behind the filer's mounts.
+	dataDir string
+	// traffic is that of the last topic.
+	traffic *traffic
+}
+
+// start mounts a filer with these options, if there are any, and starts the brokers.
+func (b *testbed) start(ctx context.Context, dir string, filerOptions []string) (err error) {
+	b.cluster = &cluster{controller: toldController}
+	brokers := 1
+	b.dataDir = filepath.Join(dir, "1", "data")
+	if filerOptions != nil {
+		if b.profiles.dir != "" {
+			filerOptions = append(slices.Clone(filerOptions), "-cpuprofile", filepath.Join(b.profiles.dir, filepath.Base(dir)+".filer.pprof"))
+		}
+		if b.filer, err = startFiler(ctx, filepath.Join(b.flags.root, "bin", "filer"), dir, filerOptions); err != nil {
+			return err
+		}
+		brokers, b.dataDir = clusterSize, filepath.Join(b.filer.store, "kaas")
+	}
+	addresses, err := freeAddresses(brokers)
+	if err != nil {
+		return err
+	}
+	for i, address := range addresses {
+		by, err := b.launcher(i+1, addresses)
+		if err != nil {
+			return err
+		}
+		b.cluster.brokers = append(b.cluster.brokers, &server{launcher: by, dir: filepath.Join(dir, strconv.Itoa(i+1)), address: address, patience: startTimeout})
+	}
+	return b.cluster.start(ctx)
+}
+
+func (b *testbed) launcher(node int, addresses []string) (launcher, error) {
+	if !b.kind.kafka {
+		k := kaasLauncher{binary: b.flags.binary, health: true, profiles: b.profiles.dir != "", overrides: slices.Concat(b.kind.settings, b.flags.overrides)}
+		if b.filer != nil {
+			k.node, k.shared, k.overrides = node, filepath.Join(b.filer.mounts[node-1], "kaas"), append(asOnNFS(), k.overrides...)
+		}
+		return k, nil
+	}
+	scripts, err := findScripts(b.flags.root)
+	if err != nil || b.filer == nil {
+		return apacheLauncher{scripts, b.kind.settings}, err
+	}
+	// One replica, as kaas has: durability is the file server's job.
+	return apacheLauncher{scripts, slices.Concat(clusterProperties(node, addresses), b.kind.settings, []string{
+		"default.replication.factor=1", "min.insync.replicas=1", "log.dirs=" + filepath.Join(b.filer.mounts[node-1], "kafka"+strconv.Itoa(node)),
+	})}, nil
+}
+
+// warmUp is longer on the local disk, where a target compares kaas with Apache Kafka, whose code
+// is compiled while it runs.
+func (b *testbed) warmUp() time.Duration {
+	if b.filer == nil {
+		return 2 * b.flags.duration
+	}
+	return b.flags.duration / 2
+}
+
+// stop ends whatever start has started.
+func (b *testbed) stop(ctx context.Context) error {
+	b.closeTraffic()
+	err := b.cluster.end(ctx, syscall.SIGKILL)
+	if b.filer != nil {
+		err = errors.Join(err, b.filer.stop())
+	}
+	return err
+}
+
+// profile begins CPU profiles of this program and of each kaas, if they are wanted. The returned
+// function completes them.
+func (b *testbed) profile(ctx context.Context, workload string) (finish func() error) {
+	if b.profiles.dir == "" || b.kind.kafka || workload == workFailover || workload == workFailoverBusy {
+		return func() error { return nil }
+	}
+	base := filepath.Join(b.profiles.dir, b.kind.name+"-"+workload)
+	failures := make([]error, len(b.cluster.brokers))
+	var fetching sync.WaitGroup
+	for i, s := range b.cluster.brokers {
+		fetching.Go(func() {
+			failures[i] = b.profiles.fetch(ctx, healthAddress(s.address), "profile", fmt.Sprintf("%s.broker%d.pprof", base, i+1))
+		})
+	}
+	file, err := os.Create(base + ".client.pprof")
+	if err == nil {
+		err = pprof.StartCPUProfile(file)
+	}
+	return func() error {
+		pprof.StopCPUProfile()
+		fetching.Wait()
+		return errors.Join(append(failures, err, file.Close())...)
+	}
+}
