@@ -263,8 +263,18 @@ func InitPartition(dir vfs.Dir, floor Epoch) error {
 	case names.highest > NoEpoch:
 		return fmt.Errorf("prepare %s, which has been led: %w", dir.Path(), ErrNoManifest)
 	}
-	m := &manifest{Epoch: floor}
-	_, err = m.write(dir)
+	return writeFirstManifest(dir, floor)
+}
+
+// writeFirstManifest also succeeds if another caller was faster, and the partition's first leader
+// has removed this caller's temporary file as garbage.
+func writeFirstManifest(dir vfs.Dir, floor Epoch) error {
+	_, err := (&manifest{Epoch: floor}).write(dir)
+	if isGone(err) {
+		if names, listErr := listPartition(dir); listErr == nil && len(names.manifests) > 0 && names.highestClaim() != claimDeleted {
+			return nil // that leader has synced the directory
+		}
+	}
 	return err
 }
 

@@ -8,6 +8,7 @@ import (
 	"hash/crc32"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -36,7 +37,7 @@ func TestManifestsThatAreRefused(t *testing.T) {
 		content string
 		want    error // nil: a CorruptionError
 	}{
-		"later version":                {sealManifest(3, plainManifest), storage.ErrFutureVersion},
+		"later version":                {sealManifest(4, plainManifest), storage.ErrFutureVersion},
 		"later version, other form":    {`{"version":9,"anything":[1]}`, storage.ErrFutureVersion},
 		"no version":                   {strings.Replace(sealManifest(1, plainManifest), `"version":1,`, "", 1), nil},
 		"empty":                        {"", nil},
@@ -70,18 +71,20 @@ func TestManifestsThatAreRefused(t *testing.T) {
 				{"id":1,"epoch":0,"batches":[],"transaction":{"start":2,"coordinator":-1,"identity":-1,"marker":-1}},
 				{"id":2,"epoch":0,"batches":[],"transaction":{"start":2,"coordinator":-1,"identity":-1,"marker":-1}}]}`), nil,
 		},
-		"compacted files in version 1": {body(compactedManifest), nil},
-		"compacted files overlap":      {compacted(`{"base":0,"end":4,"generation":1},{"base":3,"end":6,"generation":1}`), nil},
-		"compacted files out of order": {compacted(`{"base":3,"end":6,"generation":1},{"base":0,"end":3,"generation":1}`), nil},
-		"compacted file of nothing":    {compacted(`{"base":3,"end":3,"generation":1}`), nil},
-		"compacted file below zero":    {compacted(`{"base":-1,"end":3,"generation":1}`), nil},
-		"compacted recovery segment":   {compacted(`{"base":3,"end":10,"generation":1}`), nil},
-		"compacted without generation": {compacted(`{"base":0,"end":3}`), nil},
-		"compacted by a later epoch":   {compacted(`{"base":0,"end":3,"epoch":6,"generation":1}`), nil},
-		"compacted below log start":    {compacted(`{"base":0,"end":1,"generation":1}`), nil},
-		"cleaned behind the files":     {sealManifest(2, strings.Replace(chained, `"chain"`, `"compacted":[{"base":0,"end":3,"epoch":1,"generation":1}],"cleaned":4,"chain"`, 1)), nil},
-		"cleaned without files":        {body(`"cleaned":3`), nil},
-		"leader epochs out of order":   {body(`"leaderEpochs":[{"epoch":3,"first":0},{"epoch":2,"first":5}]`), nil},
+		"compacted files in version 1":  {body(compactedManifest), nil},
+		"journal in version 1":          {body(`"journal":{"name":"a.ABCDEFGHIJKLMNOPQRSTUVWXYZ","partition":"p"}`), nil},
+		"journal outside its directory": {sealManifest(3, strings.Replace(chained, `"chain"`, `"journal":{"name":"..","partition":"p"},"chain"`, 1)), nil},
+		"compacted files overlap":       {compacted(`{"base":0,"end":4,"generation":1},{"base":3,"end":6,"generation":1}`), nil},
+		"compacted files out of order":  {compacted(`{"base":3,"end":6,"generation":1},{"base":0,"end":3,"generation":1}`), nil},
+		"compacted file of nothing":     {compacted(`{"base":3,"end":3,"generation":1}`), nil},
+		"compacted file below zero":     {compacted(`{"base":-1,"end":3,"generation":1}`), nil},
+		"compacted recovery segment":    {compacted(`{"base":3,"end":10,"generation":1}`), nil},
+		"compacted without generation":  {compacted(`{"base":0,"end":3}`), nil},
+		"compacted by a later epoch":    {compacted(`{"base":0,"end":3,"epoch":6,"generation":1}`), nil},
+		"compacted below log start":     {compacted(`{"base":0,"end":1,"generation":1}`), nil},
+		"cleaned behind the files":      {sealManifest(2, strings.Replace(chained, `"chain"`, `"compacted":[{"base":0,"end":3,"epoch":1,"generation":1}],"cleaned":4,"chain"`, 1)), nil},
+		"cleaned without files":         {body(`"cleaned":3`), nil},
+		"leader epochs out of order":    {body(`"leaderEpochs":[{"epoch":3,"first":0},{"epoch":2,"first":5}]`), nil},
 	}
 	for name, c := range cases {
 		t.Run(name, func(t *testing.T) {
@@ -255,5 +258,21 @@ func FuzzIndex(f *testing.F) {
 			}
 		}
 		_, _ = p.OffsetForTimestamp(context.Background(), 1003, 6)
+	})
+}
+
+func TestSlowerOfTwoCreatorsSucceeds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem := vfs.NewMem(1 << 20)
+		must(t, mem.MkdirAll("p"))
+		dir, err := vfs.NewFault(mem, func(op vfs.Op) error {
+			if op.Kind == vfs.OpRename && !op.After {
+				newBench(t, mem, storage.Options{}).take()
+				synctest.Wait() // for the removal of garbage
+			}
+			return nil
+		}).OpenDir("p")
+		must(t, err)
+		must(t, storage.InitPartition(dir, 0))
 	})
 }
