@@ -41,7 +41,9 @@ type stage struct {
 }
 
 func stages() []stage {
-	cloud := []string{"-profile", "cloud"}
+	cloud := []string{"-profile", "cloud", "-passthrough"}
+	// Without -passthrough, so that bytes which are overwritten count too.
+	slowWrites := []string{"-profile", "cloud", "-write", "16ms"}
 	return []stage{
 		{cloud, []workload{
 			{workOne, "1 partition, 2,000 records/s", steady{1, 2000, false}.run, false},
@@ -56,7 +58,7 @@ func stages() []stage {
 		}},
 		{cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
 		{nil, []workload{{workLocal, "local disk, one broker, 1,000 partitions, 10,000 records/s", steady{thousand, 10000, false}.run, false}}},
-		{append(cloud, "-write", "16ms"), []workload{
+		{slowWrites, []workload{
 			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
 		}},
 	}

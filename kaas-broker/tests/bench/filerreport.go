@@ -152,8 +152,11 @@ func (m *measurement) summary() string {
 func (r *filerReport) method() string {
 	text := fmt.Sprintf(`- Three brokers have one mount each of ~filer -profile cloud~: 1 ms for a read, 3 ms for a durable
   write, 6 ms for a change of a name, 3,000 calls a second in all. That is an assumed file share.
-- kaas runs with ~%s~ and ~%s~. That is the claim
-  check of an NFS mount, which the filer models; an unknown FUSE file system gets a stronger one.
+  Except in ~saturate~ the filer runs with ~-passthrough~, which counts appended bytes only and
+  misses the syncs of Apache Kafka's memory-mapped indexes.
+- kaas runs with ~%s~ and ~%s~.
+  That is the claim check of an NFS mount, which the filer models. An unknown FUSE file system
+  would get a stronger one.
   ~kaas-interval~ adds ~kaas.commit.interval.ms=20~, and ~kaas-direct~ ~kaas.journal.enable=false~.
 - Apache Kafka has its logs on the same mounts, with one replica, so it has no failover.
   ~kafka-fsync~ has ~log.flush.interval.messages=1~. ~kafka-cache~ has the defaults and

@@ -1,0 +1,65 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+// Passthrough hides writes from the filer, and must still give the same counts.
+func TestCounts(t *testing.T) {
+	for _, passthrough := range []bool{false, true} {
+		t.Run(fmt.Sprint("passthrough ", passthrough), func(t *testing.T) {
+			s, store := &server{calls: map[string]int64{}}, t.TempDir()
+			own, other := mountForTest(t, s, store, passthrough), mountForTest(t, s, store, passthrough)
+			expect := func(after string, writes, bytes, reads int64) {
+				t.Helper()
+				s.mu.Lock()
+				defer s.mu.Unlock()
+				if s.calls["write"] != writes || s.calls["bytes"] != bytes || s.calls["read"] != reads {
+					t.Fatalf("after %s: %v; want %d writes of %d bytes, and %d reads", after, s.calls, writes, bytes, reads)
+				}
+			}
+			must := func(_ any, err error) {
+				t.Helper()
+				if err != nil {
+					t.Fatal(err)
+				}
+			}
+			file, err := os.Create(filepath.Join(own, "log"))
+			must(nil, err)
+			defer file.Close()
+			must(file.Write(make([]byte, 100)))
+			must(file.Write(make([]byte, 200)))
+			must(os.ReadFile(file.Name()))
+			expect("writes, and a read through the same mount", 0, 0, 0)
+			must(nil, file.Sync())
+			must(nil, file.Sync())
+			expect("two syncs", 1, 300, 0)
+			must(os.ReadFile(filepath.Join(other, "log")))
+			expect("a read through another mount", 1, 300, 1)
+			must(nil, file.Truncate(0))
+			must(nil, file.Sync())
+			expect("a truncation", 1, 300, 1)
+			must(file.WriteAt(make([]byte, 1<<20+1), 0))
+			must(nil, file.Close())
+			expect("a close with more than 1 MiB", 3, 300+1<<20+1, 1)
+		})
+	}
+}
+
+func mountForTest(t *testing.T, s *server, store string, passthrough bool) string {
+	t.Helper()
+	point := t.TempDir()
+	if err := mount(s, store, point, passthrough); err != nil {
+		t.Skipf("needs root and /dev/fuse: %v", err)
+	}
+	t.Cleanup(func() {
+		if err := syscall.Unmount(point, syscall.MNT_DETACH); err != nil {
+			t.Error(err)
+		}
+	})
+	return point
+}
