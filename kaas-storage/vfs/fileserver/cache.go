@@ -68,12 +68,14 @@ type clientFile struct {
 	unsynced []*change // writes since the last sync, unsent ones included
 	failures int       // failed write-backs
 	handles  map[*Process]int
+
+	keepUnsynced bool // Policy.KeepUnsynced
 }
 
 func (c *Client) file(n *inode) *clientFile {
 	file, ok := c.files[n]
 	if !ok {
-		file = &clientFile{version: -1, handles: make(map[*Process]int)}
+		file = &clientFile{version: -1, handles: make(map[*Process]int), keepUnsynced: c.server.policy.KeepUnsynced}
 		c.files[n] = file
 	}
 	return file
@@ -87,7 +89,11 @@ func (f *clientFile) revalidate(n *inode) {
 		return
 	}
 	f.view, f.version = n.data, n.version
-	for _, w := range f.unsent {
+	own := f.unsent
+	if f.keepUnsynced {
+		own = f.unsynced
+	}
+	for _, w := range own {
 		f.view = written(f.view, w.data, w.Offset)
 	}
 }

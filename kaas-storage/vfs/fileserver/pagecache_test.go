@@ -12,7 +12,7 @@ import (
 // dirtyFile returns a client whose file "f" holds "synced" durably, followed by an unsynced "tail".
 func dirtyFile(t *testing.T, delay bool) (p *pair, client *fileserver.Client, file vfs.File) {
 	t.Helper()
-	p = newPair(t, fileserver.Policy{Delay: func() bool { return delay }})
+	p = newPair(t, fileserver.Policy{Delay: func() bool { return delay }, KeepUnsynced: true})
 	client = p.server.Client("writer")
 	p.a = p.root(client.Process("writer"))
 	file, err := p.a.Create("f")
@@ -57,5 +57,15 @@ func TestFailedWriteBackIsReportedOnceAndOnlyToOpenHandles(t *testing.T) {
 		}
 		p.ok(file.Sync())
 		p.othersRead("synced")
+	}
+}
+
+func TestWriterReadsItsUnsyncedWritesAfterAServerCrash(t *testing.T) {
+	p, _, _ := dirtyFile(t, false)
+	p.ok(p.a.Sync())
+	p.server.Crash(func(fileserver.Change) bool { return false })
+	p.othersRead("synced")
+	if got, err := vfs.ReadFile(p.a, "f", 100); err != nil || string(got) != "syncedtail" {
+		t.Fatalf("the writer reads %q, %v", got, err)
 	}
 }
