@@ -69,13 +69,15 @@ func isFenced(parent vfs.Dir, name string) bool {
 }
 
 func (f *foreignJournals) sweepOne(ctx context.Context, j journal.Info) (removed bool, err error) {
-	if !j.Unfinished {
-		if needed, err := f.needed(ctx, j.Name); needed || err != nil {
-			return false, err
-		}
+	remove := (*journal.Fenced).Remove
+	if j.Unfinished {
+		// Its owner may finish and use it before the fence, and an open directory follows the rename.
+		remove = (*journal.Fenced).RemoveIfEmpty
+	} else if needed, err := f.needed(ctx, j.Name); needed || err != nil {
+		return false, err
 	}
 	f.closeUnused(0) // NFS renames a file that is removed while it is open
-	err = f.withFenced(j.Name, (*journal.Fenced).Remove)
+	err = f.withFenced(j.Name, remove)
 	if errors.Is(err, vfs.ErrNotEmpty) {
 		return false, nil // a file is still open, or the fenced owner has just created one
 	}
@@ -144,12 +146,18 @@ func partitionNeeds(dir vfs.Dir, name string) (bool, error) {
 	if m, err = readManifest(dir, m.Epoch); err != nil || m.names(name) {
 		return true, err
 	}
-	// A leader of a higher epoch may be working from an older manifest. That is not so while this
-	// manifest's claim exists: a new leader removes it before reading a manifest.
-	if names, err = listPartition(dir); err != nil {
-		return true, err
+	if names, err = listPartition(dir); err != nil || names.highest <= m.Epoch {
+		return err != nil, err
 	}
-	return names.highest > m.Epoch && !slices.Contains(names.claims, m.Epoch.claim()), nil
+	// A takeover at a higher epoch may be working from an older manifest, which stays until a leader
+	// has passed its claim check. A listed claim of m's epoch proves nothing: a slow taker can create
+	// that name again.
+	for _, epoch := range names.manifests {
+		if m, err := readManifest(dir, epoch); err != nil || m.names(name) {
+			return true, err
+		}
+	}
+	return len(names.manifests) == 0, nil
 }
 
 func (f *foreignJournals) forgetAllBut(listed []journal.Info) {

@@ -73,6 +73,11 @@ func (f *Fenced) Remove() error {
 			return err
 		}
 	}
+	return f.RemoveIfEmpty()
+}
+
+// RemoveIfEmpty deletes the journal if it has no files, and returns vfs.ErrNotEmpty otherwise.
+func (f *Fenced) RemoveIfEmpty() error {
 	if err := f.parent.Rmdir(f.name); err != nil && !isGone(err) {
 		return err
 	}
