@@ -201,6 +201,10 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	e.warnIfNotFencing(o.Volume)
 	e.metrics.takeover(ctx, time.Since(began))
+	if t.tail.stranded > 0 {
+		p.log.Error().Ctx(ctx).Int64("bytes", t.tail.stranded).Int64("log_end", t.tail.end).Str("journal", t.replayedFrom).
+			Msg("journal is damaged: the log ends at a gap, and acknowledged records after it may be lost")
+	}
 	if t.tail.replayed > 0 {
 		e.metrics.replayed.Add(ctx, t.tail.replayed)
 		p.log.Info().Ctx(ctx).Int64("records", t.tail.replayed).Str("journal", t.replayedFrom).Msg("recovered records from the journal")

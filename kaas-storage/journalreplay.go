@@ -53,7 +53,7 @@ func (t *tail) replay(dir vfs.Dir, batches []byte) error {
 	if err := t.append(dir, run); err != nil {
 		return err
 	}
-	t.replayed = t.end - before
+	t.replayed, t.stranded = t.end-before, int64(len(batches)-len(run))
 	return nil
 }
 

@@ -26,6 +26,7 @@ type tail struct {
 	config       Config
 	ignored      int64 // bytes behind the last valid batch of a file
 	replayed     int64 // records that only the journal had
+	stranded     int64 // bytes of journaled batches after a gap, which only damage leaves
 }
 
 func newTail(old *manifest, epoch Epoch) tail {
