@@ -1,0 +1,153 @@
+package journaled
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"syscall"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+// traffic commits to every partition at once, so that they share journal writes.
+func traffic() []step {
+	return []step{async(produce(0)), async(produceAcks1(1)), produceInTransaction(2), produce(1), endTransaction(2, false), produce(0)}
+}
+
+// scenarios begin with broker a leading every partition, with records that only its journal holds
+// durably.
+var scenarios = map[string]func(w *world, a *broker){
+	"commit and trim": func(w *world, a *broker) {
+		w.do(a, slices.Concat(traffic(), []step{produceLarge(0), produceInTransaction(2), deleteRecords(1, 1)}, traffic())...)
+		w.tick(2)
+		w.do(a, traffic()...)
+	},
+	"take over and rebind": func(w *world, a *broker) {
+		w.do(w.broker("b"), take(0), produce(0))
+		w.do(a, traffic()...)
+		w.tick(2)
+		w.do(a, append(traffic(), sweepClosed())...)
+	},
+	"sweep a dead broker's journal": func(w *world, a *broker) {
+		a.powerOff(nothing)
+		w.do(w.broker("b"), sweep(), take(0), take(1), sweep(), take(2), sweep())
+	},
+	"hand over and disable": func(w *world, a *broker) {
+		w.do(a, handOver(0), produce(1), unbind(1), produce(1), produce(2), disableJournal(), produce(2), enableJournal())
+		w.tick(1)
+		w.do(a, produce(2))
+	},
+	"move": func(w *world, a *broker) {
+		w.do(a, async(produce(0)), move(0), take(0), produce(0), produce(1), sweepClosed())
+	},
+	"delete": func(w *world, a *broker) {
+		w.do(w.broker("b"), destroy(2))
+		w.do(a, produce(2), produce(0))
+	},
+}
+
+// faults strike before a call, and return the error that the call gets.
+var faults = map[string]func(w *world, c *call) error{
+	"server crash": func(w *world, _ *call) error {
+		w.crash(nothing)
+		return nil
+	},
+	"blackout": func(w *world, _ *call) error {
+		w.blackout(nothing)
+		return nil
+	},
+	"blackout that keeps names": func(w *world, _ *call) error {
+		w.blackout(fileserver.Change.Entry)
+		return nil
+	},
+	"blackout that tears writes": func(w *world, _ *call) error {
+		keep := false
+		w.blackout(func(c fileserver.Change) bool {
+			keep = !keep
+			return keep || c.Entry()
+		})
+		return nil
+	},
+	"failed write-back": func(_ *world, c *call) error {
+		c.broker.failWriteBack(everything)
+		return nil
+	},
+	"I/O error": func(_ *world, c *call) error { return vfs.ErrShortWrite{N: c.op.Size / 2, Err: syscall.EIO} },
+	"full volume": func(_ *world, c *call) error {
+		c.broker.change(func() { c.broker.full = true })
+		return nil
+	},
+	"frozen while a rival takes over and sweeps": func(w *world, c *call) error {
+		frozen := w.hold(func(other *call) bool { return other.broker == c.broker })
+		defer w.release(frozen)
+		w.do(w.broker("rival"), slices.Concat(each(take), each(produce), []step{sweep()})...)
+		return nil
+	},
+	"frozen while a rival sweeps": func(w *world, c *call) error {
+		frozen := w.hold(func(other *call) bool { return other.broker == c.broker })
+		defer w.release(frozen)
+		w.do(w.broker("rival"), sweep())
+		return nil
+	},
+	"delayed while the owner rolls and trims": func(w *world, _ *call) error {
+		w.do(w.brokers[0], slices.Concat(traffic(), traffic())...)
+		w.tick(1)
+		w.do(w.brokers[0], traffic()...)
+		return nil
+	},
+}
+
+// Each fault strikes before each file call of each scenario. Without KAAS_LONG=1 it strikes before
+// a sample of the calls.
+func TestFaultAtEveryCall(t *testing.T) {
+	stride := 13
+	if long() {
+		stride = 1
+	}
+	for _, scenario := range slices.Sorted(maps.Keys(scenarios)) {
+		t.Run(scenario, func(t *testing.T) {
+			t.Parallel()
+			for i, fault := range slices.Sorted(maps.Keys(faults)) {
+				t.Run(fault, func(t *testing.T) {
+					at := i % stride
+					for !t.Failed() && strike(t, scenarios[scenario], faults[fault], at) {
+						at += stride
+					}
+				})
+			}
+		})
+	}
+}
+
+// strike reports whether the scenario has a call with that number.
+func strike(t *testing.T, scenario func(*world, *broker), fault func(*world, *call) error, at int) (struck bool) {
+	t.Helper()
+	s := defaultSetup()
+	s.options.Journal.MaxBytes, s.options.Journal.MaxGroupBytes = 2000, 300
+	s.policy = func() fileserver.Policy {
+		always := func() bool { return true }
+		return fileserver.Policy{Delay: always, Stale: always, Attributes: always, KeepUnsynced: true}
+	}
+	reached := play(t, fmt.Sprintf("call %d", at), s, func(w *world) {
+		a := w.broker("a")
+		w.do(a, slices.Concat(each(take), traffic())...)
+		calls := 0
+		w.inject = func(c *call) error {
+			if c.step != "" {
+				return nil
+			}
+			if calls++; calls-1 != at {
+				return nil
+			}
+			struck = true
+			return fault(w, c)
+		}
+		scenario(w, a)
+	})
+	if reached.journalWrites == 0 {
+		t.Error("nothing was journaled")
+	}
+	return struck
+}

@@ -1,0 +1,158 @@
+package journaled
+
+import (
+	"errors"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+// The old leader can bind until its claim is removed.
+func TestManifestIsReadAfterTheClaimIsRemoved(t *testing.T) {
+	directed(t, largeFiles(), func(w *world, a *broker) {
+		w.do(a, must(disableJournal()))
+		b := w.broker("b")
+		removal := w.runUntil(calls(b, vfs.OpRmdir, "leader."), b, must(take(0)))
+		w.do(a, enableJournal(), idle())
+		w.tick(2)
+		w.do(a, acked(0))
+		w.expect(w.journalWrites() == 1, "a has not bound")
+		w.resume(removal)
+	})
+}
+
+func TestTakeoverFencesTheJournal(t *testing.T) {
+	for name, between := range map[string]func(*world){
+		"at once":              func(*world) {},
+		"after a server crash": func(w *world) { w.crash(nothing) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			directed(t, largeFiles(), func(w *world, a *broker) {
+				w.do(a, must(produceLarge(0)), acked(0))
+				w.do(w.broker("b"), must(take(0)))
+				between(w)
+				w.do(a, produce(0))
+			})
+		})
+	}
+}
+
+// The process that removed the journal's claim may die before it has synced the removal.
+func TestFenceIsSyncedIfTheClaimWasGone(t *testing.T) {
+	directed(t, largeFiles(), func(w *world, a *broker) {
+		w.do(a, must(produceLarge(0)), acked(0))
+		first := w.broker("first")
+		w.runUntil(calls(first, vfs.OpSyncDir, w.journalOf(a).Name), first, take(1))
+		first.powerOff(nothing)
+		w.do(w.broker("b"), must(take(0)))
+		w.crash(nothing)
+		w.do(a, produce(0))
+	})
+}
+
+// Between the removal of its claim and the fence, the old leader still acknowledges records.
+func TestOldLeaderWorksUntilTheFence(t *testing.T) {
+	for name, work := range map[string]func(w *world, a *broker){
+		"journals": func(w *world, a *broker) { w.do(a, acked(0)) },
+		"rolls":    func(w *world, a *broker) { w.do(a, slices.Repeat([]step{acked(0)}, 6)...) },
+		"trims": func(w *world, a *broker) {
+			w.do(a, acked(0))
+			a.change(func() { a.free = nearFloor })
+			w.tick(3)
+			w.expect(len(w.journalOf(a).files) == 0, "the journal is not trimmed")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			directed(t, defaultSetup(), func(w *world, a *broker) {
+				w.do(a, acked(0))
+				// While another partition commits, direct commits check the journal's claim too.
+				w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
+				b := w.broker("b")
+				fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, must(take(0)))
+				work(w, a)
+				w.resume(fence)
+			})
+		})
+	}
+}
+
+func TestReplaySkipsWhatTheSegmentsHave(t *testing.T) {
+	reached := directed(t, largeFiles(), func(w *world, a *broker) {
+		w.do(a, acked(0), acked(0), acked(0))
+		a.powerOff(func(c fileserver.Change) bool { return c.Offset < 100 }) // a batch and a half
+	})
+	if reached.replays != 1 {
+		t.Errorf("%d replays, want 1", reached.replays)
+	}
+}
+
+// Only damage leaves a gap. The log must stay consecutive, and the operator must hear of the loss.
+func TestReplayStopsAtAGap(t *testing.T) {
+	s := largeFiles()
+	s.options.Journal.FileBytes = 1
+	directed(t, s, func(w *world, a *broker) {
+		w.do(a, acked(0), acked(0), acked(0))
+		a.powerOff(nothing)
+		j := w.journalOf(a)
+		w.damage(path.Join(storage.JournalDir, j.Name), j.files[1])
+		w.forgetPromises(0)
+		b := w.broker("b")
+		w.do(b, must(take(0)))
+		w.expect(w.watermark(b, 0) == 1, "the log ends at %d, want 1", w.watermark(b, 0))
+		w.expect(w.reportsDamage, "the gap is not logged")
+	})
+}
+
+// A journal outlives a deleted partition, whose path can be used again at higher epochs.
+func TestReplayIgnoresOtherEpochs(t *testing.T) {
+	directed(t, largeFiles(), func(w *world, a *broker) {
+		w.do(a, acked(0), acked(0), must(unbind(0)), abandon(0), must(destroy(0)))
+		dir, err := makeDir(w.direct(home), partitionPath(0, 0))
+		if err == nil {
+			err = errors.Join(storage.InitPartition(dir, 10), dir.Close())
+		}
+		w.expect(err == nil, "create the partition again: %v", err)
+		w.forgetPromises(0)
+		w.do(a, must(take(0)), acked(0))
+		w.blackout(nothing)
+	})
+}
+
+func TestMissingJournalDirectoryStopsTheTakeover(t *testing.T) {
+	directed(t, largeFiles(), func(w *world, a *broker) {
+		w.do(a, acked(0))
+		a.powerOff(nothing)
+		rename := func(from, to string) {
+			w.withDir(".", func(root vfs.Dir) error { return errors.Join(root.Rename(from, to), root.Sync()) })
+		}
+		rename(storage.JournalDir, "lost")
+		w.do(w.broker("b"), step{"take without the journal", func(b *broker) error {
+			err := take(0).run(b)
+			damage := (*storage.CorruptionError)(nil)
+			w.expect(errors.As(err, &damage) && strings.Contains(err.Error(), storage.JournalDir), "the takeover gives %v", err)
+			return err
+		}})
+		rename("lost", storage.JournalDir)
+	})
+}
+
+func TestDeletionFencesTheJournal(t *testing.T) {
+	for name, prepare := range map[string]func(*world){
+		"readable manifest":   func(*world) {},
+		"unreadable manifest": func(w *world) { w.damage(partitionPath(0, 0), "manifest.00000001") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			directed(t, largeFiles(), func(w *world, a *broker) {
+				w.do(a, acked(0))
+				prepare(w)
+				w.do(w.broker("b"), must(destroy(0)))
+				w.do(a, confirm(0), produce(0))
+			})
+		})
+	}
+}

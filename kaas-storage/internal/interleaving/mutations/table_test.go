@@ -1,0 +1,146 @@
+package mutations
+
+import "slices"
+
+const (
+	engine  = "kaas-storage/"
+	journal = "kaas-storage/internal/journal/"
+)
+
+var table = slices.Concat(creation, commits, unbinding, trimming, takeovers, sweeping)
+
+func one(name, test, file, old, replacement string) mutation {
+	return mutation{name: name, test: test, edits: []edit{{file, old, replacement}}}
+}
+
+var creation = []mutation{
+	{name: "a journal appears before its claim", test: "TestJournalAppearsWithItsClaim", edits: []edit{
+		{journal + "create.go", "prepare(parent, temporaryName(name))", "prepare(parent, name)"},
+		{journal + "create.go", "parent.Rename(temporaryName(name), name)", "error(nil)"},
+	}},
+	one("the slots' journal lies outside of the cluster directory", "TestJournalMovesWithItsRoot",
+		engine+"journals.go", `cmp.Or(root, ".")`, `cmp.Or(".", root)`),
+	one("a journal is created on a volume that older releases accept", "TestNoJournalWhereTheStampForbidsIt",
+		engine+"journalhome.go", "case !allowed:", "case !allowed && false:"),
+	one("binding does not check the partition's claim", "TestBindChecksThePartitionClaim",
+		engine+"checkpoint.go", "p.claim.check()", "error(nil)"),
+}
+
+var commits = []mutation{
+	one("the journal is not synced", "TestAcknowledgedRecordsSurviveABlackout",
+		journal+"writer.go", "w.current.Sync()", "error(nil)"),
+	one("the name of a journal file is not synced", "TestAcknowledgedRecordsSurviveABlackout",
+		journal+"writer.go", "return w.dir.Sync()", "return nil"),
+	one("the journal's claim is not checked", "TestTakeoverFencesTheJournal/at_once",
+		journal+"writer.go", "w.check()", "error(nil)"),
+	one("a group is journaled after unflushed records", "TestMarkerCoversRecordsThatWereNotFlushed",
+		engine+"commitjournal.go", "!p.unsynced.unjournaled && ", ""),
+	one("a group counts as written before it is copied", "TestAcks1BufferCanBeReused",
+		engine+"commitjournal.go", "	entry := journal.Entry{", "	g.written.reach(nil)\n	time.Sleep(time.Millisecond)\n	entry := journal.Entry{"),
+	{name: "commits are acknowledged out of file order", test: "TestCommitsAreAcknowledgedInFileOrder", edits: []edit{
+		{journal + "writer.go", "if err := w.commit(c); err != nil {", "if w.current != nil {\ngo w.commit(c)\n} else if err := w.commit(c); err != nil {"},
+		{journal + "appendfile.go", "	f.size += int64(len(data))\n", ""},
+		{journal + "appendfile.go", "if _, err := f.WriteAt(data, f.size)", "f.size += int64(len(data))\nif _, err := f.WriteAt(data, f.size-int64(len(data)))"},
+	}},
+	one("a journaled commit counts as synced", "TestCheckpointSyncsJournaledRecords",
+		engine+"commitjournal.go", "	p.publishLocked(g)\n", "	p.publishLocked(g)\n	p.synced = g.end\n"),
+	one("a partition holds a slot while it waits for the journal", "TestWaitingForTheJournalHoldsNoSlot",
+		engine+"commitjournal.go", "commit.Wait() == nil", "p.inSlot(watch, commit.Wait) == nil"),
+	one("the journal has no deadline of its own", "TestHungJournalTimesOutBeforeThePartition",
+		journal+"writer.go", "watchdog.Reset(w.options.Deadline)", ""),
+	one("a failed journal ends the leadership", "TestFailedJournalEndsNoLeadership",
+		engine+"commitjournal.go", "	return done, nil\n", "	return done, commit.Wait()\n"),
+}
+
+var unbinding = []mutation{
+	one("an unbound partition commits to the journal", "TestUnboundPartitionDoesNotUseTheJournal/commit",
+		engine+"binding.go", "j.binding.Store(nil)", ""),
+	one("an unbound partition checks the journal's claim", "TestUnboundPartitionDoesNotUseTheJournal/check",
+		engine+"binding.go", "j.binding.Store(nil)", ""),
+	one("unbinding does not sync the segments", "TestUnbindSyncsTheSegments",
+		engine+"binding.go", "if err := p.checkpoint(ctx, func(m *manifest) { m.Journal = next.reference(j.path) }); err != nil {",
+		"p.manifest.Journal = next.reference(j.path)\nif _, err := p.manifest.write(p.dir); cmp.Or(err, p.claim.check()) != nil {"),
+	one("a move does not unbind", "TestPlannedChangesFenceNoJournal/move",
+		engine+"move.go", "m.p.bind(serving, nil)", "error(nil)"),
+	one("a handover does not unbind", "TestPlannedChangesFenceNoJournal/handover",
+		engine+"partition.go", "p.bind(ctx, nil)", "error(nil)"),
+	one("a closed journal is removed with its entries", "TestEntriesOutliveTheirLeadership",
+		engine+"journalhome.go", "if j.Needed() {", "if false {"),
+}
+
+var trimming = []mutation{
+	one("a file is trimmed before the segments are synced", "TestTrimWaitsForSegmentsAndTheirNames",
+		journal+"trim.go", "w.syncSegments(file, unsynced)", ""),
+	one("a file is trimmed before the segments' names are synced", "TestTrimWaitsForSegmentsAndTheirNames",
+		engine+"commitwrite.go", "if directory {", "if directory && false {"),
+	one("a segment with unsynced bytes is closed", "TestFailedWriteBackIsNoticed",
+		engine+"commitwrite.go", "g.segment.pinned, pinned = true, true", ""),
+	one("the journal has no size limit", "TestFullJournalCommitsDirectly",
+		journal+"writer.go", " || w.size >= w.options.MaxBytes", ""),
+	one("journaled bytes count once against free space", "TestJournaledBytesCountAgainstFreeSpace",
+		engine+"volume.go", "usage.Free-v.journaled.Load()", "usage.Free"),
+	one("the journal is not trimmed near the floor", "TestJournalIsEmptiedNearTheFloor",
+		engine+"journalhome.go", "current.Trim(!h.volume.hasJournalRoom())", "current.Trim(false)"),
+	one("commits are journaled near the floor", "TestJournalIsEmptiedNearTheFloor",
+		engine+"commitjournal.go", " && p.volume.hasJournalRoom()", ""),
+}
+
+// readBeforeFence indexes a journal first and fences it afterwards.
+var readBeforeFence = []edit{
+	{journal + "fence.go", "if err != nil || !open {", "if open || true {"},
+	{engine + "journalforeign.go", "	fenced, closeFenced, err := f.fence(name)\n", `
+		defer f.withFenced(name, func(*journal.Fenced) error { return nil })
+		parent, err := f.volume.OpenDir(f.parentPath())
+		if err != nil {
+			return err
+		}
+		closeFenced := func() {}
+		fenced, err := journal.Fence(parent, name, func(vfs.Dir, string) error { return nil })
+`},
+}
+
+var takeovers = []mutation{
+	{name: "the manifest is read before the claim is removed", test: "TestManifestIsReadAfterTheClaimIsRemoved", edits: []edit{
+		{engine + "takeover.go", "	names, err := t.claim.settle()\n", "	_, early, _ := readHighestManifest(dir)\n	names, err := t.claim.settle()\n"},
+		{engine + "takeover.go", "	var journaled []byte\n", "	old = early\n	var journaled []byte\n"},
+	}},
+	{name: "the journal is not fenced", test: "TestTakeoverFencesTheJournal/at_once", edits: []edit{
+		{journal + "fence.go", "removeClaim(dir, claimName)", "error(nil)"},
+		readBeforeFence[0],
+	}},
+	one("the fence is not synced", "TestTakeoverFencesTheJournal/after_a_server_crash",
+		journal+"fence.go", "err := dir.Sync()", "err := error(nil)"),
+	one("the fence is not synced if the claim was gone", "TestFenceIsSyncedIfTheClaimWasGone",
+		journal+"fence.go", "	for range fenceAttempts {\n", "	if files, open, err := Files(dir); !open {\nreturn files, err\n}\n	for range fenceAttempts {\n"),
+	{name: "the journal is read before the fence", test: "TestOldLeaderWorksUntilTheFence/journals", edits: readBeforeFence},
+	one("the partition is not listed again", "TestOldLeaderWorksUntilTheFence/rolls",
+		engine+"takeover.go", "journaled, names, err = ", "journaled, _, err = "),
+	{name: "the segments are scanned before the journal", test: "TestOldLeaderWorksUntilTheFence/trims", edits: []edit{
+		{engine + "takeover.go", "	if old.Journal != nil {\n", "	if false {\n"},
+		{engine + "takeover.go", "	if err := t.tail.replay(", "	if old.Journal != nil {\njournaled, _, _ = t.readJournal(dir, old)\n}\n	if err := t.tail.replay("},
+	}},
+	one("a replay does not skip what the segments have", "TestReplaySkipsWhatTheSegmentsHave",
+		engine+"journalreplay.go", "b.LastOffset() >= t.end", "b.LastOffset() >= 0"),
+	one("a replay goes on after a gap", "TestReplayStopsAtAGap",
+		engine+"journalreplay.go", "	run, _ := reader.run(t.end)\n", "	run := reader.unread\n"),
+	one("a replay takes entries of other epochs", "TestReplayIgnoresOtherEpochs",
+		journal+"index.go", "at.epoch != epoch || ", ""),
+	one("a deletion does not fence the journal", "TestDeletionFencesTheJournal/readable_manifest",
+		engine+"destroy.go", "case err == nil && m.Journal == nil:", "case err == nil:"),
+	one("a deletion fences nothing without a manifest", "TestDeletionFencesTheJournal/unreadable_manifest",
+		engine+"destroy.go", "return FenceJournals(root)", "return nil"),
+}
+
+var sweeping = []mutation{
+	{name: "the sweeper reads before it fences", test: "TestSweeperFencesBeforeItReads", edits: readBeforeFence},
+	one("the sweeper ignores manifests", "TestSweeperKeepsAJournalUntilEveryPartitionIsTaken",
+		engine+"manifest.go", "return m.Journal != nil && m.Journal.Name == journal", "return false"),
+	one("the sweeper does not sync the manifest", "TestSweeperSyncsTheManifest",
+		engine+"journalsweep.go", "err := dir.Sync()", "err := error(nil)"),
+	one("the sweeper ignores a takeover that is under way", "TestSweeperWaitsForATakeover/under_way",
+		engine+"journalsweep.go", "names.highest <= m.Epoch", "true"),
+	one("the sweeper trusts the name of a claim", "TestSweeperWaitsForATakeover/behind_a_claim_that_was_made_again",
+		engine+"journalsweep.go", "names.highest <= m.Epoch", "names.highest <= m.Epoch || slices.Contains(names.claims, m.Epoch.claim())"),
+	one("the sweeper removes the files of an unfinished journal", "TestSweeperKeepsAJournalThatWasFinishedMeanwhile",
+		engine+"journalsweep.go", "remove = (*journal.Fenced).RemoveIfEmpty", ""),
+}
