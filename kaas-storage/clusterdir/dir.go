@@ -25,6 +25,8 @@ type Options struct {
 	// ClusterID is the id that the directory must have, and gets if it has none yet; empty takes
 	// what is there or makes one.
 	ClusterID string
+	// Level is the format level of a new directory; 0 means BaseLevel. An existing one keeps its own.
+	Level Level
 	// MustExist refuses a directory without a cluster id with ErrMissing, and leaves it empty.
 	MustExist bool
 	// CheckInterval is the time between two checks of Watch; 0 means one second.
@@ -47,6 +49,8 @@ type Dir struct {
 	clusterID    string
 	interval     time.Duration
 	logger       zerolog.Logger
+
+	formatMutex sync.Mutex // held across a change of the format
 
 	mutex sync.Mutex
 	claim *claim // nil until Claim succeeds
@@ -82,7 +86,7 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	}
 	// The version is checked before anything else is made in a directory that may be of a later
 	// format.
-	if d.clusterID, err = clusterIdentity(ctx, d.root, o.ClusterID, o.MustExist); err != nil {
+	if d.clusterID, err = clusterIdentity(ctx, d.root, o); err != nil {
 		return err
 	}
 	if d.floor.dir, err = openMade(d.fs, join(o.Path, floorName)); err != nil {

@@ -1,6 +1,7 @@
 package clusterdir
 
 import (
+	"cmp"
 	"context"
 	"encoding/base64"
 	"encoding/json"
@@ -25,6 +26,9 @@ const (
 	identityLimit   = 64 << 10
 	// moveVersion is the version of a file with a State, so that earlier software refuses it too.
 	moveVersion = 2
+	// levelVersion is the version of a file above BaseLevel, with or without a State. Releases
+	// without format levels refuse it; later ones compare Format.Ceiling.
+	levelVersion = 3
 )
 
 // States of a directory that no broker may use; see Move.
@@ -45,12 +49,24 @@ type identity struct {
 	Version   int    `json:"version"`
 	ClusterID string `json:"clusterId"`
 	State     string `json:"state,omitempty"`
-	Move      string `json:"move,omitempty"` // the id of the last move to or from here
+	Move      string `json:"move,omitempty"`  // the id of the last move to or from here
+	Format    Format `json:"format,omitzero"` // zero: BaseLevel
 }
 
-func (i identity) active() bool { return i.Version == identityVersion }
+func (i identity) active() bool { return i.Version != 0 && i.State == "" }
 
+func (i identity) format() Format { return cmp.Or(i.Format, FormatAt(BaseLevel)) }
+
+// encode writes the lowest version that can hold the content.
 func (i identity) encode() ([]byte, error) {
+	switch {
+	case i.Format.Ceiling > BaseLevel:
+		i.Version = levelVersion
+	case i.State != "":
+		i.Version = moveVersion
+	default:
+		i.Version = identityVersion
+	}
 	data, err := json.Marshal(i)
 	if err != nil {
 		return nil, fmt.Errorf("encode the cluster id: %w", err)
@@ -58,21 +74,21 @@ func (i identity) encode() ([]byte, error) {
 	return append(data, '\n'), nil
 }
 
-// clusterIdentity returns the directory's cluster id and makes one (wanted, if not empty) when
-// there is none.
+// clusterIdentity returns the directory's cluster id and makes one (o.ClusterID, if not empty)
+// when there is none.
 //
 // Atomic? The exclusive creation of the file decides who makes the id. Idempotent? Yes, an existing
 // id is only read; an empty file, which only a crash during the very first start leaves, is
 // replaced. One writer? The creator; everybody returns what the name holds afterwards, so a creator
 // that was overtaken adopts the other's id. Name as identity? The file's content is the identity.
-func clusterIdentity(ctx context.Context, root vfs.Dir, wanted string, mustExist bool) (string, error) {
+func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, error) {
 	create, replace := createIdentity, replaceIdentity
-	if mustExist {
+	if o.MustExist {
 		create, replace = refuseIdentity, refuseIdentity
 	}
 	id, err := readIdentity(root)
 	if errors.Is(err, fs.ErrNotExist) {
-		id, err = beginIdentity(root, wanted, create)
+		id, err = beginIdentity(root, o, create)
 	}
 	for waited := time.Duration(0); errors.Is(err, errUnfinished) && waited < identityPatience; waited += identityPause {
 		select {
@@ -83,13 +99,13 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, wanted string, mustExist
 		id, err = readIdentity(root)
 	}
 	if errors.Is(err, errUnfinished) {
-		id, err = beginIdentity(root, wanted, replace)
+		id, err = beginIdentity(root, o, replace)
 	}
 	if err != nil {
 		return "", err
 	}
-	if wanted != "" && wanted != id {
-		return "", fmt.Errorf("%w: it is %s, not %s", ErrForeignCluster, id, wanted)
+	if o.ClusterID != "" && o.ClusterID != id {
+		return "", fmt.Errorf("%w: it is %s, not %s", ErrForeignCluster, id, o.ClusterID)
 	}
 	// The name may be another process's that has not synced it yet.
 	if err := root.Sync(); err != nil {
@@ -103,16 +119,21 @@ var errUnfinished = errors.New("cluster id is not written yet")
 
 // readIdentity returns the cluster id of a directory that brokers may use.
 func readIdentity(root vfs.Dir) (string, error) {
+	content, err := activeIdentity(root)
+	return content.ClusterID, err
+}
+
+func activeIdentity(root vfs.Dir) (identity, error) {
 	content, err := loadIdentity(root)
 	switch {
 	case err != nil:
-		return "", err
+		return identity{}, err
 	case content.State == stateIncoming:
-		return "", fmt.Errorf("%w here only in part", ErrMoved)
+		return identity{}, fmt.Errorf("%w here only in part", ErrMoved)
 	case content.State == stateMoved:
-		return "", ErrMoved
+		return identity{}, ErrMoved
 	}
-	return content.ClusterID, nil
+	return content, nil
 }
 
 func loadIdentity(root vfs.Dir) (identity, error) {
@@ -131,10 +152,19 @@ func parseIdentity(data []byte) (identity, error) {
 	if err := json.Unmarshal(data, &content); err != nil {
 		return identity{}, fmt.Errorf("%w: %s: %w", ErrFormat, IdentityName, err)
 	}
-	moving := content.Version == moveVersion && (content.State == stateIncoming || content.State == stateMoved)
-	if content.Version > identityVersion && !moving {
+	moving := content.State == stateIncoming || content.State == stateMoved
+	known := content.Version == moveVersion && moving || content.Version == levelVersion && (moving || content.State == "")
+	if content.Version > identityVersion && !known {
 		return identity{}, fmt.Errorf("%s has format version %d, this software knows up to %d: %w",
-			IdentityName, content.Version, identityVersion, storage.ErrFutureVersion)
+			IdentityName, content.Version, levelVersion, storage.ErrFutureVersion)
+	}
+	format := content.format()
+	if format.Ceiling > HighestLevel {
+		return identity{}, fmt.Errorf("%s has format level %d, this software supports up to %d; lower it with the later release first: %w",
+			IdentityName, format.Ceiling, HighestLevel, storage.ErrFutureVersion)
+	}
+	if !format.valid() || (format.Ceiling > BaseLevel) != (content.Version == levelVersion) {
+		return identity{}, fmt.Errorf("%w: %s has version %d and format %+v", ErrFormat, IdentityName, content.Version, format)
 	}
 	if content.Version < 1 || !validClusterID(content.ClusterID) {
 		return identity{}, fmt.Errorf("%w: %s has version %d and cluster id %q", ErrFormat, IdentityName, content.Version, content.ClusterID)
@@ -142,23 +172,14 @@ func parseIdentity(data []byte) (identity, error) {
 	return content, nil
 }
 
-func createIdentity(root vfs.Dir, wanted string) (string, error) {
-	data, err := newIdentity(wanted)
+func createIdentity(root vfs.Dir, o Options) (string, error) {
+	data, err := newIdentity(o)
 	if err != nil {
 		return "", err
 	}
-	file, err := root.Create(IdentityName)
+	err = writeNew(root, IdentityName, data)
 	if errors.Is(err, fs.ErrExist) {
 		return readIdentity(root)
-	} else if err != nil {
-		return "", fmt.Errorf("create %s: %w", IdentityName, err)
-	}
-	_, err = file.WriteAt(data, 0)
-	if err == nil {
-		err = file.Sync()
-	}
-	if closed := file.Close(); err == nil {
-		err = closed
 	}
 	if err == nil {
 		err = root.Sync()
@@ -169,13 +190,26 @@ func createIdentity(root vfs.Dir, wanted string) (string, error) {
 	return readIdentity(root)
 }
 
+// writeNew creates a file exclusively and syncs it.
+func writeNew(root vfs.Dir, name string, data []byte) error {
+	file, err := root.Create(name)
+	if err != nil {
+		return err
+	}
+	_, err = file.WriteAt(data, 0)
+	if err == nil {
+		err = file.Sync()
+	}
+	return cmp.Or(err, file.Close())
+}
+
 // beginIdentity makes the id of a directory that nobody has used: everything else in it is made
 // after the id. Elsewhere the file was lost or damaged, and another id would part the directory
 // from its data.
-func beginIdentity(root vfs.Dir, wanted string, begin func(vfs.Dir, string) (string, error)) (string, error) {
+func beginIdentity(root vfs.Dir, o Options, begin func(vfs.Dir, Options) (string, error)) (string, error) {
 	_, err := root.Stat(floorName)
 	if errors.Is(err, fs.ErrNotExist) {
-		return begin(root, wanted)
+		return begin(root, o)
 	} else if err != nil {
 		return "", fmt.Errorf("look for %s: %w", floorName, err)
 	}
@@ -187,8 +221,8 @@ func beginIdentity(root vfs.Dir, wanted string, begin func(vfs.Dir, string) (str
 	return id, err
 }
 
-func replaceIdentity(root vfs.Dir, wanted string) (string, error) {
-	data, err := newIdentity(wanted)
+func replaceIdentity(root vfs.Dir, o Options) (string, error) {
+	data, err := newIdentity(o)
 	if err != nil {
 		return "", err
 	}
@@ -198,9 +232,10 @@ func replaceIdentity(root vfs.Dir, wanted string) (string, error) {
 	return readIdentity(root)
 }
 
-func refuseIdentity(vfs.Dir, string) (string, error) { return "", ErrMissing }
+func refuseIdentity(vfs.Dir, Options) (string, error) { return "", ErrMissing }
 
-func newIdentity(wanted string) ([]byte, error) {
+func newIdentity(o Options) ([]byte, error) {
+	wanted := o.ClusterID
 	if wanted == "" {
 		var err error
 		if wanted, err = newClusterID(); err != nil {
@@ -209,7 +244,13 @@ func newIdentity(wanted string) ([]byte, error) {
 	} else if !validClusterID(wanted) {
 		return nil, fmt.Errorf("%w: %q is no cluster id", ErrFormat, wanted)
 	}
-	return identity{Version: identityVersion, ClusterID: wanted}.encode()
+	content := identity{ClusterID: wanted}
+	if o.Level > HighestLevel {
+		return nil, fmt.Errorf("%w: format level %d is not supported", ErrFormat, o.Level)
+	} else if o.Level > BaseLevel {
+		content.Format = FormatAt(o.Level)
+	}
+	return content.encode()
 }
 
 // newClusterID makes an id that does not begin with a dash, because tools would take it for a flag

@@ -31,10 +31,10 @@ const quietPeriod = 5 * time.Second
 // Atomic? No, but each change of state is one rename, and never are both directories active.
 // Idempotent? Yes: the source stays complete until the target is active, and each attempt copies
 // all of it again. One writer? Brokers that start are refused. A frozen broker acknowledges nothing
-// more, because every claim in the source is taken over before the copy. An earlier Move loses its
-// claim too, and stops at the next file. Its work on the current file is not fenced, so callers
-// must not run two at once. Name as identity? No: both files carry a random id of the move, so a
-// retired source is never copied to, or removed for, any other target.
+// more, because every claim in the source is taken over, and every journal fenced, before the copy.
+// An earlier Move loses its claim too, and stops at the next file. Its work on the current file is
+// not fenced, so callers must not run two at once. Name as identity? No: both files carry a random
+// id of the move, so a retired source is never copied to, or removed for, any other target.
 func Move(ctx context.Context, from, to vfs.Dir) error {
 	m := &move{from: from, to: to}
 	if err := m.readState(); err != nil {
@@ -131,17 +131,24 @@ func (m *move) transfer(ctx context.Context) error {
 		return err
 	}
 	return m.withClaim(ctx, m.from, func(check func() error) error {
-		cluster, id := m.source.ClusterID, m.source.Move
+		id := m.source.Move
+		in := func(state string) identity {
+			return identity{ClusterID: m.source.ClusterID, State: state, Move: id, Format: m.source.Format}
+		}
 		if m.source.active() {
 			id = rand.Text()
-			if err := writeIdentity(m.to, identity{moveVersion, cluster, stateIncoming, id}, check); err != nil {
+			if err := writeIdentity(m.to, in(stateIncoming), check); err != nil {
 				return err
 			}
-			if err := writeIdentity(m.from, identity{moveVersion, cluster, stateMoved, id}, check); err != nil {
+			if err := writeIdentity(m.from, in(stateMoved), check); err != nil {
 				return err
 			}
 		}
 		if err := takeClaimsBelow(ctx, m.from); err != nil {
+			return err
+		}
+		// A bound log checks its journal's claim instead of its own.
+		if err := storage.FenceJournals(m.from); err != nil {
 			return err
 		}
 		if err := emptyTree(m.to, contents, check); err != nil {
@@ -150,14 +157,14 @@ func (m *move) transfer(ctx context.Context) error {
 		if err := unchangedDuring(m.from, func() error { return copyTree(m.from, m.to, contents, check) }); err != nil {
 			return err
 		}
-		return writeIdentity(m.to, identity{Version: identityVersion, ClusterID: cluster, Move: id}, check)
+		return writeIdentity(m.to, in(""), check)
 	})
 }
 
 // revert activates the retired directory again. It is complete, since its copy was never active.
 func (m *move) revert(ctx context.Context) error {
 	return m.withClaim(ctx, m.to, func(check func() error) error {
-		return writeIdentity(m.to, identity{Version: identityVersion, ClusterID: m.target.ClusterID}, check)
+		return writeIdentity(m.to, identity{ClusterID: m.target.ClusterID, Format: m.target.Format}, check)
 	})
 }
 
@@ -168,6 +175,9 @@ func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func
 		return err
 	}
 	defer own.held.Close()
+	if err := fenceFormat(root); err != nil {
+		return err
+	}
 	// The plan was made without the claim.
 	current := move{from: m.from, to: m.to}
 	if err := current.readState(); err != nil {

@@ -26,6 +26,24 @@ func (d *Dir) VolumeKnown(name string) (bool, error) {
 	return lists(names, name)
 }
 
+// KnownVolumes names the volumes for which VolumeKnown is true.
+func (d *Dir) KnownVolumes() ([]string, error) {
+	if there, err := lists(d.root, VolumesName); err != nil || !there {
+		return nil, err
+	}
+	var names []string
+	err := inDir(d.root, VolumesName, func(dir vfs.Dir) error {
+		return eachEntry(dir, contents, func(entry vfs.Entry) error {
+			names = append(names, entry.Name)
+			return nil
+		})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("list %s: %w", VolumesName, err)
+	}
+	return names, nil
+}
+
 // lists looks for a name in a listing: the client of a file server may remember for a while that a
 // single name was not there.
 func lists(dir vfs.Dir, name string) (bool, error) {
