@@ -18,7 +18,7 @@ const (
 var softwareNamed = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$`)
 
 // startAPIVersions answers ApiVersions v0 to v3 with the keys that have a handler. It may be asked
-// any number of times, before authentication too. Features never change, so their epoch is 0.
+// any number of times, before authentication too.
 func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 	request := r.Message.(*kmsg.ApiVersionsRequest)
 	response := kmsg.NewPtrApiVersionsResponse()
@@ -31,13 +31,17 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 		r.Conn.SetClientSoftware(request.ClientSoftwareName, request.ClientSoftwareVersion)
 		g.meters.introduced(ctx, request.ClientSoftwareName, request.ClientSoftwareVersion)
 	}
-	for _, feature := range g.features {
+	features, epoch := g.features, int64(0)
+	if g.currentFeatures != nil {
+		features, epoch = g.currentFeatures()
+	}
+	for _, feature := range features {
 		supported, finalized := kmsg.NewApiVersionsResponseSupportedFeature(), kmsg.NewApiVersionsResponseFinalizedFeature()
 		supported.Name, supported.MinVersion, supported.MaxVersion = feature.Name, feature.Lowest, feature.Highest
 		finalized.Name, finalized.MinVersionLevel, finalized.MaxVersionLevel = feature.Name, feature.Level, feature.Level
 		response.SupportedFeatures = append(response.SupportedFeatures, supported)
 		response.FinalizedFeatures = append(response.FinalizedFeatures, finalized)
-		response.FinalizedFeaturesEpoch = 0
+		response.FinalizedFeaturesEpoch = epoch
 	}
 	for _, spec := range g.advertised {
 		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))

@@ -22,6 +22,9 @@ type Config struct {
 	APIs []API
 	// Features are told to clients that ask for the APIs (KIP-584).
 	Features []Feature
+	// CurrentFeatures takes the place of Features where levels change while the server runs. The
+	// epoch grows with each change. It must not block.
+	CurrentFeatures func() (features []Feature, epoch int64)
 	// Limits bound what clients can take; zero fields mean the default.
 	Limits Limits
 	// Quotas make clients wait before they are read; nil: nobody does.

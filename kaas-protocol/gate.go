@@ -25,10 +25,11 @@ var (
 // gate decides, for each frame, which row of the API table runs, or that the connection has to be
 // closed.
 type gate struct {
-	rows       map[int16]*row
-	advertised []codec.ApiSpec
-	features   []Feature
-	meters     *meters
+	rows            map[int16]*row
+	advertised      []codec.ApiSpec
+	features        []Feature
+	currentFeatures func() (features []Feature, epoch int64) // replaces features; may be nil
+	meters          *meters
 	// refusedVersion answers ApiVersions at a version that is not served.
 	refusedVersion *row
 }

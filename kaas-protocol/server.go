@@ -99,7 +99,7 @@ func New(config Config) (*Server, error) {
 		return nil, err
 	}
 	s.gate = newGate(config.APIs, s.meters)
-	s.gate.features = config.Features
+	s.gate.features, s.gate.currentFeatures = config.Features, config.CurrentFeatures
 	return s, nil
 }
 
