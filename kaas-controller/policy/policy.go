@@ -31,6 +31,9 @@ type Policy struct {
 	// Declared are the declarations that users, groups and everybody have followed last, by the name
 	// of the object that made each.
 	Declared map[string]Declaration `json:"declared,omitempty"`
+	// FormatEpoch is the epoch of the format level in cluster.json (clusterdir.Format). A broker reads
+	// that file again when the value changes.
+	FormatEpoch int64 `json:"formatEpoch,omitzero"`
 }
 
 // saltSize is that of Policy.Salt, in bytes.
