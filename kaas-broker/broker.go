@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
@@ -101,6 +102,7 @@ type Broker struct {
 	liveness    *liveness.Monitor
 	trials      *trial.Prover
 	engine      *storage.Engine
+	format      *formatlevel.Broker
 	catalog     *catalog.Catalog
 	partitions  *ownership.Manager
 	producerIDs *producerids.Allocator
@@ -120,6 +122,8 @@ type Broker struct {
 	advertising advertisement
 	describe    protocol.StartFunc // answers DescribeCluster
 	readiness   readiness
+
+	journalOwner string // in the names of this process's journals
 
 	draining  atomic.Bool
 	fenceOnce sync.Once
@@ -168,6 +172,9 @@ func (b *Broker) open(ctx context.Context) error {
 	if err := b.openEngine(); err != nil {
 		return err
 	}
+	if err := b.openFormat(); err != nil {
+		return err
+	}
 	b.follower, b.topics, b.policies = catalog.NewFollower(b.catalog, b.resolve), metastore.NewAccess(), newPolicies()
 	b.policies.follow(b.rights.Apply)
 	b.policies.follow(b.settings.Apply)
@@ -181,6 +188,9 @@ func (b *Broker) open(ctx context.Context) error {
 		}
 	} else {
 		b.trials = b.newProver(nil)
+	}
+	if err := b.startFormat(ctx); err != nil {
+		return err
 	}
 	b.partitions = ownership.New(b.ownership())
 	b.producerIDs = producerids.New(producerBlocks{b.stores})

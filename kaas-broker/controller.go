@@ -22,7 +22,8 @@ type controller struct {
 	decided *policy.Ledger
 	store   *metastore.Store
 	elected func(context.Context, *Term)
-	failure error // why there is nothing of these
+	format  func(context.Context) // works on the format level
+	failure error                 // why there is nothing of these
 }
 
 // run works as controller until ctx ends, or returns why that is not possible any more.
@@ -35,6 +36,7 @@ func (c *controller) run(ctx context.Context) error {
 	defer work.Wait()
 	defer cancel()
 	work.Go(func() { c.elected(ctx, &Term{ledger: c.ledger, store: c.store}) })
+	work.Go(func() { c.format(ctx) })
 	work.Go(func() {
 		defer cancel()
 		_ = awaitEnd(ctx, c.decided)
@@ -108,6 +110,7 @@ func (b *Broker) takeOffice() (*controller, error) {
 	topics := b.metadata(ledger)
 	topics.Abandon, topics.Forget = b.partitions.Abandon, b.groups.DeleteTopic
 	c := &controller{ledger: ledger, decided: decided, store: metastore.New(topics), elected: b.elected}
+	c.format = func(ctx context.Context) { b.format.Control(ctx, b.singleFormatTerm(ledger, decided)) }
 	b.topics.Set(c.store)
 	b.policies.set(&policyOffice{ledger: decided})
 	return c, nil

@@ -54,6 +54,16 @@ func (b *Broker) roomFor(partitions int) error {
 	return nil
 }
 
+// openPartitions is how many idle partitions keep their active segment open. They get a quarter of
+// the limit at most, so that claims and connections keep the rest.
+func openPartitions(openFiles int64) int {
+	const assumedLimit, most = 1024, 1 << 16
+	if openFiles <= 0 {
+		openFiles = assumedLimit
+	}
+	return int(min(openFiles/4/(filesPerActive-filesPerIdle), most))
+}
+
 func fileNeeds(partitions, slots, maxConnections int) FileNeeds {
 	if maxConnections <= 0 {
 		maxConnections = math.MaxInt

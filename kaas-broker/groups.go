@@ -24,9 +24,10 @@ func (b *Broker) slots() *ownership.Slots {
 	if b.config.Mode == config.ModeDev {
 		c.SegmentBytes = min(c.SegmentBytes, config.MemorySegmentBytes)
 	}
-	return &ownership.Slots{Count: b.stores.slotCount, Config: c, Volume: b.stores.slotsOn, Open: func(number int) (vfs.Dir, error) {
-		return b.stores.slots.OpenDir(slot.DirName(number))
-	}}
+	return &ownership.Slots{
+		Count: b.stores.slotCount, Config: c, Volume: b.stores.slotsOn, JournalRoot: b.stores.clusterPath, Path: slotPath,
+		Open: func(number int) (vfs.Dir, error) { return b.stores.slots.OpenDir(slot.DirName(number)) },
+	}
 }
 
 func (b *Broker) coordination() coordinator.Options {

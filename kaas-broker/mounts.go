@@ -102,6 +102,13 @@ func (m *mounts) remember(volume mountedVolume, description vfs.Description) (ch
 	return changed
 }
 
+// same reports whether two admitted directories are on one mount.
+func (m *mounts) same(a, b mountedVolume) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.seen[a] == m.seen[b]
+}
+
 // report lists the file systems for /healthz, refused ones too.
 func (m *mounts) report() []health.FileSystem {
 	m.mu.Lock()

@@ -77,6 +77,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	work.Go(func() { cancel(awaitEnd(ctx, decided)) })
 	work.Go(func() { cancel(m.awaitRefusal(ctx)) })
 	work.Go(func() { moved.record(ctx, store, b.log) })
+	work.Go(func() { m.controlFormat(ctx, ledger, decided) })
 	work.Go(func() { b.elected(ctx, &Term{ledger: ledger, store: store, office: desk}) })
 	err = desk.Run(ctx)
 	cancel(err)
@@ -142,6 +143,7 @@ func (m *member) metadata(ledger *assignment.Ledger, desk *office.Office) metast
 		if err := m.awaitOpened(ctx); err != nil {
 			return err
 		}
+		b.format.AwaitUnbound(ctx, m.http.Load(), ledger.Current(), id)
 		return b.partitions.Abandon(ctx, id)
 	}
 	o.Forget = func(ctx context.Context, topic string, id uuid.UUID) error {

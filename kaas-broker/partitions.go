@@ -14,6 +14,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 )
 
+// checkpointAfter is how long a partition with a short tail is idle before its checkpoint. Copying
+// such a tail in a takeover costs less than a checkpoint after every pause.
+const checkpointAfter = 2 * time.Minute
+
 // openEngine makes the log engine. Settings of 0 stand for no retention and for no deadline; the
 // engine's own 0 is its default.
 func (b *Broker) openEngine() error {
@@ -37,6 +41,9 @@ func (b *Broker) openEngine() error {
 		MaxProducers:       rememberedProducers(memory.Limit()),
 		CompactionInterval: compaction.CompactionInterval,
 		CompactionMemory:   compaction.CompactionMemory,
+		CommitInterval:     b.config.Storage.CommitInterval,
+		CheckpointAfter:    checkpointAfter,
+		MaxOpenPartitions:  openPartitions(b.options.OpenFiles),
 	})
 	return err
 }
@@ -72,6 +79,7 @@ func (b *Broker) ownership() ownership.Options {
 		o.MaxSegmentBytes = config.MemorySegmentBytes
 	case config.ModeCluster:
 		o.Plan, o.Changed = b.member.placement, b.member.tell
+		o.Admit = b.format.Admit
 	default:
 		o.Entitled = b.stores.cluster.CheckClaim
 		o.Arrived = func(ctx context.Context, led office.Led) error {

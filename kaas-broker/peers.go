@@ -44,6 +44,7 @@ func (m *member) servePeers(ctx context.Context) error {
 	mux.Handle(m.server.Handler())
 	mux.Handle(onlyBrokers(peer.NewHandler(peerService{m})))
 	mux.Handle(onlyBrokers(m.broker.trials.Handler()))
+	mux.Handle(onlyBrokers(m.broker.format.Handler(m.awaitTopicClosed)))
 	return session.Serve(ctx, m.listener, mux, m.trust.Load().ServerTLS(), m.broker.log)
 }
 

@@ -50,6 +50,7 @@ type node struct {
 	host   *memnet.Host
 	stop   context.CancelFunc
 	killed atomic.Bool
+	term   atomic.Pointer[Term] // the last one
 }
 
 // start starts a broker, whose network is cut from those that are named.
@@ -86,6 +87,7 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 	n.Broker, err = Open(ctx, Options{
 		OpenVolume: func(config.Volume) (vfs.FS, error) { return r.bulk(number), nil },
 		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen, Dial: n.host.Dial,
+		Elected: func(_ context.Context, term *Term) { n.term.Store(term) },
 		WrapFS: func(inner vfs.FS) vfs.FS {
 			if r.wrap != nil {
 				inner = r.wrap(id, inner)

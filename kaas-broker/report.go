@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 var _ health.Source = (*Broker)(nil)
@@ -62,6 +63,8 @@ func (b *Broker) Report() health.Report {
 		RecordDecodes:        map[string]int64{},
 		BatchReencodes:       map[string]int64{},
 	}
+	level, _ := b.format.Finalized()
+	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.HighestLevel), b.format.Note()
 	if controller >= 0 {
 		r.ControllerID = &controller
 	}

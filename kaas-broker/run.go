@@ -60,9 +60,10 @@ func (b *Broker) Run(ctx context.Context) error {
 // server is shut down.
 func (b *Broker) tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{
-		"partitions": b.partitions.Run,
-		"listeners":  b.server.Serve,
-		"volumes":    b.stores.volumes.Run,
+		"partitions":   b.partitions.Run,
+		"listeners":    b.server.Serve,
+		"volumes":      b.stores.volumes.Run,
+		"format level": b.format.Run,
 	}
 	if len(b.logins.keys) > 0 {
 		tasks["keys of issuers"] = b.logins.run
@@ -113,5 +114,9 @@ func (b *Broker) drain(ctx context.Context, endGroups func()) error {
 		b.log.Warn().Err(err).Msg("connections were closed before their requests were answered")
 	}
 	endGroups()
-	return b.partitions.Shutdown(ctx)
+	err := b.partitions.Shutdown(ctx)
+	if left := b.format.Stop(ctx); left != nil {
+		b.log.Warn().Err(left).Msg("the journal could not be removed; the next active controller removes it")
+	}
+	return err
 }

@@ -38,6 +38,7 @@ func (b *Broker) protocol() protocol.Config {
 		Broker:        api.Identity{ClusterID: b.ClusterID(), NodeID: b.config.BrokerID},
 		Cluster:       b.view(),
 		Office:        b.administration(),
+		Format:        b.format,
 		Volumes:       b.stores.volumes,
 		Moves:         b.partitions,
 		Targets:       b.targets(),
@@ -45,7 +46,8 @@ func (b *Broker) protocol() protocol.Config {
 		Tripwires:     b.tripwires,
 		Logger:        b.log,
 	}
-	table := api.New(deps).Table()
+	handlers := api.New(deps)
+	table := handlers.Table()
 	b.throttle.Wrap(table)
 	if b.member != nil {
 		deps.Authorizer = nil
@@ -66,7 +68,7 @@ func (b *Broker) protocol() protocol.Config {
 		served.Open = b.addresses.open(l.Name)
 		c.Listeners = append(c.Listeners, served)
 	}
-	c.TracerProvider, c.Features = b.options.TracerProvider, api.Features()
+	c.TracerProvider, c.CurrentFeatures = b.options.TracerProvider, handlers.Features
 	return c
 }
 

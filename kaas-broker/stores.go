@@ -34,12 +34,13 @@ type stores struct {
 	// openClusterDir opens a new handle to the cluster directory.
 	openClusterDir func() (vfs.Dir, error)
 
-	epoch     storage.Epoch // of the claim on the cluster directory
-	slots     vfs.Dir       // of the coordinator, in the cluster directory
-	slotCount int
-	slotsOn   *storage.Volume // where that lies: volume, or one of its own with its own room and calls
-	closeable []vfs.FS
-	mounts    mounts
+	epoch       storage.Epoch // of the claim on the cluster directory
+	slots       vfs.Dir       // of the coordinator, in the cluster directory
+	slotCount   int
+	slotsOn     *storage.Volume // where that lies: volume, or one of its own with its own room and calls
+	clusterPath string          // of the cluster directory on slotsOn; empty for its root
+	closeable   []vfs.FS
+	mounts      mounts
 }
 
 // slowStart is after how long a start says in the log that it waits for the file system.
@@ -104,8 +105,9 @@ func (s *stores) open(ctx context.Context, o Options) error {
 		Members: c.AllVolumes(), Default: s.volume, Volume: options, Cluster: s.cluster, Logger: o.Logger,
 		Open: func(v config.Volume) (vfs.FS, error) { return s.openVolume(o, v) },
 	})
+	var nested bool
 	s.slotsOn = s.volume
-	if liesApart(c) {
+	if s.clusterPath, nested = s.nestedPath(c, data, path); !nested {
 		options.ID, options.MinFree, options.MinFreePercent = clusterVolumeID, 0, 0
 		if s.slotsOn, err = storage.OpenVolume(cluster, options); err != nil {
 			return fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
@@ -131,6 +133,32 @@ func liesApart(c *config.Config) bool {
 	}
 	inside, err := filepath.Rel(c.DataDir, c.ClusterDir)
 	return err != nil || !filepath.IsLocal(inside)
+}
+
+// nestedPath returns the cluster directory's path on the data volume, if it is part of that volume.
+// Behind a link or on another mount it is not: its journal needs that file system's claim check.
+// opened is its path on the file system that it was opened from.
+func (s *stores) nestedPath(c *config.Config, data vfs.FS, opened string) (path string, nested bool) {
+	if liesApart(c) {
+		return "", false
+	}
+	if opened != "." {
+		return opened, true // in memory
+	}
+	inside, _ := filepath.Rel(c.DataDir, c.ClusterDir) // liesApart has checked it
+	if inside == "." {
+		return "", true
+	}
+	path = filepath.ToSlash(inside)
+	dir, err := data.OpenDir(path)
+	if err != nil {
+		return "", false
+	}
+	_ = dir.Close()
+	if !s.mounts.same(mountedVolume{volumeID, c.DataDir}, mountedVolume{clusterVolumeID, c.ClusterDir}) {
+		return "", false
+	}
+	return path, true
 }
 
 // openVolumes are those that can be used now: of topics, and that of the cluster directory if it is

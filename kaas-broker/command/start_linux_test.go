@@ -64,12 +64,12 @@ func TestCannotStart(t *testing.T) {
 		},
 		"volume of a future version": func(t *testing.T) ([]string, []string) {
 			dir := usedDirectory(t)
-			edit(t, filepath.Join(dir, ".kaas-volume.json"), `"version":1`, `"version":99`)
+			edit(t, filepath.Join(dir, ".kaas-volume.json"), `"version":2`, `"version":99`)
 			return single(dir), []string{dir, ".kaas-volume.json", "version 99", "later version"}
 		},
 		"cluster directory of a future version": func(t *testing.T) ([]string, []string) {
 			dir := usedDirectory(t)
-			edit(t, filepath.Join(dir, "__cluster", "cluster.json"), `"version":1`, `"version":99`)
+			edit(t, filepath.Join(dir, "__cluster", "cluster.json"), `"version":3`, `"version":99`)
 			return single(dir), []string{filepath.Join(dir, "__cluster"), "cluster.json", "version 99", "later version"}
 		},
 		"data directory of another cluster": func(t *testing.T) ([]string, []string) {

@@ -195,6 +195,12 @@ type Storage struct {
 	// MoveBytesPerSecond bounds the copying of each partition that moves to another volume; 0 sets
 	// no bound.
 	MoveBytesPerSecond int64
+	// FormatLevel is the format level that the cluster is brought to; 0 leaves it to administrators.
+	FormatLevel int
+	// DisableJournal makes this broker commit each partition on its own.
+	DisableJournal bool
+	// CommitInterval is the least time between two commits of small appends.
+	CommitInterval time.Duration
 	// MemoryBytes is the budget of dev mode; 0 lets the broker choose by the machine's memory.
 	MemoryBytes int64
 }

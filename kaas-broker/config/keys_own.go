@@ -1,6 +1,9 @@
 package config
 
-import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+import (
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
 
 // Names of the keys about rules, of which Kafka's authorizer reads two by itself.
 const (
@@ -29,6 +32,9 @@ const (
 	keyAllowUnsafe     = "kaas.storage.allow.unsafe"
 	keyGroupAccess     = "kaas.storage.group.access"
 	keyMoveBytes       = "kaas.volume.move.bytes.per.second"
+	keyFormatLevel     = "kaas.format.level"
+	keyJournal         = "kaas.journal.enable"
+	keyCommitInterval  = "kaas.commit.interval.ms"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
 	keyPrivateKeyFile  = "kaas.ssl.key.file"
@@ -81,6 +87,12 @@ var ownKeys = append([]Key{
 		"Lets the files' group read and write the data, and read the keys, so that another user of that group can run the broker. It is true in the Helm chart's pods."),
 	served(keyMoveBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Bytes per second that are copied of each partition that moves to another volume; 0 sets no bound. Two partitions move to a volume at a time."),
+	served(keyFormatLevel, configdef.TypeInt, "0", static, configdef.Between(0, int64(clusterdir.HighestLevel)),
+		"Format level that the cluster is raised or lowered to: 1 allows a rollback to releases without the journal, 2 allows the journal. With 0 a new directory begins at the highest level, and kafka-features.sh changes it."),
+	served(keyJournal, configdef.TypeBoolean, "true", static, nil,
+		"Commits small appends to many partitions with one write to a journal. It needs format level 2."),
+	served(keyCommitInterval, configdef.TypeInt, "0", static, configdef.Between(0, 1000),
+		"Least time between two commits of small appends. It adds up to that much latency, and saves calls to the file server."),
 	served(keyMemoryBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Memory for records when there is no data directory; 0 takes a quarter of the machine's, at most 1 GiB."),
 	served(keyCertificateFile, configdef.TypeString, null, static, nil,

@@ -95,6 +95,8 @@ type Deps struct {
 	Targets Targets
 	// Office is required by the rows that ask the controller about brokers and leaders.
 	Office Office
+	// Format is the cluster's format level; nil: clients are shown none.
+	Format Format
 	// Authorizer decides who may do what; nil allows everything.
 	Authorizer auth.Authorizer
 	// Policies is what administrators have decided about users and brokers; nil: nothing, and they

@@ -1,22 +1,30 @@
 package api
 
-// UpdateFeatures, key 57, v0-v1 (KIP-584): there is one feature, Kafka's metadata.version, at the
-// level of Kafka 3.7, and it stays there. So a request is judged as a Kafka 3.7 judges it, and what
-// would change the level is refused.
+// UpdateFeatures, key 57, v0-v1 (KIP-584).
+//
+// Kafka's metadata.version is at the level of Kafka 3.7, and stays there. So a request is judged as a
+// Kafka 3.7 judges it, and what would change that level is refused.
+//
+// Deviations: there is a second feature, kaas.format.level. A change of it that outlasts the request
+// is answered with REQUEST_TIMED_OUT, and continues.
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// The feature that there is, and its levels.
+// Kafka's feature, and its levels.
 const (
 	metadataVersion         = "metadata.version"
 	presentMetadataVersion  = 19 // 3.7-IV4
@@ -24,9 +32,22 @@ const (
 	lowestMetadataVersion   = 1  // 3.0-IV1
 )
 
-// Features are what ApiVersions tells of them.
-func Features() []protocol.Feature {
-	return []protocol.Feature{{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}}
+// Format is the cluster's format level; *formatlevel.Broker has it.
+type Format interface {
+	Finalized() (level clusterdir.Level, epoch int64)
+	Update(ctx context.Context, change formatlevel.Change) error
+}
+
+// Features are those that ApiVersions lists.
+func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
+	features = []protocol.Feature{{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}}
+	if h.Format == nil {
+		return features, 0
+	}
+	level, epoch := h.Format.Finalized()
+	return append(features, protocol.Feature{
+		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.HighestLevel), Level: int16(level),
+	}), epoch
 }
 
 // The kinds of change of KIP-778.
@@ -54,13 +75,48 @@ func (h *Handlers) updateFeatures(ctx context.Context, r *protocol.Request, requ
 		}
 		row := kmsg.NewUpdateFeaturesResponseResult()
 		row.Feature = update.Feature
-		row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "feature "+update.Feature, judgeFeature(update, request.ValidateOnly))
+		var err error
+		if update.Feature == formatlevel.Feature && h.Format != nil {
+			err = h.updateFormat(ctx, request, update)
+		} else {
+			err = judgeFeature(update, request.ValidateOnly)
+		}
+		row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "feature "+update.Feature, err)
 		response.Results = append(response.Results, row)
 	}
 	return response, ctx.Err()
 }
 
 type featureUpdate = kmsg.UpdateFeaturesRequestFeatureUpdate
+
+// maxFormatWait is below the Java client's request.timeout.ms, after which it would not see the reason.
+const maxFormatWait = 25 * time.Second
+
+// updateFormat treats an unsafe downgrade as a safe one: there is no way to lower the level that
+// loses data.
+func (h *Handlers) updateFormat(ctx context.Context, request *kmsg.UpdateFeaturesRequest, update featureUpdate) error {
+	if update.UpgradeType < upgrade || update.UpgradeType > unsafeDowngrade {
+		return judgeFeature(update, request.ValidateOnly)
+	}
+	wait := maxFormatWait
+	if request.TimeoutMillis > 0 { // a broker that has forwarded the request must still get the response
+		wait = min(wait, time.Duration(request.TimeoutMillis)*time.Millisecond*9/10)
+	}
+	ctx, cancel := context.WithTimeout(ctx, wait)
+	defer cancel()
+	err := h.Format.Update(ctx, formatlevel.Change{
+		Level: clusterdir.Level(update.MaxVersionLevel), Downgrade: update.UpgradeType != upgrade, ValidateOnly: request.ValidateOnly,
+	})
+	switch {
+	case errors.Is(err, formatlevel.ErrRefused):
+		return refuse(kerr.InvalidUpdateVersion, "Invalid update version %d for feature %s: %v.", update.MaxVersionLevel, update.Feature, err)
+	case errors.Is(err, formatlevel.ErrUnfinished):
+		return refuse(kerr.RequestTimedOut, "%v", err)
+	case errors.Is(err, formatlevel.ErrNotController):
+		return kerr.NotController
+	}
+	return err
+}
 
 func judgeFeature(update featureUpdate, validateOnly bool) error {
 	level, highest := update.MaxVersionLevel, int16(presentMetadataVersion)

@@ -41,6 +41,11 @@ type Report struct {
 	// ACLsAgeMs is how long ago the broker last knew that its ACLs and users were current.
 	ACLsAgeMs int64 `json:"acls_age_ms"`
 
+	// FormatLevelNote says how to raise the level, or what a change of it waits for.
+	FormatLevel          int    `json:"format_level"`
+	FormatLevelSupported int    `json:"format_level_supported"`
+	FormatLevelNote      string `json:"format_level_note,omitempty"`
+
 	Topics               int               `json:"topics"`
 	PartitionsAssigned   int               `json:"partitions_assigned"`
 	PartitionsLed        int               `json:"partitions_led"`

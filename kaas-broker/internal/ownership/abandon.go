@@ -7,10 +7,11 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Abandon closes a deleted topic's partitions without writing anything, and waits until their files
-// are closed: on NFS an open file cannot be removed. The topic must have left the catalog.
+// Abandon unbinds and closes a deleted topic's partitions, and waits until their files are
+// closed: on NFS an open file cannot be removed. The topic must have left the catalog.
 func (m *Manager) Abandon(ctx context.Context, id uuid.UUID) error {
 	m.mu.Lock()
 	if topic := m.topics[id]; topic != nil {
@@ -33,6 +34,7 @@ func (m *Manager) Abandon(ctx context.Context, id uuid.UUID) error {
 func (m *Manager) dropLocked(topic *catalog.Topic) {
 	delete(m.topics, topic.ID)
 	var closings []<-chan struct{}
+	var open []*storage.Partition
 	for index := range topic.Partitions {
 		k := office.Key{Topic: topic.ID, Partition: index}
 		e := m.entries[k]
@@ -47,10 +49,10 @@ func (m *Manager) dropLocked(topic *catalog.Topic) {
 			closings = append(closings, e.move.attempt.done)
 		}
 		if p := e.endLocked(ErrUnknownPartition); p != nil {
-			p.Abandon()
-			closings = append(closings, p.Closed())
+			open, closings = append(open, p), append(closings, p.Closed())
 		}
 	}
+	m.giveUpLocked(topic.ID, open)
 	if len(closings) > 0 {
 		departed := make(chan struct{})
 		m.departing[topic.ID] = departed

@@ -46,6 +46,8 @@ type Options struct {
 	Slots *Slots
 	// Entitled is asked in each takeover, see storage.TakeOptions. May be nil.
 	Entitled func() error
+	// Admit is asked after Entitled or the plan, and may refuse a takeover for now. May be nil.
+	Admit func() error
 	// Plan says what this broker shall lead; nil: everything.
 	Plan Plan
 	// Changed is called when this broker leads something else than before. It must not block, nor
@@ -87,6 +89,7 @@ type Manager struct {
 	entries   map[office.Key]*entry
 	topics    map[uuid.UUID]*catalog.Topic
 	departing map[uuid.UUID]chan struct{} // topics whose files are being closed; see depart
+	unbinding map[uuid.UUID]chan struct{} // topics whose partitions are not abandoned yet; see giveUp
 	arrived   chan struct{}               // closed and replaced when a slot gets an entry
 	queues    map[string]*queue           // of takeovers, by volume
 	lines     map[string]*line            // of moves, by target
@@ -110,7 +113,7 @@ func New(o Options) *Manager {
 	m := &Manager{
 		options: o, entries: make(map[office.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
 		arrived: make(chan struct{}), queues: make(map[string]*queue), lines: make(map[string]*line), littered: make(map[uuid.UUID]struct{}),
-		moved: make(chan struct{}, 1), litter: make(chan struct{}, 1),
+		moved: make(chan struct{}, 1), litter: make(chan struct{}, 1), unbinding: make(map[uuid.UUID]chan struct{}),
 	}
 	m.ctx, m.stop = context.WithCancel(context.Background())
 	return m

@@ -21,6 +21,8 @@ type place interface {
 	// volume and open find the files. Only open may take long.
 	volume(home assignment.Home) (*storage.Volume, error)
 	open(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
+	// journal returns storage.TakeOptions.JournalRoot and Path.
+	journal(home assignment.Home) (root, path string)
 	// left returns a MovedError if the catalog has the partition in a later home by now. Its
 	// directories of before may be gone, and a controller that was frozen when it made the first one
 	// makes that anew when it wakes up: an empty log.
@@ -60,6 +62,10 @@ func (p topicPlace) volume(home assignment.Home) (*storage.Volume, error) {
 
 func (p topicPlace) open(v *storage.Volume, home assignment.Home) (vfs.Dir, error) {
 	return topicdir.OpenPartition(v, p.directories(), p.index, storage.Epoch(home.Copy))
+}
+
+func (p topicPlace) journal(home assignment.Home) (root, path string) {
+	return "", topicdir.PartitionPath(p.directories(), p.index, storage.Epoch(home.Copy))
 }
 
 func (p topicPlace) left(home assignment.Home) error {
@@ -102,6 +108,14 @@ func (p slotPlace) volume(assignment.Home) (*storage.Volume, error) {
 
 func (p slotPlace) open(*storage.Volume, assignment.Home) (vfs.Dir, error) {
 	return p.options.Slots.Open(p.slot)
+}
+
+func (p slotPlace) journal(assignment.Home) (root, path string) {
+	slots := p.options.Slots
+	if slots.Path == nil {
+		return slots.JournalRoot, ""
+	}
+	return slots.JournalRoot, slots.Path(p.slot)
 }
 
 func (p slotPlace) left(assignment.Home) error { return nil }

@@ -15,6 +15,10 @@ type Slots struct {
 	Open   func(slot int) (vfs.Dir, error) // the directory of one slot, which was made before
 	Config storage.Config
 	Volume *storage.Volume // on which they lie; nil: on that of the topics
+	// JournalRoot is the cluster directory's path on the volume, and Path a slot's directory in it.
+	// Without Path slots use no journal.
+	JournalRoot string
+	Path        func(slot int) string
 }
 
 func (m *Manager) adoptSlotsLocked() {

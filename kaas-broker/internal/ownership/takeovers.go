@@ -77,6 +77,9 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before Vacate: the present leader may have a sound mount
 	}
+	if err := m.awaitGivenUp(ctx, e.key.Topic); err != nil {
+		return nil, err
+	}
 	if m.options.Plan != nil && !asked {
 		m.options.Plan.Vacate(ctx, e.key)
 	}
@@ -88,11 +91,14 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 	if err != nil {
 		return nil, err
 	}
+	root, path := at.journal(t.home)
 	return m.options.Engine.Take(ctx, dir, storage.TakeOptions{
 		Label:  e.label,
 		Volume: volume,
 		Config: at.config(),
 		Ended:  func(err error) { m.ended(e, t, err) },
+
+		JournalRoot: root, Path: path,
 
 		Entitled: func() error { return m.entitled(e.key, at, t.home) },
 	})
@@ -106,6 +112,9 @@ func (m *Manager) entitled(k office.Key, at place, home assignment.Home) error {
 		err = m.options.Plan.Entitled(k)
 	} else if m.options.Entitled != nil {
 		err = m.options.Entitled()
+	}
+	if err == nil && m.options.Admit != nil {
+		err = m.options.Admit()
 	}
 	if err != nil {
 		return err
@@ -166,7 +175,7 @@ func (m *Manager) discard(p *storage.Partition) {
 	if p == nil {
 		return
 	}
-	p.Abandon()
+	m.giveUp(p)
 	select {
 	case <-p.Closed():
 	case <-m.ctx.Done():

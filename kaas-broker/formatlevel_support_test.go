@@ -1,0 +1,248 @@
+package broker
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// The upgrade types of UpdateFeatures.
+const (
+	upgrade   int8 = 1
+	downgrade int8 = 2
+)
+
+func succeed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// client talks to a broker from a machine that is never cut off.
+func (f *faulty) client(at *node, options ...kgo.Opt) *kgo.Client {
+	f.t.Helper()
+	client, err := kgo.NewClient(append(options,
+		kgo.SeedBrokers(at.Addr("PLAINTEXT").String()), kgo.Dialer(f.network.Host("10.1.0.1").Dial), kgo.DisableClientMetrics())...)
+	succeed(f.t, err)
+	return client
+}
+
+// ask sends a request to exactly this broker.
+func (f *faulty) ask(at *node, request kmsg.Request) (kmsg.Response, error) {
+	client := f.client(at)
+	defer client.Close()
+	return client.SeedBrokers()[0].Request(f.t.Context(), request)
+}
+
+func (f *faulty) updateLevel(at *node, kind int8, level int16, dryRun bool) error {
+	request := kmsg.NewPtrUpdateFeaturesRequest()
+	request.ValidateOnly = dryRun
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: formatlevel.Feature, MaxVersionLevel: level, UpgradeType: kind}}
+	answer, err := f.ask(at, request)
+	if err != nil {
+		return err
+	}
+	response := answer.(*kmsg.UpdateFeaturesResponse)
+	if response.ErrorCode != 0 {
+		return kerr.ErrorForCode(response.ErrorCode)
+	}
+	if result := response.Results[0]; result.ErrorCode != 0 {
+		return fmt.Errorf("%w: %s", kerr.ErrorForCode(result.ErrorCode), *result.ErrorMessage)
+	}
+	return nil
+}
+
+func (f *faulty) expectError(err error, code *kerr.Error, text string) {
+	f.t.Helper()
+	if !errors.Is(err, code) || !strings.Contains(err.Error(), text) {
+		f.t.Errorf("got %v, want %s with %q", err, code.Message, text)
+	}
+}
+
+// expectShown checks the finalized level in ApiVersions.
+func (f *faulty) expectShown(level int16, nodes ...*node) {
+	f.t.Helper()
+	for _, n := range nodes {
+		answer, err := f.ask(n, &kmsg.ApiVersionsRequest{ClientSoftwareName: "test", ClientSoftwareVersion: "1"})
+		succeed(f.t, err)
+		features := answer.(*kmsg.ApiVersionsResponse).FinalizedFeatures
+		if !slices.ContainsFunc(features, func(feature kmsg.ApiVersionsResponseFinalizedFeature) bool {
+			return feature.Name == formatlevel.Feature && feature.MaxVersionLevel == level
+		}) {
+			f.t.Errorf("broker %d shows %+v, want level %d", n.config.BrokerID, features, level)
+		}
+	}
+}
+
+// produce appends a record to each partition of the topic, all at once.
+func (f *faulty) produce(at *node) {
+	f.t.Helper()
+	client := f.client(at, kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite())
+	defer client.Close()
+	var records []*kgo.Record
+	for partition := range int32(testPartitions) {
+		records = append(records, &kgo.Record{Topic: "orders", Partition: partition, Value: []byte("order")})
+	}
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
+	defer cancel()
+	succeed(f.t, client.ProduceSync(ctx, records...).FirstErr())
+}
+
+// expectRecords checks that the records of so many calls of produce can be read.
+func (f *faulty) expectRecords(at *node, rounds int) {
+	f.t.Helper()
+	client := f.client(at, kgo.ConsumeTopics("orders"))
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(f.t.Context(), time.Minute)
+	defer cancel()
+	read := 0
+	for read < rounds*testPartitions && ctx.Err() == nil {
+		read += client.PollFetches(ctx).NumRecords()
+	}
+	if read != rounds*testPartitions {
+		f.t.Errorf("read %d records, want %d", read, rounds*testPartitions)
+	}
+}
+
+func (f *faulty) kill(n *node) {
+	n.host.Kill()
+	n.killed.Store(true)
+	n.stop()
+}
+
+// keep takes the topic out of service.
+func (f *faulty) keep(controller *node) {
+	f.t.Helper()
+	term := controller.term.Load()
+	succeed(f.t, term.Keep(f.t.Context(), term.Assignment().Topics()[0].ID, time.Hour))
+}
+
+func (f *faulty) restore(controller *node) {
+	f.t.Helper()
+	term := controller.term.Load()
+	_, err := term.Restore(f.t.Context(), term.Assignment().Topics()[0].ID)
+	succeed(f.t, err)
+}
+
+// storedState is what a volume holds of journals.
+type storedState struct {
+	identity, stamp int // the versions of cluster.json and of the volume stamp
+	logs, bound     int // partitions and slots
+	journals        []string
+}
+
+func (f *faulty) stored() storedState {
+	f.t.Helper()
+	return storedOn(f.t, f.server.Client("witness").Process("witness"))
+}
+
+func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
+	t.Helper()
+	var visit func(at string)
+	visit = func(at string) {
+		dir, err := volume.OpenDir(at)
+		if errors.Is(err, fs.ErrNotExist) {
+			return // a heartbeat
+		}
+		succeed(t, err)
+		defer dir.Close()
+		entries, err := dir.List()
+		succeed(t, err)
+		if slices.ContainsFunc(entries, func(e vfs.Entry) bool { return strings.HasPrefix(e.Name, "manifest.") }) {
+			journal, err := storage.BoundJournal(dir)
+			succeed(t, err)
+			if s.logs++; journal != "" {
+				s.bound++
+			}
+			return
+		}
+		for _, e := range entries {
+			switch below := path.Join(at, e.Name); {
+			case below == path.Join(config.ClusterName, clusterdir.IdentityName):
+				s.identity = versionOf(t, dir, e.Name)
+			case below == ".kaas-volume.json":
+				s.stamp = versionOf(t, dir, e.Name)
+			case path.Base(at) == storage.JournalDir:
+				s.journals = append(s.journals, below)
+			case e.IsDir:
+				visit(below)
+			}
+		}
+	}
+	visit(".")
+	return s
+}
+
+func versionOf(t *testing.T, dir vfs.Dir, name string) int {
+	t.Helper()
+	data, err := vfs.ReadFile(dir, name, 1<<16)
+	succeed(t, err)
+	var file struct {
+		Version int `json:"version"`
+	}
+	succeed(t, json.Unmarshal(data, &file))
+	return file.Version
+}
+
+// expectRaised checks that everything is bound, and that earlier releases are locked out.
+func (f *faulty) expectRaised() {
+	f.t.Helper()
+	if s := f.stored(); s.identity != 3 || s.stamp != 2 || s.bound != s.logs || s.logs == 0 {
+		f.t.Errorf("at level 2 the volume has %+v", s)
+	}
+}
+
+// expectLowered checks that nothing is left that an earlier release would refuse or overlook.
+func (f *faulty) expectLowered() {
+	f.t.Helper()
+	if s := f.stored(); s.identity != 1 || s.stamp != 1 || s.bound+len(s.journals) > 0 || s.logs == 0 {
+		f.t.Errorf("at level 1 the volume has %+v", s)
+	}
+}
+
+// atBaseLevel makes the cluster directory as an earlier release does.
+func atBaseLevel(f *faulty) {
+	dir, err := clusterdir.Open(f.t.Context(), f.server.Client("earlier").Process("earlier"), clusterdir.Options{Path: config.ClusterName})
+	succeed(f.t, err)
+	succeed(f.t, dir.Close())
+}
+
+func asSingleBroker(f *faulty) { f.single, f.overrides = true, []string{} }
+
+// inBothModes runs a test on a single broker and on a cluster.
+func inBothModes(t *testing.T, prepare, play func(f *faulty)) {
+	t.Helper()
+	t.Run("single", func(t *testing.T) {
+		playFaulty(t, 1, func(f *faulty) { asSingleBroker(f); prepare(f) }, play)
+	})
+	t.Run("cluster", func(t *testing.T) { playFaulty(t, 3, prepare, play) })
+}
+
+func asNew(*faulty) {}
+
+// activeController works for a single broker too.
+func (f *faulty) activeController() *node {
+	if f.single {
+		return f.nodes[len(f.nodes)-1]
+	}
+	controller, _ := f.roles()
+	return controller
+}

@@ -1,0 +1,256 @@
+package formatlevel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+// Feature is the name of the level in ApiVersions and UpdateFeatures, and of the broker setting.
+const Feature = "kaas.format.level"
+
+const (
+	firstBackoff = 100 * time.Millisecond
+	maxBackoff   = 5 * time.Second
+)
+
+// ErrOutdated refuses a takeover for a moment, while the broker applies a new format level.
+var ErrOutdated = errors.New("the format level is being changed")
+
+// Options configure a Broker.
+type Options struct {
+	Node  int32
+	Store *journals.Store
+	// Configured is the level that the settings ask for; 0 if they do not.
+	Configured clusterdir.Level
+	// Journal makes this broker use a journal where the level allows it.
+	Journal bool
+	Logger  zerolog.Logger
+}
+
+// Broker is one broker's part: it follows the level, and changes it while it is the active
+// controller. It is safe for concurrent use.
+type Broker struct {
+	options Options
+	wake    chan struct{}
+
+	switching chan struct{} // held while the engine's journal is switched
+	owner     string        // of this process's journals; empty before Start and after Stop
+	enabled   bool          // partitions may be bound
+
+	mu        sync.Mutex
+	format    clusterdir.Format // as last read
+	applied   int64             // epoch of the last format that the engine fully follows
+	announced int64             // the epoch in the newest policy
+	followed  int64             // announced, when the last applied format was read
+	binding   bool              // takeovers may bind
+	active    *controller       // nil unless this broker is the active controller
+	activated chan struct{}     // closed and replaced when active changes
+}
+
+// Open reads the level.
+func Open(o Options) (*Broker, error) {
+	format, err := o.Store.Cluster.Format()
+	if err != nil {
+		return nil, err
+	}
+	return &Broker{
+		options: o, switching: make(chan struct{}, 1), wake: make(chan struct{}, 1), activated: make(chan struct{}),
+		format: format, applied: -1, announced: format.Epoch, followed: format.Epoch,
+	}, nil
+}
+
+// Start applies the level. Call it before Run and the first takeover, with the owner name of this
+// process's journals.
+func (b *Broker) Start(ctx context.Context, owner string) error {
+	b.owner = owner
+	if err := b.refresh(ctx); err != nil {
+		return err
+	}
+	if format := b.Format(); format.Level >= clusterdir.JournalLevel {
+		// So that the first takeovers on a new volume bind. The controller repeats this, and logs errors.
+		_ = b.options.Store.Allow(ctx, b.options.Store.Available(), true)
+	}
+	return nil
+}
+
+// Announce passes on the format epoch of a new policy. It does not block.
+func (b *Broker) Announce(epoch int64) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.announced != epoch {
+		b.announced = epoch
+		signal(b.wake)
+	}
+}
+
+// Run applies announced levels until ctx ends.
+func (b *Broker) Run(ctx context.Context) error {
+	if format := b.Format(); format.Target < clusterdir.HighestLevel && b.options.Configured == 0 {
+		b.options.Logger.Info().Int16("format_level", int16(format.Level)).Msg(raiseAdvice())
+	}
+	for backoff := firstBackoff; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-b.wake:
+		}
+		err := b.refresh(ctx)
+		if err == nil || ctx.Err() != nil {
+			backoff = firstBackoff
+			continue
+		}
+		b.options.Logger.Warn().Err(err).Dur("retry_in", backoff).Msg("the format level could not be applied")
+		sleep(ctx, backoff)
+		backoff = min(2*backoff, maxBackoff)
+		signal(b.wake)
+	}
+}
+
+// refresh reads the level and switches the engine's journal accordingly.
+func (b *Broker) refresh(ctx context.Context) error {
+	if err := b.lockSwitch(ctx); err != nil {
+		return err
+	}
+	defer b.unlockSwitch()
+	if b.owner == "" {
+		return nil
+	}
+	b.mu.Lock()
+	announced := b.announced
+	b.mu.Unlock()
+	format, err := b.options.Store.Cluster.Format()
+	if err != nil {
+		return err
+	}
+	bind := b.options.Journal && format.Level >= clusterdir.JournalLevel
+	b.mu.Lock()
+	b.format, b.binding = format, b.binding || bind
+	b.mu.Unlock()
+
+	if bind {
+		b.options.Store.Engine.EnableJournal(b.owner)
+		b.enabled = true
+	} else {
+		err = b.disable(ctx)
+	}
+
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.binding = bind // after an error too: that concerns partitions which are bound already
+	if err != nil {
+		return fmt.Errorf("stop using the journal: %w", err)
+	}
+	b.applied, b.followed = format.Epoch, announced
+	return nil
+}
+
+// Stop unbinds what is still bound and removes this process's journals, for good.
+func (b *Broker) Stop(ctx context.Context) error {
+	if err := b.lockSwitch(ctx); err != nil {
+		return err
+	}
+	defer b.unlockSwitch()
+	b.owner = ""
+	return b.disable(ctx)
+}
+
+func (b *Broker) lockSwitch(ctx context.Context) error {
+	select {
+	case b.switching <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}
+
+func (b *Broker) unlockSwitch() { <-b.switching }
+
+// disable is called with switching held.
+func (b *Broker) disable(ctx context.Context) (err error) {
+	if b.enabled {
+		err = b.options.Store.Engine.DisableJournal(ctx)
+		b.enabled = err != nil
+	}
+	return err
+}
+
+// Admit returns ErrOutdated if a takeover could bind by a level that may have been lowered. Call it
+// after the takeover has made its claim and has applied the newest assignment.
+func (b *Broker) Admit() error {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.binding && b.followed != b.announced {
+		return ErrOutdated
+	}
+	return nil
+}
+
+// Format is the format as this broker last read it.
+func (b *Broker) Format() clusterdir.Format {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.format
+}
+
+// Finalized is the level that clients are shown, and its epoch.
+func (b *Broker) Finalized() (clusterdir.Level, int64) {
+	format := b.Format()
+	return finalized(format), format.Epoch
+}
+
+// finalized changes when a change is complete. So a lower level means that a rollback is safe.
+func finalized(f clusterdir.Format) clusterdir.Level {
+	if f.Ceiling > f.Target {
+		return f.Ceiling
+	}
+	return f.Level
+}
+
+// Note tells operators what a change of the level waits for, or how to raise it. It is empty if
+// there is nothing to do.
+func (b *Broker) Note() string {
+	b.mu.Lock()
+	format, active := b.format, b.active
+	b.mu.Unlock()
+	if active != nil {
+		if err := active.status().failure; err != nil {
+			return err.Error()
+		}
+	}
+	switch configured := b.options.Configured; {
+	case format.Changing():
+		return fmt.Sprintf("the format level is being changed to %d; the active controller shows what that waits for", format.Target)
+	case configured != 0 && configured != format.Level:
+		return fmt.Sprintf("%s is %d here, which takes effect when the active controller has that setting too", Feature, configured)
+	case configured == 0 && format.Level < clusterdir.HighestLevel:
+		return raiseAdvice()
+	}
+	return ""
+}
+
+func raiseAdvice() string {
+	return fmt.Sprintf("the format level allows a rollback, and keeps the journal off; when all brokers are upgraded, raise it with "+
+		"kafka-features.sh upgrade --feature %[1]s=%[2]d or with the setting %[1]s=%[2]d", Feature, clusterdir.HighestLevel)
+}
+
+func signal(wake chan<- struct{}) {
+	select {
+	case wake <- struct{}{}:
+	default:
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(d):
+	}
+}

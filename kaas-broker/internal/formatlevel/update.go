@@ -1,0 +1,172 @@
+package formatlevel
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+// Errors of Update.
+var (
+	// ErrRefused means that nothing was changed.
+	ErrRefused = errors.New("the format level cannot be changed")
+	// ErrUnfinished means that the change may have begun. If so, it goes on in the background.
+	ErrUnfinished = errors.New("the change of the format level is not finished")
+	// ErrNotController means that this broker is not the active controller.
+	ErrNotController = errors.New("this broker is not the active controller")
+)
+
+// electionTimeout is how long Update waits for a term that is about to begin.
+const electionTimeout = 5 * time.Second
+
+// Change is an administrator's request for a level.
+type Change struct {
+	Level        clusterdir.Level
+	Downgrade    bool // must be set to lower the level, and unset to raise it
+	ValidateOnly bool
+}
+
+type request struct {
+	Change
+	answer chan acceptance // has room for one
+}
+
+type acceptance struct {
+	epoch int64 // of the format that has the new target
+	err   error
+}
+
+// Update changes the level, and returns when the change is complete or ctx ends.
+func (b *Broker) Update(ctx context.Context, change Change) error {
+	c := b.awaitActive(ctx)
+	if c == nil {
+		return ErrNotController
+	}
+	r := request{change, make(chan acceptance, 1)}
+	for requests := c.requests; ; {
+		select {
+		case requests <- r:
+			requests = nil
+		case accepted := <-r.answer:
+			if accepted.err != nil || change.ValidateOnly {
+				return accepted.err
+			}
+			return c.await(ctx, change.Level, accepted.epoch)
+		case <-c.ended:
+			return fmt.Errorf("%w: the active controller has changed; repeat the request", ErrUnfinished)
+		case <-ctx.Done():
+			return fmt.Errorf("%w: the active controller is busy; repeat the request", ErrUnfinished)
+		}
+	}
+}
+
+func (b *Broker) awaitActive(ctx context.Context) *controller {
+	ctx, cancel := context.WithTimeout(ctx, electionTimeout)
+	defer cancel()
+	for {
+		b.mu.Lock()
+		active, activated := b.active, b.activated
+		b.mu.Unlock()
+		if active != nil {
+			return active
+		}
+		select {
+		case <-activated:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// await waits for the end of the change that began at an epoch.
+func (c *controller) await(ctx context.Context, level clusterdir.Level, epoch int64) error {
+	for {
+		last := c.status()
+		current := last.format.Epoch >= epoch && last.format != clusterdir.Format{}
+		switch {
+		case current && last.format.Target != level:
+			return fmt.Errorf("%w: level %d was requested meanwhile", ErrUnfinished, last.format.Target)
+		case current && !last.format.Changing():
+			return nil
+		}
+		select {
+		case <-last.next:
+		case <-c.ended:
+			return fmt.Errorf("%w, and the next active controller continues it", ErrUnfinished)
+		case <-ctx.Done():
+			if last.failure == nil {
+				return fmt.Errorf("%w, and continues in the background", ErrUnfinished)
+			}
+			// Only the text: the cause must not choose the client's error code.
+			return fmt.Errorf("%w, and continues in the background: %s", ErrUnfinished, last.failure.Error())
+		}
+	}
+}
+
+func (c *controller) accept(ctx context.Context, r request) acceptance {
+	if err := c.load(); err != nil {
+		return acceptance{err: err}
+	}
+	if err := c.validate(ctx, r.Change); err != nil {
+		return acceptance{err: fmt.Errorf("%w: %s", ErrRefused, err.Error())}
+	}
+	if r.ValidateOnly {
+		return acceptance{}
+	}
+	err := c.retarget(r.Level)
+	return acceptance{c.format.Epoch, err}
+}
+
+func (c *controller) validate(ctx context.Context, change Change) error {
+	switch present := finalized(c.format); {
+	case change.Level < clusterdir.BaseLevel || change.Level > clusterdir.HighestLevel:
+		return fmt.Errorf("the active controller supports levels %d to %d", clusterdir.BaseLevel, clusterdir.HighestLevel)
+	case change.Level < present && !change.Downgrade:
+		return fmt.Errorf("it is %d, and only a downgrade lowers it", present)
+	case change.Level > present && change.Downgrade:
+		return fmt.Errorf("it is %d, and only an upgrade raises it", present)
+	}
+	return c.feasible(ctx, change.Level)
+}
+
+// feasible checks what can be known before a change begins.
+func (c *controller) feasible(ctx context.Context, level clusterdir.Level) error {
+	if level == c.format.Target {
+		return nil
+	}
+	brokers := c.survey(ctx)
+	if err := brokers.agree(level); err != nil {
+		return err
+	}
+	if level > c.format.Target {
+		return brokers.support(level)
+	}
+	if c.format.Level <= level {
+		return nil // a raise that is stuck can always be called off
+	}
+	_, err := c.store.All()
+	return err
+}
+
+// retarget begins a change, or turns the one under way around.
+func (c *controller) retarget(level clusterdir.Level) error {
+	if level == c.format.Target {
+		return nil
+	}
+	return c.write(clusterdir.Format{Level: min(c.format.Level, level), Target: level, Ceiling: max(c.format.Ceiling, level)})
+}
+
+// followSetting begins the change that this broker's settings ask for.
+func (c *controller) followSetting(ctx context.Context) error {
+	level := c.broker.options.Configured
+	if level == 0 {
+		return nil
+	}
+	if err := c.feasible(ctx, level); err != nil {
+		return fmt.Errorf("the setting %s=%d is not applied yet: %w", Feature, level, err)
+	}
+	return c.retarget(level)
+}
