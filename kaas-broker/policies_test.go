@@ -46,6 +46,7 @@ type ruled struct {
 }
 
 type node struct {
+	term atomic.Pointer[Term] // its latest as controller
 	*Broker
 	host   *memnet.Host
 	stop   context.CancelFunc

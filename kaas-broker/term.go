@@ -35,6 +35,8 @@ type Term struct {
 
 	policyTurn  chan struct{}    // has an element while a caller writes the policy
 	policyEdits chan *policyEdit // unbuffered: hands an edit to that caller
+
+	confirmations confirmations
 }
 
 // elected calls the embedder, if there is one, for this term.

@@ -30,7 +30,10 @@ func (t *Term) changePolicy(ctx context.Context, apply func(next *policy.Policy)
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
-	return <-edit.result
+	if err := <-edit.result; err != nil {
+		return err
+	}
+	return t.awaitConfirmed(ctx)
 }
 
 // collectEdits returns first and the edits of all callers that wait.
@@ -57,8 +60,7 @@ func (t *Term) writePolicy(ctx context.Context, edits []*policyEdit) {
 		return nil
 	})
 	if errors.Is(err, office.ErrUnconfirmed) {
-		t.broker.log.Warn().Err(err).Msg("a declared user has not reached every broker")
-		err = nil // it is stored, and a repeat would change nothing
+		err = nil // it is stored, and awaitConfirmed goes on waiting
 	}
 	for _, edit := range edits {
 		edit.result <- cmp.Or(err, edit.refusal)

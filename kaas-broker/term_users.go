@@ -50,14 +50,15 @@ func (t *Term) PasswordRevision(name string) string {
 // principal, such as User:ada. When an object is declared for the first time, they become what it
 // says. From then on only what differs between two declarations is changed: what administrators have
 // changed through Kafka since stays. A password that the object gave is removed when its Spec has
-// no SCRAM type any more.
+// no SCRAM type any more. It returns when every broker uses the result, but waits at most about
+// 30 seconds for a broker that is frozen or cut off.
 //
 // The error is ErrRefused when the declaration has to change first.
 func (t *Term) DeclareUser(ctx context.Context, d DeclaredUser) (principal string, err error) {
 	known, is := t.broker.policies.Current().Declared[d.Name]
 	samePassword := d.Password == nil && !(d.RevokePassword && known.PasswordRevision != "")
 	if is && known.UID == d.UID && bytes.Equal(known.Spec, d.Spec) && samePassword {
-		return known.Principal, nil
+		return known.Principal, t.awaitConfirmed(ctx)
 	}
 	user, err := readDeclared(d)
 	if err == nil && d.Password != nil {
