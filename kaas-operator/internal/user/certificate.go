@@ -75,8 +75,8 @@ func (r *Reconciler) provideCertificate(ctx context.Context, user *v1alpha1.Kafk
 		return data, err
 	})
 	done.message = fmt.Sprintf("the Secret %s has the user's certificate, which is renewed on %s",
-		done.secret, done.due.UTC().Format(time.DateOnly)) + connection.warning()
-	return done, err
+		done.secret, done.due.UTC().Format(time.DateOnly))
+	return connection.qualify(done), err
 }
 
 // keyStore returns pair in PKCS #12. Each encoding differs, so it keeps the present store while the

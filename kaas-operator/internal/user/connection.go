@@ -18,6 +18,7 @@ type connection struct {
 	bootstrapServers string
 	protocol         string // Kafka's security.protocol
 	trusted          string // PEM; empty: the client's own CAs
+	listener         string
 }
 
 // connectionOf describes the listener that a user's annotation names. Without one it takes the
@@ -32,7 +33,7 @@ func (r *Reconciler) connectionOf(ctx context.Context, user *v1alpha1.KafkaUser)
 		if !accepts(listener, login) || named != "" && named != listener.Name {
 			continue
 		}
-		c := connection{protocol: "PLAINTEXT"}
+		c := connection{protocol: "PLAINTEXT", listener: listener.Name}
 		if listener.TLS {
 			c.protocol = "SSL"
 		}
@@ -59,13 +60,19 @@ func accepts(listener v1alpha1.Listener, login v1alpha1.AuthenticationType) bool
 	return a != nil && (a.Type == string(login) || a.Type == "plain" && login == v1alpha1.AuthenticationScramSHA512)
 }
 
-// warning is added to the user's condition. A missing listener is no error, because users are often
-// declared before their listener.
-func (c connection) warning() string {
-	if c.protocol != "" {
-		return ""
+// qualify adds to an outcome what the connection lacks. A missing listener is no error, because
+// users are often declared before their listener. A listener's missing address is on its way, and an
+// application that started now would not find it in the Secret.
+func (c connection) qualify(done outcome) outcome {
+	switch {
+	case c.listener == "":
+		done.message += "; no listener has this authentication type, so add one to the chart's listeners"
+	case c.bootstrapServers == "":
+		done.pending, done.reason = true, reasonAddressPending
+		done.message = "the listener " + c.listener + " has no address yet, so the Secret " + done.secret +
+			" has none; kubectl describe kafkacluster says why"
 	}
-	return "; no listener has this authentication type, so add one to the chart's listeners"
+	return done
 }
 
 // describe adds the connection to a Secret's data. It also adds client.properties, which holds the

@@ -39,9 +39,7 @@ func (r *Reconciler) providePassword(ctx context.Context, user *v1alpha1.KafkaUs
 		state.publish(user.Status.AppliedPasswordRevision, r.Overlap)
 		return passwordData(state, name, connection)
 	})
-	done := passwordOutcome(state, r.secretName(user.Name))
-	done.message += connection.warning()
-	return done, err
+	return connection.qualify(passwordOutcome(state, r.secretName(user.Name))), err
 }
 
 // keepPassword returns the revision that stays in force while a user has a problem, or "" if the

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
@@ -24,6 +25,8 @@ const (
 	reasonSecretMissing = "SecretMissing"
 	reasonForeignSecret = "ForeignSecret"
 	reasonInvalid       = "Invalid"
+
+	reasonAddressPending = "AddressPending"
 )
 
 // problemRetry is for causes that no watch reports, such as a ResourceQuota.
@@ -48,6 +51,7 @@ type outcome struct {
 	secret          string    // empty: the user has none
 	revision        string    // of the verifier; empty: there is none
 	due             time.Time // when to look again; zero: only after a change
+	pending         bool      // the Secret is not complete yet
 }
 
 // problemError is something that a person has to change. It becomes a condition.
@@ -85,6 +89,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return requeueAt(done.due, r.Reporter.Report(ctx, user, changed, &status.Conditions))
 	}
 	ready := condition.True(v1alpha1.ConditionCredentialsReady, done.reason, done.message)
+	if done.pending {
+		ready.Status = metav1.ConditionUnknown
+	}
 	return requeueAt(done.due, r.Reporter.Report(ctx, user, changed, &status.Conditions, ready))
 }
 

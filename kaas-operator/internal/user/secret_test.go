@@ -93,3 +93,23 @@ ssl.truststore.type=PEM
 		t.Error(n.condition())
 	}
 }
+
+func TestUserIsNotReadyWithoutTheListenersAddress(t *testing.T) {
+	for _, login := range []v1alpha1.AuthenticationType{sha512, v1alpha1.AuthenticationTLS} {
+		n := newNamespace(t, operatortest.New(t))
+		cluster := &v1alpha1.KafkaCluster{ObjectMeta: named("kaas"), Spec: v1alpha1.KafkaClusterSpec{Listeners: []v1alpha1.Listener{
+			{Name: "apps", Authentication: &v1alpha1.ListenerAuthentication{Type: string(login)}},
+		}}}
+		n.must(n.Admin.Create(t.Context(), cluster))
+		n.create(authentication{Type: login})
+		if !strings.HasPrefix(n.condition(), "Unknown AddressPending") {
+			t.Errorf("%s without an address: %s", login, n.condition())
+		}
+		cluster.Status.Listeners = []v1alpha1.ListenerStatus{{Name: "apps", BootstrapServers: "apps:9093"}}
+		n.must(n.Admin.Status().Update(t.Context(), cluster))
+		n.settle()
+		if !strings.HasPrefix(n.condition(), "True") || n.value("ada", "bootstrap.servers") != "apps:9093" {
+			t.Errorf("%s with an address: %s", login, n.condition())
+		}
+	}
+}
