@@ -35,9 +35,26 @@ func (r refusals) OnBrokerConnect(_ kgo.BrokerMetadata, _ time.Duration, _ net.C
 	}
 }
 
-// produce logs in on new connections and writes one record.
+// produce logs in on new connections and writes one record. It repeats that until a broker takes the
+// record or denies access.
 func (l login) produce(topic string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	err := l.tryProduce(topic)
+	for deadline := time.Now().Add(patience); err != nil && !isDenial(err) && len(l) > 0 && time.Now().Before(deadline); {
+		time.Sleep(200 * time.Millisecond)
+		err = l.tryProduce(topic)
+	}
+	return err
+}
+
+// isDenial tells a broker's answer about access from a failure on the way to it.
+func isDenial(err error) bool {
+	return errors.Is(err, kerr.SaslAuthenticationFailed) || errors.Is(err, kerr.TopicAuthorizationFailed) ||
+		errors.Is(err, kerr.ClusterAuthorizationFailed)
+}
+
+// tryProduce gives up well before those who wait for it, so one stuck client fails no test.
+func (l login) tryProduce(topic string) error {
+	ctx, cancel := context.WithTimeout(context.Background(), patience/6)
 	defer cancel()
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
@@ -45,7 +62,7 @@ func (l login) produce(topic string) error {
 	encryption.RootCAs.AppendCertsFromPEM(l["ssl.truststore.crt"])
 	options := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.DialTLSConfig(encryption),
-		kgo.AllowAutoTopicCreation(), kgo.WithHooks(refusals(refuse)),
+		kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.WithHooks(refusals(refuse)),
 	}
 	password := scram.Auth{User: string(l["username"]), Pass: string(l["password"])}
 	switch string(l["sasl.mechanism"]) {
@@ -70,7 +87,7 @@ func (l login) produce(topic string) error {
 }
 
 func (l login) isRefused() bool {
-	return errors.Is(l.produce(string(l["username"])), kerr.SaslAuthenticationFailed)
+	return errors.Is(l.tryProduce(string(l["username"])), kerr.SaslAuthenticationFailed)
 }
 
 // logins is an application that starts again and again, each time with the present Secret.
@@ -94,7 +111,7 @@ func (n *namespace) startLogins(user string) *logins {
 	n.t.Cleanup(l.end)
 	work.Go(func() {
 		for ; !ended.Load(); time.Sleep(50 * time.Millisecond) {
-			switch err := n.loginOf(user).produce(user); {
+			switch err := n.loginOf(user).tryProduce(user); {
 			case err == nil:
 				l.succeeded.Add(1)
 			case errors.Is(err, kerr.SaslAuthenticationFailed):

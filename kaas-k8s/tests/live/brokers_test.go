@@ -18,10 +18,11 @@ func TestThreeBrokers(t *testing.T) {
 	l := n.startLoad(t, "orders")
 	l.goesOn()
 
-	controller := n.controller()
-	if !slices.Contains(n.pods(), controller) {
-		t.Fatalf("the Lease names %q as controller; ready pods are %v", controller, n.pods())
-	}
+	var controller string
+	n.eventually("the Lease names a ready pod", func() bool {
+		controller = n.controller()
+		return slices.Contains(n.pods(), controller)
+	})
 	for _, pod := range n.pods() {
 		if pod != controller {
 			n.kill(pod)
@@ -56,9 +57,11 @@ func TestThreeBrokers(t *testing.T) {
 func (n *namespace) nothingIsForbidden() {
 	n.t.Helper()
 	for _, pod := range n.pods() {
-		if log := n.kubectl("logs", pod); strings.Contains(log, "forbidden") || strings.Contains(log, oldCRD) {
-			n.t.Errorf("the log of %s says that something is forbidden, or that a CRD is old:\n%s", pod, log)
+		log := n.logs(pod)
+		if strings.Contains(log, oldCRD) {
+			n.t.Errorf("the log of %s says that a CRD is old:\n%s", pod, log)
 		}
+		n.checkPermissions(log)
 	}
 }
 

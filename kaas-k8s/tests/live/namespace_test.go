@@ -84,12 +84,15 @@ func (n *namespace) apply(manifest string) {
 }
 
 // get reads one value of an object; an object that is not there has none.
+// A failed call is repeated, because callers compare the result and "" is an answer.
 func (n *namespace) get(object, path string) string {
-	out, err := n.tryKubectl("get", object, "--ignore-not-found", "-o", "jsonpath="+path)
-	if err != nil {
-		return ""
+	for range 3 {
+		if out, err := n.tryKubectl("get", object, "--ignore-not-found", "-o", "jsonpath="+path); err == nil {
+			return out
+		}
+		time.Sleep(200 * time.Millisecond)
 	}
-	return out
+	return ""
 }
 
 // install installs or upgrades the release kaas, and waits until its pods are ready.
@@ -126,17 +129,24 @@ func (n *namespace) eventually(what string, holds func() bool) {
 // ready waits until a topic's resource says that the topic is there, and returns its id.
 func (n *namespace) ready(topic string) (id string) {
 	n.t.Helper()
-	n.eventually("the topic "+topic+" is ready", func() bool {
-		return n.get("kafkatopic/"+topic, `{.status.conditions[?(@.type=="Ready")].status}`) == "True"
+	n.eventually("the topic "+topic+" is ready", func() (ready bool) {
+		id, ready = strings.CutPrefix(n.get("kafkatopic/"+topic, `{.status.conditions[?(@.type=="Ready")].status} {.status.topicId}`), "True ")
+		return ready
 	})
-	return n.get("kafkatopic/"+topic, "{.status.topicId}")
+	return id
 }
 
 // controller is the pod of the present controller, as the Lease shows it.
-func (n *namespace) controller() string {
-	holder := n.get("lease/kaas-controller", "{.spec.holderIdentity}")
-	pod, _, _ := strings.Cut(holder, "/")
-	pod, _, _ = strings.Cut(pod, "_")
+func (n *namespace) controller() string { return n.leaseHolder("kaas-controller") }
+
+// leaseHolder waits until a Lease has a holder, and returns its pod.
+func (n *namespace) leaseHolder(lease string) (pod string) {
+	n.t.Helper()
+	n.eventually("the Lease "+lease+" has a holder", func() bool {
+		pod, _, _ = strings.Cut(n.get("lease/"+lease, "{.spec.holderIdentity}"), "/")
+		pod, _, _ = strings.Cut(pod, "_")
+		return pod != ""
+	})
 	return pod
 }
 

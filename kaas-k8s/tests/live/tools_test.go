@@ -41,7 +41,8 @@ func (n *namespace) useKafkaTools() {
 
 func (n *namespace) kafkaTool(class string, arguments ...string) string {
 	n.t.Helper()
-	java := []string{"-XX:TieredStopAtLevel=1", "-cp", filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "*"), class}
+	// The JVM would print its own warnings among the tool's output.
+	java := []string{"-XX:TieredStopAtLevel=1", "-XX:-UsePerfData", "-Xlog:disable", "-cp", filepath.Join(os.Getenv("KAFKA_HOME"), "libs", "*"), class}
 	out, err := n.run("", "java", append(java, arguments...)...)
 	if err != nil {
 		n.t.Fatalf("%v\n%s", err, out)

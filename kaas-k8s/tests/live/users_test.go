@@ -81,11 +81,12 @@ func TestUsers(t *testing.T) {
 	n.kubectl("delete", "secret/ada", "kafkauser/bob")
 	n.eventually("deleted passwords are refused", func() bool { return ada.isRefused() && bob.isRefused() })
 	n.eventually("bob's Secret is gone", func() bool { return len(n.loginOf("bob")) == 0 })
-	logs := n.kubectl("logs", "-l", "app.kubernetes.io/instance=kaas", "--tail=-1") + n.kubectl("get", "kafkausers", "-o", "yaml")
+	logs := n.logs("-l", "app.kubernetes.io/instance=kaas", "--tail=-1") + n.kubectl("get", "kafkausers", "-o", "yaml")
 	events := n.kubectl("get", "events") // the kubelet's may say "forbidden" for a moment
-	if strings.Contains(logs, "forbidden") || strings.Contains(logs+events, string(ada["password"])) {
-		t.Errorf("a right is missing, or a password is visible:\n%s", logs+events)
+	if strings.Contains(logs+events, string(ada["password"])) {
+		t.Errorf("a password is visible:\n%s", logs+events)
 	}
+	n.checkPermissions(logs)
 }
 
 // rotate asks for a new password, calls meanwhile, and waits for the password. The previous one
@@ -106,17 +107,17 @@ func (n *namespace) rotate(l *logins, meanwhile func()) {
 }
 
 func (n *namespace) rotateWhileTheLeaderIsFrozen(l *logins) {
-	leader, _, _ := strings.Cut(n.get("lease/kaas-operator", "{.spec.holderIdentity}"), "_")
-	process := n.process(leader)
+	process := n.process(n.leaseHolder("kaas-operator"))
 	if err := syscall.Kill(process, syscall.SIGSTOP); err != nil {
 		n.t.Fatal(err)
 	}
 	n.rotate(l, func() {})
-	version := n.get("secret/"+l.user, "{.metadata.resourceVersion}")
+	before := n.loginOf(l.user)
 	syscall.Kill(process, syscall.SIGCONT)
 	n.eventually("the former leader exits", func() bool { return syscall.Kill(process, 0) != nil })
-	if n.get("secret/"+l.user, "{.metadata.resourceVersion}") != version {
-		n.t.Error("the former leader has changed the user's Secret")
+	// The new leader may still update the addresses in the Secret, so only the password is compared.
+	if after := n.loginOf(l.user); string(after["kaas.state"]) != string(before["kaas.state"]) {
+		n.t.Error("the former leader has changed the user's password")
 	}
 }
 
