@@ -127,7 +127,7 @@ func TestSyncReachesTheSystem(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	file := &osFile{handle: &descriptor{file: writer, raw: raw}}
+	file := &osFile{handle: &descriptor{file: writer, raw: raw, mount: new(osMount)}}
 	defer file.Close()
 	if err := file.Sync(); !errors.Is(err, unix.EINVAL) {
 		t.Errorf("file: %v", err)

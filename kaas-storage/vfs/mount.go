@@ -69,6 +69,9 @@ func (m Mount) Name() string {
 // Local reports whether only one kernel can have the file system mounted.
 func (m Mount) Local() bool { return slices.Contains(localTypes, m.Type) }
 
+// remote reports whether calls may cross a network. An unidentified mount is not known to.
+func (m Mount) remote() bool { return m.Type != "" && !m.Local() }
+
 // NeededCheck is the cheapest check that notices a removal by another machine at once.
 func (m Mount) NeededCheck() ClaimCheck {
 	switch client := m.fuseClient(); {

@@ -2,6 +2,7 @@ package vfs
 
 import (
 	"os"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -16,6 +17,7 @@ type osMount struct {
 	forced    ClaimCheck
 	mountinfo string // path
 	modes     Modes
+	counter   atomic.Pointer[CallCounter]
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
 	openat func(dirfd int, path string, flags int, mode uint32) (int, error)
@@ -48,9 +50,10 @@ func (d *descriptor) mountKey(operation string) (mountKey, error) {
 func (d *descriptor) followMount(operation string) error {
 	key, err := d.mountKey(operation)
 	if err == nil && key != d.mount.key {
-		modes := d.mount.modes
+		modes, counter := d.mount.modes, d.mount.counter.Load()
 		d.mount = describeMount(key, d.mount.forced, d.mount.mountinfo)
 		d.mount.modes = modes
+		d.mount.counter.Store(counter)
 	}
 	return err
 }

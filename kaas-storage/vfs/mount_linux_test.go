@@ -188,3 +188,21 @@ func TestUsageSaturates(t *testing.T) {
 		}
 	}
 }
+
+func TestNoSpaceIsReservedOnNetworkFileSystems(t *testing.T) {
+	for _, line := range []string{"nfs4 filer:/ rw,vers=4.2,hard", "ceph mon:/ rw", "fuse.juicefs jfs rw"} {
+		root := t.TempDir()
+		file, err := openAs(t, root, line).Create("f")
+		if err != nil {
+			t.Skipf("no O_DIRECT in the directory of temporary files: %v", err)
+		}
+		extended, reserved := file.(Extender).Extend(0, 1<<20), file.(Preallocator).Preallocate(0, 1<<20)
+		if !errors.Is(extended, ErrNoPreallocation) || !errors.Is(reserved, ErrNoPreallocation) {
+			t.Errorf("%s: Extend: %v; Preallocate: %v", line, extended, reserved)
+		}
+		var stat unix.Stat_t
+		if err := errors.Join(file.Close(), unix.Stat(root+"/f", &stat)); err != nil || stat.Size != 0 {
+			t.Errorf("%s: size %d, %v", line, stat.Size, err)
+		}
+	}
+}

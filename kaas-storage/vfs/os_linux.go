@@ -69,6 +69,7 @@ func (f *osFS) OpenDir(path string) (Dir, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.root.count(OpOpenDir)
 	handle, err := openDirAt(f.root, ".", f.root.path)
 	if err != nil {
 		return nil, err
@@ -89,6 +90,7 @@ func (f *osFS) MkdirAll(path string) error { return mkdirAll(f, path) }
 
 // Usage implements FS.
 func (f *osFS) Usage() (Usage, error) {
+	f.root.count(OpUsage)
 	var stat unix.Statfs_t
 	err := f.root.use("statfs", "", func(fd int) error { return unix.Fstatfs(fd, &stat) })
 	if err != nil {

@@ -33,7 +33,10 @@ func newForcedStat(mount *osMount) *forcedStat {
 func (c *osClaim) Description() Description { return c.handle.mount.Description }
 
 // Check implements Claim.
-func (c *osClaim) Check() error { return c.handle.mount.Check.run(c, c.handle.path) }
+func (c *osClaim) Check() error {
+	c.handle.count(OpCheck)
+	return c.handle.mount.Check.run(c, c.handle.path)
+}
 
 func (c *osClaim) statx() (links uint32, err error) {
 	forced := c.spare.Swap(nil)
@@ -81,6 +84,7 @@ func (c *osClaim) setxattr() error {
 // therefore the check; what it answers beats the error of a file server that has forgotten the
 // handle.
 func (c *osClaim) Parent() (Dir, error) {
+	c.handle.count(OpParent)
 	handle, err := openDirAt(c.handle, "..", filepath.Dir(c.handle.path))
 	if checked := c.Check(); checked != nil {
 		if err == nil {
@@ -94,4 +98,7 @@ func (c *osClaim) Parent() (Dir, error) {
 	return &osDir{handle}, nil
 }
 
-func (c *osClaim) Close() error { return c.handle.close() }
+func (c *osClaim) Close() error {
+	c.handle.count(OpCloseClaim)
+	return c.handle.close()
+}

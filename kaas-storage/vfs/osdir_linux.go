@@ -24,7 +24,10 @@ func openDirAt(parent *descriptor, name, path string) (*descriptor, error) {
 
 func (d *osDir) Path() string { return d.handle.path }
 
-func (d *osDir) Close() error { return d.handle.close() }
+func (d *osDir) Close() error {
+	d.handle.count(OpCloseDir)
+	return d.handle.close()
+}
 
 // named runs a call on a checked name.
 func (d *osDir) named(operation, name string, call func(fd int) error) error {
@@ -35,6 +38,7 @@ func (d *osDir) named(operation, name string, call func(fd int) error) error {
 }
 
 func (d *osDir) OpenDir(name string) (Dir, error) {
+	d.handle.count(OpOpenDir)
 	if err := checkName("open", d.handle.path, name); err != nil {
 		return nil, err
 	}
@@ -46,18 +50,22 @@ func (d *osDir) OpenDir(name string) (Dir, error) {
 }
 
 func (d *osDir) Mkdir(name string) error {
+	d.handle.count(OpMkdir)
 	return d.named("mkdir", name, func(fd int) error { return unix.Mkdirat(fd, name, d.handle.mount.modes.dir()) })
 }
 
 func (d *osDir) Rmdir(name string) error {
+	d.handle.count(OpRmdir)
 	return d.named("rmdir", name, func(fd int) error { return unix.Unlinkat(fd, name, unix.AT_REMOVEDIR) })
 }
 
 func (d *osDir) Remove(name string) error {
+	d.handle.count(OpRemove)
 	return d.named("remove", name, func(fd int) error { return unix.Unlinkat(fd, name, 0) })
 }
 
 func (d *osDir) Rename(oldName, newName string) error {
+	d.handle.count(OpRename)
 	if err := checkName("rename", d.handle.path, newName); err != nil {
 		return err
 	}
@@ -65,14 +73,17 @@ func (d *osDir) Rename(oldName, newName string) error {
 }
 
 func (d *osDir) Create(name string) (File, error) {
+	d.handle.count(OpCreate)
 	return d.openFile("create", name, unix.O_RDWR|unix.O_CREAT|unix.O_EXCL)
 }
 
 func (d *osDir) Open(name string) (File, error) {
+	d.handle.count(OpOpen)
 	return d.openFile("open", name, unix.O_RDONLY)
 }
 
 func (d *osDir) OpenWrite(name string) (File, error) {
+	d.handle.count(OpOpenWrite)
 	return d.openFile("open", name, unix.O_RDWR)
 }
 
@@ -101,6 +112,7 @@ func (d *osDir) openFile(operation, name string, flags int) (File, error) {
 }
 
 func (d *osDir) Stat(name string) (Entry, error) {
+	d.handle.count(OpStat)
 	if err := checkName("stat", d.handle.path, name); err != nil {
 		return Entry{}, err
 	}
@@ -119,9 +131,13 @@ func (d *osDir) Stat(name string) (Entry, error) {
 	return entry, nil
 }
 
-func (d *osDir) Sync() error { return d.handle.use("sync", "", unix.Fsync) }
+func (d *osDir) Sync() error {
+	d.handle.count(OpSyncDir)
+	return d.handle.use("sync", "", unix.Fsync)
+}
 
 func (d *osDir) Hold(name string) (Claim, error) {
+	d.handle.count(OpHold)
 	if err := checkName("hold", d.handle.path, name); err != nil {
 		return nil, err
 	}

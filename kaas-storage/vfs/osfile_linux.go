@@ -24,13 +24,29 @@ type osFile struct {
 
 func (f *osFile) Name() string     { return f.name }
 func (f *osFile) OSFile() *os.File { return f.handle.file }
-func (f *osFile) Close() error     { return f.handle.close() }
 
-func (f *osFile) ReadAt(p []byte, off int64) (int, error)  { return f.handle.file.ReadAt(p, off) }
-func (f *osFile) WriteAt(p []byte, off int64) (int, error) { return f.handle.file.WriteAt(p, off) }
+func (f *osFile) Close() error {
+	f.handle.count(OpCloseFile)
+	return f.handle.close()
+}
+
+func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
+	f.handle.count(OpReadAt)
+	return f.handle.file.ReadAt(p, off)
+}
+
+func (f *osFile) WriteAt(p []byte, off int64) (int, error) {
+	f.handle.count(OpWriteAt)
+	return f.handle.file.WriteAt(p, off)
+}
 
 // WriteVec implements File with pwritev, going on after a short write.
 func (f *osFile) WriteVec(bufs [][]byte, off int64) (int64, error) {
+	f.handle.count(OpWriteVec)
+	return f.writeBuffers(bufs, off)
+}
+
+func (f *osFile) writeBuffers(bufs [][]byte, off int64) (int64, error) {
 	var written int64
 	err := f.handle.use("write", "", func(fd int) error {
 		n, err := writeVec(unix.Pwritev, fd, bufs, off, written)
@@ -81,10 +97,14 @@ func nextVector(rest [][]byte, skip int64) [][]byte {
 // vectorWrite is pwritev.
 type vectorWrite func(fd int, bufs [][]byte, off int64) (int, error)
 
-func (f *osFile) Sync() error { return f.handle.use("sync", "", unix.Fdatasync) }
+func (f *osFile) Sync() error {
+	f.handle.count(OpSync)
+	return f.handle.use("sync", "", unix.Fdatasync)
+}
 
 // Size asks the server: it bounds the scan of a takeover, and a cached size would hide records.
 func (f *osFile) Size() (int64, error) {
+	f.handle.count(OpSize)
 	stat, err := f.handle.force("stat")
 	return int64(stat.Size), err
 }

@@ -23,6 +23,7 @@ const (
 // its cached listing is old, and the new handle makes it read the listing
 // again; an existing handle may go on with what it once read.
 func (d *osDir) List() ([]Entry, error) {
+	d.handle.count(OpList)
 	if _, err := d.handle.force("list"); err != nil {
 		return nil, err
 	}
