@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"math"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -19,6 +20,9 @@ type claim struct {
 	held  vfs.Claim
 	// unnoticed decides whether a takeover goes on after ErrRemovalUnnoticed. Without it, it ends.
 	unnoticed func(error) error
+	// predecessors is the listing before the claim was made, if it shows every claim that can
+	// still lead; see followsLeader. settle uses it once.
+	predecessors *partitionNames
 }
 
 // check is the fence check. nil: nobody had removed the claim when the file system answered.
@@ -81,9 +85,22 @@ func makeClaim(dir vfs.Dir, atLeast Epoch) (*claim, error) {
 		if err != nil {
 			return nil, &StorageError{Op: "make claim", Path: dir.Path(), Err: err}
 		}
-		return holdClaim(dir, epoch)
+		c, err := holdClaim(dir, epoch)
+		if err == nil && names.followsLeader(epoch) {
+			c.predecessors = names
+		}
+		return c, err
 	}
 	return nil, fmt.Errorf("%s: no epoch is left", dir.Path())
+}
+
+// followsLeader reports whether the listing shows the claim and the manifest of the epoch just below
+// the given one, as it does after a leader was killed. No other claim below epoch can then lead or
+// be renamed by a move: no epoch lies between the two, the manifest proves that its writer removed
+// all lower claims, and a taker that makes one of them later gives way.
+func (n *partitionNames) followsLeader(epoch Epoch) bool {
+	last := epoch - 1
+	return slices.Contains(n.manifests, last) && slices.Contains(n.claims, last.claim())
 }
 
 // mayTake gives up before a claim is made where none may be.
@@ -155,13 +172,23 @@ func holdClaim(dir vfs.Dir, epoch Epoch) (*claim, error) {
 //   - list again after removing: a taker that listed before our mkdir may have claimed in between,
 //     below or above us;
 //   - list at least twice: a listing is not atomic, and a claim that its holder renames meanwhile,
-//     because it moves the partition, may be in it under neither name;
+//     because it moves the partition, may be in it under neither name. The listing of makeClaim
+//     counts as the first if followsLeader holds: the only claim that can be renamed is then gone
+//     before the next listing begins. Removing it is harmless even if we give way afterwards,
+//     because its manifest keeps its epoch in use;
 //   - sync after removing: a removal that a server crash undoes would revive a fenced leader's
 //     claim;
 //   - check at the end: a claim of the same name may be another's, if a server crash undid our
 //     mkdir before it was synced.
 func (c *claim) settle() (*partitionNames, error) {
-	for again := false; ; again = true {
+	first := c.predecessors
+	c.predecessors = nil
+	if first != nil {
+		if err := c.removeLower(first); err != nil {
+			return nil, err
+		}
+	}
+	for again := first != nil; ; again = true {
 		names, err := listPartition(c.dir)
 		if err != nil {
 			return nil, err

@@ -42,7 +42,8 @@ func RemoveClaim(dir vfs.Dir, name string) error {
 	if description, known := vfs.Describe(held); known && description.Mount.Local() {
 		return nil
 	}
-	unnoticed, err := removalUnnoticed(dir, name, held)
+	// A dead mount fails the check too. The caller's sync and listing report it.
+	unnoticed, err := removalUnnoticed(dir, name, vfs.Unguarded(held))
 	switch {
 	case err != nil:
 		return &StorageError{Op: "check removed claim", Path: dir.Path(), Err: err}

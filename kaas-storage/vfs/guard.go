@@ -46,6 +46,16 @@ func Guard(dir Dir, mounted func() error) Dir {
 	return &guardedDir{inner: dir, guard: mounted}
 }
 
+// Unguarded returns a claim from a directory of Guard without its guard, and any other claim as it
+// is. Both share one handle. It saves the mount check where ErrUnlinked is the expected result and
+// proves nothing by itself.
+func Unguarded(claim Claim) Claim {
+	if guarded, is := claim.(*guardedClaim); is {
+		return guarded.inner
+	}
+	return claim
+}
+
 type guard func() error
 
 func (mounted guard) confirm(err error) error {

@@ -92,6 +92,13 @@ func oneListing(_ *Owner) *liar {
 			before = slices.Clone(entries)
 			return entries, err
 		},
+		mkdir: func(d vfs.Dir, name string) error {
+			err := d.Mkdir(name)
+			if err == nil {
+				before = append(before, vfs.Entry{Name: name, IsDir: true})
+			}
+			return err
+		},
 		rmdir: func(d vfs.Dir, name string) error {
 			removed[name] = true
 			return d.Rmdir(name)
