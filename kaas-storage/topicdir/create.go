@@ -55,42 +55,13 @@ func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor stora
 	if err := makeNames(v.FS(), names); err != nil {
 		return slices.Repeat([]error{fmt.Errorf("create topics: %w", err)}, len(all))
 	}
-	dirs := make([]vfs.Dir, len(all))
+	c := creator{floor: floor, writers: make(chan struct{}, parallel)}
 	sideBySide(len(all), func(i int) {
-		dirs[i], errs[i] = makePartitions(ctx, v.FS(), all[i])
-	})
-	var parts []part
-	for i := range all {
-		for _, partition := range all[i].New {
-			if errs[i] == nil {
-				parts = append(parts, part{i, partition})
-			}
-		}
-	}
-	failed := make([]error, len(parts))
-	sideBySide(len(parts), func(i int) {
-		if failed[i] = ctx.Err(); failed[i] == nil {
-			failed[i] = initPartition(dirs[parts[i].topic], parts[i].partition, floor)
+		if err := c.create(ctx, v.FS(), all[i]); err != nil {
+			errs[i] = fmt.Errorf("create directories of topic %s: %w", all[i].Name, err)
 		}
 	})
-	for i, p := range parts {
-		errs[p.topic] = cmp.Or(errs[p.topic], failed[i])
-	}
-	for i, dir := range dirs {
-		if dir != nil {
-			errs[i] = cmp.Or(errs[i], dir.Close())
-		}
-		if errs[i] != nil {
-			errs[i] = fmt.Errorf("create directories of topic %s: %w", all[i].Name, errs[i])
-		}
-	}
 	return errs
-}
-
-// part is one partition of one of several topics.
-type part struct {
-	topic     int
-	partition int32
 }
 
 // parallel is how many directories are worked on at a time. Syncs wait for the disk or for the file
@@ -125,23 +96,56 @@ func makeNames(files vfs.FS, names []string) error {
 	return root.Sync()
 }
 
-// makePartitions makes the directories of a topic's partitions, which are still empty, and returns
-// that of the topic.
-func makePartitions(ctx context.Context, files vfs.FS, g Growth) (vfs.Dir, error) {
-	return makeTopic(files, g.Topic, func(dir vfs.Dir) error {
-		for _, partition := range g.New {
-			err := ctx.Err()
-			if err == nil {
-				err = dir.Mkdir(partitionName(partition))
-			}
-			if err != nil && !errors.Is(err, fs.ErrExist) {
-				return err
-			}
-		}
-		// One sync for all names, and before the first manifests: a partition whose name is durable
-		// may be empty, not the other way round.
-		return dir.Sync()
+// creator makes the partitions of one call of CreateAll.
+type creator struct {
+	floor   storage.Epoch
+	writers chan struct{} // holds a token for each first manifest that is being written
+}
+
+// create tries again only if the topic's directory vanishes while names are made in it. A partition
+// that vanishes under its manifest is being deleted.
+func (c creator) create(ctx context.Context, files vfs.FS, g Growth) error {
+	var manifests error
+	dir, err := makeTopic(files, g.Topic, func(dir vfs.Dir) (names error) {
+		names, manifests = c.fill(ctx, dir, g.New)
+		return names
 	})
+	if err != nil {
+		return err
+	}
+	return cmp.Or(manifests, dir.Close())
+}
+
+// fill makes partitions in a topic's directory. The kernel makes the names of one directory one at
+// a time, each with a round trip to a file server, so the manifests are written meanwhile. A crash
+// before the sync may take a name away with its manifest; no partition is in use by then.
+func (c creator) fill(ctx context.Context, topic vfs.Dir, partitions []int32) (names, manifests error) {
+	failed := make([]error, len(partitions))
+	var writing sync.WaitGroup
+	var err error
+	for i, partition := range partitions {
+		name := partitionName(partition)
+		if err = ctx.Err(); err == nil {
+			err = topic.Mkdir(name)
+		}
+		prepare := storage.InitEmptyPartition
+		if errors.Is(err, fs.ErrExist) {
+			prepare, err = storage.InitPartition, nil
+		}
+		if err != nil {
+			break
+		}
+		c.writers <- struct{}{}
+		writing.Go(func() {
+			defer func() { <-c.writers }()
+			failed[i] = inDirectory(topic, name, func(dir vfs.Dir) error { return prepare(dir, c.floor) })
+		})
+	}
+	if err == nil {
+		err = topic.Sync()
+	}
+	writing.Wait()
+	return err, cmp.Or(failed...)
 }
 
 // makeAttempts is how often the directory of a topic is made anew when it has vanished. The
@@ -184,11 +188,10 @@ func makeID(files vfs.FS, t Topic) (vfs.Dir, error) {
 	return named.OpenDir(t.ID.String())
 }
 
-func initPartition(topic vfs.Dir, partition int32, floor storage.Epoch) error {
-	dir, err := topic.OpenDir(partitionName(partition))
+func inDirectory(parent vfs.Dir, name string, do func(vfs.Dir) error) error {
+	dir, err := parent.OpenDir(name)
 	if err != nil {
 		return err
 	}
-	err = storage.InitPartition(dir, floor)
-	return errors.Join(err, dir.Close())
+	return errors.Join(do(dir), dir.Close())
 }
