@@ -64,6 +64,7 @@ func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
 	if err := s.mounts.admit(o, v.Name, v.Path, opened); err != nil {
 		return nil, errors.Join(err, opened.Close())
 	}
+	s.calls.attach(v.Name, opened)
 	return o.wrapFS(opened), nil
 }
 
@@ -82,6 +83,7 @@ func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, er
 	if err := s.mounts.admit(o, volume, path, opened); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", what, path, err)
 	}
+	s.calls.attach(volume, opened)
 	return opened, nil
 }
 

@@ -28,7 +28,7 @@ type gauges struct {
 	controller, partitions, slots, stalled            metric.Int64Observable
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
-	volumeUnsafe, moves, moveLeft                     metric.Int64Observable
+	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -96,6 +96,7 @@ func (g *gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.records, "kaas.topic.records", "{record}", "Records that clients have appended, by topic."},
 		{&g.received, "kaas.topic.received", "By", "Bytes of record batches that clients have appended, by topic."},
 		{&g.sent, "kaas.topic.sent", "By", "Bytes of record batches that clients have fetched, by topic."},
+		{&g.calls, "kaas.storage.calls", "{call}", "Calls to the file system, by volume and kind."},
 		{&g.decoded, "kaas.codec.batches.decoded", "{batch}", "Batches whose records were decoded, by place in the code."},
 		{&g.reencoded, "kaas.codec.batches.reencoded", "{batch}", "Batches whose records were encoded anew, by place in the code."},
 	} {
@@ -130,6 +131,7 @@ func (g *gauges) observe(_ context.Context, o metric.Observer) error {
 	}
 	g.observeVolumes(o)
 	g.observeMoves(o)
+	g.observeCalls(o)
 	g.observeLogs(o)
 	g.observeTraffic(o)
 	g.observeCoordinator(o)

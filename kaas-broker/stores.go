@@ -41,6 +41,7 @@ type stores struct {
 	clusterPath string          // of the cluster directory on slotsOn; empty for its root
 	closeable   []vfs.FS
 	mounts      mounts
+	calls       volumeCalls
 }
 
 // slowStart is after how long a start says in the log that it waits for the file system.
