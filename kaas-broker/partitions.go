@@ -80,6 +80,9 @@ func (b *Broker) ownership() ownership.Options {
 	case config.ModeCluster:
 		o.Plan, o.Changed = b.member.placement, b.member.tell
 		o.Admit = b.format.Admit
+		// After a failover, commits and urgent takeovers share the volume's slots and the file
+		// server's budget with the rest.
+		o.Background = parallelTakeovers / 2
 	default:
 		o.Entitled = b.stores.cluster.CheckClaim
 		o.Arrived = func(ctx context.Context, led office.Led) error {

@@ -41,6 +41,7 @@ func (b *Broker) protocol() protocol.Config {
 		Format:        b.format,
 		Volumes:       b.stores.volumes,
 		Moves:         b.partitions,
+		Leaderless:    b.partitions.Prefer,
 		Targets:       b.targets(),
 		Config:        b.config,
 		Tripwires:     b.tripwires,

@@ -117,6 +117,9 @@ type Deps struct {
 	Reasons metric.Int64Counter
 	// Traffic counts records by topic; nil counts nothing that anybody sees.
 	Traffic *traffic.Topics
+	// Leaderless is told of a topic that a client has asked about by name or id, and of which a
+	// partition has no leader. It must not block. May be nil.
+	Leaderless func(*catalog.Topic)
 	// Now is the wall clock for record timestamps; nil is time.Now.
 	Now func() time.Time
 }

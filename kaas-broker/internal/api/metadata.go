@@ -193,6 +193,7 @@ func (c *metadataCall) topic(topic *catalog.Topic) kmsg.MetadataResponseTopic {
 	row := kmsg.NewMetadataResponseTopic()
 	row.Topic, row.TopicID, row.IsInternal = &topic.Name, topic.ID, topic.Internal
 	row.Partitions = make([]kmsg.MetadataResponseTopicPartition, topic.Partitions)
+	leaderless := false
 	for index := range topic.Partitions {
 		partition := &row.Partitions[index]
 		partition.Default()
@@ -203,6 +204,10 @@ func (c *metadataCall) topic(topic *catalog.Topic) kmsg.MetadataResponseTopic {
 			partition.Leader = c.brokers.likelyLeader(told)
 		}
 		partition.Replicas, partition.ISR, partition.OfflineReplicas = told.replicas, told.isr, told.offline
+		leaderless = leaderless || told.code == kerr.LeaderNotAvailable.Code
+	}
+	if leaderless && c.request.Topics != nil && c.Leaderless != nil {
+		c.Leaderless(topic)
 	}
 	return row
 }

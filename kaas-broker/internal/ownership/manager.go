@@ -40,6 +40,8 @@ type Options struct {
 	MoveBytesPerSecond int64
 	// Parallel is how many takeovers run at a time; 0 means 64.
 	Parallel int
+	// Background is how many of them may be of partitions that no request waits for; 0 means all.
+	Background int
 	// TakeoverTimeout ends one takeover that makes no progress; 0 means two minutes.
 	TakeoverTimeout time.Duration
 	// Slots are the coordinator's partitions, which are kept open too; nil: there are none.
@@ -103,6 +105,9 @@ type Manager struct {
 func New(o Options) *Manager {
 	if o.Parallel <= 0 {
 		o.Parallel = defaultParallel
+	}
+	if o.Background <= 0 || o.Background > o.Parallel {
+		o.Background = o.Parallel
 	}
 	if o.TakeoverTimeout <= 0 {
 		o.TakeoverTimeout = defaultTakeoverTimeout

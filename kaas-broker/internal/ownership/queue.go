@@ -1,5 +1,13 @@
 package ownership
 
+import (
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+)
+
 // queueState says whether an entry waits for a takeover, and where.
 type queueState uint8
 
@@ -9,15 +17,19 @@ const (
 	queuedUrgent
 )
 
-// queue orders the takeovers on one volume: those that a request waits for come first. Entries that
-// moved are left behind where they were and skipped.
+// queue orders the takeovers on one volume: first slots and partitions that a request waits for,
+// then the topics that clients have asked about, taking turns, then the rest. Entries that moved
+// are left behind where they were and skipped.
 type queue struct {
 	volume         string
 	urgent, normal []*entry
-	running        int // workers
+	byTopic        map[uuid.UUID][]*entry // the entries of normal again
+	preferred      []uuid.UUID            // topics of byTopic, the next one first
+	running        int                    // workers
 }
 
 func (q *queue) push(e *entry, urgent bool) {
+	urgent = urgent || e.key.IsSlot()
 	switch {
 	case urgent && e.state != queuedUrgent:
 		e.state = queuedUrgent
@@ -25,27 +37,51 @@ func (q *queue) push(e *entry, urgent bool) {
 	case !urgent && e.state == queuedNowhere:
 		e.state = queuedNormal
 		q.normal = append(q.normal, e)
+		q.byTopic[e.key.Topic] = append(q.byTopic[e.key.Topic], e)
 	}
 }
 
-func (q *queue) pop() *entry {
-	for len(q.urgent) > 0 {
-		e := q.urgent[0]
-		q.urgent = q.urgent[1:]
-		if e.state == queuedUrgent {
-			e.state = queuedNowhere
+// pop returns the next entry or nil; without background, only an urgent one.
+func (q *queue) pop(background bool) *entry {
+	var e *entry
+	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil || !background {
+		return e
+	}
+	for len(q.preferred) > 0 {
+		topic := q.preferred[0]
+		q.preferred = q.preferred[1:]
+		if e, q.byTopic[topic] = dequeue(q.byTopic[topic], queuedNormal); e != nil {
+			q.preferred = append(q.preferred, topic)
 			return e
 		}
 	}
-	for len(q.normal) > 0 {
-		e := q.normal[0]
-		q.normal = q.normal[1:]
-		if e.state == queuedNormal {
+	if e, q.normal = dequeue(q.normal, queuedNormal); e == nil {
+		clear(q.byTopic)
+	}
+	return e
+}
+
+// dequeue takes the first entry that is still in the given state off a list.
+func dequeue(list []*entry, state queueState) (first *entry, rest []*entry) {
+	for i, e := range list {
+		if e.state == state {
 			e.state = queuedNowhere
-			return e
+			return e, list[i+1:]
 		}
 	}
-	return nil
+	return nil, nil
+}
+
+// Prefer moves the partitions of a topic ahead of other topics in the queue of takeovers. Most
+// clients send no request to a partition without a leader: they only ask for its topic's metadata.
+func (m *Manager) Prefer(topic *catalog.Topic) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, q := range m.queues {
+		if len(q.byTopic[topic.ID]) > 0 && !slices.Contains(q.preferred, topic.ID) {
+			q.preferred = append(q.preferred, topic.ID)
+		}
+	}
 }
 
 // queueLocked is the queue of the volume that a partition lies on. Each has workers of its own, so
@@ -53,7 +89,7 @@ func (q *queue) pop() *entry {
 func (m *Manager) queueLocked(e *entry) *queue {
 	q := m.queues[e.home.Volume]
 	if q == nil {
-		q = &queue{volume: e.home.Volume}
+		q = &queue{volume: e.home.Volume, byTopic: make(map[uuid.UUID][]*entry)}
 		m.queues[q.volume] = q
 	}
 	return q
@@ -62,7 +98,7 @@ func (m *Manager) queueLocked(e *entry) *queue {
 // nextLocked returns what the queue's worker takes next, nil if nothing.
 func (m *Manager) nextLocked(q *queue) *entry {
 	for !m.closed {
-		e := q.pop()
+		e := q.pop(q.running <= m.options.Background)
 		switch {
 		case e == nil:
 			return nil

@@ -29,7 +29,7 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	}
 	q := m.queueLocked(e)
 	q.push(e, urgent)
-	if q.running < m.options.Parallel {
+	if q.running < m.options.Background || e.state == queuedUrgent && q.running < m.options.Parallel {
 		q.running++
 		m.work.Go(func() { m.takeQueued(q) })
 	}
