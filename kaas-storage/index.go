@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"sort"
 	"sync"
 )
@@ -35,6 +36,7 @@ type timeEntry struct {
 type sparseIndex struct {
 	mu        sync.Mutex
 	stored    indexState // how many entries the files hold
+	inherited indexState // how many they may hold, while a file is not measured; see measure
 	offsets   []offsetEntry
 	times     []timeEntry
 	sinceLast int64 // bytes of log since the last entry
@@ -102,6 +104,52 @@ func (x *sparseIndex) counts() indexState {
 	return x.stored
 }
 
+// storedOffsets returns how many entries of the offset index can be read. Without the rest of an
+// inherited one, a search scans more of the log.
+func (x *sparseIndex) storedOffsets(file *fileHandle) (int64, error) {
+	return x.measure(file, &x.stored.OffsetEntries, &x.inherited.OffsetEntries, func(bytes, limit int64) int64 {
+		return min(bytes/offsetEntrySize, limit)
+	})
+}
+
+// storedTimes returns how many entries of the time index can be read.
+func (x *sparseIndex) storedTimes(file *fileHandle) (int64, error) {
+	return x.measure(file, &x.stored.TimeEntries, &x.inherited.TimeEntries, func(bytes, limit int64) int64 {
+		found := bytes / timeEntrySize
+		if limit != math.MaxInt64 && found < limit {
+			return 0 // the last entry has the largest timestamp; without it the others would hide newer records
+		}
+		return min(found, limit)
+	})
+}
+
+// measure returns *stored. At the first use of an inherited file, it sets that from the file's size
+// and clears *limit. A takeover leaves this to the readers, because most indexes are never read. Both
+// pointers are to fields of x.
+func (x *sparseIndex) measure(handle *fileHandle, stored, limit *int64, entries func(bytes, limit int64) int64) (int64, error) {
+	x.mu.Lock()
+	count, most := *stored, *limit
+	x.mu.Unlock()
+	if most == 0 {
+		return count, nil
+	}
+	file, err := handle.acquire()
+	if err != nil {
+		return 0, err
+	}
+	defer handle.release()
+	bytes, err := file.Size()
+	if err != nil {
+		return 0, err
+	}
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	if *limit != 0 {
+		*stored, *limit = entries(bytes, most), 0
+	}
+	return *stored, nil
+}
+
 // position returns where to begin the search for a batch that holds base+relative: at a batch that
 // ends at or before it.
 func (x *sparseIndex) position(relative uint32, file *fileHandle) (int64, error) {
@@ -111,8 +159,11 @@ func (x *sparseIndex) position(relative uint32, file *fileHandle) (int64, error)
 		defer x.mu.Unlock()
 		return int64(x.offsets[i-1].position), nil
 	}
-	stored := x.stored.OffsetEntries
 	x.mu.Unlock()
+	stored, err := x.storedOffsets(file)
+	if err != nil {
+		return 0, err
+	}
 	entry, found, err := searchFile(stored, offsetEntrySize, file, decodeOffsetEntry,
 		func(e offsetEntry) bool { return e.relative <= relative })
 	if err != nil || !found {
@@ -128,10 +179,13 @@ func (x *sparseIndex) after(position int64, file *fileHandle) (entry offsetEntry
 	if i < len(x.offsets) {
 		entry, found = x.offsets[i], true
 	}
-	stored := x.stored.OffsetEntries
 	x.mu.Unlock()
 	if i > 0 {
 		return entry, found, nil
+	}
+	stored, err := x.storedOffsets(file)
+	if err != nil {
+		return entry, false, err
 	}
 	_, _, err = searchFile(stored, offsetEntrySize, file, decodeOffsetEntry, func(e offsetEntry) bool {
 		if int64(e.position) < position {
@@ -152,8 +206,11 @@ func (x *sparseIndex) before(ms int64, file *fileHandle) (timeEntry, bool, error
 		defer x.mu.Unlock()
 		return x.times[i-1], true, nil
 	}
-	stored := x.stored.TimeEntries
 	x.mu.Unlock()
+	stored, err := x.storedTimes(file)
+	if err != nil {
+		return timeEntry{}, false, err
+	}
 	return searchFile(stored, timeEntrySize, file, decodeTimeEntry, func(e timeEntry) bool { return e.timestamp < ms })
 }
 
@@ -161,13 +218,17 @@ func (x *sparseIndex) before(ms int64, file *fileHandle) (timeEntry, bool, error
 // closed: who asks goes on to the next of any number of segments.
 func (x *sparseIndex) largest(file *fileHandle) (timeEntry, bool, error) {
 	x.mu.Lock()
-	newest, known, stored := x.newest, x.anyTime, x.stored.TimeEntries
+	newest, known := x.newest, x.anyTime
 	x.mu.Unlock()
-	if known || stored == 0 {
-		return newest, known, nil // what is in the files of one's own segment is not newer
+	if known {
+		return newest, true, nil // what is in the files of one's own segment is not newer
+	}
+	defer file.closeUnused()
+	stored, err := x.storedTimes(file)
+	if err != nil {
+		return timeEntry{}, false, err
 	}
 	entry, found, err := searchFile(stored, timeEntrySize, file, decodeTimeEntry, func(timeEntry) bool { return true })
-	file.closeUnused()
 	if err != nil || !found {
 		return entry, found, err
 	}

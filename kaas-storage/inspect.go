@@ -151,7 +151,8 @@ func (s *segment) inheritOpen(dir vfs.Dir, m *manifest, names *partitionNames) e
 	}
 	if s.base == m.RecoverySegment {
 		s.aborted.stored = m.Recovery.AbortedEntries
-		return s.inheritIndexes(dir, m.Recovery)
+		s.inheritIndexes(names, m.Recovery)
+		return nil
 	}
 	if s.base > m.RecoverySegment {
 		return nil
@@ -159,7 +160,8 @@ func (s *segment) inheritOpen(dir vfs.Dir, m *manifest, names *partitionNames) e
 	if err := s.inheritAborted(dir, names, math.MaxInt64); err != nil {
 		return err
 	}
-	return s.inheritIndexes(dir, indexState{ValidBytes: size, OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64})
+	s.inheritIndexes(names, indexState{OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64})
+	return nil
 }
 
 // PlacedBatch is a batch and the position of its first byte in its file.

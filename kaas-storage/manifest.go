@@ -263,12 +263,14 @@ func InitPartition(dir vfs.Dir, floor Epoch) error {
 	case names.highest > NoEpoch:
 		return fmt.Errorf("prepare %s, which has been led: %w", dir.Path(), ErrNoManifest)
 	}
-	return writeFirstManifest(dir, floor)
+	return InitEmptyPartition(dir, floor)
 }
 
-// writeFirstManifest also succeeds if another caller was faster, and the partition's first leader
-// has removed this caller's temporary file as garbage.
-func writeFirstManifest(dir vfs.Dir, floor Epoch) error {
+// InitEmptyPartition is InitPartition without its listing, for a directory that the caller's own
+// Mkdir has made. That Mkdir proves what the listing would: the directory was empty at one moment.
+// It also succeeds if another caller was faster since, and the partition's first leader has removed
+// this caller's temporary file as garbage.
+func InitEmptyPartition(dir vfs.Dir, floor Epoch) error {
 	_, err := (&manifest{Epoch: floor}).write(dir)
 	if isGone(err) {
 		if names, listErr := listPartition(dir); listErr == nil && len(names.manifests) > 0 && names.highestClaim() != claimDeleted {

@@ -45,6 +45,7 @@ func (m *mover) size(name segmentName) int64 {
 }
 
 // counted is how many bytes of a segment's files count, as far as they are in the files.
+// Inherited indexes count once they are measured.
 func (s *segment) counted() map[*fileHandle]int64 {
 	stored := s.index.counts()
 	return map[*fileHandle]int64{
@@ -94,6 +95,9 @@ func (m *mover) round(ctx context.Context) error {
 
 // copySegment copies what its files have more than their copies.
 func (m *mover) copySegment(ctx context.Context, s *segment) error {
+	if err := s.measureIndexes(); err != nil {
+		return err
+	}
 	counted := s.counted()
 	for _, file := range s.files() {
 		if err := m.copyFile(ctx, file, counted[file]); err != nil {

@@ -1,9 +1,7 @@
 package storage
 
 import (
-	"errors"
 	"fmt"
-	"math"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -213,80 +211,6 @@ func (n *partitionNames) bases(epoch Epoch, first, last int64) []int64 {
 	}
 	slices.Sort(bases)
 	return bases
-}
-
-// inherit fixes what counts of another epoch's segment. Its last one counts as far as the chain
-// says, an earlier one to the end of its file: the recovery point has passed it, so its bytes and
-// its indexes were complete and synced.
-func (s *segment) inherit(dir vfs.Dir, entry chainEntry, end int64, names *partitionNames) error {
-	counts := indexState{ValidBytes: math.MaxInt64, OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64, AbortedEntries: math.MaxInt64}
-	if s.base == entry.LastSegment {
-		counts = entry.indexState
-	}
-	size, err := sizeOf(dir, s.log.name)
-	if err != nil {
-		return &StorageError{Op: "measure segment", Path: dir.Path(), Err: err}
-	}
-	if s.base == entry.LastSegment && size < counts.ValidBytes {
-		return &CorruptionError{Dir: dir.Path(), File: s.log.name.String(), Offset: size, Cause: "file is shorter than what was durable"}
-	}
-	stat, err := dir.Stat(s.log.name.String())
-	if err != nil {
-		return &StorageError{Op: "stat segment", Path: dir.Path(), Err: err}
-	}
-	s.size = min(counts.ValidBytes, size)
-	s.reaching.Store(end)
-	s.committed.Store(s.size)
-	s.end.Store(end)
-	s.modified.Store(stat.ModTime.UnixMilli())
-	if err := s.inheritAborted(dir, names, counts.AbortedEntries); err != nil {
-		return err
-	}
-	return s.inheritIndexes(dir, counts)
-}
-
-// sizeOf opens the file to measure it: the client of a file server may answer Stat from a cache
-// that is older than the last write, but asks the server when it opens. A size that is too small
-// would hide acknowledged records, or a segment's newest timestamp.
-func sizeOf(dir vfs.Dir, name segmentName) (int64, error) {
-	file, err := dir.Open(name.String())
-	if err != nil {
-		return 0, err
-	}
-	size, err := file.Size()
-	return size, errors.Join(err, file.Close())
-}
-
-// inheritIndexes counts the entries that can be read. A lost index, or the rest of one, is found by
-// scanning the log instead.
-func (s *segment) inheritIndexes(dir vfs.Dir, counts indexState) error {
-	offsets, err := entriesIn(dir, &s.offsets, offsetEntrySize, counts.OffsetEntries)
-	if err != nil {
-		return err
-	}
-	times, err := entriesIn(dir, &s.times, timeEntrySize, counts.TimeEntries)
-	if err != nil {
-		return err
-	}
-	if counts.TimeEntries != math.MaxInt64 && times < counts.TimeEntries {
-		times = 0 // the last entry has the largest timestamp; without it the others would hide newer records
-	}
-	s.index.stored = indexState{ValidBytes: s.size, OffsetEntries: offsets, TimeEntries: times}
-	return nil
-}
-
-func entriesIn(dir vfs.Dir, index *fileHandle, size, limit int64) (int64, error) {
-	if limit == 0 {
-		return 0, nil
-	}
-	bytes, err := sizeOf(dir, index.name)
-	switch {
-	case isGone(err):
-		return 0, nil
-	case err != nil:
-		return 0, &StorageError{Op: "measure index", Path: dir.Path(), Err: err}
-	}
-	return min(limit, bytes/size), nil
 }
 
 // garbage lists the files of older epochs that are in no chain: manifests that ours succeeds, tails

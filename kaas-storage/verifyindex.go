@@ -21,6 +21,9 @@ type indexedBatch struct {
 }
 
 func (v *verifier) openIndexes(s *segment) (offsets, times *indexCheck, err error) {
+	if err := s.measureIndexes(); err != nil {
+		return nil, nil, err
+	}
 	stored := s.index.counts()
 	offsets = &indexCheck{file: s.offsets.name.String(), size: offsetEntrySize}
 	times = &indexCheck{file: s.times.name.String(), size: timeEntrySize, newest: true}

@@ -231,6 +231,29 @@ func TestMetadataOfAPartitionWithoutLeader(t *testing.T) {
 	}
 }
 
+// A request for all topics does not say which of them a client is waiting for.
+func TestMetadataReportsNamedTopicsWithoutLeader(t *testing.T) {
+	for _, led := range []bool{true, false} {
+		var reported, want []string
+		b := newBench(t, func(s *setup) {
+			s.leaderless = func(topic *catalog.Topic) { reported = append(reported, topic.Name) }
+			if !led {
+				s.wrap = func(_ *setup, p api.Partitions) api.Partitions { return unavailable{p} }
+				want = []string{"named"}
+			}
+		})
+		b.topic("named", 2)
+		b.topic("other", 1)
+		all := metadataRequest(12)
+		all.Topics = nil
+		ask[*kmsg.MetadataResponse](b, all)
+		ask[*kmsg.MetadataResponse](b, metadataRequest(12, "named"))
+		if !slices.Equal(reported, want) {
+			t.Errorf("led: %t: reported %v, want %v", led, reported, want)
+		}
+	}
+}
+
 // TestRecreatedTopicKeepsItsEpochsGrowing: clients ignore the new topic's metadata if its leader
 // epoch is not above the one they saw.
 func TestRecreatedTopicKeepsItsEpochsGrowing(t *testing.T) {

@@ -106,6 +106,8 @@ type setup struct {
 	dataDir string // the path of the default one
 	moves   api.Moves
 	targets api.Targets // nil: those of the bench
+
+	leaderless func(*catalog.Topic)
 }
 
 func newBench(t testing.TB, choose ...func(*setup)) *bench {
@@ -186,7 +188,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
-		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets,
+		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 	})
 	b.rows = map[int16]protocol.API{}
 	for _, row := range handlers.Table() {
