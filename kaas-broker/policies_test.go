@@ -51,7 +51,6 @@ type node struct {
 	host   *memnet.Host
 	stop   context.CancelFunc
 	killed atomic.Bool
-	term   atomic.Pointer[Term] // the last one
 }
 
 // start starts a broker, whose network is cut from those that are named.
