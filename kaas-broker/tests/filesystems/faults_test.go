@@ -1,6 +1,7 @@
 package filesystems
 
 import (
+	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
@@ -17,7 +18,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const partitions = 6
+// partitions gives each of three brokers several, whose commits then share a journal.
+const partitions = 12
 
 // A fault takes a broker away, and returns the function that brings it back.
 type fault func(t *testing.T, f *fileSystem, b *harness.Broker) (undo func())
@@ -53,6 +55,10 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 				l, survivor := takeOverLive(t, f, defaultOptions())
 				l.expectNoLoss(survivor)
 			})
+			t.Run("live takeover without the journal", func(t *testing.T) {
+				l, survivor := takeOverLive(t, f, withoutJournal(defaultOptions()))
+				l.expectNoLoss(survivor)
+			})
 			if name != "ceph" { // there statx is enough
 				t.Run("control with statx", func(t *testing.T) {
 					l, survivor := takeOverLive(t, f, withCheck("statx"))
@@ -74,6 +80,7 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 				t.Run(test.name, func(t *testing.T) {
 					c := harness.StartClusterOnMounts(t, f.newDirectory(3), defaultOptions())
 					l := startLoad(t, partitions, c.Brokers...)
+					awaitJournaled(t, partitions, c.Brokers...)
 					victim := test.victim(c, t)
 					failOver(t, f, l, victim, test.fault)
 					l.expectNoLoss(awaitRecovery(t, f, c, l, victim))
@@ -117,33 +124,72 @@ func takeOverLive(t *testing.T, f *fileSystem, options harness.Options) (*load, 
 	options.Dir = paths[0]
 	old := harness.Start(t, options)
 	l := startLoad(t, partitions, old)
+	if options.Overrides[keyJournal] != "false" {
+		awaitJournaled(t, partitions, old)
+	}
+	takePartitions(t, paths[1])
+	l.awaitResults(old)
+	old.Kill(t)
+	options.Dir = paths[1]
+	return l, harness.Start(t, options)
+}
 
-	other, err := vfs.OS(paths[1])
+// takePartitions takes over the partitions in a data directory, and gives them up again.
+func takePartitions(t *testing.T, dataDir string) {
+	t.Helper()
+	files, err := vfs.OS(dataDir)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer other.Close()
-	logs, err := fs.Glob(os.DirFS(paths[1]), topic+"/*/[0-9]")
+	defer files.Close()
+	volume := openVolume(t, files, dataDir)
+	engine, err := storage.NewEngine(storage.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer engine.Close()
+	logs, err := fs.Glob(os.DirFS(dataDir), topic+"/*/[0-9]*")
 	if err != nil || len(logs) != partitions {
 		t.Fatalf("directories of the partitions: %v, %v", logs, err)
+	}
+	take := func(name string) error {
+		dir, err := files.OpenDir(name)
+		if err != nil {
+			return err
+		}
+		partition, err := engine.Take(t.Context(), dir, storage.TakeOptions{Label: name, Volume: volume, Config: storage.DefaultConfig()})
+		if err != nil {
+			return err
+		}
+		return partition.Handover(t.Context())
 	}
 	var takeovers sync.WaitGroup
 	for _, name := range logs {
 		takeovers.Go(func() {
-			log, err := storage.OpenLog(t.Context(), other, name)
-			if err == nil {
-				err = log.Close(t.Context())
-			}
-			if err != nil && !errors.Is(err, storage.ErrFenced) { // the broker may take it back
+			if err := take(name); err != nil && !errors.Is(err, storage.ErrFenced) { // the broker may take it back
 				t.Errorf("take %s over: %v", name, err)
 			}
 		})
 	}
 	takeovers.Wait()
-	l.awaitResults(old)
-	old.Kill(t)
-	options.Dir = paths[1]
-	return l, harness.Start(t, options)
+}
+
+// openVolume opens a data directory with the identity that its stamp has.
+func openVolume(t *testing.T, files vfs.FS, dataDir string) *storage.Volume {
+	t.Helper()
+	var stamp struct{ ClusterID, VolumeID string }
+	text, err := os.ReadFile(filepath.Join(dataDir, ".kaas-volume.json"))
+	if err == nil {
+		err = json.Unmarshal(text, &stamp)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	volume, err := storage.OpenVolume(files, storage.VolumeOptions{ClusterID: stamp.ClusterID, ID: stamp.VolumeID, Known: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return volume
 }
 
 // With its trash, JuiceFS moves a removed claim instead, and the old leader's handle stays valid.
@@ -155,6 +201,7 @@ func TestJuiceFSTrashIsSwitchedOn(t *testing.T) {
 		c := harness.StartClusterOnMounts(t, f.newDirectory(3), options)
 		l := startLoad(t, partitions, c.Brokers...)
 		switchTrashOn(t, f)
+		awaitJournaled(t, partitions, c.Brokers...)
 		victim := c.Follower(t)
 		failOver(t, f, l, victim, freeze)
 		victim.Kill(t) // with the weak check it would never give up what it led

@@ -10,10 +10,10 @@ import (
 )
 
 // verdict compares the log with what was acknowledged.
-type verdict struct{ acknowledged, lost, doubled int }
+type verdict struct{ acknowledged, lost, doubled, reordered int }
 
 func (v verdict) String() string {
-	return fmt.Sprintf("%d records acknowledged, %d lost, %d doubled", v.acknowledged, v.lost, v.doubled)
+	return fmt.Sprintf("%d records acknowledged, %d lost, %d doubled, %d reordered", v.acknowledged, v.lost, v.doubled, v.reordered)
 }
 
 // expectNoLoss ends the load, and reads the log through a broker.
@@ -21,7 +21,7 @@ func (l *load) expectNoLoss(b *harness.Broker) {
 	l.t.Helper()
 	v := l.judge(b)
 	l.t.Log(v)
-	if v.lost > 0 || v.doubled > 0 || v.acknowledged == 0 {
+	if v.lost > 0 || v.doubled > 0 || v.reordered > 0 || v.acknowledged == 0 {
 		l.t.Fail()
 	}
 }
@@ -36,7 +36,8 @@ func (l *load) expectLoss(b *harness.Broker) {
 	}
 }
 
-// judge counts a record as lost unless it is at the offset that it was acknowledged with.
+// judge counts a record as lost unless it is at the offset that it was acknowledged with, and as
+// reordered if it is before an earlier record of its producer.
 func (l *load) judge(b *harness.Broker) verdict {
 	l.t.Helper()
 	l.stop()
@@ -48,9 +49,21 @@ func (l *load) judge(b *harness.Broker) verdict {
 		}
 		offsets[string(r.Value)] = r.Offset
 	}
+	type producer struct {
+		broker    *harness.Broker
+		partition int32
+	}
+	last := map[producer]int64{}
 	for _, a := range l.acks {
-		if offset, found := offsets[a.value]; !found || offset != a.offset {
+		offset, found := offsets[a.value]
+		if !found || offset != a.offset {
 			v.lost++
+		}
+		if by := (producer{a.broker, a.partition}); found {
+			if offset < last[by] {
+				v.reordered++
+			}
+			last[by] = offset
 		}
 	}
 	return v

@@ -84,6 +84,9 @@ func (b *Broker) Goroutines(t testing.TB) string {
 func (b *Broker) Metrics(t testing.TB) string {
 	t.Helper()
 	k, is := b.process.(*kaas)
+	if m, emulated := b.process.(*machine); emulated {
+		k, is = m.kaas, true
+	}
 	if !is {
 		t.Fatal("the broker has no health port here")
 	}
