@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -88,7 +89,7 @@ func (r *filerReport) tables() (load, events, calls *table) {
 			units := float64(m.Records)
 			if m.Partitions > 0 {
 				units = float64(m.Partitions)
-				events.add(m.Workload, m.Server, fmt.Sprint(m.Partitions), number(m.Seconds), nonzero(m.WaitingSeconds), number(float64(m.Calls["all"])/units), m.coresText())
+				events.add(m.Workload, m.Server, strconv.Itoa(m.Partitions), number(m.Seconds), nonzero(m.WaitingSeconds), number(float64(m.Calls["all"])/units), m.coresText())
 			} else {
 				load.add(m.Workload, m.Server, number(m.Seconds), number(units/m.Seconds), number(float64(m.RecordBytes)/1e6/m.Seconds), nonzero(m.P50), nonzero(m.P99),
 					m.onFiler((*measurement).callsPerSecond), m.onFiler(callsPerRecord), m.onFiler(amplification), m.trimmedText(), m.coresText(), number(float64(m.PeakBytes)/1e6))

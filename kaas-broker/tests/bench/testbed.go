@@ -144,6 +144,6 @@ func (b *testbed) profile(ctx context.Context, workload string) (finish func() e
 	return func() error {
 		pprof.StopCPUProfile()
 		fetching.Wait()
-		return errors.Join(append(failures, err, file.Close())...)
+		return errors.Join(errors.Join(failures...), err, file.Close())
 	}
 }

@@ -169,8 +169,8 @@ func (t *traffic) startStream(ctx context.Context, rate int) *stream {
 	s := &stream{}
 	began := time.Now()
 	s.sending.Go(func() {
-		for i := time.Duration(0); rate > 0 && !s.stopped.Load(); i++ {
-			due := began.Add(i * time.Second / time.Duration(rate))
+		for i := 0; rate > 0 && !s.stopped.Load(); i++ {
+			due := began.Add(time.Duration(i) * time.Second / time.Duration(rate))
 			time.Sleep(time.Until(due))
 			t.send(ctx, func() { s.note(due) })
 		}
