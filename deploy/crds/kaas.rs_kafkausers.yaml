@@ -31,14 +31,13 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - jsonPath: .metadata.creationTimestamp
-      name: Age
-      type: date
     - description: Why the user is ready or not
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 1
       type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
     - description: Secret with what the user needs to connect
       jsonPath: .status.secret
       name: Secret
@@ -239,6 +238,22 @@ spec:
                             it counts for all.
                           maxLength: 255
                           type: string
+                        operation:
+                          description: Strimzi's older way to write a single operation.
+                          enum:
+                          - Read
+                          - Write
+                          - Create
+                          - Delete
+                          - Alter
+                          - Describe
+                          - ClusterAction
+                          - AlterConfigs
+                          - DescribeConfigs
+                          - IdempotentWrite
+                          - All
+                          maxLength: 16
+                          type: string
                         operations:
                           description: |-
                             What is allowed or denied: Read, Write, Create, Delete, Alter, Describe,
@@ -303,30 +318,43 @@ spec:
                           - deny
                           type: string
                       required:
-                      - operations
                       - resource
                       type: object
                       x-kubernetes-validations:
                       - message: a rule for a topic takes the operations Read, Write,
                           Create, Delete, Alter, Describe, AlterConfigs, DescribeConfigs
                           and All
-                        rule: self.resource.type != 'topic' || self.operations.all(o,
-                          o in ['All', 'Alter', 'AlterConfigs', 'Create', 'Delete',
-                          'Describe', 'DescribeConfigs', 'Read', 'Write'])
+                        rule: 'self.resource.type != ''topic'' || (has(self.operations)
+                          ? self.operations.all(o, o in [''All'', ''Alter'', ''AlterConfigs'',
+                          ''Create'', ''Delete'', ''Describe'', ''DescribeConfigs'',
+                          ''Read'', ''Write'']) : !has(self.operation) || self.operation
+                          in [''All'', ''Alter'', ''AlterConfigs'', ''Create'', ''Delete'',
+                          ''Describe'', ''DescribeConfigs'', ''Read'', ''Write''])'
                       - message: a rule for a group takes the operations Read, Describe,
                           Delete and All
-                        rule: self.resource.type != 'group' || self.operations.all(o,
-                          o in ['All', 'Delete', 'Describe', 'Read'])
+                        rule: 'self.resource.type != ''group'' || (has(self.operations)
+                          ? self.operations.all(o, o in [''All'', ''Delete'', ''Describe'',
+                          ''Read'']) : !has(self.operation) || self.operation in [''All'',
+                          ''Delete'', ''Describe'', ''Read''])'
                       - message: a rule for a transactionalId takes the operations
                           Write, Describe and All
-                        rule: self.resource.type != 'transactionalId' || self.operations.all(o,
-                          o in ['All', 'Describe', 'Write'])
+                        rule: 'self.resource.type != ''transactionalId'' || (has(self.operations)
+                          ? self.operations.all(o, o in [''All'', ''Describe'', ''Write''])
+                          : !has(self.operation) || self.operation in [''All'', ''Describe'',
+                          ''Write''])'
                       - message: a rule for the cluster takes the operations Create,
                           Alter, Describe, AlterConfigs, DescribeConfigs, ClusterAction,
                           IdempotentWrite and All
-                        rule: self.resource.type != 'cluster' || self.operations.all(o,
-                          o in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create',
-                          'Describe', 'DescribeConfigs', 'IdempotentWrite'])
+                        rule: 'self.resource.type != ''cluster'' || (has(self.operations)
+                          ? self.operations.all(o, o in [''All'', ''Alter'', ''AlterConfigs'',
+                          ''ClusterAction'', ''Create'', ''Describe'', ''DescribeConfigs'',
+                          ''IdempotentWrite'']) : !has(self.operation) || self.operation
+                          in [''All'', ''Alter'', ''AlterConfigs'', ''ClusterAction'',
+                          ''Create'', ''Describe'', ''DescribeConfigs'', ''IdempotentWrite''])'
+                      - message: 'name the operations of the rule, for example operations:
+                          [Read, Describe]; operation takes their place and excludes
+                          them'
+                        rule: has(self.operations) != has(self.operation)
                     maxItems: 1024
                     type: array
                     x-kubernetes-list-type: atomic

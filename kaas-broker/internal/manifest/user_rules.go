@@ -65,17 +65,14 @@ func (r *reader) items(path string, node *yaml.Node) iter.Seq2[string, *yaml.Nod
 
 // rule reads an element of spec.authorization.acls, which is a rule for each of its operations.
 func (r *reader) rule(path, principal string, node *yaml.Node) []auth.Rule {
-	fields := r.fields(path, node, []string{"resource", "operations", "type", "host"})
+	fields := r.fields(path, node, []string{"resource", "operations", "operation", "type", "host"})
 	rule := auth.Rule{Principal: principal, Host: r.host(path+".host", fields["host"]), Permission: auth.Allow}
 	if r.choice(path+".type", node, fields["type"], []string{"allow", "deny"}, "allow") == "deny" {
 		rule.Permission = auth.Deny
 	}
 	known := r.resource(path+".resource", node, fields["resource"], &rule)
-	if fields["operations"] == nil {
-		r.reportf(node, path+".operations", "they are missing; write operations: [Read, Describe]")
-	}
 	var rules []auth.Rule
-	for field, item := range r.items(path+".operations", fields["operations"]) {
+	for field, item := range r.operations(path, node, fields) {
 		name, has := r.text(field, item)
 		switch {
 		case !has:
@@ -87,6 +84,19 @@ func (r *reader) rule(path, principal string, node *yaml.Node) []auth.Rule {
 		}
 	}
 	return rules
+}
+
+// operations are those of a rule with the path of each: a list, or Strimzi's older single one.
+func (r *reader) operations(path string, rule *yaml.Node, fields map[string]*yaml.Node) iter.Seq2[string, *yaml.Node] {
+	switch one, list := fields["operation"], fields["operations"]; {
+	case one == nil && list == nil:
+		r.reportf(rule, path+".operations", "they are missing; write operations: [Read, Describe]")
+	case list == nil:
+		return func(yield func(string, *yaml.Node) bool) { yield(path+".operation", one) }
+	case one != nil:
+		r.reportf(one, path+".operation", "operation and operations exclude each other; keep operations")
+	}
+	return r.items(path+".operations", fields["operations"])
 }
 
 // resource reads what a rule is about, and returns the operations that it may have.

@@ -21,7 +21,7 @@ func TestReadUser(t *testing.T) {
     type: simple
     acls:
       - {resource: {type: topic, name: orders-, patternType: prefix}, operations: [Read, DescribeConfigs, Read], host: 10.0.0.0/8}
-      - {resource: {type: cluster}, operations: [Create], type: deny}
+      - {resource: {type: cluster}, operation: Create, type: deny}
       - {resource: {type: transactionalId, name: "*"}, operations: [All]}
   quotas: {producerByteRate: 1024, requestPercentage: 50, controllerMutationRate: 0.5}
 `,
@@ -60,7 +60,8 @@ func TestReadWrongUsers(t *testing.T) {
 		"another authorization":  {userHead + "spec: {authorization: {type: opa}}", `spec.authorization.type: "opa" is not possible; write simple`},
 		"no list":                {userHead + "spec: {authorization: {type: simple, acls: all}}", `spec.authorization.acls: want a list and not "all"`},
 		"no operations":          {rule("resource: {type: topic, name: a}"), "spec.authorization.acls[0].operations: they are missing"},
-		"operation of Strimzi":   {rule(topic + "operation: Read, operations: [Read]"), "acls[0].operation: there is no such field; write operations"},
+		"operation of Strimzi":   {rule(topic + "operation: Read, operations: [Read]"), "acls[0].operation: operation and operations exclude each other"},
+		"one wrong operation":    {rule("resource: {type: group, name: a}, operation: Write"), `acls[0].operation: "Write" is not possible`},
 		"operation on a group":   {rule("resource: {type: group, name: a}, operations: [Read, Write]"), `acls[0].operations[1]: "Write" is not possible for this type of resource; write Read, Describe, Delete, All`},
 		"no resource's name":     {rule("resource: {type: topic}, operations: [Read]"), `acls[0].resource.name: which topic? Write its name; "*" stands for all`},
 		"another type":           {rule("resource: {type: user, name: a}, operations: [Read]"), `acls[0].resource.type: "user" is not possible; write topic or group or`},

@@ -18,8 +18,8 @@ import (
 // +kubebuilder:printcolumn:name="Topic",type=string,JSONPath=`.status.topicName`,description="Name of the topic for Kafka clients"
 // +kubebuilder:printcolumn:name="Partitions",type=integer,JSONPath=`.status.partitionCount`,description="Partitions that exist"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`,description="Whether the topic is as declared"
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the topic is ready or not"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Reason",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the topic is ready or not"
 // +kubebuilder:printcolumn:name="Volume",type=string,priority=1,JSONPath=`.status.volume`,description="Volumes that hold the topic"
 // +kubebuilder:printcolumn:name="Moving",type=integer,priority=1,JSONPath=`.status.partitionsToMove`,description="Partitions that are still to move to another volume"
 // +kubebuilder:printcolumn:name="Outside Spec",type=integer,priority=1,JSONPath=`.status.partitionsOutsideSpec`,description="Partitions on a volume that spec.storage does not allow"

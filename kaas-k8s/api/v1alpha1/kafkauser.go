@@ -16,8 +16,8 @@ import (
 // +kubebuilder:printcolumn:name="Authentication",type=string,JSONPath=`.spec.authentication.type`,description="How the user proves who it is"
 // +kubebuilder:printcolumn:name="Authorization",type=string,JSONPath=`.spec.authorization.type`,description="How the user's rights are decided"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`,description="Whether the user is as declared"
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the user is ready or not"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:printcolumn:name="Reason",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the user is ready or not"
 // +kubebuilder:printcolumn:name="Secret",type=string,priority=1,JSONPath=`.status.secret`,description="Secret with what the user needs to connect"
 // +kubebuilder:validation:XValidation:rule="!has(self.spec.authentication) || self.spec.authentication.type != 'tls' || size(self.metadata.name) <= 64",message="metadata.name of a user with a certificate (type tls) has to be at most 64 characters long, as the certificate's common name"
 type KafkaUser struct {
@@ -216,10 +216,11 @@ type UserAuthorization struct {
 // ACLRule allows or denies operations on a resource. Empty fields stand for the defaults that their
 // comments name, which readers apply; the stored object stays as written.
 //
-// +kubebuilder:validation:XValidation:rule="self.resource.type != 'topic' || self.operations.all(o, o in ['All', 'Alter', 'AlterConfigs', 'Create', 'Delete', 'Describe', 'DescribeConfigs', 'Read', 'Write'])",message="a rule for a topic takes the operations Read, Write, Create, Delete, Alter, Describe, AlterConfigs, DescribeConfigs and All"
-// +kubebuilder:validation:XValidation:rule="self.resource.type != 'group' || self.operations.all(o, o in ['All', 'Delete', 'Describe', 'Read'])",message="a rule for a group takes the operations Read, Describe, Delete and All"
-// +kubebuilder:validation:XValidation:rule="self.resource.type != 'transactionalId' || self.operations.all(o, o in ['All', 'Describe', 'Write'])",message="a rule for a transactionalId takes the operations Write, Describe and All"
-// +kubebuilder:validation:XValidation:rule="self.resource.type != 'cluster' || self.operations.all(o, o in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create', 'Describe', 'DescribeConfigs', 'IdempotentWrite'])",message="a rule for the cluster takes the operations Create, Alter, Describe, AlterConfigs, DescribeConfigs, ClusterAction, IdempotentWrite and All"
+// +kubebuilder:validation:XValidation:rule="self.resource.type != 'topic' || (has(self.operations) ? self.operations.all(o, o in ['All', 'Alter', 'AlterConfigs', 'Create', 'Delete', 'Describe', 'DescribeConfigs', 'Read', 'Write']) : !has(self.operation) || self.operation in ['All', 'Alter', 'AlterConfigs', 'Create', 'Delete', 'Describe', 'DescribeConfigs', 'Read', 'Write'])",message="a rule for a topic takes the operations Read, Write, Create, Delete, Alter, Describe, AlterConfigs, DescribeConfigs and All"
+// +kubebuilder:validation:XValidation:rule="self.resource.type != 'group' || (has(self.operations) ? self.operations.all(o, o in ['All', 'Delete', 'Describe', 'Read']) : !has(self.operation) || self.operation in ['All', 'Delete', 'Describe', 'Read'])",message="a rule for a group takes the operations Read, Describe, Delete and All"
+// +kubebuilder:validation:XValidation:rule="self.resource.type != 'transactionalId' || (has(self.operations) ? self.operations.all(o, o in ['All', 'Describe', 'Write']) : !has(self.operation) || self.operation in ['All', 'Describe', 'Write'])",message="a rule for a transactionalId takes the operations Write, Describe and All"
+// +kubebuilder:validation:XValidation:rule="self.resource.type != 'cluster' || (has(self.operations) ? self.operations.all(o, o in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create', 'Describe', 'DescribeConfigs', 'IdempotentWrite']) : !has(self.operation) || self.operation in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create', 'Describe', 'DescribeConfigs', 'IdempotentWrite'])",message="a rule for the cluster takes the operations Create, Alter, Describe, AlterConfigs, DescribeConfigs, ClusterAction, IdempotentWrite and All"
+// +kubebuilder:validation:XValidation:rule="has(self.operations) != has(self.operation)",message="name the operations of the rule, for example operations: [Read, Describe]; operation takes their place and excludes them"
 type ACLRule struct {
 	// What the rule is about.
 	Resource ACLResource `json:"resource"`
@@ -231,7 +232,11 @@ type ACLRule struct {
 	// +kubebuilder:validation:items:Enum=Read;Write;Create;Delete;Alter;Describe;ClusterAction;AlterConfigs;DescribeConfigs;IdempotentWrite;All
 	// +kubebuilder:validation:items:MaxLength=16
 	// +listType=atomic
-	Operations []string `json:"operations"`
+	Operations []string `json:"operations,omitempty"`
+	// Strimzi's older way to write a single operation.
+	// +kubebuilder:validation:Enum=Read;Write;Create;Delete;Alter;Describe;ClusterAction;AlterConfigs;DescribeConfigs;IdempotentWrite;All
+	// +kubebuilder:validation:MaxLength=16
+	Operation string `json:"operation,omitempty"`
 	// allow or deny. Without it, allow.
 	// +kubebuilder:validation:Enum=allow;deny
 	Type string `json:"type,omitempty"`
@@ -239,6 +244,14 @@ type ACLRule struct {
 	// it counts for all.
 	// +kubebuilder:validation:MaxLength=255
 	Host string `json:"host,omitempty"`
+}
+
+// AllOperations returns the operations of the rule, in whichever spelling the author chose.
+func (r ACLRule) AllOperations() []string {
+	if len(r.Operations) == 0 && r.Operation != "" {
+		return []string{r.Operation}
+	}
+	return r.Operations
 }
 
 // ACLResource is what a rule is about.

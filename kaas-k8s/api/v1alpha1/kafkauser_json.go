@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
+	"slices"
 )
 
 // Two kinds of program read a manifest in Strimzi's spelling. One looks only at kaas's own fields,
@@ -12,6 +13,7 @@ import (
 
 var (
 	errPasswordSpelling = errors.New("read password reference: name and key exclude valueFrom")
+	errACLSpelling      = errors.New("read ACL: operation and operations exclude each other")
 	errQuotaSpelling    = errors.New("read quotas: a byte rate is set under both of its names")
 )
 
@@ -40,6 +42,33 @@ func (p UserPassword) MarshalJSON() ([]byte, error) {
 		p.Name, p.Key = "", ""
 	}
 	return json.Marshal(plain(p))
+}
+
+// UnmarshalJSON reads either spelling; both at once are an error. It copies Operation into
+// Operations. New code calls AllOperations and does not rely on that copy.
+func (r *ACLRule) UnmarshalJSON(data []byte) error {
+	type plain ACLRule
+	var read plain
+	if err := json.Unmarshal(data, &read); err != nil {
+		return err
+	}
+	if read.Operation != "" && len(read.Operations) > 0 {
+		return errACLSpelling
+	}
+	read.Operations = ACLRule(read).AllOperations()
+	*r = ACLRule(read)
+	return nil
+}
+
+// MarshalJSON writes Operation while it says the same as AllOperations, and Operations otherwise.
+func (r ACLRule) MarshalJSON() ([]byte, error) {
+	type plain ACLRule
+	if slices.Equal(r.AllOperations(), []string{r.Operation}) {
+		r.Operations = nil
+	} else {
+		r.Operation = ""
+	}
+	return json.Marshal(plain(r))
 }
 
 // CopiedRates are the pointers that UserQuotas.UnmarshalJSON stored in kaas's own fields. They tell

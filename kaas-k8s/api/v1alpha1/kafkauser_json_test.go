@@ -100,3 +100,21 @@ func TestStrimziQuotasAreWrittenBack(t *testing.T) {
 		})
 	}
 }
+
+func TestSingleOperation(t *testing.T) {
+	const manifest = `{"resource":{"type":"cluster"},"operation":"Alter"}`
+	var rule v1alpha1.ACLRule
+	if err := json.Unmarshal([]byte(manifest), &rule); err != nil || len(rule.Operations) != 1 || rule.Operations[0] != "Alter" {
+		t.Fatalf("read %+v: %v", rule, err)
+	}
+	if written, err := json.Marshal(rule); string(written) != manifest {
+		t.Errorf("written back as %s: %v", written, err)
+	}
+	rule.Operations = append(rule.Operations, "Create")
+	if written, err := json.Marshal(rule); string(written) != `{"resource":{"type":"cluster"},"operations":["Alter","Create"]}` {
+		t.Errorf("written with a second operation as %s: %v", written, err)
+	}
+	if json.Unmarshal([]byte(`{"operation":"Read","operations":["Write"]}`), &rule) == nil {
+		t.Error("both spellings at once were read")
+	}
+}

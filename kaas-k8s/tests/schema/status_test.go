@@ -37,11 +37,11 @@ func columns(t *testing.T, server *apiserver.Server) {
 		arguments   []string
 		titles, row string
 	}{
-		{nil, "NAME TOPIC PARTITIONS READY AGE", "with-status Orders 6 True"},
+		{nil, "NAME TOPIC PARTITIONS READY REASON AGE", "with-status Orders 6 True Created"},
 		{
 			[]string{"-o", "wide"},
-			"NAME TOPIC PARTITIONS READY AGE REASON VOLUME MOVING OUTSIDE SPEC TOPIC ID",
-			"Created bulk,premium 2 1 4f0a1f6e-9d55-4c39-9f6d-0f6d3a8a1c11",
+			"NAME TOPIC PARTITIONS READY REASON AGE VOLUME MOVING OUTSIDE SPEC TOPIC ID",
+			"bulk,premium 2 1 4f0a1f6e-9d55-4c39-9f6d-0f6d3a8a1c11",
 		},
 	} {
 		output := server.MustKubectl(t, "", append([]string{"get", "kkt", "with-status"}, c.arguments...)...)

@@ -31,14 +31,13 @@ spec:
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - jsonPath: .metadata.creationTimestamp
-      name: Age
-      type: date
     - description: Why the topic is ready or not
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
-      priority: 1
       type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
     - description: Volumes that hold the topic
       jsonPath: .status.volume
       name: Volume

@@ -94,3 +94,8 @@ spec:
       metadata:
         labels: {team: billing}
         annotations: {example.com/copy-to: billing}
+---
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: one-operation}
+spec: {authorization: {type: simple, acls: [{resource: {type: topic, name: a}, operation: Read}]}}

@@ -147,3 +147,21 @@ apiVersion: kaas.rs/v1alpha1
 kind: KafkaUser
 metadata: {name: wrong}
 spec: {authentication: {type: scram-sha-512, validityDays: 90}}
+---
+# refused: a rule for a group takes the operations
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: wrong}
+spec: {authorization: {type: simple, acls: [{resource: {type: group, name: a}, operation: Write}]}}
+---
+# refused: operation takes their place and excludes them
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: wrong}
+spec: {authorization: {type: simple, acls: [{resource: {type: topic, name: a}, operation: Read, operations: [Write]}]}}
+---
+# refused: name the operations of the rule
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: wrong}
+spec: {authorization: {type: simple, acls: [{resource: {type: topic, name: a}}]}}
