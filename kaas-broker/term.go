@@ -105,6 +105,12 @@ func (t *Term) Undeclare(ctx context.Context, id uuid.UUID) error {
 	return outside(t.store.Undeclare(ctx, id))
 }
 
+// SetGuard says what clients may not do to a topic: they get POLICY_VIOLATION. Declare and Keep are
+// not affected. The error is ErrNoTopic when the topic is not in service.
+func (t *Term) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
+	return outside(t.store.SetGuard(ctx, id, guard))
+}
+
 // Keep takes a topic out of service, as if it were deleted. Its data goes after keepFor, of which
 // only the time counts in which the cluster has a controller; 0 deletes it at once. The name is
 // free.
@@ -128,7 +134,7 @@ func (t *Term) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, er
 	return row, outside(err)
 }
 
-// Delete deletes a topic with its data, at once.
+// Delete deletes a topic with its data, at once. The error is ErrRefused if its guard forbids that.
 func (t *Term) Delete(ctx context.Context, id uuid.UUID) error {
 	return outside(t.store.DeleteTopics(ctx, []uuid.UUID{id})[0])
 }
@@ -137,7 +143,7 @@ func (t *Term) Delete(ctx context.Context, id uuid.UUID) error {
 func refusals() []error {
 	return []error{
 		metastore.ErrInvalidPartitions, metastore.ErrInvalidConfig, metastore.ErrCollision, metastore.ErrTopicExists, metastore.ErrNoRoom,
-		catalog.ErrInvalidName, catalog.ErrReservedName,
+		metastore.ErrGuarded, catalog.ErrInvalidName, catalog.ErrReservedName,
 	}
 }
 

@@ -24,6 +24,8 @@ func (b *Broker) metadata(ledger *assignment.Ledger) metastore.Options {
 		Resolve:     b.resolve,
 		RoomFor:     b.roomFor,
 		Logger:      b.log,
+
+		EnforceGuards: b.options.Elected != nil,
 	}
 }
 

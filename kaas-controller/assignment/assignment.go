@@ -103,6 +103,21 @@ type Topic struct {
 	Declared *Declaration `json:"declared,omitempty"`
 	// KeepFor is how much longer a controller keeps the data of a topic that is out of service.
 	KeepFor time.Duration `json:"keepFor,omitzero"` // in nanoseconds
+	// Guard is what the topic's declarer asks of the controller. It is not sent to brokers. A
+	// controller of a release that does not know it drops it, and the declarer sets it again.
+	Guard Guard `json:"guard,omitzero"`
+}
+
+// Guard limits what happens to a declared topic. The zero value limits nothing.
+type Guard struct {
+	// Owner names the declaring object in errors, such as "KafkaTopic kafka/orders".
+	Owner string `json:"owner,omitempty"`
+	// Locked: clients cannot add partitions, change the configuration or delete the topic.
+	Locked bool `json:"locked,omitempty"`
+	// Protected: neither clients nor the deletion of the object delete the topic.
+	Protected bool `json:"protected,omitempty"`
+	// Detached: the object has no effect on the topic, and need not exist.
+	Detached bool `json:"detached,omitempty"`
 }
 
 // Declaration is what somebody outside of the cluster wants a topic to be, such as a resource of

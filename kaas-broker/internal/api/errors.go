@@ -70,6 +70,7 @@ var codes = [...]struct {
 	{metastore.ErrUnknownPartition, kerr.UnknownTopicOrPartition},
 	{metastore.ErrInvalidPartitions, kerr.InvalidPartitions},
 	{metastore.ErrNoRoom, kerr.PolicyViolation},
+	{metastore.ErrGuarded, kerr.PolicyViolation},
 	{metastore.ErrInvalidConfig, kerr.InvalidConfig},
 	{metastore.ErrCordoned, kerr.InvalidRequest},
 	{volumes.ErrUnknown, kerr.LogDirNotFound},

@@ -20,11 +20,13 @@ type Growth struct {
 	// binding is the configuration that says which volumes are for the new partitions; nil: the
 	// topic's.
 	binding map[string]string
+	// declared says that the topic's declarer asks for it, whom no guard stops.
+	declared bool
 }
 
 // CreatePartitions makes the topics of one request grow. The new partitions of those without an
 // error are durable and in the catalog when it returns. With validateOnly the outcomes are what the
-// topics would be. Errors are ErrUnknownTopic, ErrInvalidPartitions, ErrNoRoom,
+// topics would be. Errors are ErrUnknownTopic, ErrInvalidPartitions, ErrNoRoom, ErrGuarded,
 // ErrInvalidVolumeBinding, volumes.ErrAway, one of the ledger's, or what storage said.
 //
 // Atomic? The number in the assignment is, and it comes last. Repeatable? Directories above that
@@ -37,6 +39,11 @@ func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validate
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		checks := s.checksOf(draft)
 		for i, g := range growths {
+			if row, found := draft.Named(g.Topic); found && !g.declared {
+				if all[i].Err = s.mayAlter(row); all[i].Err != nil {
+					continue
+				}
+			}
 			rows[i], volumes[i], all[i].Err = checks.growth(g)
 		}
 		return nil
@@ -158,7 +165,8 @@ type Alteration struct {
 
 // AlterConfigs changes the configurations of the topics of one request. Those without an error are
 // durable and in the catalog when it returns. With validateOnly the outcomes are what the topics
-// would be. Errors are ErrUnknownTopic, ErrInvalidConfig, that of Change, or one of the ledger's.
+// would be. Errors are ErrUnknownTopic, ErrInvalidConfig, ErrGuarded, that of Change, or one of the
+// ledger's.
 //
 // Atomic? Yes, one write of the assignment for all. Repeatable? Yes. One writer? The ledger. Names
 // again? The row goes by the topic's id.
@@ -205,6 +213,9 @@ func (s *Store) altered(draft *assignment.Draft, a Alteration) (*assignment.Topi
 	}
 	if maps.Equal(next.Config, row.Config) {
 		return row, nil
+	}
+	if err := s.mayAlter(row); err != nil {
+		return nil, err
 	}
 	if _, err := s.options.Resolve(next.Config); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidConfig, err)

@@ -11,7 +11,7 @@ import (
 
 // DeleteTopics deletes the topics of one request, by id: a namesake that was made since is not
 // meant. Those without an error are out of the catalog when it returns, and their names are free;
-// Run removes their directories. Errors are ErrUnknownTopic, or one of the ledger's.
+// Run removes their directories. Errors are ErrUnknownTopic, ErrGuarded, or one of the ledger's.
 //
 // Atomic? Yes, one write of the assignment for all. Repeatable? Yes: "deleting" is final, and
 // whoever is controller carries it out. One writer? The ledger. Names again? An id that was deleted
@@ -20,7 +20,7 @@ func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	errs := make([]error, len(ids))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, id := range ids {
-			errs[i] = deleteRow(draft, id, requestOf(ctx))
+			errs[i] = s.deleteRow(draft, id, requestOf(ctx))
 		}
 		return nil
 	})
@@ -32,13 +32,16 @@ func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	return errs
 }
 
-func deleteRow(draft *assignment.Draft, id uuid.UUID, request string) error {
+func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string) error {
 	row, found := draft.Topic(id)
 	if found && row.State == assignment.Deleting && request != "" && row.Request == request {
 		return nil // by an earlier attempt, which may still be under way
 	}
 	if !found || row.State != assignment.Live && row.State != assignment.Kept {
 		return ErrUnknownTopic
+	}
+	if err := s.mayDelete(row); err != nil {
+		return err
 	}
 	next := row.Clone()
 	next.State, next.Request, next.Maker, next.KeepFor = assignment.Deleting, request, row.Request, 0

@@ -21,6 +21,8 @@ var (
 	ErrInvalidPartitions = errors.New("invalid number of partitions")
 	// ErrNoRoom: the brokers cannot lead so many partitions (POLICY_VIOLATION).
 	ErrNoRoom = errors.New("too many partitions for this cluster")
+	// ErrGuarded: the topic's guard forbids clients this change (POLICY_VIOLATION).
+	ErrGuarded = errors.New("not allowed")
 	// ErrInvalidConfig: a configuration's name or value is not valid (INVALID_CONFIG).
 	ErrInvalidConfig = errors.New("invalid configuration")
 	// ErrInvalidVolumeBinding is an ErrInvalidConfig: a topic names a volume that is not there, or

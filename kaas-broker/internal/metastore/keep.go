@@ -39,6 +39,7 @@ func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) e
 		}
 		next := row.Clone()
 		next.State, next.KeepFor, next.Declared = assignment.Kept, keepFor, nil
+		next.Guard = assignment.Guard{}
 		if keepFor <= 0 {
 			next.State = assignment.Deleting
 		}

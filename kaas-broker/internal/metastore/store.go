@@ -53,6 +53,8 @@ type Options struct {
 	// can be used, again and again until it succeeds, also by later controllers: whoever keeps
 	// something about topics forgets the one with this id. nil if nobody does.
 	Forget func(ctx context.Context, topic string, id uuid.UUID) error
+	// EnforceGuards makes the guards of topics count. Without a declarer nobody could lift them.
+	EnforceGuards bool
 	// MaxPartitions of one topic; 0 means DefaultMaxPartitions.
 	MaxPartitions int32
 	// RoomFor says why the brokers cannot lead so many partitions, over all topics, if they cannot.

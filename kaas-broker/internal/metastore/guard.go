@@ -1,0 +1,55 @@
+package metastore
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// SetGuard says what clients may not do to a live topic. Errors are ErrUnknownTopic, or one of the
+// ledger's.
+//
+// Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger. Names again?
+// The row goes by the topic's id.
+func (s *Store) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
+	var refused error
+	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+		refused = nil
+		switch row, found := draft.Topic(id); {
+		case !found || row.State != assignment.Live:
+			refused = ErrUnknownTopic
+		case row.Guard != guard:
+			next := row.Clone()
+			next.Guard = guard
+			draft.Put(next)
+		}
+		return nil
+	})
+	if err != nil {
+		return err // the change may still be writing into refused
+	}
+	return refused
+}
+
+// mayAlter returns ErrGuarded if clients may not change a topic's partitions or configuration.
+func (s *Store) mayAlter(row *assignment.Topic) error {
+	if s.options.EnforceGuards && row.Guard.Locked {
+		return fmt.Errorf("%w: topic %s is declared by the %s; change that resource instead", ErrGuarded, row.Name, row.Guard.Owner)
+	}
+	return nil
+}
+
+// mayDelete returns ErrGuarded if clients may not delete a topic.
+func (s *Store) mayDelete(row *assignment.Topic) error {
+	switch {
+	case !s.options.EnforceGuards:
+	case row.Guard.Protected:
+		return fmt.Errorf("%w: the %s protects topic %s from deletion; turn its deletion protection off first", ErrGuarded, row.Guard.Owner, row.Name)
+	case row.Guard.Locked:
+		return fmt.Errorf("%w: topic %s is declared by the %s; delete that resource instead", ErrGuarded, row.Name, row.Guard.Owner)
+	}
+	return nil
+}
