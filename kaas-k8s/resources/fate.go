@@ -57,7 +57,7 @@ func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struc
 		all := unchecked()
 		meant, known := s.Outlive(ctx)
 		if !known {
-			return // what was not carried out is forgotten, and the resource written again
+			return // the next controller finds the resources missing from its list
 		}
 		if !meant {
 			s.options.Logger.Warn().Msgf("%s resources were deleted together with their kind or namespace: %s", s.options.Kind, stays)

@@ -23,6 +23,12 @@ type Store interface {
 	Distrust()
 }
 
+// KindWatcher is a Store that wants to know when the API server answers that there is no such kind.
+// What the next list lacks may then have been deleted with the CRD.
+type KindWatcher interface {
+	KindGone()
+}
+
 // lister lists and watches the resources of the namespace.
 type lister struct{ cache.ListWatch }
 
@@ -51,6 +57,9 @@ func (s *Source) Follow(ctx context.Context, store Store) {
 			list := s.options.NewList()
 			err := s.options.Client.List(ctx, list, s.selection(options))
 			s.noteRead(ctx, err)
+			if watcher, is := store.(KindWatcher); is && isGone(err) {
+				watcher.KindGone()
+			}
 			if err == nil && IsNewer(last, list.GetResourceVersion()) {
 				s.options.Logger.Warn().
 					Msgf("the Kubernetes API has an earlier state than before, as after a restored backup: %s resources are read anew", s.options.Kind)

@@ -42,7 +42,10 @@ type Options struct {
 	Cluster string
 	// Operator says that an operator creates passwords and certificates for the users.
 	Operator bool
-	Logger   zerolog.Logger
+	// Restricted keeps resources from allowing operations on the cluster, and from being a principal
+	// that may do them, such as a super user.
+	Restricted bool
+	Logger     zerolog.Logger
 }
 
 // Controller follows KafkaUser resources while this process is the cluster's controller.
@@ -66,9 +69,9 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 			Unharmed: "Rights and quotas stay as they are", Logger: c.options.Logger,
 		}),
 	}
+	r.view.declared = r.declaredUIDs
 	var work sync.WaitGroup
 	work.Go(func() { r.source.Follow(ctx, r.view) })
-	work.Go(func() { r.findLost(ctx) })
 	work.Go(func() { r.checkDeletions(ctx) })
 	for range workers {
 		work.Go(func() { r.work(ctx) })

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
 // reads is a spec that allows to read topics.
@@ -98,40 +97,6 @@ func TestStarInALiteralName(t *testing.T) {
 			t.Errorf("with a prefix: %s", got)
 		}
 	})
-}
-
-// Only a deletion that the controller saw takes rights away.
-func TestLostResourceTakesNothing(t *testing.T) {
-	for name, happens := range map[string]func(c *cluster){
-		"missing from a list": func(c *cluster) { c.api.Lose("ada", nil) },
-		"deleted between two terms": func(c *cluster) {
-			resume := c.pause()
-			c.delete("ada")
-			resume()
-		},
-		"deleted with its kind": func(c *cluster) {
-			c.api.DeleteKind(time.Second)
-			c.settle()
-			c.expect("without the kind", "orders")
-			c.api.Refuse(nil)
-		},
-	} {
-		t.Run(name, func(t *testing.T) {
-			inCluster(t, func(c *cluster) {
-				c.apply("ada", reads("orders"))
-				happens(c)
-				c.settle()
-				c.expect("lost", "orders")
-				o := c.api.Find("ada")
-				if o == nil || !resources.IsWritten(o) || !strings.HasPrefix(c.condition("ada", "Ready"), "True") || !c.api.Told("WrittenBack", "delete this KafkaUser") {
-					t.Fatalf("the resource is %+v", o)
-				}
-				c.delete("ada")
-				c.settle()
-				c.expect("deleted again", "")
-			})
-		})
-	}
 }
 
 func TestOutage(t *testing.T) {

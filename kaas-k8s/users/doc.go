@@ -10,9 +10,9 @@
 // verifier into a shared Secret. The Controller takes exactly that revision and confirms it in the
 // status. A verifier that is missing from the Secret never takes a password away.
 //
-// A deleted resource takes away what it gave, if this process saw the deletion, and KafkaUser and the
-// namespace outlived it. Everything else that makes a resource vanish is taken for a loss: rights
-// stay, and the resource is written again, so that somebody can delete it.
+// A user is revoked when its resource is deleted or missing from a complete list, while KafkaUser and
+// the namespace live. Resources that this process saw vanish with their kind or their namespace are
+// lost: rights stay, and the resource is written again, so that somebody can delete it.
 //
 // Concurrency: each resource has one worker at a time. The view has a lock of its own, which is
 // never held during a call to the API server or the cluster.

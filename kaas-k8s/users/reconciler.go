@@ -1,12 +1,10 @@
 package users
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -39,16 +37,15 @@ type reconciler struct {
 	credentials *credentials
 }
 
-// findLost looks for resources that were carried out, and are gone since a time when nobody looked.
-func (r *reconciler) findLost(ctx context.Context) {
-	select {
-	case <-r.view.complete:
-	case <-ctx.Done():
-		return
-	}
+// declaredUIDs returns the UIDs of the resources that the cluster follows, by name.
+func (r *reconciler) declaredUIDs() map[string]string {
+	uids := map[string]string{}
 	for _, name := range r.term.DeclaredUsers() {
-		r.queue.Add(name)
+		if d, known := r.term.DeclaredUser(name); known {
+			uids[name] = d.UID
+		}
 	}
+	return uids
 }
 
 // checkDeletions finds out which deletions are meant.
@@ -81,60 +78,38 @@ func (r *reconciler) work(ctx context.Context) {
 // reconcile does what there is to do for one resource. Whatever it changes in the view puts the
 // resource into the queue again.
 func (r *reconciler) reconcile(ctx context.Context, name string) error {
-	o, gone, deleted := r.view.find(name)
-	if o != nil {
-		if !o.DeletionTimestamp.IsZero() {
-			return nil // its deletion will be reported
-		}
+	switch o, gone, _ := r.view.find(name); {
+	case o != nil && v1alpha1.IsPaused(o):
+		return r.pause(ctx, o)
+	case o != nil:
 		return r.declare(ctx, o)
+	case gone.verdict == revoked:
+		return r.undeclare(ctx, name)
+	case gone.verdict == lost:
+		return r.writeBack(ctx, name)
 	}
+	return nil
+}
+
+// undeclare takes away what a resource gave, if anything.
+func (r *reconciler) undeclare(ctx context.Context, name string) error {
 	former, known := r.term.DeclaredUser(name)
-	switch {
-	case !known, deleted && !gone.meant:
+	if !known {
 		return nil
-	case deleted:
-		return r.undeclare(ctx, former)
 	}
-	return r.writeBack(ctx, former)
-}
-
-// declare carries a resource out, and says on it what became of it.
-func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
-	spec, err := json.Marshal(o.Spec)
-	if err != nil {
-		return fmt.Errorf("read spec: %w", err)
-	}
-	// Rights and quotas do not wait for the password.
-	password, passwordErr := r.newPassword(ctx, o)
-	principal, err := r.term.DeclareUser(ctx, broker.DeclaredUser{
-		Name: o.Name, UID: string(o.UID), Spec: spec, Password: password, RevokePassword: isRevoked(o),
-	})
-	if err == nil && r.lacksPassword(o) {
-		err = cmp.Or(passwordErr, errNoCredential)
-	}
-	switch {
-	case errors.Is(err, broker.ErrRefused):
-		r.queue.AddAfter(o.Name, refusedPause)
-		return r.show(ctx, o, refused(strings.TrimPrefix(err.Error(), broker.ErrRefused.Error()+": ")))
-	case err == nil:
-		return r.showApplied(ctx, o, principal)
-	case ctx.Err() == nil && r.queue.NumRequeues(o.Name) >= loggedAttempt:
-		return errors.Join(err, r.show(ctx, o, delayed(err)))
-	}
-	return err
-}
-
-// undeclare takes away what a deleted resource gave.
-func (r *reconciler) undeclare(ctx context.Context, former broker.DeclaredUser) error {
-	if err := r.term.UndeclareUser(ctx, former.Name); err != nil {
+	if err := r.term.UndeclareUser(ctx, name); err != nil {
 		return err
 	}
 	r.source.Tell(ctx, r.named(former), corev1.EventTypeNormal, reasonTakenAway, "the password, rights and quotas that this KafkaUser gave are taken away")
 	return nil
 }
 
-// writeBack makes a resource again that is gone though nobody was seen deleting it.
-func (r *reconciler) writeBack(ctx context.Context, former broker.DeclaredUser) error {
+// writeBack makes a resource again that was deleted with its kind.
+func (r *reconciler) writeBack(ctx context.Context, name string) error {
+	former, known := r.term.DeclaredUser(name)
+	if !known {
+		return nil
+	}
 	o := r.named(former)
 	o.UID = ""
 	if err := json.Unmarshal(former.Spec, &o.Spec); err != nil {
@@ -144,7 +119,7 @@ func (r *reconciler) writeBack(ctx context.Context, former broker.DeclaredUser) 
 	if err := r.source.Create(ctx, o); err != nil {
 		return fmt.Errorf("write the KafkaUser again: %w", err)
 	}
-	r.source.Tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, "the KafkaUser was gone, but nobody was seen deleting it: "+
+	r.source.Tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, "the KafkaUser was deleted together with its CRD: "+
 		"its rights and quotas stay, and it is there again. To take them away, delete this KafkaUser")
 	return r.view.Update(o)
 }

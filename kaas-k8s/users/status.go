@@ -24,8 +24,9 @@ const operatorPatience = 30 * time.Second
 // Reasons of conditions and events, in a word for programs.
 const (
 	reasonApplied     = "Applied"
-	reasonRefused     = "Refused" // by the cluster, until the resource is changed
-	reasonTrouble     = "Trouble" // in the cluster; nobody knows how long
+	reasonRefused     = "Refused"   // by the cluster, until the resource is changed
+	reasonTrouble     = "Trouble"   // in the cluster; nobody knows how long
+	reasonForbidden   = "Forbidden" // by Options.Restricted
 	reasonNoOperator  = "WaitingForOperator"
 	reasonNoEffect    = "NoEffect"
 	reasonTakenAway   = "TakenAway"
@@ -38,10 +39,24 @@ type outcome struct {
 	reason    string
 	message   string
 	principal string // empty: as before
+	// nameless clears status.username, without which the operator issues a restricted user no
+	// certificate.
+	nameless bool
 }
 
 func refused(message string) outcome {
 	return outcome{ready: metav1.ConditionFalse, reason: reasonRefused, message: message}
+}
+
+func forbidden(message string) outcome {
+	return outcome{ready: metav1.ConditionFalse, reason: reasonForbidden, message: message}
+}
+
+func paused() outcome {
+	return outcome{
+		ready: metav1.ConditionUnknown, reason: v1alpha1.ConditionPaused,
+		message: "changes are not applied until the annotation pause-reconciliation is removed; deleting the KafkaUser still revokes it",
+	}
 }
 
 func delayed(err error) outcome {
@@ -76,8 +91,16 @@ func (r *reconciler) showApplied(ctx context.Context, o *v1alpha1.KafkaUser, pri
 func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became outcome) error {
 	changed := o.DeepCopy()
 	status := &changed.Status
-	status.ObservedGeneration, status.AppliedPasswordRevision = o.Generation, r.term.PasswordRevision(o.Name)
-	if became.principal != "" {
+	status.AppliedPasswordRevision = r.term.PasswordRevision(o.Name)
+	if became.reason == v1alpha1.ConditionPaused { // nothing has looked at this generation
+		meta.SetStatusCondition(&status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionPaused, Status: metav1.ConditionTrue, Reason: became.reason, ObservedGeneration: o.Generation,
+		})
+	} else {
+		status.ObservedGeneration = o.Generation
+		meta.RemoveStatusCondition(&status.Conditions, v1alpha1.ConditionPaused)
+	}
+	if became.principal != "" || became.nameless {
 		status.Username = strings.TrimPrefix(became.principal, "User:")
 	}
 	meta.SetStatusCondition(&status.Conditions, metav1.Condition{
@@ -97,7 +120,7 @@ func (r *reconciler) show(ctx context.Context, o *v1alpha1.KafkaUser, became out
 	if err := r.source.Call(ctx, func(ctx context.Context) error { return r.options.Client.Status().Patch(ctx, changed, patch) }); err != nil {
 		return fmt.Errorf("write status: %w", err)
 	}
-	if became.reason == reasonRefused { // the operator writes the events for its own reasons
+	if became.reason == reasonRefused || became.reason == reasonForbidden { // the operator writes the events for its own reasons
 		r.source.Tell(ctx, o, corev1.EventTypeWarning, became.reason, became.message)
 	}
 	before := meta.FindStatusCondition(o.Status.Conditions, conditionWarning)
@@ -120,6 +143,9 @@ func (r *reconciler) warning(o *v1alpha1.KafkaUser) string {
 	if o.Spec.Authorization != nil && !r.term.HasRules() {
 		texts = append(texts, "spec.authorization has no effect: the brokers go by no rules, so that everybody may do everything. "+
 			"Set authorization.type=simple in the chart.")
+	}
+	if v1alpha1.IsUnmanaged(o) {
+		texts = append(texts, "The annotation managed has no effect on a KafkaUser: use "+v1alpha1.AnnotationPause+".")
 	}
 	if text := aclWarning(o); text != "" {
 		texts = append(texts, text)

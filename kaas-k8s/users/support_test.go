@@ -14,7 +14,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -25,6 +27,8 @@ import (
 )
 
 const namespace = "kafka"
+
+var errNoKind = apierrors.NewNotFound(schema.GroupResource{}, "")
 
 // cluster is a real broker beside an API server, in a bubble of testing/synctest.
 type cluster struct {
@@ -57,11 +61,12 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		pauses, resumes := make(chan struct{}), make(chan struct{})
 		c.pause = func() func() {
 			pauses <- struct{}{}
+			synctest.Wait() // the Controller has ended
 			return func() { resumes <- struct{}{} }
 		}
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
-			Elected: func(ctx context.Context, term *broker.Term) { followInTurns(ctx, users.New(o), term, pauses, resumes) },
+			Elected: func(ctx context.Context, term *broker.Term) { followInTurns(ctx, &o, term, pauses, resumes) },
 		})
 		c.must(err)
 		ctx, cancel := context.WithCancel(context.Background())
@@ -85,13 +90,13 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 	})
 }
 
-func followInTurns(ctx context.Context, controller *users.Controller, term *broker.Term, pauses, resumes <-chan struct{}) {
+func followInTurns(ctx context.Context, o *users.Options, term *broker.Term, pauses, resumes <-chan struct{}) {
 	for ctx.Err() == nil {
 		turn, end := context.WithCancel(ctx)
 		ended := make(chan struct{})
 		go func() {
 			defer close(ended)
-			controller.Run(turn, term)
+			users.New(*o).Run(turn, term)
 		}()
 		select {
 		case <-pauses:
@@ -156,9 +161,14 @@ func (c *cluster) rights(principal string) string {
 // allow lets a principal read a topic, as Kafka's tools do.
 func (c *cluster) allow(principal, topic string) {
 	c.t.Helper()
+	c.grant(principal, kmsg.ACLResourceTypeTopic, topic, kmsg.ACLOperationRead)
+}
+
+func (c *cluster) grant(principal string, kind kmsg.ACLResourceType, name string, operation kmsg.ACLOperation) {
+	c.t.Helper()
 	row := kmsg.NewCreateACLsRequestCreation()
-	row.ResourceType, row.ResourceName, row.ResourcePatternType = kmsg.ACLResourceTypeTopic, topic, kmsg.ACLResourcePatternTypeLiteral
-	row.Principal, row.Host, row.Operation, row.PermissionType = principal, "*", kmsg.ACLOperationRead, kmsg.ACLPermissionTypeAllow
+	row.ResourceType, row.ResourceName, row.ResourcePatternType = kind, name, kmsg.ACLResourcePatternTypeLiteral
+	row.Principal, row.Host, row.Operation, row.PermissionType = principal, "*", operation, kmsg.ACLPermissionTypeAllow
 	request := kmsg.NewPtrCreateACLsRequest()
 	request.Creations = append(request.Creations, row)
 	response, err := request.RequestWith(c.t.Context(), c.client)

@@ -1,6 +1,7 @@
 package users
 
 import (
+	"maps"
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -12,26 +13,42 @@ import (
 // resource copies it.
 type view struct {
 	changed func(name string) // is called with the lock held
+	// declared returns the UIDs of the resources that the cluster follows, by name.
+	declared func() map[string]string
 
-	mu       sync.Mutex
-	complete chan struct{} // closed after the first list
-	objects  map[string]*v1alpha1.KafkaUser
-	// deletions are those that were reported, of resources that have no successor.
+	mu      sync.Mutex
+	objects map[string]*v1alpha1.KafkaUser
+	// deletions are of resources that were reported as deleted or are missing from a list, and have
+	// no successor.
 	deletions map[string]deletion
 	reported  chan struct{} // of capacity 1: there are new deletions
+	kindGone  bool          // the API server has denied the kind since the last list
 }
 
 type deletion struct {
 	version string
-	// meant: KafkaUser and the namespace have outlived it, so somebody wanted this resource gone.
-	meant bool
+	verdict verdict
 }
 
-var _ resources.Store = (*view)(nil)
+// verdict is what a deletion means for the user's access.
+type verdict int
+
+const (
+	unchecked verdict = iota
+	// revoked: KafkaUser and the namespace have outlived the resource.
+	revoked
+	// lost: the resource went with its kind or its namespace, and is written again.
+	lost
+)
+
+var (
+	_ resources.Store       = (*view)(nil)
+	_ resources.KindWatcher = (*view)(nil)
+)
 
 func newView(changed func(name string)) *view {
 	return &view{
-		changed: changed, complete: make(chan struct{}), reported: make(chan struct{}, 1),
+		changed: changed, declared: func() map[string]string { return nil }, reported: make(chan struct{}, 1),
 		objects: map[string]*v1alpha1.KafkaUser{}, deletions: map[string]deletion{},
 	}
 }
@@ -58,6 +75,10 @@ func (v *view) putLocked(o *v1alpha1.KafkaUser) {
 	if gone, there := v.deletions[o.Name]; there && resources.IsNewer(gone.version, o.ResourceVersion) {
 		return
 	}
+	if !o.DeletionTimestamp.IsZero() { // somebody's finalizer must not keep access alive
+		v.deleteLocked(o.Name, deletion{version: o.ResourceVersion})
+		return
+	}
 	delete(v.deletions, o.Name)
 	v.objects[o.Name] = o
 	v.changed(o.Name)
@@ -74,36 +95,61 @@ func (v *view) Delete(object any) error {
 	if known, there := v.objects[o.Name]; there && resources.IsNewer(known.ResourceVersion, o.ResourceVersion) {
 		return nil // it is about a former resource of this name
 	}
-	delete(v.objects, o.Name)
-	v.deletions[o.Name] = deletion{version: o.ResourceVersion}
+	v.deleteLocked(o.Name, deletion{version: o.ResourceVersion})
+	return nil
+}
+
+func (v *view) deleteLocked(name string, d deletion) {
+	delete(v.objects, name)
+	v.deletions[name] = d
+	if d.verdict != unchecked {
+		v.changed(name)
+		return
+	}
 	select {
 	case v.reported <- struct{}{}:
 	default:
 	}
-	return nil
 }
 
-// Replace takes a list. What this process has written since is newer than the list.
-func (v *view) Replace(list []any, version string) error {
+// KindGone implements resources.KindWatcher.
+func (v *view) KindGone() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	listed := make(map[string]bool, len(list))
+	v.kindGone = true
+}
+
+// Replace takes a complete list. A user that it lacks was deleted while nobody watched, unless this
+// process has written it since.
+func (v *view) Replace(list []any, version string) error {
+	declared := v.declared()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	missing := make(map[string]bool, len(declared))
+	for name := range declared {
+		_, known := v.deletions[name]
+		missing[name] = !known
+	}
+	for name := range v.objects {
+		missing[name] = true
+	}
+	gone := deletion{version: version}
+	if v.kindGone {
+		gone.verdict, v.kindGone = lost, false
+	}
 	for _, object := range list {
 		if o, ok := object.(*v1alpha1.KafkaUser); ok {
-			listed[o.Name] = true
+			if declared[o.Name] == string(o.UID) {
+				gone.verdict = unchecked // no resource survives the deletion of its kind
+			}
+			delete(missing, o.Name)
 			v.putLocked(o)
 		}
 	}
-	for name, o := range v.objects {
-		if !listed[name] && !resources.IsNewer(o.ResourceVersion, version) {
-			delete(v.objects, name)
-			v.changed(name)
+	for name, is := range missing {
+		if o := v.objects[name]; is && (o == nil || !resources.IsNewer(o.ResourceVersion, version)) {
+			v.deleteLocked(name, gone)
 		}
-	}
-	select {
-	case <-v.complete:
-	default:
-		close(v.complete)
 	}
 	return nil
 }
@@ -122,7 +168,8 @@ func (v *view) Distrust() {
 		v.objects[name] = old
 	}
 	for name, d := range v.deletions {
-		v.deletions[name] = deletion{version: oldest, meant: d.meant}
+		d.version = oldest
+		v.deleteLocked(name, d) // a check under way no longer recognizes it
 	}
 }
 
@@ -138,28 +185,22 @@ func (v *view) find(name string) (o *v1alpha1.KafkaUser, gone deletion, deleted 
 func (v *view) unchecked() map[string]deletion {
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	all := make(map[string]deletion)
-	for name, d := range v.deletions {
-		if !d.meant {
-			all[name] = d
-		}
-	}
+	all := maps.Clone(v.deletions)
+	maps.DeleteFunc(all, func(_ string, d deletion) bool { return d.verdict != unchecked })
 	return all
 }
 
-// settle notes whether deletions were meant. Those that were not are forgotten.
+// settle notes whether deletions were meant.
 func (v *view) settle(all map[string]deletion, meant bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	for name, d := range all {
-		if v.deletions[name] != d {
+		if now, there := v.deletions[name]; !there || now != d {
 			continue // there is a newer one, or a new resource
 		}
-		if meant {
-			v.deletions[name] = deletion{version: d.version, meant: true}
-		} else {
-			delete(v.deletions, name)
+		if d.verdict = lost; meant {
+			d.verdict = revoked
 		}
-		v.changed(name)
+		v.deleteLocked(name, d)
 	}
 }

@@ -27,7 +27,7 @@ func TestView(t *testing.T) {
 		{name: "a list that is older than what this process wrote", want: "12", happens: func(v *view) error {
 			return errors.Join(v.Update(version("a", "12")), v.Replace(nil, "11"))
 		}},
-		{name: "a list without it", happens: func(v *view) error { return v.Replace(nil, "11") }},
+		{name: "a list without it", deleted: true, happens: func(v *view) error { return v.Replace(nil, "11") }},
 		{name: "a deletion before the answer to a write", deleted: true, happens: func(v *view) error {
 			return errors.Join(v.Delete(version("a", "12")), v.Update(version("a", "11")))
 		}},

@@ -1,0 +1,100 @@
+package users
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strings"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+)
+
+// declare carries a resource out, and says on it what became of it.
+func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
+	spec := &o.DeepCopy().Spec
+	if why := r.forbiddenPrincipal(o.Name, spec); why != "" {
+		r.queue.AddAfter(o.Name, refusedPause)
+		if err := r.undeclare(ctx, o.Name); err != nil {
+			return err
+		}
+		became := forbidden(why)
+		became.nameless = true
+		return r.show(ctx, o, became)
+	}
+	dropped := r.dropClusterACLs(spec)
+	// Rights and quotas do not wait for the password.
+	password, passwordErr := r.newPassword(ctx, o)
+	principal, err := r.declareSpec(ctx, spec, broker.DeclaredUser{
+		Name: o.Name, UID: string(o.UID), Password: password, RevokePassword: isRevoked(o),
+	})
+	if err == nil && r.lacksPassword(o) {
+		err = cmp.Or(passwordErr, errNoCredential)
+	}
+	switch {
+	case errors.Is(err, broker.ErrRefused):
+		r.queue.AddAfter(o.Name, refusedPause)
+		became := refused(strings.TrimPrefix(err.Error(), broker.ErrRefused.Error()+": "))
+		return errors.Join(r.restrictFormer(ctx, o.Name), r.show(ctx, o, became))
+	case err == nil && dropped != "":
+		became := forbidden(dropped)
+		became.principal = principal
+		return r.show(ctx, o, became)
+	case err == nil:
+		return r.showApplied(ctx, o, principal)
+	case ctx.Err() == nil && r.queue.NumRequeues(o.Name) >= loggedAttempt:
+		return errors.Join(err, r.show(ctx, o, delayed(err)))
+	}
+	return err
+}
+
+// declareSpec declares a user with a spec, which it changes. The cluster stores the spec, and earlier
+// releases know only the list of operations.
+func (r *reconciler) declareSpec(ctx context.Context, spec *v1alpha1.KafkaUserSpec, d broker.DeclaredUser) (principal string, err error) {
+	if spec.Authorization != nil {
+		for i := range spec.Authorization.ACLs {
+			acl := &spec.Authorization.ACLs[i]
+			acl.Operations, acl.Operation = acl.AllOperations(), ""
+		}
+	}
+	if d.Spec, err = json.Marshal(spec); err != nil {
+		return "", fmt.Errorf("read spec: %w", err)
+	}
+	return r.term.DeclareUser(ctx, d)
+}
+
+// pause leaves a user as it was declared last. What a deleted resource of the same name gave is
+// revoked all the same.
+func (r *reconciler) pause(ctx context.Context, o *v1alpha1.KafkaUser) error {
+	apply := r.restrictFormer
+	if former, known := r.term.DeclaredUser(o.Name); known && former.UID != string(o.UID) {
+		apply = r.undeclare
+	}
+	if err := apply(ctx, o.Name); err != nil {
+		return err
+	}
+	return r.show(ctx, o, paused())
+}
+
+// restrictFormer applies Options.Restricted to the declaration that stays in force while a resource
+// is paused or refused. It may be from before the restriction.
+func (r *reconciler) restrictFormer(ctx context.Context, name string) error {
+	former, known := r.term.DeclaredUser(name)
+	if !known || !r.options.Restricted {
+		return nil
+	}
+	var spec v1alpha1.KafkaUserSpec
+	if err := json.Unmarshal(former.Spec, &spec); err != nil {
+		return fmt.Errorf("read the former spec: %w", err)
+	}
+	switch {
+	case r.forbiddenPrincipal(name, &spec) != "":
+		return r.undeclare(ctx, name)
+	case r.dropClusterACLs(&spec) != "":
+		_, err := r.declareSpec(ctx, &spec, former)
+		return err
+	}
+	return nil
+}
