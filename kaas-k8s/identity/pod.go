@@ -18,6 +18,8 @@ const (
 	variableAddresses = "KAAS_ADDRESSES_FILE"
 	variableKeep      = "KAAS_KEEP_DELETED"
 	variableOperator  = "KAAS_OPERATOR"
+	variableGitWins   = "KAAS_GIT_WINS"
+	variableRestrict  = "KAAS_RESTRICT_USERS"
 	variableNode      = "KAAS_CLUSTER_NODE_ID"
 
 	variableArgoCD  = "KAAS_ARGOCD_APPLICATION"
@@ -43,6 +45,10 @@ type Pod struct {
 	KeepDeleted time.Duration
 	ArgoCD      ArgoCD
 	Operator    bool // the release has one
+	// GitWins keeps clients from altering and deleting topics that manifests declare.
+	GitWins bool
+	// RestrictUsers keeps KafkaUsers from gaining access to the cluster resource.
+	RestrictUsers bool
 }
 
 // ArgoCD is what resources of topics that clients make say to Argo CD.
@@ -75,6 +81,12 @@ func Read(environ []string) (*Pod, []string, error) {
 	pod.AddressesFile = lookup(environ, variableAddresses)
 	if pod.Namespace == "" {
 		return nil, nil, fmt.Errorf("%s is not set: give the container the pod's metadata.namespace in it", variableNamespace)
+	}
+	for variable, value := range map[string]*bool{variableGitWins: &pod.GitWins, variableRestrict: &pod.RestrictUsers} {
+		text := cmp.Or(lookup(environ, variable), "false")
+		if *value, err = strconv.ParseBool(text); err != nil {
+			return nil, nil, fmt.Errorf("%s is %q: write true or false", variable, text)
+		}
 	}
 	if text := lookup(environ, variableKeep); text != "" {
 		if pod.KeepDeleted, err = time.ParseDuration(text); err != nil || pod.KeepDeleted < 0 {

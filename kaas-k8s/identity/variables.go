@@ -11,7 +11,7 @@ import (
 // own are variables that a broker's configuration does not know.
 var own = []string{
 	variableCluster, variableService, variableKeep, variableOperator, variableAddresses,
-	variableArgoCD, variableCompare, variableSync,
+	variableArgoCD, variableCompare, variableSync, variableGitWins, variableRestrict,
 }
 
 // numbered are variables in which ports may depend on the pod.

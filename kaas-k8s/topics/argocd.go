@@ -1,9 +1,22 @@
 package topics
 
 import (
+	"context"
 	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/resources"
+)
+
+const (
+	argoTrackingID     = "argocd.argoproj.io/tracking-id"
+	argoCompareOptions = "argocd.argoproj.io/compare-options"
+	argoSyncOptions    = "argocd.argoproj.io/sync-options"
 )
 
 // ArgoCD makes the resources of topics that clients made show in an Argo CD application, without
@@ -12,22 +25,43 @@ type ArgoCD struct {
 	Application string
 	// CompareOptions and SyncOptions are the values of Argo CD's annotations; empty leaves one out.
 	CompareOptions string // usually IgnoreExtraneous
-	SyncOptions    string // usually Delete=false
+	SyncOptions    string // usually Prune=false,Delete=false; Delete=false alone implies Prune=false
 }
 
-func (a *ArgoCD) annotate(o *v1alpha1.KafkaTopic) {
-	if a == nil {
-		return
+// annotations returns those that a resource should have. It only adds to those of a resource that
+// kaas has written, and that Argo CD has not applied from git since. The receiver may be nil.
+func (a *ArgoCD) annotations(o *v1alpha1.KafkaTopic) map[string]string {
+	byArgo := func(m metav1.ManagedFieldsEntry) bool { return strings.HasPrefix(m.Manager, "argocd") }
+	if !resources.IsWritten(o) || slices.ContainsFunc(o.ManagedFields, byArgo) {
+		return o.Annotations
 	}
-	if o.Annotations == nil {
-		o.Annotations = map[string]string{}
+	all := map[string]string{}
+	if a != nil && !isAuthored(o) {
+		all[argoTrackingID] = fmt.Sprintf("%s:%s/%s:%s/%s", a.Application, v1alpha1.Group, v1alpha1.KindKafkaTopic, o.Namespace, o.Name)
+		all[argoCompareOptions], all[argoSyncOptions] = a.CompareOptions, a.SyncOptions
+		maps.DeleteFunc(all, func(_, value string) bool { return value == "" })
 	}
-	const group = "argocd.argoproj.io/"
-	o.Annotations[group+"tracking-id"] = fmt.Sprintf("%s:%s/%s:%s/%s", a.Application, v1alpha1.Group, v1alpha1.KindKafkaTopic, o.Namespace, o.Name)
-	if a.CompareOptions != "" {
-		o.Annotations[group+"compare-options"] = a.CompareOptions
+	maps.Copy(all, o.Annotations)
+	// Delete=false only covers the deletion of the application. A sync would still prune the topic.
+	if options := all[argoSyncOptions]; strings.Contains(options, "Delete=false") && !strings.Contains(options, "Prune=") {
+		all[argoSyncOptions] = "Prune=false," + options
 	}
-	if a.SyncOptions != "" {
-		o.Annotations[group+"sync-options"] = a.SyncOptions
+	return all
+}
+
+// annotate adds Argo CD's annotations to those resources of a topic that lack them.
+func (r *reconciler) annotate(ctx context.Context, s *situation) error {
+	for i, o := range s.resources {
+		wanted := r.options.ArgoCD.annotations(o)
+		if maps.Equal(wanted, o.Annotations) {
+			continue
+		}
+		changed := o.DeepCopy()
+		changed.Annotations = wanted
+		if err := r.patch(ctx, o, changed); err != nil {
+			return fmt.Errorf("annotate for Argo CD: %w", err)
+		}
+		s.resources[i] = changed
 	}
+	return nil
 }

@@ -55,6 +55,8 @@ type Options struct {
 	// KeepDeleted is how long the data of a topic stays after its resource was deleted, counted
 	// while the cluster has a controller; 0 deletes it at once.
 	KeepDeleted time.Duration
+	// GitWins keeps clients from altering and deleting topics whose resources come from manifests.
+	GitWins bool
 	// ArgoCD describes resources that are written to Argo CD. nil: there is none.
 	ArgoCD *ArgoCD
 	Logger zerolog.Logger

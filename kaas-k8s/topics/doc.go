@@ -14,6 +14,9 @@
 // the namespace outlived it (deletion.go). Everything else that makes a resource vanish is taken
 // for a loss, and the resource is written again.
 //
+// Annotations and Options.GitWins limit both sides (guard.go). What they ask for is stored with the
+// topic, and the cluster refuses clients by that.
+//
 // Concurrency: steps of one topic run one after the other, those of several side by side. The view
 // has a lock of its own, which is never held during a call to the API server or the cluster.
 package topics

@@ -2,6 +2,7 @@ package topics
 
 import (
 	"fmt"
+	"maps"
 
 	"github.com/google/uuid"
 
@@ -24,6 +25,10 @@ type situation struct {
 	pool pool
 	// outside is how many partitions of the live topic lie where it may not be.
 	outside int
+	// offline: partitions of the live topic have had no leader for offlineGrace.
+	offline bool
+	// gitWins is that of Options.
+	gitWins bool
 	// objectName is what a resource for the topic would be called.
 	objectName string
 	// byID finds any topic that the volume knows, in every state.
@@ -46,6 +51,9 @@ const (
 	follow   verb = "follow"   // a client's change, with the resource
 	move     verb = "move"     // partitions to the volume that the resource names
 	refuse   verb = "refuse"   // what the resource says, in its status
+	guard    verb = "guard"    // the topic as its resources ask
+	spare    verb = "spare"    // a protected topic whose resource was deleted
+	release  verb = "release"  // a topic whose unmanaged or paused resource is gone
 )
 
 // step is what to do next for a topic.
@@ -53,6 +61,7 @@ type step struct {
 	do          verb
 	row         *assignment.Topic      // that it is done to
 	declaration assignment.Declaration // for remember and declare
+	guard       assignment.Guard       // for guard
 	volume      string                 // for move
 	reason      reason                 // for refuse
 	message     string                 // for refuse, to the resource's author
@@ -69,10 +78,14 @@ func plan(s *situation) step {
 	case s.deletion != nil && !s.deletion.meant:
 		return step{do: wait}
 	case s.deletion != nil && !hasHeir(s):
-		return step{do: keep, row: s.live}
+		return planDeleted(s, s.deletion.object)
 	case len(s.resources) > 0:
 		return planDeclared(s, s.resources[0])
 	case s.live == nil || isInternal(s.topic):
+		return step{do: show}
+	case s.live.Guard.Detached && !s.live.Guard.Protected && s.live.Declared != nil:
+		return step{do: release, row: s.live}
+	case s.live.Guard.Detached && !s.live.Guard.Protected:
 		return step{do: show}
 	}
 	next := assignment.Declaration{Name: s.objectName, Partitions: int32(len(s.live.Partitions)), Config: s.live.Config}
@@ -80,6 +93,21 @@ func plan(s *situation) step {
 		return step{do: remember, declaration: next}
 	}
 	return step{do: write, row: s.live}
+}
+
+// planDeleted decides for a topic whose resource somebody has deleted. The resource's last state
+// counts, because an annotation may have changed just before.
+func planDeleted(s *situation, o *v1alpha1.KafkaTopic) step {
+	if !v1alpha1.IsProtected(o) && !isSuspended(o) {
+		return step{do: keep, row: s.live}
+	}
+	if wanted := guardOf([]*v1alpha1.KafkaTopic{o}, s.gitWins); wanted != s.live.Guard {
+		return step{do: guard, row: s.live, guard: wanted}
+	}
+	if v1alpha1.IsProtected(o) {
+		return step{do: spare}
+	}
+	return step{do: release, row: s.live}
 }
 
 // hasHeir reports whether another resource named the topic already when its own was deleted. One
@@ -97,8 +125,13 @@ func hasHeir(s *situation) bool {
 
 // planDeclared decides for a topic that has a resource.
 func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
-	if !o.DeletionTimestamp.IsZero() {
+	switch wanted := guardOf(s.resources, s.gitWins); {
+	case s.live != nil && s.live.Guard != wanted:
+		return step{do: guard, row: s.live, guard: wanted}
+	case !o.DeletionTimestamp.IsZero():
 		return step{do: wait}
+	case isSuspended(o):
+		return step{do: show}
 	}
 	if name := o.TopicName(); name != s.topic {
 		return refused(reasonNotSupported, "a topic cannot be renamed: set spec.topicName back to %s, or make another KafkaTopic for %s", s.topic, name)
@@ -112,6 +145,11 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	}
 	switch {
 	case s.live == nil || !sameDeclaration(s.live.Declared, d):
+		return step{do: declare, declaration: d}
+	case s.live.Guard.Locked && !maps.Equal(spelled(s.live.Config), spelled(d.Config)):
+		// A client changed the topic while it was not locked. With that change as the former
+		// declaration, the next step undoes it.
+		d.Config = s.live.Config
 		return step{do: declare, declaration: d}
 	case !agree(s.live, d):
 		return step{do: follow, row: s.live}
@@ -156,6 +194,9 @@ func planNamedData(s *situation, o *v1alpha1.KafkaTopic, text string) (next step
 		return step{}, false
 	case known && row.State == assignment.Kept && s.live == nil:
 		return step{do: restore, row: row}, true
+	case known && row.State == assignment.Kept && s.live.Guard.Protected:
+		return refused(reasonRefused, "the data of topic id %s would replace the present topic, which is protected from deletion: "+
+			"remove the annotation %s or %s", id, TopicIDAnnotation, v1alpha1.AnnotationDeletionProtection), true
 	case known && row.State == assignment.Kept:
 		return step{do: makeWay, row: s.live}, true
 	case o.Annotations[StartEmptyAnnotation] == "true":

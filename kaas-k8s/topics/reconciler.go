@@ -19,7 +19,7 @@ import (
 
 const (
 	// maxSteps ends a dispute with somebody who undoes each step. It goes on after a pause.
-	maxSteps = 10
+	maxSteps = 12
 	// refusedPause is between attempts at what was refused: the reason may lie outside of the
 	// resource.
 	refusedPause = time.Minute
@@ -32,6 +32,7 @@ type reconciler struct {
 	view    *view
 	queue   workqueue.TypedRateLimitingInterface[string] // names of topics
 	source  *resources.Source
+	outages outages
 }
 
 func (r *reconciler) work(ctx context.Context) {
@@ -73,7 +74,7 @@ func (r *reconciler) reconcile(ctx context.Context, topic string) error {
 			if next.do == refuse {
 				r.queue.AddAfter(topic, refusedPause)
 			}
-			return r.show(ctx, s, next)
+			return errors.Join(r.annotate(ctx, s), r.show(ctx, s, next))
 		default:
 		}
 		err := r.take(ctx, s, next)
@@ -119,9 +120,14 @@ func sentenceOf(err error) string {
 // situation is how things are now.
 func (r *reconciler) situation(topic string) *situation {
 	now := r.term.Assignment()
-	s := &situation{topic: topic, byID: now.Topic, outlived: outlived(now, topic), pool: r.term.Volumes()}
+	s := &situation{topic: topic, byID: now.Topic, outlived: outlived(now, topic), pool: r.term.Volumes(), gitWins: r.options.GitWins}
 	if s.live, _ = now.Named(topic); s.live != nil {
 		s.outside = r.term.OutsideBinding(s.live)
+	}
+	if left, offline := r.outages.graceLeft(topic, s.live); left > 0 {
+		r.queue.AddAfter(topic, left)
+	} else {
+		s.offline = offline
 	}
 	r.view.describe(s)
 	return s
@@ -178,6 +184,13 @@ func (r *reconciler) take(ctx context.Context, s *situation, next step) error {
 		return err
 	case keep:
 		return r.keep(ctx, s, next.row)
+	case guard:
+		return r.setGuard(ctx, next.row, next.guard)
+	case spare:
+		r.spare(ctx, s)
+		return nil
+	case release:
+		return r.release(ctx, next.row)
 	case makeWay:
 		return r.makeWay(ctx, s, next.row)
 	case restore:

@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"reflect"
 
+	"github.com/google/uuid"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -33,6 +35,7 @@ const (
 	reasonNoEffect     reason = "NoEffect"
 	reasonStartsEmpty  reason = "StartsEmpty"
 	reasonNoVolume     reason = "VolumeMissing"
+	reasonOffline      reason = "PartitionsOffline"
 	reasonMoved        reason = "Moved" // as the annotation says, which is of no more use
 
 	// reasonInvalidBinding: there is no volume that the topic may be on.
@@ -45,6 +48,8 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 	for i, o := range s.resources {
 		changed := o.DeepCopy()
 		switch {
+		case v1alpha1.IsUnmanaged(o) || v1alpha1.IsPaused(o) && i == 0:
+			changed.Status = suspendedStatus(o, s)
 		case i > 0:
 			changed.Status = conflictStatus(o, s.resources[0].Name, s.topic)
 		case outcome.do == refuse:
@@ -80,7 +85,29 @@ func readiness(why reason) metav1.ConditionStatus {
 // servedStatus is that of a resource whose topic is as declared.
 func servedStatus(o *v1alpha1.KafkaTopic, s *situation) v1alpha1.KafkaTopicStatus {
 	status := describedStatus(o, s)
-	setReady(&status, o, metav1.ConditionTrue, reasonServed, "")
+	if why, text := unavailable(o, s); text != "" {
+		setReady(&status, o, metav1.ConditionFalse, why, text)
+	} else {
+		setReady(&status, o, metav1.ConditionTrue, reasonServed, "")
+	}
+	return status
+}
+
+// suspendedStatus is that of an unmanaged or paused resource.
+func suspendedStatus(o *v1alpha1.KafkaTopic, s *situation) v1alpha1.KafkaTopicStatus {
+	status := o.DeepCopy().Status
+	// The id of a topic that a client has deleted would later read as data that is missing.
+	if id, err := uuid.Parse(status.TopicID); err == nil {
+		if row, known := s.byID(id); known && row.State == assignment.Deleting {
+			status = v1alpha1.KafkaTopicStatus{Conditions: status.Conditions, TopicName: status.TopicName}
+		}
+	}
+	why, annotation := reason(v1alpha1.ConditionPaused), "pause-reconciliation"
+	if v1alpha1.IsUnmanaged(o) {
+		why, annotation = v1alpha1.ConditionUnmanaged, "managed"
+	}
+	setReady(&status, o, metav1.ConditionUnknown, why,
+		"neither a change nor the deletion of this KafkaTopic affects the topic until the annotation "+annotation+" is removed")
 	return status
 }
 
@@ -110,7 +137,7 @@ func conflictStatus(o *v1alpha1.KafkaTopic, owner, topic string) v1alpha1.KafkaT
 // warning tells an author what to look at, though the topic is served.
 func warning(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string) {
 	if missing := s.pool.missing(s.live); missing != "" {
-		return reasonNoVolume, fmt.Sprintf("partitions lie on the volume %s, which the brokers do not have: put it back, under the same name", missing)
+		return reasonNoVolume, missingVolumeText(missing)
 	}
 	aboutMove, sentence := s.pool.aboutMove(o, s.live)
 	switch {
@@ -127,6 +154,13 @@ func warning(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string) {
 func setReady(status *v1alpha1.KafkaTopicStatus, o *v1alpha1.KafkaTopic, value metav1.ConditionStatus, why reason, message string) {
 	status.ObservedGeneration = o.Generation
 	setCondition(status, o, conditionReady, value, why, message)
+	for _, kind := range []string{v1alpha1.ConditionUnmanaged, v1alpha1.ConditionPaused} {
+		if string(why) == kind {
+			setCondition(status, o, kind, metav1.ConditionTrue, why, "")
+		} else {
+			meta.RemoveStatusCondition(&status.Conditions, kind)
+		}
+	}
 }
 
 func setCondition(status *v1alpha1.KafkaTopicStatus, o *v1alpha1.KafkaTopic, kind string, value metav1.ConditionStatus, why reason, message string) {

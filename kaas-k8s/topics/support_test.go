@@ -45,6 +45,9 @@ type cluster struct {
 	meddle atomic.Pointer[func()]
 	// trouble: the cluster can make and change no topic.
 	trouble atomic.Bool
+	// poolRemoved hides all volumes but the default one, and leaderless the leader of each topic's
+	// first partition.
+	poolRemoved, leaderless atomic.Bool
 }
 
 // observed is a term as a Controller sees it.

@@ -188,14 +188,21 @@ func (v *view) named(name string) (*v1alpha1.KafkaTopic, bool) {
 	return o, there
 }
 
-// namingLocked are the resources that name a topic, in order of their right to it.
+// namingLocked are the resources that name a topic, in order of their right to it. An unmanaged
+// one gives way to all others.
 func (v *view) namingLocked(topic string) []*v1alpha1.KafkaTopic {
 	all := make([]*v1alpha1.KafkaTopic, 0, len(v.topics[topic]))
 	for name := range v.topics[topic] {
 		all = append(all, v.objects[name])
 	}
+	rank := func(o *v1alpha1.KafkaTopic) int {
+		if v1alpha1.IsUnmanaged(o) {
+			return 1
+		}
+		return 0
+	}
 	slices.SortFunc(all, func(a, b *v1alpha1.KafkaTopic) int {
-		return cmp.Or(a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(rank(a)-rank(b), a.CreationTimestamp.Compare(b.CreationTimestamp.Time), cmp.Compare(a.Name, b.Name))
 	})
 	return all
 }

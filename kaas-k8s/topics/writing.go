@@ -22,7 +22,11 @@ func (r *reconciler) write(ctx context.Context, s *situation, row *assignment.To
 	if err := r.source.Create(ctx, o); err != nil {
 		return err
 	}
-	if wasLost {
+	switch {
+	case wasLost && row.Guard.Protected:
+		r.tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, fmt.Sprintf("the KafkaTopic was gone, but topic %s is protected from deletion "+
+			"and has a KafkaTopic again. To delete the topic, first remove the annotation %s", s.topic, v1alpha1.AnnotationDeletionProtection))
+	case wasLost:
 		r.tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, fmt.Sprintf("the KafkaTopic was gone, but nobody was seen deleting it: "+
 			"topic %s is served on, and has a KafkaTopic again. To delete the topic, delete this KafkaTopic", s.topic))
 	}
@@ -40,9 +44,10 @@ func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1
 		delete(o.Annotations, StartEmptyAnnotation)
 	} else {
 		o.Spec.Partitions = int32(len(row.Partitions))
-		r.options.ArgoCD.annotate(o)
 	}
 	resources.Label(o, r.options.Cluster)
+	inheritGuard(o, row.Guard)
+	o.Annotations = r.options.ArgoCD.annotations(o)
 	if o.Spec.TopicName = s.topic; o.Name == s.topic {
 		o.Spec.TopicName = ""
 	}
@@ -54,6 +59,16 @@ func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1
 func (r *reconciler) follow(ctx context.Context, o *v1alpha1.KafkaTopic, row *assignment.Topic) error {
 	changed := o.DeepCopy()
 	setSpec(changed, row)
+	if err := r.patch(ctx, o, changed); err != nil {
+		return err
+	}
+	r.tellOfClient(ctx, o, reasonChanged, fmt.Sprintf("a client has changed topic %s, and this KafkaTopic follows: %s",
+		row.Name, differences(&o.Spec, &changed.Spec)))
+	return nil
+}
+
+// patch writes a changed copy of a resource, unless somebody else has changed it since.
+func (r *reconciler) patch(ctx context.Context, o, changed *v1alpha1.KafkaTopic) error {
 	patch := client.MergeFromWithOptions(o, client.MergeFromWithOptimisticLock{})
 	if err := r.source.Call(ctx, func(ctx context.Context) error { return r.options.Client.Patch(ctx, changed, patch) }); err != nil {
 		return err
@@ -69,7 +84,8 @@ func (r *reconciler) remove(ctx context.Context, row *assignment.Topic) error {
 	if uid == "" && there && resources.IsWritten(o) && topicOf(o) == row.Name {
 		uid = o.UID // it was written, and nobody remembers it
 	}
-	if uid != "" {
+	mine := there && o.UID == uid
+	if uid != "" && (!mine || !isSuspended(o)) {
 		gone := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Name: row.Declared.Name, Namespace: r.options.Namespace, UID: uid}}
 		err := r.source.Call(ctx, func(ctx context.Context) error {
 			return r.options.Client.Delete(ctx, gone, client.Preconditions{UID: &uid})
@@ -78,6 +94,9 @@ func (r *reconciler) remove(ctx context.Context, row *assignment.Topic) error {
 			return err
 		}
 		r.view.remove(gone)
+		if mine && err == nil {
+			r.tellOfClient(ctx, o, reasonDropped, fmt.Sprintf("a client has deleted topic %s with its records, so this KafkaTopic is deleted", row.Name))
+		}
 	}
 	return r.term.Undeclare(ctx, row.ID)
 }

@@ -25,7 +25,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 // followTopics keeps the topics of the cluster and the KafkaTopic resources of the namespace the
 // same.
 func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
-	o := topics.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, KeepDeleted: p.KeepDeleted, Logger: p.log}
+	o := topics.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, KeepDeleted: p.KeepDeleted, GitWins: p.GitWins, Logger: p.log}
 	if argo := topics.ArgoCD(p.ArgoCD); argo.Application != "" {
 		o.ArgoCD = &argo
 	}
@@ -34,7 +34,7 @@ func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 
 // followUsers gives users the passwords, rights and quotas that KafkaUser resources declare.
 func (p *pod) followUsers(ctx context.Context, term *broker.Term) {
-	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Logger: p.log}
+	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Restricted: p.RestrictUsers, Logger: p.log}
 	users.New(o).Run(ctx, term)
 }
 
