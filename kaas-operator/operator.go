@@ -41,6 +41,8 @@ type Options struct {
 	SecretPrefix string
 	// PasswordOverlap is how long the previous password still works after a rotation.
 	PasswordOverlap time.Duration
+	// RestrictUsers issues certificates only to users that the brokers have accepted.
+	RestrictUsers bool
 	// MetricsAddress serves /metrics, and HealthAddress /healthz and /readyz. "0" turns one off.
 	MetricsAddress, HealthAddress string
 	Logger                        logr.Logger
@@ -69,7 +71,7 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	reporter := condition.Reporter{Client: m.GetClient(), Events: m.GetEventRecorder(owned.Operator)}
 	users := &user.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
-		Namespace: o.Namespace, SecretPrefix: o.SecretPrefix, Overlap: o.PasswordOverlap,
+		Namespace: o.Namespace, SecretPrefix: o.SecretPrefix, Overlap: o.PasswordOverlap, Restricted: o.RestrictUsers,
 	}
 	listeners := &cluster.Reconciler{Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader()}
 	return errors.Join(

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strconv"
 	"time"
 
 	"github.com/go-logr/logr"
@@ -25,6 +26,7 @@ It takes no arguments. These variables configure it:
   KAAS_CLUSTER_NAME      the name of their KafkaCluster (default kaas)
   KAAS_SECRET_PREFIX     stands before a user's name in the name of its Secret
   KAAS_PASSWORD_OVERLAP  how long the previous password works after a rotation (default 1h)
+  KAAS_RESTRICT_USERS    true: certificates only for users that the brokers have accepted
   KAAS_METRICS_ADDR      serves /metrics (default :8080; 0 turns it off)
   KAAS_HEALTH_ADDR       serves /healthz and /readyz (default :8081; 0 turns it off)
   KAAS_LOG_LEVEL         debug, info, warn or error (default info)
@@ -46,6 +48,10 @@ func readOptions(getenv func(string) string, logs io.Writer) (operator.Options, 
 	var err error
 	if o.PasswordOverlap, err = time.ParseDuration(overlap); err != nil || o.PasswordOverlap < 0 {
 		return o, fmt.Errorf("KAAS_PASSWORD_OVERLAP is %q; write a duration such as 1h or 30m", overlap)
+	}
+	restrict := cmp.Or(getenv("KAAS_RESTRICT_USERS"), "false")
+	if o.RestrictUsers, err = strconv.ParseBool(restrict); err != nil {
+		return o, fmt.Errorf("KAAS_RESTRICT_USERS is %q; write true or false", restrict)
 	}
 	o.Logger, err = newLogger(getenv("KAAS_LOG_LEVEL"), getenv("KAAS_LOG_FORMAT"), logs)
 	return o, err

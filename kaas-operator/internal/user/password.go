@@ -25,6 +25,11 @@ func (r *Reconciler) providePassword(ctx context.Context, user *v1alpha1.KafkaUs
 	if err != nil {
 		return outcome{}, err
 	}
+	if p := user.Spec.Authentication.Password; p != nil && p.SecretKey().Name == r.secretName(user.Name) {
+		return outcome{}, problemf(reasonInvalid, "spec.authentication.password names the Secret %s, but that name belongs to kaas, "+
+			"for the Secret that it creates for this user; move the password to a Secret of another name, such as %[1]s-password, "+
+			"and name that one. Or set operator.secretPrefix in the chart, if there are no other users yet", p.SecretKey().Name)
+	}
 	connection, err := r.connectionOf(ctx, user)
 	if err != nil {
 		return outcome{}, err

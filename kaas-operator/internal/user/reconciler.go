@@ -43,6 +43,8 @@ type Reconciler struct {
 	SecretPrefix string
 	// Overlap is how long the previous password works after the new one was published.
 	Overlap time.Duration
+	// Restricted issues certificates only to users that the brokers have accepted.
+	Restricted bool
 }
 
 // outcome is the state of a user's credentials.
@@ -69,6 +71,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	user := &v1alpha1.KafkaUser{}
 	if err := r.Client.Get(ctx, request.NamespacedName, user); err != nil || !user.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, client.IgnoreNotFound(err) // Kubernetes collects the Secret
+	}
+	if v1alpha1.IsPaused(user) {
+		return reconcile.Result{}, nil // the brokers show that in the status
 	}
 	changed := user.DeepCopy()
 	status := &changed.Status
@@ -103,6 +108,8 @@ func (r *Reconciler) provide(ctx context.Context, user *v1alpha1.KafkaUser) (out
 		return r.providePassword(ctx, user)
 	case a.CertificateRef != nil:
 		return r.checkCertificate(ctx, user)
+	case r.awaitsApproval(user):
+		return approvalPending(user), nil
 	default:
 		return r.provideCertificate(ctx, user)
 	}

@@ -55,8 +55,8 @@ func (r *Reconciler) writeSecret(
 	})
 	switch {
 	case errors.Is(err, owned.ErrForeign):
-		return problemf(reasonForeignSecret, "the Secret %s was not created for this user, so kaas leaves it alone; "+
-			"delete it, or rename the user", secret.Name)
+		return problemf(reasonForeignSecret, "kaas needs the name %s for this user's Secret, but a Secret that it has not created "+
+			"has that name, and kaas leaves it alone; move that Secret to another name, or rename the user", secret.Name)
 	case apierrors.IsInvalid(err) || apierrors.IsForbidden(err):
 		return problemf(reasonInvalid, "%v", err)
 	}

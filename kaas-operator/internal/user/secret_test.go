@@ -113,3 +113,42 @@ func TestUserIsNotReadyWithoutTheListenersAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestNoAdviceDeletesAPassword(t *testing.T) {
+	for name, test := range map[string]struct {
+		login  authentication
+		exists bool
+		want   string
+	}{
+		"its own name":          {fromSecret("ada"), true, "False Invalid: spec.authentication.password names the Secret ada"},
+		"its own name, missing": {fromSecret("ada"), false, "False Invalid: spec.authentication.password names the Secret ada"},
+		"another user's source": {authentication{Type: sha512}, true, "False ForeignSecret"},
+	} {
+		n := newNamespace(t, operatortest.New(t))
+		if test.exists {
+			n.put("ada", "key", "pencil")
+		}
+		n.create(test.login)
+		if got := n.condition(); !strings.HasPrefix(got, test.want) || strings.Contains(got, "delete") || (n.value("ada", "key") != "") != test.exists {
+			t.Errorf("%s: %s", name, got)
+		}
+	}
+}
+
+func TestPausedUserKeepsItsSecret(t *testing.T) {
+	for _, annotation := range []string{v1alpha1.AnnotationPause, "strimzi.io/pause-reconciliation"} {
+		n := newNamespace(t, operatortest.New(t))
+		n.create(authentication{Type: sha512})
+		before := n.password()
+		n.edit(func(ada *v1alpha1.KafkaUser) {
+			ada.Annotations = map[string]string{annotation: "true", v1alpha1.AnnotationRotate: "1"}
+		})
+		if n.password() != before {
+			t.Errorf("%s: the password was rotated", annotation)
+		}
+		n.annotate(v1alpha1.AnnotationRotate, "1")
+		if n.password() == before {
+			t.Errorf("%s: the password was not rotated after the pause", annotation)
+		}
+	}
+}

@@ -1,0 +1,19 @@
+package user
+
+import "github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+
+const reasonWaitingForBrokers = "WaitingForBrokers"
+
+// awaitsApproval reports whether a user must not get a certificate yet. A certificate works without
+// the brokers' consent and cannot be revoked, and only the brokers know whether its subject is a
+// super user. They approve a spec by giving it a username.
+func (r *Reconciler) awaitsApproval(user *v1alpha1.KafkaUser) bool {
+	return r.Restricted && (user.Status.ObservedGeneration != user.Generation || user.Status.Username == "")
+}
+
+func approvalPending(user *v1alpha1.KafkaUser) outcome {
+	return outcome{
+		pending: true, reason: reasonWaitingForBrokers, secret: user.Status.Secret,
+		message: "a certificate is issued when the brokers have accepted this user",
+	}
+}
