@@ -173,6 +173,17 @@ topics:
   # How long the records of a topic are kept after its KafkaTopic resource was deleted, in hours (h), minutes
   # (m) or seconds (s). 0 deletes them at once.
   keepDeleted: 24h
+  # true: clients cannot alter or delete topics that a manifest declares, and get POLICY_VIOLATION.
+  # false: their changes are written into the KafkaTopic, with an event.
+  gitWins: false
+  # A topic with the annotation kaas.rs/deletion-protection always survives `kubectl delete`. true makes the
+  # command fail, too. It adds a ValidatingAdmissionPolicy, which is cluster-wide and needs Kubernetes 1.30.
+  admissionPolicy: false
+
+users:
+  # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
+  # still grant access to every topic and group. See docs/users.md.
+  allowClusterAccess: true
 
 # Topics that clients make have resources that are not in git. With this, Argo CD shows them in the
 # application, does not call them a difference, and leaves them alone when it prunes or deletes it.
@@ -183,7 +194,7 @@ admin:
     applicationName: ""
     # Argo CD's annotations of these names. Empty leaves one out.
     compareOptions: IgnoreExtraneous
-    syncOptions: Delete=false
+    syncOptions: Prune=false,Delete=false
 
 # Where clients connect, in Strimzi's form. docs/listeners.md has all fields. Helm replaces a list as
 # a whole, so copy the listeners that you want into your own values.
@@ -278,6 +289,9 @@ serviceAccount:
 # The Roles of brokers and operator. With false, bind equal ones to their accounts.
 rbac:
   create: true
+  # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. Whoever may edit a
+  # namespace can then write its KafkaTopics and KafkaUsers.
+  createAggregateRoles: false
 
 observability:
   logs:

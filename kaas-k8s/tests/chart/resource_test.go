@@ -6,6 +6,7 @@ import (
 	"testing"
 	text "text/template"
 
+	admissionv1 "k8s.io/api/admissionregistration/v1"
 	appsv1 "k8s.io/api/apps/v1"
 	batchv1 "k8s.io/api/batch/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -70,6 +71,9 @@ func typed(t *testing.T, kind string) any {
 		"Service":               &corev1.Service{},
 		"ServiceAccount":        &corev1.ServiceAccount{},
 		"StatefulSet":           &appsv1.StatefulSet{},
+
+		"ValidatingAdmissionPolicy":        &admissionv1.ValidatingAdmissionPolicy{},
+		"ValidatingAdmissionPolicyBinding": &admissionv1.ValidatingAdmissionPolicyBinding{},
 	}
 	if kinds[kind] == nil {
 		t.Fatalf("the chart makes a %s, which this test does not know", kind)

@@ -66,6 +66,14 @@
   value: ":8080"
 - name: KAAS_KEEP_DELETED
   value: {{ .Values.topics.keepDeleted | quote }}
+{{- if .Values.topics.gitWins }}
+- name: KAAS_GIT_WINS
+  value: "true"
+{{- end }}
+{{- if include "kaas.restrictsUsers" . }}
+- name: KAAS_RESTRICT_USERS
+  value: "true"
+{{- end }}
 {{- with .Values.admin.argocd }}
 {{- if .enabled }}
 - name: KAAS_ARGOCD_APPLICATION
@@ -104,5 +112,15 @@
 - name: OTEL_TRACES_SAMPLER_ARG
   value: {{ include "kaas.text" .traces.samplingRatio | quote }}
 {{- end }}
+{{- end -}}
+{{- end -}}
+
+{{/* The values of an earlier release, as with --reuse-values, have no users. */}}
+{{- define "kaas.restrictsUsers" -}}
+{{- if not (dig "allowClusterAccess" true (default dict .Values.users)) -}}
+{{- if not .Values.authorization.type -}}
+{{- fail "users.allowClusterAccess=false has no effect while everybody may do everything. Set authorization.type=simple." -}}
+{{- end -}}
+true
 {{- end -}}
 {{- end -}}

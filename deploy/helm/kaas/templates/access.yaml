@@ -32,7 +32,7 @@ rules:
     verbs:
       - list # learn who may do what
       - watch # learn at once what has changed
-      - create # one that vanished unseen; as a dry run, whether the kind and the namespace live
+      - create # one that was deleted with its CRD; as a dry run, whether the kind and the namespace live
   - apiGroups: [kaas.rs]
     resources: [kafkausers/status]
     verbs:

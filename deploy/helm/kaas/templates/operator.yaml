@@ -50,6 +50,10 @@ spec:
               value: {{ $operator.secretPrefix | quote }}
             - name: KAAS_PASSWORD_OVERLAP
               value: {{ $operator.passwordOverlap | quote }}
+            {{- if include "kaas.restrictsUsers" . }}
+            - name: KAAS_RESTRICT_USERS
+              value: "true"
+            {{- end }}
             - name: KAAS_LOG_LEVEL
               value: {{ .Values.observability.logs.level }}
             - name: KAAS_LOG_FORMAT
