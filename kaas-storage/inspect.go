@@ -18,6 +18,7 @@ type Inspection struct {
 	Claims       []string        `json:"claims"`
 	MovedTo      string          `json:"movedTo,omitempty"` // the volume that the partition has left this directory for
 	Manifest     string          `json:"manifest"`          // the one that counts
+	Journal      string          `json:"journal,omitempty"` // that it names; see BoundJournal
 	Epoch        Epoch           `json:"epoch"`
 	LogStart     int64           `json:"logStart"`
 	Recovery     RecoveryPoint   `json:"recoveryPoint"`
@@ -88,6 +89,9 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 func (i *Inspection) describe() {
 	m := i.manifest
 	i.Manifest, i.Epoch, i.LogStart = manifestName(m.Epoch), m.Epoch, m.LogStart
+	if m.Journal != nil {
+		i.Journal = m.Journal.Name
+	}
 	i.Recovery = RecoveryPoint{Offset: m.RecoveryPoint, Bytes: m.Recovery.ValidBytes}
 	if base, found := m.lastSegment(); found {
 		i.Recovery.Segment = segmentName{base: base, epoch: m.Epoch, suffix: logSuffix}.String()

@@ -26,6 +26,12 @@ coordinator's slots (in __cluster/__coordinator) are JSON and shown as they are.
     kaas-log dump /var/lib/kaas/orders/6b1f…/0
     kaas-log dump /var/lib/kaas/__cluster/__coordinator/17 --records
 
+Given a journal's directory, it shows the journal's entries and their batches.
+The segments of a partition that is bound to a journal may lack acknowledged
+records, which are then only there.
+
+    kaas-log dump /var/lib/kaas/__cluster.journal/3-17.K4… --partition orders/6b1f…/0
+
 It makes no claim and changes nothing, and so may be used beside a broker; what
 the broker appends or removes meanwhile may then be cut in the middle.
 `
@@ -33,12 +39,14 @@ the broker appends or removes meanwhile may then be cut in the middle.
 // recordLimit bounds what the records of one batch may take in memory, in bytes.
 const recordLimit = 256 << 20
 
-// dumper writes one partition.
+// dumper writes one partition or journal.
 type dumper struct {
-	out     io.Writer
-	records bool
-	from    int64
-	limit   int
+	out       io.Writer
+	records   bool
+	from      int64
+	limit     int
+	partition string // the only one whose journal entries are shown
+	shown     int    // batches
 }
 
 func dump(args []string, s streams) error {
@@ -47,7 +55,8 @@ func dump(args []string, s streams) error {
 	set.BoolVar(&d.records, "records", false, "show records, too")
 	set.Int64Var(&d.from, "from", 0, "`OFFSET` of the first record to be shown")
 	set.IntVar(&d.limit, "limit", 0, "`COUNT` of batches to be shown; 0 means all")
-	path, err := parse(set, args, "a partition's directory")
+	set.StringVar(&d.partition, "partition", "", "`PATH` of the only partition whose journal entries are shown")
+	path, err := parse(set, args, "the directory of a partition or of a journal")
 	if err != nil {
 		return err
 	}
@@ -61,9 +70,21 @@ func dump(args []string, s streams) error {
 		return err
 	}
 	defer dir.Close()
+	switch found, err := isJournal(dir, path); {
+	case err != nil:
+		return err
+	case found:
+		return d.journal(path, dir)
+	case d.partition != "":
+		return fmt.Errorf("--partition needs a journal, and %s is none", path)
+	}
+	return d.log(path, dir)
+}
+
+func (d *dumper) log(path string, dir vfs.Dir) error {
 	inspection, err := storage.Inspect(dir)
 	if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
-		fmt.Fprintln(s.out, "DAMAGED ", printable.Text(err.Error()))
+		fmt.Fprintln(d.out, "DAMAGED ", printable.Text(err.Error()))
 		return errBad
 	}
 	if err != nil {
@@ -73,16 +94,23 @@ func dump(args []string, s streams) error {
 	return d.batches(inspection)
 }
 
+func (d *dumper) linef(name, format string, values ...any) {
+	fmt.Fprintf(d.out, "%-14s%s\n", name, printable.Text(fmt.Sprintf(format, values...)))
+}
+
+func (d *dumper) limitReached() bool { return d.limit > 0 && d.shown >= d.limit }
+
 func (d *dumper) summary(path string, i *storage.Inspection) {
-	line := func(name, format string, values ...any) {
-		fmt.Fprintf(d.out, "%-14s%s\n", name, printable.Text(fmt.Sprintf(format, values...)))
-	}
+	line := d.linef
 	line("partition", "%s", path)
 	line("claims", "%s", orNone(strings.Join(i.Claims, " ")))
 	if i.MovedTo != "" {
 		line("moved to", "volume %s: what is here is what it left", i.MovedTo)
 	}
 	line("manifest", "%s", i.Manifest)
+	if i.Journal != "" {
+		line("", "%s", boundNote(i.Journal))
+	}
 	line("log start", "%d", i.LogStart)
 	line("recovery", "offset %d, byte %d of %s", i.Recovery.Offset, i.Recovery.Bytes, orNone(i.Recovery.Segment))
 	var epochs []string
@@ -102,7 +130,6 @@ func (d *dumper) summary(path string, i *storage.Inspection) {
 }
 
 func (d *dumper) batches(i *storage.Inspection) error {
-	shown := 0
 	for number, s := range i.Segments {
 		if s.End >= 0 && s.End <= d.from {
 			continue
@@ -119,7 +146,7 @@ func (d *dumper) batches(i *storage.Inspection) error {
 			if placed.Batch.LastOffset() < d.from {
 				continue
 			}
-			if shown++; d.limit > 0 && shown > d.limit {
+			if d.limitReached() {
 				return nil
 			}
 			d.batch(placed)
@@ -129,6 +156,7 @@ func (d *dumper) batches(i *storage.Inspection) error {
 }
 
 func (d *dumper) batch(placed storage.PlacedBatch) {
+	d.shown++
 	b := placed.Batch
 	text := fmt.Sprintf("  offset %d to %d at byte %d: %d bytes, %d records, epoch %d, %v", b.BaseOffset(), b.LastOffset(), placed.Position, len(b), b.Count(),
 		b.LeaderEpoch(), b.Compression())

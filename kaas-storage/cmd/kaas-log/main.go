@@ -2,7 +2,8 @@
 //
 //	kaas-log substrate DIR         does a deposed owner notice, on this very volume, and how long does a takeover take?
 //	kaas-log dump DIR/PARTITION    shows manifest, chain, segments and batches
-//	kaas-log verify DIR            checks checksums, chain and indexes, read-only
+//	kaas-log dump DIR/JOURNAL      shows the entries of a journal
+//	kaas-log verify DIR            checks checksums, chain, indexes and journals, read-only
 //
 // Exit status: 0 all is well, 1 something is wrong with the volume or the log, 2 it could not be
 // tried.
@@ -39,7 +40,8 @@ const usage = `kaas-log looks into the logs of kaas, and tries whether a volume 
 
   kaas-log substrate DIR         does a deposed owner notice, on this very volume?
   kaas-log dump DIR/PARTITION    shows manifest, chain, segments and batches
-  kaas-log verify DIR            checks checksums, chain and indexes, read-only
+  kaas-log dump DIR/JOURNAL      shows the entries of a journal
+  kaas-log verify DIR            checks checksums, chain, indexes and journals, read-only
 
 kaas-log COMMAND --help explains a command.
 Exit status: 0 all is well, 1 something is wrong with the volume or the log, 2 it could not be tried.

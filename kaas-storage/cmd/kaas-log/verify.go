@@ -20,23 +20,32 @@ Reads every log below DIR, a partition's directory or one that holds many (a
 data directory), and checks the manifest's checksum, that the chain of files is
 whole, the checksum of each batch, that offsets go on without a gap, leader
 epochs, and that the indexes say what is there. It makes no claim and changes
-nothing.
+nothing. In each journal below DIR it checks the entries and their batches.
 
 Stop the broker first, or copy the directory: of a log that is led meanwhile,
 files may vanish under the hands of this program, which it would report.
 
 A log that ends in a torn batch behind its recovery point is sound: that batch
-was never acknowledged, and the next owner leaves it out.
+was never acknowledged, and the next owner leaves it out. So is a journal whose
+last file ends in a torn entry. The segments of a partition that is bound to a
+journal may lack acknowledged records; the report names that journal.
 
 Exit status: 0 all is sound, 1 something is damaged, 2 it could not be read.
 `
 
-// verdict is what was found in one partition.
+// verdict is what was found in one partition or journal.
 type verdict struct {
-	Path     string            `json:"path"`
-	Sound    bool              `json:"sound"`
-	Error    string            `json:"error,omitempty"`
-	Findings []storage.Finding `json:"findings,omitempty"`
+	Path      string            `json:"path"`
+	Sound     bool              `json:"sound"`
+	Error     string            `json:"error,omitempty"`
+	Findings  []storage.Finding `json:"findings,omitempty"`
+	BoundTo   string            `json:"boundTo,omitempty"` // the journal of a partition
+	IsJournal bool              `json:"isJournal,omitempty"`
+}
+
+func (v *verdict) add(f storage.Finding) {
+	v.Findings = append(v.Findings, f)
+	v.Sound = v.Sound && !f.Damage
 }
 
 func verify(args []string, s streams) error {
@@ -52,8 +61,8 @@ func verify(args []string, s streams) error {
 	}
 	defer disk.Close()
 	var verdicts []verdict
-	if err := eachPartition(disk, ".", func(at string, dir vfs.Dir) error {
-		v, err := verifyPartition(dir)
+	if err := eachLog(disk, root, ".", func(at string, dir vfs.Dir, check verifier) error {
+		v, err := check(dir)
 		v.Path = filepath.Join(root, at)
 		verdicts = append(verdicts, v)
 		if !*asJSON {
@@ -64,16 +73,20 @@ func verify(args []string, s streams) error {
 		return err
 	}
 	if len(verdicts) == 0 {
-		return fmt.Errorf("no partition is in %s", root)
+		return fmt.Errorf("no partition or journal is in %s", root)
 	}
 	return summary(verdicts, *asJSON, s)
 }
 
 func summary(verdicts []verdict, asJSON bool, s streams) error {
-	damaged := 0
+	var partitions, journals struct{ all, damaged int }
 	for _, v := range verdicts {
-		if !v.Sound {
-			damaged++
+		count := &partitions
+		if v.IsJournal {
+			count = &journals
+		}
+		if count.all++; !v.Sound {
+			count.damaged++
 		}
 	}
 	if asJSON {
@@ -83,9 +96,12 @@ func summary(verdicts []verdict, asJSON bool, s streams) error {
 			return err
 		}
 	} else {
-		fmt.Fprintf(s.out, "%d partitions, %d damaged\n", len(verdicts), damaged)
+		if journals.all > 0 {
+			fmt.Fprintf(s.out, "%d journals, %d damaged\n", journals.all, journals.damaged)
+		}
+		fmt.Fprintf(s.out, "%d partitions, %d damaged\n", partitions.all, partitions.damaged)
 	}
-	if damaged > 0 {
+	if partitions.damaged+journals.damaged > 0 {
 		return errBad
 	}
 	return nil
@@ -100,6 +116,9 @@ func (v *verdict) print(s streams) {
 	if v.Error != "" {
 		fmt.Fprintf(s.out, "          %s\n", printable.Text(v.Error))
 	}
+	if v.BoundTo != "" {
+		fmt.Fprintf(s.out, "          %s\n", boundNote(v.BoundTo))
+	}
 	for _, f := range v.Findings {
 		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", printable.Text(f.File), f.Offset, printable.Text(f.What))
 	}
@@ -110,10 +129,8 @@ func verifyPartition(dir vfs.Dir) (verdict, error) {
 	v := verdict{Sound: true}
 	inspection, err := storage.Inspect(dir)
 	if err == nil {
-		err = inspection.Verify(func(f storage.Finding) {
-			v.Findings = append(v.Findings, f)
-			v.Sound = v.Sound && !f.Damage
-		})
+		v.BoundTo = inspection.Journal
+		err = inspection.Verify(v.add)
 	}
 	if err == nil {
 		return v, nil
@@ -126,8 +143,12 @@ func verifyPartition(dir vfs.Dir) (verdict, error) {
 	return v, err
 }
 
-// eachPartition visits the directories that hold a log, in order of their paths.
-func eachPartition(disk vfs.FS, at string, visit func(at string, dir vfs.Dir) error) error {
+// verifier is verifyPartition or verifyJournal.
+type verifier func(vfs.Dir) (verdict, error)
+
+// eachLog visits the partitions and journals on disk, which is rooted at root, in order of their
+// paths.
+func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, check verifier) error) error {
 	dir, err := disk.OpenDir(at)
 	if err != nil {
 		return err
@@ -144,13 +165,19 @@ func eachPartition(disk vfs.FS, at string, visit func(at string, dir vfs.Dir) er
 		return err
 	}
 	if epoch != storage.NoEpoch && !isCluster {
-		return visit(at, dir)
+		return visit(at, dir, verifyPartition)
+	}
+	switch found, err := isJournal(dir, filepath.Join(root, at)); {
+	case err != nil:
+		return err
+	case found:
+		return visit(at, dir, verifyJournal)
 	}
 	for _, entry := range entries {
 		if !entry.IsDir {
 			continue
 		}
-		if err := eachPartition(disk, path.Join(at, entry.Name), visit); err != nil {
+		if err := eachLog(disk, root, path.Join(at, entry.Name), visit); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,168 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// boundNote says what it means for a partition's segments that its manifest names a journal.
+func boundNote(name string) string {
+	return fmt.Sprintf("bound to journal %s: the segments may lack acknowledged records until a broker takes the partition over", name)
+}
+
+// isJournal recognizes a journal by its place, or by its files if it was copied elsewhere.
+func isJournal(dir vfs.Dir, path string) (bool, error) {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return false, err
+	}
+	if filepath.Base(filepath.Dir(path)) == storage.JournalDir && journal.ValidName(filepath.Base(path)) {
+		return true, nil
+	}
+	files, _, err := journal.Files(dir)
+	return len(files) > 0, err
+}
+
+// scanJournalFile calls visit for each valid entry. invalidAt is where bytes other than zeros follow
+// the last one, or -1.
+func scanJournalFile(dir vfs.Dir, name string, visit func(journal.Entry, journal.Extent) error) (invalidAt int64, err error) {
+	file, err := dir.Open(name)
+	if err != nil {
+		return -1, err
+	}
+	defer file.Close()
+	valid, err := journal.Scan(file, visit)
+	if err != nil {
+		return -1, fmt.Errorf("%s at byte %d: %w", name, valid, err)
+	}
+	buffer := make([]byte, 64<<10)
+	for position := valid; ; position += int64(len(buffer)) {
+		n, err := file.ReadAt(buffer, position)
+		switch {
+		case slices.ContainsFunc(buffer[:n], func(b byte) bool { return b != 0 }):
+			return valid, nil
+		case errors.Is(err, io.EOF):
+			return -1, nil
+		case err != nil:
+			return -1, err
+		}
+	}
+}
+
+// errLimit ends a dump that has shown as many batches as were asked for.
+var errLimit = errors.New("limit reached")
+
+func (d *dumper) journal(path string, dir vfs.Dir) error {
+	files, open, err := journal.Files(dir)
+	if err != nil {
+		return err
+	}
+	state := "fenced: nothing more is acknowledged from it"
+	if open {
+		state = "open: its broker may still append"
+	}
+	d.linef("journal", "%s", path)
+	d.linef("state", "%s", state)
+	d.linef("files", "%d", len(files))
+	for _, name := range files {
+		fmt.Fprintf(d.out, "\nfile %s\n", name)
+		invalidAt, err := scanJournalFile(dir, name, d.entry)
+		switch {
+		case errors.Is(err, errLimit):
+			return nil
+		case err != nil:
+			return err
+		case invalidAt >= 0:
+			fmt.Fprintf(d.out, "invalid entry at byte %d: a takeover reads no further in this file\n", invalidAt)
+		}
+	}
+	return nil
+}
+
+func (d *dumper) entry(e journal.Entry, at journal.Extent) error {
+	switch {
+	case e.End <= d.from, d.partition != "" && e.Partition != d.partition:
+		return nil
+	case d.limitReached():
+		return errLimit
+	}
+	fmt.Fprintf(d.out, "entry at byte %d: partition %s, epoch %d, end offset %d\n", at.Position, printable.Text(e.Partition), e.Epoch, e.End)
+	for data := e.Batches; len(data) > 0 && !d.limitReached(); {
+		position := at.Position + int64(at.Size) - int64(len(data))
+		b, rest, err := batch.Next(data)
+		if err != nil {
+			fmt.Fprintf(d.out, "  at byte %d: %v\n", position, err)
+			break
+		}
+		if b.LastOffset() >= d.from {
+			d.batch(storage.PlacedBatch{Position: position, Batch: b})
+		}
+		data = rest
+	}
+	return nil
+}
+
+// verifyJournal returns an error only where the reading itself failed.
+func verifyJournal(dir vfs.Dir) (verdict, error) {
+	v := verdict{Sound: true, IsJournal: true}
+	files, _, err := journal.Files(dir)
+	for i := 0; i < len(files) && err == nil; i++ {
+		err = v.verifyJournalFile(dir, files[i], i == len(files)-1)
+	}
+	if err != nil {
+		v.Sound, v.Error = false, err.Error()
+	}
+	if errors.Is(err, journal.ErrFutureVersion) {
+		return v, nil
+	}
+	return v, err
+}
+
+func (v *verdict) verifyJournalFile(dir vfs.Dir, name string, last bool) error {
+	invalidAt, err := scanJournalFile(dir, name, func(e journal.Entry, at journal.Extent) error {
+		if err := checkEntry(e); err != nil {
+			v.add(storage.Finding{File: name, Offset: at.Position, What: fmt.Sprintf("entry of %s: %v", e.Partition, err), Damage: true})
+		}
+		return nil
+	})
+	switch {
+	case invalidAt < 0:
+	case last:
+		v.add(storage.Finding{File: name, Offset: invalidAt, What: "the journal ends here in an invalid entry, as after a crash during a write"})
+	default: // a file is complete and synced before the next one is created
+		v.add(storage.Finding{File: name, Offset: invalidAt, What: "invalid entry in a file that is not the last", Damage: true})
+	}
+	return err
+}
+
+// checkEntry requires what a takeover requires: intact batches with consecutive offsets.
+func checkEntry(e journal.Entry) error {
+	next := int64(-1)
+	for data := e.Batches; len(data) > 0; {
+		b, rest, err := batch.Next(data)
+		switch {
+		case err != nil:
+			return err
+		case !b.ValidCRC():
+			return fmt.Errorf("checksum of the batch at offset %d is wrong", b.BaseOffset())
+		case next >= 0 && b.BaseOffset() != next:
+			return fmt.Errorf("batch begins at offset %d instead of %d", b.BaseOffset(), next)
+		case b.LeaderEpoch() != e.Epoch:
+			return fmt.Errorf("batch has leader epoch %d, the entry says %d", b.LeaderEpoch(), e.Epoch)
+		}
+		next, data = b.LastOffset()+1, rest
+	}
+	if next != e.End {
+		return fmt.Errorf("batches end at offset %d, the entry says %d", next, e.End)
+	}
+	return nil
+}

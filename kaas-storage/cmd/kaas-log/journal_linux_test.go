@@ -1,0 +1,136 @@
+package main
+
+import (
+	"bytes"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"hash/crc32"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+func check(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// writeJournal leaves a volume as a killed broker does: partitions t/0 and t/1 are bound, and each
+// of their two records is in a journal file of its own.
+func writeJournal(t *testing.T) (root, dir string, files []string) {
+	t.Helper()
+	root = t.TempDir()
+	volume, err := storage.OpenVolume(openDisk(t, root), storage.VolumeOptions{ClusterID: "c", ID: "v"})
+	check(t, err)
+	check(t, volume.AllowJournals(true))
+	engine, err := storage.NewEngine(storage.Options{IdleAfter: 1 << 62, Journal: storage.JournalOptions{Always: true, FileBytes: 1}})
+	check(t, err)
+	engine.EnableJournal("3-17")
+	for _, path := range []string{"t/0", "t/1"} {
+		check(t, volume.FS().MkdirAll(path))
+		partitionDir, err := volume.OpenDir(path)
+		check(t, err)
+		check(t, storage.InitPartition(partitionDir, 0))
+		p, err := engine.Take(t.Context(), partitionDir, storage.TakeOptions{Volume: volume, Config: storage.DefaultConfig(), Path: path})
+		check(t, err)
+		for _, value := range []string{"first of " + path, "second of " + path} {
+			builder := batch.NewBuilder()
+			builder.Add(1000, nil, []byte(value))
+			b, err := builder.Build()
+			check(t, err)
+			ticket, err := p.Append(b, storage.AppendOptions{})
+			check(t, err)
+			check(t, ticket.WaitDurable(t.Context()))
+		}
+	}
+	check(t, engine.Close())
+	files, err = filepath.Glob(filepath.Join(root, storage.JournalDir, "*", "*.journal"))
+	if err != nil || len(files) != 4 {
+		t.Fatalf("journal files %v, %v", files, err)
+	}
+	return root, filepath.Dir(files[0]), files
+}
+
+func wantOutput(t *testing.T, wantCode int, args []string, texts ...string) (out string) {
+	t.Helper()
+	code, out, problems := call(args...)
+	if code != wantCode {
+		t.Errorf("%v: exit %d, want %d: %s%s", args, code, wantCode, out, problems)
+	}
+	for _, text := range texts {
+		if !strings.Contains(out+problems, text) {
+			t.Errorf("%v: %q is missing in\n%s%s", args, text, out, problems)
+		}
+	}
+	return out
+}
+
+func TestDumpOfAJournal(t *testing.T) {
+	root, dir, _ := writeJournal(t)
+	wantOutput(t, exitOK, []string{"dump", dir, "--records"},
+		"state         open", "entry at byte 0: partition t/0, epoch 1, end offset 1", "offset 1 to 1 at byte 26", "second of t/1")
+	for _, flags := range [][]string{{"--partition", "t/0", "--from", "1"}, {"--from", "1", "--limit", "1"}} {
+		out := wantOutput(t, exitOK, append([]string{"dump", dir, "--records"}, flags...), "second of t/0")
+		if strings.Count(out, "entry at") != 1 {
+			t.Errorf("%v shows more than one entry:\n%s", flags, out)
+		}
+	}
+	partition := filepath.Join(root, "t/0")
+	wantOutput(t, exitOK, []string{"dump", partition}, "bound to journal "+filepath.Base(dir), "may lack acknowledged records")
+	wantOutput(t, exitFailed, []string{"dump", partition, "--partition", "t/0"}, "needs a journal")
+
+	copied := filepath.Join(t.TempDir(), "copy")
+	check(t, errors.Join(os.Remove(filepath.Join(dir, "open")), os.Rename(dir, copied)))
+	wantOutput(t, exitOK, []string{"dump", copied}, "state         fenced", "partition t/1")
+}
+
+func TestVerifyOfAJournal(t *testing.T) {
+	root, dir, _ := writeJournal(t)
+	wantOutput(t, exitOK, []string{"verify", root}, "1 journals, 0 damaged", "2 partitions, 0 damaged", "bound to journal "+filepath.Base(dir))
+	var verdicts []verdict
+	check(t, json.Unmarshal([]byte(wantOutput(t, exitOK, []string{"verify", "--json", root})), &verdicts))
+	if len(verdicts) != 3 || !verdicts[0].IsJournal || verdicts[1].BoundTo != filepath.Base(dir) {
+		t.Errorf("verdicts %+v", verdicts)
+	}
+}
+
+func TestVerifyOfADamagedJournal(t *testing.T) {
+	flip := func(entry []byte) { entry[bytes.Index(entry, []byte(" of t/"))] ^= 1 }
+	// resealed changes an entry and corrects its checksum, as a faulty writer would.
+	resealed := func(change func(entry []byte)) func([]byte) {
+		return func(entry []byte) {
+			change(entry)
+			body := entry[8 : 8+binary.BigEndian.Uint32(entry)]
+			binary.BigEndian.PutUint32(entry[4:], crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
+		}
+	}
+	for name, c := range map[string]struct {
+		file   int
+		change func(entry []byte)
+		code   int
+		says   string
+	}{
+		"torn last file": {3, flip, exitOK, "the journal ends here"},
+		"earlier file":   {1, flip, exitBad, "not the last"},
+		"batch checksum": {3, resealed(flip), exitBad, "checksum of the batch"},
+		"epoch":          {3, resealed(func(entry []byte) { entry[12]++ }), exitBad, "leader epoch 1, the entry says 2"},
+		"end offset":     {3, resealed(func(entry []byte) { entry[20]++ }), exitBad, "end at offset 2, the entry says 3"},
+		"later version":  {3, resealed(func(entry []byte) { entry[8]++ }), exitBad, "later version"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			root, _, files := writeJournal(t)
+			data, err := os.ReadFile(files[c.file])
+			check(t, err)
+			c.change(data)
+			check(t, os.WriteFile(files[c.file], data, 0o600))
+			wantOutput(t, c.code, []string{"verify", root}, filepath.Base(files[c.file]), c.says, "2 partitions, 0 damaged")
+		})
+	}
+}
