@@ -3,6 +3,7 @@ package journaled
 import (
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -25,7 +26,7 @@ func (r record) batch() (batch.Batch, error) {
 	builder := batch.NewBuilder()
 	builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = r.producer, 0, r.sequence
 	builder.Transactional = r.producer == transactional
-	builder.Add(1000, nil, []byte(r.value))
+	builder.Add(time.Now().UnixMilli(), nil, []byte(r.value)) // after an older record, a marker would roll the segment
 	return builder.Build()
 }
 

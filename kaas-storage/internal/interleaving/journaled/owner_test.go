@@ -13,6 +13,7 @@ import (
 func TestAcknowledgedRecordsSurviveABlackout(t *testing.T) {
 	reached := directed(t, largeFiles(), func(w *world, a *broker) {
 		w.do(a, append(each(acked), must(produceInTransaction(1)), must(endTransaction(1, false)), must(produceInTransaction(1)))...)
+		w.expect(w.journalWrites() == partitions+3, "not every commit is journaled")
 		w.blackout(nothing)
 	})
 	if reached.replays != partitions {

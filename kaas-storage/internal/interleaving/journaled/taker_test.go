@@ -34,7 +34,9 @@ func TestTakeoverFencesTheJournal(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				w.do(a, must(produceLarge(0)), acked(0))
-				w.do(w.broker("b"), must(take(0)))
+				b := w.broker("b")
+				w.hold(calls(b, vfs.OpRemove, "t/0/")) // a can still write to its segment
+				w.do(b, must(take(0)))
 				between(w)
 				w.do(a, produce(0))
 			})
