@@ -1,14 +1,25 @@
 package cluster
 
 import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, and
-// then goes back. Every client makes progress after each step. The rollback has the same order as
-// the upgrade, so each version serves as controller of brokers of the other.
+// TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, raises
+// and lowers the format level, and then goes back. Every client makes progress after each step. The
+// rollback has the same order as the upgrade, so each version serves as controller of brokers of the
+// other.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
@@ -22,10 +33,91 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			}})
 			l := &lap{t: t, cluster: c, settle: func() { c.Settle(t) }}
 			l.schedule = []fault{
-				{name: "rolling upgrade", planned: true, happen: func() { c.RollTo(t, current, l.goOn) }},
+				{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }},
+				{name: "format level raised", planned: true, happen: func() { l.raise(released) }},
+				{name: "format level lowered", planned: true, happen: l.lower},
 				{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
 			}
 			l.play(0)
 		})
 	}
+}
+
+// upgrade checks that the format level cannot be raised before the last broker is replaced.
+func (l *lap) upgrade(binary string) {
+	left := len(l.cluster.Brokers)
+	l.cluster.RollTo(l.t, binary, func() {
+		if left--; left > 0 {
+			if err := l.setLevel(featureUpgrade, 2); !errors.Is(err, kerr.InvalidUpdateVersion) {
+				l.t.Fatalf("raising the format level with %d old brokers: %v", left, err)
+			}
+		}
+		l.goOn()
+	})
+}
+
+func (l *lap) raise(released string) {
+	l.mustSetLevel(featureUpgrade, 2)
+	l.eventually("topics and slots use journals", func() bool { return l.journals(".") > 0 && l.journals("__cluster") > 0 })
+	for _, mode := range [][]string{{"--node-id", "9", "--peer-listener", "0"}, nil} {
+		start := harness.Command{Program: released, Arguments: append(mode,
+			"--data-dir", l.cluster.Brokers[0].Dir(), "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "off")}
+		if result := start.Try(l.t); result.Status == 0 || !strings.Contains(result.Output+result.Errors, "written by a later version") {
+			l.t.Fatalf("the earlier release on a raised directory: %+v", result)
+		}
+	}
+}
+
+func (l *lap) lower() {
+	l.mustSetLevel(featureDowngrade, 1)
+	if left := l.journals(".") + l.journals("__cluster"); left > 0 {
+		l.t.Fatalf("%d journals are left", left)
+	}
+}
+
+func (l *lap) journals(below string) int {
+	entries, _ := os.ReadDir(filepath.Join(l.cluster.Brokers[0].Dir(), below, "__cluster.journal"))
+	return len(entries)
+}
+
+// The upgrade types of UpdateFeatures.
+const (
+	featureUpgrade   int8 = 1
+	featureDowngrade int8 = 2
+)
+
+// mustSetLevel repeats the request: on a slow machine a broker may answer the controller too late.
+func (l *lap) mustSetLevel(kind int8, level int16) {
+	l.eventually(fmt.Sprint("the format level is ", level), func() bool {
+		err := l.setLevel(kind, level)
+		if err != nil {
+			l.t.Log(err)
+		}
+		return err == nil
+	})
+}
+
+// setLevel repeats the request until a controller has accepted or refused it.
+func (l *lap) setLevel(kind int8, level int16) (refusal error) {
+	client, err := kgo.NewClient(kgo.SeedBrokers(strings.Split(l.cluster.Bootstrap(), ",")...))
+	if err != nil {
+		l.t.Fatal(err)
+	}
+	defer client.Close()
+	request := kmsg.NewPtrUpdateFeaturesRequest()
+	request.FeatureUpdates = []kmsg.UpdateFeaturesRequestFeatureUpdate{{Feature: "kaas.format.level", MaxVersionLevel: level, UpgradeType: kind}}
+	l.eventually("a controller answers UpdateFeatures", func() bool {
+		ctx, cancel := context.WithTimeout(l.t.Context(), patience)
+		defer cancel()
+		response, err := request.RequestWith(ctx, client)
+		if err != nil || len(response.Results) != 1 {
+			return false
+		}
+		result := response.Results[0]
+		if refusal = kerr.ErrorForCode(result.ErrorCode); refusal != nil && result.ErrorMessage != nil {
+			refusal = fmt.Errorf("%w: %s", refusal, *result.ErrorMessage)
+		}
+		return !kerr.IsRetriable(refusal)
+	})
+	return refusal
 }
