@@ -140,7 +140,7 @@ func (s *stores) takeSlots(ctx context.Context, engine *storage.Engine) ([]*stor
 		dir, err := s.slots.OpenDir(slot.DirName(number))
 		if err == nil {
 			slots[number], err = engine.Take(ctx, dir, storage.TakeOptions{
-				Label: fmt.Sprintf("coordinator-%d", number), Volume: s.slotsOn, Config: slot.Config(),
+				Label: fmt.Sprintf("coordinator-%d", number), Volume: s.slotsOn, JournalRoot: s.clusterPath, Config: slot.Config(),
 			})
 		}
 		if err != nil {
