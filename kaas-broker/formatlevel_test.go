@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"context"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -11,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -259,6 +261,36 @@ func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 		f.expectLowered()
 		if s := storedOn(f.t, bulk); s.stamp != 1 || s.bound+len(s.journals) > 0 {
 			f.t.Errorf("at level 1 the second volume has %+v", s)
+		}
+	})
+}
+
+// A broker that cannot read the lowered level still has its journal on. It must not bind a partition
+// that the controller has already found unbound.
+func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
+	playFaulty(t, 2, nil, func(f *faulty) {
+		controller, others := f.roles()
+		late := others[0]
+		f.disturb(func(op vfs.Op) error {
+			if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
+				return syscall.EIO
+			}
+			return nil
+		}, late)
+		f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
+		f.expectShown(2, f.nodes...)
+		before := f.stored().bound
+		ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Second)
+		defer cancel()
+		_ = controller.CreateTopic(ctx, "later", 4, nil) // half of it gets no leader
+		if now := f.stored(); now.bound != before || now.identity != 3 {
+			f.t.Errorf("%d partitions were bound, now the volume has %+v", before, now)
+		}
+		f.faults[late.config.BrokerID].Store(nil)
+		time.Sleep(time.Minute)
+		f.expectLowered()
+		if r := late.Report(); r.PartitionsLed != r.PartitionsAssigned {
+			f.t.Errorf("%d of %d partitions are led", r.PartitionsLed, r.PartitionsAssigned)
 		}
 	})
 }

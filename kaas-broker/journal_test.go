@@ -96,6 +96,5 @@ func TestIdleClusterMakesFewFileCalls(t *testing.T) {
 		if perSecond := calls.Load() / 60; perSecond >= 60 {
 			f.t.Errorf("%d file calls a second", perSecond)
 		}
-		f.t.Log(calls.Load() / 60)
 	})
 }
