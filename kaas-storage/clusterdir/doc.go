@@ -1,7 +1,7 @@
 // Package clusterdir owns the cluster directory: what a cluster keeps once, beside its topics'
 // data.
 //
-//	cluster.json            format version and cluster id, made once; only Move changes the file
+//	cluster.json            cluster id, made once, and the format level; only SetFormat and Move change the file
 //	leader.<epoch>/         claim of the process that runs on this directory: the only broker, or the controller of several
 //	epoch_floor/<epoch>/    no partition's leader epoch begins below the highest of these
 //	producer_ids/<block>/   blocks of 1,000 producer ids that were given away
