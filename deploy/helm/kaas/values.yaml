@@ -79,6 +79,9 @@ broker:
   retentionCheckIntervalSeconds: 300
   # A file operation that takes longer counts as failed. 0 waits for ever.
   fsyncMaxLatencyMs: 30000
+  # The format level that the cluster is raised or lowered to (docs/upgrade.md). 2 allows the journal,
+  # 1 a rollback. With 0 a new cluster gets the highest, and an existing one keeps its own.
+  formatLevel: 0
 
   # There is no limit on CPU, because a broker that is throttled looks dead to the others.
   resources:

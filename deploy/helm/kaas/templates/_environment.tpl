@@ -9,6 +9,7 @@
   "log.retention.check.interval.ms" (mul 1000 .retentionCheckIntervalSeconds)
   "kaas.fsync.max.latency.ms" .fsyncMaxLatencyMs -}}
 {{- with .clusterID }}{{ $_ := set $named "kaas.cluster.id" . }}{{ end -}}
+{{- with .formatLevel }}{{ $_ := set $named "kaas.format.level" . }}{{ end -}}
 {{- with $.Values.auth.sslPrincipalMappingRules }}{{ $_ := set $named "ssl.principal.mapping.rules" . }}{{ end -}}
 {{- mergeOverwrite $named .config | toYaml -}}
 {{- end -}}
