@@ -73,6 +73,9 @@ type Options struct {
 	// Elected is called each time this broker has become the controller of its cluster, and works
 	// beside it until ctx ends. nil: topics are only what clients make of them.
 	Elected func(ctx context.Context, term *Term)
+	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
+	// nil: /readyz follows Broker.Ready.
+	DelayReady func() error
 	// Clock is the machine's time of day, for whatever is removed because of its age. nil:
 	// time.Now.
 	Clock func() time.Time

@@ -34,17 +34,17 @@ func (g *gauges) observeCluster(o metric.Observer, own ownership.Counts) {
 	o.ObserveInt64(g.allPartitions, int64(g.broker.partitionCount()))
 	leaderless := own.Assigned - own.Served
 	if g.broker.member != nil {
-		leaderless = g.countLeaderless()
+		leaderless = g.broker.countLeaderless(g.view)
 	}
 	o.ObserveInt64(g.leaderless, int64(leaderless))
 }
 
 // countLeaderless counts the partitions for which clients are told that there is no leader.
-func (g *gauges) countLeaderless() int {
+func (b *Broker) countLeaderless(view api.Cluster) int {
 	count := 0
-	for _, topic := range g.broker.catalog.Snapshot().Topics() {
+	for _, topic := range b.catalog.Snapshot().Topics() {
 		for partition := range topic.Partitions {
-			if g.view.Leader(topic, partition).Leader == api.NoBroker {
+			if view.Leader(topic, partition).Leader == api.NoBroker {
 				count++
 			}
 		}

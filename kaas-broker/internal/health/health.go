@@ -112,6 +112,8 @@ type Options struct {
 	Profiles bool
 	// Metrics answers /metrics; nil: there is no such page.
 	Metrics http.Handler
+	// DelayReady, if set, is asked for /readyz when Source is ready.
+	DelayReady func() error
 }
 
 // Server is a bound health server.
@@ -208,7 +210,11 @@ func handler(o Options) http.Handler {
 		_ = encoder.Encode(report) // the client has gone
 	})
 	mux.HandleFunc("GET /readyz", func(w http.ResponseWriter, _ *http.Request) {
-		if err := o.Source.Ready(); err != nil {
+		err := o.Source.Ready()
+		if err == nil && o.DelayReady != nil {
+			err = o.DelayReady()
+		}
+		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 			return
 		}
