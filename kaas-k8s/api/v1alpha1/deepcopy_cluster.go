@@ -25,6 +25,12 @@ func (c *KafkaCluster) DeepCopyInto(out *KafkaCluster) {
 	out.Spec.Listeners = copyEach(c.Spec.Listeners, Listener.deepCopy)
 	out.Status.Conditions = copyConditions(c.Status.Conditions)
 	out.Status.Listeners = copyEach(c.Status.Listeners, ListenerStatus.deepCopy)
+	out.Status.ReadyBrokers = copyPointer(c.Status.ReadyBrokers)
+	out.Status.LeaderlessPartitions = copyPointer(c.Status.LeaderlessPartitions)
+	out.Status.DeletedTopics = copyEach(c.Status.DeletedTopics, func(t DeletedTopic) DeletedTopic {
+		t.SizeBytes = copyPointer(t.SizeBytes)
+		return t
+	})
 }
 
 // DeepCopyObject is DeepCopy for runtime.Object.

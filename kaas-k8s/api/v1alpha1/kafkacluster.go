@@ -10,11 +10,15 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=kkc,categories=kaas
-// +kubebuilder:printcolumn:name="Brokers",type=integer,JSONPath=`.spec.replicas`,description="Number of brokers"
-// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`,description="Whether every listener has its addresses, routes and certificate"
-// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the listeners are ready or not"
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`,description="Whether clients are served"
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the cluster is ready or not"
+// +kubebuilder:printcolumn:name="Brokers",type=string,JSONPath=`.status.brokers`,description="Ready and wanted brokers"
+// +kubebuilder:printcolumn:name="Controller",type=string,JSONPath=`.status.controller`,description="Pod of the active controller"
+// +kubebuilder:printcolumn:name="Version",type=string,JSONPath=`.status.version`,description="Version of kaas on the active controller"
+// +kubebuilder:printcolumn:name="Leaderless",type=integer,JSONPath=`.status.leaderlessPartitions`,description="Partitions without a leader"
 // +kubebuilder:printcolumn:name="Bootstrap",type=string,JSONPath=`.status.listeners[0].bootstrapServers`,description="Where clients of the first listener connect"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Restorable",type=integer,priority=1,JSONPath=`.status.deletedTopicCount`,description="Deleted topics that can be restored"
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,description="What is missing"
 // +kubebuilder:validation:XValidation:rule="self.spec.listeners.all(l, l.type == 'internal' || size(self.metadata.name) + size(l.name) <= 52)",message="the Service CLUSTER-LISTENER-bootstrap would have more than 63 characters; shorten the name of the listener or of the cluster"
 type KafkaCluster struct {
@@ -23,14 +27,20 @@ type KafkaCluster struct {
 
 	// The brokers and their listeners.
 	Spec KafkaClusterSpec `json:"spec"`
-	// Where clients connect. The operator writes it.
+	// Whether clients are served, and where they connect. The operator and the
+	// active controller write it.
 	Status KafkaClusterStatus `json:"status,omitzero"`
 }
+
+// ReasonNoOperator comes with the status Unknown of a KafkaCluster's ConditionReady: no operator
+// keeps the condition current.
+const ReasonNoOperator = "NoOperator"
 
 // KafkaClusterSpec describes the brokers that the chart runs.
 type KafkaClusterSpec struct {
 	// Number of brokers. It does not scale them: the chart's broker.replicaCount does.
-	// +kubebuilder:validation:Minimum=1
+	// With 0, the listeners keep the Services and addresses that they have.
+	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=1000
 	Replicas int32 `json:"replicas"`
 	// Labels that select the brokers' pods.
@@ -50,12 +60,13 @@ type KafkaClusterSpec struct {
 	Listeners []Listener `json:"listeners"`
 }
 
-// KafkaClusterStatus is what the operator observed.
+// KafkaClusterStatus is what the operator and the active controller observed.
 type KafkaClusterStatus struct {
 	// The metadata.generation that this status describes.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
-	// Ready says whether every listener has its addresses, routes and certificate.
-	// It says nothing about the brokers' pods.
+	// Ready is true when a broker is ready, every partition has a leader, and every
+	// listener has its addresses, routes and certificate. It is Unknown while no
+	// operator runs.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
@@ -63,6 +74,38 @@ type KafkaClusterStatus struct {
 	// +listType=map
 	// +listMapKey=name
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
+	// Number of brokers whose pods are ready.
+	ReadyBrokers *int32 `json:"readyBrokers,omitempty"`
+	// readyBrokers and spec.replicas for people, such as 2/3.
+	Brokers string `json:"brokers,omitempty"`
+	// Pod of the active controller. It is absent while there is none.
+	Controller string `json:"controller,omitempty"`
+	// Version of kaas on the active controller, or on the last one.
+	Version string `json:"version,omitempty"`
+	// Number of partitions of all topics.
+	Partitions int32 `json:"partitions,omitempty"`
+	// Number of partitions that have been without a leader for 5 seconds. It is
+	// absent while brokers run without a controller.
+	LeaderlessPartitions *int32 `json:"leaderlessPartitions,omitempty"`
+	// Deleted topics that can still be restored: the 1,000 with the most time left.
+	// +listType=map
+	// +listMapKey=topicId
+	DeletedTopics []DeletedTopic `json:"deletedTopics,omitempty"`
+	// Number of all deleted topics that can still be restored.
+	DeletedTopicCount int32 `json:"deletedTopicCount,omitempty"`
+}
+
+// DeletedTopic is a topic whose KafkaTopic was deleted, and whose records are kept.
+type DeletedTopic struct {
+	// Name of the topic in Kafka.
+	TopicName string `json:"topicName"`
+	// A KafkaTopic with this value in the annotation kaas.rs/topic-id restores the topic.
+	TopicID string `json:"topicId"`
+	// Size of its files. It is absent until they have been read.
+	SizeBytes *int64 `json:"sizeBytes,omitempty"`
+	// Time until the records are deleted, rounded down to minutes. It passes only
+	// while the cluster has a controller. A full volume deletes them earlier.
+	TimeLeft metav1.Duration `json:"timeLeft"`
 }
 
 // ListenerStatus is what clients of one listener need to connect.

@@ -31,7 +31,7 @@ type Listener struct {
 	// Port in the brokers' pods and of the listener's Services.
 	// +kubebuilder:validation:Minimum=1024
 	// +kubebuilder:validation:Maximum=65535
-	// +kubebuilder:validation:XValidation:rule="!(self in [8080, 9094])",message="brokers use the ports 8080 and 9094 themselves; choose another one"
+	// +kubebuilder:validation:XValidation:rule="self != 8080",message="brokers use the port 8080 themselves; choose another one"
 	Port int32 `json:"port"`
 	// internal: by the DNS names of the pods. cluster-ip, nodeport, loadbalancer: by
 	// a Service of that type for each broker. tlsroute: through a Gateway, by a

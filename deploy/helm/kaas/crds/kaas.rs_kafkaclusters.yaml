@@ -19,18 +19,30 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - description: Number of brokers
-      jsonPath: .spec.replicas
-      name: Brokers
-      type: integer
-    - description: Whether every listener has its addresses, routes and certificate
+    - description: Whether clients are served
       jsonPath: .status.conditions[?(@.type=="Ready")].status
       name: Ready
       type: string
-    - description: Why the listeners are ready or not
+    - description: Why the cluster is ready or not
       jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
+    - description: Ready and wanted brokers
+      jsonPath: .status.brokers
+      name: Brokers
+      type: string
+    - description: Pod of the active controller
+      jsonPath: .status.controller
+      name: Controller
+      type: string
+    - description: Version of kaas on the active controller
+      jsonPath: .status.version
+      name: Version
+      type: string
+    - description: Partitions without a leader
+      jsonPath: .status.leaderlessPartitions
+      name: Leaderless
+      type: integer
     - description: Where clients of the first listener connect
       jsonPath: .status.listeners[0].bootstrapServers
       name: Bootstrap
@@ -38,6 +50,11 @@ spec:
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - description: Deleted topics that can be restored
+      jsonPath: .status.deletedTopicCount
+      name: Restorable
+      priority: 1
+      type: integer
     - description: What is missing
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
@@ -405,9 +422,9 @@ spec:
                       minimum: 1024
                       type: integer
                       x-kubernetes-validations:
-                      - message: brokers use the ports 8080 and 9094 themselves; choose
-                          another one
-                        rule: '!(self in [8080, 9094])'
+                      - message: brokers use the port 8080 themselves; choose another
+                          one
+                        rule: self != 8080
                     tls:
                       description: |-
                         Whether the brokers encrypt connections. The operator's CA signs their
@@ -481,11 +498,12 @@ spec:
                 minProperties: 1
                 type: object
               replicas:
-                description: 'Number of brokers. It does not scale them: the chart''s
-                  broker.replicaCount does.'
+                description: |-
+                  Number of brokers. It does not scale them: the chart's broker.replicaCount does.
+                  With 0, the listeners keep the Services and addresses that they have.
                 format: int32
                 maximum: 1000
-                minimum: 1
+                minimum: 0
                 type: integer
             required:
             - listeners
@@ -493,12 +511,18 @@ spec:
             - replicas
             type: object
           status:
-            description: Where clients connect. The operator writes it.
+            description: |-
+              Whether clients are served, and where they connect. The operator and the
+              active controller write it.
             properties:
+              brokers:
+                description: readyBrokers and spec.replicas for people, such as 2/3.
+                type: string
               conditions:
                 description: |-
-                  Ready says whether every listener has its addresses, routes and certificate.
-                  It says nothing about the brokers' pods.
+                  Ready is true when a broker is ready, every partition has a leader, and every
+                  listener has its addresses, routes and certificate. It is Unknown while no
+                  operator runs.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -557,6 +581,53 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              controller:
+                description: Pod of the active controller. It is absent while there
+                  is none.
+                type: string
+              deletedTopicCount:
+                description: Number of all deleted topics that can still be restored.
+                format: int32
+                type: integer
+              deletedTopics:
+                description: 'Deleted topics that can still be restored: the 1,000
+                  with the most time left.'
+                items:
+                  description: DeletedTopic is a topic whose KafkaTopic was deleted,
+                    and whose records are kept.
+                  properties:
+                    sizeBytes:
+                      description: Size of its files. It is absent until they have
+                        been read.
+                      format: int64
+                      type: integer
+                    timeLeft:
+                      description: |-
+                        Time until the records are deleted, rounded down to minutes. It passes only
+                        while the cluster has a controller. A full volume deletes them earlier.
+                      type: string
+                    topicId:
+                      description: A KafkaTopic with this value in the annotation
+                        kaas.rs/topic-id restores the topic.
+                      type: string
+                    topicName:
+                      description: Name of the topic in Kafka.
+                      type: string
+                  required:
+                  - timeLeft
+                  - topicId
+                  - topicName
+                  type: object
+                type: array
+                x-kubernetes-list-map-keys:
+                - topicId
+                x-kubernetes-list-type: map
+              leaderlessPartitions:
+                description: |-
+                  Number of partitions that have been without a leader for 5 seconds. It is
+                  absent while brokers run without a controller.
+                format: int32
+                type: integer
               listeners:
                 description: What clients need to connect, in the order of spec.listeners.
                 items:
@@ -629,6 +700,18 @@ spec:
                 description: The metadata.generation that this status describes.
                 format: int64
                 type: integer
+              partitions:
+                description: Number of partitions of all topics.
+                format: int32
+                type: integer
+              readyBrokers:
+                description: Number of brokers whose pods are ready.
+                format: int32
+                type: integer
+              version:
+                description: Version of kaas on the active controller, or on the last
+                  one.
+                type: string
             type: object
         required:
         - spec

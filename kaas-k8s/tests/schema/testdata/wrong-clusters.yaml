@@ -20,7 +20,7 @@ spec:
     - {name: a, port: 9092, type: internal, tls: true}
     - {name: a, port: 9093, type: internal, tls: true}
 ---
-# refused: brokers use the ports 8080 and 9094 themselves
+# refused: brokers use the port 8080 themselves
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaCluster
 metadata: {name: wrong}
@@ -28,7 +28,7 @@ spec:
   replicas: 3
   podSelector: {app: kaas}
   listeners:
-    - {name: a, port: 9094, type: internal, tls: true}
+    - {name: a, port: 8080, type: internal, tls: true}
 ---
 # refused: shorten the name of the listener
 apiVersion: kaas.rs/v1alpha1
