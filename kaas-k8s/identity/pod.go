@@ -21,6 +21,9 @@ const (
 	variableGitWins   = "KAAS_GIT_WINS"
 	variableRestrict  = "KAAS_RESTRICT_USERS"
 	variableNode      = "KAAS_CLUSTER_NODE_ID"
+	variableGate      = "KAAS_READINESS_GATE"
+	variableRack      = "KAAS_RACK_LABEL"
+	variableNodeName  = "NODE_NAME"
 
 	variableArgoCD  = "KAAS_ARGOCD_APPLICATION"
 	variableCompare = "KAAS_ARGOCD_COMPARE_OPTIONS"
@@ -49,6 +52,10 @@ type Pod struct {
 	GitWins bool
 	// RestrictUsers keeps KafkaUsers from gaining access to the cluster resource.
 	RestrictUsers bool
+	// NoReadinessGate says that only the readiness probe makes the pod ready.
+	NoReadinessGate bool
+	// RackLabel is the label of the Kubernetes node NodeName that gives broker.rack; empty: none.
+	RackLabel, NodeName string
 }
 
 // ArgoCD is what resources of topics that clients make say to Argo CD.
@@ -79,6 +86,11 @@ func Read(environ []string) (*Pod, []string, error) {
 		ArgoCD:      ArgoCD{lookup(environ, variableArgoCD), lookup(environ, variableCompare), lookup(environ, variableSync)},
 	}
 	pod.AddressesFile = lookup(environ, variableAddresses)
+	pod.NoReadinessGate = lookup(environ, variableGate) == "false"
+	pod.RackLabel, pod.NodeName = lookup(environ, variableRack), lookup(environ, variableNodeName)
+	if pod.RackLabel != "" && pod.NodeName == "" {
+		return nil, nil, fmt.Errorf("%s needs %s: give the container the pod's spec.nodeName in it", variableRack, variableNodeName)
+	}
 	if pod.Namespace == "" {
 		return nil, nil, fmt.Errorf("%s is not set: give the container the pod's metadata.namespace in it", variableNamespace)
 	}

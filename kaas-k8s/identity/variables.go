@@ -12,6 +12,7 @@ import (
 var own = []string{
 	variableCluster, variableService, variableKeep, variableOperator, variableAddresses,
 	variableArgoCD, variableCompare, variableSync, variableGitWins, variableRestrict,
+	variableGate, variableRack,
 }
 
 // numbered are variables in which ports may depend on the pod.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/go-logr/logr"
 	"github.com/rs/zerolog"
+	appsv1 "k8s.io/api/apps/v1"
 	coordinationv1 "k8s.io/api/coordination/v1"
 	corev1 "k8s.io/api/core/v1"
 	discoveryv1 "k8s.io/api/discovery/v1"
@@ -71,7 +72,9 @@ func (c patientClient) Watch(ctx context.Context, list client.ObjectList, option
 // ask the API server for its list, which would fail while that is away.
 func clientOptions() (client.Options, error) {
 	scheme := runtime.NewScheme()
-	builder := runtime.NewSchemeBuilder(corev1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, v1alpha1.AddToScheme)
+	builder := runtime.NewSchemeBuilder(
+		corev1.AddToScheme, appsv1.AddToScheme, coordinationv1.AddToScheme, discoveryv1.AddToScheme, v1alpha1.AddToScheme,
+	)
 	if err := builder.AddToScheme(scheme); err != nil {
 		return client.Options{}, fmt.Errorf("name the resources of Kubernetes: %w", err)
 	}
@@ -80,13 +83,16 @@ func clientOptions() (client.Options, error) {
 		corev1.SchemeGroupVersion.WithKind("Pod"),
 		corev1.SchemeGroupVersion.WithKind("Event"),
 		corev1.SchemeGroupVersion.WithKind("Secret"),
+		appsv1.SchemeGroupVersion.WithKind("StatefulSet"),
 		coordinationv1.SchemeGroupVersion.WithKind("Lease"),
 		discoveryv1.SchemeGroupVersion.WithKind("EndpointSlice"),
 		v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaTopic),
 		v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaUser),
+		v1alpha1.GroupVersion().WithKind("KafkaCluster"),
 	} {
 		mapper.Add(kind, meta.RESTScopeNamespace)
 	}
+	mapper.Add(corev1.SchemeGroupVersion.WithKind("Node"), meta.RESTScopeRoot)
 	return client.Options{Scheme: scheme, Mapper: mapper, FieldOwner: "kaas"}, nil
 }
 

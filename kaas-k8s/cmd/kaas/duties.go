@@ -5,9 +5,12 @@ import (
 	"fmt"
 	"sync"
 
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
@@ -19,6 +22,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 		p.followTopics,
 		p.followUsers,
 		p.removeBrokers,
+		p.reportStatus,
 	}
 }
 
@@ -36,6 +40,17 @@ func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 func (p *pod) followUsers(ctx context.Context, term *broker.Term) {
 	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Restricted: p.RestrictUsers, Logger: p.log}
 	users.New(o).Run(ctx, term)
+}
+
+// reportStatus writes the controller's part of the KafkaCluster's status.
+func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
+	if !p.Operator {
+		return // there is no KafkaCluster
+	}
+	clusterstatus.Run(ctx, clusterstatus.Options{
+		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
+		Pod: p.Name, Version: p.version, Logger: p.log,
+	}, term)
 }
 
 // elected shows this broker as the controller, and carries out the duties.

@@ -27,12 +27,19 @@ type pod struct {
 
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
 
+	version string
+	rackErr error // why the broker has no rack although it should
+	pacer   readiness.Pacer
+
 	once  sync.Once
 	lease *lease.Lease // use leaseOf
 }
 
 func (p *pod) identify(environ []string) (completed []string, err error) {
 	p.Pod, completed, err = identity.Read(environ)
+	if err == nil && p.RackLabel != "" {
+		completed, p.rackErr = p.withRack(completed)
+	}
 	return withGroupAccess(completed), err
 }
 
@@ -49,7 +56,10 @@ func withGroupAccess(environ []string) []string {
 // prepare asks the API server nothing: it may be away for hours, and the broker serves all the
 // same.
 func (p *pod) prepare(_ context.Context, o *broker.Options) error {
-	p.log = o.Logger
+	p.log, p.version = o.Logger, o.Version
+	if p.rackErr != nil {
+		p.log.Warn().Err(p.rackErr).Msg("the broker has no rack until it restarts")
+	}
 	if p.AddressesFile != "" {
 		p.addresses = &addresses.File{Path: p.AddressesFile, Logger: p.log}
 		o.Advertised = p.addresses.Read()
@@ -61,6 +71,9 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		return nil
 	}
 	p.api, o.Elected = api, p.elected
+	if p.NoReadinessGate {
+		o.DelayReady = p.pacer.Err
+	}
 	return nil
 }
 
@@ -79,11 +92,13 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	work.Go(func() { _ = namespace.Await(ctx) }) // Refusal tells the result
 	work.Go(func() { crdcheck.Run[v1alpha1.KafkaTopic](ctx, p.api, p.Namespace, p.log) })
 	work.Go(func() { crdcheck.Run[v1alpha1.KafkaUser](ctx, p.api, p.Namespace, p.log) })
+	p.pacer.Client, p.pacer.Logger = p.api, p.log
+	p.pacer.Set = client.ObjectKey{Namespace: p.Namespace, Name: p.Set}
 	served := false
 	readiness.Run(ctx, readiness.Options{
 		Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log,
 		Ready: func() error {
-			err := b.Ready()
+			err := p.pacer.Check(ctx, b.Ready())
 			if err == nil && !served { // a second cluster must not take this one's clients away
 				err = namespace.Refusal()
 			}

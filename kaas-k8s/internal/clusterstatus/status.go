@@ -1,0 +1,131 @@
+package clusterstatus
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/resources"
+)
+
+const (
+	interval      = 5 * time.Second
+	operatorLease = "kaas-operator"
+	// staleReads is 30 s, counted in reads that found the operator's Lease unchanged. No clocks are
+	// compared, and time without an API server does not count.
+	staleReads = 6
+	// oldCRDBackoff is the time between writes whose fields the API server drops.
+	oldCRDBackoff = time.Minute
+)
+
+// Term is what Run uses of the cluster. *broker.Term is one.
+type Term interface {
+	Assignment() *assignment.Assignment
+	Partitions() (all, leaderless int)
+	Size(ctx context.Context, topic *assignment.Topic) (int64, error)
+}
+
+// Options describe the controller. All are required.
+type Options struct {
+	Client  client.Client // its calls have a timeout
+	Cluster client.ObjectKey
+	Pod     string
+	Version string
+	Logger  zerolog.Logger
+}
+
+// Run keeps the status current until ctx ends. It writes only what has changed.
+func Run(ctx context.Context, o Options, term Term) {
+	w := &writer{Options: o, term: term, deleted: &deletedTopics{term: term}}
+	var work sync.WaitGroup
+	defer work.Wait()
+	work.Go(func() { w.deleted.measure(ctx) })
+	for failing := false; ; {
+		pause, err := w.write(ctx)
+		if err != nil && !failing && ctx.Err() == nil {
+			o.Logger.Warn().Err(err).Msg("cannot write the status of the KafkaCluster; retrying")
+		}
+		failing = err != nil
+		if !resources.Sleep(ctx, pause) {
+			return
+		}
+	}
+}
+
+type writer struct {
+	Options
+	term    Term
+	deleted *deletedTopics
+
+	counted        bool // false: lastLeaderless comes from the status
+	lastLeaderless int
+	leaseVersion   string
+	leaseUnchanged int
+	warnedOfCRD    bool
+}
+
+// write returns when it is to be called again.
+func (w *writer) write(ctx context.Context) (time.Duration, error) {
+	read := &v1alpha1.KafkaCluster{}
+	if err := w.Client.Get(ctx, w.Cluster, read); err != nil {
+		return interval, client.IgnoreNotFound(err)
+	}
+	changed := read.DeepCopy()
+	w.describe(&changed.Status)
+	if w.operatorIsGone(ctx) && meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
+		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionReady, Status: metav1.ConditionUnknown, ObservedGeneration: read.Generation,
+			Reason:  v1alpha1.ReasonNoOperator,
+			Message: "no operator has renewed the Lease " + operatorLease + " for 30 s; look at the operator's pods",
+		})
+	}
+	if equality.Semantic.DeepEqual(read, changed) {
+		return interval, nil
+	}
+	err := w.Client.Status().Patch(ctx, changed, client.MergeFromWithOptions(read, client.MergeFromWithOptimisticLock{}))
+	if apierrors.IsConflict(err) {
+		return interval, nil
+	}
+	if err != nil || changed.Status.Controller != "" { // changed now holds what was stored
+		return interval, err
+	}
+	if !w.warnedOfCRD {
+		w.warnedOfCRD = true
+		w.Logger.Warn().Str("kind", "KafkaCluster").
+			Msgf("the CRD is older than this broker; with the chart of this version, run: %s", resources.ApplyCRDs)
+	}
+	return oldCRDBackoff, nil
+}
+
+func (w *writer) describe(status *v1alpha1.KafkaClusterStatus) {
+	all, leaderless := w.term.Partitions()
+	if !w.counted && status.LeaderlessPartitions != nil {
+		w.lastLeaderless = int(*status.LeaderlessPartitions)
+	}
+	w.counted = true
+	// A handover leaves partitions without a leader for a moment. Only what lasts is reported.
+	leaderless, w.lastLeaderless = min(leaderless, w.lastLeaderless), leaderless
+	status.Controller, status.Version = w.Pod, w.Version
+	status.Partitions, status.LeaderlessPartitions = int32(all), new(int32(leaderless))
+	status.DeletedTopics, status.DeletedTopicCount = w.deleted.list()
+}
+
+func (w *writer) operatorIsGone(ctx context.Context) bool {
+	lease := &coordinationv1.Lease{}
+	err := w.Client.Get(ctx, client.ObjectKey{Namespace: w.Cluster.Namespace, Name: operatorLease}, lease)
+	w.leaseUnchanged++
+	if client.IgnoreNotFound(err) != nil || lease.ResourceVersion != w.leaseVersion {
+		w.leaseVersion, w.leaseUnchanged = lease.ResourceVersion, 0
+	}
+	return w.leaseUnchanged >= staleReads
+}

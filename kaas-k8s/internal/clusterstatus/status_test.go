@@ -1,0 +1,164 @@
+package clusterstatus_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/uuid"
+	coordinationv1 "k8s.io/api/coordination/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/serializer"
+	clienttesting "k8s.io/client-go/testing"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
+)
+
+// world is an API server and the controller's view of its cluster.
+type world struct {
+	t     *testing.T
+	api   client.Client
+	lease *coordinationv1.Lease
+
+	topics             atomic.Pointer[assignment.Assignment]
+	leaderless, writes atomic.Int32
+	volumeAway         atomic.Bool
+}
+
+func (w *world) Assignment() *assignment.Assignment { return w.topics.Load() }
+
+func (w *world) Partitions() (int, int) { return 6, int(w.leaderless.Load()) }
+
+func (w *world) Size(context.Context, *assignment.Topic) (int64, error) {
+	if w.volumeAway.Load() {
+		return 0, errors.New("away")
+	}
+	return 4096, nil
+}
+
+func play(t *testing.T, test func(w *world)) {
+	synctest.Test(t, func(t *testing.T) {
+		scheme := runtime.NewScheme()
+		w := &world{t: t, lease: &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas-operator"}}}
+		w.must(errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme)))
+		w.topics.Store(assignment.Empty())
+		cluster := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas"}}
+		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
+		w.api = fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster, w.lease).WithStatusSubresource(cluster).
+			WithObjectTracker(clienttesting.NewObjectTracker(scheme, serializer.NewCodecFactory(scheme).UniversalDecoder())).
+			WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: w.patch}).Build()
+		go clusterstatus.Run(t.Context(), clusterstatus.Options{
+			Client: w.api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-1", Version: "1.2.3",
+		}, w)
+		synctest.Wait()
+		test(w)
+	})
+}
+
+func (w *world) patch(ctx context.Context, c client.Client, _ string, o client.Object, p client.Patch, _ ...client.SubResourcePatchOption) error {
+	w.writes.Add(1)
+	return c.Status().Patch(ctx, o, p)
+}
+
+func (w *world) must(err error) {
+	w.t.Helper()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+}
+
+// after lets time pass, in which the operator renews its Lease, and returns the status.
+func (w *world) after(d time.Duration) v1alpha1.KafkaClusterStatus {
+	for ; d > 0; d -= 5 * time.Second {
+		if w.lease != nil {
+			w.must(w.api.Update(w.t.Context(), w.lease))
+		}
+		time.Sleep(5 * time.Second)
+		synctest.Wait()
+	}
+	cluster := &v1alpha1.KafkaCluster{}
+	w.must(w.api.Get(w.t.Context(), client.ObjectKey{Namespace: "ns", Name: "kaas"}, cluster))
+	return cluster.Status
+}
+
+func (w *world) keep(count int) {
+	topics := []*assignment.Topic{{ID: uuid.UUID{9, 9}, Name: "live", State: assignment.Live}}
+	for i := range count {
+		topics = append(topics, &assignment.Topic{
+			ID: uuid.UUID{1, byte(i), byte(i >> 8)}, Name: fmt.Sprint("t", i), State: assignment.Kept, KeepFor: time.Duration(i+1) * time.Hour,
+		})
+	}
+	w.topics.Store(assignment.With(assignment.Assignment{}, topics))
+}
+
+func TestOnlyLastingChangesAreWritten(t *testing.T) {
+	play(t, func(w *world) {
+		if s := w.after(0); s.Controller != "kaas-1" || s.Version != "1.2.3" || s.Partitions != 6 || *s.LeaderlessPartitions != 0 {
+			w.t.Errorf("at the start: %+v", s)
+		}
+		w.leaderless.Store(3)
+		w.after(5 * time.Second)
+		w.leaderless.Store(0)
+		if w.after(2 * time.Minute); w.writes.Load() != 1 {
+			w.t.Errorf("%d writes after a handover and at rest", w.writes.Load())
+		}
+		w.leaderless.Store(3)
+		if s := w.after(10 * time.Second); *s.LeaderlessPartitions != 3 {
+			w.t.Errorf("%d partitions without a leader, want 3", *s.LeaderlessPartitions)
+		}
+	})
+}
+
+func TestDeletedTopics(t *testing.T) {
+	play(t, func(w *world) {
+		expect := func(after time.Duration, want string) {
+			var got []string
+			for _, topic := range w.after(after).DeletedTopics {
+				size := "?"
+				if topic.SizeBytes != nil {
+					size = fmt.Sprint(*topic.SizeBytes)
+				}
+				got = append(got, fmt.Sprint(topic.TopicName, " ", topic.TopicID[:4], " ", size, " ", topic.TimeLeft.Duration))
+			}
+			if strings.Join(got, ", ") != want {
+				w.t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		w.volumeAway.Store(true)
+		w.keep(2)
+		expect(5*time.Second, "t1 0101 ? 1h59m0s, t0 0100 ? 59m0s")
+		w.volumeAway.Store(false)
+		expect(3*time.Minute, "t1 0101 4096 1h56m0s, t0 0100 4096 56m0s")
+		w.keep(1001)
+		if s := w.after(5 * time.Second); len(s.DeletedTopics) != 1000 || s.DeletedTopicCount != 1001 {
+			w.t.Errorf("%d of %d are listed", len(s.DeletedTopics), s.DeletedTopicCount)
+		}
+		w.keep(0)
+		expect(5*time.Second, "")
+	})
+}
+
+func TestReadyIsUnknownWithoutAnOperator(t *testing.T) {
+	play(t, func(w *world) {
+		w.after(time.Minute)
+		w.lease = nil
+		if !meta.IsStatusConditionTrue(w.after(25*time.Second).Conditions, v1alpha1.ConditionReady) {
+			w.t.Error("Ready has changed too early")
+		}
+		if c := w.after(5 * time.Second).Conditions[0]; c.Status != metav1.ConditionUnknown || c.Reason != v1alpha1.ReasonNoOperator {
+			w.t.Errorf("%+v", c)
+		}
+	})
+}
