@@ -75,9 +75,11 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	}
 	listeners := &cluster.Reconciler{Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader()}
 	return errors.Join(
-		listeners.AddTo(m),
+		listeners.AddTo(m, o.Namespace),
 		users.AddTo(ctx, m),
-		m.Add(&watchdog.Watchdog{Reader: m.GetAPIReader(), Reporter: reporter, Namespace: o.Namespace}),
+		m.Add(&watchdog.Watchdog{
+			Reader: m.GetAPIReader(), Reporter: reporter, Namespace: o.Namespace, Stale: listeners.SetLeaseStale,
+		}),
 	)
 }
 

@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"net"
+	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -13,7 +15,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-const certManagerGroup = "cert-manager.io"
+const (
+	certManagerGroup = "cert-manager.io"
+	maxCommonName    = 64 // RFC 5280
+)
 
 func (p *pass) applyCertificate(ctx context.Context, l *v1alpha1.Listener, hosts []string) error {
 	switch {
@@ -64,5 +69,30 @@ func setCertificate(certificate *unstructured.Unstructured, l *v1alpha1.Listener
 		list, _ := spec[field].([]any)
 		spec[field] = append(list, host)
 	}
-	return setSpec(certificate, spec)
+	if err := setSpec(certificate, spec); err != nil {
+		return err
+	}
+	setSubject(certificate, hosts)
+	return nil
+}
+
+// setSubject keeps the subject from being empty: Java cannot parse a self-signed certificate without
+// one. An ACME issuer accepts only a common name that is among the DNS names, so there is none if
+// all of those are too long.
+func setSubject(certificate *unstructured.Unstructured, hosts []string) {
+	spec, _ := certificate.Object["spec"].(map[string]any)
+	if spec["literalSubject"] != nil { // an administrator's, and it excludes the other fields
+		return
+	}
+	if spec["subject"] == nil {
+		spec["subject"] = map[string]any{"organizations": []any{"kaas"}}
+	}
+	names := slices.DeleteFunc(slices.Clone(hosts), func(host string) bool {
+		return len(host) > maxCommonName || net.ParseIP(host) != nil || strings.HasPrefix(host, "*")
+	})
+	if present, _ := spec["commonName"].(string); len(names) == 0 {
+		delete(spec, "commonName")
+	} else if !slices.Contains(names, present) {
+		spec["commonName"] = names[0]
+	}
 }

@@ -12,6 +12,7 @@
 //
 // The pass ends by writing the addresses into the ConfigMap that the brokers mount, and the status.
 // A listener that fails keeps its last addresses and does not hold up the others.
+// brokers.go adds to the status whether the brokers serve.
 //
 // The kinds of cert-manager and of the Gateway API may come and go at any time. They are polled
 // and not watched, because an informer for a missing kind never syncs.

@@ -33,7 +33,7 @@ func endpoints(c *v1alpha1.KafkaCluster, l *v1alpha1.Listener) []*endpoint {
 		e.AdvertisedHost = e.Host
 		all = append(all, e)
 	}
-	for id := range c.Spec.Replicas {
+	for id := range exposedBrokers(c) {
 		all = append(all, brokerEndpoint(c, l, id))
 	}
 	return all

@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/builder"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/event"
 	"sigs.k8s.io/controller-runtime/pkg/handler"
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
+	"sigs.k8s.io/controller-runtime/pkg/source"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
@@ -33,21 +36,45 @@ type Reconciler struct {
 	Reporter condition.Reporter
 	// Uncached reads from the API server. Nodes have no cache: the operator may not list them.
 	Uncached client.Reader
+
+	leaseIsStale atomic.Bool
+	wake         chan event.GenericEvent // nil before AddTo
+}
+
+// SetLeaseStale says whether the brokers have stopped renewing the controller's Lease.
+func (r *Reconciler) SetLeaseStale(stale bool) {
+	if r.leaseIsStale.Swap(stale) != stale {
+		select {
+		case r.wake <- event.GenericEvent{Object: &v1alpha1.KafkaCluster{}}:
+		default: // a pass is due already
+		}
+	}
 }
 
 // AddTo registers the reconciler with a manager.
-func (r *Reconciler) AddTo(m manager.Manager) error {
+func (r *Reconciler) AddTo(m manager.Manager, namespace string) error {
 	name := r.Writer.Cluster
-	ofBroker := func(_ context.Context, pod client.Object) []reconcile.Request {
+	theCluster := func(context.Context, client.Object) []reconcile.Request {
+		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: namespace, Name: name}}}
+	}
+	ofBroker := func(ctx context.Context, pod client.Object) []reconcile.Request {
 		if set := metav1.GetControllerOf(pod); set == nil || set.Name != name {
 			return nil
 		}
-		return []reconcile.Request{{NamespacedName: client.ObjectKey{Namespace: pod.GetNamespace(), Name: name}}}
+		return theCluster(ctx, pod)
 	}
+	if err := m.Add(manager.RunnableFunc(func(ctx context.Context) error {
+		r.Resign(ctx, namespace)
+		return nil
+	})); err != nil {
+		return err
+	}
+	r.wake = make(chan event.GenericEvent, 1)
 	return builder.ControllerManagedBy(m).
 		For(&v1alpha1.KafkaCluster{}).
 		Owns(&corev1.Service{}).Owns(&corev1.Secret{}).Owns(&corev1.ConfigMap{}).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofBroker)).
+		WatchesRawSource(source.Channel(r.wake, handler.EnqueueRequestsFromMapFunc(theCluster))).
 		Complete(r)
 }
 
@@ -64,6 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	changed := cluster.DeepCopy()
 	changed.Status.ObservedGeneration = cluster.Generation
 	changed.Status.Listeners = p.run(ctx)
+	p.observeBrokers(ctx, &changed.Status, r.leaseIsStale.Load())
 	if p.stale {
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	}

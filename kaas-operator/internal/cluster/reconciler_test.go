@@ -104,11 +104,30 @@ func TestCertManager(t *testing.T) {
 	f.served = []string{certManager}
 	f.converge()
 	f.equal("spec", f.list(certManager, "Certificate")[0].Object["spec"],
-		"map[dnsNames:[kafka.test] ipAddresses:[192.0.2.1] issuerRef:map[group:cert-manager.io kind:Issuer name:ca] "+
-			"secretName:kaas-a-issued usages:[digital signature key encipherment server auth]]")
+		"map[commonName:kafka.test dnsNames:[kafka.test] ipAddresses:[192.0.2.1] issuerRef:map[group:cert-manager.io kind:Issuer name:ca] "+
+			"secretName:kaas-a-issued subject:map[organizations:[kaas]] usages:[digital signature key encipherment server auth]]")
 	f.answer(certManager, "Certificate", `conditions: [{type: Ready, status: "False", message: no such issuer}]`)
 	f.expectReason("CertificatePending", "no such issuer")
 	f.equal("Secrets", f.names("v1", "Secret"), "[]")
+}
+
+func TestCertificateAlwaysHasASubject(t *testing.T) {
+	f := newFixture(t)
+	f.served = []string{certManager}
+	f.schedule("kaas-0", "192.0.2.1")
+	long := strings.Repeat("a", 60) + ".test"
+	for _, step := range []struct{ names, commonName string }{
+		{long + ", '*.test', z.test", "z.test"},
+		{"b.test, z.test", "z.test"},
+		{"b.test", "b.test"},
+		{long, "<nil>"},
+		{"", "<nil>"},
+	} {
+		f.declare(1, `name: a, port: 9093, tls: true, type: nodeport, configuration: {issuerRef: {name: ca},
+			bootstrap: {alternativeNames: [`+step.names+`]}, brokers: [{broker: 0, nodePort: 30000}]}`)
+		spec, _ := f.list(certManager, "Certificate")[0].Object["spec"].(map[string]any)
+		f.equal(step.names, []any{spec["commonName"], spec["subject"]}, "["+step.commonName+" map[organizations:[kaas]]]")
+	}
 }
 
 func TestOwnSecret(t *testing.T) {

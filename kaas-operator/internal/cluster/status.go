@@ -13,9 +13,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 )
 
-// Reasons of the condition Ready. docs/listeners.md explains each.
+// Reasons of the condition Ready. docs/status.md and docs/listeners.md explain each.
 const (
 	reasonReady              = "ListenersReady"
+	reasonStopped            = "Stopped"
+	reasonStarting           = "BrokersStarting"
+	reasonNoBrokerReady      = "NoBrokerReady"
+	reasonLeaderless         = "PartitionsWithoutLeader"
 	reasonDependencyMissing  = "DependencyMissing"
 	reasonAddressPending     = "AddressPending"
 	reasonCertificatePending = "CertificatePending"
@@ -37,7 +41,7 @@ func (p *pass) problemf(reason, format string, args ...any) {
 // many brokers with the same problem do not hide another one.
 func ready(problems []problem) metav1.Condition {
 	if len(problems) == 0 {
-		return condition.True(v1alpha1.ConditionReady, reasonReady, "all listeners are set up")
+		return condition.True(v1alpha1.ConditionReady, reasonReady, "brokers serve, and all listeners are set up")
 	}
 	var messages []string
 	count := map[string]int{}

@@ -38,6 +38,9 @@ type fixture struct {
 	t        *testing.T
 	served   []string               // the optional APIs
 	outdated *v1alpha1.KafkaCluster // what the cache has; nil: the cache is current
+
+	realPods     bool // false: the reconciler sees one ready broker
+	leaseIsStale bool
 }
 
 func newFixture(t *testing.T) *fixture { return &fixture{API: operatortest.New(t), t: t} }
@@ -84,6 +87,11 @@ func (f *fixture) converge() {
 			if u, ok := list.(*unstructured.UnstructuredList); ok && !slices.Contains(f.served, u.GetAPIVersion()) {
 				return &meta.NoKindMatchError{}
 			}
+			if pods, ok := list.(*corev1.PodList); ok && !f.realPods {
+				ready := corev1.PodCondition{Type: corev1.PodReady, Status: corev1.ConditionTrue}
+				pods.Items = []corev1.Pod{{Status: corev1.PodStatus{Conditions: []corev1.PodCondition{ready}}}}
+				return nil
+			}
 			return c.List(ctx, list, with...)
 		},
 	})
@@ -91,6 +99,7 @@ func (f *fixture) converge() {
 		Writer: owned.Writer{Client: api, Cluster: "kaas"}, Uncached: f.Client,
 		Reporter: condition.Reporter{Client: api, Events: f.API},
 	}
+	r.SetLeaseStale(f.leaseIsStale)
 	f.Converge(func() error {
 		_, err := r.Reconcile(f.t.Context(), reconcile.Request{NamespacedName: client.ObjectKey{Namespace: "ns", Name: "kaas"}})
 		return err

@@ -32,6 +32,8 @@ type Watchdog struct {
 	Reader    client.Reader
 	Reporter  condition.Reporter
 	Namespace string
+	// Stale, if set, is told when the Lease is found abandoned, and when it is renewed.
+	Stale func(bool)
 }
 
 // Start works until ctx ends. It makes Watchdog a manager.Runnable, which only the leader runs.
@@ -45,15 +47,25 @@ func (w *Watchdog) Start(ctx context.Context) error {
 		}
 		version, err := w.leaseVersion(ctx)
 		unchanged++
-		if err != nil || version != last {
+		if err != nil {
+			unchanged = 0
+		} else if version != last {
 			last, unchanged = version, 0
+			w.tell(false)
 		}
 		if unchanged == patience {
+			w.tell(true)
 			unchanged, err = 0, w.markTopics(ctx)
 		}
 		if err != nil && ctx.Err() == nil {
 			log.FromContext(ctx).Error(err, "cannot tell whether the cluster has a controller")
 		}
+	}
+}
+
+func (w *Watchdog) tell(stale bool) {
+	if w.Stale != nil {
+		w.Stale(stale)
 	}
 }
 

@@ -3,6 +3,7 @@ package watchdog_test
 import (
 	"errors"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -25,6 +26,8 @@ func TestTopicsAreMarkedOnceWhenTheLeaseStandsStill(t *testing.T) {
 			t.Fatal(err)
 		}
 		w := watchdog.Watchdog{Reader: api.Client, Reporter: condition.Reporter{Client: api.Client, Events: api}, Namespace: "kafka"}
+		var stale atomic.Bool
+		w.Stale = stale.Store
 		go w.Start(ctx)
 		writesAfter := func(pause time.Duration) int {
 			time.Sleep(pause)
@@ -32,15 +35,18 @@ func TestTopicsAreMarkedOnceWhenTheLeaseStandsStill(t *testing.T) {
 			return api.Writes
 		}
 		for range 10 {
-			if err := api.Admin.Update(ctx, lease); err != nil || writesAfter(29*time.Second) != 0 {
+			if err := api.Admin.Update(ctx, lease); err != nil || writesAfter(29*time.Second) != 0 || stale.Load() {
 				t.Fatalf("a topic is marked while the controller lives (%v)", err)
 			}
 		}
-		if writesAfter(7*time.Second) != 1 || writesAfter(time.Hour) != 1 {
+		if writesAfter(7*time.Second) != 1 || writesAfter(time.Hour) != 1 || !stale.Load() {
 			t.Fatalf("%d writes", api.Writes)
 		}
 		if len(api.Events) != 1 || !strings.HasPrefix(api.Events[0], "orders: NoController") {
 			t.Errorf("events: %q", api.Events)
+		}
+		if err := api.Admin.Update(ctx, lease); err != nil || writesAfter(6*time.Second) != 1 || stale.Load() {
+			t.Errorf("a renewed Lease counts as stale (%v)", err)
 		}
 	})
 }

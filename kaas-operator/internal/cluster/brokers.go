@@ -1,0 +1,117 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+)
+
+// Names in the chart's pods.
+const (
+	brokerContainer = "kaas"
+	readinessGate   = "kaas.rs/PartitionsReady"
+)
+
+// observeBrokers completes the status with the state of the pods, and records why clients are not
+// served. The active controller writes its own part of the status, which counts only while it lives.
+func (p *pass) observeBrokers(ctx context.Context, status *v1alpha1.KafkaClusterStatus, leaseIsStale bool) {
+	pods, spec := &corev1.PodList{}, &p.cluster.Spec
+	if err := p.Client.List(ctx, pods, client.InNamespace(p.cluster.Namespace), client.MatchingLabels(spec.PodSelector)); err != nil {
+		p.fail(fmt.Errorf("list the brokers' pods: %w", err))
+		return
+	}
+	slices.SortFunc(pods.Items, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
+	ready, controllerRuns, restarted := int32(0), false, false
+	for i := range pods.Items {
+		pod := &pods.Items[i]
+		if isReady(pod) {
+			ready++
+		}
+		controllerRuns = controllerRuns || pod.Name == status.Controller && isRunning(pod)
+		restarted = restarted || hasRestarted(pod)
+	}
+	// An install and the upgrade of a single broker are no failure, unless the upgrade takes long.
+	unready := reasonNoBrokerReady
+	if !restarted && (!leaseIsStale || status.Version == "") {
+		unready = reasonStarting
+	}
+	status.ReadyBrokers, status.Brokers = &ready, fmt.Sprintf("%d/%d", ready, spec.Replicas)
+	if leaseIsStale || !controllerRuns {
+		status.Controller, status.LeaderlessPartitions = "", nil
+		if ready == 0 {
+			status.LeaderlessPartitions = new(status.Partitions)
+		}
+	}
+	switch leaderless := ptr.Deref(status.LeaderlessPartitions, 0); {
+	case spec.Replicas == 0:
+		p.problems = slices.Insert(p.problems, 0, problem{reasonStopped, "the cluster has 0 brokers; raise broker.replicaCount to start it"})
+	case ready == 0 && len(pods.Items) == 0:
+		p.problemf(unready, "there is no broker pod; see kubectl describe statefulset %s", p.cluster.Name)
+	case ready == 0:
+		p.problemf(unready, "no broker is ready; pod %s: %s", pods.Items[0].Name, whyUnready(&pods.Items[0]))
+	case leaseIsStale:
+		p.problemf(v1alpha1.ReasonNoController, "no broker has renewed the Lease kaas-controller for 30 s; see the brokers' logs")
+	case leaderless > 0:
+		p.problemf(reasonLeaderless, "%d of %d partitions have no leader; see the brokers' logs", leaderless, status.Partitions)
+	}
+}
+
+func isReady(pod *corev1.Pod) bool {
+	return pod.DeletionTimestamp == nil && slices.ContainsFunc(pod.Status.Conditions, func(c corev1.PodCondition) bool {
+		return c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue
+	})
+}
+
+func isRunning(pod *corev1.Pod) bool {
+	return slices.ContainsFunc(pod.Status.ContainerStatuses, func(c corev1.ContainerStatus) bool {
+		return c.Name == brokerContainer && c.State.Running != nil
+	})
+}
+
+func hasRestarted(pod *corev1.Pod) bool {
+	containers := slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses)
+	return pod.DeletionTimestamp == nil && slices.ContainsFunc(containers, func(c corev1.ContainerStatus) bool { return c.RestartCount > 0 })
+}
+
+// whyUnready is the status of a pod in a few words, much as kubectl get shows it.
+func whyUnready(pod *corev1.Pod) string {
+	if pod.DeletionTimestamp != nil {
+		return "Terminating"
+	}
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if waiting := c.State.Waiting; waiting != nil {
+			return waiting.Reason
+		}
+		if ended := c.State.Terminated; ended != nil && ended.ExitCode != 0 {
+			return fmt.Sprintf("container %s exited with code %d", c.Name, ended.ExitCode)
+		}
+	}
+	for _, c := range pod.Status.Conditions {
+		if c.Status == corev1.ConditionFalse && (c.Type == corev1.PodScheduled || c.Type == readinessGate) {
+			return c.Message
+		}
+	}
+	return "not ready; see kubectl describe pod"
+}
+
+// exposedBrokers is the number of brokers that get Services and routes. A stopped cluster keeps
+// those that it had, because a new load balancer would have another address.
+func exposedBrokers(c *v1alpha1.KafkaCluster) int32 {
+	if c.Spec.Replicas > 0 {
+		return c.Spec.Replicas
+	}
+	count := int32(0)
+	for _, listener := range c.Status.Listeners {
+		for _, broker := range listener.Brokers {
+			count = max(count, broker.Broker+1)
+		}
+	}
+	return count
+}
