@@ -7,6 +7,7 @@ require (
 	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20261225232549-e87596e92fa4
 	github.com/twmb/franz-go v1.22.3
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1
+	github.com/yuin/gopher-lua v1.1.1
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
 	k8s.io/pod-security-admission v0.37.2

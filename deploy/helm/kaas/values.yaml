@@ -24,6 +24,8 @@ storage:
   # Use this claim instead of making one.
   existingClaim: ""
   mountPath: /data
+  # Annotations of every claim that the chart creates, such as those of a backup tool.
+  annotations: {}
   # A volume of its own for what belongs to no topic, so that a full data volume cannot stop the cluster
   # from deciding who leads what.
   controlPlane:
@@ -34,6 +36,8 @@ storage:
     accessMode: ""
     existingClaim: ""
     mountPath: /cluster
+    # Added to storage.annotations.
+    annotations: {}
     # Set this together with a change of enabled on an existing cluster. It stops all brokers, and a Job
     # moves the state. Then set it to false again. docs/kubernetes.md has the commands.
     move: false
@@ -45,6 +49,8 @@ storage:
   #     className: standard-files
   #     accessMode: ""
   #     existingClaim: ""
+  #     # Of its claim, added to storage.annotations.
+  #     annotations: {}
   #     labels: {class: standard}
   #     # false: only for topics that name or select it.
   #     defaultEligible: true
@@ -56,11 +62,19 @@ storage:
 
 broker:
   # More than one needs storage.className, or storage.accessMode=ReadWriteOnce for brokers on one node.
+  # 0 stops the cluster, and keeps its volumes, Services and addresses.
   replicaCount: 1
   # The id that a new cluster gets. Brokers refuse a volume with another one. Empty: a random id.
   clusterID: ""
 
-  # Any property of a Kafka broker, by Kafka's name:
+  # The port on which brokers reach each other. No listener can have it.
+  peerPort: 9094
+  rack:
+    # The node label whose value becomes broker.rack, such as topology.kubernetes.io/zone. Brokers
+    # get a ClusterRole to read nodes. Empty: no rack.
+    topologyKey: ""
+
+  # Any property of a Kafka broker, by Kafka's name. An unknown key is refused.
   #   config:
   #     log.retention.hours: 24
   #     compression.type: zstd
@@ -91,7 +105,7 @@ broker:
     limits:
       memory: 1Gi
 
-  # An upgrade goes on to the next broker when the last one has been ready for this many seconds.
+  # An upgrade goes on to the next broker when the last one has served for this many seconds.
   minReadySeconds: 60
   # Seconds in which a broker may hand over what it leads before it is killed. It needs up to 25.
   terminationGracePeriodSeconds: 45
@@ -129,6 +143,9 @@ broker:
   extraEnvFrom: []
   extraVolumes: []
   extraVolumeMounts: []
+  # Containers that run before the broker, in Kubernetes' own form. They can mount the volume "data"
+  # and extraVolumes. One without a securityContext gets containerSecurityContext.
+  initContainers: []
 
 # The operator creates the Secrets of KafkaUsers, certificates, and the Services of listeners.
 # Brokers and topics work while it is away. It may read and write all Secrets of the namespace.
@@ -307,6 +324,13 @@ observability:
     enabled: false
     # What your Prometheus selects rules by, such as {release: kube-prometheus-stack}.
     labels: {}
+    # Labels of every alert, for Alertmanager's routes, such as {team: streaming}.
+    ruleLabels: {}
+    # Changes to single alerts, by their names in rules/kaas.yaml. threshold replaces the number at
+    # the end of the alert's expression.
+    #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
+    #   KaasRecordsRewritten: {enabled: false}
+    rules: {}
   # A dashboard in a ConfigMap that Grafana's sidecar finds by these labels.
   dashboard:
     enabled: false

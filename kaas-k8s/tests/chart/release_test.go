@@ -27,6 +27,7 @@ func TestOnCluster(t *testing.T) {
 	t.Run("the claim outlives its release", c.keepsClaim)
 	t.Run("a claim that cannot be what is wanted", c.refusesOtherClaim)
 	t.Run("one release in a namespace", c.refusesNeighbor)
+	t.Run("a namespace whose name is a number", c.acceptsNumberAsNamespace)
 }
 
 // namespace makes one with the strictest Pod Security, which also warns.
@@ -120,4 +121,10 @@ func (c cluster) refusesNeighbor(t *testing.T) {
 	c.mustInstall(t, "kaas", namespace)
 	c.mustRefuse(t, "The namespace one has a kaas already, the release kaas.", "second", namespace)
 	c.mustInstall(t, "kaas", namespace)
+}
+
+// YAML reads such a name as a number unless it is quoted.
+func (c cluster) acceptsNumberAsNamespace(t *testing.T) {
+	c.namespace(t, "2024")
+	c.mustInstall(t, "kaas", "2024")
 }

@@ -43,6 +43,7 @@ func TestFirstInstall(t *testing.T) {
 			t.Errorf("%d of 2 records survived", records)
 		}
 	})
+	n.crashLoopIsNotReady()
 }
 
 func total(values map[int32][]string) (count int) {

@@ -45,6 +45,9 @@ func (n *namespace) issue(name string) {
 		hosts = n.get(object, "{.spec.dnsNames[*]}")
 		return hosts != ""
 	})
+	if n.get(object, "{.spec.subject.organizations[0]}") == "" {
+		n.t.Errorf("%s has no subject, and Java cannot parse such a self-signed certificate", object)
+	}
 	certificate, key := n.selfSign(strings.Fields(hosts)...)
 	n.kubectl("create", "secret", "generic", n.get(object, "{.spec.secretName}"),
 		"--from-file=tls.crt="+certificate, "--from-file=ca.crt="+certificate, "--from-file=tls.key="+key)

@@ -1,6 +1,7 @@
 # Rules for Prometheus. The chart makes a PrometheusRule of them with
 # observability.alerts.enabled=true. Without the Prometheus operator, name this file under
-# rule_files. docs/runbook.md says what to do about each alert.
+# rule_files. docs/runbook.md says what to do about each alert. An alert's threshold stands at the
+# end of its expression, where observability.alerts.rules replaces it.
 groups:
   - name: kaas.recordings
     rules:
@@ -117,9 +118,11 @@ groups:
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspanic
       - alert: KaasGroupStuck
         expr: |-
-          kaas:group_lag:records > 0
+          (
+            kaas:group_lag:records
             and kaas:group_offset:max == kaas:group_offset:max offset 30m
             and kaas:group_offset:max != kaas:group_offset:max offset 6h
+          ) > 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -1,7 +1,7 @@
 {{/* problems lists all that is wrong with the values, each with what to do, as {problems: [text]}. */}}
 {{- define "kaas.problems" -}}
 {{- $problems := list -}}
-{{- range $check := list "Refusals" "Storage" "Claim" "MountPaths" "ControlPlane" "Pool" "Listeners" "Authorization" "Broker" "Operator" "Telemetry" "Neighbor" -}}
+{{- range $check := list "Refusals" "Names" "Storage" "Claim" "MountPaths" "ControlPlane" "Pool" "Listeners" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Telemetry" "Neighbor" -}}
 {{- range splitList "\n\n" (include (printf "kaas.check%s" $check) $ | trim) -}}
 {{- with trim . }}{{ $problems = append $problems . }}{{ end -}}
 {{- end -}}
@@ -84,12 +84,17 @@ The volume claim {{ $name }} has no volume yet. Its class and its access mode ca
 
 {{- define "kaas.checkListeners" -}}
 {{- $names := list -}}
-{{- $ports := dict "8080" "the health server" "9094" "the connections between brokers" -}}
+{{- $ports := dict "8080" "the health server" -}}
 {{- if .Values.portForward.enabled -}}
 {{- range until (int .Values.broker.replicaCount) -}}
 {{- $_ := set $ports (toString (add . (int $.Values.portForward.port))) "portForward" -}}
 {{- end -}}
 {{- end -}}
+{{- $peerPort := include "kaas.peerPort" . -}}
+{{- with get $ports $peerPort }}
+broker.peerPort {{ $peerPort }} is taken by {{ . }}. Choose another one.
+{{ end -}}
+{{- $_ := set $ports $peerPort "the connections between brokers (broker.peerPort)" -}}
 {{- range $i, $listener := .Values.listeners -}}
 {{- if ne .enabled false -}}
 {{- $at := printf "listeners[%d]" $i -}}
@@ -145,6 +150,9 @@ broker.terminationGracePeriodSeconds={{ int .terminationGracePeriodSeconds }} ki
 broker.config: {{ $key }} is set by the chart. Remove it and set {{ . }}.
 {{ end -}}
 {{- end -}}
+{{- if and (.rack).topologyKey (hasKey .config "broker.rack") }}
+broker.config: broker.rack would hide the rack from broker.rack.topologyKey. Remove one of them.
+{{ end -}}
 {{- $names := list -}}
 {{- range include "kaas.environment" $ | fromYamlArray -}}
 {{- $names = append $names .name -}}

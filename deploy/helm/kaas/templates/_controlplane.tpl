@@ -1,11 +1,11 @@
-{{/* The claim of storage.controlPlane, as {name, size, mode, class}. */}}
+{{/* The claim of storage.controlPlane, as {name, size, mode, class, annotations}. */}}
 {{- define "kaas.controlPlaneClaim" -}}
 {{- with .Values.storage.controlPlane -}}
 {{- $name := default (printf "%s-cluster" (include "kaas.fullname" $)) .existingClaim -}}
 {{- $present := include "kaas.presentClaim" (list $ $name) | fromYaml -}}
 {{- $mode := include "kaas.modeOfClaim" (list $ $name . (include "kaas.accessMode" $)) -}}
 {{- $class := coalesce .className $present.class (include "kaas.className" $) -}}
-{{- dict "name" $name "size" .size "mode" $mode "class" $class | toYaml -}}
+{{- dict "name" $name "size" .size "mode" $mode "class" $class "annotations" .annotations | toYaml -}}
 {{- end -}}
 {{- end -}}
 

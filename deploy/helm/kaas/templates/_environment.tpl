@@ -35,7 +35,7 @@
     fieldRef:
       fieldPath: metadata.namespace
 - name: KAAS_CLUSTER_NAME
-  value: {{ include "kaas.fullname" . }}
+  value: {{ include "kaas.fullname" . | quote }}
 {{- if .Values.operator.enabled }}
 - name: KAAS_OPERATOR
   value: "true"
@@ -62,7 +62,19 @@
 {{- end }}
 {{- end }}
 - name: KAAS_PEER_LISTENER
-  value: "9094"
+  value: {{ include "kaas.peerListener" . | quote }}
+{{- with (.Values.broker.rack).topologyKey }}
+- name: KAAS_RACK_LABEL
+  value: {{ quote . }}
+- name: NODE_NAME
+  valueFrom:
+    fieldRef:
+      fieldPath: spec.nodeName
+{{- end }}
+{{- if not .Values.broker.readinessGate }}
+- name: KAAS_READINESS_GATE
+  value: "false"
+{{- end }}
 - name: KAAS_HEALTH_ADDR
   value: ":8080"
 - name: KAAS_KEEP_DELETED

@@ -64,6 +64,28 @@ and with these further fields:
 {{- with .Values.clusterDomain }}.{{ . }}{{ end -}}
 {{- end -}}
 
+{{/* `helm upgrade --reuse-values` does not add the defaults of a newer chart. */}}
+{{- define "kaas.peerPort" -}}
+{{- default 9094 .Values.broker.peerPort | int -}}
+{{- end -}}
+
+{{/* longestBrokerHost is the name of a broker whose number has three digits. */}}
+{{- define "kaas.longestBrokerHost" -}}
+{{- include "kaas.fullname" . }}-999.{{ include "kaas.brokerDomain" . -}}
+{{- end -}}
+
+{{/*
+The controller's address is part of a file name on the volume, which leaves it 190 bytes. Where the full name is longer,
+brokers use the name within their namespace.
+*/}}
+{{- define "kaas.peerListener" -}}
+{{- $port := include "kaas.peerPort" . -}}
+{{- if gt (len (printf "%s:%s" (include "kaas.longestBrokerHost" .) $port)) 190 -}}
+$(POD_NAME).{{ include "kaas.fullname" . }}-brokers:
+{{- end -}}
+{{- $port -}}
+{{- end -}}
+
 {{/*
 The variables in which the broker learns of its listeners. Here all of them advertise the pod's own name, which is also
 where the other brokers reach it. KAAS_ADDRESSES_FILE overrides that for clients only. PORT_FORWARD cannot be a name of

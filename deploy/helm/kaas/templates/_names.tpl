@@ -49,11 +49,23 @@ app.kubernetes.io/component: broker
 {{- define "kaas.metadata" -}}
 {{- $root := index . 0 -}}
 name: {{ index . 1 }}
-namespace: {{ $root.Release.Namespace }}
+namespace: {{ $root.Release.Namespace | quote }}
 labels:
   {{- include "kaas.labels" $root | nindent 2 }}
 {{- with merge (deepCopy (index . 2)) $root.Values.commonAnnotations }}
 annotations:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end -}}
+
+{{/* Helm accepts release names that Kubernetes refuses for a Service, after half of the release is installed. */}}
+{{- define "kaas.checkNames" -}}
+{{- $name := include "kaas.fullname" . -}}
+{{- $host := include "kaas.longestBrokerHost" . -}}
+{{- $first := ternary "a-z0-9" "a-z" .Release.IsUpgrade -}}
+{{- if not (regexMatch (printf "^[%s]([-a-z0-9]*[a-z0-9])?$" $first) $name) }}
+The name {{ quote $name }} cannot be that of a Service. Use lower-case letters, digits and '-', and begin with a letter. Choose another release name, or set fullnameOverride.
+{{ else if gt (len $host) 253 }}
+A broker's DNS name would have more than 253 characters: {{ $host }}. Set a shorter fullnameOverride.
+{{ end -}}
 {{- end -}}

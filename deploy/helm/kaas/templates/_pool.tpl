@@ -1,6 +1,6 @@
 {{/*
-pool lists the volumes beside the data volume, as {pool: [{name, claim, existing, size, mode, class}]}. Their class and
-access mode are those of the data volume where they have none of their own.
+pool lists the volumes beside the data volume, as {pool: [{name, claim, existing, size, mode, class, annotations}]}. Their
+class and access mode are those of the data volume where they have none of their own.
 */}}
 {{- define "kaas.pool" -}}
 {{- $pool := list -}}
@@ -9,7 +9,7 @@ access mode are those of the data volume where they have none of their own.
 {{- $claim := default (printf "%s-vol-%s" (include "kaas.fullname" $) .name) .existingClaim -}}
 {{- $class := default (include "kaas.presentClaim" (list $ $claim) | fromYaml).class .className -}}
 {{- $pool = append $pool (dict
-  "name" .name "claim" $claim "existing" (not (not .existingClaim)) "size" .size
+  "name" .name "claim" $claim "existing" (not (not .existingClaim)) "size" .size "annotations" .annotations
   "mode" (include "kaas.modeOfClaim" (list $ $claim . (include "kaas.accessMode" $)))
   "class" (default (include "kaas.className" $) $class)) -}}
 {{- end -}}
@@ -54,7 +54,7 @@ access mode are those of the data volume where they have none of their own.
 {{ end -}}
 {{- $names = append $names .name -}}
 {{- if eq .name "default" -}}
-{{- range $key := list "size" "className" "accessMode" "existingClaim" -}}
+{{- range $key := list "size" "className" "accessMode" "existingClaim" "annotations" -}}
 {{- if get $volume $key }}
 {{ $at }}.{{ $key }}: "default" is the data volume. Set storage.{{ $key }}, and here only labels, defaultEligible and cordoned.
 {{ end -}}

@@ -35,7 +35,7 @@ ReadWriteMany
 {{- default (printf "%s-data" (include "kaas.fullname" .)) .Values.storage.existingClaim -}}
 {{- end -}}
 
-{{/* claims lists what the chart makes, as {claims: [{name, size, mode, class}]}. */}}
+{{/* claims lists what the chart makes, as {claims: [{name, size, mode, class, annotations}]}. */}}
 {{- define "kaas.claims" -}}
 {{- $mode := include "kaas.accessMode" . -}}
 {{- $class := include "kaas.className" . -}}
@@ -50,8 +50,29 @@ ReadWriteMany
 {{- end -}}
 {{- range (include "kaas.pool" . | fromYaml).pool -}}
 {{- if not .existing -}}
-{{- $claims = append $claims (dict "name" .claim "size" .size "mode" .mode "class" .class) -}}
+{{- $claims = append $claims (dict "name" .claim "size" .size "mode" .mode "class" .class "annotations" .annotations) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "claims" $claims | toYaml -}}
+{{- end -}}
+
+{{/* Neither tool may delete a claim: not with the release, and not when it leaves the values. */}}
+{{- define "kaas.keepClaim" -}}
+helm.sh/resource-policy: keep
+argocd.argoproj.io/sync-options: Prune=false,Delete=false
+{{- end -}}
+
+{{- define "kaas.checkClaimAnnotations" -}}
+{{- $places := dict "storage" .Values.storage "storage.controlPlane" .Values.storage.controlPlane -}}
+{{- range $i, $volume := .Values.storage.pool }}{{ $_ := set $places (printf "storage.pool[%d]" $i) $volume }}{{ end -}}
+{{- range $at, $volume := $places -}}
+{{- $annotations := default dict $volume.annotations -}}
+{{- range $key, $needed := include "kaas.keepClaim" $ | fromYaml -}}
+{{- $missing := splitList "," $needed -}}
+{{- range splitList "," (get $annotations $key) }}{{ $missing = without $missing (trim .) }}{{ end -}}
+{{- if and (hasKey $annotations $key) $missing }}
+{{ $at }}.annotations: {{ $key }} must include {{ $needed }}, or the claim could be deleted with its records.
+{{ end -}}
+{{- end -}}
+{{- end -}}
 {{- end -}}

@@ -67,6 +67,28 @@ rules:
     resources: [endpointslices]
     verbs:
       - list # tell a broker that is away for a moment from one that was scaled away
+  - apiGroups: [apps]
+    resources: [statefulsets]
+    resourceNames: [{{ quote $name }}]
+    verbs:
+      - get # pace a rolling update
+  {{- if .Values.operator.enabled }}
+  - apiGroups: [kaas.rs]
+    resources: [kafkaclusters]
+    resourceNames: [{{ quote $name }}]
+    verbs:
+      - get # see whether the status is current
+  - apiGroups: [kaas.rs]
+    resources: [kafkaclusters/status]
+    resourceNames: [{{ quote $name }}]
+    verbs:
+      - patch # report the controller, partitions without a leader, and deleted topics
+  - apiGroups: [coordination.k8s.io]
+    resources: [leases]
+    resourceNames: [kaas-operator]
+    verbs:
+      - get # notice that no operator keeps the condition Ready current
+  {{- end }}
   - apiGroups: [""]
     resources: [pods/status]
     # Ten at least, so that `kubectl scale` works, too.
@@ -88,5 +110,5 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "kaas.serviceAccountName" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}

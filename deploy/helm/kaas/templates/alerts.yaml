@@ -4,7 +4,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
 metadata:
   name: {{ include "kaas.fullname" $ }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- merge (deepCopy .labels) (include "kaas.labels" $ | fromYaml) | toYaml | nindent 4 }}
   {{- with $.Values.commonAnnotations }}
@@ -12,6 +12,6 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 spec:
-  {{- $.Files.Get "rules/kaas.yaml" | nindent 2 }}
+  {{- include "kaas.rules" $ | nindent 2 }}
 {{- end }}
 {{- end }}

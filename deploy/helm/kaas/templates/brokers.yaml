@@ -4,7 +4,9 @@
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
-  {{- include "kaas.metadata" (list . $name dict) | nindent 2 }}
+  {{- /* A new broker reads this, and delays its readiness while others wait to be replaced. */}}
+  {{- $pace := dict "kaas.rs/min-ready-seconds" (toString (int $broker.minReadySeconds)) }}
+  {{- include "kaas.metadata" (list . $name $pace) | nindent 2 }}
 spec:
   replicas: {{ ternary 0 $broker.replicaCount .Values.storage.controlPlane.move }}
   serviceName: {{ $name }}-brokers
@@ -12,7 +14,10 @@ spec:
   podManagementPolicy: Parallel
   updateStrategy:
     type: RollingUpdate
+  {{- if not .Values.rbac.create }}
+  # A Role of your own may not let brokers read this StatefulSet. Not every Kubernetes follows this field with Parallel.
   minReadySeconds: {{ $broker.minReadySeconds }}
+  {{- end }}
   selector:
     matchLabels:
       {{- include "kaas.selectorLabels" . | nindent 6 }}
@@ -58,6 +63,14 @@ spec:
       topologySpreadConstraints:
         {{- . | nindent 8 }}
       {{- end }}
+      {{- with $broker.initContainers }}
+      initContainers:
+        {{- range . }}
+        {{- $container := deepCopy . }}
+        {{- $_ := set $container "securityContext" (default $broker.containerSecurityContext .securityContext) }}
+        {{- list $container | toYaml | nindent 8 }}
+        {{- end }}
+      {{- end }}
       containers:
         - name: kaas
           image: {{ include "kaas.image" . }}
@@ -85,7 +98,7 @@ spec:
               containerPort: {{ .port }}
             {{- end }}
             - name: peers
-              containerPort: 9094
+              containerPort: {{ include "kaas.peerPort" . }}
             - name: health
               containerPort: 8080
           # /healthz answers as soon as the directories are open. That may take long while a file server is slow,

@@ -1,11 +1,10 @@
-{{- /* Neither tool may delete a claim: not with the release, and not when it leaves the values. */ -}}
-{{- $keep := dict "helm.sh/resource-policy" "keep" "argocd.argoproj.io/sync-options" "Prune=false,Delete=false" -}}
+{{- $keep := include "kaas.keepClaim" . | fromYaml -}}
 {{- range (include "kaas.claims" . | fromYaml).claims }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- include "kaas.metadata" (list $ .name $keep) | nindent 2 }}
+  {{- include "kaas.metadata" (list $ .name (merge dict (default dict .annotations) (default dict $.Values.storage.annotations) $keep)) | nindent 2 }}
 spec:
   accessModes: [{{ .mode }}]
   {{- with .class }}

@@ -4,7 +4,7 @@ apiVersion: v1
 kind: ConfigMap
 metadata:
   name: {{ include "kaas.fullname" $ }}-dashboard
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- merge (deepCopy .labels) (include "kaas.labels" $ | fromYaml) | toYaml | nindent 4 }}
   {{- with $.Values.commonAnnotations }}

@@ -30,7 +30,8 @@ spec:
               {{- omit $brokers "app.kubernetes.io/component" | toYaml | nindent 14 }}
       {{- end }}
     {{- end }}
-    - ports: [{port: 9094, protocol: TCP}]
+    # While broker.peerPort changes, the name stands for the old port in pods that are not replaced yet.
+    - ports: [{port: {{ include "kaas.peerPort" . }}, protocol: TCP}, {port: peers, protocol: TCP}]
       from:
         - podSelector:
             matchLabels:

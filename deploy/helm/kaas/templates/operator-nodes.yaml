@@ -27,5 +27,5 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: {{ include "kaas.operatorServiceAccountName" . }}
-    namespace: {{ .Release.Namespace }}
+    namespace: {{ .Release.Namespace | quote }}
 {{- end }}

@@ -11,7 +11,7 @@ apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: {{ include .name $ }}
-  namespace: {{ $.Release.Namespace }}
+  namespace: {{ $.Release.Namespace | quote }}
   labels:
     {{- merge (deepCopy $labels) (include "kaas.labels" $ | fromYaml) | toYaml | nindent 4 }}
   {{- with $.Values.commonAnnotations }}

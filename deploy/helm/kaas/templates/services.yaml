@@ -34,5 +34,5 @@ spec:
       targetPort: {{ .name }}
     {{- end }}
     - name: tcp-peers
-      port: 9094
+      port: {{ include "kaas.peerPort" . }}
       targetPort: peers

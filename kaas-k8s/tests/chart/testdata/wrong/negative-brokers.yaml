@@ -1,0 +1,3 @@
+# refused: at '/broker/replicaCount': minimum: got -1, want 0
+broker:
+  replicaCount: -1
