@@ -1,18 +1,21 @@
 #!/usr/bin/env bash
 # install.sh: installs the packages of conda.txt from conda-forge into $KAAS_RIG_HOME/conda, with
 # micromamba. build.sh then links those programs instead of compiling them.
+# KAAS_RIG_KUBERNETES  another version of Kubernetes than that of conda.txt, such as 1.29.4
 set -euo pipefail
 # shellcheck source=lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 
 need flock micromamba
 lock
-cmp -s "$HERE/conda.txt" "$CONDA/.installed" && exit
-say "installing $(grep -v '^#' "$HERE/conda.txt" | xargs)"
+wanted=$RIG/conda.txt
+sed -E "s/^(kubernetes-(client|node|server))==(.*)/\1==${KAAS_RIG_KUBERNETES:-\\3}/" "$HERE/conda.txt" >"$wanted"
+cmp -s "$wanted" "$CONDA/.installed" && exit
+say "installing $(grep -v '^#' "$wanted" | xargs)"
 rm -rf "$CONDA"
 micromamba create --yes --quiet --prefix "$CONDA" --override-channels --channel conda-forge \
-	--file "$HERE/conda.txt" >&2 9>&- || {
+	--file "$wanted" >&2 9>&- || {
 	rm -rf "$CONDA"
 	die "micromamba has failed"
 }
-cp "$HERE/conda.txt" "$CONDA/.installed"
+cp "$wanted" "$CONDA/.installed"
