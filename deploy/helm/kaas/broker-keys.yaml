@@ -70,10 +70,13 @@ keys:
   - kaas.cluster.dir
   - kaas.cluster.id
   - kaas.cluster.node.id
+  - kaas.commit.interval.ms
   - kaas.data.dir
   - kaas.debug.pprof
+  - kaas.format.level
   - kaas.fsync.max.latency.ms
   - kaas.health.addr
+  - kaas.journal.enable
   - kaas.log.dirs
   - kaas.log.format
   - kaas.log.level
