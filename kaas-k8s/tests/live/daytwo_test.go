@@ -51,10 +51,11 @@ func TestDayTwo(t *testing.T) {
 	n.kubectl("annotate", "kafkatopic/by-client", "argocd.argoproj.io/sync-options=Delete=false")
 	values = append(values, "admin.argocd.enabled=true", "topics.gitWins=true", "topics.admissionPolicy=true",
 		"users.allowClusterAccess=false", "rbac.createAggregateRoles=true")
-	if _, err := n.run("", "helm", "upgrade", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--force-conflicts", "--wait",
+	if _, err := n.run("", "helm", "upgrade", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--force-conflicts",
 		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")), "--set", strings.Join(values, ",")); err != nil {
 		t.Fatal(err)
 	}
+	n.allReady(1) // Helm's own wait may not end while partitions lack their volume
 
 	t.Run("a user deleted while no broker ran is revoked", func(t *testing.T) {
 		n := n.in(t)
@@ -65,6 +66,24 @@ func TestDayTwo(t *testing.T) {
 	})
 	t.Run("strict topics", func(t *testing.T) { n.in(t).checkStrictTopics() })
 	t.Run("teams", func(t *testing.T) { n.in(t).checkTeams(admin) })
+	t.Run("a deleted CRD revokes nothing", func(t *testing.T) {
+		onlyLong(t)
+		n := n.in(t)
+		n.kubectl("delete", "crd/kafkausers.kaas.rs")
+		n.kubectl("delete", "pod/kaas-0")
+		n.eventually("the next controller misses the CRD", func() bool {
+			return strings.Contains(n.logs("kaas-0"), "KafkaUser resources do not exist here")
+		})
+		n.applyCRDs(os.Getenv("KAAS_LIVE_CHART"))
+		n.awaitEvent("WrittenBack", "KafkaUser")
+		if err := admin.produce("admin"); err != nil {
+			t.Error(err)
+		}
+	})
+	t.Run("protection does not hold up the namespace", func(t *testing.T) {
+		onlyLong(t)
+		n.in(t).kubectl("delete", "namespace", n.name, "--timeout", patience.String())
+	})
 }
 
 func (n *namespace) checkDefaults() {
