@@ -167,8 +167,10 @@ func (r *filerReport) method() string {
   was due. One consumer reads the tail, and must receive as many records as were acknowledged.
 - A workload warms up for %v (~local~ for %v) and is measured for %v. That is short for Apache
   Kafka's just-in-time compiler. Before ~many~ and ~busy~ the journals are filled to %d MiB, and
-  the measurement lasts until each was trimmed, at most %v. With the default duration, ~idle~ ends
-  before the single checkpoint that follows a partition's last record.
+  the measurement lasts until each was trimmed, at most %v. That trim writes the records of
+  the fill to the segments too, so these rows overstate the bytes and calls of a long run.
+- With the default duration, ~idle~ ends before the single checkpoint that follows a partition's
+  last record.
 - In a failover the killed broker is not the controller. %d of its partitions get requests, and the
   slowest counts. All are led again when the health endpoints of the other brokers say so.
 - ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'

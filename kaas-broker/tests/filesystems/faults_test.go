@@ -51,19 +51,14 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 	for _, name := range chosen(t, "gluster", "juicefs", "moosefs", "ceph") {
 		t.Run(name, func(t *testing.T) {
 			f := startFileSystem(t, name, 5) // two spares for evicted mounts
-			t.Run("live takeover", func(t *testing.T) {
-				l, survivor := takeOverLive(t, f, defaultOptions())
-				l.expectNoLoss(survivor)
-			})
+			t.Run("live takeover", func(t *testing.T) { repeatLiveTakeover(t, f, defaultOptions()) })
 			t.Run("live takeover without the journal", func(t *testing.T) {
 				l, survivor := takeOverLive(t, f, withoutJournal(defaultOptions()))
 				l.expectNoLoss(survivor)
 			})
 			if name != "ceph" { // there statx is enough
-				t.Run("control with statx", func(t *testing.T) {
-					l, survivor := takeOverLive(t, f, withCheck("statx"))
-					l.expectLoss(survivor)
-				})
+				t.Run("control with statx", func(t *testing.T) { loseInLiveTakeover(t, f, withCheck("statx")) })
+				t.Run("control with statx without the journal", func(t *testing.T) { loseInLiveTakeover(t, f, withoutJournal(withCheck("statx"))) })
 			}
 			for _, test := range []struct {
 				name   string
@@ -113,6 +108,34 @@ func awaitRecovery(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, vic
 	c.Settle(t)
 	l.awaitAcks(time.Now(), nil)
 	return c.Controller(t)
+}
+
+// repeatLiveTakeover expects no loss in several takeovers. A weak check would lose records only if
+// the takeover ends before the old leader's cached attributes expire, which one attempt may miss.
+func repeatLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
+	t.Helper()
+	for range 3 {
+		t.Run("attempt", func(t *testing.T) {
+			l, survivor := takeOverLive(t, f, options)
+			l.expectNoLoss(survivor)
+		})
+	}
+}
+
+// loseInLiveTakeover is the control of repeatLiveTakeover: it repeats until a record is lost.
+func loseInLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
+	t.Helper()
+	var v verdict
+	for attempt := 0; attempt < 20 && v.lost == 0 && !t.Failed(); attempt++ {
+		t.Run("attempt", func(t *testing.T) {
+			l, survivor := takeOverLive(t, f, options)
+			v = l.judge(survivor)
+			t.Log(v)
+		})
+	}
+	if v.lost == 0 {
+		t.Error(provesNothing)
+	}
 }
 
 // takeOverLive takes the partitions over through another mount while their leader works, as when

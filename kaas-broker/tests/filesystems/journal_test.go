@@ -19,7 +19,7 @@ func TestPowerCutWithJournalOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
 	first := rig.Start(t, defaultOptions())
 	l := startLoad(t, many, first)
-	awaitJournaled(t, 10*many, first)
+	awaitJournaled(t, 4*many, first)
 	began := time.Now()
 	first.PowerOff(t)
 	t.Cleanup(func() { rig.Do(t, "boot", "c1") })
@@ -56,12 +56,11 @@ func recovered(t *testing.T, b *harness.Broker) (records, takeovers int) {
 	return records, takeovers
 }
 
-// awaitJournaled waits until each broker has made so many further commits through its journal.
+// awaitJournaled waits until each broker has made so many commits through its journal.
 func awaitJournaled(t *testing.T, commits float64, brokers ...*harness.Broker) {
 	t.Helper()
 	for _, b := range brokers {
-		wanted := journaledCommits(t, b) + commits
-		await(t, "journaled commits", func() bool { return journaledCommits(t, b) >= wanted })
+		await(t, "journaled commits", func() bool { return journaledCommits(t, b) >= commits })
 	}
 }
 
@@ -69,7 +68,12 @@ var journaledSeries = regexp.MustCompile(`(?m)^kaas_storage_commits_total\{.*pat
 
 func journaledCommits(t *testing.T, b *harness.Broker) (commits float64) {
 	t.Helper()
-	for _, series := range journaledSeries.FindAllStringSubmatch(b.Metrics(t), -1) {
+	metrics, err := b.TryMetrics()
+	if err != nil {
+		t.Logf("metrics: %v", err)
+		return 0
+	}
+	for _, series := range journaledSeries.FindAllStringSubmatch(metrics, -1) {
 		value, err := strconv.ParseFloat(series[1], 64)
 		if err != nil {
 			t.Fatal(err)

@@ -106,14 +106,13 @@ func (l *load) produceAt(b *harness.Broker) {
 func (l *load) produce(ctx context.Context, b *harness.Broker, partition int32) {
 	p := &rawProducer{address: b.Bootstrap(), partition: partition}
 	defer p.close()
-	pace := time.NewTicker(l.interval)
-	defer pace.Stop()
 	for i := 0; ctx.Err() == nil; i++ {
 		a := ack{broker: b, partition: partition, value: fmt.Sprintf("%s/%d/%d", p.address, partition, i), sent: time.Now()}
 		a.offset, _ = p.produce(ctx, a.value) // faults break connections
 		a.answered = time.Now()
 		l.note(a)
-		<-pace.C
+		// All producers send at the same instants, so that their commits overlap and share a journal.
+		<-time.After(time.Until(time.Now().Truncate(l.interval).Add(l.interval)))
 	}
 }
 

@@ -26,13 +26,15 @@ func (l *load) expectNoLoss(b *harness.Broker) {
 	}
 }
 
+const provesNothing = "the weak claim check lost nothing, so this fault proves nothing about the strong one"
+
 // expectLoss is for the controls, which show that a fault is sharp enough.
 func (l *load) expectLoss(b *harness.Broker) {
 	l.t.Helper()
 	v := l.judge(b)
 	l.t.Log(v)
 	if v.lost == 0 {
-		l.t.Error("the weak claim check lost nothing, so this fault proves nothing about the strong one")
+		l.t.Error(provesNothing)
 	}
 }
 

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -83,18 +84,24 @@ func (b *Broker) Goroutines(t testing.TB) string {
 // Metrics is what Prometheus would get of the broker.
 func (b *Broker) Metrics(t testing.TB) string {
 	t.Helper()
+	text, err := b.TryMetrics()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return text
+}
+
+// TryMetrics is Metrics for a broker that may be too slow to answer, such as an emulated one.
+func (b *Broker) TryMetrics() (string, error) {
 	k, is := b.process.(*kaas)
 	if m, emulated := b.process.(*machine); emulated {
 		k, is = m.kaas, true
 	}
 	if !is {
-		t.Fatal("the broker has no health port here")
+		return "", errors.New("the broker has no health port here")
 	}
 	text, err := k.get("/metrics")
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
+	return string(text), err
 }
 
 func (k *kaas) profile(t testing.TB, name string) string {
