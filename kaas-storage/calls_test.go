@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
@@ -75,6 +76,40 @@ func TestCallsOfANewPartition(t *testing.T) {
 	})
 }
 
+// Garbage is removed for one partition at a time, and no takeover waits for it.
+func TestTakeoversGoAheadOfTheirGarbage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFaulty(16 << 20)
+		b := newBench(t, f, storage.Options{})
+		volume, err := storage.OpenVolume(f, storage.VolumeOptions{ClusterID: "c", ID: "v"})
+		must(t, err)
+		topic := topicdir.Topic{Name: "t", ID: uuid.UUID{1}, Partitions: 3}
+		must(t, topicdir.Create(t.Context(), volume, topic, 0, 0))
+		var removals atomic.Int32
+		gate := make(chan struct{})
+		f.set(func(op vfs.Op) error {
+			if op.Kind == vfs.OpRemove && !op.After {
+				removals.Add(1)
+				<-gate
+			}
+			return nil
+		})
+		for partition := range topic.Partitions {
+			dir, err := topicdir.OpenPartition(volume, topic, partition)
+			must(t, err)
+			_, err = b.engine.Take(t.Context(), dir, storage.TakeOptions{Volume: volume, Config: b.config})
+			must(t, err)
+		}
+		synctest.Wait()
+		atOnce := removals.Load()
+		close(gate)
+		synctest.Wait()
+		if all := removals.Load(); atOnce != 1 || all != topic.Partitions {
+			t.Errorf("%d removals at once, %d in all", atOnce, all)
+		}
+	})
+}
+
 // The same budget bounds a failover. Fencing and reading the journal is shared, and not counted.
 func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -94,7 +129,7 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 		b.takeCounted("p0")
 		p, calls := b.takeCounted("p1")
 		expectCalls(t, "takeover with one older segment and a tail", calls,
-			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 3 list, 1 stat, 4 sync directory, 2 hold, 3 check, "+
+			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 2 list, 1 stat, 4 sync directory, 2 hold, 3 check, "+
 				"1 open parent, 2 read, 2 write, 2 sync, 2 size, 3 close")
 		if got := readAll(t, p, 0); len(got) != 20 {
 			t.Errorf("%d records, want 20", len(got))

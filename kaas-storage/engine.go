@@ -241,7 +241,7 @@ func (e *Engine) adopt(p *Partition, garbage []string) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.err == nil && len(garbage) > 0 {
-		p.work.Go(func() { p.removeGarbage(garbage) })
+		p.work.Go(func() { p.removeInheritedGarbage(garbage) })
 	}
 	return nil
 }

@@ -13,29 +13,53 @@ import (
 var errNeedsVolume = errors.New("the partition is bound to a journal, which only a caller that passes its Volume can reach")
 
 // readJournal fences the journal that the old manifest names, and returns the partition's batches
-// in it, with a new listing of the partition. The order matters:
+// in it. The order matters:
 //
 //  1. The manifest was read after the lower claims were removed, so the old leader cannot bind to
 //     another journal.
 //  2. Fence, then read: every acknowledged entry was synced before a check that succeeded.
-//  3. Read, then list and scan the segments. The old leader syncs a segment and then trims, so a
-//     record is in at least one of the two. It could also roll a segment until the fence.
-func (t *takeover) readJournal(dir vfs.Dir, old *manifest) (batches []byte, names *partitionNames, err error) {
+//  3. Read, then scan the segments. The old leader syncs a segment and then trims, so a record is in
+//     at least one of the two.
+func (t *takeover) readJournal(dir vfs.Dir, old *manifest) (batches []byte, err error) {
 	if t.home == nil {
-		return nil, nil, fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
+		return nil, fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
 	}
 	err = t.home.foreign.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
 		batches, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
 		return err
 	})
+	return batches, err
+}
+
+// listAfterFence replaces a listing that began before the journal was fenced: until then, the old
+// leader could roll a segment and acknowledge from it. It creates a segment before it acknowledges
+// any record of it, so any listing after the fence has all segments that count.
+func (t *takeover) listAfterFence(dir vfs.Dir) (*partitionNames, error) {
+	names, err := listPartition(dir)
 	if err != nil {
-		return nil, nil, err
-	}
-	if names, err = listPartition(dir); err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	// A higher leader may have removed files, which would look like damage.
-	return batches, names, t.claim.giveWay(names)
+	return names, t.claim.giveWay(names)
+}
+
+// fencedJournals names the journals that earlier takeovers have just fenced, durably. h may be nil.
+func (h *journalHome) fencedJournals() (names []string) {
+	if h == nil {
+		return nil
+	}
+	h.foreign.mu.Lock()
+	defer h.foreign.mu.Unlock()
+	for name, shared := range h.foreign.indexes {
+		select {
+		case <-shared.loaded:
+			if shared.err == nil {
+				names = append(names, name)
+			}
+		default:
+		}
+	}
+	return names
 }
 
 // replay continues the tail with batches from a journal: it skips those that the segments had, and

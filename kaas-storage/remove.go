@@ -206,6 +206,17 @@ func (p *Partition) removeDiscarded() {
 	}
 }
 
+// removeInheritedGarbage removes what a takeover has found, for one partition of the volume at a
+// time: in a failover, the file server's calls are needed for the takeovers.
+func (p *Partition) removeInheritedGarbage(names []string) {
+	select {
+	case p.volume.garbage <- struct{}{}:
+		defer func() { <-p.volume.garbage }()
+		p.removeGarbage(names)
+	case <-p.ended:
+	}
+}
+
 // removalChunk is how many files are unlinked in one slot of the volume.
 const removalChunk = 64
 

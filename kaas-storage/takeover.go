@@ -76,6 +76,7 @@ func (t *takeover) begin(dir vfs.Dir, o TakeOptions) error {
 
 // succeed runs the steps from the second on.
 func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
+	fenced := t.home.fencedJournals() // before the listings of settle
 	names, err := t.claim.settle()
 	if err != nil {
 		return err
@@ -89,8 +90,13 @@ func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
 	}
 	var journaled []byte
 	if old.Journal != nil {
-		if journaled, names, err = t.readJournal(dir, old); err != nil {
+		if journaled, err = t.readJournal(dir, old); err != nil {
 			return err
+		}
+		if !slices.Contains(fenced, old.Journal.Name) {
+			if names, err = t.listAfterFence(dir); err != nil {
+				return err
+			}
 		}
 		t.replayedFrom = old.Journal.Name
 	}

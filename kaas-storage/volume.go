@@ -68,6 +68,7 @@ type Volume struct {
 	slots   chan struct{}
 	lookups chan struct{}
 	decodes chan struct{}
+	garbage chan struct{} // holds a token while the garbage of a takeover is removed
 	full    atomic.Bool
 	room    atomic.Int64 // bytes that may still be appended before the next look at the free space
 	usage   atomic.Pointer[vfs.Usage]
@@ -105,7 +106,7 @@ func newVolume(filesystem vfs.FS, id string, slots int) *Volume {
 		slots = defaultSlots
 	}
 	v := &Volume{fs: filesystem, id: id, slots: make(chan struct{}, slots), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
-	v.compactions = newCompactions()
+	v.compactions, v.garbage = newCompactions(), make(chan struct{}, 1)
 	v.room.Store(math.MaxInt64 / 2)
 	v.usage.Store(&vfs.Usage{})
 	v.fencing.probed.Store(filesystem == nil)

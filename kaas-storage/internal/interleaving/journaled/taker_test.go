@@ -83,6 +83,19 @@ func TestOldLeaderWorksUntilTheFence(t *testing.T) {
 	}
 }
 
+// Takeovers share a fence, but a listing from before it can lack a segment.
+func TestListingOlderThanAnotherTakeoversFence(t *testing.T) {
+	directed(t, defaultSetup(), func(w *world, a *broker) {
+		w.do(a, acked(0))
+		w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
+		b := w.broker("b")
+		listed := w.runUntil(calls(b, vfs.OpOpen, "t/0/manifest."), b, must(take(0)))
+		w.do(a, slices.Repeat([]step{acked(0)}, 6)...)
+		w.do(b, must(take(1)))
+		w.resume(listed)
+	})
+}
+
 func TestReplaySkipsWhatTheSegmentsHave(t *testing.T) {
 	reached := directed(t, largeFiles(), func(w *world, a *broker) {
 		w.do(a, acked(0), acked(0), acked(0))

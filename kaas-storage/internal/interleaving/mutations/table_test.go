@@ -114,10 +114,13 @@ var takeovers = []mutation{
 		journal+"fence.go", "	for range fenceAttempts {\n", "	if files, open, err := Files(dir); !open {\nreturn files, err\n}\n	for range fenceAttempts {\n"),
 	{name: "the journal is read before the fence", test: "TestOldLeaderWorksUntilTheFence/journals", edits: readBeforeFence},
 	one("the partition is not listed again", "TestOldLeaderWorksUntilTheFence/rolls",
-		engine+"takeover.go", "journaled, names, err = ", "journaled, _, err = "),
+		engine+"takeover.go", "names, err = t.listAfterFence(dir)", "_, err = t.listAfterFence(dir)"),
+	{name: "another takeover's fence after the listing counts", test: "TestListingOlderThanAnotherTakeoversFence", edits: []edit{
+		{engine + "takeover.go", "	var journaled []byte\n", "	fenced = t.home.fencedJournals()\n	var journaled []byte\n"},
+	}},
 	{name: "the segments are scanned before the journal", test: "TestOldLeaderWorksUntilTheFence/trims", edits: []edit{
 		{engine + "takeover.go", "	if old.Journal != nil {\n", "	if false {\n"},
-		{engine + "takeover.go", "	if err := t.tail.replay(", "	if old.Journal != nil {\njournaled, _, _ = t.readJournal(dir, old)\n}\n	if err := t.tail.replay("},
+		{engine + "takeover.go", "	if err := t.tail.replay(", "	if old.Journal != nil {\njournaled, _ = t.readJournal(dir, old)\n}\n	if err := t.tail.replay("},
 	}},
 	one("a replay does not skip what the segments have", "TestReplaySkipsWhatTheSegmentsHave",
 		engine+"journalreplay.go", "b.LastOffset() >= t.end", "b.LastOffset() >= 0"),
