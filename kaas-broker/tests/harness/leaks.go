@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -24,6 +25,9 @@ type Holdings struct {
 	Goroutines int
 	// Descriptors counts all that is open, Sockets the connections and listeners among them.
 	Descriptors, Sockets int
+	// Retained counts the descriptors that stay open by design while the broker is idle: those of one
+	// segment in each partition, and of one file in each journal.
+	Retained int
 	// Removed are open files that have no name any more.
 	Removed []string
 }
@@ -120,6 +124,7 @@ func (k *kaas) holdings() (Holdings, error) {
 		return Holdings{}, err
 	}
 	held.Descriptors = len(entries)
+	open := map[[2]string]bool{} // by directory and extension
 	for _, entry := range entries {
 		target, err := os.Readlink(filepath.Join(folder, entry.Name()))
 		switch {
@@ -128,7 +133,10 @@ func (k *kaas) holdings() (Holdings, error) {
 			held.Sockets++
 		case strings.HasSuffix(target, " (deleted)"):
 			held.Removed = append(held.Removed, strings.TrimSuffix(target, " (deleted)"))
+		case slices.Contains([]string{".log", ".index", ".timeindex", ".txnindex", ".journal"}, filepath.Ext(target)):
+			open[[2]string{filepath.Dir(target), filepath.Ext(target)}] = true
 		}
 	}
+	held.Retained = len(open)
 	return held, nil
 }

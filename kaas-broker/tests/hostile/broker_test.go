@@ -100,8 +100,8 @@ func (w *watched) leaks(after harness.Usage) string {
 	if leaks := after.Above(w.before.Holdings); leaks != "" {
 		return leaks
 	}
-	if after.Descriptors > w.before.Descriptors+spareDescriptors {
-		return fmt.Sprintf("%d descriptors, before %d", after.Descriptors, w.before.Descriptors)
+	if now, before := after.Descriptors-after.Retained, w.before.Descriptors-w.before.Retained; now > before+spareDescriptors {
+		return fmt.Sprintf("%d descriptors beside active segments, before %d", now, before)
 	}
 	return ""
 }

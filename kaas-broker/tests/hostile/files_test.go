@@ -195,8 +195,15 @@ func TestFileSystemTurnsReadOnly(t *testing.T) {
 	for range 10 {
 		produceCode(t, broker.Bootstrap(), "topic")
 	}
-	// Open files keep a file system from becoming read-only as a whole, so this makes the directory
-	// unchangeable by mounting it over itself.
+	// A file that is open for writing keeps the file system from becoming read-only. The active segment
+	// stays open while it is idle, but not across a restart.
+	broker.Stop(t)
+	broker.Resume(t)
+	for deadline := time.Now().Add(time.Minute); fetched(t, broker.Bootstrap(), "topic").ErrorCode != 0; time.Sleep(50 * time.Millisecond) {
+		if time.Now().After(deadline) {
+			t.Fatal("the partition is not served a minute after the restart")
+		}
+	}
 	remount := func(flags uintptr) error { return syscall.Mount("", volume, "", flags|syscall.MS_REMOUNT, "") }
 	for deadline := time.Now().Add(20 * time.Second); ; time.Sleep(200 * time.Millisecond) {
 		err := remount(syscall.MS_RDONLY)
