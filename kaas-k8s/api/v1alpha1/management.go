@@ -32,7 +32,7 @@ func IsUnmanaged(o metav1.Object) bool { return hasFlag(o, AnnotationManaged, "f
 func IsPaused(o metav1.Object) bool { return hasFlag(o, AnnotationPause, "true") }
 
 // IsProtected reports whether a resource has AnnotationDeletionProtection. Any value but "false"
-// counts, so that a misspelt one loses no topic.
+// counts, so that a misspelled one loses no topic.
 func IsProtected(o metav1.Object) bool {
 	value, has := o.GetAnnotations()[AnnotationDeletionProtection]
 	return has && !strings.EqualFold(value, "false")
