@@ -203,6 +203,11 @@ func (b *Broker) open(ctx context.Context) error {
 			return err
 		}
 	}
+	return b.openServer()
+}
+
+// openServer is the last step of open: everything that handlers use is there.
+func (b *Broker) openServer() (err error) {
 	if b.logins, err = newLogins(b.config.Listeners, users{b.policies}, b.log); err != nil {
 		return err
 	}

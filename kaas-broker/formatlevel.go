@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -44,6 +45,11 @@ func (b *Broker) startFormat(ctx context.Context) error {
 		return fmt.Errorf("cluster directory %s: %w", b.config.ClusterDir, err)
 	}
 	return nil
+}
+
+func (b *Broker) reportFormat(r *health.Report) {
+	level, _ := b.format.Finalized()
+	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.HighestLevel), b.format.Note()
 }
 
 func slotPath(number int) string { return path.Join(slotsName, slot.DirName(number)) }

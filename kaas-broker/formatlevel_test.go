@@ -271,13 +271,7 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		late := others[0]
-		f.disturb(func(op vfs.Op) error {
-			if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
-				return syscall.EIO
-			}
-			return nil
-		}, late)
-		f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
+		f.stallLowering(controller, late)
 		f.expectShown(2, f.nodes...)
 		before := f.stored().bound
 		ctx, cancel := context.WithTimeout(f.t.Context(), 10*time.Second)
@@ -292,5 +286,32 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 		if r := late.Report(); r.PartitionsLed != r.PartitionsAssigned {
 			f.t.Errorf("%d of %d partitions are led", r.PartitionsLed, r.PartitionsAssigned)
 		}
+	})
+}
+
+// stallLowering begins a lowering that waits for a broker, which cannot read the new level.
+func (f *faulty) stallLowering(controller, late *node) {
+	f.t.Helper()
+	f.disturb(func(op vfs.Op) error {
+		if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
+			return syscall.EIO
+		}
+		return nil
+	}, late)
+	f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
+	if note := controller.Report().FormatLevelNote; !strings.Contains(note, "broker 1 has not applied") {
+		f.t.Errorf("the controller's status says %q", note)
+	}
+}
+
+func TestLoweringCanBeCalledOff(t *testing.T) {
+	playFaulty(t, 2, nil, func(f *faulty) {
+		controller, others := f.roles()
+		f.stallLowering(controller, others[0])
+		succeed(f.t, f.updateLevel(controller, upgrade, 2, false))
+		f.faults[others[0].config.BrokerID].Store(nil)
+		time.Sleep(20 * time.Second)
+		f.expectRaised()
+		f.expectShown(2, f.nodes...)
 	})
 }

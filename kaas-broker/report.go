@@ -9,7 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 var _ health.Source = (*Broker)(nil)
@@ -63,20 +62,12 @@ func (b *Broker) Report() health.Report {
 		RecordDecodes:        map[string]int64{},
 		BatchReencodes:       map[string]int64{},
 	}
-	level, _ := b.format.Finalized()
-	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.HighestLevel), b.format.Note()
+	b.reportFormat(&r)
 	if controller >= 0 {
 		r.ControllerID = &controller
 	}
 	if b.member != nil {
-		version := b.member.placement.Current().Version
-		epoch := int64(version.Epoch)
-		r.ControllerEpoch, r.AssignmentVersion = &epoch, &version.Generation
-		heard, renewed := b.member.session.Heard()
-		r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(heard), ageMs(renewed)
-		if took, measured := b.member.session.RoundTrip(); measured {
-			r.HeartbeatRTTMs = new(took.Milliseconds())
-		}
+		b.member.reportSession(&r)
 	}
 	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))
@@ -99,6 +90,17 @@ func (b *Broker) Report() health.Report {
 		r.Status, r.DeadMount = health.StatusFailed, err.Error()
 	}
 	return r
+}
+
+func (m *member) reportSession(r *health.Report) {
+	version := m.placement.Current().Version
+	epoch := int64(version.Epoch)
+	r.ControllerEpoch, r.AssignmentVersion = &epoch, &version.Generation
+	heard, renewed := m.session.Heard()
+	r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(heard), ageMs(renewed)
+	if took, measured := m.session.RoundTrip(); measured {
+		r.HeartbeatRTTMs = new(took.Milliseconds())
+	}
 }
 
 func (b *Broker) volumesAway() []health.AwayVolume {
