@@ -7,7 +7,7 @@ const (
 	journal = "kaas-storage/internal/journal/"
 )
 
-var table = slices.Concat(creation, commits, unbinding, trimming, takeovers, sweeping)
+var table = slices.Concat(creation, commits, unbinding, trimming, takeovers, sweeping, formats)
 
 func one(name, test, file, old, replacement string) mutation {
 	return mutation{name: name, test: test, edits: []edit{{file, old, replacement}}}
@@ -146,4 +146,22 @@ var sweeping = []mutation{
 		engine+"journalsweep.go", "names.highest <= m.Epoch", "names.highest <= m.Epoch || slices.Contains(names.claims, m.Epoch.claim())"),
 	one("the sweeper removes the files of an unfinished journal", "TestSweeperKeepsAJournalThatWasFinishedMeanwhile",
 		engine+"journalsweep.go", "remove = (*journal.Fenced).RemoveIfEmpty", ""),
+}
+
+func (m mutation) in(dir string) mutation {
+	m.dir = dir
+	return m
+}
+
+const formatLevel = "kaas-broker/internal/formatlevel/"
+
+var formats = []mutation{
+	one("moving the cluster directory fences no journal", "TestMoveKeepsTheLevelAndFencesJournals",
+		engine+"clusterdir/move.go", "storage.FenceJournals(m.from)", "storage.FenceJournals(m.to)").in(engine + "clusterdir"),
+	one("older releases accept the directory while the level is lowered", "TestVersionFollowsTheCeiling",
+		engine+"clusterdir/identity.go", "case i.Format.Ceiling > BaseLevel:", "case i.Format.Target > BaseLevel:").in(engine + "clusterdir"),
+	one("raising the level does not ask the brokers", "TestRaisingNeedsEveryRegisteredBroker",
+		formatLevel+"survey.go", "func (s survey) support(level clusterdir.Level) error {", "func (s survey) support(level clusterdir.Level) error {\nreturn nil").in("kaas-broker"),
+	one("lowering the level leaves a dead broker's partitions bound", "TestLoweringUnbindsWhatADeadBrokerHasLeft",
+		formatLevel+"controller.go", "c.removeJournals(ctx, brokers)", "c.store.Allow(ctx, c.store.Available(), false)").in("kaas-broker"),
 }
