@@ -36,7 +36,7 @@ func playOverBrokers(t *testing.T, seed uint64) {
 	if t.Failed() {
 		t.Logf("seed %d\n%s", seed, w.cluster.History())
 	}
-	t.Logf("seed %d: %v, %v of virtual time", seed, r.ledger, time.Since(began))
+	t.Logf("seed %d: %v, %v, %v of virtual time", seed, r.ledger, w.cluster.JournalUse(), time.Since(began))
 }
 
 func (w *brokers) bootstrap() []string { return w.cluster.Bootstrap() }
@@ -74,4 +74,32 @@ func TestMistakesOverBrokersAreFound(t *testing.T) {
 			New:  "if found && false {",
 		},
 	}, playOverBrokers)
+}
+
+// failingPower is a cluster whose only trouble is that brokers lose their page cache.
+type failingPower struct{ *brokers }
+
+func (w failingPower) disturb(random *rand.Rand) string {
+	t := simulation.Trouble{Kind: simulation.PowerOff, Node: 1 + random.IntN(clusterSize), For: time.Second}
+	w.cluster.Happen(t)
+	return t.String()
+}
+
+// Records, markers and the coordinator's state of open transactions come back from journals.
+func TestExactlyOnceThroughTheJournal(t *testing.T) { bubble.Play(t, 1, playWithFailingPower) }
+
+func playWithFailingPower(t *testing.T, seed uint64) {
+	w := failingPower{&brokers{t: t, cluster: simulation.New(t, 2*seed, clusterSize)}} // even: see simulation.New
+	w.connect = w.cluster.Client(1)
+	r := newRun(t, "", w, seed, 25)
+	r.play()
+	w.cluster.End()
+	use := w.cluster.JournalUse()
+	if use.TopicWrites == 0 || use.SlotWrites == 0 || use.Replays == 0 {
+		t.Errorf("the run does not exercise the journal: %v", use)
+	}
+	if t.Failed() {
+		t.Logf("seed %d\n%s", seed, w.cluster.History())
+	}
+	t.Logf("seed %d: %v, %v", seed, r.ledger, use)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"slices"
@@ -39,6 +40,7 @@ type Cluster struct {
 	servers map[string]*fileserver.Server // by the names of their volumes
 	witness vfs.FS                        // the data directory as nobody else sees it
 	running sync.WaitGroup                // of processes
+	journal journalCounters
 
 	mu      sync.Mutex
 	hosts   []string
@@ -48,17 +50,21 @@ type Cluster struct {
 	history []string
 }
 
-// New starts a cluster. The seed decides how long each file call and each message takes.
+// New starts a cluster. The seed decides how long each file call and each message takes. With an
+// even seed the brokers have a commit interval, so they journal every small commit, and not only
+// those that overlap.
 func New(t Verdict, seed uint64, brokers int) *Cluster {
 	c := &Cluster{
-		t: t, seed: seed, size: brokers, began: time.Now(), logger: zerolog.Nop(), network: memnet.New(), servers: map[string]*fileserver.Server{},
+		t: t, seed: seed, size: brokers, began: time.Now(), logger: zerolog.New(io.Discard).Level(zerolog.InfoLevel), network: memnet.New(), servers: map[string]*fileserver.Server{},
 		cuts: map[link]int{}, current: make([]*process, brokers+1),
 	}
 	if os.Getenv("KAAS_VERBOSE") != "" {
 		c.logger = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, FormatTimestamp: func(any) string { return c.now() }}).With().Timestamp().Logger()
 	}
+	c.logger = c.logger.Hook(&c.journal)
 	for _, volume := range volumes {
-		c.servers[volume] = fileserver.New(fileserver.Policy{})
+		// As on NFS, a write stays in its client's page cache until the file is synced or closed.
+		c.servers[volume] = fileserver.New(fileserver.Policy{Delay: func() bool { return true }, KeepUnsynced: true})
 	}
 	c.witness = c.servers[assignment.DefaultVolume].Client("witness").Process("witness")
 	for node := range brokers {

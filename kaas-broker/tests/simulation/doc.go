@@ -2,13 +2,13 @@
 // network and three volumes, each with a file server of its own, all in memory, with franz-go as
 // their clients, in virtual time.
 //
-// A seed chooses the schedule ([NewSchedule]): brokers are killed, frozen and thawed, replaced
-// while they are frozen, ended in order, cut from each other and from clients; file calls are slow
-// or hang, for one broker or, on one volume, for all; a volume is full; its file server crashes and
-// loses what nobody has synced; a frozen broker blocks the cluster directory for the others, as on
-// CephFS; the mounts of a broker answer ENOENT to everything; some machines have a clock that is
-// eight days off. Partitions are sent to other volumes, or all that lie on one, and something else
-// goes wrong while they move.
+// A seed chooses the schedule ([NewSchedule]): brokers are killed, with or without losing their
+// page cache, frozen and thawed, replaced while they are frozen, ended in order, cut from each
+// other and from clients; file calls are slow or hang, for one broker or, on one volume, for all; a
+// volume is full; its file server crashes and loses what nobody has synced; a frozen broker blocks
+// the cluster directory for the others, as on CephFS; the mounts of a broker answer ENOENT to
+// everything; some machines have a clock that is eight days off. Partitions are sent to other
+// volumes, or all that lie on one, and something else goes wrong while they move.
 // Meanwhile two idempotent producers send to a topic, two clients commit offsets of groups, one
 // makes, grows and deletes topics and makes them again, one gives users new passwords, and one
 // disconnects in the middle of its requests. Package exactlyonce runs transactions and a group that

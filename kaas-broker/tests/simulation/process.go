@@ -57,7 +57,11 @@ func arguments(node int, ip string) []string {
 }
 
 func (p *process) run(ctx context.Context) error {
-	c, err := config.Load(config.Input{Args: arguments(p.node, p.ip)})
+	args := arguments(p.node, p.ip)
+	if p.cluster.seed%2 == 0 {
+		args = append(args, "--override", "kaas.commit.interval.ms=1")
+	}
+	c, err := config.Load(config.Input{Args: args})
 	if err != nil {
 		return err
 	}
@@ -146,14 +150,28 @@ func (p *process) lives() bool {
 
 // kill ends the process as kill -9 does.
 func (p *process) kill() {
+	p.cutOff()
+	p.stop()
+}
+
+// powerOff also loses most of what the process has written and not synced.
+func (p *process) powerOff() {
+	p.cutOff()
+	for _, m := range p.mounts {
+		m.client.PowerOff(p.cluster.survives)
+	}
+	p.stop()
+}
+
+// cutOff ends every effect of the process on the network and the volumes.
+func (p *process) cutOff() {
 	p.host.Kill() // first: nobody may hear of what its last calls did not do
 	p.mu.Lock()
+	defer p.mu.Unlock()
 	p.killed = true
 	for _, m := range p.mounts {
 		m.releaseLocked()
 	}
-	p.mu.Unlock()
-	p.stop()
 }
 
 // hold stops or restores the file calls of the process, on all volumes.

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -40,8 +41,11 @@ func (r *run) produce(ctx context.Context, number int) {
 	sent := make([]int, partitions)
 	for ctx.Err() == nil {
 		time.Sleep(time.Duration(random.IntN(200)) * time.Millisecond)
-		partition := random.IntN(partitions)
-		for range 1 + random.IntN(3) {
+		targets := slices.Repeat([]int{random.IntN(partitions)}, 1+random.IntN(3))
+		if random.IntN(3) == 0 {
+			targets = random.Perm(partitions) // partitions that commit at the same time use the journal
+		}
+		for _, partition := range targets {
 			s := stamp{number, sent[partition]}
 			sent[partition]++
 			waiting.Add(1)

@@ -14,6 +14,7 @@ type Kind string
 // The kinds of trouble.
 const (
 	Kill          Kind = "kill -9"
+	PowerOff      Kind = "its machine loses power, and with it the page cache"
 	Stop          Kind = "orderly end"
 	Freeze        Kind = "freeze"
 	Replace       Kind = "freeze, and a new process of this node meanwhile"
@@ -45,7 +46,7 @@ func (k Kind) aboutVolume() bool {
 }
 
 var kinds = []Kind{
-	Kill, Kill, Kill, Stop, Freeze, Freeze, Replace, CutPeers, CutPeer, CutClients, CutAll, HangFiles, SlowFiles, HangVolume, SlowVolume, FullVolume, CrashVolume, RollingChange,
+	Kill, PowerOff, PowerOff, Stop, Freeze, Freeze, Replace, CutPeers, CutPeer, CutClients, CutAll, HangFiles, SlowFiles, HangVolume, SlowVolume, FullVolume, CrashVolume, RollingChange,
 	MoveSome, MoveSome, DrainVolume, FreezeMount, DeadMounts,
 }
 

@@ -52,6 +52,9 @@ func (c *Cluster) Happen(t Trouble) {
 	case Kill:
 		p.kill()
 		c.startAfter(t.For, p)
+	case PowerOff:
+		p.powerOff()
+		c.startAfter(t.For, p)
 	case Stop:
 		c.restart(p, t.For)
 	case Freeze:

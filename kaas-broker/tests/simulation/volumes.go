@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // volumes are what topics lie on, each with a file server of its own. The first is that of the data
@@ -37,6 +38,7 @@ func logDirs() string {
 type mount struct {
 	process *process
 	volume  string
+	client  *fileserver.Client
 	files   vfs.FS
 
 	// process.mu guards these.
@@ -48,7 +50,8 @@ type mount struct {
 }
 
 func newMount(p *process, volume string) *mount {
-	return &mount{process: p, volume: volume, files: p.cluster.servers[volume].Client(p.name).Process(p.name)}
+	client := p.cluster.servers[volume].Client(p.name)
+	return &mount{process: p, volume: volume, client: client, files: client.Process(p.name)}
 }
 
 // openVolume opens one beside the data directory.
@@ -67,6 +70,7 @@ func (m *mount) call(op vfs.Op) error {
 	if !op.After {
 		time.Sleep(m.delay(op))
 	}
+	m.process.cluster.journal.noteCall(op)
 	for {
 		m.process.mu.Lock()
 		held, killed, full := m.open, m.process.killed, m.full > 0
