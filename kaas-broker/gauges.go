@@ -29,6 +29,7 @@ type gauges struct {
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
 	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
+	controllerChanges                                 metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -93,6 +94,7 @@ func (g *gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		into                    *metric.Int64Observable
 		name, unit, description string
 	}{
+		{&g.controllerChanges, "kaas.controller.changes", "{change}", "Changes of the cluster's active controller since its creation: the controller epoch."},
 		{&g.records, "kaas.topic.records", "{record}", "Records that clients have appended, by topic."},
 		{&g.received, "kaas.topic.received", "By", "Bytes of record batches that clients have appended, by topic."},
 		{&g.sent, "kaas.topic.sent", "By", "Bytes of record batches that clients have fetched, by topic."},
@@ -126,6 +128,9 @@ func (g *gauges) observe(_ context.Context, o metric.Observer) error {
 	o.ObserveFloat64(g.aclsAge, g.broker.policyAge().Seconds())
 	controller := g.broker.isController()
 	o.ObserveInt64(g.controller, oneIf(controller))
+	if m := g.broker.member; m != nil { // an epoch outlives the restart that is often the reason of a change
+		o.ObserveInt64(g.controllerChanges, int64(m.placement.Current().Epoch))
+	}
 	if controller {
 		g.observeCluster(o, health.Counts)
 	}

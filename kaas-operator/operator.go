@@ -46,6 +46,8 @@ type Options struct {
 	// MetricsAddress serves /metrics, and HealthAddress /healthz and /readyz. "0" turns one off.
 	MetricsAddress, HealthAddress string
 	Logger                        logr.Logger
+	// MetricsHandler answers /metrics instead of controller-runtime's own handler. May be nil.
+	MetricsHandler http.Handler
 }
 
 // Run waits to become the leader and then reconciles until ctx ends. It returns an error when it
@@ -108,9 +110,19 @@ func newManager(api *rest.Config, o Options) (manager.Manager, error) {
 		LeaderElectionID:              owned.Operator,
 		LeaderElectionNamespace:       o.Namespace,
 		LeaderElectionReleaseOnCancel: true,
-		Metrics:                       metrics.Options{BindAddress: o.MetricsAddress},
+		Metrics:                       metricsOptions(o),
 		HealthProbeBindAddress:        o.HealthAddress,
 	})
+}
+
+func metricsOptions(o Options) metrics.Options {
+	options := metrics.Options{BindAddress: o.MetricsAddress}
+	if o.MetricsHandler != nil {
+		options.FilterProvider = func(*rest.Config, *http.Client) (metrics.Filter, error) {
+			return func(logr.Logger, http.Handler) (http.Handler, error) { return o.MetricsHandler, nil }, nil
+		}
+	}
+	return options
 }
 
 // cachesSynced passes on a replica that is not the leader, too. Otherwise a rolling upgrade would

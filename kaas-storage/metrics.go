@@ -20,6 +20,7 @@ type metrics struct {
 	checks    metric.Float64Histogram
 	bytes     metric.Int64Counter
 	ended     metric.Int64Counter
+	freed     metric.Int64Counter
 
 	compactions metric.Float64Histogram
 	compacted   metric.Int64Counter
@@ -50,7 +51,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	var m metrics
-	var errs [13]error
+	var errs [14]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time from claim to service of a partition"))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
@@ -77,6 +78,8 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 		metric.WithDescription("Journals that a fence or an error has closed, so that their partitions had to rebind"))
 	m.replayed, errs[12] = meter.Int64Counter("kaas.storage.journal.replayed.records", metric.WithUnit("{record}"),
 		metric.WithDescription("Records that takeovers found in a journal and not in segments"))
+	m.freed, errs[13] = meter.Int64Counter("kaas.storage.retention.freed.bytes", metric.WithUnit("By"),
+		metric.WithDescription("Bytes of record batches that retention has deleted, by volume"))
 	return &m, errors.Join(errs[:]...)
 }
 

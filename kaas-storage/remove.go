@@ -31,7 +31,10 @@ func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, err
 func (p *Partition) retain() {
 	start, err := p.lookForExpired(p.now())
 	if err == nil && start > p.logStart.Load() {
-		_, err = p.moveLogStart(p.engine.ctx, start)
+		freed := p.bytesBelow(start)
+		if _, err = p.moveLogStart(p.engine.ctx, start); err == nil {
+			p.engine.metrics.freed.Add(p.engine.ctx, freed, volumeAttribute(p.volume))
+		}
 	}
 	if err != nil && p.Err() == nil && !errors.Is(err, context.Canceled) {
 		p.log.Error().Err(err).Msg("retention pass failed")
@@ -39,6 +42,16 @@ func (p *Partition) retain() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.retaining = false
+}
+
+// bytesBelow is the size of the segments that end at or below offset.
+func (p *Partition) bytesBelow(offset int64) (size int64) {
+	for _, s := range *p.segments.Load() {
+		if s.end.Load() <= offset {
+			size += s.committed.Load()
+		}
+	}
+	return size
 }
 
 // lookForExpired reads index files, for which it takes a slot of the volume.

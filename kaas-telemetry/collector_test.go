@@ -11,6 +11,7 @@ import (
 
 	metricservice "go.opentelemetry.io/proto/otlp/collector/metrics/v1"
 	traceservice "go.opentelemetry.io/proto/otlp/collector/trace/v1"
+	metrics "go.opentelemetry.io/proto/otlp/metrics/v1"
 	"google.golang.org/grpc"
 	"google.golang.org/protobuf/proto"
 )
@@ -19,6 +20,18 @@ import (
 type push struct {
 	path string
 	*metricservice.ExportMetricsServiceRequest
+}
+
+// metric is nil if the push has none of this name.
+func (p push) metric(name string) *metrics.Metric {
+	for _, scope := range p.GetResourceMetrics()[0].GetScopeMetrics() {
+		for _, m := range scope.GetMetrics() {
+			if m.GetName() == name {
+				return m
+			}
+		}
+	}
+	return nil
 }
 
 // metricCollector takes metrics by http/protobuf.

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
+	"go.opentelemetry.io/otel/attribute"
+	"go.opentelemetry.io/otel/metric"
 )
 
 // complaintInterval is the time between two warnings of the same kind.
@@ -16,6 +19,8 @@ const complaintInterval = 10 * time.Minute
 type complaints struct {
 	log  zerolog.Logger
 	what string
+
+	failures atomic.Int64
 
 	mutex  sync.Mutex
 	last   time.Time // zero while all is well
@@ -28,6 +33,9 @@ func newComplaints(log zerolog.Logger, what string) *complaints {
 
 // note takes the result of an attempt.
 func (c *complaints) note(err error) {
+	if err != nil && !errors.Is(err, context.Canceled) {
+		c.failures.Add(1)
+	}
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	switch {
@@ -40,7 +48,20 @@ func (c *complaints) note(err error) {
 		c.silent++
 	default:
 		c.log.Warn().Err(err).Str("what", c.what).Int("failures_before", c.silent).
-			Msg("telemetry is not exported, the broker goes on without; see OTEL_EXPORTER_OTLP_ENDPOINT and its like")
+			Msg("telemetry is not exported, kaas goes on without; see OTEL_EXPORTER_OTLP_ENDPOINT and its like")
 		c.last, c.silent = time.Now(), 0
 	}
+}
+
+// countFailures shows the failures of the signals as a metric.
+func countFailures(provider metric.MeterProvider, signals ...*complaints) error {
+	_, err := provider.Meter("github.com/kaas-rs/kaas/kaas-telemetry").Int64ObservableCounter("kaas.otlp.export.failures",
+		metric.WithUnit("{export}"), metric.WithDescription("OTLP exports that failed, by signal."),
+		metric.WithInt64Callback(func(_ context.Context, o metric.Int64Observer) error {
+			for _, c := range signals {
+				o.Observe(c.failures.Load(), metric.WithAttributes(attribute.String("signal", c.what)))
+			}
+			return nil
+		}))
+	return err
 }

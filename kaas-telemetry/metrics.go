@@ -11,6 +11,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 	"github.com/rs/zerolog"
+	bridge "go.opentelemetry.io/contrib/bridges/prometheus"
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetricgrpc"
 	"go.opentelemetry.io/otel/exporters/otlp/otlpmetric/otlpmetrichttp"
 	otelprometheus "go.opentelemetry.io/otel/exporters/prometheus"
@@ -32,7 +33,7 @@ const (
 // newMeterProvider makes the provider, which pushes when it may and there is an endpoint, and what
 // answers Prometheus.
 func newMeterProvider(
-	ctx context.Context, of *resource.Resource, push, traced bool, failures *complaints,
+	ctx context.Context, of *resource.Resource, more prometheus.Gatherer, push, traced bool, failures *complaints,
 ) (*metric.MeterProvider, http.Handler, error) {
 	interval, err := exportInterval(failures.log)
 	if err != nil {
@@ -56,11 +57,15 @@ func newMeterProvider(
 			return nil, nil, err
 		}
 	}
-	if exporter != nil {
-		pushed := metric.NewPeriodicReader(metricExporter{exporter, failures}, metric.WithInterval(interval))
-		options = append(options, metric.WithReader(pushed))
+	served, pushing := prometheus.Gatherer(registry), []metric.PeriodicReaderOption{metric.WithInterval(interval)}
+	if more != nil {
+		served = prometheus.Gatherers{registry, more}
+		pushing = append(pushing, metric.WithProducer(bridge.NewMetricProducer(bridge.WithGatherer(more))))
 	}
-	handler := promhttp.HandlerFor(registry, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes, EnableOpenMetrics: traced})
+	if exporter != nil {
+		options = append(options, metric.WithReader(metric.NewPeriodicReader(metricExporter{exporter, failures}, pushing...)))
+	}
+	handler := promhttp.HandlerFor(served, promhttp.HandlerOpts{MaxRequestsInFlight: maxScrapes, EnableOpenMetrics: traced})
 	return metric.NewMeterProvider(options...), handler, nil
 }
 

@@ -25,17 +25,23 @@ type Process struct {
 	BrokerID int32
 	// Pod and Namespace are where it runs on Kubernetes.
 	Pod, Namespace string
+	// Component names a program that is no broker, such as "operator". It is appended to the
+	// service's name, and BrokerID is ignored.
+	Component string
 }
 
 // resource has the names of OpenTelemetry's conventions. Prometheus makes the labels job of
 // service.namespace and service.name, and instance of service.instance.id.
 func (p Process) resource(ctx context.Context) (*resource.Resource, error) {
-	attributes := []attribute.KeyValue{
-		attribute.String("service.name", cmp.Or(p.Cluster, serviceName)),
-		attribute.String("service.instance.id", p.instance()),
-		attribute.Int("kaas.broker.id", int(p.BrokerID)),
+	service := cmp.Or(p.Cluster, serviceName)
+	attributes := []attribute.KeyValue{attribute.String("service.instance.id", p.instance())}
+	if p.Component == "" {
+		attributes = append(attributes, attribute.Int("kaas.broker.id", int(p.BrokerID)))
+	} else {
+		service += "-" + p.Component
 	}
 	for key, value := range map[string]string{
+		"service.name":       service,
 		"service.version":    cmp.Or(os.Getenv("OTEL_SERVICE_VERSION"), p.Version),
 		"service.namespace":  p.Namespace,
 		"kaas.cluster.name":  p.Cluster,
@@ -58,7 +64,7 @@ func (p Process) instance() string {
 	if p.Pod != "" {
 		return p.Pod
 	}
-	broker := strconv.Itoa(int(p.BrokerID))
+	broker := cmp.Or(p.Component, strconv.Itoa(int(p.BrokerID)))
 	if host, err := os.Hostname(); err == nil {
 		return host + "/" + broker
 	}

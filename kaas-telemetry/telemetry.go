@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/rs/zerolog"
 	"go.opentelemetry.io/otel/metric"
 	sdkmetric "go.opentelemetry.io/otel/sdk/metric"
@@ -24,6 +25,9 @@ type Options struct {
 	Process Process
 	// Logger gets warnings of endpoints that do not answer.
 	Logger zerolog.Logger
+	// Gatherer has metrics that were recorded with Prometheus' client. They are pushed and served
+	// beside the others. May be nil.
+	Gatherer prometheus.Gatherer
 }
 
 // Telemetry is the way of metrics and traces out of the process.
@@ -42,14 +46,18 @@ func New(ctx context.Context, o Options) (*Telemetry, error) {
 		return nil, err
 	}
 	t := &Telemetry{other: newComplaints(o.Logger, "telemetry")}
+	ofMetrics, ofTraces := newComplaints(o.Logger, "metrics"), newComplaints(o.Logger, "traces")
 	enabled := !sdkDisabled(o.Logger)
 	if enabled && traces.byOTLP(o.Logger) {
-		if t.traces, err = newTracerProvider(ctx, resource, newComplaints(o.Logger, "traces")); err != nil {
+		if t.traces, err = newTracerProvider(ctx, resource, ofTraces); err != nil {
 			return nil, fmt.Errorf("export traces: %w", err)
 		}
 	}
 	push := enabled && metrics.byOTLP(o.Logger)
-	t.metrics, t.handler, err = newMeterProvider(ctx, resource, push, t.traces != nil, newComplaints(o.Logger, "metrics"))
+	t.metrics, t.handler, err = newMeterProvider(ctx, resource, o.Gatherer, push, t.traces != nil, ofMetrics)
+	if err == nil {
+		err = countFailures(t.metrics, ofMetrics, ofTraces)
+	}
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("export metrics: %w", err), t.Close())
 	}

@@ -118,15 +118,14 @@ func TestMetricsArePushed(t *testing.T) {
 			})
 			count(t, made)
 			got := <-collector.pushes
-			for len(got.GetResourceMetrics()[0].GetScopeMetrics()) == 0 { // before the count
+			for got.metric("test.records") == nil { // before the count
 				got = <-collector.pushes
 			}
 			if got.path != test.want {
 				t.Errorf("pushed to %s, want %s", got.path, test.want)
 			}
-			first := got.GetResourceMetrics()[0].GetScopeMetrics()[0].GetMetrics()[0]
-			if value := first.GetSum().GetDataPoints()[0].GetAsInt(); first.GetName() != "test.records" || value != 3 {
-				t.Errorf("%s is %d", first.GetName(), value)
+			if value := got.metric("test.records").GetSum().GetDataPoints()[0].GetAsInt(); value != 3 {
+				t.Errorf("test.records is %d", value)
 			}
 			checkResource(t, got.GetResourceMetrics()[0].GetResource().GetAttributes())
 			if err := made.Close(); err != nil {
@@ -164,7 +163,7 @@ func TestCloseSendsTheRest(t *testing.T) {
 	if err := made.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := (<-metrics.pushes).GetResourceMetrics()[0].GetScopeMetrics(); len(got) != 1 {
+	if got := <-metrics.pushes; got.metric("test.records") == nil {
 		t.Errorf("pushed %v", got)
 	}
 	got := (<-traces.spans).GetResourceSpans()[0]
@@ -233,6 +232,7 @@ func TestEndpointThatComesBack(t *testing.T) {
 	var log text
 	made := open(t, zerolog.New(&log), map[string]string{"OTEL_EXPORTER_OTLP_METRICS_ENDPOINT": collector.url, "KAAS_METRIC_EXPORT_INTERVAL": "1ms"})
 	<-collector.pushes
+	mention(t, scrape(t, made), `kaas_otlp_export_failures_total{signal="metrics"} 20`, `kaas_otlp_export_failures_total{signal="traces"} 0`)
 	if err := made.Close(); err != nil {
 		t.Error(err)
 	}

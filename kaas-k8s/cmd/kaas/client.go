@@ -30,13 +30,14 @@ const callTimeout = 10 * time.Second
 const unlimited = -1
 
 // connect returns a client for the API server of this pod's cluster. It calls nobody.
-func connect(log zerolog.Logger) (client.WithWatch, error) {
+func connect(log zerolog.Logger, calls *apiCalls) (client.WithWatch, error) {
 	takeLogs(log)
 	config, err := rest.InClusterConfig()
 	if err != nil {
 		return nil, fmt.Errorf("find the API server: %w", err)
 	}
 	config.QPS, config.UserAgent = unlimited, "kaas"
+	config.Wrap(calls.wrap)
 	return newClient(config)
 }
 

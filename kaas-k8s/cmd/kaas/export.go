@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 
 	"go.opentelemetry.io/otel"
 
@@ -19,6 +20,9 @@ func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry,
 	t, err := telemetry.New(ctx, telemetry.Options{Process: process, Logger: o.Logger})
 	if err != nil {
 		return nil, err
+	}
+	if err := p.calls.measure(t.MeterProvider()); err != nil {
+		return nil, errors.Join(err, t.Close())
 	}
 	otel.SetErrorHandler(t)
 	return t, nil

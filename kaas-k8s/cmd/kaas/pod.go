@@ -25,6 +25,8 @@ type pod struct {
 	log zerolog.Logger
 	api client.WithWatch // nil when Kubernetes gives this pod no access
 
+	calls apiCalls
+
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
 
 	version string
@@ -64,7 +66,7 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		p.addresses = &addresses.File{Path: p.AddressesFile, Logger: p.log}
 		o.Advertised = p.addresses.Read()
 	}
-	api, err := connect(p.log)
+	api, err := connect(p.log, &p.calls)
 	if err != nil {
 		p.log.Warn().Err(err).Msg("Kubernetes gives this pod no access, so that KafkaTopic resources have no effect and the pod does not become ready; " +
 			"set automountServiceAccountToken")

@@ -44,5 +44,10 @@ func run() error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	return operator.Run(ctx, api, options)
+	end, err := export(ctx, &options, os.Getenv("POD_NAME"))
+	if err != nil {
+		return err
+	}
+	defer end()
+	return operator.Run(ctx, api, options.Options)
 }

@@ -31,16 +31,26 @@ It takes no arguments. These variables configure it:
   KAAS_HEALTH_ADDR       serves /healthz and /readyz (default :8081; 0 turns it off)
   KAAS_LOG_LEVEL         debug, info, warn or error (default info)
   KAAS_LOG_FORMAT        json or text (default json)
+
+OTEL_EXPORTER_OTLP_ENDPOINT and the other variables of docs/observability.md export metrics and
+traces, as in a broker.
 `
 
-func readOptions(getenv func(string) string, logs io.Writer) (operator.Options, error) {
-	o := operator.Options{
+// options are the operator's, and the log behind their Logger.
+type options struct {
+	operator.Options
+
+	log zerolog.Logger
+}
+
+func readOptions(getenv func(string) string, logs io.Writer) (options, error) {
+	o := options{Options: operator.Options{
 		Namespace:      getenv("POD_NAMESPACE"),
 		Cluster:        cmp.Or(getenv("KAAS_CLUSTER_NAME"), "kaas"),
 		SecretPrefix:   getenv("KAAS_SECRET_PREFIX"),
 		MetricsAddress: cmp.Or(getenv("KAAS_METRICS_ADDR"), ":8080"),
 		HealthAddress:  cmp.Or(getenv("KAAS_HEALTH_ADDR"), ":8081"),
-	}
+	}}
 	if o.Namespace == "" {
 		return o, errors.New("set POD_NAMESPACE to the namespace of the brokers")
 	}
@@ -53,14 +63,15 @@ func readOptions(getenv func(string) string, logs io.Writer) (operator.Options, 
 	if o.RestrictUsers, err = strconv.ParseBool(restrict); err != nil {
 		return o, fmt.Errorf("KAAS_RESTRICT_USERS is %q; write true or false", restrict)
 	}
-	o.Logger, err = newLogger(getenv("KAAS_LOG_LEVEL"), getenv("KAAS_LOG_FORMAT"), logs)
+	o.log, err = newLogger(getenv("KAAS_LOG_LEVEL"), getenv("KAAS_LOG_FORMAT"), logs)
+	o.Logger = logr.FromSlogHandler(zerolog.NewSlogHandler(o.log))
 	return o, err
 }
 
-func newLogger(levelName, format string, to io.Writer) (logr.Logger, error) {
+func newLogger(levelName, format string, to io.Writer) (zerolog.Logger, error) {
 	level, err := zerolog.ParseLevel(cmp.Or(levelName, "info"))
 	if err != nil {
-		return logr.Logger{}, fmt.Errorf("KAAS_LOG_LEVEL is %q; write debug, info, warn or error", levelName)
+		return zerolog.Logger{}, fmt.Errorf("KAAS_LOG_LEVEL is %q; write debug, info, warn or error", levelName)
 	}
 	switch format {
 	case "", "json":
@@ -68,9 +79,8 @@ func newLogger(levelName, format string, to io.Writer) (logr.Logger, error) {
 	case "text":
 		to = printable.Console(zerolog.ConsoleWriter{Out: to, NoColor: true, TimeFormat: time.RFC3339})
 	default:
-		return logr.Logger{}, fmt.Errorf("KAAS_LOG_FORMAT is %q; write json or text", format)
+		return zerolog.Logger{}, fmt.Errorf("KAAS_LOG_FORMAT is %q; write json or text", format)
 	}
 	// Below the debug level client-go logs the bodies of requests, which hold passwords and keys.
-	logger := zerolog.New(to).Level(max(level, zerolog.DebugLevel))
-	return logr.FromSlogHandler(zerolog.NewSlogHandler(logger)), nil
+	return zerolog.New(to).Level(max(level, zerolog.DebugLevel)), nil
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/traced"
 )
 
 // Polling finds what no watch reports: optional kinds, Secrets of others, nodes, and certificates
@@ -75,7 +76,7 @@ func (r *Reconciler) AddTo(m manager.Manager, namespace string) error {
 		Owns(&corev1.Service{}).Owns(&corev1.Secret{}).Owns(&corev1.ConfigMap{}).
 		Watches(&corev1.Pod{}, handler.EnqueueRequestsFromMapFunc(ofBroker)).
 		WatchesRawSource(source.Channel(r.wake, handler.EnqueueRequestsFromMapFunc(theCluster))).
-		Complete(r)
+		Complete(traced.Reconciler("kafkacluster", r))
 }
 
 // Reconcile makes one pass over the whole cluster.

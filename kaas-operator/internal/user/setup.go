@@ -19,6 +19,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/traced"
 )
 
 const (
@@ -42,7 +43,7 @@ func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
 		builder.ControllerManagedBy(m).For(&v1alpha1.KafkaUser{}).
 			Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(usersOfSecret)).
 			Watches(&v1alpha1.KafkaCluster{}, handler.EnqueueRequestsFromMapFunc(allUsers)).
-			WithOptions(controller.Options{MaxConcurrentReconciles: workers}).Complete(r),
+			WithOptions(controller.Options{MaxConcurrentReconciles: workers}).Complete(traced.Reconciler("kafkauser", r)),
 		onAnySecret(m, "verifiers", r.ReconcileVerifiers),
 		onAnySecret(m, "clients-ca", r.ReconcileCA),
 	)
@@ -90,5 +91,5 @@ func onAnySecret(m manager.Manager, name string, run reconcile.Func) error {
 			CreateFunc: func(_ context.Context, _ event.CreateEvent, q queue) { soon(q) },
 			UpdateFunc: func(_ context.Context, _ event.UpdateEvent, q queue) { soon(q) },
 			DeleteFunc: func(_ context.Context, _ event.DeleteEvent, q queue) { soon(q) },
-		}).Complete(run)
+		}).Complete(traced.Reconciler(name, run))
 }

@@ -40,6 +40,10 @@ spec:
           securityContext:
             {{- toYaml $operator.containerSecurityContext | nindent 12 }}
           env:
+            - name: POD_NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
             - name: POD_NAMESPACE
               valueFrom:
                 fieldRef:
@@ -58,6 +62,9 @@ spec:
               value: {{ .Values.observability.logs.level }}
             - name: KAAS_LOG_FORMAT
               value: {{ .Values.observability.logs.format }}
+            {{- with include "kaas.telemetryVariables" . }}
+            {{- . | trim | nindent 12 }}
+            {{- end }}
             {{- with $operator.extraEnv }}
             {{- toYaml . | nindent 12 }}
             {{- end }}

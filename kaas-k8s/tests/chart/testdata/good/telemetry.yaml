@@ -5,6 +5,7 @@
 # expect StatefulSet/kaas {{ index .spec.template.metadata.annotations "prometheus.io/scrape" }} {{ index .spec.template.metadata.annotations "prometheus.io/port" }} = false 8080
 # expect PodMonitor/kaas {{ .metadata.labels.release }} {{ (index .spec.podMetricsEndpoints 0).port }} = monitoring health
 # expect PodMonitor/kaas {{ index .spec.selector.matchLabels "app.kubernetes.io/component" }} = broker
+# expect Deployment/kaas-operator {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "OTEL_EXPORTER_OTLP_TRACES_ENDPOINT" }}{{ .value }}{{ end }}{{ end }} = http://tempo.monitoring:4317
 broker:
   podAnnotations: {prometheus.io/scrape: "false"}
 observability:
