@@ -26,6 +26,9 @@ storage:
   mountPath: /data
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
+  # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
+  # Then set it to false again. docs/backup.md has the commands.
+  repair: false
   # A volume of its own for what belongs to no topic, so that a full data volume cannot stop the cluster
   # from deciding who leads what.
   controlPlane:

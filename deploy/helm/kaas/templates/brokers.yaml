@@ -8,7 +8,7 @@ metadata:
   {{- $pace := dict "kaas.rs/min-ready-seconds" (toString (int $broker.minReadySeconds)) }}
   {{- include "kaas.metadata" (list . $name $pace) | nindent 2 }}
 spec:
-  replicas: {{ ternary 0 $broker.replicaCount .Values.storage.controlPlane.move }}
+  replicas: {{ ternary 0 $broker.replicaCount (or .Values.storage.controlPlane.move (eq .Values.storage.repair true)) }}
   serviceName: {{ $name }}-brokers
   # With OrderedReady, a broker that cannot start would keep its own correction from being rolled out.
   podManagementPolicy: Parallel

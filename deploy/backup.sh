@@ -1,0 +1,85 @@
+#!/usr/bin/env bash
+# Backs up a release of the chart: a CSI snapshot of each volume, and a folder with the manifests that
+# restore it. docs/backup.md has the whole procedure.
+set -euo pipefail
+
+if (($# < 3 || $# > 4)); then
+  echo "usage: $0 NAMESPACE VOLUME-SNAPSHOT-CLASS NEW-FOLDER [RELEASE]" >&2
+  exit 2
+fi
+namespace=$1 class=$2 folder=$3 release=${4:-kaas}
+stamp=$(date -u +%Y%m%d-%H%M%S)
+
+kube() { kubectl --namespace "$namespace" "$@"; }
+
+# portable prints objects without the fields that tie them to this cluster, and with a merge patch for
+# the rest. Kubernetes would delete a Secret whose owner reference names a lost object.
+portable() {
+  kubectl patch --local --filename - --type merge --output yaml --patch "{
+    \"metadata\": {\"uid\": null, \"resourceVersion\": null, \"ownerReferences\": null, \"finalizers\": null,
+      \"creationTimestamp\": null, \"generation\": null ${1:-}}, \"status\": null ${2:-}}"
+}
+
+# snapshot takes one of a claim, and prints the objects that bring the claim back.
+snapshot() {
+  local claim=$1 name=$1-$stamp content driver handle
+  kube create --filename - >&2 <<END
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshot
+metadata: {name: "$name"}
+spec: {volumeSnapshotClassName: "$class", source: {persistentVolumeClaimName: "$claim"}}
+END
+  kube wait "volumesnapshot/$name" --for=jsonpath='{.status.readyToUse}'=true --timeout 6h >&2
+  content=volumesnapshotcontent/$(kube get "volumesnapshot/$name" -o jsonpath='{.status.boundVolumeSnapshotContentName}')
+  # Otherwise the snapshot is deleted with the namespace.
+  kubectl patch "$content" --type merge --patch '{"spec": {"deletionPolicy": "Retain"}}' >&2
+  driver=$(kubectl get "$content" -o jsonpath='{.spec.driver}')
+  handle=$(kubectl get "$content" -o jsonpath='{.status.snapshotHandle}')
+  cat <<END
+---
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshotContent
+metadata: {name: "$namespace-$name", labels: {kaas.rs/restores: "$namespace"}}
+spec:
+  deletionPolicy: Retain
+  driver: "$driver"
+  source: {snapshotHandle: '${handle//\'/\'\'}'}
+  volumeSnapshotRef: {namespace: "$namespace", name: "$name-restore"}
+---
+apiVersion: snapshot.storage.k8s.io/v1
+kind: VolumeSnapshot
+metadata: {namespace: "$namespace", name: "$name-restore"}
+spec: {source: {volumeSnapshotContentName: "$namespace-$name"}}
+---
+END
+  kube get pvc "$claim" -o json | portable ', "annotations": {
+      "pv.kubernetes.io/bind-completed": null, "pv.kubernetes.io/bound-by-controller": null,
+      "volume.kubernetes.io/selected-node": null, "volume.kubernetes.io/storage-provisioner": null,
+      "volume.beta.kubernetes.io/storage-provisioner": null, "kubectl.kubernetes.io/last-applied-configuration": null}' \
+    ", \"spec\": {\"volumeName\": null, \"dataSourceRef\": null, \"dataSource\":
+      {\"apiGroup\": \"snapshot.storage.k8s.io\", \"kind\": \"VolumeSnapshot\", \"name\": \"$name-restore\"}}"
+}
+
+# Sorted by the volume's name, the one with the cluster directory comes first: cluster, data, vol-….
+claims=$(kube get statefulset --selector "app.kubernetes.io/name=kaas,app.kubernetes.io/instance=$release" \
+  -o jsonpath='{range .items[*].spec.template.spec.volumes[*]}{.name} {.persistentVolumeClaim.claimName}{"\n"}{end}' |
+  LC_ALL=C sort | awk '$1 ~ /^(cluster|data|vol-.*)$/ { print $2 }')
+if [[ -z $claims ]]; then
+  echo "The namespace $namespace has no release $release of kaas." >&2
+  exit 1
+fi
+
+umask 077 # the folder gets passwords and private keys
+mkdir -- "$folder"
+helm get values "$release" --namespace "$namespace" --output yaml >"$folder/values.yaml" ||
+  echo "Helm does not know the release. Copy its values to $folder/values.yaml." >&2
+for claim in $claims; do snapshot "$claim"; done >"$folder/volumes.unfinished"
+# The resources come last, so that they have every revocation that the volumes have.
+{
+  kube get secrets --field-selector type!=helm.sh/release.v1,type!=kubernetes.io/service-account-token --ignore-not-found -o json
+  kube get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
+} >"$folder/resources.json"
+if [[ -s $folder/resources.json ]]; then portable <"$folder/resources.json"; fi >"$folder/resources.yaml"
+rm -- "$folder/resources.json"
+mv -- "$folder/volumes.unfinished" "$folder/volumes.yaml"
+echo "The backup is complete. Keep $folder outside of this cluster."
