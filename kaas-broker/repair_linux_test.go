@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,6 +16,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // snapshots returns a cluster's volumes at two times.
@@ -25,6 +28,15 @@ func snapshots(t *testing.T) (early, late site) {
 	}
 	o := late.options(t)
 	o.WrapDelivery = func(d coordinator.Delivery) coordinator.Delivery { return undelivered{d, "decided"} }
+	var crashed atomic.Bool
+	o.WrapFS = func(inner vfs.FS) vfs.FS {
+		return vfs.NewFault(inner, func(op vfs.Op) error {
+			if crashed.Load() && op.Kind != vfs.OpCloseDir && op.Kind != vfs.OpCloseClaim && op.Kind != vfs.OpCloseFile {
+				return syscall.EIO
+			}
+			return nil
+		})
+	}
 	r := runOn(t, o)
 	for _, topic := range []string{"orders", "moved", "deleted", "grown"} {
 		r.create(topic, "a")
@@ -36,7 +48,8 @@ func snapshots(t *testing.T) (early, late site) {
 	r.begin("billing", "bills", "early")(kgo.TryCommit)
 	r.begin("billing", "bills", "open")
 	r.begin("decided", "decided", "early")(kgo.TryCommit)
-	r.must(r.stop())
+	crashed.Store(true) // partitions and slots stay bound to their journals, as in a snapshot
+	_ = r.stop()
 	early = restore(t, late, late, late)
 
 	r = runOn(t, late.options(t))
