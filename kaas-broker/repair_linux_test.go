@@ -38,7 +38,7 @@ func snapshots(t *testing.T) (early, late site) {
 		})
 	}
 	r := runOn(t, o)
-	for _, topic := range []string{"orders", "moved", "deleted", "grown"} {
+	for _, topic := range []string{"orders", "moved", "deleted", "grown", "again"} {
 		r.create(topic, "a")
 		r.write(topic, 0, "early")
 	}
@@ -60,6 +60,10 @@ func snapshots(t *testing.T) (early, late site) {
 	r.grow("grown", 2)
 	r.write("grown", 1, "late")
 	r.delete("deleted")
+	r.delete("again")
+	r.awaitRemoval(filepath.Join(late.path("a"), "again"))
+	r.create("again", "a")
+	r.write("again", 0, "late")
 	r.move("moved", late.path("b"))
 	r.awaitRemoval(filepath.Join(late.path("a"), "deleted"))
 	r.awaitRemoval(filepath.Join(late.path("a"), "moved"))
@@ -119,6 +123,10 @@ func TestRepairVolumes(t *testing.T) {
 				expect("deleted", 0, when(!aLate, "early"))
 			} else if r.partitions("deleted") != 0 {
 				t.Error("the deleted topic is back")
+			}
+			expect("again", 0, when(!dataLate && !aLate, "early"), when(dataLate && aLate, "late"))
+			if kept := strings.Contains(strings.Join(report, "\n"), "is kept as a deleted topic"); kept != (!dataLate && aLate) {
+				t.Errorf("the report on two topics of one name: %q", report)
 			}
 			r.begin("billing", "bills", "aborted")(kgo.TryAbort)
 			r.begin("billing", "bills", "new")(kgo.TryCommit)

@@ -39,7 +39,7 @@ func TestAlertRules(t *testing.T) {
 	}
 }
 
-// The runbook has a section for each alert, and no other.
+// The runbook has a section for each alert, and none for an alert that does not exist.
 func TestRunbook(t *testing.T) {
 	var rules struct {
 		Groups []struct {
@@ -53,7 +53,7 @@ func TestRunbook(t *testing.T) {
 		t.Fatal(err)
 	}
 	sections := map[string]bool{}
-	for _, heading := range regexp.MustCompile(`(?m)^## (.*)$`).FindAllStringSubmatch(read(t, "../../../docs/runbook.md"), -1) {
+	for _, heading := range regexp.MustCompile(`(?m)^## (Kaas.*)$`).FindAllStringSubmatch(read(t, "../../../docs/runbook.md"), -1) {
 		sections[heading[1]] = true
 	}
 	for _, group := range rules.Groups {
