@@ -148,7 +148,7 @@ func (r *repair) rewind(group string, offsets *offset.Offsets) (records []slot.R
 		if !known || committed.Offset <= end {
 			continue
 		}
-		r.report("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
+		r.reportf("group %s: offset of %s-%d moved back from %d to the log end, %d", group, at.Topic, at.Partition, committed.Offset, end)
 		committed.Offset, committed.LeaderEpoch = end, -1
 		records = append(records, slot.Record{Key: slot.OffsetKey(group, at.Topic, at.Partition), Value: committed.AppendJSON(nil)})
 	}

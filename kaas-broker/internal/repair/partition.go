@@ -60,7 +60,7 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	recorded := t.row.Partitions[index].Home()
 	if d, found := newest(t.dirs[index]); found {
 		if _, listed := r.Ledger.Current().Topic(t.row.ID); listed && d.home.Volume != recorded.Volume {
-			r.report("partition %s: found on the volume %s instead of %s", label, d.home.Volume, recorded.Volume)
+			r.reportf("partition %s: found on the volume %s instead of %s", label, d.home.Volume, recorded.Volume)
 		}
 		return d.home, nil
 	}
@@ -80,7 +80,7 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 		return home, err
 	}
 	if t.row.State != assignment.Making {
-		r.report("partition %s: is on no volume, and starts EMPTY; it was created, deleted or moved between the snapshots", label)
+		r.reportf("partition %s: is on no volume, and starts EMPTY; it was created, deleted or moved between the snapshots", label)
 	}
 	return home, nil
 }
@@ -104,7 +104,7 @@ func (r *repair) endTransactions(ctx context.Context, p *storage.Partition, id p
 			return fmt.Errorf("end the transaction of producer %d: %w", producer.ID, err)
 		}
 		if !commit {
-			r.report("partition %s: aborted the transaction that was open from offset %d", p.Label(), producer.TransactionStart)
+			r.reportf("partition %s: aborted the transaction that was open from offset %d", p.Label(), producer.TransactionStart)
 		}
 	}
 	return nil

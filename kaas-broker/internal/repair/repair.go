@@ -115,7 +115,7 @@ func (r *repair) repairPartitions(ctx context.Context, topics []*topic, state *c
 	return cmp.Or(context.Cause(ctx), errors.Join(failures...))
 }
 
-func (r *repair) report(format string, arguments ...any) {
+func (r *repair) reportf(format string, arguments ...any) {
 	r.mutex.Lock()
 	defer r.mutex.Unlock()
 	r.Report(fmt.Sprintf(format, arguments...))

@@ -65,7 +65,7 @@ func (r *repair) survey() ([]*topic, error) {
 				return nil, err
 			}
 		} else if count := t.withRecords(); count > len(t.row.Partitions) {
-			r.report("topic %s: grows from %d to the %d partitions that the volumes have", t.row.Name, len(t.row.Partitions), count)
+			r.reportf("topic %s: grows from %d to the %d partitions that the volumes have", t.row.Name, len(t.row.Partitions), count)
 			t.growTo(count)
 		}
 		topics = append(topics, t)
@@ -157,11 +157,11 @@ func (r *repair) adopt(t *topic, adopted map[string]bool) error {
 	t.growTo(t.withRecords())
 	if _, taken := r.Ledger.Current().Named(t.row.Name); taken || adopted[t.row.Name] {
 		t.row.State, t.row.KeepFor = assignment.Kept, keepUnlisted
-		r.report("topic %s: the volumes have another topic of this name, with id %s; it is kept as a deleted topic for 7 days", t.row.Name, t.row.ID)
+		r.reportf("topic %s: the volumes have another topic of this name, with id %s; it is kept as a deleted topic for 7 days", t.row.Name, t.row.ID)
 		return nil
 	}
 	t.row.State, adopted[t.row.Name] = assignment.Live, true
-	r.report("topic %s: is only on the volumes, and is added with %d partitions; check its configuration", t.row.Name, len(t.row.Partitions))
+	r.reportf("topic %s: is only on the volumes, and is added with %d partitions; check its configuration", t.row.Name, len(t.row.Partitions))
 	return nil
 }
 

@@ -34,7 +34,7 @@ func TestBackup(t *testing.T) {
 		"observability.otlp.metrics.endpoint="+endpoint, "observability.otlp.metrics.exportInterval=1s",
 		"authorization.type=simple", "authorization.superUsers[0]=User:ANONYMOUS", "listeners[0].name=plain", "listeners[0].port=9092",
 		"listeners[1].name=passwords,listeners[1].port=9095,listeners[1].tls=true,listeners[1].authentication.type=scram-sha-512",
-		"listeners[2].name=certificates,listeners[2].port=9096,listeners[2].tls=true,listeners[2].authentication.type=tls")
+		"listeners[2].name=certs,listeners[2].port=9096,listeners[2].tls=true,listeners[2].authentication.type=tls")
 	n.apply(onBulk("letters") + userManifest("shop", "type: scram-sha-512") + userManifest("billing", "type: tls"))
 	id, logins := n.ready("letters"), map[string]login{}
 	n.write("letters", "a", "b")
