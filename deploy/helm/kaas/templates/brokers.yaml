@@ -8,7 +8,7 @@ metadata:
   {{- $pace := dict "kaas.rs/min-ready-seconds" (toString (int $broker.minReadySeconds)) }}
   {{- include "kaas.metadata" (list . $name $pace) | nindent 2 }}
 spec:
-  replicas: {{ ternary 0 $broker.replicaCount (or .Values.storage.controlPlane.move (eq .Values.storage.repair true)) }}
+  replicas: {{ ternary 0 $broker.replicaCount (or .Values.storage.controlPlane.move (not (empty .Values.storage.repair))) }}
   serviceName: {{ $name }}-brokers
   # With OrderedReady, a broker that cannot start would keep its own correction from being rolled out.
   podManagementPolicy: Parallel
