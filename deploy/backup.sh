@@ -15,7 +15,7 @@ kube() { kubectl --namespace "$namespace" "$@"; }
 # portable prints objects without the fields that tie them to this cluster, and with a merge patch for
 # the rest. Kubernetes would delete a Secret whose owner reference names a lost object.
 portable() {
-  kubectl patch --local --filename - --type merge --output yaml --patch "{
+  kubectl patch --local --filename - --type merge --output json --patch "{
     \"metadata\": {\"uid\": null, \"resourceVersion\": null, \"ownerReferences\": null, \"finalizers\": null,
       \"creationTimestamp\": null, \"generation\": null ${1:-}}, \"status\": null ${2:-}}"
 }
@@ -61,8 +61,8 @@ END
 }
 
 # Sorted by the volume's name, the one with the cluster directory comes first: cluster, data, vol-….
-claims=$(kube get statefulset --selector "app.kubernetes.io/name=kaas,app.kubernetes.io/instance=$release" \
-  -o jsonpath='{range .items[*].spec.template.spec.volumes[*]}{.name} {.persistentVolumeClaim.claimName}{"\n"}{end}' |
+claims=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" \
+  -o jsonpath='{range .items[?(@.spec.template.spec.containers[0].name=="kaas")].spec.template.spec.volumes[*]}{.name} {.persistentVolumeClaim.claimName}{"\n"}{end}' |
   LC_ALL=C sort | awk '$1 ~ /^(cluster|data|vol-.*)$/ { print $2 }')
 if [[ -z $claims ]]; then
   echo "The namespace $namespace has no release $release of kaas." >&2
@@ -78,8 +78,8 @@ for claim in $claims; do snapshot "$claim"; done >"$folder/volumes.unfinished"
 {
   kube get secrets --field-selector type!=helm.sh/release.v1,type!=kubernetes.io/service-account-token --ignore-not-found -o json
   kube get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
-} >"$folder/resources.json"
-if [[ -s $folder/resources.json ]]; then portable <"$folder/resources.json"; fi >"$folder/resources.yaml"
-rm -- "$folder/resources.json"
+} >"$folder/resources.unfinished"
+if [[ -s $folder/resources.unfinished ]]; then portable <"$folder/resources.unfinished"; fi >"$folder/resources.json"
+rm -- "$folder/resources.unfinished"
 mv -- "$folder/volumes.unfinished" "$folder/volumes.yaml"
 echo "The backup is complete. Keep $folder outside of this cluster."
