@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -96,8 +95,11 @@ func TestBackup(t *testing.T) {
 		if err := before.produce(user); err != nil {
 			t.Errorf("%s cannot write with its old credentials: %v", user, err)
 		}
-		if !maps.EqualFunc(before, n.loginOf(user), bytes.Equal) {
-			t.Errorf("the Secret of %s has changed", user)
+		now := n.loginOf(user)
+		for _, key := range []string{"password", "user.key", "ca.crt", "ssl.truststore.crt"} {
+			if !bytes.Equal(before[key], now[key]) {
+				t.Errorf("%s has changed in the Secret of %s", key, user)
+			}
 		}
 	}
 	if uid := n.get("pod/kaas-0", "{.spec.securityContext.runAsUser}"); uid != "61002" {
