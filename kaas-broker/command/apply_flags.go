@@ -89,7 +89,7 @@ What a user may do, in ada.yaml; the password is set with kaas users add ada:
         - {resource: {type: topic, name: orders}, operations: [Read, Write]}
 
 Topics that Kubernetes has:
-  kubectl get kafkatopics -o yaml | kaas apply -f -
+  kubectl get kafkatopics.kaas.rs -o yaml | kaas apply -f -
 
 Flags:
 `
