@@ -4,4 +4,5 @@
 //
 //	KAAS_FILE_SYSTEMS  names of rigs/fs-rig, separated by spaces or commas; without it, tests skip
 //	KAAS_CLAIM_CHECK   forces a claim check on the brokers, to see the tests fail with a weak one
+//	KAAS_LONG          1 adds the control that a weak check of the journal's claim loses records
 package filesystems

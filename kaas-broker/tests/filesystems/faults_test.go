@@ -53,11 +53,16 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 			f := startFileSystem(t, name, 5) // two spares for evicted mounts
 			t.Run("live takeover", func(t *testing.T) { repeatLiveTakeover(t, f, defaultOptions()) })
 			t.Run("live takeover without the journal", func(t *testing.T) {
-				l, survivor := takeOverLive(t, f, withoutJournal(defaultOptions()))
+				l, survivor := takeOverLive(t, f, withoutJournal(defaultOptions()), 0)
 				l.expectNoLoss(survivor)
 			})
 			if name != "ceph" { // there statx is enough
-				t.Run("control with statx", func(t *testing.T) { loseInLiveTakeover(t, f, withCheck("statx")) })
+				t.Run("control with statx", func(t *testing.T) {
+					if os.Getenv("KAAS_LONG") == "" {
+						t.Skip("most attempts lose nothing, so this takes long: set KAAS_LONG=1")
+					}
+					loseInLiveTakeover(t, f, withCheck("statx"))
+				})
 				t.Run("control with statx without the journal", func(t *testing.T) { loseInLiveTakeover(t, f, withoutJournal(withCheck("statx"))) })
 			}
 			for _, test := range []struct {
@@ -114,9 +119,9 @@ func awaitRecovery(t *testing.T, f *fileSystem, c *harness.Cluster, l *load, vic
 // the takeover ends before the old leader's cached attributes expire, which one attempt may miss.
 func repeatLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 	t.Helper()
-	for range 3 {
+	for attempt := range 3 {
 		t.Run("attempt", func(t *testing.T) {
-			l, survivor := takeOverLive(t, f, options)
+			l, survivor := takeOverLive(t, f, options, attempt)
 			l.expectNoLoss(survivor)
 		})
 	}
@@ -126,9 +131,9 @@ func repeatLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 func loseInLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 	t.Helper()
 	var v verdict
-	for attempt := 0; attempt < 20 && v.lost == 0 && !t.Failed(); attempt++ {
+	for attempt := 0; attempt < 40 && v.lost == 0 && !t.Failed(); attempt++ {
 		t.Run("attempt", func(t *testing.T) {
-			l, survivor := takeOverLive(t, f, options)
+			l, survivor := takeOverLive(t, f, options, attempt)
 			v = l.judge(survivor)
 			t.Log(v)
 		})
@@ -140,8 +145,9 @@ func loseInLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 
 // takeOverLive takes the partitions over through another mount while their leader works, as when
 // it is cut off from the other brokers. That is the sharpest case: only the volume tells the old
-// leader, and its mount has just cached that the claims exist.
-func takeOverLive(t *testing.T, f *fileSystem, options harness.Options) (*load, *harness.Broker) {
+// leader, and its mount has just cached that the claims exist. Each attempt begins a few records
+// later, and so meets that cache at another age.
+func takeOverLive(t *testing.T, f *fileSystem, options harness.Options, attempt int) (*load, *harness.Broker) {
 	t.Helper()
 	paths := f.newDirectory(2)
 	options.Dir = paths[0]
@@ -149,6 +155,9 @@ func takeOverLive(t *testing.T, f *fileSystem, options harness.Options) (*load, 
 	l := startLoad(t, partitions, old)
 	if options.Overrides[keyJournal] != "false" {
 		awaitJournaled(t, partitions, old)
+	}
+	for range 4 * (attempt % 8) {
+		l.awaitAcks(time.Now(), nil)
 	}
 	takePartitions(t, paths[1])
 	l.awaitResults(old)
