@@ -108,7 +108,7 @@ func TestDataDirectoryOfAFutureVersionIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	future := strings.Replace(string(before), `"version":1`, `"version":7`, 1)
+	future := strings.Replace(string(before), `"version":2`, `"version":7`, 1)
 	if future == string(before) {
 		t.Fatalf("no version in %s", before)
 	}
