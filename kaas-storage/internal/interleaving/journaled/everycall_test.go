@@ -103,15 +103,18 @@ var faults = map[string]func(w *world, c *call) error{
 // a sample of the calls.
 func TestFaultAtEveryCall(t *testing.T) {
 	stride := 13
-	if long() {
+	switch {
+	case long():
 		stride = 1
+	case testing.Short():
+		stride = 101
 	}
 	for _, scenario := range slices.Sorted(maps.Keys(scenarios)) {
 		t.Run(scenario, func(t *testing.T) {
 			t.Parallel()
 			for i, fault := range slices.Sorted(maps.Keys(faults)) {
 				t.Run(fault, func(t *testing.T) {
-					at := i % stride
+					at := i * 17 % stride
 					for !t.Failed() && strike(t, scenarios[scenario], faults[fault], at) {
 						at += stride
 					}

@@ -33,8 +33,11 @@ func environment(t *testing.T, name string, otherwise int) int {
 func TestRandomSchedules(t *testing.T) {
 	t.Parallel()
 	seeds := 200
-	if long() {
+	switch {
+	case long():
 		seeds = 1000
+	case testing.Short():
+		seeds = 30
 	}
 	first := environment(t, "KAAS_FIRST_SEED", 1)
 	seeds = environment(t, "KAAS_SEEDS", seeds)
