@@ -111,7 +111,7 @@ broker:
 	n.clusterShows(`False Stopped 0/0 `)
 }
 
-// TestReadyWithoutAWriter freezes first the operator and then the only broker. Each reports the
+// TestReadyWithoutAWriter freezes first the only broker and then the operator. Each reports the
 // other.
 func TestReadyWithoutAWriter(t *testing.T) {
 	onlyLong(t)
@@ -122,7 +122,7 @@ func TestReadyWithoutAWriter(t *testing.T) {
 	const serving = `True \w+ 1/1 kaas-0 \S+ 0 `
 	n.clusterShows(serving)
 	operator := n.get("pods", `{.items[?(@.spec.serviceAccountName=="kaas-operator")].metadata.name}`)
-	for _, step := range []struct{ pod, shown string }{{operator, "Unknown NoOperator "}, {"kaas-0", `False NoBrokerReady 0/1 \S+ 6 `}} {
+	for _, step := range []struct{ pod, shown string }{{"kaas-0", `False NoBrokerReady 0/1 \S+ 6 `}, {operator, "Unknown NoOperator "}} {
 		process := n.process(step.pod)
 		_ = syscall.Kill(process, syscall.SIGSTOP)
 		n.clusterShows(step.shown)
