@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
@@ -45,7 +44,8 @@ func (r Reporter) Report(
 		c.ObservedGeneration = read.GetGeneration()
 		meta.SetStatusCondition(list, c)
 	}
-	if equality.Semantic.DeepEqual(read, changed) {
+	// equality.Semantic would panic at the unexported fields in a topic's configuration.
+	if difference, err := client.MergeFrom(read).Data(changed); err == nil && string(difference) == "{}" {
 		return nil
 	}
 	patch := client.MergeFromWithOptions(read, client.MergeFromWithOptimisticLock{})

@@ -1,6 +1,7 @@
 package watchdog_test
 
 import (
+	"encoding/json"
 	"errors"
 	"strings"
 	"sync/atomic"
@@ -22,6 +23,9 @@ func TestTopicsAreMarkedOnceWhenTheLeaseStandsStill(t *testing.T) {
 		api, ctx := operatortest.New(t), t.Context()
 		lease := &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "kaas-controller"}}
 		topic := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Namespace: "kafka", Name: "orders"}}
+		if err := json.Unmarshal([]byte(`{"config": {"retention.ms": 1000}}`), &topic.Spec); err != nil {
+			t.Fatal(err)
+		}
 		if err := errors.Join(api.Admin.Create(ctx, lease), api.Admin.Create(ctx, topic)); err != nil {
 			t.Fatal(err)
 		}
