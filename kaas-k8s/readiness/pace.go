@@ -14,7 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// MinReadyAnnotation, on the StatefulSet, is how many seconds a new broker serves before a rolling
+// MinReadyAnnotation of the StatefulSet is how many seconds a new broker serves before a rolling
 // update replaces the next one.
 const MinReadyAnnotation = "kaas.rs/min-ready-seconds"
 

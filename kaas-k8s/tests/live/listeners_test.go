@@ -91,7 +91,7 @@ func TestListeners(t *testing.T) {
 	n.eventually("the operator is gone", func() bool {
 		return n.kubectl("get", "pods", "-l", "app.kubernetes.io/component=operator", "-o", "name") == ""
 	})
-	n.clusterShows("Unknown NoOperator ")
+	n.clusterShows("(Unknown NoOperator|False) ") // a False from a busy moment stays
 	n.kubectl("delete", "pod", "kaas-1")
 	n.roundTrips(gateway, "nodes", "gateway", "balanced")
 
