@@ -89,12 +89,17 @@ test: dependencies ## Runs the unit tests of every module, each on its own
 test-install: dependencies ## Tries go install, go get and make release on HEAD, from outside of this checkout
 	cd tools/release && KAAS_DIST=$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
 
+# Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
 .PHONY: test-schedules
 test-schedules: dependencies ## Tries every schedule, power cut and failure of the log engine and the coordinator, of which `make test` tries a sample
 	cd kaas-storage && KAAS_LONG=1 GOWORK=off ../$(TIMED) "schedules of the log engine" \
-		go test -count 1 -timeout 40m . ./internal/interleaving
+		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' . ./internal/interleaving/...
 	cd kaas-coordinator && KAAS_LONG=1 KAAS_SEEDS=200 GOWORK=off ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
+
+.PHONY: test-mutations
+test-mutations: dependencies ## Breaks each safety rule of the journal in the source, and requires a test to fail; about five minutes
+	cd kaas-storage && KAAS_MUTATE=1 GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
 
 .PHONY: test-clients
 test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
@@ -134,7 +139,7 @@ test-simulation: dependencies ## Plays whole clusters that meet trouble, in virt
 .PHONY: soak
 soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three brokers for CLUSTER_TIME, churn, hostile clients and SEEDS schedules, two hours and a half; then SIMULATED seeds of whole clusters, a night
 	cd kaas-storage && KAAS_LONG=1 KAAS_SOAK=1 KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
-		go test -count 1 -timeout 90m . ./internal/interleaving
+		go test -count 1 -timeout 90m . ./internal/interleaving/...
 	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# lint-scripts.sh: runs shellcheck on the shell scripts of scripts, .ci and rigs, and ruff and mypy
-# on the Python of rigs. It installs these linters if they are missing.
+# lint-scripts.sh: runs shellcheck on the shell scripts of scripts, .ci, deploy and rigs, and ruff
+# and mypy on the Python of rigs. It installs these linters if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 linters=(ruff==0.17.5 mypy==2.4.1)
@@ -23,7 +23,7 @@ while IFS= read -rd '' file; do
   elif [[ $file == rigs/*.py ]]; then
     python+=("$file")
   fi
-done < <(git ls-files -z --cached --others --exclude-standard scripts .ci rigs)
+done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs)
 
 status=0
 shellcheck --external-sources --source-path SCRIPTDIR "${shell[@]}" || status=1
