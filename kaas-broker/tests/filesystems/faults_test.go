@@ -58,9 +58,7 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 			})
 			if name != "ceph" { // there statx is enough
 				t.Run("control with statx", func(t *testing.T) {
-					if os.Getenv("KAAS_LONG") == "" {
-						t.Skip("most attempts lose nothing, so this takes long: set KAAS_LONG=1")
-					}
+					harness.Long(t) // most attempts lose nothing
 					loseInLiveTakeover(t, f, withCheck("statx"))
 				})
 				t.Run("control with statx without the journal", func(t *testing.T) { loseInLiveTakeover(t, f, withoutJournal(withCheck("statx"))) })
