@@ -18,8 +18,8 @@ func (p *Partition) commitBound(watch *watchdog, j *ownJournal, g *commitGroup) 
 			return err
 		}
 	}
-	if !shared {
-		j = nil // the partition's own check costs the same, and does not wait for another
+	if !shared && !j.remote {
+		j = nil // a check that asks no server is cheaper than sharing one
 	}
 	return p.commitDirect(watch, j, g)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -51,6 +52,7 @@ type ownJournal struct {
 	*journal.Writer
 
 	created    time.Time
+	remote     bool          // it is known to be on a file server
 	committing atomic.Int32  // bound partitions with a commit under way
 	stopped    chan struct{} // closed when the writer has stopped, after a first attempt to retire it
 }
@@ -160,7 +162,9 @@ func (h *journalHome) create(owner string) (*ownJournal, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &ownJournal{Writer: w, created: time.Now(), stopped: make(chan struct{})}, nil
+	description, known := vfs.Describe(h.volume.fs)
+	remote := known && !description.Mount.Local()
+	return &ownJournal{Writer: w, created: time.Now(), remote: remote, stopped: make(chan struct{})}, nil
 }
 
 // retire fences a journal whose writer has stopped, which hands it to the sweeper. It is removed at

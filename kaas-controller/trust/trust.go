@@ -31,6 +31,10 @@ const (
 	waitInterval = 100 * time.Millisecond
 	readInterval = time.Second
 	tellAgain    = time.Minute // of an error that stays the same
+
+	// After that phase a new key is rare, and each reading costs calls to the file server.
+	startPhase       = 15 * time.Second
+	lateReadInterval = 10 * time.Second
 )
 
 // Options say who a broker is.
@@ -81,6 +85,8 @@ func Open(ctx context.Context, o Options) (*Trust, error) {
 func (t *Trust) Run(ctx context.Context) {
 	ticker := time.NewTicker(readInterval)
 	defer ticker.Stop()
+	late := time.AfterFunc(startPhase, func() { ticker.Reset(lateReadInterval) })
+	defer late.Stop()
 	var told string
 	var toldAt time.Time
 	for {
