@@ -12,7 +12,7 @@ const (
 	fillBytes   = 80 << 20
 	fillRate    = 10000
 	fillTimeout = 40 * time.Second
-	trimTimeout = 60 * time.Second
+	trimTimeout = 3 * time.Minute
 	lookEvery   = 250 * time.Millisecond
 )
 
