@@ -180,7 +180,7 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 				s.identity = versionOf(t, dir, e.Name)
 			case below == ".kaas-volume.json":
 				s.stamp = versionOf(t, dir, e.Name)
-			case path.Base(at) == storage.JournalDir:
+			case path.Base(at) == storage.JournalDir && e.IsDir:
 				s.journals = append(s.journals, below)
 			case e.IsDir:
 				visit(below)

@@ -29,7 +29,7 @@ func crashWithBoundSlots(t *testing.T, o broker.Options, clusterDir string) {
 	r.create("orders", "default")
 	r.commit("orders", 7)
 	r.until("the slots use a journal", func() bool {
-		journals, _ := os.ReadDir(filepath.Join(clusterDir, storage.JournalDir))
+		journals, _ := filepath.Glob(filepath.Join(clusterDir, storage.JournalDir, "*", "open"))
 		return len(journals) > 0
 	})
 	crashed.Store(true)

@@ -11,6 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -251,7 +253,7 @@ func TestHandoverAndDisableLeaveNoJournal(t *testing.T) {
 			t.Errorf("after the handover of p0: bound to %q and %q", a.boundTo("p0"), a.boundTo("p1"))
 		}
 		must(t, a.engine.DisableJournal(t.Context()))
-		if left := a.list(storage.JournalDir); a.boundTo("p1") != "" || len(left) > 0 {
+		if left := a.list(storage.JournalDir); a.boundTo("p1") != "" || slices.ContainsFunc(left, func(e vfs.Entry) bool { return e.IsDir }) {
 			t.Errorf("bound to %q, with the journals %v", a.boundTo("p1"), left)
 		}
 		a.engine.EnableJournal("a")
@@ -292,6 +294,47 @@ func TestSparsePartitionStaysOpen(t *testing.T) {
 		}
 		if n := a.count(vfs.OpRename, "manifest", func() { advance(61 * time.Minute) }); n != len(partitions) {
 			t.Errorf("%d checkpoints after CheckpointAfter, want %d", n, len(partitions))
+		}
+	})
+}
+
+// Any partition's takeover creates the directory again. That must not make the lost journal count as
+// swept.
+func TestLostJournalStopsTakeoversUntilTheLossIsAccepted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newJournalServer()
+		a, b := newJournalBroker(t, server, "a", alwaysJournaled), newJournalBroker(t, server, "b", alwaysJournaled)
+		appendDurable(t, a.take("p"), records(t, "x", 1, 1))
+		must(t, b.open(".").Rename(storage.JournalDir, "lost"))
+		b.take("other")
+		_, err := b.engine.Take(t.Context(), b.open("p"), storage.TakeOptions{Volume: b.volume, Config: storage.DefaultConfig()})
+		if !isCorruption(err) {
+			t.Fatalf("the takeover gives %v", err)
+		}
+		_, origin, _ := strings.Cut(err.Error(), "creating the empty file "+storage.JournalDir+"/")
+		_, err = b.open(storage.JournalDir).Create(origin)
+		must(t, err)
+		b.take("p")
+	})
+}
+
+func TestDamageInTheLastJournalFileIsLogged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newJournalServer()
+		a := newJournalBroker(t, server, "a", alwaysJournaled)
+		p := a.take("p")
+		for range 3 {
+			appendDurable(t, p, records(t, "x", 1, 1))
+		}
+		dir := storage.JournalDir + "/" + a.boundTo("p")
+		file, err := a.open(dir).OpenWrite(a.list(dir)[0].Name)
+		must(t, err)
+		_, err = file.WriteAt([]byte{0xff}, 40)
+		must(t, errors.Join(err, file.Sync()))
+		var log strings.Builder
+		newJournalBroker(t, server, "b", storage.Options{Logger: zerolog.New(zerolog.SyncWriter(&log))}).take("p")
+		if synctest.Wait(); !strings.Contains(log.String(), "journal is damaged") {
+			t.Errorf("the log has:\n%s", log.String())
 		}
 	})
 }

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/rs/zerolog"
+
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -18,6 +20,8 @@ const indexLinger = 3 * time.Second
 // foreignJournals fences and reads the journals that earlier leaders have left in one place.
 type foreignJournals struct {
 	journalPlace
+
+	log zerolog.Logger
 
 	mu      sync.Mutex
 	indexes map[string]*sharedIndex // by journal
@@ -60,13 +64,16 @@ func (p journalPlace) fence(name string) (*journal.Fenced, func(), error) {
 func (p journalPlace) explainMissing(name string, err error) error {
 	if isGone(err) {
 		if missing, _ := p.volume.lacks(p.parentPath()); missing {
-			return &CorruptionError{
-				Dir: p.root, File: JournalDir, Offset: -1,
-				Cause: fmt.Sprintf("the directory is missing, and journal %s in it may have held acknowledged records; restore it", name),
-			}
+			return p.lostJournal(name)
 		}
 	}
 	return &StorageError{Op: "open journals", Path: p.parentPath(), Err: err}
+}
+
+func (p journalPlace) lostJournal(name string) error {
+	return &CorruptionError{Dir: p.root, File: JournalDir, Offset: -1, Cause: fmt.Sprintf(
+		"journal %s is missing, and may have held acknowledged records; restore the directory's contents, or accept the loss by creating the empty file %s",
+		name, path.Join(JournalDir, journal.Origin(name)))}
 }
 
 func (p journalPlace) withFenced(name string, use func(*journal.Fenced) error) error {
@@ -134,9 +141,21 @@ func (f *foreignJournals) load(name string, shared *sharedIndex) error {
 	if err != nil {
 		return err
 	}
-	if shared.index, err = fenced.Index(); err != nil {
+	lost, err := fenced.Lost()
+	if lost {
+		closeFenced()
+		return f.lostJournal(name)
+	}
+	if err == nil {
+		shared.index, err = fenced.Index()
+	}
+	if err != nil {
 		closeFenced()
 		return f.readError(name, err)
+	}
+	if file, position, found := shared.index.Damage(); found {
+		f.log.Error().Str("volume", f.volume.id).Str("journal", name).Str("file", file).Int64("position", position).
+			Msg("journal is damaged: the rest of the file cannot be read, and acknowledged records in it may be lost")
 	}
 	shared.close = func() {
 		shared.index.Close()

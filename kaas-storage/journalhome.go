@@ -59,7 +59,7 @@ type ownJournal struct {
 
 func newJournalHome(e *Engine, place journalPlace) *journalHome {
 	h := &journalHome{journalPlace: place, engine: e, unretired: map[*ownJournal]struct{}{}, quarantined: map[string]time.Time{}}
-	h.foreign = foreignJournals{journalPlace: place, indexes: map[string]*sharedIndex{}, unswept: map[string][]string{}}
+	h.foreign = foreignJournals{journalPlace: place, log: e.options.Logger, indexes: map[string]*sharedIndex{}, unswept: map[string][]string{}}
 	return h
 }
 

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,7 +78,7 @@ func (l *lap) lower() {
 
 func (l *lap) journals(below string) int {
 	entries, _ := os.ReadDir(filepath.Join(l.cluster.Brokers[0].Dir(), below, "__cluster.journal"))
-	return len(entries)
+	return len(slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() }))
 }
 
 // The upgrade types of UpdateFeatures.

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"path/filepath"
 	"slices"
 
@@ -136,12 +137,41 @@ func (v *verdict) verifyJournalFile(dir vfs.Dir, name string, last bool) error {
 	})
 	switch {
 	case invalidAt < 0:
+	case last && laterCommitFollows(dir, name, invalidAt):
+		v.add(storage.Finding{File: name, Offset: invalidAt, What: "invalid entry before those of a later commit", Damage: true})
 	case last:
 		v.add(storage.Finding{File: name, Offset: invalidAt, What: "the journal ends here in an invalid entry, as after a crash during a write"})
 	default: // a file is complete and synced before the next one is created
 		v.add(storage.Finding{File: name, Offset: invalidAt, What: "invalid entry in a file that is not the last", Damage: true})
 	}
 	return err
+}
+
+func laterCommitFollows(dir vfs.Dir, name string, invalidAt int64) bool {
+	file, err := dir.Open(name)
+	if err != nil {
+		return false // trimmed meanwhile
+	}
+	defer file.Close()
+	damaged, _ := journal.Damaged(file, invalidAt)
+	return damaged
+}
+
+// requireJournal adds damage if the journal of the partition in dir is lost. A swept journal leaves
+// its origin file behind.
+func (v *verdict) requireJournal(dir string) {
+	dir, err := filepath.Abs(dir)
+	for ; err == nil; dir = filepath.Dir(dir) {
+		for _, name := range []string{v.BoundTo, journal.Origin(v.BoundTo)} {
+			if _, err := os.Stat(filepath.Join(dir, storage.JournalDir, name)); err == nil {
+				return
+			}
+		}
+		if dir == filepath.Dir(dir) {
+			break
+		}
+	}
+	v.add(storage.Finding{File: storage.JournalDir, Offset: -1, What: "journal " + v.BoundTo + " is missing", Damage: true})
 }
 
 // checkEntry requires what a takeover requires: intact batches with consecutive offsets.

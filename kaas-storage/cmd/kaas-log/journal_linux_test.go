@@ -75,7 +75,7 @@ func wantOutput(t *testing.T, wantCode int, args []string, texts ...string) (out
 func TestDumpOfAJournal(t *testing.T) {
 	root, dir, _ := writeJournal(t)
 	wantOutput(t, exitOK, []string{"dump", dir, "--records"},
-		"state         open", "entry at byte 0: partition t/0, epoch 1, end offset 1", "offset 1 to 1 at byte 26", "second of t/1")
+		"state         open", "entry at byte 0: partition t/0, epoch 1, end offset 1", "offset 1 to 1 at byte 30", "second of t/1")
 	for _, flags := range [][]string{{"--partition", "t/0", "--from", "1"}, {"--from", "1", "--limit", "1"}} {
 		out := wantOutput(t, exitOK, append([]string{"dump", dir, "--records"}, flags...), "second of t/0")
 		if strings.Count(out, "entry at") != 1 {
@@ -133,4 +133,23 @@ func TestVerifyOfADamagedJournal(t *testing.T) {
 			wantOutput(t, c.code, []string{"verify", root}, filepath.Base(files[c.file]), c.says, "2 partitions, 0 damaged")
 		})
 	}
+}
+
+func TestVerifyNoticesALostJournal(t *testing.T) {
+	root, dir, _ := writeJournal(t)
+	check(t, os.RemoveAll(dir)) // as the sweeper does
+	wantOutput(t, exitOK, []string{"verify", root}, "2 partitions, 0 damaged")
+	check(t, os.RemoveAll(filepath.Dir(dir)))
+	wantOutput(t, exitBad, []string{"verify", root}, "2 partitions, 2 damaged", "is missing")
+}
+
+func TestVerifyTellsDamageFromATornEnd(t *testing.T) {
+	root, _, files := writeJournal(t)
+	data, err := os.ReadFile(files[3])
+	check(t, err)
+	entry := data[:8+binary.BigEndian.Uint32(data)]
+	data = append(bytes.Clone(entry), entry...)
+	data[40] ^= 1
+	check(t, os.WriteFile(files[3], data, 0o600))
+	wantOutput(t, exitBad, []string{"verify", root}, "before those of a later commit")
 }

@@ -64,6 +64,9 @@ func verify(args []string, s streams) error {
 	if err := eachLog(disk, root, ".", func(at string, dir vfs.Dir, check verifier) error {
 		v, err := check(dir)
 		v.Path = filepath.Join(root, at)
+		if v.BoundTo != "" {
+			v.requireJournal(v.Path)
+		}
 		verdicts = append(verdicts, v)
 		if !*asJSON {
 			v.print(s)

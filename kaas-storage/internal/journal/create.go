@@ -14,8 +14,7 @@ import (
 // one; a repeated call makes another journal; others only remove it, starting with its claim; and
 // the random name is never used again.
 func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
-	name := newName(owner)
-	if !ValidName(name) {
+	if !ValidName(newName(owner, "")) {
 		return nil, fmt.Errorf("journal owner %q must be 1 to 64 letters, digits and hyphens", owner)
 	}
 	if err := root.Mkdir(Dir); err != nil && !errors.Is(err, fs.ErrExist) {
@@ -30,6 +29,11 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 		return nil, err
 	}
 	defer parent.Close()
+	origin, err := ensureOrigin(parent)
+	if err != nil {
+		return nil, err
+	}
+	name := newName(owner, origin)
 	dir, claim, err := createIn(parent, name)
 	if err != nil {
 		// Best effort. The sweeper removes what is left when this process has ended.

@@ -16,12 +16,13 @@ import (
 //	uint8   version
 //	int32   leader epoch
 //	int64   offset after the last record
+//	uint32  bytes of the same commit before this entry
 //	uint16  length of the partition's path
 //	        the path, then the record batches
 const (
 	entryVersion = 1
 	headerSize   = 8
-	fixedSize    = 15
+	fixedSize    = 19
 
 	// MaxBatchBytes is the most that one entry holds. It bounds the memory that a damaged length can
 	// claim.
@@ -45,6 +46,8 @@ type Entry struct {
 	Epoch     int32  // of the leader that appended the batches
 	End       int64  // offset after the last record
 	Batches   []byte
+	// CommitOffset is how many bytes of the same commit precede the entry. Writer.Append sets it.
+	CommitOffset uint32
 }
 
 // appendEntry encodes e, with batches in place of e.Batches.
@@ -54,6 +57,7 @@ func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
 	out = append(out, entryVersion)
 	out = binary.BigEndian.AppendUint32(out, uint32(e.Epoch))
 	out = binary.BigEndian.AppendUint64(out, uint64(e.End))
+	out = binary.BigEndian.AppendUint32(out, e.CommitOffset)
 	out = binary.BigEndian.AppendUint16(out, uint16(len(e.Partition)))
 	out = append(out, e.Partition...)
 	for _, b := range batches {
@@ -66,7 +70,8 @@ func appendEntry(out []byte, e Entry, batches [][]byte) []byte {
 }
 
 // parseEntry decodes the entry at the start of data, which e.Batches points into. With errTruncated,
-// size is the number of bytes that the next attempt needs.
+// size is the number of bytes that the next attempt needs. With a wrong checksum, it is the length that
+// the entry claims.
 func parseEntry(data []byte) (e Entry, size int, err error) {
 	if len(data) < headerSize {
 		return Entry{}, headerSize, errTruncated
@@ -82,13 +87,13 @@ func parseEntry(data []byte) (e Entry, size int, err error) {
 	body := data[headerSize:size]
 	switch {
 	case crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(data[4:]):
-		return Entry{}, 0, errInvalid
+		return Entry{}, size, errInvalid
 	case body[0] > entryVersion:
 		return Entry{}, 0, fmt.Errorf("%w: %d, this software knows %d", ErrFutureVersion, body[0], entryVersion)
 	case body[0] != entryVersion || len(body) < fixedSize:
 		return Entry{}, 0, errInvalid
 	}
-	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[13:]))
+	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[17:]))
 	if pathEnd > len(body) {
 		return Entry{}, 0, errInvalid
 	}
@@ -97,5 +102,7 @@ func parseEntry(data []byte) (e Entry, size int, err error) {
 		Epoch:     int32(binary.BigEndian.Uint32(body[1:])),
 		End:       int64(binary.BigEndian.Uint64(body[5:])),
 		Batches:   body[pathEnd:],
+
+		CommitOffset: binary.BigEndian.Uint32(body[13:]),
 	}, size, nil
 }

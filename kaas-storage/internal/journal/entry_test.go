@@ -12,12 +12,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-var sample = Entry{Partition: "t/0", Epoch: 7, End: 258, Batches: []byte("ab")}
+var sample = Entry{Partition: "t/0", Epoch: 7, End: 258, Batches: []byte("ab"), CommitOffset: 9}
 
 func encode(e Entry) []byte { return appendEntry(nil, e, [][]byte{e.Batches}) }
 
-// scanBytes scans a file with this content.
-func scanBytes(t *testing.T, data []byte) (entries []Entry, valid int64, err error) {
+func fileOf(t *testing.T, data []byte) vfs.File {
 	t.Helper()
 	dir, err := vfs.NewMem(64 << 20).OpenDir(".")
 	if err != nil {
@@ -30,7 +29,13 @@ func scanBytes(t *testing.T, data []byte) (entries []Entry, valid int64, err err
 	if _, err := file.WriteAt(data, 0); err != nil {
 		t.Fatal(err)
 	}
-	valid, err = Scan(file, func(e Entry, _ Extent) error {
+	return file
+}
+
+// scanBytes scans a file with this content.
+func scanBytes(t *testing.T, data []byte) (entries []Entry, valid int64, err error) {
+	t.Helper()
+	valid, err = Scan(fileOf(t, data), func(e Entry, _ Extent) error {
 		e.Batches = bytes.Clone(e.Batches)
 		entries = append(entries, e)
 		return nil
@@ -39,7 +44,7 @@ func scanBytes(t *testing.T, data []byte) (entries []Entry, valid int64, err err
 }
 
 func TestEntryFormatIsStable(t *testing.T) {
-	const want = "00000014" + "f55a9d00" + "01" + "00000007" + "0000000000000102" + "0003" + "742f30" + "6162"
+	const want = "00000018" + "2e2fdd36" + "01" + "00000007" + "0000000000000102" + "00000009" + "0003" + "742f30" + "6162"
 	if got := hex.EncodeToString(encode(sample)); got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
@@ -71,6 +76,21 @@ func TestScanReadsEntriesAcrossChunks(t *testing.T) {
 	}
 }
 
+func TestDamageIsToldFromATornCommit(t *testing.T) {
+	first, second := sample, sample
+	first.CommitOffset, second.CommitOffset = 0, uint32(len(encode(first)))
+	commit := append(encode(first), encode(second)...)
+	for i := range len(encode(first)) {
+		torn := bytes.Clone(commit)
+		torn[i] ^= 0x40
+		for want, data := range map[bool][]byte{false: torn, true: append(bytes.Clone(torn), commit...)} {
+			if got, err := Damaged(fileOf(t, data), 0); got != want || err != nil {
+				t.Fatalf("byte %d: got %v, %v, want %v", i, got, err, want)
+			}
+		}
+	}
+}
+
 func TestLaterVersionIsRefused(t *testing.T) {
 	data := encode(sample)
 	data[headerSize]++
@@ -92,6 +112,9 @@ func FuzzScan(f *testing.F) {
 		}
 		entries, valid, err := scanBytes(t, data)
 		if err != nil && !errors.Is(err, ErrFutureVersion) {
+			t.Fatal(err)
+		}
+		if _, err := Damaged(fileOf(t, data), valid); err != nil {
 			t.Fatal(err)
 		}
 		var again []byte

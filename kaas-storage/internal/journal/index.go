@@ -24,6 +24,8 @@ type indexedFile struct {
 	name    string
 	handle  vfs.File
 	entries map[string][]indexedEntry // by partition
+	damage  int64                     // position of a damaged entry, if damaged is set
+	damaged bool
 }
 
 type indexedEntry struct {
@@ -62,15 +64,29 @@ func (f *indexedFile) load(dir vfs.Dir) error {
 	}
 	f.handle = handle
 	entries := make(map[string][]indexedEntry)
-	_, err = Scan(handle, func(e Entry, at Extent) error {
+	valid, err := Scan(handle, func(e Entry, at Extent) error {
 		entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch})
 		return nil
 	})
+	if err == nil {
+		f.damage = valid
+		f.damaged, err = Damaged(handle, valid)
+	}
 	if err != nil {
 		return fmt.Errorf("read %s/%s: %w", dir.Path(), f.name, err)
 	}
 	f.entries = entries
 	return nil
+}
+
+// Damage returns the first place where entries that were synced cannot be read; see Damaged.
+func (x *Index) Damage() (file string, position int64, found bool) {
+	for _, f := range x.files {
+		if f.damaged {
+			return f.name, f.damage, true
+		}
+	}
+	return "", 0, false
 }
 
 // Partitions returns the sorted paths of the partitions that have entries.

@@ -23,7 +23,7 @@ var (
 	filePattern = regexp.MustCompile(`^[0-9]{20}\.journal$`)
 )
 
-func newName(owner string) string { return owner + "." + rand.Text() }
+func newName(owner, origin string) string { return owner + "." + origin + rand.Text() }
 
 func fileName(number int64) string { return fmt.Sprintf("%020d.journal", number) }
 

@@ -135,6 +135,7 @@ func (w *Writer) Append(source Source, e Entry, batches [][]byte) *Commit {
 	if len(c.data) >= maxPending {
 		return nil
 	}
+	e.CommitOffset = uint32(len(c.data))
 	c.data = appendEntry(c.data, e, batches)
 	c.ends[source] = e.End
 	return c

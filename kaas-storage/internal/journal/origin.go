@@ -1,0 +1,75 @@
+package journal
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"regexp"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// A missing journal counts as swept, and so as empty. That is wrong if Dir itself was lost and then
+// created again. So Dir has an origin file that kaas never removes, and the random part of each
+// journal's name begins with that file's id.
+const (
+	originPrefix = "origin."
+	originLength = 8
+)
+
+var originPattern = regexp.MustCompile(`^origin\.[A-Z2-7]{8}$`)
+
+// Origin returns the file that Dir had when the journal of this name was created.
+func Origin(name string) string {
+	_, random, _ := strings.Cut(name, ".")
+	return originPrefix + random[:min(originLength, len(random))]
+}
+
+// ensureOrigin returns the id of a durable origin file of parent.
+//
+// Four questions: the creation is atomic; it can be repeated; two creators may each make one, and
+// either will do; the random name is never used again.
+func ensureOrigin(parent vfs.Dir) (id string, err error) {
+	if id, err = findOrigin(parent, ""); err != nil {
+		return "", err
+	}
+	if id == "" {
+		id = rand.Text()[:originLength]
+		file, err := parent.Create(originPrefix + id)
+		if err != nil {
+			return "", err
+		}
+		if err := file.Close(); err != nil {
+			return "", err
+		}
+	}
+	if err := parent.Sync(); err != nil {
+		return "", err
+	}
+	// A server crash before the sync can have undone another creator's file.
+	if id, err = findOrigin(parent, id); err == nil && id == "" {
+		err = errors.Join(errors.New("the origin file of the journals has vanished"), fs.ErrNotExist)
+	}
+	return id, err
+}
+
+// findOrigin returns the id of the first origin file that begins with prefix, or "".
+func findOrigin(parent vfs.Dir, prefix string) (string, error) {
+	entries, err := parent.List()
+	for _, entry := range entries {
+		if originPattern.MatchString(entry.Name) && strings.HasPrefix(entry.Name, originPrefix+prefix) {
+			return strings.TrimPrefix(entry.Name, originPrefix), nil
+		}
+	}
+	return "", err
+}
+
+// Lost reports whether the journal is missing together with its origin file: it was not swept.
+func (f *Fenced) Lost() (bool, error) {
+	if f.dir != nil {
+		return false, nil
+	}
+	id, err := findOrigin(f.parent, strings.TrimPrefix(Origin(f.name), originPrefix))
+	return err == nil && id == "", err
+}
