@@ -6,6 +6,7 @@ on:
       - kaas-operator/**
       - kaas-k8s/api/**
       - kaas-auth/**
+      - kaas-telemetry/**
       - scripts/**
       - tools/lint/**
       - .golangci.yml
@@ -16,6 +17,7 @@ on:
       - kaas-operator/**
       - kaas-k8s/api/**
       - kaas-auth/**
+      - kaas-telemetry/**
       - scripts/**
       - tools/lint/**
       - .golangci.yml
