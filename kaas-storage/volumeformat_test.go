@@ -1,0 +1,27 @@
+package storage_test
+
+import (
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+)
+
+// Brokers of a new cluster start together, and the first one raises the stamp's version.
+func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
+	server, o := fileserver.New(fileserver.Policy{}), storage.VolumeOptions{ClusterID: "c", ID: "v"}
+	first, err := storage.OpenVolume(server.Client("a").Process("a"), o)
+	must(t, err)
+	replaced := false
+	_, err = storage.OpenVolume(vfs.NewFault(server.Client("b").Process("b"), func(op vfs.Op) error {
+		if op.Kind == vfs.OpOpen && op.After && op.Name == ".kaas-volume.json" && !replaced {
+			replaced = true
+			must(t, first.AllowJournals(true))
+		}
+		return nil
+	}), o)
+	if err != nil || !replaced {
+		t.Errorf("replaced: %v; OpenVolume: %v", replaced, err)
+	}
+}
