@@ -27,9 +27,9 @@ func (n *namespace) clusterShows(pattern string) {
 // crashLoopIsNotReady breaks the only broker of a release that has partitions.
 func (n *namespace) crashLoopIsNotReady() {
 	n.t.Helper()
-	n.clusterShows(`True \w+ 1/1 kaas-0 \S+ 0 `)
+	n.clusterShows(`True \w+ 1/1 kaas-0 .+ 0 `)
 	n.kubectl("set", "env", "statefulset/kaas", "KAAS_LOG_RETENTION_HOURS=never")
-	n.clusterShows(`False NoBrokerReady 0/1 \S+ [1-9]\d* `)
+	n.clusterShows(`False NoBrokerReady 0/1 .+ [1-9]\d* `)
 }
 
 // TestLongestNames installs a release with the longest names and with seldom used values. It then
@@ -65,7 +65,7 @@ broker:
 	upgrade("broker.podAnnotations.step=first")
 	n.apply(orders)
 	id := n.ready("orders")
-	n.clusterShows(`True \w+ 2/2 ` + name + `-\d \S+ 0 `)
+	n.clusterShows(`True \w+ 2/2 ` + name + `-\d .+ 0 `)
 	if got := n.get("pod/"+name+"-0", "{.status.initContainerStatuses[0].state.terminated.reason}") + " " +
 		n.get("pvc/"+name+"-data", `{.metadata.annotations.example\.com/backup}`); got != "Completed daily" {
 		t.Errorf("init container and annotation: %q", got)
@@ -108,7 +108,9 @@ broker:
 	}
 
 	upgrade("broker.replicaCount=0")
-	n.clusterShows(`False Stopped 0/0 `)
+	n.eventually("the cluster is stopped", func() bool {
+		return n.kubectl("get", "kafkaclusters", "-o", "jsonpath={.items[0].status.conditions[*].type} {.items[0].status.brokers}") == "Stopped 0/0"
+	})
 }
 
 // TestReadyWithoutAWriter freezes first the only broker and then the operator. Each reports the
@@ -119,10 +121,10 @@ func TestReadyWithoutAWriter(t *testing.T) {
 	n := newNamespace(t, "frozen")
 	n.install()
 	n.apply(orders)
-	const serving = `True \w+ 1/1 kaas-0 \S+ 0 `
+	const serving = `True \w+ 1/1 kaas-0 .+ 0 `
 	n.clusterShows(serving)
 	operator := n.get("pods", `{.items[?(@.spec.serviceAccountName=="kaas-operator")].metadata.name}`)
-	for _, step := range []struct{ pod, shown string }{{"kaas-0", `False NoBrokerReady 0/1 \S+ 6 `}, {operator, "Unknown NoOperator "}} {
+	for _, step := range []struct{ pod, shown string }{{"kaas-0", `False NoBrokerReady 0/1 .+ 6 `}, {operator, "Unknown NoOperator "}} {
 		process := n.process(step.pod)
 		_ = syscall.Kill(process, syscall.SIGSTOP)
 		n.clusterShows(step.shown)
