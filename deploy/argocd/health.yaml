@@ -9,20 +9,20 @@ data:
     local status = obj.status or {}
     local ready
     for _, condition in ipairs(status.conditions or {}) do
-      if condition.type == "Ready" then ready = condition end
+      if condition.type == "Ready" or condition.type == "Stopped" then ready = condition end
     end
     if ready == nil or ready.observedGeneration ~= obj.metadata.generation then
       return {status = "Progressing", message = "Waiting for the operator"}
     end
     local message = ready.reason .. ": " .. (ready.message or "")
+    if ready.type == "Stopped" then
+      return {status = "Suspended", message = message}
+    end
     if ready.status == "True" then
       if (status.readyBrokers or obj.spec.replicas) < obj.spec.replicas then
         return {status = "Progressing", message = status.brokers .. " brokers are ready"}
       end
       return {status = "Healthy", message = ready.message}
-    end
-    if ready.reason == "Stopped" then
-      return {status = "Suspended", message = message}
     end
     -- Every install passes through these, and Degraded would fail its sync.
     local pending = {

@@ -78,7 +78,7 @@ func TestArgoCDHealth(t *testing.T) {
 		{"KafkaCluster", "", ready("False", "AddressPending"), "Progressing AddressPending"},
 		{"KafkaCluster", "", ready("False", "NoBrokerReady"), "Degraded NoBrokerReady: why"},
 		{"KafkaCluster", "", ready("False", "PartitionsWithoutLeader"), "Degraded"},
-		{"KafkaCluster", "", ready("False", "Stopped"), "Suspended"},
+		{"KafkaCluster", "", strings.Replace(ready("True", "Stopped"), "Ready", "Stopped", 1), "Suspended"},
 	} {
 		manifest := "spec: {replicas: 3}\nmetadata:\n  generation: 2\n"
 		if test.annotations != "" {

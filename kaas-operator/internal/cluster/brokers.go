@@ -51,7 +51,7 @@ func (p *pass) observeBrokers(ctx context.Context, status *v1alpha1.KafkaCluster
 	}
 	switch leaderless := ptr.Deref(status.LeaderlessPartitions, 0); {
 	case spec.Replicas == 0:
-		p.problems = slices.Insert(p.problems, 0, problem{reasonStopped, "the cluster has 0 brokers; raise broker.replicaCount to start it"})
+		p.problems = slices.Insert(p.problems, 0, problem{reasonStopped, "the cluster has 0 brokers, because of broker.replicaCount, storage.repair or storage.controlPlane.move"})
 	case ready == 0 && len(pods.Items) == 0:
 		p.problemf(unready, "there is no broker pod; see kubectl describe statefulset %s", p.cluster.Name)
 	case ready == 0:

@@ -92,6 +92,7 @@ func TestStoppedClusterKeepsItsServices(t *testing.T) {
 	f.equal("Services", f.names("v1", "Service"), "[kaas-a-0 kaas-a-1 kaas-a-bootstrap]")
 	f.equal("addresses", f.advertised("kaas-1"), "a=kaas-a-1.ns.svc:9093")
 	f.declare(1, listener)
+	f.expectReason("ListenersReady", "")
 	f.equal("Services", f.names("v1", "Service"), "[kaas-a-0 kaas-a-bootstrap]")
 }
 

@@ -96,7 +96,8 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if p.stale {
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	}
-	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, ready(p.problems)); {
+	summary := summarize(changed, p.problems)
+	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, summary); {
 	case owned.IsStale(err):
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	case err != nil:

@@ -7,11 +7,14 @@ import (
 	"strconv"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 )
+
+const conditionStopped = "Stopped"
 
 // Reasons of the condition Ready. docs/status.md and docs/listeners.md explain each.
 const (
@@ -35,6 +38,18 @@ func (p *pass) problemf(reason, format string, args ...any) {
 	if found := (problem{reason, fmt.Sprintf(format, args...)}); !slices.Contains(p.problems, found) {
 		p.problems = append(p.problems, found)
 	}
+}
+
+// summarize returns the cluster's one condition, and removes the other from its status. A cluster
+// with zero brokers has Stopped in place of Ready: helm --wait and Flux would wait for ever on a
+// Ready that is False, and True would be a lie.
+func summarize(c *v1alpha1.KafkaCluster, problems []problem) metav1.Condition {
+	if c.Spec.Replicas > 0 {
+		meta.RemoveStatusCondition(&c.Status.Conditions, conditionStopped)
+		return ready(problems)
+	}
+	meta.RemoveStatusCondition(&c.Status.Conditions, v1alpha1.ConditionReady)
+	return condition.True(conditionStopped, reasonStopped, ready(problems).Message)
 }
 
 // ready has the reason of the first problem. Its message shows two problems of each reason, so that

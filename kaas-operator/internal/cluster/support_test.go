@@ -160,9 +160,16 @@ func (f *fixture) advertised(pod string) string {
 
 func (f *fixture) expectReason(reason, words string) {
 	f.t.Helper()
-	c := meta.FindStatusCondition(f.status().Conditions, v1alpha1.ConditionReady)
+	kind, other := v1alpha1.ConditionReady, "Stopped"
+	if reason == "Stopped" {
+		kind, other = other, kind
+	}
+	c := meta.FindStatusCondition(f.status().Conditions, kind)
+	if c == nil || meta.FindStatusCondition(f.status().Conditions, other) != nil {
+		f.t.Fatalf("want only %s, got %+v", kind, f.status().Conditions)
+	}
 	if c.Reason != reason || !strings.Contains(c.Message, words) ||
-		(c.Status == metav1.ConditionTrue) != (reason == "ListenersReady") {
+		(c.Status == metav1.ConditionTrue) != (reason == "ListenersReady" || reason == "Stopped") {
 		f.t.Errorf("Ready is %s, %s: %s; want %s with %q", c.Status, c.Reason, c.Message, reason, words)
 	}
 }

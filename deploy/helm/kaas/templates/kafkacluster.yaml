@@ -5,7 +5,7 @@ kind: KafkaCluster
 metadata:
   {{- include "kaas.metadata" (list . (include "kaas.fullname" .) dict) | nindent 2 }}
 spec:
-  replicas: {{ .Values.broker.replicaCount }}
+  replicas: {{ ternary 0 .Values.broker.replicaCount (or .Values.storage.controlPlane.move (not (empty .Values.storage.repair))) }}
   clusterDomain: {{ .Values.clusterDomain | quote }}
   podSelector:
     {{- include "kaas.selectorLabels" . | nindent 4 }}
