@@ -195,7 +195,20 @@ func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
 	return true, nil
 }
 
+// readStamp tries again for about three seconds if the stamp looks damaged. While another machine
+// replaces the file, a GlusterFS client can read it as empty.
 func readStamp(root vfs.Dir) (stamp, error) {
+	for backoff := 50 * time.Millisecond; ; backoff *= 2 {
+		s, err := readStampOnce(root)
+		if damage := (*CorruptionError)(nil); !errors.As(err, &damage) || backoff > 2*time.Second {
+			return s, err
+		}
+		time.Sleep(backoff)
+		_, _ = root.List() // refreshes the client's cached name
+	}
+}
+
+func readStampOnce(root vfs.Dir) (stamp, error) {
 	data, err := vfs.ReadFile(root, stampName, 1<<16)
 	if err != nil {
 		return stamp{}, &StorageError{Op: "read volume stamp", Path: root.Path(), Err: err}

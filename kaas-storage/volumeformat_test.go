@@ -1,7 +1,9 @@
 package storage_test
 
 import (
+	"io"
 	"testing"
+	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -24,4 +26,24 @@ func TestVolumeOpensWhileItsStampIsReplaced(t *testing.T) {
 	if err != nil || !replaced {
 		t.Errorf("replaced: %v; OpenVolume: %v", replaced, err)
 	}
+}
+
+func TestStampThatReadsAsEmptyIsReadAgain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		mem, o := vfs.NewMem(1<<20), storage.VolumeOptions{ClusterID: "c", ID: "v"}
+		_, err := storage.OpenVolume(mem, o)
+		must(t, err)
+		reads := 0
+		must(t, storage.CheckStamp(vfs.NewFault(mem, func(op vfs.Op) error {
+			if op.Kind == vfs.OpReadAt && !op.After {
+				if reads++; reads <= 2 {
+					return io.EOF
+				}
+			}
+			return nil
+		}), o))
+		if reads != 3 {
+			t.Errorf("the stamp was read %d times, want 3", reads)
+		}
+	})
 }
