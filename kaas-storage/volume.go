@@ -195,15 +195,19 @@ func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
 	return true, nil
 }
 
-// readStamp tries again for about three seconds if the stamp looks damaged. While another machine
-// replaces the file, a GlusterFS client can read it as empty.
+// readStamp outlasts a replacement of the file by another machine. An NFS client then reports a
+// stale handle, and a GlusterFS client can read the file as empty for a while.
 func readStamp(root vfs.Dir) (stamp, error) {
-	for backoff := 50 * time.Millisecond; ; backoff *= 2 {
+	for attempt := 0; ; attempt++ {
 		s, err := readStampOnce(root)
-		if damage := (*CorruptionError)(nil); !errors.As(err, &damage) || backoff > 2*time.Second {
+		var damage *CorruptionError
+		switch {
+		case errors.As(err, &damage) && attempt < 6:
+			time.Sleep(50 * time.Millisecond << attempt) // about three seconds in all
+		case errors.Is(err, syscall.ESTALE) && attempt < 3:
+		default:
 			return s, err
 		}
-		time.Sleep(backoff)
 		_, _ = root.List() // refreshes the client's cached name
 	}
 }

@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"slices"
-	"syscall"
 )
 
 // WriteFileAtomic makes name hold exactly data, durably: after a crash at any
@@ -57,25 +55,8 @@ func removeTemporary(d Dir, name string) error {
 }
 
 // ReadFile returns the whole content of a file of at most limit bytes;
-// ErrLimit if it is larger. If another machine replaces the file meanwhile, it
-// reads the new one.
+// ErrLimit if it is larger.
 func ReadFile(d Dir, name string, limit int64) (data []byte, err error) {
-	for attempt := 1; ; attempt++ {
-		data, err = readFileOnce(d, name, limit)
-		if !errors.Is(err, syscall.ESTALE) || attempt == staleAttempts {
-			return data, err
-		}
-		// A listing refreshes the client's cached name.
-		if entries, _ := d.List(); !slices.ContainsFunc(entries, func(e Entry) bool { return e.Name == name }) {
-			return nil, err
-		}
-	}
-}
-
-// staleAttempts bounds how many replacements one ReadFile outlasts.
-const staleAttempts = 3
-
-func readFileOnce(d Dir, name string, limit int64) (data []byte, err error) {
 	file, err := d.Open(name)
 	if err != nil {
 		return nil, err
