@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032532-86d658a4e603
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032532-86d658a4e603
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032835-eb1d490f70d7
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032835-eb1d490f70d7
 )
 
 require (
