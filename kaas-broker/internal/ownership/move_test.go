@@ -366,6 +366,7 @@ func TestTargetChangesDuringTheMove(t *testing.T) {
 				}
 				must(t, b.produce(topic))
 				must(t, b.readable(topic, 2))
+				time.Sleep(time.Hour) // virtual; the abandoned copy is removed in the background
 				if places := b.places(topic); slices.ContainsFunc(places, func(p string) bool { return strings.HasPrefix(p, "bulk") }) {
 					t.Errorf("directories %v", places)
 				}
