@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backs up a release of the chart: a CSI snapshot of each volume, and a folder with the manifests that
-# restore it. docs/backup.md has the whole procedure.
+# restore it. docs/operate/backup.md has the whole procedure.
 set -euo pipefail
 
 if (($# < 3 || $# > 4)); then

@@ -83,7 +83,7 @@ func (m *mounts) logChoicesLocked() {
 }
 
 func refusal(d vfs.Description) error {
-	change := "see docs/file-systems.md"
+	change := "see docs/operate/file-systems.md"
 	if d.Mount.Unsafe() == "" {
 		change = "remove kaas.storage.claim.check"
 	}

@@ -104,7 +104,7 @@ func lookLinked(held vfs.Claim) error {
 func notFencing(dir vfs.Dir, what string) error {
 	return fmt.Errorf("%s: %w: %s. Two brokers could acknowledge records to one log, and one of them would lose its own. "+
 		"Use a local file system (ext4, xfs, tmpfs), NFS 4.1 and later, CephFS, GlusterFS, JuiceFS or MooseFS; "+
-		"see docs/file-systems.md", dir.Path(), ErrNotFencing, what)
+		"see docs/operate/file-systems.md", dir.Path(), ErrNotFencing, what)
 }
 
 // removeOldProbes compares times of one clock, the file system's.

@@ -143,7 +143,7 @@ func (j *jaasSettings) add(mechanism, option string, options map[string]string) 
 		return keystore.CheckType(options["ssl.truststore.type"])
 	case slices.Contains(clientOptions, option):
 	case !slices.ContainsFunc(clientPrefixes, func(prefix string) bool { return strings.HasPrefix(option, prefix) }):
-		return fmt.Errorf("%w: JAAS option %.100q; docs/logins.md has the settings of %s", ErrNotServed, option, mechanism)
+		return fmt.Errorf("%w: JAAS option %.100q; docs/security/authentication.md has the settings of %s", ErrNotServed, option, mechanism)
 	}
 	return nil
 }

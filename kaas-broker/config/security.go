@@ -66,7 +66,7 @@ var restrictions = []restriction{
 		kafkaSecurity + "scram.internals.ScramServerCallbackHandler",
 		kafkaSecurity + "oauthbearer.OAuthBearerValidatorCallbackHandler",
 		kafkaSecurity + "oauthbearer.secured.OAuthBearerValidatorCallbackHandler",
-	}, noPlugins + "; it checks passwords and tokens as docs/logins.md says"},
+	}, noPlugins + "; it checks passwords and tokens as docs/security/authentication.md says"},
 	{keyValidator, Protocol.login, []string{
 		kafkaSecurity + "oauthbearer.DefaultJwtValidator", kafkaSecurity + "oauthbearer.BrokerJwtValidator",
 	}, noPlugins},

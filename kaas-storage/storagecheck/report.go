@@ -115,7 +115,7 @@ func (r *report) finish(stopped error) error {
 	switch {
 	case len(r.Unsafe) > 0 || slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }):
 		r.Verdict, result = verdictUnsafe, ErrUnsafe
-		r.advise("docs/file-systems.md lists the file systems and mount options that work.")
+		r.advise("docs/operate/file-systems.md lists the file systems and mount options that work.")
 	case stopped != nil:
 		r.Verdict = verdictIncomplete
 	default:

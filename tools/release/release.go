@@ -36,7 +36,7 @@ func release(ctx context.Context, r *repository, out io.Writer) error {
 		}
 		fmt.Fprintln(out, "tag", r.tag(dir))
 	}
-	fmt.Fprintln(out, "nothing is published until the tags are pushed: see docs/releasing.md")
+	fmt.Fprintln(out, "nothing is published until the tags are pushed: see docs/project/releasing.md")
 	return nil
 }
 

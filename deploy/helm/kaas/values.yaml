@@ -27,7 +27,7 @@ storage:
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
-  # Then set it to false again. docs/backup.md has the commands.
+  # Then set it to false again. docs/operate/backup.md has the commands.
   repair: false
   # A volume of its own for what belongs to no topic, so that a full data volume cannot stop the cluster
   # from deciding who leads what.
@@ -42,10 +42,10 @@ storage:
     # Added to storage.annotations.
     annotations: {}
     # Set this together with a change of enabled on an existing cluster. It stops all brokers, and a Job
-    # moves the state. Then set it to false again. docs/kubernetes.md has the commands.
+    # moves the state. Then set it to false again. docs/kubernetes/storage.md has the commands.
     move: false
   # Further volumes for topics, each with a claim of its own, which all brokers mount. A KafkaTopic names them
-  # in spec.storage.volumes, or selects them by labels. docs/kubernetes.md tells how to move topics.
+  # in spec.storage.volumes, or selects them by labels. docs/kubernetes/storage.md tells how to move topics.
   #   - name: bulk
   #     size: 500Gi
   #     # As above. Without them, those of the data volume. existingClaim takes a claim that is there.
@@ -96,7 +96,7 @@ broker:
   retentionCheckIntervalSeconds: 300
   # A file operation that takes longer counts as failed. 0 waits for ever.
   fsyncMaxLatencyMs: 30000
-  # The format level that the cluster is raised or lowered to (docs/upgrade.md). 2 allows the journal,
+  # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 2 allows the journal,
   # 1 a rollback. With 0 a new cluster gets the highest, and an existing one keeps its own.
   formatLevel: 0
 
@@ -205,7 +205,7 @@ topics:
 
 users:
   # false: a KafkaUser gets no ACLs that allow operations on the cluster, and cannot be a super user. It can
-  # still grant access to every topic and group. See docs/users.md.
+  # still grant access to every topic and group. See docs/kubernetes/users.md.
   allowClusterAccess: true
 
 # Topics that clients make have resources that are not in git. With this, Argo CD shows them in the
@@ -219,7 +219,7 @@ admin:
     compareOptions: IgnoreExtraneous
     syncOptions: Prune=false,Delete=false
 
-# Where clients connect, in Strimzi's form. docs/listeners.md has all fields. Helm replaces a list as
+# Where clients connect, in Strimzi's form. docs/kubernetes/listeners.md has all fields. Helm replaces a list as
 # a whole, so copy the listeners that you want into your own values.
 listeners:
   # Without authentication, whoever reaches the port is let in.
@@ -257,7 +257,7 @@ listeners:
     port: 9096
     type: internal
     tls: true
-    # docs/listeners.md has further fields, which are Strimzi's.
+    # docs/kubernetes/listeners.md has further fields, which are Strimzi's.
     authentication:
       type: oauth
       validIssuerUri: https://id.example.com
@@ -339,7 +339,7 @@ observability:
     enabled: false
     labels: {grafana_dashboard: "1"}
   # Metrics are on /metrics of port 8080, and the pods' annotations tell Prometheus. This sends them, and
-  # traces, elsewhere too. docs/observability.md has examples.
+  # traces, elsewhere too. docs/operate/monitoring.md has examples.
   otlp:
     metrics:
       # URL that takes them over HTTP, such as http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics

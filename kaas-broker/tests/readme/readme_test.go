@@ -47,24 +47,24 @@ func TestReadme(t *testing.T) {
 
 func TestTutorialPage(t *testing.T) {
 	harness.Find(t, "kcat")
-	read(t, "docs/tutorial.md", "PATH="+harness.ShellTools(t, "3.7.2")+":"+os.Getenv("PATH"), "KAFKA_JIT=1", "KAFKA_HEAP=256m")
+	read(t, "docs/start/tutorial.md", "PATH="+harness.ShellTools(t, "3.7.2")+":"+os.Getenv("PATH"), "KAFKA_JIT=1", "KAFKA_HEAP=256m")
 }
 
-func TestSingleBrokerPage(t *testing.T) { read(t, "docs/single-broker.md") }
+func TestSingleBrokerPage(t *testing.T) { read(t, "docs/operate/single-broker.md") }
 
 func TestClusterPage(t *testing.T) {
 	harness.Find(t, "curl")
-	read(t, "docs/cluster.md")
+	read(t, "docs/operate/cluster.md")
 }
 
 func TestLoginsPage(t *testing.T) {
 	harness.Find(t, "openssl")
-	read(t, "docs/logins.md")
+	read(t, "docs/security/authentication.md")
 }
 
 func TestVolumesPage(t *testing.T) {
 	harness.Find(t, "curl")
-	read(t, "docs/volumes.md")
+	read(t, "docs/operate/volumes.md")
 }
 
 // read follows a page on a clean clone.

@@ -1,6 +1,6 @@
 // Command kaas is the program of the container image: the broker of kaas-broker, its subcommands,
 // and what a broker in a pod of a StatefulSet does beside them. Without the variable POD_NAME it is
-// the plain kaas, except that it follows the variables of Kafka's images (docs/container.md).
+// the plain kaas, except that it follows the variables of Kafka's images (docs/start/container.md).
 package main
 
 import (

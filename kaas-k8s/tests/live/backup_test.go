@@ -21,7 +21,7 @@ func onBulk(name string) string {
 	return fmt.Sprintf("---\n{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: %s}, spec: {storage: {volumes: [bulk]}}}\n", name)
 }
 
-// TestBackup follows docs/backup.md for a cluster that changes between the snapshots of its two
+// TestBackup follows docs/operate/backup.md for a cluster that changes between the snapshots of its two
 // volumes. The restored brokers run as another user. Brokers and operator export by OTLP meanwhile.
 func TestBackup(t *testing.T) {
 	needRig(t, "copies volumes in place of a CSI driver")
@@ -115,7 +115,7 @@ func openBackupPage(t *testing.T) (dir string, backUp command, restore []command
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS(filepath.Join(root, "deploy"))); err != nil {
 		t.Fatal(err)
 	}
-	commands := commandsOf(read(t, filepath.Join(root, "docs", "backup.md")))
+	commands := commandsOf(read(t, filepath.Join(root, "docs", "operate", "backup.md")))
 	return dir, commands[0], commands[1:]
 }
 

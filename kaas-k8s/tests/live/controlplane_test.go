@@ -9,7 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// TestControlPlaneMove moves the cluster directory to a volume of its own, as docs/kubernetes.md
+// TestControlPlaneMove moves the cluster directory to a volume of its own, as docs/kubernetes/storage.md
 // says. With KAAS_LONG it moves back, too.
 func TestControlPlaneMove(t *testing.T) {
 	n := newNamespace(t, "control-plane")

@@ -14,12 +14,31 @@ import (
 	"time"
 )
 
-func TestPage(t *testing.T) { followPage(t, "kubernetes.md") }
+// tour lists the pages that work on one release, each going on where the previous one ended.
+var tour = []string{
+	"install.md", "topics.md", "settings.md", "security.md", "upgrade.md", "troubleshooting.md", "uninstall.md",
+}
 
-func TestPageOnUsers(t *testing.T) { followPage(t, "users.md") }
+func TestPage(t *testing.T) { followPages(t, tour...) }
 
-// followPage types the commands of a page in docs, in their order, and checks what they print.
-func followPage(t *testing.T, page string) {
+func TestPageOnUsers(t *testing.T) { followPages(t, "users.md") }
+
+// commandsOfPages returns the commands of pages in docs/kubernetes, in their order.
+func commandsOfPages(t *testing.T, root string, pages ...string) []command {
+	t.Helper()
+	var all []command
+	for _, page := range pages {
+		commands := commandsOf(read(t, filepath.Join(root, "docs", "kubernetes", page)))
+		if len(commands) == 0 {
+			t.Fatalf("%s has no console block", page)
+		}
+		all = append(all, commands...)
+	}
+	return all
+}
+
+// followPages types the commands of pages in docs/kubernetes, and checks what they print.
+func followPages(t *testing.T, pages ...string) {
 	needRig(t, "empties the namespace default, and uses the chart's default image")
 	n := &namespace{t: t, name: "default"}
 	chart := os.Getenv("KAAS_LIVE_CHART")
@@ -27,10 +46,7 @@ func followPage(t *testing.T, page string) {
 		t.Skip("kcat is not installed")
 	}
 	root := filepath.Join(chart, "..", "..", "..")
-	text, err := os.ReadFile(filepath.Join(root, "docs", page))
-	if err != nil {
-		t.Fatal(err)
-	}
+	commands := commandsOfPages(t, root, pages...)
 	dir := t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS(filepath.Join(root, "deploy"))); err != nil {
 		t.Fatal(err)
@@ -45,7 +61,7 @@ func followPage(t *testing.T, page string) {
 		_, _ = n.tryKubectl("delete", "kafkatopics,kafkausers", "--all")
 		_, _ = n.tryKubectl("delete", "pvc,lease,networkpolicy,secret", "--all")
 	})
-	for _, c := range commandsOf(string(text)) {
+	for _, c := range commands {
 		t.Logf("$ %s", c.text)
 		c.follow(t, dir)
 	}

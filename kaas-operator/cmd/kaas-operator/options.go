@@ -32,7 +32,7 @@ It takes no arguments. These variables configure it:
   KAAS_LOG_LEVEL         debug, info, warn or error (default info)
   KAAS_LOG_FORMAT        json or text (default json)
 
-OTEL_EXPORTER_OTLP_ENDPOINT and the other variables of docs/observability.md export metrics and
+OTEL_EXPORTER_OTLP_ENDPOINT and the other variables of docs/operate/monitoring.md export metrics and
 traces, as in a broker.
 `
 
