@@ -2,8 +2,8 @@ package api
 
 // AddOffsetsToTxn, key 25, v0-v3.
 //
-// From then on the producer may commit offsets for the group in its transaction. The answer comes
-// when that is durable.
+// Lets the producer commit offsets for the group in its transaction. The response is sent once that
+// is durable.
 //
 // Deviations: none.
 

@@ -1,12 +1,11 @@
 package api
 
-// AddPartitionsToTxn, key 24, v0-v4 (KIP-890: several transactions, and questions that change
-// nothing, from v4).
+// AddPartitionsToTxn, key 24, v0-v4 (KIP-890: several transactions and verify-only requests from
+// v4).
 //
-// v0-v3 come from producers, v4 from other brokers: it needs CLUSTER_ACTION, and asks about no
-// other right. If one partition is refused, none is added: the others answer
-// OPERATION_NOT_ATTEMPTED. The answer comes when the partitions are durably part of the
-// transaction.
+// Producers send v0-v3. Brokers send v4, which needs CLUSTER_ACTION and no other ACL. If one
+// partition is refused, none is added, and the others get OPERATION_NOT_ATTEMPTED. The response is
+// sent once the partitions are durably part of the transaction.
 //
 // Deviations: none.
 

@@ -2,15 +2,15 @@ package api
 
 // AlterClientQuotas, key 49, v0-v1 (KIP-546).
 //
-// All good entities of a request are one change. An entity is changed as a whole or not at all, and
-// one that has no limit left is forgotten. Every broker allows what a quota says: three allow three
-// times as much.
+// All valid entities of a request are stored as one change. An entity changes completely or not at
+// all, and is removed with its last quota. A quota applies to each broker, so three brokers allow
+// three times as much.
 //
-// Deviations: of an entity that a request names twice nothing is changed (Kafka: what it is named
-// with first). The name of a host is no address. What is no number is no limit, and "<default>" no
-// name.
-// A change that is stored, but that some broker has not confirmed, is answered with
-// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
+// Deviations:
+//   - An entity that a request names twice is not changed (Kafka applies the first entry).
+//   - A host name is refused as an IP address, NaN as a quota, and "<default>" as a name.
+//   - A change that is stored, but that a broker has not confirmed, gets REQUEST_TIMED_OUT with a
+//     message that names the broker (Kafka: success).
 
 import (
 	"cmp"

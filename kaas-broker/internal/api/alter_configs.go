@@ -1,11 +1,13 @@
 package api
 
-// AlterConfigs, key 33, v0-v2: the settings of a resource are replaced as a whole, so that what the
-// request does not name goes back to its default. Kafka deprecates it, and its own kafka-configs.sh
-// still uses it for brokers.
+// AlterConfigs, key 33, v0-v2.
 //
-// Everything else is as in IncrementalAlterConfigs, but for the levels of loggers, which cannot be
-// set here.
+// Replaces all settings of a resource: a setting that the request omits returns to its default.
+// Kafka deprecates this API, but kafka-configs.sh still uses it for brokers. Log levels cannot be
+// set with it.
+//
+// Deviations:
+//   - Those of IncrementalAlterConfigs apply.
 
 import (
 	"context"

@@ -2,12 +2,13 @@ package api
 
 // AlterPartitionReassignments, key 45, v0 (KIP-455).
 //
-// The first broker of a list is the next leader, and the partition stays with it until it stops or
-// fails. The others are only shown as replicas; see replicas.go. A list that is missing ends a move
-// that is under way: the partition stays where it is.
+// The first broker of the replica list becomes the leader, and keeps the partition until it stops
+// or fails. The other brokers are only listed as replicas. A null list cancels a reassignment in
+// progress, and the partition stays where it is.
 //
-// Deviations: no records are copied, and the leader changes without an election. Canceling a move
-// does not bring the former list back.
+// Deviations:
+//   - No records are copied, and the leader changes without an election.
+//   - Canceling a reassignment does not restore the previous replica list.
 
 import (
 	"cmp"

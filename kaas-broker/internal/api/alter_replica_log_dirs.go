@@ -2,14 +2,14 @@ package api
 
 // AlterReplicaLogDirs, key 34, v0-v2 (KIP-113).
 //
-// It says on which volume partitions shall lie. The controller writes that down, and the broker
-// that leads a partition moves it while it is served: DescribeLogDirs shows how far that is. As in
-// Kafka only the broker that has the partition takes the request, here its leader. The directory in
-// which a partition already lies ends a move that has not finished.
+// Moves partitions to another volume. The active controller stores the target, and the leader
+// copies the partition while it serves it; DescribeLogDirs shows the progress. Only the leader
+// accepts the request. Naming the partition's current directory cancels an unfinished move.
 //
-// Deviations: topics of every name can be moved, where Kafka refuses those with more than about 210
-// characters. A volume that takes no further partitions is refused with INVALID_REQUEST. A
-// directory may also be named as it is configured, where Kafka takes only its absolute path.
+// Deviations:
+//   - Topics with names of any length can be moved (Kafka refuses more than about 210 characters).
+//   - A volume that takes no new partitions is refused with INVALID_REQUEST.
+//   - A directory may also be named as it is configured (Kafka takes only its absolute path).
 
 import (
 	"cmp"

@@ -2,16 +2,17 @@ package api
 
 // AlterUserScramCredentials, key 51, v0 (KIP-554).
 //
-// Clients send a password salted and hashed; what is kept of it serves to check it, not to log in.
-// All good users of a request are one change. A user is changed as a whole or, with any error, not
-// at all.
+// Clients send a salted and hashed password. The stored verifier can check a password, but cannot
+// be used to authenticate. All valid users of a request are stored as one change. A user with any
+// error is not changed at all.
 //
-// Deviations: one request may set or delete both mechanisms of a user (Kafka 3.7 with KRaft answers
-// DUPLICATE_RESOURCE, with ZooKeeper it does the same as we do). An empty salt, and a password
-// whose length is not that of the mechanism's hash, are UNACCEPTABLE_CREDENTIAL (Kafka takes most
-// of them, and every login fails).
-// A change that is stored, but that some broker has not confirmed, is answered with
-// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
+// Deviations:
+//   - One request may set or delete both mechanisms of a user, as in Kafka with ZooKeeper (Kafka
+//     3.7 with KRaft: DUPLICATE_RESOURCE).
+//   - An empty salt, or a salted password whose length is not that of the mechanism's hash, gets
+//     UNACCEPTABLE_CREDENTIAL (Kafka accepts most of these, and authentication then fails).
+//   - A change that is stored, but that a broker has not confirmed, gets REQUEST_TIMED_OUT with a
+//     message that names the broker (Kafka: success).
 
 import (
 	"bytes"

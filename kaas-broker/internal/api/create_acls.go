@@ -2,14 +2,16 @@ package api
 
 // CreateAcls, key 30, v0-v3 (KIP-140, KIP-290).
 //
-// All good rules of a request are one change; those that are there already succeed and change
-// nothing. Any resource may be named, existing or not.
+// All valid ACLs of a request are stored as one change. Creating an existing ACL succeeds and
+// changes nothing. The resource need not exist.
 //
-// Deviations: what Kafka answers with UNKNOWN_SERVER_ERROR for all rows (the operation ANY, the
-// pattern MATCH) is INVALID_REQUEST for its own. A host that is neither an address nor a network is
-// refused; in Kafka the rule is made, and matches nobody.
-// A change that is stored, but that some broker has not confirmed, is answered with
-// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
+// Deviations:
+//   - The operation ANY or the pattern type MATCH gets INVALID_REQUEST for that entry (Kafka:
+//     UNKNOWN_SERVER_ERROR for all entries).
+//   - A host that is neither an IP address nor a network is refused (Kafka creates an ACL that
+//     matches no client).
+//   - A change that is stored, but that a broker has not confirmed, gets REQUEST_TIMED_OUT with a
+//     message that names the broker (Kafka: success).
 
 import (
 	"cmp"

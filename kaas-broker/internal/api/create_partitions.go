@@ -2,14 +2,15 @@ package api
 
 // CreatePartitions, key 37, v0-v3 (KIP-195).
 //
-// The count is the new total and must be above the present one. Every topic gets one row. The
-// answer comes when the new partitions are durable, known to Metadata, and served or the client's
-// time is up. The first replica of a manual assignment leads the partition until that broker stops
-// or fails.
+// The count is the new total and must exceed the current one. Each topic gets one result. The
+// response is sent once the new partitions are durable and in Metadata, and are served or the
+// request has timed out. The first replica of a manual assignment leads the partition until that
+// broker stops or fails.
 //
-// Deviations: a topic stays within 10,000 partitions, and one request within 10,000 new ones
-// (POLICY_VIOLATION; Kafka answers UNKNOWN_SERVER_ERROR). The lists of a manual assignment may have
-// any length.
+// Deviations:
+//   - A topic has at most 10,000 partitions, and a request adds at most 10,000. More get
+//     POLICY_VIOLATION (Kafka: UNKNOWN_SERVER_ERROR).
+//   - The replica lists of a manual assignment may have any length.
 
 import (
 	"cmp"

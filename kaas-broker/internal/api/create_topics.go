@@ -1,19 +1,22 @@
 package api
 
-// CreateTopics, key 19, v0-v7 (KIP-464 defaults with -1, KIP-525 configuration in the answer,
-// KIP-516 topic ids).
+// CreateTopics, key 19, v0-v7 (KIP-464: -1 for defaults, KIP-525: settings in the response,
+// KIP-516: topic ids).
 //
-// Checks come in Kafka's order: name, existence, configuration, replication factor or assignment,
-// number of partitions. One topic's fault is no other's, except that a request for more than 10,000
-// partitions is refused as a whole. The answer comes when the topic is durable and its partitions
-// are served or the client's time is up. The first replica of a manual assignment leads the
-// partition until that broker stops or fails.
+// Checks run in Kafka's order: name, existence, settings, replication factor or assignment,
+// partition count. Each topic succeeds or fails by itself, but a request for more than 10,000
+// partitions is refused as a whole. The response is sent once the topic is durable, and its
+// partitions are served or the request has timed out. The first replica of a manual assignment
+// leads the partition until that broker stops or fails.
 //
-// Deviations: there is one copy of each partition, on shared storage, so a replication factor above
-// the number of brokers is accepted (Kafka: INVALID_REPLICATION_FACTOR), and the answer has the
-// number that Metadata shows; see replicas.go. The lists of a manual assignment may differ in
-// length. validate_only answers no topic id (Kafka: one that is never used). Two names of one
-// request that differ in dots and underscores only collide. A topic stays within 10,000 partitions.
+// Deviations:
+//   - Each partition has one copy, on shared storage. A replication factor above the number of
+//     brokers is therefore accepted (Kafka: INVALID_REPLICATION_FACTOR), and the response has the
+//     factor that Metadata shows.
+//   - The replica lists of a manual assignment may differ in length.
+//   - validate_only returns no topic id (Kafka: one that is never used).
+//   - Two names in one request that differ only in dots and underscores collide.
+//   - A topic has at most 10,000 partitions.
 
 import (
 	"cmp"

@@ -2,12 +2,13 @@ package api
 
 // DeleteAcls, key 31, v0-v3 (KIP-140, KIP-290).
 //
-// Each filter of a request is answered with the rules that it has matched; all of them go in one
-// change. v0 knows literal patterns only, and deletes no others.
+// Each filter returns the ACLs that it matched, and all are deleted in one change. v0 matches only
+// literal patterns.
 //
-// Deviations: one request lists 100,000 rules at most (Kafka: 10,000).
-// A change that is stored, but that some broker has not confirmed, is answered with
-// REQUEST_TIMED_OUT and a message that names the broker (Kafka: success).
+// Deviations:
+//   - One request lists at most 100,000 ACLs (Kafka: 10,000).
+//   - A change that is stored, but that a broker has not confirmed, gets REQUEST_TIMED_OUT with a
+//     message that names the broker (Kafka: success).
 
 import (
 	"cmp"

@@ -2,10 +2,11 @@ package api
 
 // DeleteGroups, key 42, v0-v2 (KIP-229).
 //
-// A group goes with all of its offsets, durably, those of open transactions included. It must have
-// no members.
+// Durably deletes a group without members and all its offsets, including those of open
+// transactions.
 //
-// Deviations: rows are in the order of the request; Kafka's have none.
+// Deviations:
+//   - Results are in request order (Kafka: in no particular order).
 
 import (
 	"context"

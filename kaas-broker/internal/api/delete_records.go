@@ -2,12 +2,13 @@ package api
 
 // DeleteRecords, key 21, v0-v2 (KIP-107).
 //
-// -1 stands for the high watermark; an offset at or below the log start changes nothing and
-// succeeds. The answer comes when the new log start is durable.
+// Offset -1 means the high watermark. An offset at or below the log start succeeds and changes
+// nothing. The response is sent once the new log start is durable.
 //
-// Deviations: Kafka forgets a new log start at kill -9 until its next checkpoint. timeout_ms bounds
-// the wait for what was appended before; a file operation that hangs is bounded by the log engine's
-// own deadline.
+// Deviations:
+//   - The new log start survives kill -9 (Kafka loses it until its next checkpoint).
+//   - timeout_ms bounds the wait for earlier appends. A file operation that hangs is bounded by
+//     kaas.fsync.max.latency.ms instead.
 
 import (
 	"context"

@@ -2,11 +2,12 @@ package api
 
 // DeleteTopics, key 20, v0-v6 (KIP-516: by id from v6).
 //
-// When a topic is answered without an error, its deletion is durable and its name is free. Its
-// directories are removed afterwards. A topic that is named twice, by name, by id or by both, is
-// not deleted. Internal topics may be deleted, as in Kafka.
+// Success means that the deletion is durable and the name is free. The directories are removed
+// afterwards. A topic that is named twice, by name, by id or by both, is not deleted. Internal
+// topics may be deleted, as in Kafka.
 //
-// Deviations: a topic that is named by name and by id gets two rows (Kafka: one).
+// Deviations:
+//   - A topic that is named both by name and by id gets two results (Kafka: one).
 
 import (
 	"cmp"

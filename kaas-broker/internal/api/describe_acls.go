@@ -2,11 +2,11 @@ package api
 
 // DescribeAcls, key 29, v0-v3 (KIP-140, KIP-290).
 //
-// Rules are told by the resource that they protect, in the order in which they were made. v0 knows
-// literal patterns only, and finds no others.
+// ACLs are grouped by resource, in the order of their creation. v0 matches only literal patterns.
 //
-// Deviations: a filter with the code 0 finds nothing, as with any other code that does not exist
-// (Kafka closes the connection).
+// Deviations:
+//   - A filter with code 0 (UNKNOWN) matches nothing, like any other undefined code (Kafka closes
+//     the connection).
 
 import (
 	"context"

@@ -2,9 +2,10 @@ package api
 
 // DescribeCluster, key 60, v0-v2.
 //
-// Brokers are told with the address of the listener that the client came on; v2 (Kafka 4.0) shows
-// fenced ones, too, if they are asked for. This is a broker's endpoint, so asking for controllers
-// is refused as Kafka does. Deviations: none.
+// Brokers are listed with their address on the client's listener. v2 (Kafka 4.0) includes fenced
+// brokers on request. A request for controller endpoints is refused, as by a Kafka broker.
+//
+// Deviations: none.
 
 import (
 	"context"

@@ -1,15 +1,18 @@
 package api
 
-// DescribeConfigs, key 32, v0-v4 (KIP-226 sources and synonyms from v1, KIP-569 types and
+// DescribeConfigs, key 32, v0-v4 (KIP-226: sources and synonyms from v1, KIP-569: types and
 // documentation from v3).
 //
-// Topics answer Kafka's 31 topic keys, brokers its 285 broker keys and what else was set while they
-// run; null or no names mean all, names that do not exist are left out. The broker "" means what was
-// set for all brokers while they run. v0 never says that a value is the default, as Kafka.
+// A topic returns Kafka's 31 topic keys. A broker returns Kafka's 285 broker keys and any other
+// dynamic settings. A null or empty list of names means all, and unknown names are left out. The
+// broker "" means the cluster-wide dynamic defaults. As in Kafka, v0 never marks a value as the
+// default.
 //
-// Deviations: an unknown resource type is refused alone, not with the whole request. Another broker
-// of the cluster is described by what was set while it runs; Kafka refuses. What loggers there are
-// says package loglevel. A request that repeats a resource very often is refused the rest.
+// Deviations:
+//   - An unknown resource type fails alone (Kafka fails the whole request).
+//   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
+//   - The loggers are those of kaas (package loglevel).
+//   - If a request repeats a resource very often, the further repetitions are refused.
 
 import (
 	"context"

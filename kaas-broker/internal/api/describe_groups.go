@@ -3,9 +3,10 @@ package api
 // DescribeGroups, key 15, v0-v5 (KIP-430: authorized operations from v3, KIP-345: instance ids from
 // v4).
 //
-// A group that does not exist is Dead, without an error.
+// A group that does not exist is reported as Dead, without an error.
 //
-// Deviations: INVALID_REQUEST for the groups that have no room in an answer of 64 MiB.
+// Deviations:
+//   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.
 
 import (
 	"context"

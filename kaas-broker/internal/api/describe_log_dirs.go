@@ -2,20 +2,20 @@ package api
 
 // DescribeLogDirs, key 35, v0-v4 (KIP-113, KIP-827).
 //
-// Each volume is a log directory, under the absolute path that this broker has for it, with the room
-// of its file system. A volume that cannot be used has KAFKA_STORAGE_ERROR and no partitions.
-// Unknown partitions are left out.
+// Each volume is a log directory, with its absolute path on this broker and the capacity of its
+// file system. An offline volume has KAFKA_STORAGE_ERROR and no partitions. Unknown partitions are
+// left out.
 //
-// All brokers have the same volumes. Tools ask each broker and add up what they hear (kafka-ui), or
-// count what the leader says (AKHQ, kafka-reassign-partitions.sh). So each partition is in the
-// answer of one broker: of the one that leads it, with the bytes that readers may see; while nobody
-// does, of the controller, which looks into the partition's files (size 0: they cannot be read). The
-// room of a volume is in every answer.
+// All brokers share the volumes, and tools either add up all brokers (kafka-ui) or count the leader
+// (AKHQ, kafka-reassign-partitions.sh). So only one broker reports each partition: its leader, with
+// the bytes that consumers can read. The active controller reports a partition without a leader
+// from its files, with size 0 if they are unreadable. Every broker reports the capacity.
 //
-// A partition that shall move to another volume has a second row there, with IsFuture and the bytes
-// that are copied.
+// A partition that is moving has a second entry on the target volume, with IsFuture and the bytes
+// copied so far.
 //
-// Deviations: the lag of a copy, in offsets, is estimated from its bytes.
+// Deviations:
+//   - The offset lag of a moving partition is estimated from its bytes.
 
 import (
 	"context"

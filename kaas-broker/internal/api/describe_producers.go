@@ -2,13 +2,14 @@ package api
 
 // DescribeProducers, key 61, v0 (KIP-664).
 //
-// Every producer that a partition remembers, with its open transaction if there is one; coordinator
-// epoch -1 for one that never took part in any.
+// Lists each producer in a partition's producer state, with its open transaction. The coordinator
+// epoch is -1 for a producer that has never used transactions.
 //
-// Deviations: the time of a producer is when the broker last heard of it (Kafka: what its last
-// batch says, which clients may choose), and producers are in the order of their ids. Epochs of
-// coordinators begin at 1. INVALID_REQUEST for the partitions that have no room in an answer of 64
-// MiB.
+// Deviations:
+//   - The last timestamp is the broker's time of the producer's last write (Kafka: the timestamp of
+//     its last batch, which clients can choose).
+//   - Producers are sorted by id, and coordinator epochs begin at 1.
+//   - Partitions that do not fit into a response of 64 MiB get INVALID_REQUEST.
 
 import (
 	"context"

@@ -2,11 +2,12 @@ package api
 
 // DescribeQuorum, key 55, v0-v1 (KIP-595, KIP-836).
 //
-// Kafka's controllers agree on a log of decisions. Here one controller decides, and all brokers
-// follow it; each of them can be the next one. So the living brokers are the voters, the epoch is
-// the controller's, and offsets are generations of its assignment.
+// kaas has no metadata log. One active controller decides, and any broker can succeed it. So the
+// voters are the live brokers, the epoch is the controller epoch, and offsets are generations of
+// the partition assignment.
 //
-// Deviations: a broker that is behind does not tell since when.
+// Deviations:
+//   - A lagging broker has no last-caught-up time.
 
 import (
 	"context"

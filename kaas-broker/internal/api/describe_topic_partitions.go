@@ -2,9 +2,11 @@ package api
 
 // DescribeTopicPartitions, key 75, v0 (KIP-966).
 //
-// Topics come in order of their names, so that the cursor says where the next page begins.
-// Authorized operations are always told, as Kafka does. Deviations: replicas and ISR are those of
-// Metadata, and there are no eligible leader replicas.
+// Topics are sorted by name, and the cursor marks the start of the next page. As in Kafka,
+// authorized operations are always included.
+//
+// Deviations:
+//   - Replicas and ISR are those of Metadata, and there are no eligible leader replicas.
 
 import (
 	"context"

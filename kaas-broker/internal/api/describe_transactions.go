@@ -2,11 +2,13 @@ package api
 
 // DescribeTransactions, key 65, v0 (KIP-664).
 //
-// Of the partitions those are told that the client may describe.
+// Lists only the partitions that the client is authorized to describe.
 //
-// Deviations: the groups of a transaction are not shown as partitions of __consumer_offsets, which
-// does not exist here. Partitions are in order. INVALID_REQUEST for those that have no room in an
-// answer of 64 MiB.
+// Deviations:
+//   - The groups of a transaction do not appear as partitions of __consumer_offsets, which does not
+//     exist.
+//   - Partitions are sorted.
+//   - Transactions that do not fit into a response of 64 MiB get INVALID_REQUEST.
 
 import (
 	"context"

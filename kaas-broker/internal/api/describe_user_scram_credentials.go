@@ -2,8 +2,10 @@ package api
 
 // DescribeUserScramCredentials, key 50, v0 (KIP-554).
 //
-// It tells which mechanisms a user has a password for, never anything that was made of it. No list
-// and an empty one ask for all users. Rows are in the order of names. Deviations: none.
+// Returns the mechanisms for which a user has a password, and nothing derived from it. A null or
+// empty list means all users. Results are sorted by name.
+//
+// Deviations: none.
 
 import (
 	"context"

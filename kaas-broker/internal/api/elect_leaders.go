@@ -2,9 +2,9 @@ package api
 
 // ElectLeaders, key 43, v0-v2 (KIP-183, KIP-460).
 //
-// The leader is always the first replica of its partition. So there is never another one to elect:
-// either no election is needed, or nobody can lead now. A request about all topics gets each of them
-// with the partitions that nobody leads.
+// The leader is always the first replica of its partition, so either no election is needed, or no
+// broker can lead at the moment. A request for all topics returns each topic with its leaderless
+// partitions.
 //
 // Deviations: none.
 

@@ -2,9 +2,9 @@ package api
 
 // EndTxn, key 26, v0-v3.
 //
-// The answer comes when the decision is durable; readers of committed records see what was
-// committed when the markers are placed, which follows at once. Until then the producer's next
-// transaction is answered CONCURRENT_TRANSACTIONS.
+// The response is sent once the decision is durable. The markers follow at once, and make committed
+// records visible to read_committed consumers. Until then, the producer's next transaction gets
+// CONCURRENT_TRANSACTIONS.
 //
 // Deviations: none.
 

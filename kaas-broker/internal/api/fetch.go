@@ -1,23 +1,27 @@
 package api
 
-// Fetch, key 1, v0-v16. Pipelined, but all its work is done when its turn to answer has come:
-// sessions and long polls go in request order.
+// Fetch, key 1, v0-v16.
 //
-// A response carries file sections, not copies; no record is decoded, except to convert down for
-// v0-v3. The long poll waits for watermarks, not for timers. An error of a log is answered at once;
-// a partition that is unknown here is not waited for, nor does it end the wait for others. A fetch
-// that would return nothing first makes sure that the leader has not been replaced: one that has
-// would serve emptiness for ever.
+// Requests are pipelined, but each one runs when its response is due, so sessions and long polls
+// keep request order. A response carries sections of files, not copies. Records are decoded only
+// for down-conversion to v0-v3.
 //
-// A client that is over its quota is answered at once, without topics: what its session was told of
-// them does not change, but what it asks for does. Else the answer comes, even if that goes over the
-// quota: a batch that is larger than the quota allows would never arrive.
+// A long poll waits on watermarks. A log error ends it at once; an unknown partition neither ends
+// nor prolongs it. Before an empty response, the leader checks that it has not been replaced, or a
+// fenced leader would return nothing forever.
 //
-// Deviations: a partition that has reached its own partition_max_bytes is answered at once, even
-// below min_bytes (Kafka waits). With OFFSET_OUT_OF_RANGE the real bounds are told (3.7: -1).
-// Replica ids and racks do not matter: there are no followers, and the leader is always the one to
-// read from. A topic that was deleted and made again within a session answers UNKNOWN_TOPIC_ID,
-// where 3.7 may answer INCONSISTENT_TOPIC_ID.
+// A client over its quota gets an empty response at once. Its session takes the changes of the
+// request, but keeps what it last reported. Otherwise the response is sent even if it exceeds the
+// quota, or a batch larger than the quota would never arrive.
+//
+// Deviations:
+//   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
+//     waits).
+//   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
+//   - Replica ids and racks are ignored. There are no followers, so clients always read from the
+//     leader.
+//   - A topic that is deleted and recreated during a session gets UNKNOWN_TOPIC_ID (Kafka 3.7 may
+//     return INCONSISTENT_TOPIC_ID).
 
 import (
 	"context"

@@ -2,12 +2,13 @@ package api
 
 // FindCoordinator, key 10, v0-v4 (KIP-699: several keys from v4).
 //
-// The coordinator is told with the address of the listener that the client came on, the same as in
-// Metadata. A group or transactional id whose slot nobody leads or is about to take is answered
-// COORDINATOR_NOT_AVAILABLE; one whose slot loads is led.
+// Returns the coordinator's address on the client's listener, as Metadata does. The error is
+// COORDINATOR_NOT_AVAILABLE while the key's coordinator partition has neither a leader nor a broker
+// about to take it over. A coordinator partition that is loading has a leader.
 //
-// Deviations: there is no __consumer_offsets or __transaction_state topic to be made on the first
-// call.
+// Deviations:
+//   - The first call creates no __consumer_offsets or __transaction_state topic: these do not
+//     exist.
 
 import (
 	"context"

@@ -2,15 +2,16 @@ package api
 
 // IncrementalAlterConfigs, key 44, v0-v1 (KIP-339).
 //
-// Each resource's changes are made together or not at all, and are durable and in force when they
-// are answered. Deleting a key that is not set, or that does not exist, changes nothing and
-// succeeds. Settings of brokers are those that can change while a broker runs (KIP-226); what they
-// mean here stands in their documentation, and brokerconfig says which are refused. Levels of
-// loggers (KIP-412) are those of this process only, see package loglevel.
+// The changes of one resource are atomic, and are durable and in effect when the response is sent.
+// Deleting a key that is unset or unknown succeeds. Brokers take only dynamic settings (KIP-226);
+// package brokerconfig decides which are refused. Log levels (KIP-412) apply only to the process
+// that receives the request.
 //
-// Deviations: an unknown operation is INVALID_REQUEST for its resource (Kafka: UNKNOWN_SERVER_ERROR
-// for the whole request). A key that no Kafka knows is refused for brokers too; Kafka keeps it. Any
-// broker of the cluster may be asked to configure another one.
+// Deviations:
+//   - An unknown operation gets INVALID_REQUEST for its resource (Kafka: UNKNOWN_SERVER_ERROR for
+//     the whole request).
+//   - An unknown key is refused for brokers, too (Kafka stores it).
+//   - Any broker accepts changes for another broker.
 
 import (
 	"context"

@@ -1,14 +1,15 @@
 package api
 
-// InitProducerId, key 22, v0-v4 (KIP-360: from v3 on a producer may say who it was).
+// InitProducerId, key 22, v0-v4 (KIP-360: the producer's previous id and epoch from v3).
 //
-// Without a transactional id the client gets a new producer id with epoch 0. Ids are unique over
-// processes and crashes; each block of them is taken by a durable, exclusive creation. With one it
-// gets an epoch that fences every other producer of that transactional id, durably.
+// Without a transactional id, the client gets a new producer id with epoch 0. Ids are unique across
+// processes and crashes, because each block of ids is reserved by a durable, exclusive file
+// creation. With a transactional id, the client gets a durable epoch that fences all other
+// producers with that id.
 //
-// Deviations: when no block can be taken Kafka answers COORDINATOR_LOAD_IN_PROGRESS; so do we,
-// whatever the reason, but COORDINATOR_NOT_AVAILABLE with a transactional id. Clients ask again
-// after both.
+// Deviations:
+//   - Any failure to reserve a block gets COORDINATOR_LOAD_IN_PROGRESS, as in Kafka, but
+//     COORDINATOR_NOT_AVAILABLE with a transactional id. Clients retry both.
 
 import (
 	"context"

@@ -1,16 +1,18 @@
 package api
 
-// JoinGroup, key 11, v0-v9 (KIP-345: static members from v5, KIP-394: MEMBER_ID_REQUIRED from v4,
+// JoinGroup, key 11, v0-v9 (KIP-394: MEMBER_ID_REQUIRED from v4, KIP-345: static members from v5,
 // KIP-800: reasons from v8, KIP-814: v9).
 //
-// The answer comes when the members of the group have joined. Until then the request holds its
-// connection, as in Kafka; a client that leaves stays a member until its session ends.
+// The response is sent once the members of the group have joined. As in Kafka, the request blocks
+// its connection until then, and a client that disconnects stays a member until its session times
+// out.
 //
-// Deviations: what the members of a group offer may take 16 MiB together, else
-// GROUP_MAX_SIZE_REACHED. Members above 64 KiB may take 128 MiB in all groups together, else
-// COORDINATOR_NOT_AVAILABLE. A protocol that is named twice counts once (Kafka:
-// UNKNOWN_SERVER_ERROR). When the broker drains, members that wait are answered NOT_COORDINATOR and
-// join again elsewhere.
+// Deviations:
+//   - The metadata of a group's members is limited to 16 MiB in total (GROUP_MAX_SIZE_REACHED).
+//   - Members with more than 64 KiB share 128 MiB across all groups (COORDINATOR_NOT_AVAILABLE).
+//   - A protocol that is named twice counts once (Kafka: UNKNOWN_SERVER_ERROR).
+//   - When the broker shuts down, waiting members get NOT_COORDINATOR and join at the new
+//     coordinator.
 
 import (
 	"context"

@@ -1,9 +1,9 @@
 package api
 
-// LeaveGroup, key 13, v0-v5 (KIP-345: several members, static ones by their instance ids, from v3;
-// KIP-800: reasons from v5).
+// LeaveGroup, key 13, v0-v5 (KIP-345: several members and instance ids from v3, KIP-800: reasons
+// from v5).
 //
-// Before v3 the member's error is the answer's; from v3 on it stands beside the member.
+// Before v3, the member's error is the error of the response. From v3, each member has its own.
 //
 // Deviations: none.
 

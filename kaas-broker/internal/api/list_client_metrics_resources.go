@@ -1,7 +1,11 @@
 package api
 
-// ListClientMetricsResources, key 74, v0 (KIP-1000): the names of the subscriptions that
-// IncrementalAlterConfigs has stored. Clients are not asked for metrics.
+// ListClientMetricsResources, key 74, v0 (KIP-1000).
+//
+// Lists the subscriptions that IncrementalAlterConfigs has stored.
+//
+// Deviations:
+//   - Subscriptions have no effect: clients are not asked for metrics (KIP-714).
 
 import (
 	"context"

@@ -2,11 +2,12 @@ package api
 
 // ListGroups, key 16, v0-v4 (KIP-518: states from v4).
 //
-// A client that may describe the cluster sees all groups, others those that they may describe. The
-// filter is case-sensitive, and a state that does not exist matches nothing.
+// A client that may describe the cluster sees all groups. Other clients see the groups that they
+// may describe. The state filter is case-sensitive, and an unknown state matches nothing.
 //
-// Deviations: slots that load are left out (Kafka: COORDINATOR_LOAD_IN_PROGRESS beside the groups),
-// since tools ask every broker and fail as a whole.
+// Deviations:
+//   - Coordinator partitions that are loading are left out without an error (Kafka adds
+//     COORDINATOR_LOAD_IN_PROGRESS), because tools ask every broker and fail on any error.
 
 import (
 	"context"

@@ -2,17 +2,18 @@ package api
 
 // ListOffsets, key 2, v0-v8.
 //
-// Times: -1 the end (the last stable offset for read_committed), -2 the log start, -3 the first
-// record with the largest timestamp, -4 as -2, anything else the first record with that timestamp
-// or a later one. As in Kafka no version gates these. Every answer waits for a fence check that
-// began after the request had arrived.
+// Timestamp -1 is the end of the log (the last stable offset for read_committed), -2 and -4 are the
+// log start, and -3 is the first record with the largest timestamp. Any other value finds the first
+// record at or after that time. As in Kafka, all versions accept these. Each response waits for a
+// fence check that began after the request arrived.
 //
-// Deviations: -3 names the record itself, as Kafka from 3.8 on; 3.7 names the last record of its
-// batch, and no committed record while the newest of all is not committed. v0 asks for the offsets
-// at which segments begin; it is told the boundaries that every client can use: the end, the first
-// record that is not older than the time, the log start. A batch that does not show the record that
-// its header promises, or takes more than 128 MiB without its compression, is answered with its
-// first offset and largest timestamp.
+// Deviations:
+//   - -3 returns the record itself, as Kafka does from 3.8. Kafka 3.7 returns the last record of
+//     its batch, and no committed record while the newest record is uncommitted.
+//   - v0 asks for the base offsets of segments. It gets the end of the log, the first record at or
+//     after the time, and the log start.
+//   - A batch that lacks the record that its header promises, or exceeds 128 MiB uncompressed, is
+//     reported with its first offset and largest timestamp.
 
 import (
 	"context"

@@ -2,8 +2,8 @@ package api
 
 // ListPartitionReassignments, key 46, v0 (KIP-455).
 //
-// A partition is on its way while another broker leads it than the one that shall. Unknown topics
-// and partitions are left out.
+// A reassignment is in progress while a broker other than the target leads the partition. Unknown
+// topics and partitions are left out.
 //
 // Deviations: none.
 

@@ -2,11 +2,13 @@ package api
 
 // ListTransactions, key 66, v0 (KIP-664).
 //
-// The transactional ids that this broker coordinates, as far as the client may describe them. Names
-// of states that do not exist come back.
+// Lists the transactional ids that this broker coordinates and the client may describe. Unknown
+// states in the filter are returned as such.
 //
-// Deviations: while a slot loads there is no list (Kafka: the others beside
-// COORDINATOR_LOAD_IN_PROGRESS), for tools take a transaction that nobody lists for one that hangs.
+// Deviations:
+//   - While a coordinator partition is loading, no transactions are listed (Kafka lists the others
+//     beside COORDINATOR_LOAD_IN_PROGRESS), because tools take an unlisted transaction for a
+//     hanging one.
 
 import (
 	"context"

@@ -2,20 +2,23 @@ package api
 
 // Metadata, key 3, v0-v12.
 //
-// Brokers are told with the address of the listener that the client came on; the controller and
-// every leader are among them. A partition that nobody leads has LEADER_NOT_AVAILABLE and the last
-// leader's epoch, so that clients do not believe older metadata afterwards. Epochs are the log
-// engine's, which only grow, also for a topic that was deleted and made again. A leader without
-// that listener is LISTENER_NOT_FOUND from v6 on, LEADER_NOT_AVAILABLE before.
+// Brokers are listed with their address on the client's listener, and include the controller and
+// every leader. A partition without a leader has LEADER_NOT_AVAILABLE and the last leader epoch, so
+// that clients discard older metadata. Leader epochs only grow, even when a topic is deleted and
+// recreated. A leader without the client's listener gives LISTENER_NOT_FOUND from v6, and
+// LEADER_NOT_AVAILABLE before.
 //
-// Deviations: a topic that the request creates is answered when its partitions are served, not with
-// UNKNOWN_TOPIC_OR_PARTITION; if it cannot be created the answer says why (Kafka:
-// UNKNOWN_TOPIC_OR_PARTITION for ever, also for a name that collides). Replicas and ISR are the
-// leader and brokers that can take over, not copies; see replicas.go. A topic without name and id is
-// INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR). A request of v10 or v11 by topic id, or without a
-// name, is refused (INVALID_REQUEST for its topics, as Kafka does) but lists the brokers. Up to v8 a
-// partition with LEADER_NOT_AVAILABLE names a living broker as its leader (Kafka: -1); see
-// metadataRetriesWithoutLeader.
+// Deviations:
+//   - An auto-created topic is returned once its partitions are served (Kafka:
+//     UNKNOWN_TOPIC_OR_PARTITION at first).
+//   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
+//     for a colliding name).
+//   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
+//   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
+//   - In v10 and v11, topics by id or without a name get INVALID_REQUEST as in Kafka, but the
+//     response still lists the brokers.
+//   - Up to v8, a partition with LEADER_NOT_AVAILABLE names a live broker as its leader (Kafka:
+//     -1); see metadataRetriesWithoutLeader.
 
 import (
 	"context"

@@ -2,14 +2,15 @@ package api
 
 // OffsetCommit, key 8, v0-v9.
 //
-// A commit is answered when it is durable and this broker was still the group's coordinator then.
-// An offset is kept with the id of its topic, so that a topic that is deleted and made again begins
-// without offsets. v0 stands for offsets in ZooKeeper: UNSUPPORTED_VERSION, as in Kafka without
-// ZooKeeper.
+// The response is sent once the commit is durable and this broker is confirmed as the group's
+// coordinator. An offset is stored with its topic id, so a recreated topic starts without offsets.
+// v0 means offsets in ZooKeeper and gets UNSUPPORTED_VERSION, as in Kafka with KRaft.
 //
-// Deviations: rows are in the order of the request (Kafka: those with errors first), and each
-// mention of a partition has one. INVALID_COMMIT_OFFSET_SIZE for what would take more than 8 MiB of
-// the log (Kafka: more than the largest message of __consumer_offsets, 1 MiB).
+// Deviations:
+//   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
+//     each time.
+//   - A commit of more than 8 MiB gets INVALID_COMMIT_OFFSET_SIZE (Kafka: more than the largest
+//     message of __consumer_offsets, 1 MiB).
 
 import (
 	"context"

@@ -2,11 +2,12 @@ package api
 
 // OffsetDelete, key 47, v0 (KIP-496).
 //
-// Offsets of topics that members of the group consume stay: GROUP_SUBSCRIBED_TO_TOPIC. With the
-// last offset a group without members goes too.
+// Offsets of topics that the group subscribes to are kept, with GROUP_SUBSCRIBED_TO_TOPIC. A group
+// without members is deleted with its last offset.
 //
-// Deviations: rows are in the order of the request (Kafka: those with errors first), and each
-// mention of a partition has one.
+// Deviations:
+//   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
+//     each time.
 
 import (
 	"context"

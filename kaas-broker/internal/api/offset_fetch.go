@@ -2,13 +2,14 @@ package api
 
 // OffsetFetch, key 9, v0-v9 (KIP-447: require_stable from v7, KIP-709: several groups from v8).
 //
-// A partition without a committed offset, of a topic that does not exist too, is answered with
-// offset -1 and no error. No topics at all means all offsets of the group. v0 stands for offsets in
-// ZooKeeper: UNSUPPORTED_VERSION, as in Kafka without ZooKeeper.
+// A partition without a committed offset gets offset -1 and no error, even if its topic does not
+// exist. A null topic list means all offsets of the group. v0 means offsets in ZooKeeper and gets
+// UNSUPPORTED_VERSION, as in Kafka with KRaft.
 //
-// Deviations: each mention of a partition has a row, and so has a topic without partitions. A
-// request for no group is answered (Kafka never does). INVALID_REQUEST for the groups that have no
-// room in an answer of 64 MiB.
+// Deviations:
+//   - A repeated partition gets a result each time, and a topic without partitions gets one too.
+//   - A request without groups gets a response (Kafka never responds).
+//   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.
 
 import (
 	"context"

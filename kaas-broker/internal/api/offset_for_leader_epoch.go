@@ -2,9 +2,12 @@ package api
 
 // OffsetForLeaderEpoch, key 23, v0-v4 (KIP-101, KIP-279, KIP-320).
 //
-// The answer waits for a fence check: an end offset that is too low, from a leader that has been
-// replaced, would look like data loss to the client. Deviations: the end of the current epoch is
-// the high watermark, not the log end: what is behind it may still be lost.
+// The response waits for a fence check. A replaced leader could return an end offset that is too
+// low, which the client would take for data loss.
+//
+// Deviations:
+//   - The current epoch ends at the high watermark, not at the log end, because later records may
+//     still be lost.
 
 import (
 	"context"

@@ -1,20 +1,25 @@
 package api
 
-// Produce, key 0, v0-v10. Pipelined: batches are appended when the request is read, and waited for
-// when its turn to answer has come.
+// Produce, key 0, v0-v10.
 //
-// Each partition succeeds or fails by itself. acks=-1 waits until the batch is durable and the
-// leader confirmed, acks=1 until it is written, acks=0 is not answered: any error closes the
-// connection, so that the client looks for the leader again. timeout_ms bounds the wait, not the
-// append: a batch that was not acknowledged in time may still be in the log. The first batch of a
-// transaction in a partition is taken when the transaction's coordinator says that the partition is
-// part of it (KIP-890).
+// Requests are pipelined: batches are appended when the request is read, and awaited when its
+// response is due. Each partition succeeds or fails by itself.
 //
-// Deviations: null records, an unknown codec or undecodable records answer 87 or 2 where 3.7
-// answers -1. A timeout of 0 or less is taken as one second: with one replica Kafka answers such
-// requests too. A batch of another epoch than that of the producer's open transaction is verified,
-// too (Kafka takes it). A compressed batch has 19 million records at most (INVALID_RECORD). Records
-// have to fill their batch; what is wrong inside of them is not looked for.
+// acks=-1 waits until the batch is durable and the leader's claim is confirmed, and acks=1 until it
+// is written. acks=0 has no response: any error closes the connection, so that the client refreshes
+// its metadata. timeout_ms bounds the wait, not the append: a batch that was not acknowledged in
+// time may still be in the log. The first batch of a transaction in a partition is accepted once
+// the coordinator confirms that the partition is part of it (KIP-890).
+//
+// Deviations:
+//   - Null records, an unknown codec or undecodable records get INVALID_RECORD or CORRUPT_MESSAGE
+//     (Kafka 3.7: UNKNOWN_SERVER_ERROR).
+//   - A timeout of 0 or less counts as one second, because Kafka with one replica completes such
+//     requests too.
+//   - A batch with another epoch than the producer's open transaction is verified as well (Kafka
+//     accepts it).
+//   - A compressed batch has at most 19 million records (INVALID_RECORD).
+//   - Records must fill their batch exactly, but their contents are not validated.
 
 import (
 	"context"

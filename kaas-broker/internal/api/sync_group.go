@@ -1,13 +1,15 @@
 package api
 
-// SyncGroup, key 14, v0-v5 (KIP-345: static members from v3, KIP-559: type and name of the protocol
-// from v5).
+// SyncGroup, key 14, v0-v5 (KIP-345: static members from v3, KIP-559: protocol type and name from
+// v5).
 //
-// The answer comes when the leader has assigned. Until then the request holds its connection, as in
-// Kafka.
+// The response is sent once the group leader has sent the assignment. As in Kafka, the request
+// blocks its connection until then.
 //
-// Deviations: when the broker drains, members that wait are answered NOT_COORDINATOR.
-// COORDINATOR_NOT_AVAILABLE to a leader whose assignment has no room, as for JoinGroup.
+// Deviations:
+//   - When the broker shuts down, waiting members get NOT_COORDINATOR.
+//   - A group leader whose assignment exceeds the memory limits of JoinGroup gets
+//     COORDINATOR_NOT_AVAILABLE.
 
 import (
 	"context"

@@ -2,13 +2,15 @@ package api
 
 // TxnOffsetCommit, key 28, v0-v3 (KIP-447: the consumer's membership is checked from v3).
 //
-// The offsets become the group's when the transaction commits. The first ones of a producer are
-// taken only if the transaction's coordinator says that it is open and has the group. The answer
-// comes when they are durably staged.
+// The offsets take effect when the transaction commits. A producer's first offsets are accepted
+// only if the transaction coordinator confirms that the transaction is open and includes the group.
+// The response is sent once they are durably staged.
 //
-// Deviations: rows are in the order of the request (Kafka: those with errors first), and each
-// mention of a partition has one. The group itself must be part of the transaction (Kafka: any
-// group of the same partition of __consumer_offsets).
+// Deviations:
+//   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
+//     each time.
+//   - The group itself must be part of the transaction (Kafka: any group in the same partition of
+//     __consumer_offsets).
 
 import (
 	"context"

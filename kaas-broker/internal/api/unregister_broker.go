@@ -2,10 +2,10 @@ package api
 
 // UnregisterBroker, key 64, v0 (KIP-631).
 //
-// A dead broker that will not come back is forgotten. One that does come back joins like a new one.
+// Removes a dead broker from the cluster. If it comes back, it joins like a new broker.
 //
-// Deviations: a living broker is refused with INVALID_REQUEST; Kafka forgets it, and it registers
-// itself again.
+// Deviations:
+//   - A live broker is refused with INVALID_REQUEST (Kafka removes it, and it registers again).
 
 import (
 	"context"

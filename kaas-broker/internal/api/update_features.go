@@ -2,11 +2,12 @@ package api
 
 // UpdateFeatures, key 57, v0-v1 (KIP-584).
 //
-// Kafka's metadata.version is at the level of Kafka 3.7, and stays there. So a request is judged as a
-// Kafka 3.7 judges it, and what would change that level is refused.
+// metadata.version is fixed at the level of Kafka 3.7. Requests are validated as Kafka 3.7 does,
+// and any change of that level is refused.
 //
-// Deviations: there is a second feature, kaas.format.level. A change of it that outlasts the request
-// is answered with REQUEST_TIMED_OUT, and continues.
+// Deviations:
+//   - There is a second feature, kaas.format.level. If a change of it outlasts the request, the
+//     response is REQUEST_TIMED_OUT and the change continues.
 
 import (
 	"context"

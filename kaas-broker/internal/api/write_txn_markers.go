@@ -2,14 +2,14 @@ package api
 
 // WriteTxnMarkers, key 27, v0-v1.
 //
-// It ends a producer's transaction in some partitions. This broker's own coordinator does that
-// without a request; what comes here is an administrator's abort of a transaction that hangs
-// (kafka-transactions.sh abort, KIP-664), for which CLUSTER_ACTION is needed. A marker without an
-// open transaction is written all the same, as in Kafka. The answer comes when the markers are
-// durable.
+// Ends a producer's transaction in the given partitions. The coordinator of kaas does not use this
+// API. It serves an administrator's abort of a hanging transaction (kafka-transactions.sh abort,
+// KIP-664), and needs CLUSTER_ACTION. As in Kafka, a marker is written even without an open
+// transaction. The response is sent once the markers are durable.
 //
-// Deviations: there is no __consumer_offsets, in which Kafka keeps the offsets of transactions.
-// Each mention of a partition has a row.
+// Deviations:
+//   - There is no __consumer_offsets topic, where Kafka keeps the offsets of transactions.
+//   - A repeated partition gets a result each time.
 
 import (
 	"context"
