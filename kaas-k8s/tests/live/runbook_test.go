@@ -47,7 +47,7 @@ func TestPodThatStaysTerminating(t *testing.T) {
 	l.end()
 }
 
-// TestBesideStrimzi installs kinds with Strimzi's names, and asks kubectl as the runbook does.
+// TestBesideStrimzi installs kinds with Strimzi's names, and follows docs/kubernetes/strimzi.md.
 func TestBesideStrimzi(t *testing.T) {
 	needLongRig(t, "installs and deletes CRDs with Strimzi's names")
 	n := newNamespace(t, "strimzi")
