@@ -1,71 +1,81 @@
 # Every value of the chart. `helm install kaas deploy/helm/kaas` works without changing any of them.
+# The comment above each value is published in docs/reference/chart.md.
 
+# The container image of the brokers and the operator.
 image:
+  # Registry and name of the image.
   repository: ghcr.io/kaas-rs/kaas
-  # Empty: the version that this chart was made for.
+  # Tag of the image. Empty: the chart's appVersion.
   tag: ""
-  # Takes the place of the tag, as sha256:…
+  # Digest of the image, as sha256:…, instead of the tag.
   digest: ""
+  # IfNotPresent, Always or Never.
   pullPolicy: IfNotPresent
 # Secrets for a private registry, as [{name: my-registry}].
 imagePullSecrets: []
 
-# The volume on which all brokers keep all records. The claim stays when the release is uninstalled, and
-# the next install of the same name takes it again.
+# The shared volume that holds all records. Its claim survives an uninstall, and the next install
+# with the same name uses it again.
 storage:
-  # A StorageClass whose volumes several nodes can mount, such as one for NFS. Empty: the cluster's default
-  # class, which usually gives a volume for one node, so for one broker.
+  # A StorageClass whose volumes several nodes can mount, such as one for NFS. Empty: the cluster's
+  # default class, which usually gives a volume for one node, so for one broker.
   className: ""
   # ReadWriteMany or ReadWriteOnce. Empty: ReadWriteMany with a className, else ReadWriteOnce. It cannot
   # be changed later. With ReadWriteOnce, all brokers run on one node.
   accessMode: ""
-  # It can be raised later if the class allows that, and never lowered.
+  # Size of the claim. It can be raised if the class allows that, but never lowered.
   size: 10Gi
-  # Use this claim instead of making one.
+  # An existing claim to use instead of creating one.
   existingClaim: ""
+  # Mount path of the data volume in the brokers' pods.
   mountPath: /data
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
   # Then set it to false again. docs/operate/backup.md has the commands.
   repair: false
-  # A volume of its own for what belongs to no topic, so that a full data volume cannot stop the cluster
-  # from deciding who leads what.
+  # A separate volume for the cluster directory, so that a full data volume cannot stop the active
+  # controller.
   controlPlane:
+    # Whether the cluster directory has its own volume.
     enabled: false
+    # Size of its claim.
     size: 1Gi
-    # As above. Empty: like the data volume.
+    # StorageClass of its claim. Empty: that of the data volume.
     className: ""
+    # Access mode of its claim. Empty: that of the data volume.
     accessMode: ""
+    # An existing claim to use instead of creating one.
     existingClaim: ""
+    # Its mount path in the brokers' pods.
     mountPath: /cluster
-    # Added to storage.annotations.
+    # Annotations of its claim, added to storage.annotations.
     annotations: {}
     # Set this together with a change of enabled on an existing cluster. It stops all brokers, and a Job
     # moves the state. Then set it to false again. docs/kubernetes/storage.md has the commands.
     move: false
   # Further volumes for topics, each with a claim of its own, which all brokers mount. A KafkaTopic names them
-  # in spec.storage.volumes, or selects them by labels. docs/kubernetes/storage.md tells how to move topics.
+  # in spec.storage.volumes, or selects them by labels. docs/kubernetes/storage.md says how to move topics.
   #   - name: bulk
   #     size: 500Gi
-  #     # As above. Without them, those of the data volume. existingClaim takes a claim that is there.
+  #     # className and accessMode default to those of the data volume.
   #     className: standard-files
   #     accessMode: ""
   #     existingClaim: ""
-  #     # Of its claim, added to storage.annotations.
+  #     # Annotations of its claim, added to storage.annotations.
   #     annotations: {}
   #     labels: {class: standard}
   #     # false: only for topics that name or select it.
   #     defaultEligible: true
-  #     # true: takes no more partitions. Those that it has are served.
+  #     # true: takes no new partitions, but serves those that it has.
   #     cordoned: false
-  # The data volume is one of them, named default. An entry of that name gives it labels, defaultEligible
+  # The data volume is part of the pool, named default. An entry of that name gives it labels, defaultEligible
   # and cordoned.
   pool: []
 
 broker:
-  # More than one needs storage.className, or storage.accessMode=ReadWriteOnce for brokers on one node.
-  # 0 stops the cluster, and keeps its volumes, Services and addresses.
+  # Number of brokers. More than one needs storage.className, or storage.accessMode=ReadWriteOnce
+  # for brokers on one node. 0 stops the cluster, and keeps its volumes, Services and addresses.
   replicaCount: 1
   # The id that a new cluster gets. Brokers refuse a volume with another one. Empty: a random id.
   clusterID: ""
@@ -82,25 +92,26 @@ broker:
   #     log.retention.hours: 24
   #     compression.type: zstd
   config: {}
-  # Properties that are often changed. What config says is stronger.
+  # This and the following values are shortcuts for broker settings. broker.config overrides them.
   autoCreateTopics:
-    # Whether writing to a topic that does not exist makes it.
+    # Whether a topic is created when a client asks for it and it does not exist.
     enabled: true
-    # Partitions of a topic whose maker names no number.
+    # Default number of partitions of a new topic.
     numPartitions: 1
-  # Largest batch of records that a producer may send, in bytes.
+  # Largest record batch that a producer may send.
   maxMessageBytes: 1048588
-  # Records that may wait for a sync to the volume. With more than 1, acknowledged records can be lost.
+  # Number of records that may wait for an fsync. With more than 1, acknowledged records can be
+  # lost.
   flushIntervalMessages: 1
-  # How often expired records are looked for. 0 keeps them for ever.
+  # Interval between checks for expired segments. 0 disables retention.
   retentionCheckIntervalSeconds: 300
-  # A file operation that takes longer counts as failed. 0 waits for ever.
+  # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
   # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 2 allows the journal,
   # 1 a rollback. With 0 a new cluster gets the highest, and an existing one keeps its own.
   formatLevel: 0
 
-  # There is no limit on CPU, because a broker that is throttled looks dead to the others.
+  # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.
   resources:
     requests:
       cpu: 250m
@@ -108,23 +119,27 @@ broker:
     limits:
       memory: 1Gi
 
-  # An upgrade goes on to the next broker when the last one has served for this many seconds.
+  # How long a broker must be ready before a rolling upgrade moves on to the next one.
   minReadySeconds: 60
-  # Seconds in which a broker may hand over what it leads before it is killed. It needs up to 25.
+  # Time for a broker to hand over its partitions before it is killed. It needs up to 25 seconds.
   terminationGracePeriodSeconds: 45
-  # A broker gets traffic only after it has said on its pod that it serves its partitions (condition
-  # kaas.rs/PartitionsReady). false leaves that to the readiness probe alone.
+  # Whether a broker gets traffic only after it has set the pod condition kaas.rs/PartitionsReady.
+  # With false, the readiness probe alone decides.
   readinessGate: true
 
-  # Where brokers run. Without topologySpreadConstraints they spread over nodes and zones where they can.
+  # Node selector of the brokers' pods.
   nodeSelector: {}
+  # Tolerations of the brokers' pods.
   tolerations: []
+  # Affinity of the brokers' pods.
   affinity: {}
+  # Topology spread of the brokers' pods. Empty: across nodes and zones where possible.
   topologySpreadConstraints: []
+  # PriorityClass of the brokers' pods.
   priorityClassName: ""
 
-  # On OpenShift runAsUser, runAsGroup and fsGroup are left out, as it chooses them. Where the file server
-  # does not let the node change owners, switch that off with fsGroup=null.
+  # Security context of the brokers' pods. On OpenShift, runAsUser, runAsGroup and fsGroup are left
+  # out. Set fsGroup=null if the file server does not let the node change owners.
   podSecurityContext:
     runAsNonRoot: true
     runAsUser: 65532
@@ -133,28 +148,35 @@ broker:
     fsGroupChangePolicy: OnRootMismatch
     seccompProfile:
       type: RuntimeDefault
+  # Security context of the broker's container.
   containerSecurityContext:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities:
       drop: [ALL]
 
+  # Additional labels of the brokers' pods.
   podLabels: {}
+  # Additional annotations of the brokers' pods.
   podAnnotations: {}
-  # Further variables, volumes and mounts, in Kubernetes' own form.
+  # Additional environment variables, like a container's env.
   extraEnv: []
+  # Additional sources of environment variables, like a container's envFrom.
   extraEnvFrom: []
+  # Additional volumes of the brokers' pods.
   extraVolumes: []
+  # Additional volume mounts of the broker's container.
   extraVolumeMounts: []
   # Containers that run before the broker, in Kubernetes' own form. They can mount the volume "data"
   # and extraVolumes. One without a securityContext gets containerSecurityContext.
   initContainers: []
 
 # The operator creates the Secrets of KafkaUsers, certificates, and the Services of listeners.
-# Brokers and topics work while it is away. It may read and write all Secrets of the namespace.
+# Brokers and topics work while it is down. It may read and write all Secrets of the namespace.
 operator:
+  # Whether the operator is installed.
   enabled: true
-  # One replica leads. The others wait to take over.
+  # Number of operator pods. One is the leader, and the others stand by.
   replicaCount: 1
   # The Secret of a KafkaUser is named with this prefix and the user's name.
   secretPrefix: ""
@@ -162,6 +184,7 @@ operator:
   passwordOverlap: 1h
   # The brokers' image contains the operator. Keys set here override those of image.
   image: {}
+  # Resources of the operator.
   resources:
     requests:
       cpu: 50m
@@ -169,27 +192,38 @@ operator:
     limits:
       memory: 512Mi
   serviceAccount:
+    # Whether the chart creates the operator's ServiceAccount.
     create: true
-    # Empty: RELEASE-operator.
+    # Its name. Empty: RELEASE-operator.
     name: ""
+    # Its annotations.
     annotations: {}
-  # The user comes from the image, or from OpenShift.
+  # Security context of the operator's pods. The user comes from the image, or from OpenShift.
   podSecurityContext:
     runAsNonRoot: true
     seccompProfile:
       type: RuntimeDefault
+  # Security context of the operator's container.
   containerSecurityContext:
     allowPrivilegeEscalation: false
     readOnlyRootFilesystem: true
     capabilities:
       drop: [ALL]
+  # Node selector of the operator's pods.
   nodeSelector: {}
+  # Tolerations of the operator's pods.
   tolerations: []
+  # Affinity of the operator's pods.
   affinity: {}
+  # Topology spread of the operator's pods.
   topologySpreadConstraints: []
+  # PriorityClass of the operator's pods.
   priorityClassName: ""
+  # Additional labels of the operator's pods.
   podLabels: {}
+  # Additional annotations of the operator's pods.
   podAnnotations: {}
+  # Additional environment variables, like a container's env.
   extraEnv: []
 
 topics:
@@ -208,21 +242,23 @@ users:
   # still grant access to every topic and group. See docs/kubernetes/users.md.
   allowClusterAccess: true
 
-# Topics that clients make have resources that are not in git. With this, Argo CD shows them in the
-# application, does not call them a difference, and leaves them alone when it prunes or deletes it.
+# Topics that clients create have KafkaTopics that are not in git. Argo CD can show them in the
+# application, without reporting them as out of sync, and without pruning or deleting them.
 admin:
   argocd:
+    # Whether these KafkaTopics are marked for Argo CD.
     enabled: false
-    # Empty: the release's name.
+    # Name of the Argo CD application. Empty: the release's name.
     applicationName: ""
-    # Argo CD's annotations of these names. Empty leaves one out.
+    # Argo CD's compare-options annotation. Empty leaves it out.
     compareOptions: IgnoreExtraneous
+    # Argo CD's sync-options annotation. Empty leaves it out.
     syncOptions: Prune=false,Delete=false
 
 # Where clients connect, in Strimzi's form. docs/kubernetes/listeners.md has all fields. Helm replaces a list as
 # a whole, so copy the listeners that you want into your own values.
 listeners:
-  # Without authentication, whoever reaches the port is let in.
+  # Without authentication, every client that reaches the port is accepted.
   - name: plain
     port: 9092
     # internal, cluster-ip, nodeport, loadbalancer or tlsroute
@@ -250,7 +286,7 @@ listeners:
       # scram-sha-512, scram-sha-256 or plain: a password. oauth: a token. tls: a certificate from
       # the operator, or from the CA in clientCa: {secretName: my-ca, certificate: ca.crt}.
       type: scram-sha-512
-      # Clients log in again after this time. 0: never.
+      # Clients re-authenticate after this time. 0: never.
       maxSecondsWithoutReauthentication: 0
   - name: oauth
     enabled: false
@@ -266,51 +302,58 @@ listeners:
       checkAudience: true
       clientId: kafka
 
-# Settings for the logins of all listeners.
+# Authentication settings of all listeners.
 auth:
-  # false ignores the authentication of every listener and lets everybody in. TLS stays on.
+  # With false, no listener authenticates its clients. TLS stays on.
   enabled: true
   # true gives scram-sha-512 to every listener that has no authentication.
   requireSasl: false
   # Kafka's ssl.principal.mapping.rules, which turn a certificate's subject into a user's name.
   sslPrincipalMappingRules: ""
 
-# What clients may do once they are in.
+# Authorization with ACLs.
 authorization:
-  # simple: only what rules allow, as Apache Kafka does it. Empty: everything.
+  # simple enforces ACLs, as Apache Kafka does. Empty: every client may do everything.
   type: ""
-  # Who may do everything whatever the rules say, such as [User:ada].
+  # Principals that may do everything regardless of ACLs, such as [User:ada].
   superUsers: []
 
-# A listener for `kubectl port-forward`, which sends clients to localhost. Broker 0 has this port, broker 1
-# the next one, and so on. Nothing but port-forward reaches it. It asks for a password (SCRAM, no TLS) if the
-# first listener has any authentication.
+# A listener that only `kubectl port-forward` reaches, and that advertises localhost. It asks for a
+# password (SCRAM, no TLS) if the first listener has any authentication.
 portForward:
+  # Whether brokers have this listener.
   enabled: true
+  # Port of broker 0. Broker 1 has the next port, and so on.
   port: 19092
 
 # NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or everybody if it
 # has none. Only brokers reach the brokers' own port. Policies add up: these also open what a
 # default-deny policy of yours has closed.
 networkPolicy:
-  # networkPolicyPeers on any listener, or metricsPeers, enable them too.
+  # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
+  # too.
   enabled: false
   # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: everybody.
   metricsPeers: []
 
-# How many brokers may be taken away at once when nodes are drained: a number or a percentage.
+# Limits evictions of brokers when nodes are drained.
 podDisruptionBudget:
+  # Whether the chart creates a PodDisruptionBudget.
   enabled: true
+  # How many brokers may be evicted at once: a number or a percentage.
   maxUnavailable: 1
 
-# The brokers' account. The operator has its own, operator.serviceAccount.
+# The brokers' ServiceAccount. The operator has its own, operator.serviceAccount.
 serviceAccount:
+  # Whether the chart creates it.
   create: true
-  # Empty: the release's name.
+  # Its name. Empty: the release's name.
   name: ""
+  # Its annotations.
   annotations: {}
-# The Roles of brokers and operator. With false, bind equal ones to their accounts.
+# The Roles of the brokers and the operator.
 rbac:
+  # Whether the chart creates them. With false, bind equal ones to their ServiceAccounts.
   create: true
   # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. Whoever may edit a
   # namespace can then write its KafkaTopics and KafkaUsers.
@@ -318,14 +361,15 @@ rbac:
 
 observability:
   logs:
-    # trace, debug, info, warn or error
+    # Log level: trace, debug, info, warn or error.
     level: info
-    # json or text
+    # Log format: json or text.
     format: json
   # Alert rules for the Prometheus operator. docs/runbook.md says what to do about each alert.
   alerts:
+    # Whether the chart creates a PrometheusRule.
     enabled: false
-    # What your Prometheus selects rules by, such as {release: kube-prometheus-stack}.
+    # Labels by which your Prometheus selects rules, such as {release: kube-prometheus-stack}.
     labels: {}
     # Labels of every alert, for Alertmanager's routes, such as {team: streaming}.
     ruleLabels: {}
@@ -334,36 +378,41 @@ observability:
     #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
     #   KaasRecordsRewritten: {enabled: false}
     rules: {}
-  # A dashboard in a ConfigMap that Grafana's sidecar finds by these labels.
+  # A Grafana dashboard in a ConfigMap.
   dashboard:
+    # Whether the chart creates the ConfigMap.
     enabled: false
+    # Labels by which Grafana's sidecar finds it.
     labels: {grafana_dashboard: "1"}
-  # Metrics are on /metrics of port 8080, and the pods' annotations tell Prometheus. This sends them, and
-  # traces, elsewhere too. docs/operate/monitoring.md has examples.
+  # Metrics are always on /metrics of port 8080, with pod annotations for Prometheus. OTLP also
+  # pushes them, and traces. docs/operate/monitoring.md has examples.
   otlp:
     metrics:
-      # URL that takes them over HTTP, such as http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics
+      # OTLP/HTTP URL, such as http://prometheus.monitoring:9090/api/v1/otlp/v1/metrics.
       endpoint: ""
       # Time between two pushes.
       exportInterval: 30s
     traces:
-      # URL that takes them over gRPC, such as http://tempo.monitoring:4317
+      # OTLP/gRPC URL, such as http://tempo.monitoring:4317.
       endpoint: ""
       # Share of requests that are traced, from 0 to 1.
       samplingRatio: 0.1
   # A PodMonitor for the Prometheus operator, which does not read annotations.
   podMonitor:
+    # Whether the chart creates it.
     enabled: false
-    # What your Prometheus selects monitors by, such as {release: kube-prometheus-stack}.
+    # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
     labels: {}
 
 # The cluster's DNS domain.
 clusterDomain: cluster.local
 
-# Put on everything that the chart makes.
+# Labels of every resource that the chart creates.
 commonLabels: {}
+# Annotations of every resource that the chart creates.
 commonAnnotations: {}
 
-# Resources are named for the release: kaas, or RELEASE-kaas. These change "kaas" or the whole name.
+# Resources are named kaas or RELEASE-kaas. This replaces "kaas" in that name.
 nameOverride: ""
+# Replaces the whole name of the resources.
 fullnameOverride: ""
