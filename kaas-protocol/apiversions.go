@@ -1,5 +1,13 @@
 package protocol
 
+// ApiVersions, key 18, v0-v3 (KIP-511: client software from v3, KIP-584: features).
+//
+// Clients may send it any number of times, also before authentication. A later version gets
+// UNSUPPORTED_VERSION in a v0 response, with the range of versions to retry with.
+//
+// Deviations:
+//   - There is a second feature, kaas.format.level.
+
 import (
 	"context"
 	"regexp"

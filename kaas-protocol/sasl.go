@@ -1,5 +1,18 @@
 package protocol
 
+// SaslHandshake, key 17, v0-v1 (KIP-43).
+//
+// After v0, SASL tokens are sent without Kafka's request headers. After v1, they are sent in
+// SaslAuthenticate requests.
+//
+// Deviations:
+//   - The mechanism GSSAPI (Kerberos) is not supported.
+
+// SaslAuthenticate, key 36, v0-v2 (KIP-152, KIP-368: re-authentication from v1).
+//
+// Deviations:
+//   - SCRAM does not accept delegation tokens, which kaas does not issue.
+
 import (
 	"context"
 	"errors"
