@@ -1,0 +1,71 @@
+package live
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// checkout returns the root of the repository. The compiled tests run in any folder, and find it
+// through the chart.
+func checkout(t *testing.T) string {
+	t.Helper()
+	chart := os.Getenv("KAAS_LIVE_CHART")
+	root := filepath.Join(chart, "..", "..", "..")
+	if _, err := os.Stat(filepath.Join(root, "docs", "SUMMARY.md")); err != nil && chart != "" {
+		t.Skip("KAAS_LIVE_CHART is outside of a checkout")
+	}
+	return root
+}
+
+// The tests that follow the manual need a cluster. This one needs none, and fails when an edit of a
+// page hides commands from them.
+func TestCommandsOfPagesAreFound(t *testing.T) {
+	root := checkout(t)
+	for _, c := range []struct {
+		name  string
+		pages []string
+		count int
+		// Parts of commands that depend on each other, in the order in which they must run.
+		steps []string
+	}{
+		{"tour", tour, 33, []string{
+			"helm install", "/kaas produce", "broker.replicaCount=3", "kubectl apply -f orders.yaml",
+			"cat > values.yaml", "cat >> values.yaml", "helm test", "deploy/helm/kaas/crds",
+			"kubectl logs", "helm uninstall",
+		}},
+		{"users", []string{"users.md"}, 10, []string{"--install", "kind: KafkaUser", "kind: Job", "kaas.rs/rotate"}},
+		{"backup", []string{"../operate/backup.md"}, 9, []string{
+			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",
+		}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			commands := commandsOfPages(t, root, c.pages...)
+			if len(commands) != c.count {
+				t.Errorf("found %d commands, want %d", len(commands), c.count)
+			}
+			for _, step := range c.steps {
+				at := slices.IndexFunc(commands, func(c command) bool { return strings.Contains(c.text, step) })
+				if at < 0 {
+					t.Fatalf("no command has %q after the previous step", step)
+				}
+				commands = commands[at+1:]
+			}
+		})
+	}
+}
+
+func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
+	pages, err := filepath.Glob(filepath.Join(checkout(t), "docs", "kubernetes", "*.md"))
+	if err != nil || len(pages) == 0 {
+		t.Fatalf("found the pages %q: %v", pages, err)
+	}
+	for _, page := range pages {
+		name := filepath.Base(page)
+		if len(commandsOf(read(t, page))) > 0 && name != "users.md" && !slices.Contains(tour, name) {
+			t.Errorf("%s has a console block that no test runs: add the page to tour", name)
+		}
+	}
+}
