@@ -23,6 +23,11 @@
 // The calls that notice a removal on another machine depend on the file system.
 // [OS] reads the [Mount] from mountinfo and chooses a [ClaimCheck] for it.
 //
+// # Calls that hang
+//
+// No call takes a context, because the kernel cannot interrupt one that waits
+// for a file server. [BoundedCall] bounds the wait instead.
+//
 // # Life cycle
 //
 // Close what was opened: files, directories, claims, then the file system.
