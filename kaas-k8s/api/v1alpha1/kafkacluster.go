@@ -76,7 +76,7 @@ type KafkaClusterStatus struct {
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
 	// Number of brokers whose pods are ready.
 	ReadyBrokers *int32 `json:"readyBrokers,omitempty"`
-	// readyBrokers and spec.replicas for people, such as 2/3.
+	// readyBrokers and spec.replicas for display, such as 2/3.
 	Brokers string `json:"brokers,omitempty"`
 	// Pod of the active controller. It is absent while there is none.
 	Controller string `json:"controller,omitempty"`

@@ -30,10 +30,10 @@ type KafkaTopic struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// What the topic shall be. An empty one, {}, makes a topic with the defaults
-	// of the brokers.
+	// Desired state of the topic. An empty one, {}, creates a topic with the
+	// brokers' defaults.
 	Spec KafkaTopicSpec `json:"spec"`
-	// What the topic is. kaas writes it.
+	// Observed state of the topic. kaas writes it.
 	Status KafkaTopicStatus `json:"status,omitzero"`
 }
 
@@ -54,31 +54,27 @@ func (t *KafkaTopic) TopicName() string {
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.partitions) || (has(self.partitions) && self.partitions >= oldSelf.partitions)",message="spec.partitions can only grow, and has to stay once it is set; keep the number or raise it. Replacing the resource by force (kubectl replace --force) empties the topic"
 // +kubebuilder:validation:XValidation:rule=`(has(self.topicName) ? self.topicName : "") == (has(oldSelf.topicName) ? oldSelf.topicName : "")`,message="spec.topicName cannot be changed, added or removed later; put the old value back. For another name, create a second KafkaTopic and copy the records"
 type KafkaTopicSpec struct {
-	// Name of the topic for Kafka clients, where it is no legal name of a
-	// Kubernetes object: for example Orders_v1. Without it, metadata.name is the
-	// topic's name. It cannot be changed later.
+	// Name of the topic for Kafka clients, if that is not a valid Kubernetes name,
+	// such as Orders_v1. The default is metadata.name. It cannot be changed.
 	// +kubebuilder:validation:MaxLength=249
 	// +kubebuilder:validation:XValidation:rule="self.matches('^[a-zA-Z0-9._-]*$') && self != '.' && self != '..'",message="a topic's name consists of the letters a to z and A to Z, digits, '.', '_' and '-', and is not '.' or '..'"
 	TopicName string `json:"topicName,omitempty"`
-	// Number of partitions, 10000 at most. It can be raised later, but not
-	// lowered. Without it, the brokers' setting num.partitions counts when the
-	// topic is created.
+	// Number of partitions, 10000 at most. It can be raised, but not lowered. The
+	// default is the brokers' num.partitions at the topic's creation.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=10000
 	Partitions int32 `json:"partitions,omitempty"`
-	// How many brokers clients are shown as replicas. It adds no copies:
-	// kaas keeps one copy of the records, on the shared volume, whose storage has
-	// to protect them.
+	// Number of brokers that are listed as replicas. It adds no copies: kaas
+	// stores one copy on the shared volume, whose storage has to protect it.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=32767
 	Replicas *int32 `json:"replicas,omitempty"`
-	// Settings of the topic under Kafka's names, for example retention.ms. What is
-	// not set here follows the brokers' settings. Values may be text, numbers or
-	// booleans.
+	// Topic settings by Kafka's names, such as retention.ms. Unset ones follow the
+	// brokers' settings. Values may be strings, numbers or booleans.
 	Config TopicConfig `json:"config,omitempty"`
-	// Volumes that partitions of the topic are made on, in clusters with a pool of
-	// volumes. Without it, they are spread over those that are open to all topics.
-	// A change counts for new partitions and moves none.
+	// Volumes of the pool on which partitions are created. The default is all
+	// volumes that are not reserved. A change applies to new partitions and moves
+	// none.
 	Storage *TopicStorage `json:"storage,omitempty"`
 }
 
@@ -100,14 +96,14 @@ type TopicStorage struct {
 
 // KafkaTopicStatus is what became of the spec.
 type KafkaTopicStatus struct {
-	// What there is to know about the topic, one condition of each type. Ready
-	// says whether the topic is as declared, and if not, what to do.
+	// Conditions of the topic. Ready says whether the topic matches the spec, and
+	// if not, what to do.
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// Value of metadata.generation that this status speaks of. When it is lower,
-	// the last change is not applied yet.
+	// The metadata.generation that this status describes. If it is lower, the last
+	// change is not applied yet.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Id of the topic, a UUID. A topic that is deleted and created again gets
 	// another.
@@ -118,7 +114,7 @@ type KafkaTopicStatus struct {
 	TopicName string `json:"topicName,omitempty"`
 	// Number of partitions that exist.
 	PartitionCount int32 `json:"partitionCount,omitempty"`
-	// Volumes that hold the topic, with commas between them.
+	// Volumes that hold the topic, separated by commas.
 	// +kubebuilder:validation:MaxLength=4096
 	Volume string `json:"volume,omitempty"`
 	// Number of partitions that are still to move to another volume.

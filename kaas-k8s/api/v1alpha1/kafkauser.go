@@ -6,9 +6,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// KafkaUser declares a user of the cluster: how it proves who it is, what it
-// may do, and how much. metadata.name is the user's name. Deleting a KafkaUser
-// takes its access away.
+// KafkaUser declares a user of the cluster with its authentication, ACLs and
+// quotas. metadata.name is the user's name. Deleting a KafkaUser revokes its
+// access.
 //
 // +kubebuilder:object:root=true
 // +kubebuilder:subresource:status
@@ -24,35 +24,35 @@ type KafkaUser struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	// What the user shall be.
+	// Desired state of the user.
 	Spec KafkaUserSpec `json:"spec"`
-	// What the user is. kaas writes it.
+	// Observed state of the user. kaas writes it.
 	Status KafkaUserStatus `json:"status,omitzero"`
 }
 
 // KafkaUserSpec is what the author of a user decides.
 type KafkaUserSpec struct {
-	// Whom this resource is about, if that is not the user of its name: User:* for
-	// everybody, a group of tokens such as Group:ops, or the whole name of a
-	// certificate, such as User:CN=ada,O=example.
+	// Principal of the ACLs, if it is not the user with this resource's name:
+	// User:* for everybody, a token group such as Group:ops, or a certificate's
+	// subject such as User:CN=ada,O=example.
 	// +kubebuilder:validation:Pattern=`^[^:]+:.+$`
 	// +kubebuilder:validation:MaxLength=1024
 	Principal string `json:"principal,omitempty"`
-	// How the user proves who it is. Leave it out where another system vouches for
-	// the user, as with OAuth.
+	// How the user authenticates. Omit it if another system authenticates the
+	// user, as with OAuth.
 	Authentication *UserAuthentication `json:"authentication,omitempty"`
-	// What the user may do. Leave it out for a user without rights of its own.
+	// ACLs of the user.
 	Authorization *UserAuthorization `json:"authorization,omitempty"`
-	// How much the user may do. Leave it out for a user without limits of its own.
+	// Quotas of the user.
 	Quotas *UserQuotas `json:"quotas,omitempty"`
-	// What to add to the objects that the operator creates for the user.
+	// Additions to the objects that the operator creates for the user.
 	// +optional
 	Template UserTemplate `json:"template,omitzero"`
 }
 
 // UserTemplate is what the operator adds to the objects of a user.
 type UserTemplate struct {
-	// What to add to the user's Secret.
+	// Additions to the user's Secret.
 	// +optional
 	Secret SecretTemplate `json:"secret,omitzero"`
 }
@@ -95,11 +95,11 @@ const (
 // +kubebuilder:validation:XValidation:rule="self.type == 'tls' || !(has(self.validityDays) || has(self.renewalDays))",message="validityDays and renewalDays are for the type tls; remove them or change the type"
 // +kubebuilder:validation:XValidation:rule="(has(self.renewalDays) ? self.renewalDays : 30) < (has(self.validityDays) ? self.validityDays : 365)",message="renewalDays (30 unless set) has to be less than validityDays (365 unless set)"
 type UserAuthentication struct {
-	// scram-sha-512 and scram-sha-256: by a password. tls: by a certificate that
-	// is made for the user. tls-external: by a certificate from elsewhere.
+	// scram-sha-512 and scram-sha-256: a password. tls: a certificate that the
+	// operator issues. tls-external: a certificate from another CA.
 	Type AuthenticationType `json:"type"`
-	// Secret with the user's password, for the scram types. Without it, and
-	// without scram, a password of 32 characters is made and put into the user's
+	// Secret with the user's password, for the scram types. Without it and without
+	// scram, the operator generates a password of 32 characters into the user's
 	// Secret.
 	Password *UserPassword `json:"password,omitempty"`
 	// Credential that was derived from the password elsewhere, so that the cluster
@@ -108,11 +108,11 @@ type UserAuthentication struct {
 	// Secret with a certificate from elsewhere in tls.crt. The operator issues
 	// none then, and checks that its subject is the user's principal.
 	CertificateRef *NameReference `json:"certificateRef,omitempty"`
-	// Days for which the user's certificate is valid. Without it, 365.
+	// Validity of the user's certificate in days. The default is 365.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=36500
 	ValidityDays int32 `json:"validityDays,omitempty"`
-	// Days before its end at which the certificate is replaced. Without it, 30.
+	// Days before expiry at which the certificate is renewed. The default is 30.
 	// +kubebuilder:validation:Minimum=1
 	RenewalDays int32 `json:"renewalDays,omitempty"`
 }
@@ -203,11 +203,11 @@ type NameReference struct {
 
 // UserAuthorization is what a user may do.
 type UserAuthorization struct {
-	// How rights are decided. simple, the one way there is: by the rules in acls.
+	// Type of authorization. The only one is simple, which uses acls.
 	// +kubebuilder:validation:Enum=simple
 	Type string `json:"type"`
-	// Rules that allow or deny operations, 1024 at most. What no rule allows is
-	// denied, and deny wins over allow.
+	// ACLs that allow or deny operations, 1024 at most. An operation that no ACL
+	// allows is denied, and deny wins over allow.
 	// +kubebuilder:validation:MaxItems=1024
 	// +listType=atomic
 	ACLs []ACLRule `json:"acls,omitempty"`
@@ -222,11 +222,11 @@ type UserAuthorization struct {
 // +kubebuilder:validation:XValidation:rule="self.resource.type != 'cluster' || (has(self.operations) ? self.operations.all(o, o in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create', 'Describe', 'DescribeConfigs', 'IdempotentWrite']) : !has(self.operation) || self.operation in ['All', 'Alter', 'AlterConfigs', 'ClusterAction', 'Create', 'Describe', 'DescribeConfigs', 'IdempotentWrite'])",message="a rule for the cluster takes the operations Create, Alter, Describe, AlterConfigs, DescribeConfigs, ClusterAction, IdempotentWrite and All"
 // +kubebuilder:validation:XValidation:rule="has(self.operations) != has(self.operation)",message="name the operations of the rule, for example operations: [Read, Describe]; operation takes their place and excludes them"
 type ACLRule struct {
-	// What the rule is about.
+	// Resource to which the ACL applies.
 	Resource ACLResource `json:"resource"`
-	// What is allowed or denied: Read, Write, Create, Delete, Alter, Describe,
+	// Operations to allow or deny: Read, Write, Create, Delete, Alter, Describe,
 	// ClusterAction, AlterConfigs, DescribeConfigs, IdempotentWrite or All. Which
-	// of them make sense depends on the resource.
+	// ones apply depends on the resource.
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:Enum=Read;Write;Create;Delete;Alter;Describe;ClusterAction;AlterConfigs;DescribeConfigs;IdempotentWrite;All
@@ -237,11 +237,11 @@ type ACLRule struct {
 	// +kubebuilder:validation:Enum=Read;Write;Create;Delete;Alter;Describe;ClusterAction;AlterConfigs;DescribeConfigs;IdempotentWrite;All
 	// +kubebuilder:validation:MaxLength=16
 	Operation string `json:"operation,omitempty"`
-	// allow or deny. Without it, allow.
+	// allow (the default) or deny.
 	// +kubebuilder:validation:Enum=allow;deny
 	Type string `json:"type,omitempty"`
-	// IP address of the clients for which the rule counts. Without it, or with *,
-	// it counts for all.
+	// IP address of the clients to which the ACL applies. The default, *, means
+	// all.
 	// +kubebuilder:validation:MaxLength=255
 	Host string `json:"host,omitempty"`
 }
@@ -265,8 +265,7 @@ type ACLResource struct {
 	// the cluster.
 	// +kubebuilder:validation:MaxLength=1024
 	Name string `json:"name,omitempty"`
-	// literal: name is the whole name. prefix: it is the beginning of the names.
-	// Without it, literal.
+	// literal (the default): name is the whole name. prefix: name is a prefix.
 	// +kubebuilder:validation:Enum=literal;prefix
 	PatternType string `json:"patternType,omitempty"`
 }
@@ -319,18 +318,18 @@ func (q UserQuotas) ConsumerRate() *int64 {
 
 // KafkaUserStatus is what became of the spec.
 type KafkaUserStatus struct {
-	// What there is to know about the user, one condition of each type. Ready says
-	// whether the user is as declared, and if not, what to do.
+	// Conditions of the user. Ready says whether the user matches the spec, and if
+	// not, what to do.
 	// +kubebuilder:validation:MaxItems=16
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
-	// Value of metadata.generation that this status speaks of. When it is lower,
-	// the last change is not applied yet.
+	// The metadata.generation that this status describes. If it is lower, the last
+	// change is not applied yet.
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Name of the user for the cluster, the principal without its "User:".
 	Username string `json:"username,omitempty"`
-	// Name of the Secret that holds what the user needs to connect.
+	// Name of the Secret with the user's credentials and connection settings.
 	// +kubebuilder:validation:MaxLength=253
 	Secret string `json:"secret,omitempty"`
 	// Random name of the newest SCRAM verifier. The operator writes it.

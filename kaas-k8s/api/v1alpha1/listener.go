@@ -40,7 +40,7 @@ type Listener struct {
 	// Whether the brokers encrypt connections. The operator's CA signs their
 	// certificate, unless configuration has issuerRef or brokerCertChainAndKey.
 	TLS bool `json:"tls"`
-	// How clients log in. Without it, they do not.
+	// How clients authenticate. Without it, they are anonymous.
 	Authentication *ListenerAuthentication `json:"authentication,omitempty"`
 	// Certificate, addresses and details of the Services.
 	// +optional

@@ -58,134 +58,121 @@ type oneOrMore intstr.IntOrString
 // +kubebuilder:validation:XValidation:rule="!(has(self.deleteRetentionMs) && has(self.delete__dot__retention__dot__ms))",message="deleteRetentionMs and delete.retention.ms are the same setting; keep one of them"
 // +kubebuilder:validation:XValidation:rule="!(has(self.flushMessages) && has(self.flush__dot__messages))",message="flushMessages and flush.messages are the same setting; keep one of them"
 type TopicConfig struct {
-	// What becomes of old segments: delete drops them by age and size, compact
-	// keeps the last record of each key. Both may be named.
+	// Retention policy: delete removes old segments by age and size, compact keeps
+	// the last record of each key. Both can be combined.
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^ *((compact|delete) *(, *(compact|delete) *)*)?$')",message="write delete, compact, or compact,delete"
 	CleanupPolicy string `json:"cleanup.policy,omitempty"`
-	// Codec in which the topic's records are stored. With producer they stay as
-	// they were sent.
+	// Codec in which records are stored. The value producer keeps the producer's
+	// codec.
 	// +kubebuilder:validation:Enum=uncompressed;zstd;lz4;snappy;gzip;producer
 	CompressionType string `json:"compression.type,omitempty"`
-	// How long a deletion marker of a compacted topic stays readable, so that a
-	// slow consumer still learns of the deletion.
+	// How long a tombstone stays readable in a compacted topic.
 	DeleteRetentionMs zeroOrMore `json:"delete.retention.ms,omitempty"`
-	// Kafka's pause before an expired file is removed. Stored without effect: kaas
-	// removes a file when its last reader is done.
+	// No effect: kaas deletes an expired file when its last reader is done.
 	FileDeleteDelayMs zeroOrMore `json:"file.delete.delay.ms,omitempty"`
-	// Records that may wait for a sync to disk. With 1, the default in kaas,
-	// acks=all is answered only after the sync; more trades that promise for
-	// speed.
+	// Number of records that may wait for an fsync. With 1, the default in kaas,
+	// acks=all is acknowledged only after the fsync. With more, acknowledged
+	// records can be lost.
 	FlushMessages oneOrMore `json:"flush.messages,omitempty"`
-	// Longest time that written records wait for a sync. It counts when
-	// flush.messages is above 1, and kaas never waits longer than a second.
+	// Longest time that written records wait for an fsync if flush.messages is
+	// above 1. kaas waits one second at most.
 	FlushMs zeroOrMore `json:"flush.ms,omitempty"`
-	// Replicas whose copying Kafka slows down on the receiving side. Stored
-	// without effect: there are no replicas to copy.
+	// No effect: kaas does not replicate.
 	// +kubebuilder:validation:MaxLength=262144
 	FollowerReplicationThrottledReplicas string `json:"follower.replication.throttled.replicas,omitempty"`
-	// Bytes of log between two entries of the offset index. Fewer find an offset
-	// with less reading and need a larger index.
+	// Bytes of log between two entries of the offset index.
 	IndexIntervalBytes zeroOrMore `json:"index.interval.bytes,omitempty"`
-	// Replicas whose copying Kafka slows down on the sending side. Stored without
-	// effect: there are no replicas to copy.
+	// No effect: kaas does not replicate.
 	// +kubebuilder:validation:MaxLength=262144
 	LeaderReplicationThrottledReplicas string `json:"leader.replication.throttled.replicas,omitempty"`
-	// Bytes of a partition that tiered storage keeps near. Stored without effect.
+	// No effect: kaas has no tiered storage.
 	LocalRetentionBytes orInherited `json:"local.retention.bytes,omitempty"`
-	// Time that tiered storage keeps a record near. Stored without effect.
+	// No effect: kaas has no tiered storage.
 	LocalRetentionMs orInherited `json:"local.retention.ms,omitempty"`
-	// Age after which a record of a compacted topic has to be considered by
-	// compaction.
+	// Maximum age of a record before its partition is due for compaction.
 	MaxCompactionLagMs oneOrMore `json:"max.compaction.lag.ms,omitempty"`
-	// Largest record batch that a producer may send, as it travels, compression
-	// included.
+	// Largest record batch that a producer may send, after compression.
 	MaxMessageBytes zeroOrMore `json:"max.message.bytes,omitempty"`
-	// Whether consumers that only know old record formats get their records
-	// converted. If not, they get an error.
+	// Whether records are converted for consumers that know only old record
+	// formats. If not, these consumers get an error.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	MessageDownconversionEnable any `json:"message.downconversion.enable,omitempty"`
-	// Left over from when records had several formats. Stored without effect: kaas
-	// stores format 2.
+	// No effect: kaas always stores record format 2.
 	// +kubebuilder:validation:MaxLength=32
 	MessageFormatVersion string `json:"message.format.version,omitempty"`
-	// How far a producer's timestamp may lie ahead of the broker's clock; a record
-	// beyond it is refused.
+	// How far a record's timestamp may be ahead of the broker's clock before the
+	// record is refused.
 	MessageTimestampAfterMaxMs zeroOrMore `json:"message.timestamp.after.max.ms,omitempty"`
-	// How far a producer's timestamp may lie behind the broker's clock; a record
-	// beyond it is refused.
+	// How far a record's timestamp may be behind the broker's clock before the
+	// record is refused.
 	MessageTimestampBeforeMaxMs zeroOrMore `json:"message.timestamp.before.max.ms,omitempty"`
-	// Older form of the limits before and after; it counts where one of those is
-	// at its default.
+	// Older form of the before and after limits on timestamps. It replaces
+	// whichever of them is at its default.
 	MessageTimestampDifferenceMaxMs zeroOrMore `json:"message.timestamp.difference.max.ms,omitempty"`
-	// Whose clock dates a record: the producer's (CreateTime) or the broker's at
-	// arrival (LogAppendTime).
+	// Source of record timestamps: the producer (CreateTime) or the broker
+	// (LogAppendTime).
 	// +kubebuilder:validation:Enum=CreateTime;LogAppendTime
 	MessageTimestampType string `json:"message.timestamp.type,omitempty"`
-	// Share of a compacted log that must be new before it is compacted again.
-	// Lower saves space and costs work.
+	// Share of a log that must be uncompacted before it is compacted again. A
+	// lower value saves space and costs I/O.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	MinCleanableDirtyRatio any `json:"min.cleanable.dirty.ratio,omitempty"`
-	// Age that a record of a compacted topic must have before compaction may
-	// remove it.
+	// Minimum age of a record before compaction may remove it.
 	MinCompactionLagMs zeroOrMore `json:"min.compaction.lag.ms,omitempty"`
-	// In-sync replicas that Kafka requires for an acknowledgement. kaas stores one copy, and lists at
-	// least this many brokers as replicas if the cluster has them.
+	// No effect on durability, and never a reason to refuse a write: kaas stores
+	// one copy, on the shared volume. Metadata lists at least this many brokers as
+	// replicas, if the cluster has them.
 	MinInsyncReplicas oneOrMore `json:"min.insync.replicas,omitempty"`
-	// Whether Kafka reserves a segment's space when it creates the file. Stored
-	// without effect.
+	// No effect: kaas does not preallocate segments.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	Preallocate any `json:"preallocate,omitempty"`
-	// Tiered storage of the topic. Only false is accepted.
+	// Only false is accepted: kaas has no tiered storage.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	RemoteStorageEnable any `json:"remote.storage.enable,omitempty"`
-	// Size of a partition above which its oldest segments are dropped. A negative
-	// number sets no limit.
+	// Size of a partition above which its oldest segments are deleted. -1 means no
+	// limit.
 	RetentionBytes wholeNumber `json:"retention.bytes,omitempty"`
-	// How long records are kept. -1 keeps them for ever.
+	// How long records are retained. -1 means forever.
 	RetentionMs orUnlimited `json:"retention.ms,omitempty"`
-	// Size at which a segment is closed and the next one begins. Retention and
-	// compaction work on closed segments.
+	// Size at which a segment is rolled. Retention and compaction work on closed
+	// segments.
 	SegmentBytes oneOrMore `json:"segment.bytes,omitempty"`
-	// Kafka's bound on the size of an index file. Stored without effect: indexes
-	// grow with their segments.
+	// No effect: an index grows with its segment.
 	SegmentIndexBytes oneOrMore `json:"segment.index.bytes,omitempty"`
-	// Kafka's random share of segment.ms that spreads the closing of segments.
-	// Stored without effect.
+	// No effect: segments roll without jitter.
 	SegmentJitterMs zeroOrMore `json:"segment.jitter.ms,omitempty"`
-	// Age at which a segment is closed even if it is small, so that retention and
-	// compaction can reach its records.
+	// Age at which a segment is rolled even if it is not full.
 	SegmentMs oneOrMore `json:"segment.ms,omitempty"`
-	// Whether Kafka may choose a leader that lacks records. Stored without effect:
-	// that never happens here.
+	// No effect: every new leader has all acknowledged records.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	UncleanLeaderElectionEnable any `json:"unclean.leader.election.enable,omitempty"`
 
-	// The same as retention.ms, in the spelling of Kubernetes.
+	// Alias of retention.ms.
 	RetentionMsField orUnlimited `json:"retentionMs,omitempty"`
-	// The same as retention.bytes, in the spelling of Kubernetes.
+	// Alias of retention.bytes.
 	RetentionBytesField wholeNumber `json:"retentionBytes,omitempty"`
-	// The same as segment.bytes, in the spelling of Kubernetes.
+	// Alias of segment.bytes.
 	SegmentBytesField oneOrMore `json:"segmentBytes,omitempty"`
-	// The same as segment.ms, in the spelling of Kubernetes.
+	// Alias of segment.ms.
 	SegmentMsField oneOrMore `json:"segmentMs,omitempty"`
-	// The same as cleanup.policy, in the spelling of Kubernetes.
+	// Alias of cleanup.policy.
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^ *((compact|delete) *(, *(compact|delete) *)*)?$')",message="write delete, compact, or compact,delete"
 	CleanupPolicyField string `json:"cleanupPolicy,omitempty"`
-	// The same as min.compaction.lag.ms, in the spelling of Kubernetes.
+	// Alias of min.compaction.lag.ms.
 	MinCompactionLagMsField zeroOrMore `json:"minCompactionLagMs,omitempty"`
-	// The same as delete.retention.ms, in the spelling of Kubernetes.
+	// Alias of delete.retention.ms.
 	DeleteRetentionMsField zeroOrMore `json:"deleteRetentionMs,omitempty"`
-	// The same as flush.messages, in the spelling of Kubernetes.
+	// Alias of flush.messages.
 	FlushMessagesField oneOrMore `json:"flushMessages,omitempty"`
 }

@@ -102,7 +102,8 @@ spec:
                     Its fields have Strimzi's names.
                   properties:
                     authentication:
-                      description: How clients log in. Without it, they do not.
+                      description: How clients authenticate. Without it, they are
+                        anonymous.
                       properties:
                         type:
                           description: |-
@@ -516,7 +517,7 @@ spec:
               active controller write it.
             properties:
               brokers:
-                description: readyBrokers and spec.replicas for people, such as 2/3.
+                description: readyBrokers and spec.replicas for display, such as 2/3.
                 type: string
               conditions:
                 description: |-

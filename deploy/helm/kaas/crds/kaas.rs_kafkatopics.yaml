@@ -86,20 +86,19 @@ spec:
             type: object
           spec:
             description: |-
-              What the topic shall be. An empty one, {}, makes a topic with the defaults
-              of the brokers.
+              Desired state of the topic. An empty one, {}, creates a topic with the
+              brokers' defaults.
             properties:
               config:
                 description: |-
-                  Settings of the topic under Kafka's names, for example retention.ms. What is
-                  not set here follows the brokers' settings. Values may be text, numbers or
-                  booleans.
+                  Topic settings by Kafka's names, such as retention.ms. Unset ones follow the
+                  brokers' settings. Values may be strings, numbers or booleans.
                 maxProperties: 64
                 properties:
                   cleanup.policy:
                     description: |-
-                      What becomes of old segments: delete drops them by age and size, compact
-                      keeps the last record of each key. Both may be named.
+                      Retention policy: delete removes old segments by age and size, compact keeps
+                      the last record of each key. Both can be combined.
                     maxLength: 64
                     type: string
                     x-kubernetes-validations:
@@ -107,7 +106,7 @@ spec:
                       rule: self.matches('^ *((compact|delete) *(, *(compact|delete)
                         *)*)?$')
                   cleanupPolicy:
-                    description: The same as cleanup.policy, in the spelling of Kubernetes.
+                    description: Alias of cleanup.policy.
                     maxLength: 64
                     type: string
                     x-kubernetes-validations:
@@ -116,8 +115,8 @@ spec:
                         *)*)?$')
                   compression.type:
                     description: |-
-                      Codec in which the topic's records are stored. With producer they stay as
-                      they were sent.
+                      Codec in which records are stored. The value producer keeps the producer's
+                      codec.
                     enum:
                     - uncompressed
                     - zstd
@@ -130,9 +129,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      How long a deletion marker of a compacted topic stays readable, so that a
-                      slow consumer still learns of the deletion.
+                    description: How long a tombstone stays readable in a compacted
+                      topic.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -143,8 +141,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as delete.retention.ms, in the spelling
-                      of Kubernetes.
+                    description: Alias of delete.retention.ms.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -155,9 +152,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Kafka's pause before an expired file is removed. Stored without effect: kaas
-                      removes a file when its last reader is done.
+                    description: 'No effect: kaas deletes an expired file when its
+                      last reader is done.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -169,9 +165,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Records that may wait for a sync to disk. With 1, the default in kaas,
-                      acks=all is answered only after the sync; more trades that promise for
-                      speed.
+                      Number of records that may wait for an fsync. With 1, the default in kaas,
+                      acks=all is acknowledged only after the fsync. With more, acknowledged
+                      records can be lost.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -183,8 +179,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Longest time that written records wait for a sync. It counts when
-                      flush.messages is above 1, and kaas never waits longer than a second.
+                      Longest time that written records wait for an fsync if flush.messages is
+                      above 1. kaas waits one second at most.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -195,7 +191,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as flush.messages, in the spelling of Kubernetes.
+                    description: Alias of flush.messages.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -203,18 +199,14 @@ spec:
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
                         *$'')'
                   follower.replication.throttled.replicas:
-                    description: |-
-                      Replicas whose copying Kafka slows down on the receiving side. Stored
-                      without effect: there are no replicas to copy.
+                    description: 'No effect: kaas does not replicate.'
                     maxLength: 262144
                     type: string
                   index.interval.bytes:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Bytes of log between two entries of the offset index. Fewer find an offset
-                      with less reading and need a larger index.
+                    description: Bytes of log between two entries of the offset index.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -222,17 +214,14 @@ spec:
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
                         *$'')'
                   leader.replication.throttled.replicas:
-                    description: |-
-                      Replicas whose copying Kafka slows down on the sending side. Stored without
-                      effect: there are no replicas to copy.
+                    description: 'No effect: kaas does not replicate.'
                     maxLength: 262144
                     type: string
                   local.retention.bytes:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: Bytes of a partition that tiered storage keeps near.
-                      Stored without effect.
+                    description: 'No effect: kaas has no tiered storage.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -243,8 +232,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: Time that tiered storage keeps a record near. Stored
-                      without effect.
+                    description: 'No effect: kaas has no tiered storage.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -255,9 +243,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Age after which a record of a compacted topic has to be considered by
-                      compaction.
+                    description: Maximum age of a record before its partition is due
+                      for compaction.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -268,9 +255,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Largest record batch that a producer may send, as it travels, compression
-                      included.
+                    description: Largest record batch that a producer may send, after
+                      compression.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -279,8 +265,8 @@ spec:
                         *$'')'
                   message.downconversion.enable:
                     description: |-
-                      Whether consumers that only know old record formats get their records
-                      converted. If not, they get an error.
+                      Whether records are converted for consumers that know only old record
+                      formats. If not, these consumers get an error.
                     enum:
                     - true
                     - false
@@ -292,9 +278,7 @@ spec:
                     - "FALSE"
                     x-kubernetes-preserve-unknown-fields: true
                   message.format.version:
-                    description: |-
-                      Left over from when records had several formats. Stored without effect: kaas
-                      stores format 2.
+                    description: 'No effect: kaas always stores record format 2.'
                     maxLength: 32
                     type: string
                   message.timestamp.after.max.ms:
@@ -302,8 +286,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      How far a producer's timestamp may lie ahead of the broker's clock; a record
-                      beyond it is refused.
+                      How far a record's timestamp may be ahead of the broker's clock before the
+                      record is refused.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -315,8 +299,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      How far a producer's timestamp may lie behind the broker's clock; a record
-                      beyond it is refused.
+                      How far a record's timestamp may be behind the broker's clock before the
+                      record is refused.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -328,8 +312,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Older form of the limits before and after; it counts where one of those is
-                      at its default.
+                      Older form of the before and after limits on timestamps. It replaces
+                      whichever of them is at its default.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -338,24 +322,23 @@ spec:
                         *$'')'
                   message.timestamp.type:
                     description: |-
-                      Whose clock dates a record: the producer's (CreateTime) or the broker's at
-                      arrival (LogAppendTime).
+                      Source of record timestamps: the producer (CreateTime) or the broker
+                      (LogAppendTime).
                     enum:
                     - CreateTime
                     - LogAppendTime
                     type: string
                   min.cleanable.dirty.ratio:
                     description: |-
-                      Share of a compacted log that must be new before it is compacted again.
-                      Lower saves space and costs work.
+                      Share of a log that must be uncompacted before it is compacted again. A
+                      lower value saves space and costs I/O.
                     x-kubernetes-preserve-unknown-fields: true
                   min.compaction.lag.ms:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Age that a record of a compacted topic must have before compaction may
-                      remove it.
+                    description: Minimum age of a record before compaction may remove
+                      it.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -367,8 +350,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      In-sync replicas that Kafka requires for an acknowledgement. kaas stores one copy, and lists at
-                      least this many brokers as replicas if the cluster has them.
+                      No effect on durability, and never a reason to refuse a write: kaas stores
+                      one copy, on the shared volume. Metadata lists at least this many brokers as
+                      replicas, if the cluster has them.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -379,8 +363,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as min.compaction.lag.ms, in the spelling
-                      of Kubernetes.
+                    description: Alias of min.compaction.lag.ms.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -388,9 +371,7 @@ spec:
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
                         *$'')'
                   preallocate:
-                    description: |-
-                      Whether Kafka reserves a segment's space when it creates the file. Stored
-                      without effect.
+                    description: 'No effect: kaas does not preallocate segments.'
                     enum:
                     - true
                     - false
@@ -402,7 +383,7 @@ spec:
                     - "FALSE"
                     x-kubernetes-preserve-unknown-fields: true
                   remote.storage.enable:
-                    description: Tiered storage of the topic. Only false is accepted.
+                    description: 'Only false is accepted: kaas has no tiered storage.'
                     enum:
                     - true
                     - false
@@ -418,8 +399,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size of a partition above which its oldest segments are dropped. A negative
-                      number sets no limit.
+                      Size of a partition above which its oldest segments are deleted. -1 means no
+                      limit.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -430,7 +411,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: How long records are kept. -1 keeps them for ever.
+                    description: How long records are retained. -1 means forever.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -442,7 +423,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as retention.bytes, in the spelling of Kubernetes.
+                    description: Alias of retention.bytes.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -453,7 +434,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as retention.ms, in the spelling of Kubernetes.
+                    description: Alias of retention.ms.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -466,8 +447,8 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Size at which a segment is closed and the next one begins. Retention and
-                      compaction work on closed segments.
+                      Size at which a segment is rolled. Retention and compaction work on closed
+                      segments.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -478,9 +459,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Kafka's bound on the size of an index file. Stored without effect: indexes
-                      grow with their segments.
+                    description: 'No effect: an index grows with its segment.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -491,9 +470,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Kafka's random share of segment.ms that spreads the closing of segments.
-                      Stored without effect.
+                    description: 'No effect: segments roll without jitter.'
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -504,9 +481,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: |-
-                      Age at which a segment is closed even if it is small, so that retention and
-                      compaction can reach its records.
+                    description: Age at which a segment is rolled even if it is not
+                      full.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -517,7 +493,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as segment.bytes, in the spelling of Kubernetes.
+                    description: Alias of segment.bytes.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -528,7 +504,7 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: The same as segment.ms, in the spelling of Kubernetes.
+                    description: Alias of segment.ms.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -536,9 +512,8 @@ spec:
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
                         *$'')'
                   unclean.leader.election.enable:
-                    description: |-
-                      Whether Kafka may choose a leader that lacks records. Stored without effect:
-                      that never happens here.
+                    description: 'No effect: every new leader has all acknowledged
+                      records.'
                     enum:
                     - true
                     - false
@@ -578,27 +553,25 @@ spec:
                   rule: '!(has(self.flushMessages) && has(self.flush__dot__messages))'
               partitions:
                 description: |-
-                  Number of partitions, 10000 at most. It can be raised later, but not
-                  lowered. Without it, the brokers' setting num.partitions counts when the
-                  topic is created.
+                  Number of partitions, 10000 at most. It can be raised, but not lowered. The
+                  default is the brokers' num.partitions at the topic's creation.
                 format: int32
                 maximum: 10000
                 minimum: 1
                 type: integer
               replicas:
                 description: |-
-                  How many brokers clients are shown as replicas. It adds no copies:
-                  kaas keeps one copy of the records, on the shared volume, whose storage has
-                  to protect them.
+                  Number of brokers that are listed as replicas. It adds no copies: kaas
+                  stores one copy on the shared volume, whose storage has to protect it.
                 format: int32
                 maximum: 32767
                 minimum: 1
                 type: integer
               storage:
                 description: |-
-                  Volumes that partitions of the topic are made on, in clusters with a pool of
-                  volumes. Without it, they are spread over those that are open to all topics.
-                  A change counts for new partitions and moves none.
+                  Volumes of the pool on which partitions are created. The default is all
+                  volumes that are not reserved. A change applies to new partitions and moves
+                  none.
                 properties:
                   volumeSelector:
                     additionalProperties:
@@ -625,9 +598,8 @@ spec:
                     && size(self.volumeSelector) > 0)'
               topicName:
                 description: |-
-                  Name of the topic for Kafka clients, where it is no legal name of a
-                  Kubernetes object: for example Orders_v1. Without it, metadata.name is the
-                  topic's name. It cannot be changed later.
+                  Name of the topic for Kafka clients, if that is not a valid Kubernetes name,
+                  such as Orders_v1. The default is metadata.name. It cannot be changed.
                 maxLength: 249
                 type: string
                 x-kubernetes-validations:
@@ -648,12 +620,12 @@ spec:
               rule: '(has(self.topicName) ? self.topicName : "") == (has(oldSelf.topicName)
                 ? oldSelf.topicName : "")'
           status:
-            description: What the topic is. kaas writes it.
+            description: Observed state of the topic. kaas writes it.
             properties:
               conditions:
                 description: |-
-                  What there is to know about the topic, one condition of each type. Ready
-                  says whether the topic is as declared, and if not, what to do.
+                  Conditions of the topic. Ready says whether the topic matches the spec, and
+                  if not, what to do.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -715,8 +687,8 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: |-
-                  Value of metadata.generation that this status speaks of. When it is lower,
-                  the last change is not applied yet.
+                  The metadata.generation that this status describes. If it is lower, the last
+                  change is not applied yet.
                 format: int64
                 type: integer
               partitionCount:
@@ -745,7 +717,7 @@ spec:
                 maxLength: 249
                 type: string
               volume:
-                description: Volumes that hold the topic, with commas between them.
+                description: Volumes that hold the topic, separated by commas.
                 maxLength: 4096
                 type: string
               volumeAssignments:

@@ -47,9 +47,9 @@ spec:
     schema:
       openAPIV3Schema:
         description: |-
-          KafkaUser declares a user of the cluster: how it proves who it is, what it
-          may do, and how much. metadata.name is the user's name. Deleting a KafkaUser
-          takes its access away.
+          KafkaUser declares a user of the cluster with its authentication, ACLs and
+          quotas. metadata.name is the user's name. Deleting a KafkaUser revokes its
+          access.
         properties:
           apiVersion:
             description: |-
@@ -69,12 +69,12 @@ spec:
           metadata:
             type: object
           spec:
-            description: What the user shall be.
+            description: Desired state of the user.
             properties:
               authentication:
                 description: |-
-                  How the user proves who it is. Leave it out where another system vouches for
-                  the user, as with OAuth.
+                  How the user authenticates. Omit it if another system authenticates the
+                  user, as with OAuth.
                 properties:
                   certificateRef:
                     description: |-
@@ -91,8 +91,8 @@ spec:
                     type: object
                   password:
                     description: |-
-                      Secret with the user's password, for the scram types. Without it, and
-                      without scram, a password of 32 characters is made and put into the user's
+                      Secret with the user's password, for the scram types. Without it and without
+                      scram, the operator generates a password of 32 characters into the user's
                       Secret.
                     properties:
                       key:
@@ -141,8 +141,8 @@ spec:
                       rule: 'has(self.valueFrom) ? !has(self.name) && !has(self.key)
                         : has(self.name) && has(self.key)'
                   renewalDays:
-                    description: Days before its end at which the certificate is replaced.
-                      Without it, 30.
+                    description: Days before expiry at which the certificate is renewed.
+                      The default is 30.
                     format: int32
                     minimum: 1
                     type: integer
@@ -184,8 +184,8 @@ spec:
                     type: object
                   type:
                     description: |-
-                      scram-sha-512 and scram-sha-256: by a password. tls: by a certificate that
-                      is made for the user. tls-external: by a certificate from elsewhere.
+                      scram-sha-512 and scram-sha-256: a password. tls: a certificate that the
+                      operator issues. tls-external: a certificate from another CA.
                     enum:
                     - scram-sha-512
                     - scram-sha-256
@@ -193,8 +193,8 @@ spec:
                     - tls-external
                     type: string
                   validityDays:
-                    description: Days for which the user's certificate is valid. Without
-                      it, 365.
+                    description: Validity of the user's certificate in days. The default
+                      is 365.
                     format: int32
                     maximum: 36500
                     minimum: 1
@@ -220,13 +220,12 @@ spec:
                   rule: '(has(self.renewalDays) ? self.renewalDays : 30) < (has(self.validityDays)
                     ? self.validityDays : 365)'
               authorization:
-                description: What the user may do. Leave it out for a user without
-                  rights of its own.
+                description: ACLs of the user.
                 properties:
                   acls:
                     description: |-
-                      Rules that allow or deny operations, 1024 at most. What no rule allows is
-                      denied, and deny wins over allow.
+                      ACLs that allow or deny operations, 1024 at most. An operation that no ACL
+                      allows is denied, and deny wins over allow.
                     items:
                       description: |-
                         ACLRule allows or denies operations on a resource. Empty fields stand for the defaults that their
@@ -234,8 +233,8 @@ spec:
                       properties:
                         host:
                           description: |-
-                            IP address of the clients for which the rule counts. Without it, or with *,
-                            it counts for all.
+                            IP address of the clients to which the ACL applies. The default, *, means
+                            all.
                           maxLength: 255
                           type: string
                         operation:
@@ -256,9 +255,9 @@ spec:
                           type: string
                         operations:
                           description: |-
-                            What is allowed or denied: Read, Write, Create, Delete, Alter, Describe,
+                            Operations to allow or deny: Read, Write, Create, Delete, Alter, Describe,
                             ClusterAction, AlterConfigs, DescribeConfigs, IdempotentWrite or All. Which
-                            of them make sense depends on the resource.
+                            ones apply depends on the resource.
                           items:
                             enum:
                             - Read
@@ -279,7 +278,7 @@ spec:
                           type: array
                           x-kubernetes-list-type: atomic
                         resource:
-                          description: What the rule is about.
+                          description: Resource to which the ACL applies.
                           properties:
                             name:
                               description: |-
@@ -288,9 +287,8 @@ spec:
                               maxLength: 1024
                               type: string
                             patternType:
-                              description: |-
-                                literal: name is the whole name. prefix: it is the beginning of the names.
-                                Without it, literal.
+                              description: 'literal (the default): name is the whole
+                                name. prefix: name is a prefix.'
                               enum:
                               - literal
                               - prefix
@@ -312,7 +310,7 @@ spec:
                             rule: self.type == 'cluster' || (has(self.name) && self.name
                               != "")
                         type:
-                          description: allow or deny. Without it, allow.
+                          description: allow (the default) or deny.
                           enum:
                           - allow
                           - deny
@@ -359,8 +357,8 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   type:
-                    description: 'How rights are decided. simple, the one way there
-                      is: by the rules in acls.'
+                    description: Type of authorization. The only one is simple, which
+                      uses acls.
                     enum:
                     - simple
                     type: string
@@ -369,15 +367,14 @@ spec:
                 type: object
               principal:
                 description: |-
-                  Whom this resource is about, if that is not the user of its name: User:* for
-                  everybody, a group of tokens such as Group:ops, or the whole name of a
-                  certificate, such as User:CN=ada,O=example.
+                  Principal of the ACLs, if it is not the user with this resource's name:
+                  User:* for everybody, a token group such as Group:ops, or a certificate's
+                  subject such as User:CN=ada,O=example.
                 maxLength: 1024
                 pattern: ^[^:]+:.+$
                 type: string
               quotas:
-                description: How much the user may do. Leave it out for a user without
-                  limits of its own.
+                description: Quotas of the user.
                 properties:
                   consumerByteRate:
                     description: Strimzi's name of consumerMaxByteRatePerBroker.
@@ -423,11 +420,11 @@ spec:
                     same quota; keep one of them
                   rule: '!(has(self.consumerMaxByteRatePerBroker) && has(self.consumerByteRate))'
               template:
-                description: What to add to the objects that the operator creates
-                  for the user.
+                description: Additions to the objects that the operator creates for
+                  the user.
                 properties:
                   secret:
-                    description: What to add to the user's Secret.
+                    description: Additions to the user's Secret.
                     properties:
                       metadata:
                         description: Labels and annotations of the Secret.
@@ -449,7 +446,7 @@ spec:
                 type: object
             type: object
           status:
-            description: What the user is. kaas writes it.
+            description: Observed state of the user. kaas writes it.
             properties:
               appliedPasswordRevision:
                 description: |-
@@ -459,8 +456,8 @@ spec:
                 type: string
               conditions:
                 description: |-
-                  What there is to know about the user, one condition of each type. Ready says
-                  whether the user is as declared, and if not, what to do.
+                  Conditions of the user. Ready says whether the user matches the spec, and if
+                  not, what to do.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -522,8 +519,8 @@ spec:
                 x-kubernetes-list-type: map
               observedGeneration:
                 description: |-
-                  Value of metadata.generation that this status speaks of. When it is lower,
-                  the last change is not applied yet.
+                  The metadata.generation that this status describes. If it is lower, the last
+                  change is not applied yet.
                 format: int64
                 type: integer
               passwordRevision:
@@ -532,8 +529,8 @@ spec:
                 maxLength: 64
                 type: string
               secret:
-                description: Name of the Secret that holds what the user needs to
-                  connect.
+                description: Name of the Secret with the user's credentials and connection
+                  settings.
                 maxLength: 253
                 type: string
               username:
