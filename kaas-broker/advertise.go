@@ -9,13 +9,11 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Address is where clients of a listener are sent.
-type Address struct {
-	Host string
-	Port uint16
-}
+type Address = declare.Address
 
 // advertisement is what a broker tells clients about its listeners.
 type advertisement struct {

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -19,7 +20,7 @@ import (
 // succeed later.
 var (
 	// ErrRefused: a topic, or a broker, cannot be what was asked for. The text tells people why.
-	ErrRefused = errors.New("refused")
+	ErrRefused = declare.ErrRefused
 	// ErrNoTopic: there is no topic of this id, or no data of it any more.
 	ErrNoTopic = errors.New("no such topic")
 )

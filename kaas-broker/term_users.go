@@ -13,22 +13,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // DeclaredUser is an object outside of the cluster that declares rights and quotas of a principal.
-type DeclaredUser struct {
-	// Name is the object's. Its principal is the user of that name, unless Spec says otherwise.
-	Name string
-	// UID tells the object from earlier and later ones of its name.
-	UID string
-	// Spec is that of a KafkaUser, in JSON.
-	Spec json.RawMessage
-	// Password is a new credential for a user whose Spec has a SCRAM type. nil keeps the present one.
-	Password *auth.Credential
-	// RevokePassword removes the password that the object has given.
-	RevokePassword bool
-}
+type DeclaredUser = declare.DeclaredUser
 
 // DeclaredUsers are the names of the objects that the cluster follows.
 func (t *Term) DeclaredUsers() []string {

@@ -5,19 +5,12 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Volume is a place for topics that all brokers of a cluster reach (Kafka's log directory).
-type Volume struct {
-	Name string
-	Path string
-	// Labels are what topics select volumes by.
-	Labels map[string]string
-	// Reserved volumes take only topics that name or select them.
-	Reserved bool
-	// Cordoned volumes take no further partitions; those that they have are served.
-	Cordoned bool
-}
+type Volume = declare.Volume
 
 // dataVolume is the name of the data directory among the volumes.
 const dataVolume = "default"
@@ -105,15 +98,15 @@ func parseVolume(entry string) (v Volume, reason string) {
 		v.Path = filepath.Clean(path)
 	}
 	for _, part := range parts[1:] {
-		if reason := v.describe(part); reason != "" {
+		if reason := describeVolume(&v, part); reason != "" {
 			return v, reason
 		}
 	}
 	return v, ""
 }
 
-// describe adds a label or one of the two words.
-func (v *Volume) describe(part string) (reason string) {
+// describeVolume adds a label or one of the two words.
+func describeVolume(v *Volume, part string) (reason string) {
 	key, value, isLabel := strings.Cut(part, "=")
 	switch {
 	case part == "reserved":

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -33,16 +31,10 @@ type Hello struct {
 }
 
 // Key names a partition of a topic, or a slot of the coordinator.
-type Key struct {
-	Topic     uuid.UUID // uuid.Nil for a slot
-	Partition int32     // or the number of the slot
-}
+type Key = assignment.Key
 
 // Slot is the key of a slot of the coordinator.
-func Slot(number int32) Key { return Key{Partition: number} }
-
-// IsSlot tells slots from partitions.
-func (k Key) IsSlot() bool { return k.Topic == uuid.Nil }
+func Slot(number int32) Key { return assignment.SlotKey(number) }
 
 // Led is a partition that a broker holds the claim of.
 type Led struct {

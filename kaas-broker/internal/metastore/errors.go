@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // What a caller branches on, besides catalog.ErrInvalidName, catalog.ErrReservedName and the errors
@@ -24,10 +25,10 @@ var (
 	// ErrGuarded: the topic's guard forbids clients this change (POLICY_VIOLATION).
 	ErrGuarded = errors.New("not allowed")
 	// ErrInvalidConfig: a configuration's name or value is not valid (INVALID_CONFIG).
-	ErrInvalidConfig = errors.New("invalid configuration")
+	ErrInvalidConfig = declare.ErrInvalidConfig
 	// ErrInvalidVolumeBinding is an ErrInvalidConfig: a topic names a volume that is not there, or
 	// nothing that it names or selects takes partitions.
-	ErrInvalidVolumeBinding = fmt.Errorf("%w: invalid volume binding", ErrInvalidConfig)
+	ErrInvalidVolumeBinding = declare.ErrInvalidVolumeBinding
 	// ErrCordoned: the volume takes no further partitions.
 	ErrCordoned = errors.New("volume is cordoned")
 	// ErrCollision is a catalog.ErrInvalidName: the name differs from an existing topic's only in

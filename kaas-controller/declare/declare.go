@@ -1,0 +1,55 @@
+// Package declare holds the types and errors that a broker shares with a platform that declares its
+// topics, users and addresses, such as kaas-k8s. Both import this package, so the platform does not
+// depend on the broker. kaas-broker has aliases for these names.
+package declare
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+)
+
+var (
+	// ErrRefused means that a declaration must change before it can be applied, so a retry is
+	// useless. The text of the wrapping error gives the reason.
+	ErrRefused = errors.New("refused")
+	// ErrInvalidConfig means that the name or the value of a topic setting is not valid.
+	ErrInvalidConfig = errors.New("invalid configuration")
+	// ErrInvalidVolumeBinding is an ErrInvalidConfig: a topic names a volume that does not exist, or
+	// no volume that it names or selects accepts partitions.
+	ErrInvalidVolumeBinding = fmt.Errorf("%w: invalid volume binding", ErrInvalidConfig)
+)
+
+// Address is the advertised address of a listener.
+type Address struct {
+	Host string
+	Port uint16
+}
+
+// DeclaredUser is an object outside of the cluster that declares the ACLs and quotas of a principal.
+type DeclaredUser struct {
+	// Name is the object's name. Its principal is the user of that name, unless Spec says otherwise.
+	Name string
+	// UID distinguishes the object from earlier and later objects of the same name.
+	UID string
+	// Spec is the spec of a KafkaUser, in JSON.
+	Spec json.RawMessage
+	// Password is a new credential for a user whose Spec has a SCRAM type. nil keeps the present one.
+	Password *auth.Credential
+	// RevokePassword removes the password that the object has set.
+	RevokePassword bool
+}
+
+// Volume is a directory for topics that all brokers of a cluster reach (Kafka's log directory).
+type Volume struct {
+	Name string
+	Path string
+	// Labels let topics select volumes.
+	Labels map[string]string
+	// Reserved volumes take only topics that name or select them.
+	Reserved bool
+	// Cordoned volumes take no further partitions. Their present partitions are still served.
+	Cordoned bool
+}
