@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -12,8 +13,10 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-codec"
@@ -28,23 +31,17 @@ const (
 	forwardPatience = 30 * time.Second
 )
 
-// forwardChanges makes the rows of changes pass them on when another broker is controller. What the
-// controller is passed, it carries out by the rows as they were, or by those of trusting, which
-// allow everything, where a broker wants it itself.
-func (m *member) forwardChanges(table, trusting []protocol.API) {
-	m.carriers, m.trusting = make(map[int16]protocol.StartFunc, len(changes)), make(map[int16]protocol.StartFunc, len(trusting))
-	for _, row := range trusting {
-		m.trusting[row.Key] = row.Start
-	}
-	for i := range table {
-		table[i].Start = m.noticing(table[i].Start)
-		for _, c := range changes {
-			if table[i].Key == c.key {
-				m.carriers[c.key] = table[i].Start
-				table[i].Start = m.forwarding(c, table[i].Start)
-			}
+// route returns the table for clients, whose controller routes forward their requests.
+func (m *member) route(table api.Table) api.Table {
+	m.routes = table
+	table = slices.Clone(table)
+	for i, route := range table {
+		if route.OnController != nil {
+			table[i].Start = m.forwarding(route)
 		}
+		table[i].Start = m.noticing(table[i].Start)
 	}
+	return table
 }
 
 // noticing takes each request for a sign that clients reach this broker, except those that it sends
@@ -58,16 +55,17 @@ func (m *member) noticing(start protocol.StartFunc) protocol.StartFunc {
 	}
 }
 
-func (m *member) forwarding(c change, here protocol.StartFunc) protocol.StartFunc {
+func (m *member) forwarding(route api.Route) protocol.StartFunc {
+	here := route.Start
 	return func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
-		if c.local != nil && c.local(r.Message) {
+		if !route.OnController(r.Message) {
 			return here(ctx, r)
 		}
 		return func(ctx context.Context) (protocol.Reply, error) {
 			response, err := m.forward(ctx, r, false)
 			if errors.Is(err, assignment.ErrUncertain) && ctx.Err() == nil {
 				m.broker.log.Warn().Ctx(ctx).Err(err).Int16("api_key", r.Header.Key).Msg("nobody knows whether a change has happened")
-				return protocol.Reply{Message: uncertain(r.Message)}, nil
+				return protocol.Reply{Message: route.Uncertain(r.Message)}, nil
 			}
 			if err != nil || response == nil {
 				// This broker is the controller, or the client's time is up: the row says so for
@@ -98,7 +96,7 @@ func (m *member) forward(ctx context.Context, r *protocol.Request, own bool) (km
 	if r.Header.ClientID != nil {
 		request.ClientID = *r.Header.ClientID
 	}
-	repeatable := request.Key == createTopics || request.Key == deleteTopics || request.Key == alterReplicaLogDirs
+	repeatable := m.routes.Find(request.Key).Repeatable
 	var unanswered error
 	for {
 		if m.inOffice() {
@@ -162,12 +160,13 @@ func (m *member) carryOut(ctx context.Context, request kmsg.Request, r peer.Requ
 
 // perform carries out a request as controller.
 func (m *member) perform(ctx context.Context, r peer.Request) ([]byte, error) {
-	rows := m.carriers
-	if r.Own {
-		rows = m.trusting
+	var start protocol.StartFunc
+	if route := m.routes.Find(r.Key); r.Own {
+		start, r.Subject = route.Internal, auth.Subject{Principal: owner.Principal}
+	} else if route.OnController != nil {
+		start = route.Start
 	}
-	start, is := rows[r.Key]
-	if !is {
+	if start == nil {
 		return nil, fmt.Errorf("requests of key %d are not passed on", r.Key)
 	}
 	ctx = metastore.WithRequest(ctx, r.ID)

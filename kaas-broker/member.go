@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -19,7 +20,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
-	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // member is a broker's part in a cluster of several: it takes part in the election of the
@@ -40,9 +40,7 @@ type member struct {
 	peers     atomic.Pointer[peer.Client]
 	desk      atomic.Pointer[office.Office] // while this broker is controller
 
-	// What carries out requests that other brokers pass on, by API key: those of clients, and those
-	// that they make themselves.
-	carriers, trusting map[int16]protocol.StartFunc
+	routes api.Table // without forwarding
 
 	opened   chan struct{} // closed when the rest of the broker is there
 	report   chan struct{} // has one element when the controller should hear of something at once

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/netip"
-	"reflect"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -13,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -40,7 +40,7 @@ type ruled struct {
 	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
 	settings   []string                            // further arguments
 	single     bool                                // the only broker runs without a node id
-	overrides  []string                            // settings of all brokers; with any, CreateAcls has its real handler
+	overrides  []string                            // settings of all brokers
 	work       sync.WaitGroup
 	nodes      []*node
 }
@@ -51,6 +51,7 @@ type node struct {
 	host   *memnet.Host
 	stop   context.CancelFunc
 	killed atomic.Bool
+	served map[int16]protocol.StartFunc // by API key
 }
 
 // start starts a broker, whose network is cut from those that are named.
@@ -63,7 +64,7 @@ func (r *ruled) start(cut ...*node) *node {
 func (r *ruled) startAs(id int, cut ...*node) *node {
 	r.t.Helper()
 	ip := fmt.Sprint("10.0.0.", len(r.nodes)+1)
-	n := &node{host: r.network.Host(ip)}
+	n := &node{host: r.network.Host(ip), served: map[int16]protocol.StartFunc{}}
 	for _, other := range cut {
 		r.network.Cut(n.host, other.host)
 	}
@@ -88,6 +89,10 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 		OpenVolume: func(config.Volume) (vfs.FS, error) { return r.bulk(number), nil },
 		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen, Dial: n.host.Dial,
 		Elected: func(_ context.Context, term *Term) { n.term.Store(term) },
+		WrapAPI: func(api protocol.API) protocol.API {
+			n.served[api.Key] = api.Start
+			return api
+		},
 		WrapFS: func(inner vfs.FS) vfs.FS {
 			if r.wrap != nil {
 				inner = r.wrap(id, inner)
@@ -113,9 +118,6 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 		r.t.Errorf("broker %d serves clients before it knows their rights", len(r.nodes))
 	}
 	r.nodes = append(r.nodes, n)
-	if r.overrides == nil {
-		n.member.carriers[createACLs] = n.allow // as the handler of CreateAcls would
-	}
 	r.work.Go(func() { _ = n.Run(ctx) })
 	return n
 }
@@ -131,48 +133,44 @@ func (r *ruled) end() {
 	r.work.Wait()
 }
 
-const createACLs = 30
-
-func (n *node) allow(_ context.Context, request *protocol.Request) protocol.FinishFunc {
-	return func(ctx context.Context) (protocol.Reply, error) {
-		if !reflect.DeepEqual(*request.Conn.Subject(), administrator) {
-			return protocol.Reply{}, fmt.Errorf("asked by %+v", request.Conn.Subject())
-		}
-		created := request.Message.(*kmsg.CreateACLsRequest).Creations[0]
-		_, err := n.policies.Change(ctx, func(next *policy.Policy) error {
-			next.Rules = append(next.Rules, auth.Rule{
-				Resource: auth.Topic, Name: created.ResourceName, Pattern: auth.Literal, Principal: created.Principal, Host: auth.Wildcard,
-				Operation: auth.Read, Permission: auth.Allow,
-			})
-			return nil
-		})
-		return protocol.Reply{Message: request.Message.ResponseKind()}, err
-	}
+// request sends a request of the administrator to a broker's handler.
+func (r *ruled) request(at *node, request kmsg.Request) kmsg.Response {
+	r.t.Helper()
+	reply, err := at.served[request.Key()](r.t.Context(), &protocol.Request{
+		Header: codec.RequestHeader{Key: request.Key(), Version: request.GetVersion()}, Message: request, Received: time.Now(),
+		Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: administrator}),
+	})(r.t.Context())
+	succeed(r.t, err)
+	return reply.Message
 }
 
-// allow has a client of a broker make a rule. It asks again when nobody knows what has become of its
-// request, because the controller has died.
+// authorizeAdministrator allows changing ACLs only with the administrator's group and address, so
+// that a forwarded request must carry both.
+func (r *ruled) authorizeAdministrator(controller *node) {
+	r.t.Helper()
+	_, err := controller.policies.Change(r.t.Context(), func(next *policy.Policy) error {
+		next.Rules = append(next.Rules, auth.Rule{
+			Resource: auth.Cluster, Name: auth.ClusterName, Pattern: auth.Literal, Principal: administrator.Groups[0],
+			Host: administrator.Addr.String(), Operation: auth.Alter, Permission: auth.Allow,
+		})
+		return nil
+	})
+	succeed(r.t, err)
+}
+
+// allow creates an ACL through a broker. It retries while the outcome is unknown because the
+// controller has died.
 func (r *ruled) allow(at *node, topic string) {
 	r.t.Helper()
-	request := kmsg.NewPtrCreateACLsRequest()
-	request.Version = 3
-	creation := kmsg.NewCreateACLsRequestCreation()
-	creation.ResourceName, creation.Principal = topic, "User:bob"
-	request.Creations = append(request.Creations, creation)
-	start := at.member.forwarding(change{key: createACLs}, at.allow)
-	for {
-		reply, err := start(r.t.Context(), &protocol.Request{
-			Header: codec.RequestHeader{Key: createACLs, Version: request.Version}, Message: request, Received: time.Now(),
-			Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: administrator}),
-		})(r.t.Context())
-		if err != nil {
-			r.t.Errorf("rule for %s: %v", topic, err)
-			return
-		}
-		if results := reply.Message.(*kmsg.CreateACLsResponse).Results; len(results) == 0 {
-			return
-		}
+	request := &kmsg.CreateACLsRequest{Version: 3, Creations: []kmsg.CreateACLsRequestCreation{{
+		ResourceType: kmsg.ACLResourceTypeTopic, ResourceName: topic, ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+		Principal: "User:bob", Host: "*", Operation: kmsg.ACLOperationRead, PermissionType: kmsg.ACLPermissionTypeAllow,
+	}}}
+	err := error(kerr.RequestTimedOut)
+	for attempt := 0; errors.Is(err, kerr.RequestTimedOut) && attempt < 30; attempt++ {
+		err = kerr.ErrorForCode(r.request(at, request).(*kmsg.CreateACLsResponse).Results[0].ErrorCode)
 	}
+	succeed(r.t, err)
 }
 
 func (r *ruled) expect(topics string, of ...*node) {
@@ -180,7 +178,9 @@ func (r *ruled) expect(topics string, of ...*node) {
 	for i, n := range of {
 		var names []string
 		for _, rule := range n.policies.Current().Rules {
-			names = append(names, rule.Name)
+			if rule.Resource == auth.Topic {
+				names = append(names, rule.Name)
+			}
 		}
 		if got := strings.Join(names, " "); got != topics {
 			r.t.Errorf("broker %d has rules for %q, want %q", i, got, topics)
@@ -195,19 +195,21 @@ func TestPoliciesReachAllBrokers(t *testing.T) {
 		r := &ruled{t: t, network: memnet.New(), server: fileserver.New(fileserver.Policy{})}
 		defer time.Sleep(time.Minute) // connections that nobody waits for end, too
 		defer r.end()
+		r.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
 		for range 3 {
 			r.start()
 		}
 		var followed []int
 		r.nodes[1].policies.follow(func(p *policy.Policy) { followed = append(followed, len(p.Rules)) })
 		time.Sleep(20 * time.Second)
+		r.authorizeAdministrator(r.nodes[0])
 		want := ""
 		for i, n := range r.nodes {
 			want = strings.TrimSpace(fmt.Sprint(want, " topic-", i))
 			r.allow(n, fmt.Sprint("topic-", i))
 			r.expect(want, r.nodes...)
 		}
-		if fmt.Sprint(followed[len(followed)-4:]) != "[0 1 2 3]" {
+		if fmt.Sprint(followed[len(followed)-4:]) != "[1 2 3 4]" {
 			t.Errorf("followers saw %v rules", followed)
 		}
 

@@ -48,13 +48,12 @@ func (b *Broker) protocol() protocol.Config {
 		Logger:        b.log,
 	}
 	handlers := api.New(deps)
-	table := handlers.Table()
-	b.throttle.Wrap(table)
+	routes := handlers.Table()
+	b.throttle.Wrap(routes)
 	if b.member != nil {
-		deps.Authorizer = nil
-		trusting := api.New(deps)
-		b.member.forwardChanges(table, append(trusting.Table(), trusting.PassedOnTargets()))
+		routes = b.member.route(routes)
 	}
+	table := routes.APIs()
 	if wrap := b.options.WrapAPI; wrap != nil {
 		for i := range table {
 			table[i] = wrap(table[i])

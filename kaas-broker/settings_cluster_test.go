@@ -8,31 +8,20 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
-	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // set has a client of a broker set the largest batch of one broker, or of all.
 func (r *ruled) set(at *node, name, largest string) {
 	r.t.Helper()
-	const alterConfigs = 44
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Version = 1
 	resource := kmsg.NewIncrementalAlterConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kmsg.ConfigResourceTypeBroker, name
 	resource.Configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "message.max.bytes", Value: &largest}}
 	request.Resources = append(request.Resources, resource)
-	start := at.member.forwarding(change{key: alterConfigs}, at.member.carriers[alterConfigs])
-	reply, err := start(r.t.Context(), &protocol.Request{
-		Header: codec.RequestHeader{Key: alterConfigs, Version: request.Version}, Message: request, Received: time.Now(),
-		Conn: protocol.NewConn(protocol.ConnInfo{Listener: "PLAINTEXT", Subject: administrator}),
-	})(r.t.Context())
-	if err != nil {
-		r.t.Fatal(err)
-	}
-	if row := reply.Message.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]; row.ErrorCode != 0 {
+	if row := r.request(at, request).(*kmsg.IncrementalAlterConfigsResponse).Resources[0]; row.ErrorCode != 0 {
 		r.t.Fatalf("settings of broker %q: error %d %s", name, row.ErrorCode, *row.ErrorMessage)
 	}
 }

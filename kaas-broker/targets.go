@@ -34,7 +34,7 @@ func (t clusterTargets) SetTargets(ctx context.Context, targets []metastore.Targ
 	if t.member.inOffice() {
 		return t.Access.SetTargets(ctx, targets)
 	}
-	request := api.PassOnTargets(targets)
+	request := api.TargetsRequest(targets)
 	conn := protocol.NewConn(protocol.ConnInfo{ID: "broker", Listener: t.member.broker.config.Listeners[0].Name, Subject: auth.Subject{Principal: protocol.Anonymous}})
 	header := codec.RequestHeader{Key: request.Key(), Version: request.Version}
 	answer, err := t.member.forward(ctx, &protocol.Request{Header: header, Message: request, Conn: conn, Received: time.Now()}, true)

@@ -9,12 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// PassedOnTargets is AlterReplicaLogDirs as brokers send it to the controller, when they have found
-// nothing against it: its directories are the names of volumes.
-func (h *Handlers) PassedOnTargets() protocol.API {
-	return protocol.API{Key: keyAlterReplicaLogDirs, Start: inTurn(h.setTargets)}
-}
-
+// setTargets handles AlterReplicaLogDirs as a broker sends it to the controller: it is validated
+// already, and its directories are volume names.
 func (h *Handlers) setTargets(ctx context.Context, _ *protocol.Request, request *kmsg.AlterReplicaLogDirsRequest) (kmsg.Response, error) {
 	all := relocations(request)
 	for _, one := range all {
@@ -24,8 +20,8 @@ func (h *Handlers) setTargets(ctx context.Context, _ *protocol.Request, request 
 	return relocated(request, all), ctx.Err()
 }
 
-// PassOnTargets is the request that PassedOnTargets carries out.
-func PassOnTargets(targets []metastore.Target) *kmsg.AlterReplicaLogDirsRequest {
+// TargetsRequest builds the internal request that sets targets on the controller.
+func TargetsRequest(targets []metastore.Target) *kmsg.AlterReplicaLogDirsRequest {
 	request := kmsg.NewPtrAlterReplicaLogDirsRequest()
 	request.Version = request.MaxVersion()
 	for _, t := range targets {

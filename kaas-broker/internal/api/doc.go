@@ -1,11 +1,13 @@
 // Package api answers Kafka requests: one file per API, which opens with the key, the versions and
 // where kaas deviates from Apache Kafka 3.7.
 //
-// [New] takes what the handlers work on ([Deps], small interfaces) and [Handlers.Table] gives the
-// rows for the protocol server. Who the brokers are, and who leads what, comes from a [Cluster]
-// alone. errors.go turns the Go errors of other packages into Kafka error codes; a handler chooses
-// the code for a request that it refuses itself. The package keeps no topics, no partitions and no
-// files; it holds the fetch sessions and bounds how many records are decompressed at a time.
+// [New] takes what the handlers work on ([Deps], small interfaces). [Handlers.Table] has a [Route]
+// for each API: its handler, and whether it runs on the active controller.
+//
+// Who the brokers are, and who leads what, comes from a [Cluster] alone. errors.go turns the Go
+// errors of other packages into Kafka error codes; a handler chooses the code for a request that it
+// refuses itself. The package keeps no topics, no partitions and no files; it holds the fetch
+// sessions and bounds how many records are decompressed at a time.
 //
 // Life cycle: New, then any number of requests. Handlers are safe for concurrent use and have
 // nothing to close. Only a measurement of stored sizes (stored_size.go) may outlive its request.

@@ -191,7 +191,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 	})
 	b.rows = map[int16]protocol.API{}
-	for _, row := range handlers.Table() {
+	for _, row := range handlers.Table().APIs() {
 		b.rows[row.Key] = row
 	}
 	return b

@@ -1,8 +1,10 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -12,9 +14,8 @@ import (
 
 // The keys that code other than the table refers to.
 const (
-	keyProduce             int16 = 0
-	keyFetch               int16 = 1
-	keyAlterReplicaLogDirs int16 = 34
+	keyProduce = int16(kmsg.Produce)
+	keyFetch   = int16(kmsg.Fetch)
 )
 
 // changeGrace is how long an administrative change may still begin after its client has left. It is
@@ -23,58 +24,116 @@ const (
 const changeGrace = 2 * time.Second
 
 // Table lists the APIs that this broker serves. Only these are advertised.
-func (h *Handlers) Table() []protocol.API {
-	return []protocol.API{
-		{Key: keyProduce, Pipelined: true, Start: atOnce(h.produce)},
-		{Key: keyFetch, Pipelined: true, Start: atOnce(h.fetch)},
-		{Key: 2, Start: inTurn(h.listOffsets)},
-		{Key: 3, Grace: changeGrace, Start: inTurn(h.metadata)},
-		{Key: 8, Start: inTurn(h.offsetCommit)},
-		{Key: 9, Start: inTurn(h.offsetFetch)},
-		{Key: 10, Start: inTurn(h.findCoordinator)},
-		{Key: 11, Start: inTurn(h.joinGroup)},
-		{Key: 12, Start: inTurn(h.heartbeat)},
-		{Key: 13, Start: inTurn(h.leaveGroup)},
-		{Key: 14, Start: inTurn(h.syncGroup)},
-		{Key: 15, Start: inTurn(h.describeGroups)},
-		{Key: 16, Start: inTurn(h.listGroups)},
-		{Key: 19, Grace: changeGrace, Start: inTurn(h.createTopics)},
-		{Key: 20, Grace: changeGrace, Start: inTurn(h.deleteTopics)},
-		{Key: 21, Grace: changeGrace, Start: inTurn(h.deleteRecords)},
-		{Key: 22, Start: inTurn(h.initProducerID)},
-		{Key: 23, Start: inTurn(h.offsetForLeaderEpoch)},
-		{Key: 24, Start: inTurn(h.addPartitionsToTxn)},
-		{Key: 25, Start: inTurn(h.addOffsetsToTxn)},
-		{Key: 26, Start: inTurn(h.endTxn)},
-		{Key: 27, Start: inTurn(h.writeTxnMarkers)},
-		{Key: 28, Start: inTurn(h.txnOffsetCommit)},
-		{Key: 29, Start: inTurn(h.describeACLs)},
-		{Key: 30, Grace: changeGrace, Start: inTurn(h.createACLs)},
-		{Key: 31, Grace: changeGrace, Start: inTurn(h.deleteACLs)},
-		{Key: 32, Start: inTurn(h.describeConfigs)},
-		{Key: 33, Grace: changeGrace, Start: inTurn(h.alterConfigs)},
-		{Key: keyAlterReplicaLogDirs, Grace: changeGrace, Start: inTurn(h.alterReplicaLogDirs)},
-		{Key: 35, Start: inTurn(h.describeLogDirs)},
-		{Key: 37, Grace: changeGrace, Start: inTurn(h.createPartitions)},
-		{Key: 42, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
-		{Key: 43, Start: inTurn(h.electLeaders)},
-		{Key: 44, Grace: changeGrace, Start: inTurn(h.incrementalAlterConfigs)},
-		{Key: 45, Grace: changeGrace, Start: inTurn(h.alterPartitionReassignments)},
-		{Key: 46, Start: inTurn(h.listPartitionReassignments)},
-		{Key: 47, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
-		{Key: 48, Start: inTurn(h.describeClientQuotas)},
-		{Key: 49, Grace: changeGrace, Start: inTurn(h.alterClientQuotas)},
-		{Key: 50, Start: inTurn(h.describeUserScramCredentials)},
-		{Key: 51, Grace: changeGrace, Start: inTurn(h.alterUserScramCredentials)},
-		{Key: 55, Start: inTurn(h.describeQuorum)},
-		{Key: 57, Start: inTurn(h.updateFeatures)},
-		{Key: 60, Start: inTurn(h.describeCluster)},
-		{Key: 61, Start: inTurn(h.describeProducers)},
-		{Key: 64, Grace: changeGrace, Start: inTurn(h.unregisterBroker)},
-		{Key: 65, Start: inTurn(h.describeTransactions)},
-		{Key: 66, Start: inTurn(h.listTransactions)},
-		{Key: 74, Start: inTurn(h.listClientMetricsResources)},
-		{Key: 75, Start: inTurn(h.describeTopicPartitions)},
+func (h *Handlers) Table() Table {
+	table := slices.Concat(h.localRoutes(), h.controllerRoutes())
+	slices.SortFunc(table, func(a, b Route) int { return cmp.Compare(a.Key, b.Key) })
+	return table
+}
+
+// localRoutes are the APIs that each broker handles itself.
+func (h *Handlers) localRoutes() Table {
+	return Table{
+		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce)},
+		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch)},
+		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets)},
+		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata)},
+		{Key: kmsg.OffsetCommit, Start: inTurn(h.offsetCommit)},
+		{Key: kmsg.OffsetFetch, Start: inTurn(h.offsetFetch)},
+		{Key: kmsg.FindCoordinator, Start: inTurn(h.findCoordinator)},
+		{Key: kmsg.JoinGroup, Start: inTurn(h.joinGroup)},
+		{Key: kmsg.Heartbeat, Start: inTurn(h.heartbeat)},
+		{Key: kmsg.LeaveGroup, Start: inTurn(h.leaveGroup)},
+		{Key: kmsg.SyncGroup, Start: inTurn(h.syncGroup)},
+		{Key: kmsg.DescribeGroups, Start: inTurn(h.describeGroups)},
+		{Key: kmsg.ListGroups, Start: inTurn(h.listGroups)},
+		{Key: kmsg.DeleteRecords, Grace: changeGrace, Start: inTurn(h.deleteRecords)},
+		{Key: kmsg.InitProducerID, Start: inTurn(h.initProducerID)},
+		{Key: kmsg.OffsetForLeaderEpoch, Start: inTurn(h.offsetForLeaderEpoch)},
+		{Key: kmsg.AddPartitionsToTxn, Start: inTurn(h.addPartitionsToTxn)},
+		{Key: kmsg.AddOffsetsToTxn, Start: inTurn(h.addOffsetsToTxn)},
+		{Key: kmsg.EndTxn, Start: inTurn(h.endTxn)},
+		{Key: kmsg.WriteTxnMarkers, Start: inTurn(h.writeTxnMarkers)},
+		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit)},
+		{Key: kmsg.DescribeACLs, Start: inTurn(h.describeACLs)},
+		{Key: kmsg.DescribeConfigs, Start: inTurn(h.describeConfigs)},
+		{Key: kmsg.DescribeLogDirs, Start: inTurn(h.describeLogDirs)},
+		{Key: kmsg.DeleteGroups, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
+		{Key: kmsg.ElectLeaders, Start: inTurn(h.electLeaders)},
+		{Key: kmsg.ListPartitionReassignments, Start: inTurn(h.listPartitionReassignments)},
+		{Key: kmsg.OffsetDelete, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
+		{Key: kmsg.DescribeClientQuotas, Start: inTurn(h.describeClientQuotas)},
+		{Key: kmsg.DescribeUserSCRAMCredentials, Start: inTurn(h.describeUserScramCredentials)},
+		{Key: kmsg.DescribeCluster, Start: inTurn(h.describeCluster)},
+		{Key: kmsg.DescribeProducers, Start: inTurn(h.describeProducers)},
+		{Key: kmsg.DescribeTransactions, Start: inTurn(h.describeTransactions)},
+		{Key: kmsg.ListTransactions, Start: inTurn(h.listTransactions)},
+		{Key: kmsg.ListConfigResources, Start: inTurn(h.listClientMetricsResources)},
+		{Key: kmsg.DescribeTopicPartitions, Start: inTurn(h.describeTopicPartitions)},
+	}
+}
+
+// controllerRoutes are the APIs that need the active controller.
+func (h *Handlers) controllerRoutes() Table {
+	return Table{
+		{
+			Key: kmsg.CreateTopics, Grace: changeGrace, Start: inTurn(h.createTopics),
+			OnController: always, Uncertain: uncertain(failCreateTopics), Internal: inTurn(h.createTopics),
+			Repeatable: true, // a topic remembers the request that created it
+		},
+		{
+			Key: kmsg.DeleteTopics, Grace: changeGrace, Start: inTurn(h.deleteTopics),
+			OnController: always, Uncertain: uncertain(failDeleteTopics),
+			Repeatable: true, // a topic remembers the request that deleted it
+		},
+		{
+			Key: kmsg.CreateACLs, Grace: changeGrace, Start: inTurn(h.createACLs),
+			OnController: always, Uncertain: uncertain(failCreateACLs),
+		},
+		{
+			Key: kmsg.DeleteACLs, Grace: changeGrace, Start: inTurn(h.deleteACLs),
+			OnController: always, Uncertain: uncertain(failDeleteACLs),
+		},
+		{
+			Key: kmsg.AlterConfigs, Grace: changeGrace, Start: inTurn(h.alterConfigs),
+			OnController: unlessOnlyLoggers, Uncertain: uncertain(failAlterConfigs),
+		},
+		{
+			// The leader validates the request, and sends the targets to the controller.
+			Key: kmsg.AlterReplicaLogDirs, Grace: changeGrace, Start: inTurn(h.alterReplicaLogDirs),
+			Internal: inTurn(h.setTargets), Repeatable: true,
+		},
+		{
+			Key: kmsg.CreatePartitions, Grace: changeGrace, Start: inTurn(h.createPartitions),
+			OnController: always, Uncertain: uncertain(failCreatePartitions),
+		},
+		{
+			Key: kmsg.IncrementalAlterConfigs, Grace: changeGrace, Start: inTurn(h.incrementalAlterConfigs),
+			OnController: unlessOnlyLoggers, Uncertain: uncertain(failIncrementalAlterConfigs),
+		},
+		{
+			Key: kmsg.AlterPartitionAssignments, Grace: changeGrace, Start: inTurn(h.alterPartitionReassignments),
+			OnController: always, Uncertain: uncertain(failAlterReassignments),
+		},
+		{
+			Key: kmsg.AlterClientQuotas, Grace: changeGrace, Start: inTurn(h.alterClientQuotas),
+			OnController: always, Uncertain: uncertain(failAlterClientQuotas),
+		},
+		{
+			Key: kmsg.AlterUserSCRAMCredentials, Grace: changeGrace, Start: inTurn(h.alterUserScramCredentials),
+			OnController: always, Uncertain: uncertain(failAlterCredentials),
+		},
+		{
+			Key: kmsg.DescribeQuorum, Start: inTurn(h.describeQuorum),
+			OnController: always, Uncertain: uncertain(failDescribeQuorum),
+		},
+		{
+			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures),
+			OnController: always, Uncertain: uncertain(failUpdateFeatures),
+		},
+		{
+			Key: kmsg.UnregisterBroker, Grace: changeGrace, Start: inTurn(h.unregisterBroker),
+			OnController: always, Uncertain: uncertain(failUnregisterBroker),
+		},
 	}
 }
 

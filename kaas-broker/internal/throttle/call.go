@@ -7,12 +7,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth/quota"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/worktime"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // Wrap puts the Throttle around every row of the table.
-func (t *Throttle) Wrap(table []protocol.API) {
+func (t *Throttle) Wrap(table api.Table) {
 	for i := range table {
 		table[i].Start = t.counting(table[i].Start)
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -34,7 +35,7 @@ func throttling(quotas ...auth.Quota) *throttle.Throttle {
 // ask sends a request of User:ada through a handler that the Throttle is put around.
 func ask(t *testing.T, by *throttle.Throttle, request kmsg.Request, handle protocol.FinishFunc) protocol.Reply {
 	t.Helper()
-	table := []protocol.API{{Key: request.Key(), Start: func(context.Context, *protocol.Request) protocol.FinishFunc { return handle }}}
+	table := api.Table{{Key: kmsg.Key(request.Key()), Start: func(context.Context, *protocol.Request) protocol.FinishFunc { return handle }}}
 	by.Wrap(table)
 	reply, err := table[0].Start(t.Context(), asked(request))(t.Context())
 	if err != nil {
@@ -88,14 +89,14 @@ func serve(t *testing.T, by *throttle.Throttle) *network {
 func serveSlowly(t *testing.T, by *throttle.Throttle, delay time.Duration) *network {
 	t.Helper()
 	n := &network{accepted: make(chan net.Conn), closed: make(chan struct{})}
-	table := []protocol.API{{Key: 0, Pipelined: true, Start: func(_ context.Context, r *protocol.Request) protocol.FinishFunc {
+	table := api.Table{{Key: kmsg.Produce, Pipelined: true, Start: func(_ context.Context, r *protocol.Request) protocol.FinishFunc {
 		return func(context.Context) (protocol.Reply, error) {
 			time.Sleep(delay)
 			return protocol.Reply{Message: r.Message.ResponseKind()}, nil
 		}
 	}}}
 	by.Wrap(table)
-	server, err := protocol.New(protocol.Config{APIs: table, Quotas: by, Listeners: []protocol.Listener{
+	server, err := protocol.New(protocol.Config{APIs: table.APIs(), Quotas: by, Listeners: []protocol.Listener{
 		{Name: "MEMORY", Open: func(context.Context, string) (net.Listener, error) { return n, nil }},
 	}})
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/quota"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/worktime"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -139,7 +140,7 @@ func TestRoomToFetch(t *testing.T) {
 func TestNothingIsAllocatedWithoutQuotas(t *testing.T) {
 	by, request := throttling(), asked(kmsg.NewPtrProduceRequest())
 	finish := func(context.Context) (protocol.Reply, error) { return protocol.Reply{}, nil }
-	table := []protocol.API{{Start: func(context.Context, *protocol.Request) protocol.FinishFunc { return finish }}}
+	table := api.Table{{Start: func(context.Context, *protocol.Request) protocol.FinishFunc { return finish }}}
 	by.Wrap(table)
 	ctx := t.Context()
 	if n := testing.AllocsPerRun(100, func() {

@@ -1,4 +1,4 @@
-package broker
+package api
 
 import (
 	"testing"
@@ -25,7 +25,7 @@ func TestUncertainAnswers(t *testing.T) {
 		tested.request.SetVersion(tested.version)
 		answer := tested.request.ResponseKind()
 		answer.SetVersion(tested.version)
-		if err := answer.ReadFrom(uncertain(tested.request).AppendTo(nil)); err != nil {
+		if err := answer.ReadFrom(new(Handlers).Table().Find(tested.request.Key()).Uncertain(tested.request).AppendTo(nil)); err != nil {
 			t.Fatalf("%T: %v", answer, err)
 		}
 		var row string
@@ -43,5 +43,33 @@ func TestUncertainAnswers(t *testing.T) {
 		if row != name || code != kerr.RequestTimedOut.Code {
 			t.Errorf("%T: %q is answered with %v", answer, row, kerr.ErrorForCode(code))
 		}
+	}
+}
+
+func TestForwardedRoutesHaveAnUncertainResponse(t *testing.T) {
+	for _, route := range new(Handlers).Table() {
+		if (route.OnController == nil) != (route.Uncertain == nil) {
+			t.Errorf("%s: OnController and Uncertain must be set together", route.Key.Name())
+		}
+		if route.Uncertain == nil {
+			continue
+		}
+		request := route.Key.Request()
+		request.SetVersion(request.MaxVersion())
+		if response := route.Uncertain(request); response.Key() != request.Key() || response.GetVersion() != request.GetVersion() {
+			t.Errorf("%s: the response is a %T of version %d", route.Key.Name(), response, response.GetVersion())
+		}
+	}
+}
+
+func TestLoggerChangesStayLocal(t *testing.T) {
+	logger := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeBrokerLogger}
+	topic := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic}
+	route := new(Handlers).Table().Find(kmsg.IncrementalAlterConfigs.Int16())
+	if route.OnController(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{logger}}) {
+		t.Error("a change of loggers is forwarded")
+	}
+	if !route.OnController(&kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{logger, topic}}) {
+		t.Error("a change of a topic is not forwarded")
 	}
 }
