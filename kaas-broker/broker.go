@@ -17,11 +17,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
@@ -31,14 +31,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
-
-// ErrFenced ends Run when another process has taken over the data or cluster directory. Two
-// processes never fight over one.
-var ErrFenced = errors.New("another process has taken over this broker's directory")
-
-// ErrSameNode ends Run, as an ErrFenced, when a later process runs with the same node id in this
-// cluster.
-var ErrSameNode = errors.New("a later process runs with this broker's node id")
 
 // Options are what a broker is made of. Config is required.
 type Options struct {
@@ -101,8 +93,7 @@ type Broker struct {
 	gauges      *gauges
 	traffic     *traffic.Topics
 	throttle    *throttle.Throttle
-	stores      *stores
-	liveness    *liveness.Monitor
+	stores      *stores.Stores
 	trials      *trial.Prover
 	engine      *storage.Engine
 	format      *formatlevel.Broker
@@ -168,10 +159,9 @@ func (b *Broker) open(ctx context.Context) error {
 	if err := b.openHealth(ctx); err != nil {
 		return err
 	}
-	if b.stores, err = openStores(ctx, b.options); err != nil {
+	if b.stores, err = stores.Open(ctx, b.options.stores()); err != nil {
 		return err
 	}
-	b.liveness = b.monitorMounts()
 	if err := b.openEngine(); err != nil {
 		return err
 	}
@@ -186,17 +176,20 @@ func (b *Broker) open(ctx context.Context) error {
 		if b.member, err = b.join(ctx); err != nil {
 			return err
 		}
-		if err := b.stores.openSlots(len(b.member.placement.Current().Slots)); err != nil {
+		if err := b.stores.Slots.Open(len(b.member.placement.Current().Slots)); err != nil {
 			return err
 		}
 	} else {
-		b.trials = b.newProver(nil)
+		b.trials = b.stores.NewProver(nil)
+		if err := b.stores.EnsureSlots(); err != nil {
+			return err
+		}
 	}
 	if err := b.startFormat(ctx); err != nil {
 		return err
 	}
 	b.partitions = ownership.New(b.ownership())
-	b.producerIDs = producerids.New(producerBlocks{b.stores})
+	b.producerIDs = producerids.New(b.stores)
 	b.groups = coordinator.New(b.coordination())
 	if b.member == nil {
 		if b.controller, err = b.openOffice(); err != nil {
@@ -226,7 +219,7 @@ func (b *Broker) openServer() (err error) {
 }
 
 // ClusterID is the id of the cluster, made once and kept in the cluster directory.
-func (b *Broker) ClusterID() string { return b.stores.cluster.ClusterID() }
+func (b *Broker) ClusterID() string { return b.stores.Cluster.ClusterID() }
 
 // Addr is the bound address of a listener, nil for an unknown name.
 func (b *Broker) Addr(listener string) net.Addr { return b.server.Addr(listener) }
@@ -267,7 +260,7 @@ func (b *Broker) closeAll() error {
 		b.controller.close()
 	}
 	if b.stores != nil {
-		errs = append(errs, b.stores.close())
+		errs = append(errs, b.stores.Close())
 	}
 	return errors.Join(errs...)
 }

@@ -71,11 +71,11 @@ func (b *Broker) openOffice() (*controller, error) {
 	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
 		return c, err
 	}
-	a, unread := assignment.Read(b.stores.cluster.Root())
+	a, unread := assignment.Read(b.stores.Cluster.Root())
 	if unread != nil {
 		return nil, errors.Join(err, unread)
 	}
-	if err := b.policies.read(b.stores.cluster.Root(), a.Policy); err != nil {
+	if err := b.policies.read(b.stores.Cluster.Root(), a.Policy); err != nil {
 		return nil, err
 	}
 	b.follower.Apply(a)
@@ -86,16 +86,16 @@ func (b *Broker) openOffice() (*controller, error) {
 // that has none yet, and the policy, and writes both under its own epoch. The cluster directory
 // must have been claimed, except in memory, where nobody else is.
 func (b *Broker) takeOffice() (*controller, error) {
-	root := b.stores.cluster.Root()
+	root := b.stores.Cluster.Root()
 	o := assignment.Options{
-		Epoch:      int32(b.stores.epoch),
+		Epoch:      int32(b.stores.Claim.Epoch()),
 		Controller: b.config.BrokerID,
-		Import:     func() ([]*assignment.Topic, error) { return metastore.Import(root, b.stores.volume) },
+		Import:     func() ([]*assignment.Topic, error) { return metastore.Import(root, b.stores.Data) },
 		Publish:    b.follower.Apply,
 		Logger:     b.log,
 	}
 	if b.config.Mode != config.ModeDev {
-		o.Check = b.stores.cluster.CheckClaim
+		o.Check = b.stores.Cluster.CheckClaim
 	}
 	ledger, err := assignment.Open(root, o)
 	if err != nil {
@@ -160,15 +160,8 @@ func (b *Broker) beginNextEpoch(ctx context.Context, failure error) bool {
 // renewOffice begins the next epoch, unless another process has taken the directory over: two never
 // fight over one.
 func (b *Broker) renewOffice(ctx context.Context) error {
-	if b.config.Mode != config.ModeDev {
-		if err := b.stores.cluster.CheckClaim(); err != nil {
-			return err
-		}
-		epoch, err := b.stores.cluster.Claim(ctx)
-		if err != nil {
-			return err
-		}
-		b.stores.epoch = epoch
+	if err := b.stores.Claim.Renew(ctx); err != nil {
+		return err
 	}
 	next, err := b.takeOffice()
 	if err != nil {

@@ -35,7 +35,7 @@ type FileNeeds struct {
 func (b *Broker) FileNeeds() FileNeeds { return b.needsOf(b.partitionCount()) }
 
 func (b *Broker) needsOf(partitions int) FileNeeds {
-	slots := b.stores.slotCount
+	slots := b.stores.Slots.Count()
 	if b.config.Mode == config.ModeDev {
 		slots = 0 // in memory, as the partitions that may come are
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 )
 
 func TestFileNeeds(t *testing.T) {
@@ -42,7 +43,7 @@ func TestRoomForPartitions(t *testing.T) {
 		"a higher one": {config.ModeSingle, 20_000, 10_000, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := &Broker{config: &config.Config{Mode: test.mode}, options: Options{OpenFiles: test.files}, stores: &stores{slotCount: 4}}
+			b := &Broker{config: &config.Config{Mode: test.mode}, options: Options{OpenFiles: test.files}, stores: &stores.Stores{Slots: &stores.Slots{}}}
 			err := b.roomFor(test.partitions)
 			if (err == nil) != test.fits || err != nil && !strings.Contains(err.Error(), "ulimit -n") {
 				t.Error(err)

@@ -3,7 +3,6 @@ package broker
 import (
 	"context"
 	"fmt"
-	"path"
 
 	"github.com/google/uuid"
 
@@ -14,7 +13,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
@@ -23,10 +21,7 @@ func (b *Broker) openFormat() (err error) {
 	b.format, err = formatlevel.Open(formatlevel.Options{
 		Node: c.BrokerID, Configured: clusterdir.Level(c.Storage.FormatLevel), Logger: b.log,
 		Journal: !c.Storage.DisableJournal && c.Mode != config.ModeDev, // in memory it would save nothing
-		Store: &journals.Store{
-			Engine: b.engine, Volumes: s.volumes, Cluster: s.cluster,
-			Slots: journals.Root{Volume: s.slotsOn, Path: s.clusterPath}, SlotPath: slotPath,
-		},
+		Store:   s.Journals(b.engine),
 	})
 	if err != nil {
 		return fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
@@ -36,7 +31,7 @@ func (b *Broker) openFormat() (err error) {
 
 // startFormat follows the format level from the first policy on. Takeovers come after it.
 func (b *Broker) startFormat(ctx context.Context) error {
-	b.journalOwner = journals.SingleOwner(b.stores.epoch)
+	b.journalOwner = journals.SingleOwner(b.stores.Claim.Epoch())
 	if b.member != nil {
 		b.journalOwner = journals.Owner(b.config.BrokerID, b.member.incarnation)
 	}
@@ -52,12 +47,10 @@ func (b *Broker) reportFormat(r *health.Report) {
 	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.HighestLevel), b.format.Note()
 }
 
-func slotPath(number int) string { return path.Join(slotsName, slot.DirName(number)) }
-
 // singleFormatTerm is a term of the only broker.
 func (b *Broker) singleFormatTerm(ledger *assignment.Ledger, decided *policy.Ledger) formatlevel.Term {
 	term := formatlevel.Term{
-		Ledger: ledger, Policies: decided, Check: b.stores.cluster.CheckClaim, Slots: b.stores.slotCount,
+		Ledger: ledger, Policies: decided, Check: b.stores.Cluster.CheckClaim, Slots: b.stores.Slots.Count(),
 		Dead: func(owner string) bool { return owner != b.journalOwner },
 	}
 	if b.config.Mode == config.ModeDev {
@@ -72,7 +65,7 @@ func (m *member) controlFormat(ctx context.Context, ledger *assignment.Ledger, d
 		return
 	}
 	m.broker.format.Control(ctx, formatlevel.Term{
-		Ledger: ledger, Policies: decided, Check: m.broker.stores.cluster.CheckClaim, Slots: m.broker.stores.slotCount, Peers: m.http.Load,
+		Ledger: ledger, Policies: decided, Check: m.broker.stores.Cluster.CheckClaim, Slots: m.broker.stores.Slots.Count(), Peers: m.http.Load,
 		Dead: func(owner string) bool { return journals.IsDead(ledger.Current(), owner) },
 	})
 }

@@ -158,13 +158,13 @@ func (g *gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, 
 }
 
 func (g *gauges) observeVolumes(o metric.Observer) {
-	for _, v := range g.broker.stores.openVolumes() {
+	for _, v := range g.broker.stores.Online() {
 		of, usage := attributes(attribute.String("volume", v.ID())), v.Usage()
 		o.ObserveInt64(g.volumeTotal, usage.Total, of)
 		o.ObserveInt64(g.volumeUsable, usage.Free, of)
 		o.ObserveInt64(g.volumeFull, oneIf(v.Full()), of)
 	}
-	pool := g.broker.stores.volumes
+	pool := g.broker.stores.Volumes
 	for _, m := range pool.Members() {
 		_, err := pool.Volume(m.Name)
 		o.ObserveInt64(g.volumeAway, oneIf(err != nil), attributes(attribute.String("volume", m.Name)))

@@ -1,9 +1,6 @@
 package broker
 
 import (
-	"maps"
-	"sync"
-
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
@@ -26,38 +23,8 @@ var callKinds = map[string][]vfs.OpKind{
 	"remove": {vfs.OpRemove, vfs.OpRmdir},
 }
 
-// volumeCalls has a counter for each volume, which goes on when the volume is opened again. The
-// zero value is ready to use.
-type volumeCalls struct {
-	mu       sync.Mutex
-	counters map[string]*vfs.CallCounter
-}
-
-// attach counts the calls to a volume's file system, unless that is in memory.
-func (v *volumeCalls) attach(volume string, opened vfs.FS) {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	counter := v.counters[volume]
-	if counter == nil {
-		counter = new(vfs.CallCounter)
-	}
-	if !counter.Attach(opened) {
-		return
-	}
-	if v.counters == nil {
-		v.counters = make(map[string]*vfs.CallCounter)
-	}
-	v.counters[volume] = counter
-}
-
-func (v *volumeCalls) all() map[string]*vfs.CallCounter {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	return maps.Clone(v.counters)
-}
-
 func (g *gauges) observeCalls(o metric.Observer) {
-	for volume, counter := range g.broker.stores.calls.all() {
+	for volume, counter := range g.broker.stores.CallCounters() {
 		for kind, operations := range callKinds {
 			var sum int64
 			for _, operation := range operations {

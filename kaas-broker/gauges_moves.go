@@ -10,7 +10,7 @@ import (
 func (g *gauges) observeMoves(o metric.Observer) {
 	type sum struct{ moving, failed, left int64 }
 	to := make(map[string]*sum)
-	for _, member := range g.broker.stores.volumes.Members() {
+	for _, member := range g.broker.stores.Volumes.Members() {
 		to[member.Name] = &sum{}
 	}
 	for _, m := range g.broker.partitions.Moves() {

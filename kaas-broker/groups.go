@@ -11,11 +11,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // slots are the coordinator's partitions in the cluster directory, as ownership takes them.
@@ -25,8 +25,8 @@ func (b *Broker) slots() *ownership.Slots {
 		c.SegmentBytes = min(c.SegmentBytes, config.MemorySegmentBytes)
 	}
 	return &ownership.Slots{
-		Count: b.stores.slotCount, Config: c, Volume: b.stores.slotsOn, JournalRoot: b.stores.clusterPath, Path: slotPath,
-		Open: func(number int) (vfs.Dir, error) { return b.stores.slots.OpenDir(slot.DirName(number)) },
+		Count: b.stores.Slots.Count(), Config: c, Volume: b.stores.Slots.Volume, JournalRoot: b.stores.Slots.JournalRoot, Path: stores.SlotPath,
+		Open: b.stores.Slots.OpenSlot,
 	}
 }
 
@@ -34,7 +34,7 @@ func (b *Broker) coordination() coordinator.Options {
 	c := b.config.Groups
 	return coordinator.Options{
 		Source: b.partitions,
-		Slots:  b.stores.slotCount,
+		Slots:  b.stores.Slots.Count(),
 		Topics: topicIDs{b.catalog},
 		Groups: group.Config{
 			MinSessionTimeout:     c.MinSessionTimeout,
@@ -51,8 +51,8 @@ func (b *Broker) coordination() coordinator.Options {
 		Tripwires: b.tripwires,
 		// One machine with a wrong clock would remove offsets that are seconds old, of groups that
 		// were others' until now, or make its own look old to the others.
-		Clock: clock.New(func() time.Time { return b.stores.slotsOn.Earlier(b.wall()) }),
-		Stamp: func() time.Time { return b.stores.slotsOn.Later(b.wall()) },
+		Clock: clock.New(func() time.Time { return b.stores.Slots.Volume.Earlier(b.wall()) }),
+		Stamp: func() time.Time { return b.stores.Slots.Volume.Later(b.wall()) },
 
 		Transactions: transactions(initialTransactions(b.config)),
 		ProducerIDs:  b.producerIDs,
@@ -67,7 +67,7 @@ func (b *Broker) peersOfSlots() coordinator.Peers {
 	if b.member == nil {
 		return nil
 	}
-	return delivery.Slots{Self: b.config.BrokerID, Count: b.stores.slotCount, Leaders: b.member.leaders(), Remote: b.member.at}
+	return delivery.Slots{Self: b.config.BrokerID, Count: b.stores.Slots.Count(), Leaders: b.member.leaders(), Remote: b.member.at}
 }
 
 // topicGone asks the controller about topics that this broker does not know; nil where it is the

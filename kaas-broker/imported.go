@@ -5,7 +5,7 @@ import "github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 // retireImported clears away the files that the assignment replaces. After a failure the next
 // controller tries again.
 func (b *Broker) retireImported() {
-	root := b.stores.cluster.Root()
+	root := b.stores.Cluster.Root()
 	log := b.log.With().Str("cluster_dir", b.config.ClusterDir).Logger()
 	if err := metastore.SetAsideManifests(root, log); err != nil {
 		log.Warn().Err(err).

@@ -88,7 +88,7 @@ func adminChanges(name string, at int32) []adminChange {
 			return slices.ContainsFunc(n.policies.Current().Quotas, func(q auth.Quota) bool { return q.Entity.User == name })
 		}},
 		{&kmsg.DeleteTopicsRequest{Version: 5, TimeoutMillis: timeout, TopicNames: []string{name, auto}}, func(n *node) bool {
-			a, err := assignment.Read(n.stores.cluster.Root())
+			a, err := assignment.Read(n.stores.Cluster.Root())
 			uncleared := func(t *assignment.Topic) bool { return t.Cleared.IsZero() }
 			return err == nil && partitions(name, 0)(n) && partitions(auto, 0)(n) && !slices.ContainsFunc(a.Topics(), uncleared)
 		}},

@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/placement"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -62,13 +63,13 @@ const firstAssignment = 10 * time.Second
 func (b *Broker) join(ctx context.Context) (*member, error) {
 	m := &member{broker: b, opened: make(chan struct{}), report: make(chan struct{}, 1), failed: make(chan error, 1)}
 	var err error
-	if m.incarnation, err = b.stores.cluster.NextIncarnation(ctx); err != nil {
+	if m.incarnation, err = b.stores.Cluster.NextIncarnation(ctx); err != nil {
 		return nil, fmt.Errorf("cluster directory %s: %w", b.config.ClusterDir, err)
 	}
 	if m.listener, m.address, err = b.listenForPeers(ctx); err != nil {
 		return nil, err
 	}
-	b.trials = b.newProver(m)
+	b.trials = b.stores.NewProver(m.trialPeers)
 	m.compose()
 	running, stop := context.WithCancel(context.WithoutCancel(ctx))
 	m.stop = stop
@@ -124,7 +125,7 @@ func (m *member) compose() {
 		Logger: b.log,
 	})
 	m.election = election.New(election.Options{
-		Dir: b.stores.cluster, Node: b.config.BrokerID, Incarnation: m.incarnation, Address: m.address,
+		Dir: b.stores.Cluster, Node: b.config.BrokerID, Incarnation: m.incarnation, Address: m.address,
 		Reached:   m.reached.Load,
 		InSession: m.session.InSession,
 		Ask:       m.askController,
@@ -132,8 +133,8 @@ func (m *member) compose() {
 		Logger:    b.log,
 
 		PeerHeartbeat: m.peerHeartbeat,
-		Eligible:      m.mayControl,
-		Unsafe:        func(err error) { b.trials.Fail(clusterVolumeID, err) },
+		Eligible:      func() bool { return b.stores.ClusterDirRefusal() == nil },
+		Unsafe:        func(err error) { b.trials.Fail(volumes.ClusterDir, err) },
 	})
 	m.election.Watch(controllerChanged)
 	b.policies.inOffice = m.inOffice
@@ -142,7 +143,7 @@ func (m *member) compose() {
 // readDecisions reads what the last controller has decided, for a broker without a session. Users
 // can log in before clients are served.
 func (b *Broker) readDecisions() (*assignment.Assignment, error) {
-	root, began := b.stores.cluster.Root(), time.Now()
+	root, began := b.stores.Cluster.Root(), time.Now()
 	a, err := assignment.Read(root)
 	if err != nil {
 		return nil, err
@@ -191,7 +192,7 @@ func (m *member) begin(ctx, running context.Context) error {
 		b.log.Warn().Str("cluster_dir", b.config.ClusterDir).Msg("no controller has answered yet; clients are served as soon as there is one")
 	})
 	defer late.Stop()
-	proof, err := trust.Open(ctx, trust.Options{Root: b.stores.cluster.Root(), ClusterID: b.ClusterID(), Node: b.config.BrokerID, Logger: b.log})
+	proof, err := trust.Open(ctx, trust.Options{Root: b.stores.Cluster.Root(), ClusterID: b.ClusterID(), Node: b.config.BrokerID, Logger: b.log})
 	if err != nil {
 		return fmt.Errorf("cluster directory %s: %w", b.config.ClusterDir, errors.Join(err, context.Cause(ctx)))
 	}
@@ -231,10 +232,10 @@ func (m *member) controller() (session.Controller, bool) {
 // state is what the controller hears of this broker.
 func (m *member) state() office.Report {
 	r := office.Report{
-		Applied: m.placement.Current().Version, Reached: m.reached.Load(), Volumes: m.broker.stores.volumes.Usable(),
+		Applied: m.placement.Current().Version, Reached: m.reached.Load(), Volumes: m.broker.stores.Volumes.Usable(),
 		HeartbeatAge: m.election.HeartbeatAge(),
 		// Controllers of every release move all partitions away from a draining broker.
-		Draining: m.draining.Load() || m.broker.storageFault() != nil,
+		Draining: m.draining.Load() || m.broker.stores.Fault() != nil,
 	}
 	select {
 	case <-m.opened:

@@ -24,18 +24,18 @@ const clusterSlots = 16
 // serve is this broker's work as controller of a cluster, for one term of the election.
 func (m *member) serve(ctx context.Context, term election.Term) error {
 	b := m.broker
-	root := b.stores.cluster.Root()
+	root := b.stores.Cluster.Root()
 	if err := trust.MakeKey(root, term.Epoch); err != nil {
 		return fmt.Errorf("make the key of the brokers: %w", err)
 	}
-	slots, err := b.stores.makeSlots(clusterSlots)
+	slots, err := b.stores.Slots.Create(clusterSlots)
 	if err != nil {
 		return err
 	}
 	ledger, err := assignment.Open(root, assignment.Options{
 		Epoch: int32(term.Epoch), Controller: b.config.BrokerID,
-		Check:   b.stores.cluster.CheckClaim,
-		Import:  func() ([]*assignment.Topic, error) { return metastore.Import(root, b.stores.volume) },
+		Check:   b.stores.Cluster.CheckClaim,
+		Import:  func() ([]*assignment.Topic, error) { return metastore.Import(root, b.stores.Data) },
 		Publish: m.placement.Apply,
 		Logger:  b.log,
 	})
@@ -46,7 +46,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	if err := m.prepare(ctx, ledger, slots); err != nil {
 		return err
 	}
-	decided, err := b.openPolicies(ledger, b.stores.cluster.CheckClaim)
+	decided, err := b.openPolicies(ledger, b.stores.Cluster.CheckClaim)
 	if err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	}
 	moved := make(arrivals, 1)
 	desk := office.New(office.Options{
-		Node: b.config.BrokerID, Ledger: ledger, Check: b.stores.cluster.CheckClaim, Signs: m.signs, Dead: dead, Settled: term.Settled,
+		Node: b.config.BrokerID, Ledger: ledger, Check: b.stores.Cluster.CheckClaim, Signs: m.signs, Dead: dead, Settled: term.Settled,
 		Refuses: b.refuses(), Arrived: moved.hear, Logger: b.log,
 	})
 	store := metastore.New(m.metadata(ledger, desk))
@@ -75,7 +75,7 @@ func (m *member) serve(ctx context.Context, term election.Term) error {
 	defer work.Wait()
 	work.Go(func() { cancel(store.Run(ctx)) }) // it returns early when the ledger has ended
 	work.Go(func() { cancel(awaitEnd(ctx, decided)) })
-	work.Go(func() { cancel(m.awaitRefusal(ctx)) })
+	work.Go(func() { b.stores.AwaitClusterDirRefusal(ctx); cancel(nil) })
 	work.Go(func() { moved.record(ctx, store, b.log) })
 	work.Go(func() { m.controlFormat(ctx, ledger, decided) })
 	work.Go(func() { b.elected(ctx, &Term{ledger: ledger, store: store, office: desk}) })

@@ -70,7 +70,7 @@ func rememberedProducers(memoryBytes int64) int {
 // process does.
 func (b *Broker) ownership() ownership.Options {
 	o := ownership.Options{
-		Engine: b.engine, Volumes: b.stores.volumes, Catalog: b.catalog, Slots: b.slots(), Parallel: parallelTakeovers, Logger: b.log,
+		Engine: b.engine, Volumes: b.stores.Volumes, Catalog: b.catalog, Slots: b.slots(), Parallel: parallelTakeovers, Logger: b.log,
 	}
 	o.Tracer, o.MoveBytesPerSecond = b.options.tracer(), b.config.Storage.MoveBytesPerSecond
 	o.Unsafe = b.trials.Fail
@@ -84,7 +84,7 @@ func (b *Broker) ownership() ownership.Options {
 		// server's budget with the rest.
 		o.Background = parallelTakeovers / 2
 	default:
-		o.Entitled = b.stores.cluster.CheckClaim
+		o.Entitled = b.stores.Cluster.CheckClaim
 		o.Arrived = func(ctx context.Context, led office.Led) error {
 			return b.topics.Arrived(ctx, led.Topic, led.Partition, led.Home)
 		}

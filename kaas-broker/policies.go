@@ -153,7 +153,7 @@ func (p *policies) set(office *policyOffice) {
 // names its newest version from then on. Who is sent one has both.
 func (b *Broker) openPolicies(ledger *assignment.Ledger, check func() error) (*policy.Ledger, error) {
 	present := ledger.Current()
-	decided, err := policy.Open(b.stores.cluster.Root(), policy.Options{
+	decided, err := policy.Open(b.stores.Cluster.Root(), policy.Options{
 		Epoch: present.Epoch, Known: present.Policy, Check: check, Logger: b.log,
 		Publish: func(p *policy.Policy) {
 			b.policies.apply(p)

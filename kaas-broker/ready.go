@@ -44,7 +44,7 @@ func (b *Broker) Ready() error {
 	if b.draining.Load() {
 		return errDraining
 	}
-	if err := b.storageFault(); err != nil {
+	if err := b.stores.Fault(); err != nil {
 		return err
 	}
 	return b.readiness.ask(b.findReady)

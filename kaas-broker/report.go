@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 var _ health.Source = (*Broker)(nil)
@@ -54,9 +55,9 @@ func (b *Broker) Report() health.Report {
 		SlotsLed:             partitions.Slots.Served,
 		PartitionsFailed:     []health.FailedPartition{},
 		StorageStalled:       partitions.Stalled,
-		StorageFull:          b.stores.isFull(),
+		StorageFull:          slices.ContainsFunc(b.stores.Online(), (*storage.Volume).Full),
 		VolumesAway:          b.volumesAway(),
-		FileSystems:          b.stores.mounts.report(),
+		FileSystems:          b.stores.FileSystems(),
 		VolumesUnsafe:        b.volumesUnsafe(),
 		Problems:             []string{},
 		RecordDecodes:        map[string]int64{},
@@ -86,7 +87,7 @@ func (b *Broker) Report() health.Report {
 	if len(r.PartitionsFailed)+len(r.VolumesAway)+len(r.VolumesUnsafe)+len(r.Problems) > 0 || r.StorageFull {
 		r.Status = "degraded"
 	}
-	if err := b.liveness.Err(); err != nil {
+	if err := b.stores.DeadMount(); err != nil {
 		r.Status, r.DeadMount = health.StatusFailed, err.Error()
 	}
 	return r
@@ -105,8 +106,8 @@ func (m *member) reportSession(r *health.Report) {
 
 func (b *Broker) volumesAway() []health.AwayVolume {
 	away := []health.AwayVolume{}
-	for _, m := range b.stores.volumes.Members() {
-		if _, err := b.stores.volumes.Volume(m.Name); err != nil {
+	for _, m := range b.stores.Volumes.Members() {
+		if _, err := b.stores.Volumes.Volume(m.Name); err != nil {
 			away = append(away, health.AwayVolume{Volume: m.Name, Path: m.Path, Reason: err.Error()})
 		}
 	}
@@ -136,7 +137,7 @@ func addCounts(r *health.Report, site batch.Site, counts batch.Counts) {
 // them, ownership knows of none.
 func (b *Broker) partitionHealth() ownership.Health {
 	h := b.partitions.Health()
-	partitions, slots := b.partitionCount(), b.stores.slotCount
+	partitions, slots := b.partitionCount(), b.stores.Slots.Count()
 	if b.member != nil {
 		partitions, slots = b.member.assigned()
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"sync"
 	"time"
 
@@ -21,7 +22,6 @@ const drainTimeout = 25 * time.Second
 // another process took over, else why the broker could not go on. Everything is closed when it
 // returns.
 func (b *Broker) Run(ctx context.Context) error {
-	b.stores.mounts.beginLogging()
 	// The tasks outlive ctx: draining needs them.
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	defer stop(nil)
@@ -62,7 +62,6 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{
 		"partitions":   b.partitions.Run,
 		"listeners":    b.server.Serve,
-		"volumes":      b.stores.volumes.Run,
 		"format level": b.format.Run,
 	}
 	if len(b.logins.keys) > 0 {
@@ -77,12 +76,9 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		tasks["topics"] = b.govern
 	}
 	if b.config.Mode != config.ModeDev {
-		tasks["mounts"] = b.liveness.Run
 		tasks["storage trials"] = b.runTrials
 	}
-	if b.config.Mode != config.ModeDev && b.config.Storage.GroupAccess {
-		tasks["file modes"] = b.shareFiles
-	}
+	maps.Copy(tasks, b.stores.Start())
 	if b.config.Mode == config.ModeSingle {
 		tasks["cluster directory"] = b.watchCluster
 	}
@@ -91,7 +87,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 
 // watchCluster ends the broker when the cluster directory's claim, or its mount, is lost.
 func (b *Broker) watchCluster(ctx context.Context) error {
-	err := b.stores.cluster.Watch(ctx)
+	err := b.stores.Cluster.Watch(ctx)
 	if errors.Is(err, vfs.ErrMountLost) {
 		return err // no other process has taken over, so a supervisor should restart this one
 	}

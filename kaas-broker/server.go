@@ -39,7 +39,7 @@ func (b *Broker) protocol() protocol.Config {
 		Cluster:       b.view(),
 		Office:        b.administration(),
 		Format:        b.format,
-		Volumes:       b.stores.volumes,
+		Volumes:       b.stores.Volumes,
 		Moves:         b.partitions,
 		Leaderless:    b.partitions.Prefer,
 		Targets:       b.targets(),

@@ -18,7 +18,7 @@ import (
 var ErrInvalidVolumeBinding = metastore.ErrInvalidVolumeBinding
 
 // Volumes are the places for topics, the default one first. Nothing of it may be changed.
-func (t *Term) Volumes() []config.Volume { return t.broker.stores.volumes.Members() }
+func (t *Term) Volumes() []config.Volume { return t.broker.stores.Volumes.Members() }
 
 // OutsideBinding counts the partitions of a topic that lie on a volume which its configuration does
 // not allow.

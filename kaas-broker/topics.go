@@ -18,9 +18,9 @@ func (b *Broker) metadata(ledger *assignment.Ledger) metastore.Options {
 	return metastore.Options{
 		Ledger:      ledger,
 		Catalog:     b.catalog,
-		Floor:       b.stores.cluster,
-		Volumes:     b.stores.volumes,
-		VolumeKnown: b.stores.cluster.VolumeKnown,
+		Floor:       b.stores.Cluster,
+		Volumes:     b.stores.Volumes,
+		VolumeKnown: b.stores.Cluster.VolumeKnown,
 		Resolve:     b.resolve,
 		RoomFor:     b.roomFor,
 		Logger:      b.log,

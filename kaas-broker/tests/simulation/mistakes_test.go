@@ -17,11 +17,11 @@ func TestMistakesAreFound(t *testing.T) {
 		},
 		"no check of the claim behind a change of topics": {
 			File: "../../office.go",
-			Old:  "		Check:   b.stores.cluster.CheckClaim,\n",
+			Old:  "		Check:   b.stores.Cluster.CheckClaim,\n",
 		},
 		"no check of the claim behind a change of users": {
 			File: "../../office.go",
-			Old:  "b.openPolicies(ledger, b.stores.cluster.CheckClaim)",
+			Old:  "b.openPolicies(ledger, b.stores.Cluster.CheckClaim)",
 			New:  "b.openPolicies(ledger, nil)",
 		},
 		"whoever takes a partition does not follow it to where it has moved": {

@@ -1,4 +1,4 @@
-package broker
+package stores
 
 import (
 	"context"
@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/filemodes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -21,28 +22,25 @@ func fileModes(c *config.Config) vfs.Modes {
 
 // shareFiles gives the group access to the files that were created without it. Nothing waits for
 // that, not even the end of the broker: a volume may hang.
-func (b *Broker) shareFiles(ctx context.Context) error {
-	if b.options.Memory != nil {
-		return nil
-	}
+func (o Options) shareFiles(ctx context.Context) error {
 	share := func(dir string, walk func(context.Context, string) (int, error)) {
 		changed, err := walk(ctx, dir)
 		switch {
 		case ctx.Err() != nil:
 		case err != nil:
-			b.log.Warn().Err(err).Str("dir", dir).Msg("the group lacks access to some files; the next start tries again")
+			o.Logger.Warn().Err(err).Str("dir", dir).Msg("the group lacks access to some files; the next start tries again")
 		default:
-			b.log.Info().Str("dir", dir).Int("changed", changed).Msg("the group has access to this user's files")
+			o.Logger.Info().Str("dir", dir).Int("changed", changed).Msg("the group has access to this user's files")
 		}
 	}
-	go share(b.config.DataDir, filemodes.ShareVolume)
-	for _, v := range b.config.AllVolumes() {
-		if v.Name != volumeID {
+	go share(o.Config.DataDir, filemodes.ShareVolume)
+	for _, v := range o.Config.AllVolumes() {
+		if v.Name != assignment.DefaultVolume {
 			go share(v.Path, filemodes.ShareVolume)
 		}
 	}
-	if liesApart(b.config) {
-		go share(b.config.ClusterDir, filemodes.ShareClusterDir)
+	if isSeparate(o.Config) {
+		go share(o.Config.ClusterDir, filemodes.ShareClusterDir)
 	}
 	return nil
 }
@@ -53,7 +51,7 @@ func explainAccess(err error, c *config.Config) error {
 		return err
 	}
 	where := c.DataDir
-	if liesApart(c) {
+	if isSeparate(c) {
 		where += " or " + c.ClusterDir
 	}
 	return fmt.Errorf("%s is not writable by uid %d: %s: %w", where, os.Getuid(), filemodes.Advice(err), err)

@@ -1,4 +1,4 @@
-package broker
+package stores
 
 import (
 	"cmp"
@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -83,4 +85,41 @@ const clusterDirAdvice = "set --cluster-dir (in the chart: storage.controlPlane.
 func otherClusterDir(c *config.Config, err error) error {
 	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s",
 		c.DataDir, c.ClusterDir, err, clusterDirAdvice)
+}
+
+// isSeparate reports whether the cluster directory is outside of the data directory, and so
+// possibly on another volume.
+func isSeparate(c *config.Config) bool {
+	if c.Mode == config.ModeDev || c.ClusterDir == "" {
+		return false
+	}
+	inside, err := filepath.Rel(c.DataDir, c.ClusterDir)
+	return err != nil || !filepath.IsLocal(inside)
+}
+
+// nestedPath returns the cluster directory's path on the data volume, if it is part of that volume.
+// Behind a link or on another mount it is not: its journal needs that file system's claim check.
+// opened is its path on the file system that it was opened from.
+func (s *Stores) nestedPath(data vfs.FS, opened string) (path string, nested bool) {
+	c := s.options.Config
+	if isSeparate(c) {
+		return "", false
+	}
+	if opened != "." {
+		return opened, true // in memory
+	}
+	inside, _ := filepath.Rel(c.DataDir, c.ClusterDir) // isSeparate has checked it
+	if inside == "." {
+		return "", true
+	}
+	path = filepath.ToSlash(inside)
+	dir, err := data.OpenDir(path)
+	if err != nil {
+		return "", false
+	}
+	_ = dir.Close()
+	if !s.fileSystems.mounts.same(mountedVolume{assignment.DefaultVolume, c.DataDir}, mountedVolume{volumes.ClusterDir, c.ClusterDir}) {
+		return "", false
+	}
+	return path, true
 }

@@ -1,4 +1,4 @@
-package broker
+package stores
 
 import (
 	"cmp"
@@ -109,7 +109,9 @@ func (m *mounts) same(a, b mountedVolume) bool {
 	return m.seen[a] == m.seen[b]
 }
 
-// report lists the file systems for /healthz, refused ones too.
+// FileSystems lists the file systems for /healthz, including refused ones.
+func (s *Stores) FileSystems() []health.FileSystem { return s.fileSystems.mounts.report() }
+
 func (m *mounts) report() []health.FileSystem {
 	m.mu.Lock()
 	defer m.mu.Unlock()

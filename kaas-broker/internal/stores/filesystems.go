@@ -1,4 +1,4 @@
-package broker
+package stores
 
 import (
 	"errors"
@@ -9,20 +9,30 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/memory"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// fileSystems opens the file systems of data and cluster directory, and says where in the latter
-// the cluster directory lies.
-func (s *stores) fileSystems(o Options) (data, cluster vfs.FS, path string, err error) {
-	wrap := o.wrapFS
+// fileSystems opens file systems, on disk or in memory, and keeps track of them.
+type fileSystems struct {
+	options   Options
+	closeable []vfs.FS
+	mounts    mounts
+	calls     volumeCalls
+}
+
+// open returns the file systems of the data and the cluster directory, and the path of the cluster
+// directory in its file system.
+func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
+	o, wrap := f.options, f.options.wrapFS
 	inMemory := o.Memory
 	if inMemory == nil && o.Config.Mode == config.ModeDev {
 		inMemory = vfs.NewMem(memoryBudget(o.Config))
-		s.closeable = append(s.closeable, inMemory)
+		f.closeable = append(f.closeable, inMemory)
 	}
 	if inMemory != nil {
-		if err := s.mounts.admit(o, volumeID, o.Config.DataDir, inMemory); err != nil {
+		if err := f.mounts.admit(o, assignment.DefaultVolume, o.Config.DataDir, inMemory); err != nil {
 			return nil, nil, "", fmt.Errorf("data directory %s: %w", o.Config.DataDir, err)
 		}
 		both := wrap(inMemory)
@@ -31,10 +41,10 @@ func (s *stores) fileSystems(o Options) (data, cluster vfs.FS, path string, err 
 	if err := refuseBareMountPoint(o.Config); err != nil {
 		return nil, nil, "", err
 	}
-	if data, err = s.openDirectory(o, volumeID, o.Config.DataDir, "data directory"); err != nil {
+	if data, err = f.openDirectory(assignment.DefaultVolume, o.Config.DataDir, "data directory"); err != nil {
 		return nil, nil, "", err
 	}
-	if cluster, err = s.openDirectory(o, clusterVolumeID, o.Config.ClusterDir, "cluster directory"); err != nil {
+	if cluster, err = f.openDirectory(volumes.ClusterDir, o.Config.ClusterDir, "cluster directory"); err != nil {
 		return nil, nil, "", err
 	}
 	return wrap(data), wrap(cluster), ".", nil
@@ -47,9 +57,10 @@ func (o Options) wrapFS(inner vfs.FS) vfs.FS {
 	return o.WrapFS(inner)
 }
 
-// openVolume opens the file system of a volume beside the data directory. What is missing is not
-// made: it would be made where a file system is to be mounted.
-func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
+// openVolume opens the file system of a volume beside the data directory. A missing directory is not
+// created: it may be the mount point of a file system that is not mounted yet.
+func (f *fileSystems) openVolume(v config.Volume) (vfs.FS, error) {
+	o := f.options
 	open := o.OpenVolume
 	if open == nil {
 		open = func(v config.Volume) (vfs.FS, error) { return openDisk(o.Config, v.Path) }
@@ -61,14 +72,15 @@ func (s *stores) openVolume(o Options, v config.Volume) (vfs.FS, error) {
 	if err := refuseKafkaData(opened); err != nil {
 		return nil, errors.Join(err, opened.Close())
 	}
-	if err := s.mounts.admit(o, v.Name, v.Path, opened); err != nil {
+	if err := f.mounts.admit(o, v.Name, v.Path, opened); err != nil {
 		return nil, errors.Join(err, opened.Close())
 	}
-	s.calls.attach(v.Name, opened)
+	f.calls.attach(v.Name, opened)
 	return o.wrapFS(opened), nil
 }
 
-func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, error) {
+func (f *fileSystems) openDirectory(volume, path, what string) (vfs.FS, error) {
+	o := f.options
 	if err := makeDirectory(path, fileModes(o.Config)); err != nil {
 		return nil, fmt.Errorf("make %s %s: %w", what, path, err)
 	}
@@ -76,15 +88,23 @@ func (s *stores) openDirectory(o Options, volume, path, what string) (vfs.FS, er
 	if err != nil {
 		return nil, fmt.Errorf("open %s %s: %w", what, path, err)
 	}
-	s.closeable = append(s.closeable, opened)
+	f.closeable = append(f.closeable, opened)
 	if err := refuseKafkaData(opened); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", what, path, err)
 	}
-	if err := s.mounts.admit(o, volume, path, opened); err != nil {
+	if err := f.mounts.admit(o, volume, path, opened); err != nil {
 		return nil, fmt.Errorf("%s %s: %w", what, path, err)
 	}
-	s.calls.attach(volume, opened)
+	f.calls.attach(volume, opened)
 	return opened, nil
+}
+
+func (f *fileSystems) close() error {
+	var errs []error
+	for _, opened := range f.closeable {
+		errs = append(errs, opened.Close())
+	}
+	return errors.Join(errs...)
 }
 
 func openDisk(c *config.Config, path string) (vfs.FS, error) {
@@ -95,8 +115,8 @@ func openDisk(c *config.Config, path string) (vfs.FS, error) {
 	return vfs.OSWithModes(path, check, fileModes(c))
 }
 
-// makeDirectory makes a directory and what is missing above it, durably: what is acknowledged in it
-// must not depend on a name that a crash takes away.
+// makeDirectory creates a directory and its missing parents, durably: acknowledged records must not
+// depend on a directory entry that a crash can lose.
 func makeDirectory(path string, modes vfs.Modes) error {
 	path, err := filepath.Abs(path)
 	if err != nil {

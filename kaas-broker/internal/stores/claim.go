@@ -1,0 +1,57 @@
+package stores
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+// ErrFenced means that another process has taken over the data or cluster directory.
+var ErrFenced = errors.New("another process has taken over this broker's directory")
+
+// Claim is the fencing token on the cluster directory. A single broker takes it here; in a cluster
+// the election does. Only Check is safe for concurrent use.
+type Claim struct {
+	dir     *clusterdir.Dir
+	private bool // dev mode: no other process can reach the directory, so nothing is claimed
+	epoch   storage.Epoch
+}
+
+// Epoch is that of the last Take or Renew.
+func (c *Claim) Epoch() storage.Epoch { return c.epoch }
+
+// Take claims the directory, which fences the previous holder.
+func (c *Claim) Take(ctx context.Context) (err error) {
+	c.epoch, err = c.dir.Claim(ctx)
+	if errors.Is(err, clusterdir.ErrFenced) {
+		return fmt.Errorf("%w: %w", ErrFenced, err)
+	}
+	return err
+}
+
+// Renew moves on to a new epoch. It fails with clusterdir.ErrFenced if another process has taken
+// the directory over: two processes never fight over one directory.
+func (c *Claim) Renew(ctx context.Context) error {
+	if c.private {
+		return nil
+	}
+	if err := c.dir.CheckClaim(); err != nil {
+		return err
+	}
+	epoch, err := c.dir.Claim(ctx)
+	if err == nil {
+		c.epoch = epoch
+	}
+	return err
+}
+
+// Check fails once this process has lost the claim.
+func (c *Claim) Check() error {
+	if c.private {
+		return nil
+	}
+	return c.dir.CheckClaim()
+}

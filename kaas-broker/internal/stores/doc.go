@@ -1,0 +1,7 @@
+// Package stores opens the directories of a broker: the volumes with the topics, and the cluster
+// directory with the metadata and the coordinator's slots.
+//
+// [Open] refuses directories on which data could be lost or mixed up: an unsafe or unmounted file
+// system, the data of Apache Kafka, or the directory of another cluster. While the broker runs,
+// [Stores.Fault] reports a mount that has died or does not fence.
+package stores

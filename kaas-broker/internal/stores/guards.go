@@ -1,0 +1,115 @@
+package stores
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// refuseBareMountPoint refuses to start when one of data directory and cluster directory is missing
+// and the other is in use. The start would be refused later anyway, but only after making the
+// missing directory where a file system should be mounted.
+func refuseBareMountPoint(c *config.Config) error {
+	if !isSeparate(c) {
+		return nil
+	}
+	switch data, cluster := isMissing(c.DataDir), isMissing(c.ClusterDir); {
+	case data && !cluster:
+		root, err := openRoot(c.ClusterDir)
+		if err != nil {
+			return nil // the start reports the same error
+		}
+		defer root.Close()
+		if err := refuseTopics(root); errors.Is(err, ErrNotMounted) {
+			return fmt.Errorf("data directory %s is missing, and cluster directory %s has topics: %w", c.DataDir, c.ClusterDir, err)
+		}
+	case cluster && !data:
+		disk, err := vfs.OS(c.DataDir)
+		if err != nil {
+			return nil
+		}
+		defer disk.Close()
+		if stamped, _ := storage.IsStamped(disk); stamped {
+			return otherClusterDir(c, clusterdir.ErrMissing)
+		}
+	}
+	return nil
+}
+
+func isMissing(path string) bool {
+	_, err := os.Stat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// ErrCluster refuses to run a single broker on the directory of a cluster: it would take over the
+// partitions of the other brokers.
+var ErrCluster = errors.New("the directory belongs to a cluster of several brokers")
+
+func refuseCluster(root vfs.Dir) error {
+	a, err := assignment.Read(root)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && len(a.Brokers) > 0 {
+		return fmt.Errorf("%w: start this one with --node-id N, and a number that no other has", ErrCluster)
+	}
+	return err
+}
+
+// ErrNotMounted refuses to run a broker without the records of the cluster: it would be given
+// partitions that it cannot lead.
+var ErrNotMounted = errors.New("its file system is probably not mounted")
+
+// refuseEmpty refuses an empty file system when the cluster has topics. A volume that has been used
+// is never empty: its volume id file stays.
+func refuseEmpty(data vfs.FS, cluster vfs.Dir) error {
+	root, err := data.OpenDir(".")
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	if entries, err := root.List(); err != nil || len(entries) > 0 {
+		return err
+	}
+	return refuseTopics(cluster)
+}
+
+// refuseTopics returns ErrNotMounted if the cluster has topics.
+func refuseTopics(cluster vfs.Dir) error {
+	a, err := assignment.Read(cluster)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err == nil && slices.ContainsFunc(a.Topics(), func(t *assignment.Topic) bool { return t.State == assignment.Live }) {
+		return ErrNotMounted
+	}
+	return err
+}
+
+// RefuseUnused fails unless the data directory has been used by kaas. It keeps a wrong path, or a
+// volume that was not restored, from becoming a new cluster.
+func RefuseUnused(c *config.Config) error { return explainAccess(refuseUnused(c), c) }
+
+func refuseUnused(c *config.Config) error {
+	if c.Mode == config.ModeDev {
+		return errors.New("name the data directory with --data-dir")
+	}
+	disk, err := openDisk(c, c.DataDir)
+	if err != nil {
+		return err
+	}
+	defer disk.Close()
+	stamped, err := storage.IsStamped(disk)
+	if err == nil && !stamped {
+		return fmt.Errorf("data directory %s has no data of kaas: restore it first", c.DataDir)
+	}
+	return err
+}
