@@ -27,14 +27,14 @@ func TestAdvertiseInACluster(t *testing.T) {
 			t.Fatal(err)
 		}
 		time.Sleep(time.Minute)
-		before := r.nodes[0].member.placement.Current()
+		before := r.nodes[0].member().Assignment()
 
 		for _, n := range r.nodes {
-			n.Advertise(map[string]Address{n.config.Listeners[0].Name: {fmt.Sprint("outside-", n.config.BrokerID), 443}})
+			n.Advertise(map[string]Address{n.config.Listeners[0].Name: {Host: fmt.Sprint("outside-", n.config.BrokerID), Port: 443}})
 		}
 		time.Sleep(20 * time.Second)
 		for _, n := range r.nodes {
-			for _, b := range n.member.placement.Current().Brokers {
+			for _, b := range n.member().Assignment().Brokers {
 				if got := b.Listeners[0]; got.Host != fmt.Sprint("outside-", b.ID) || got.Port != 443 {
 					t.Errorf("broker %d sends clients of broker %d to %v", n.config.BrokerID, b.ID, got)
 				}
@@ -45,7 +45,7 @@ func TestAdvertiseInACluster(t *testing.T) {
 			n.Advertise(nil)
 		}
 		time.Sleep(20 * time.Second)
-		after := r.nodes[0].member.placement.Current()
+		after := r.nodes[0].member().Assignment()
 		if !reflect.DeepEqual(before.Brokers, after.Brokers) {
 			t.Errorf("the brokers were %v and are %v", before.Brokers, after.Brokers)
 		}
@@ -77,14 +77,14 @@ func TestRestartAtAnotherAddress(t *testing.T) {
 		n := r.startAs(0)
 		const want = "10.0.0.2"
 		for deadline := time.Now().Add(time.Minute); n.Ready() != nil; time.Sleep(time.Millisecond) {
-			if host, _ := n.view().Brokers()[0].Advertised("PLAINTEXT"); host != want {
+			if host, _ := n.cluster.View().Brokers()[0].Advertised("PLAINTEXT"); host != want {
 				t.Fatalf("the broker sends its clients to %s, want %s", host, want)
 			}
 			if time.Now().After(deadline) {
 				t.Fatal(n.Ready())
 			}
 		}
-		if host := n.member.placement.Current().Brokers[0].Listeners[0].Host; host != want {
+		if host := n.member().Assignment().Brokers[0].Listeners[0].Host; host != want {
 			t.Errorf("the broker is ready while the assignment sends clients to %s, want %s", host, want)
 		}
 	})

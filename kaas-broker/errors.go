@@ -1,8 +1,7 @@
 package broker
 
 import (
-	"errors"
-
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 )
 
@@ -13,7 +12,7 @@ var (
 	ErrFenced = stores.ErrFenced
 	// ErrSameNode comes with ErrFenced when a later process runs with the same node id in this
 	// cluster.
-	ErrSameNode = errors.New("a later process runs with this broker's node id")
+	ErrSameNode = cluster.ErrSameNode
 )
 
 // Errors with which Open refuses the directories.

@@ -10,7 +10,7 @@ import (
 
 // SetPassword makes a user who can log in by every mechanism that takes a password.
 func (b *Broker) SetPassword(ctx context.Context, user, password string) error {
-	_, err := b.policies.Change(ctx, func(next *policy.Policy) error {
+	_, err := b.cluster.Policies().Change(ctx, func(next *policy.Policy) error {
 		verifiers := make(map[string]auth.Verifier)
 		for _, mechanism := range []string{auth.ScramSHA256, auth.ScramSHA512} {
 			verifier, err := scram.NewVerifier(mechanism, auth.Secret(password), 0)

@@ -9,7 +9,6 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 )
 
@@ -22,7 +21,6 @@ const maxGroupOffsets = 20_000
 // hangs must not make all metrics vanish when they are needed most.
 type gauges struct {
 	broker       *Broker
-	view         api.Cluster
 	registration metric.Registration
 
 	controller, partitions, slots, stalled            metric.Int64Observable
@@ -43,7 +41,7 @@ func (b *Broker) showGauges() (*gauges, error) {
 		provider = noop.NewMeterProvider()
 	}
 	meter := provider.Meter(meterName)
-	g := &gauges{broker: b, view: b.view()}
+	g := &gauges{broker: b}
 	all, err := g.create(meter)
 	if err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
@@ -125,14 +123,14 @@ func (g *gauges) observe(_ context.Context, o metric.Observer) error {
 	g.observeCounts(o, g.partitions, health.Counts)
 	g.observeCounts(o, g.slots, health.Slots)
 	o.ObserveInt64(g.stalled, oneIf(health.Stalled))
-	o.ObserveFloat64(g.aclsAge, g.broker.policyAge().Seconds())
-	controller := g.broker.isController()
+	o.ObserveFloat64(g.aclsAge, g.broker.cluster.PolicyAge().Seconds())
+	controller := g.broker.cluster.IsController()
 	o.ObserveInt64(g.controller, oneIf(controller))
-	if m := g.broker.member; m != nil { // an epoch outlives the restart that is often the reason of a change
-		o.ObserveInt64(g.controllerChanges, int64(m.placement.Current().Epoch))
+	if session, has := g.broker.cluster.Session(); has { // an epoch outlives the restart that is often the reason of a change
+		o.ObserveInt64(g.controllerChanges, int64(session.Applied.Epoch))
 	}
 	if controller {
-		g.observeCluster(o, health.Counts)
+		g.observeCluster(o)
 	}
 	g.observeVolumes(o)
 	g.observeMoves(o)
@@ -169,7 +167,7 @@ func (g *gauges) observeVolumes(o metric.Observer) {
 		_, err := pool.Volume(m.Name)
 		o.ObserveInt64(g.volumeAway, oneIf(err != nil), attributes(attribute.String("volume", m.Name)))
 	}
-	for name, unsafe := range g.broker.trials.Verdicts() {
+	for name, unsafe := range g.broker.cluster.Trials().Verdicts() {
 		o.ObserveInt64(g.volumeUnsafe, oneIf(unsafe), attributes(attribute.String("volume", name)))
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -61,7 +62,7 @@ func TestPlannedChangesCloseNoJournal(t *testing.T) {
 		expectSame("restored")
 		f.expectRecords(controller, 1)
 		topic, _ := controller.catalog.Snapshot().ByName("orders")
-		succeed(f.t, controller.topics.DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
+		succeed(f.t, controller.cluster.Topics().DeleteTopics(f.t.Context(), []uuid.UUID{topic.ID})[0])
 		expectSame("deleted")
 	})
 }
@@ -73,7 +74,7 @@ func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
 		f.kill(others[0])
 		f.keep(controller) // before anybody has taken the dead broker's partitions
 		time.Sleep(2 * time.Minute)
-		if s := f.stored(); len(s.journals) != 4 || s.bound != clusterSlots {
+		if s := f.stored(); len(s.journals) != 4 || s.bound != cluster.DefaultSlots {
 			f.t.Errorf("two brokers with a kept topic have %+v", s)
 		}
 		f.restore(controller)

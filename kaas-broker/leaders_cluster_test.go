@@ -27,7 +27,7 @@ func TestNewTopicsHaveLeaders(t *testing.T) {
 				t.Fatal(err)
 			}
 			for _, n := range r.nodes {
-				topic, known := n.member.placement.Current().Named(name)
+				topic, known := n.member().Assignment().Named(name)
 				if !known {
 					t.Fatalf("broker %d does not know %s", n.config.BrokerID, name)
 				}

@@ -62,7 +62,7 @@ func adminChanges(name string, at int32) []adminChange {
 			Topic: name, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{{Partition: 0, Replicas: []int32{at}}, {Partition: 1, Replicas: []int32{at}}},
 		}}}, func(n *node) bool {
 			t, known := n.catalog.Snapshot().ByName(name)
-			return known && len(t.Replicas) == 2 && n.view().Leader(t, 0).Leader == at && n.view().Leader(t, 1).Leader == at
+			return known && len(t.Replicas) == 2 && n.cluster.View().Leader(t, 0).Leader == at && n.cluster.View().Leader(t, 1).Leader == at
 		}},
 		{&kmsg.AlterReplicaLogDirsRequest{Version: 2, Dirs: []kmsg.AlterReplicaLogDirsRequestDir{{
 			Dir: "/bulk", Topics: []kmsg.AlterReplicaLogDirsRequestDirTopic{{Topic: name, Partitions: []int32{0, 1}}},
@@ -163,7 +163,7 @@ func TestManualAssignmentStays(t *testing.T) {
 				t.Fatalf("broker %d has %+v", n.config.BrokerID, made)
 			}
 			for i, list := range lists {
-				if leader := n.view().Leader(made, int32(i)).Leader; leader != list[0] || !slices.Equal(made.Replicas[int32(i)], list) {
+				if leader := n.cluster.View().Leader(made, int32(i)).Leader; leader != list[0] || !slices.Equal(made.Replicas[int32(i)], list) {
 					t.Errorf("broker %d: partition %d has leader %d and replicas %v, want %v", n.config.BrokerID, i, leader, made.Replicas[int32(i)], list)
 				}
 			}

@@ -8,6 +8,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
 const meterName = "github.com/kaas-rs/kaas/kaas-broker"
@@ -46,6 +48,22 @@ func newMeters(provider metric.MeterProvider) (*meters, error) {
 
 func outcome(name string) metric.MeasurementOption {
 	return metric.WithAttributeSet(attribute.NewSet(attribute.String("outcome", name)))
+}
+
+// CountMarkers counts the results of a delivery of transaction markers.
+func (m *meters) CountMarkers(d coordinator.Delivery) coordinator.Delivery {
+	return countedDelivery{d, m}
+}
+
+type countedDelivery struct {
+	next   coordinator.Delivery
+	meters *meters
+}
+
+func (d countedDelivery) Deliver(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error {
+	errs := d.next.Deliver(ctx, m, to)
+	d.meters.delivered(ctx, m.Commit, errs)
+	return errs
 }
 
 // delivered counts the results of one attempt to deliver a marker.

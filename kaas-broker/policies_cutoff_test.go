@@ -33,8 +33,8 @@ func withThreeBrokers(t *testing.T, test func(t *testing.T, r *ruled)) {
 // deny adds an ACL at the controller among some brokers.
 func (r *ruled) deny(topic string, among ...*node) error {
 	for _, n := range among {
-		if n.member.inOffice() {
-			_, err := n.policies.Change(r.t.Context(), func(next *policy.Policy) error {
+		if n.cluster.IsController() {
+			_, err := n.cluster.Policies().Change(r.t.Context(), func(next *policy.Policy) error {
 				next.Rules = append(next.Rules, auth.Rule{
 					Resource: auth.Topic, Name: topic, Pattern: auth.Literal, Principal: auth.Everybody, Host: auth.Wildcard,
 					Operation: auth.Read, Permission: auth.Deny,
@@ -70,7 +70,7 @@ func (r *ruled) expectStale(want bool, of ...*node) {
 	for _, n := range of {
 		report := n.Report()
 		told := strings.Contains(strings.Join(report.Problems, " "), "ACLs") && report.Status == "degraded"
-		if told != want || report.ACLsAgeMs >= staleAfter.Milliseconds() != want {
+		if told != want || report.ACLsAgeMs >= stalePolicy.Milliseconds() != want {
 			r.t.Errorf("broker %d is %s, ACLs are %d ms old, problems %q", n.config.BrokerID, report.Status, report.ACLsAgeMs, report.Problems)
 		}
 	}

@@ -17,8 +17,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-codec"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -53,6 +53,8 @@ type node struct {
 	killed atomic.Bool
 	served map[int16]protocol.StartFunc // by API key
 }
+
+func (n *node) member() *cluster.Member { return n.cluster.(*cluster.Member) }
 
 // start starts a broker, whose network is cut from those that are named.
 func (r *ruled) start(cut ...*node) *node {
@@ -148,7 +150,7 @@ func (r *ruled) request(at *node, request kmsg.Request) kmsg.Response {
 // that a forwarded request must carry both.
 func (r *ruled) authorizeAdministrator(controller *node) {
 	r.t.Helper()
-	_, err := controller.policies.Change(r.t.Context(), func(next *policy.Policy) error {
+	_, err := controller.cluster.Policies().Change(r.t.Context(), func(next *policy.Policy) error {
 		next.Rules = append(next.Rules, auth.Rule{
 			Resource: auth.Cluster, Name: auth.ClusterName, Pattern: auth.Literal, Principal: administrator.Groups[0],
 			Host: administrator.Addr.String(), Operation: auth.Alter, Permission: auth.Allow,
@@ -200,7 +202,7 @@ func TestPoliciesReachAllBrokers(t *testing.T) {
 			r.start()
 		}
 		var followed []int
-		r.nodes[1].policies.follow(func(p *policy.Policy) { followed = append(followed, len(p.Rules)) })
+		r.nodes[1].policies.Follow(func(p *policy.Policy) { followed = append(followed, len(p.Rules)) })
 		time.Sleep(20 * time.Second)
 		r.authorizeAdministrator(r.nodes[0])
 		want := ""
@@ -218,7 +220,7 @@ func TestPoliciesReachAllBrokers(t *testing.T) {
 
 		var left []*node
 		for _, n := range r.nodes[:3] {
-			if n.member.inOffice() {
+			if n.cluster.IsController() {
 				n.host.Kill()
 				n.killed.Store(true)
 				n.stop()
@@ -236,16 +238,4 @@ func TestPoliciesReachAllBrokers(t *testing.T) {
 		r.end()
 		r.expect(want+" later", r.start())
 	})
-}
-
-func TestOlderPoliciesArePassedOver(t *testing.T) {
-	p := newPolicies()
-	var followed []assignment.Version
-	p.follow(func(next *policy.Policy) { followed = append(followed, next.Version) })
-	newer, older := assignment.Version{Epoch: 2, Generation: 5}, assignment.Version{Epoch: 1, Generation: 9}
-	p.apply(&policy.Policy{Version: newer})
-	p.apply(&policy.Policy{Version: older})
-	if p.Current().Version != newer || len(followed) != 2 || followed[1] != newer {
-		t.Errorf("works by %v, followers saw %v", p.Current().Version, followed)
-	}
 }

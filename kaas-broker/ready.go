@@ -12,7 +12,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-codec"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -20,8 +19,6 @@ import (
 var (
 	errRecovering = errors.New("partitions are still being taken over")
 	errDraining   = errors.New("the broker is draining")
-	errNotJoined  = errors.New("the broker has not joined its cluster yet")
-	errFenced     = errors.New("the controller has taken this broker's partitions away, because it could not serve them")
 	errFailing    = errors.New("most partitions cannot be taken over")
 	errHangs      = errors.New("requests are not answered")
 	errClosed     = errors.New("the broker has ended")
@@ -51,13 +48,8 @@ func (b *Broker) Ready() error {
 }
 
 func (b *Broker) findReady(ctx context.Context) error {
-	if m := b.member; m != nil {
-		if !m.joined.Load() {
-			return errNotJoined
-		}
-		if self, known := m.placement.Current().Broker(b.config.BrokerID); !known || self.State == assignment.Fenced {
-			return errFenced
-		}
+	if err := b.cluster.Ready(); err != nil {
+		return err
 	}
 	if err := b.askItself(ctx); err != nil {
 		return err

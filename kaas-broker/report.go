@@ -2,14 +2,17 @@ package broker
 
 import (
 	"context"
+	"fmt"
 	"net"
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 var _ health.Source = (*Broker)(nil)
@@ -38,7 +41,7 @@ func (b *Broker) HealthAddr() (addr net.Addr, moved bool) {
 // Report describes the broker for /healthz. It takes no lock that is held during a file operation.
 func (b *Broker) Report() health.Report {
 	partitions := b.partitionHealth()
-	id, controller := b.config.BrokerID, b.view().Controller()
+	id, controller := b.config.BrokerID, b.cluster.View().Controller()
 	r := health.Report{
 		Status:               "ok",
 		Version:              b.options.Version,
@@ -46,7 +49,7 @@ func (b *Broker) Report() health.Report {
 		ClusterID:            b.ClusterID(),
 		BrokerID:             id,
 		UptimeMs:             time.Since(b.started).Milliseconds(),
-		IsController:         b.isController(),
+		IsController:         b.cluster.IsController(),
 		Topics:               b.catalog.Snapshot().Len(),
 		PartitionsAssigned:   partitions.Assigned,
 		PartitionsLed:        partitions.Served,
@@ -67,15 +70,15 @@ func (b *Broker) Report() health.Report {
 	if controller >= 0 {
 		r.ControllerID = &controller
 	}
-	if b.member != nil {
-		b.member.reportSession(&r)
+	if session, has := b.cluster.Session(); has {
+		reportSession(&r, session)
 	}
 	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))
 	}
-	age := b.policyAge()
+	age := b.cluster.PolicyAge()
 	r.ACLsAgeMs, r.Problems = age.Milliseconds(), append(r.Problems, policyProblems(age)...)
-	for _, p := range b.topics.Problems() {
+	for _, p := range b.cluster.Topics().Problems() {
 		r.Problems = append(r.Problems, p.String())
 	}
 	for _, p := range b.groups.Problems() {
@@ -93,15 +96,39 @@ func (b *Broker) Report() health.Report {
 	return r
 }
 
-func (m *member) reportSession(r *health.Report) {
-	version := m.placement.Current().Version
-	epoch := int64(version.Epoch)
-	r.ControllerEpoch, r.AssignmentVersion = &epoch, &version.Generation
-	heard, renewed := m.session.Heard()
-	r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(heard), ageMs(renewed)
-	if took, measured := m.session.RoundTrip(); measured {
-		r.HeartbeatRTTMs = new(took.Milliseconds())
+func reportSession(r *health.Report, s cluster.Session) {
+	r.ControllerEpoch, r.AssignmentVersion = new(int64(s.Applied.Epoch)), &s.Applied.Generation
+	r.HeartbeatAgeMs, r.AssignmentAgeMs = ageMs(s.Heartbeat), ageMs(s.Renewed)
+	if s.Measured {
+		r.HeartbeatRTTMs = new(s.RoundTrip.Milliseconds())
 	}
+}
+
+func (b *Broker) reportFormat(r *health.Report) {
+	level, _ := b.format.Finalized()
+	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.HighestLevel), b.format.Note()
+}
+
+// stalePolicy is the age of the policy from which /healthz reports a problem. It is longer than an
+// election of the controller, and well within the minute in which changes name a fenced broker.
+const stalePolicy = 10 * time.Second
+
+func policyProblems(age time.Duration) []string {
+	if age < stalePolicy {
+		return nil
+	}
+	return []string{fmt.Sprintf("ACLs and users have not been refreshed for %v, and may be out of date: "+
+		"this broker cannot read the cluster directory", age.Round(time.Second))}
+}
+
+func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
+	all := []health.UnsafeVolume{}
+	for _, f := range b.cluster.Trials().Failures() {
+		all = append(all, health.UnsafeVolume{
+			Volume: f.Volume, Path: f.Path, Reason: f.Reason.Error(), InService: b.stores.Volumes.Refusal(f.Volume) == nil,
+		})
+	}
+	return all
 }
 
 func (b *Broker) volumesAway() []health.AwayVolume {
@@ -137,10 +164,7 @@ func addCounts(r *health.Report, site batch.Site, counts batch.Counts) {
 // them, ownership knows of none.
 func (b *Broker) partitionHealth() ownership.Health {
 	h := b.partitions.Health()
-	partitions, slots := b.partitionCount(), b.stores.Slots.Count()
-	if b.member != nil {
-		partitions, slots = b.member.assigned()
-	}
+	partitions, slots := b.cluster.Assigned()
 	h.Counts, h.Slots = assigned(h.Counts, partitions), assigned(h.Slots, slots)
 	return h
 }
@@ -149,12 +173,4 @@ func assigned(c ownership.Counts, count int) ownership.Counts {
 	c.Assigned = count
 	c.Recovering = max(count-c.Served-len(c.Failed), 0)
 	return c
-}
-
-func (b *Broker) partitionCount() int {
-	count := 0
-	for _, topic := range b.catalog.Snapshot().Topics() {
-		count += int(topic.Partitions)
-	}
-	return count
 }

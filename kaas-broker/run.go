@@ -7,9 +7,6 @@ import (
 	"maps"
 	"sync"
 	"time"
-
-	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // drainTimeout bounds how long Run waits, once its context has ended, for requests under way and
@@ -60,41 +57,17 @@ func (b *Broker) Run(ctx context.Context) error {
 // server is shut down.
 func (b *Broker) tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{
-		"partitions":   b.partitions.Run,
-		"listeners":    b.server.Serve,
-		"format level": b.format.Run,
-	}
-	if len(b.logins.keys) > 0 {
-		tasks["keys of issuers"] = b.logins.run
+		"partitions":      b.partitions.Run,
+		"listeners":       b.server.Serve,
+		"format level":    b.format.Run,
+		"keys of issuers": b.authentication.Run,
 	}
 	if b.health != nil {
 		tasks["health"] = b.health.Run
 	}
-	if b.member != nil {
-		tasks["cluster"] = b.member.watch
-	} else {
-		tasks["topics"] = b.govern
-	}
-	if b.config.Mode != config.ModeDev {
-		tasks["storage trials"] = b.runTrials
-	}
 	maps.Copy(tasks, b.stores.Start())
-	if b.config.Mode == config.ModeSingle {
-		tasks["cluster directory"] = b.watchCluster
-	}
+	maps.Copy(tasks, b.cluster.Tasks())
 	return tasks
-}
-
-// watchCluster ends the broker when the cluster directory's claim, or its mount, is lost.
-func (b *Broker) watchCluster(ctx context.Context) error {
-	err := b.stores.Cluster.Watch(ctx)
-	if errors.Is(err, vfs.ErrMountLost) {
-		return err // no other process has taken over, so a supervisor should restart this one
-	}
-	if err != nil {
-		b.fence(err)
-	}
-	return nil
 }
 
 // drain has other brokers take what this one leads, answers what is under way, then ends the groups
@@ -103,9 +76,7 @@ func (b *Broker) drain(ctx context.Context, endGroups func()) error {
 	b.draining.Store(true)
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
-	if b.member != nil {
-		b.member.drain(ctx)
-	}
+	b.cluster.Drain(ctx)
 	if err := b.server.Shutdown(ctx); err != nil {
 		b.log.Warn().Err(err).Msg("connections were closed before their requests were answered")
 	}
@@ -115,4 +86,16 @@ func (b *Broker) drain(ctx context.Context, endGroups func()) error {
 		b.log.Warn().Err(left).Msg("the journal could not be removed; the next active controller removes it")
 	}
 	return err
+}
+
+// startGroups runs the coordinator until end is called, which waits for it. It ends before the
+// slots are handed over, so that nothing is asked of partitions that are closed.
+func (b *Broker) startGroups(ctx context.Context) (end func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var running sync.WaitGroup
+	running.Go(func() { _ = b.groups.Run(ctx) }) // what it returns is the end of ctx
+	return func() {
+		cancel()
+		running.Wait()
+	}
 }

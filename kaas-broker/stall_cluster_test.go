@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -81,7 +82,7 @@ func (f *faulty) disturb(hook vfs.Hook, nodes ...*node) {
 func (f *faulty) roles() (controller *node, others []*node) {
 	f.t.Helper()
 	for _, n := range f.nodes {
-		if controller == nil && n.member.inOffice() {
+		if controller == nil && n.cluster.IsController() {
 			controller = n
 		} else {
 			others = append(others, n)
@@ -101,7 +102,7 @@ func leaderships(nodes ...*node) string {
 		for _, led := range n.partitions.Leading() {
 			epochs[led.Index] = led.Partition.Epoch()
 		}
-		all = append(all, fmt.Sprint(n.member.inOffice(), n.member.session.InSession(), n.member.placement.Current().Epoch, epochs))
+		all = append(all, fmt.Sprint(n.cluster.IsController(), n.member().InSession(), n.member().Assignment().Epoch, epochs))
 	}
 	return strings.Join(all, "; ")
 }
@@ -126,7 +127,7 @@ func (f *faulty) expectLed(nodes ...*node) {
 		r := n.Report()
 		partitions, slots = partitions+r.PartitionsLed, slots+r.SlotsLed
 	}
-	if partitions != testPartitions || slots != clusterSlots {
+	if partitions != testPartitions || slots != cluster.DefaultSlots {
 		f.t.Errorf("%d partitions and %d slots are led: %s", partitions, slots, leaderships(f.nodes...))
 	}
 }
@@ -162,7 +163,7 @@ func TestFrozenCephClientTakesNothingFromTheOthers(t *testing.T) {
 				f.expectUnchanged(eviction, healthy...)
 				time.Sleep(10 * time.Second)
 				f.expectLed(healthy...)
-				if !controller.member.inOffice() {
+				if !controller.cluster.IsController() {
 					f.t.Error("the controller was replaced")
 				}
 			})
@@ -176,7 +177,7 @@ func TestControllerWithoutItsVolumeIsReplaced(t *testing.T) {
 			former, others := f.roles()
 			f.block(time.Minute, anyCall, former)
 			time.Sleep(7 * time.Second)
-			if !others[0].member.inOffice() {
+			if !others[0].cluster.IsController() {
 				f.t.Errorf("no new controller: %s", leaderships(f.nodes...))
 			}
 		})

@@ -5,15 +5,15 @@ import (
 	"encoding/json"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
 )
 
 // newTerm returns a Term of the present controller that has declared nothing yet.
 func (r *ruled) newTerm() *Term {
 	for _, n := range r.nodes {
-		if term := n.term.Load(); n.member.inOffice() {
-			fresh := &Term{ledger: term.ledger, store: term.store, office: term.office, broker: n.Broker}
-			fresh.policyTurn, fresh.policyEdits = make(chan struct{}, 1), make(chan *policyEdit)
-			return fresh
+		if term := n.term.Load(); n.cluster.IsController() {
+			return newTerm(term.term)
 		}
 	}
 	r.t.Fatal("there is no controller")
@@ -54,7 +54,7 @@ func TestLostBrokerDelaysDeclaredUsersOnce(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if waited := time.Since(began); waited < confirmTimeout || waited >= 2*confirmTimeout {
+		if waited := time.Since(began); waited < control.ConfirmTimeout || waited >= 2*control.ConfirmTimeout {
 			t.Errorf("three users took %s", waited)
 		}
 	})

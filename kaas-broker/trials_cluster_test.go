@@ -30,7 +30,7 @@ func (f *faulty) expectUnsafe(want string, nodes ...*node) {
 		var names []string
 		for _, v := range n.Report().VolumesUnsafe {
 			names = append(names, v.Volume)
-			if !n.trials.Verdicts()[v.Volume] {
+			if !n.cluster.Trials().Verdicts()[v.Volume] {
 				f.t.Errorf("the metric does not show that %s is unsafe", v.Volume)
 			}
 		}
@@ -59,9 +59,9 @@ func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
 		}
 		for _, n := range f.nodes {
 			r := n.Report()
-			if r.Status != "degraded" || r.PartitionsLed+r.SlotsLed > 0 || n.member.inOffice() || r.IsController ||
+			if r.Status != "degraded" || r.PartitionsLed+r.SlotsLed > 0 || n.cluster.IsController() || r.IsController ||
 				!errors.Is(n.Ready(), volumes.ErrRefused) {
-				t.Errorf("controller %t, ready %v, %+v", n.member.inOffice(), n.Ready(), r)
+				t.Errorf("controller %t, ready %v, %+v", n.cluster.IsController(), n.Ready(), r)
 			}
 			if _, err := n.producerIDs.Next(f.t.Context()); !errors.Is(err, volumes.ErrRefused) {
 				t.Errorf("a producer id: %v", err)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -173,7 +174,7 @@ func (c beside) Brokers() []api.Broker { return append(c.Cluster.Brokers(), api.
 func TestSettingsOfAnotherBrokerOfTheCluster(t *testing.T) {
 	b := newBench(t, brokerValues(t, "num.partitions=3"), func(s *setup) {
 		s.cluster = func(b *bench, partitions api.Partitions) api.Cluster {
-			return beside{api.NewSingleBroker(api.Broker{NodeID: nodeID}, partitions, b.coordinated)}
+			return beside{clusterview.NewSingle(api.Broker{NodeID: nodeID}, partitions, b.coordinated)}
 		}
 	})
 	rows := b.alter(alterRequest(1, alterResource(ofBroker, "8", set("message.max.bytes", "5")), alterResource(ofBroker, "9", set("message.max.bytes", "5"))))

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
@@ -173,7 +174,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		}
 		return host, port
 	}}
-	var brokers api.Cluster = api.NewSingleBroker(self, partitions, b.coordinated)
+	var brokers api.Cluster = clusterview.NewSingle(self, partitions, b.coordinated)
 	if s.cluster != nil {
 		brokers = s.cluster(b, partitions)
 	}

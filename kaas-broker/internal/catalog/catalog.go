@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+
+	"github.com/google/uuid"
 )
 
 // Catalog publishes snapshots. It is safe for concurrent use.
@@ -25,6 +27,15 @@ func New() *Catalog {
 
 // Snapshot is the present state. It never blocks.
 func (c *Catalog) Snapshot() *Snapshot { return c.current.Load() }
+
+// TopicID returns the id of the topic with that name in the newest snapshot.
+func (c *Catalog) TopicID(name string) (uuid.UUID, bool) {
+	topic, known := c.Snapshot().ByName(name)
+	if !known {
+		return uuid.Nil, false
+	}
+	return topic.ID, true
+}
 
 // Update removes topics by name, then puts topics in (replacing their namesakes), in one step, and
 // wakes the watchers. The topics belong to the catalog from then on. It returns what it published.

@@ -19,6 +19,15 @@ type Snapshot struct {
 // Len is the number of topics.
 func (s *Snapshot) Len() int { return len(s.sorted) }
 
+// Partitions counts the partitions of all topics.
+func (s *Snapshot) Partitions() int {
+	count := 0
+	for _, topic := range s.sorted {
+		count += int(topic.Partitions)
+	}
+	return count
+}
+
 // Topics are all topics in order of their names. The slice is shared: do not change it.
 func (s *Snapshot) Topics() []*Topic { return s.sorted }
 

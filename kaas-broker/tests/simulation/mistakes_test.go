@@ -16,13 +16,13 @@ func TestMistakesAreFound(t *testing.T) {
 			New:  "if err := error(nil); err != nil {",
 		},
 		"no check of the claim behind a change of topics": {
-			File: "../../office.go",
-			Old:  "		Check:   b.stores.Cluster.CheckClaim,\n",
+			File: "../../internal/control/term.go",
+			Old:  "		Check:   t.Stores.Claim.Check,\n",
 		},
 		"no check of the claim behind a change of users": {
-			File: "../../office.go",
-			Old:  "b.openPolicies(ledger, b.stores.Cluster.CheckClaim)",
-			New:  "b.openPolicies(ledger, nil)",
+			File: "../../internal/control/term.go",
+			Old:  "Policy, Check: t.Stores.Claim.Check,",
+			New:  "Policy,",
 		},
 		"whoever takes a partition does not follow it to where it has moved": {
 			File: "../../../kaas-storage/claim.go",

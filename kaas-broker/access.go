@@ -1,0 +1,29 @@
+package broker
+
+import (
+	"context"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
+)
+
+// openAccess creates the policy's followers. The policy itself comes from the controller.
+func (b *Broker) openAccess(context.Context) error {
+	b.policies, b.throttle = access.NewPolicies(), throttle.New(nil)
+	b.acls, b.settings = access.NewACLs(b.config.Authorization), access.NewSettings(b.config)
+	b.policies.Follow(b.acls.Apply)
+	b.policies.Follow(b.settings.Apply)
+	b.policies.Follow(b.throttle.Apply)
+	return nil
+}
+
+// applySettings hands changed dynamic settings to the parts that use them.
+func (b *Broker) applySettings(values config.Values) {
+	b.follower.Refresh() // topics inherit their defaults
+	compaction := values.Storage()
+	b.engine.SetCompaction(compaction.CompactionInterval, compaction.CompactionMemory)
+	b.groups.SetTransactions(transactionOptions(values.Transactions()))
+	listeners.ApplyLimits(b.server, b.config.Listeners, values)
+}

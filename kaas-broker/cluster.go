@@ -1,0 +1,58 @@
+package broker
+
+import (
+	"context"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+)
+
+// openCluster returns when the broker knows its place in the cluster, and follows the format level.
+// Takeovers need both.
+func (b *Broker) openCluster(ctx context.Context) (err error) {
+	b.catalog = catalog.New()
+	b.follower = catalog.NewFollower(b.catalog, b.settings.Resolve)
+	b.cluster, err = cluster.Open(ctx, cluster.Options{
+		Options: control.Options{
+			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,
+			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), Elected: b.options.elected(), Logger: b.log,
+		},
+		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
+	})
+	if err != nil {
+		return err
+	}
+	b.policies.Follow(func(p *policy.Policy) { b.format.Announce(p.FormatEpoch) })
+	if err := b.format.Start(ctx, b.cluster.JournalOwner()); err != nil {
+		return b.stores.ClusterDirError(err)
+	}
+	return nil
+}
+
+// Cluster is what a broker knows of the others that share its directory.
+type Cluster struct {
+	PeerAddress string // where the others reach this one, as host:port
+	Controller  int32  // node id
+	Others      []Neighbor
+}
+
+// Neighbor is another broker of the cluster.
+type Neighbor struct {
+	Node    int32
+	Address string // of its port for peers, as host:port
+	Err     error  // why it could not be reached there; nil if it answered
+}
+
+// Cluster asks the brokers that are said to live whether they are there, which takes a second at
+// most. It returns false for a broker that is no part of a cluster.
+func (b *Broker) Cluster(ctx context.Context) (Cluster, bool) {
+	found, isMember := b.cluster.Neighbors(ctx)
+	c := Cluster{PeerAddress: found.PeerAddress, Controller: found.Controller}
+	for _, other := range found.Others {
+		c.Others = append(c.Others, Neighbor(other))
+	}
+	return c, isMember
+}

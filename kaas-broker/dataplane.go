@@ -1,0 +1,86 @@
+package broker
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-storage/clock"
+)
+
+// openDataPlane creates the manager of the partitions, and the coordinator of groups and transactions.
+func (b *Broker) openDataPlane(context.Context) error {
+	b.partitions = ownership.New(b.ownershipOptions())
+	b.producerIDs = producerids.New(b.stores)
+	b.groups = coordinator.New(b.coordinatorOptions())
+	return b.cluster.Attach(dataplane.Plane{Partitions: b.partitions, Groups: b.groups})
+}
+
+func (b *Broker) ownershipOptions() ownership.Options {
+	slots := b.stores.Slots
+	o := ownership.Options{
+		Engine: b.engine, Volumes: b.stores.Volumes, Catalog: b.catalog,
+		Slots: &ownership.Slots{
+			Count: slots.Count(), Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot,
+			Path: stores.SlotPath, Open: slots.OpenSlot,
+		},
+		Parallel: openfiles.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
+		Unsafe: b.cluster.Trials().Fail, Tracer: b.options.tracer(), Logger: b.log,
+	}
+	b.cluster.ConfigureOwnership(&o)
+	return o
+}
+
+func (b *Broker) coordinatorOptions() coordinator.Options {
+	c, volume := b.config.Groups, b.stores.Slots.Volume
+	o := coordinator.Options{
+		Source: b.partitions,
+		Slots:  b.stores.Slots.Count(),
+		Topics: b.catalog,
+		Groups: group.Config{
+			MinSessionTimeout:     c.MinSessionTimeout,
+			MaxSessionTimeout:     c.MaxSessionTimeout,
+			MaxSize:               c.MaxSize,
+			InitialRebalanceDelay: c.InitialRebalanceDelay,
+		},
+		Offsets: coordinator.OffsetConfig{
+			Retention:     c.OffsetRetention,
+			CheckInterval: c.OffsetCheckInterval,
+			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
+		},
+		Transactions: transactionOptions(initialTransactions(b.config)),
+		ProducerIDs:  b.producerIDs,
+		Logger:       b.log,
+		Tripwires:    b.tripwires,
+		// One machine with a wrong clock would remove offsets that are seconds old, of groups that
+		// were others' until now, or make its own look old to the others.
+		Clock: clock.New(func() time.Time { return volume.Earlier(b.options.now()) }),
+		Stamp: func() time.Time { return volume.Later(b.options.now()) },
+	}
+	b.cluster.ConfigureCoordinator(&o)
+	o.Delivery = b.meters.CountMarkers(o.Delivery)
+	if wrap := b.options.WrapDelivery; wrap != nil {
+		o.Delivery = wrap(o.Delivery)
+	}
+	return o
+}
+
+func transactionOptions(c config.Transactions) coordinator.TransactionOptions {
+	return coordinator.TransactionOptions{
+		MaxTimeout:       c.MaxTimeout,
+		ReapInterval:     c.CheckInterval,
+		IDExpiry:         c.IDExpiration,
+		IDReapInterval:   c.IDCheckInterval,
+		ProducerExpiry:   c.ProducerExpiration,
+		SkipVerification: !c.Verify,
+	}
+}

@@ -1,0 +1,7 @@
+// Package access applies the cluster's policy on one broker: users, ACLs, quotas and dynamic
+// settings.
+//
+// [Policies] holds the newest policy, and passes each new one to its followers, among them [ACLs]
+// and [Settings]. [Authentication] checks credentials against it. Only the active controller changes
+// the policy: see package control.
+package access

@@ -1,0 +1,171 @@
+package cluster
+
+import (
+	"context"
+	"net"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/delivery"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// Options are the parts of the broker that the cluster works with.
+type Options struct {
+	control.Options
+
+	Follower   *catalog.Follower
+	Advertised *listeners.Advertised
+	// Listen and Dial are for the connections between brokers. nil: TCP.
+	Listen listeners.ListenFunc
+	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
+	// Fenced gets one error, which wraps stores.ErrFenced, when another process has taken over a
+	// single broker's directory. It needs a buffer.
+	Fenced chan<- error
+}
+
+// Cluster is what the rest of a broker needs to know of the mode that it runs in.
+type Cluster interface {
+	Lifecycle
+	Requests
+	State
+}
+
+// Lifecycle lists the steps of a broker's life in their order.
+type Lifecycle interface {
+	// JournalOwner identifies this process in the names of its journals.
+	JournalOwner() string
+	// ConfigureOwnership adds which partitions this broker leads, and what a takeover must check.
+	ConfigureOwnership(*ownership.Options)
+	// ConfigureCoordinator adds how the coordinator reaches partitions and slots.
+	ConfigureCoordinator(*coordinator.Options)
+	// Attach provides the data plane that was created with those options.
+	Attach(dataplane.Plane) error
+	// Route takes the handlers, and returns the table for clients, which forwards to the controller.
+	Route(api.Table) api.Table
+	// Tasks are the background tasks by name. An error of one ends the broker.
+	Tasks() map[string]func(context.Context) error
+	// Advertise tells the other brokers that Options.Advertised has changed.
+	Advertise()
+	// Drain hands this broker's partitions to the others, while it still serves clients.
+	Drain(context.Context)
+	// Close leaves the cluster, and ends the controller's term.
+	Close()
+}
+
+// Requests are the handlers' ways to the controller.
+type Requests interface {
+	Topics() Topics
+	Policies() api.Policies
+	Office() api.Office
+}
+
+// Topics changes topics. CreateTopics and SetTargets work on every broker, because requests that are
+// handled locally need them. The other changes work on the active controller only.
+type Topics interface {
+	api.Topics
+	api.Targets
+	// Problems are those of the topic store, on the active controller.
+	Problems() []metastore.Problem
+}
+
+// State describes the cluster as this broker knows it. Only Neighbors blocks.
+type State interface {
+	control.Node
+
+	// Ready returns nil if the cluster lets this broker lead partitions.
+	Ready() error
+	// Assigned counts the partitions and coordinator slots that this broker should lead.
+	Assigned() (partitions, slots int)
+	// Leaderless counts the partitions of the cluster without a leader.
+	Leaderless() int
+	// BrokerStates counts the brokers by state.
+	BrokerStates() map[assignment.BrokerState]int
+	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
+	PolicyAge() time.Duration
+	// Session describes the session with the active controller, if brokers have one.
+	Session() (Session, bool)
+	// Neighbors connects to the other live brokers, if there can be any.
+	Neighbors(context.Context) (Neighborhood, bool)
+	// Trials tests whether the volumes fence.
+	Trials() *trial.Prover
+}
+
+// Session is the state of a broker's session with the active controller.
+type Session struct {
+	// Applied is the version of the assignment that the broker works by.
+	Applied assignment.Version
+	// Heartbeat and Renewed are when the last heartbeat and the last assignment arrived; zero if none
+	// has.
+	Heartbeat, Renewed time.Time
+	// RoundTrip is that of the last heartbeat, if Measured.
+	RoundTrip time.Duration
+	Measured  bool
+}
+
+// Open returns the cluster of the configured mode, with the coordinator's slots open. A member has
+// its first assignment by then.
+func Open(ctx context.Context, o Options) (Cluster, error) {
+	var (
+		c   Cluster
+		err error
+	)
+	if o.Config.Mode == config.ModeCluster {
+		c, err = join(ctx, o)
+	} else {
+		c, err = openSingle(o)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return c, nil
+}
+
+// readMetadata reads the assignment from the cluster directory, and applies the policy that it names.
+func (o *Options) readMetadata() (*assignment.Assignment, error) {
+	root := o.Stores.Cluster.Root()
+	a, err := assignment.Read(root)
+	if err != nil {
+		return nil, err
+	}
+	if err := o.Policies.Read(root, a.Policy); err != nil {
+		return nil, err
+	}
+	return a, nil
+}
+
+// localMarkers writes transaction markers into the partitions that this broker leads.
+func (o *Options) localMarkers() delivery.Local {
+	return delivery.Local{Partitions: ledPartitions{o.Catalog, o.DataPlane}, Logger: o.Logger}
+}
+
+// ledPartitions finds partitions by the ids of their topics.
+type ledPartitions struct {
+	catalog   *catalog.Catalog
+	dataPlane *dataplane.Ref
+}
+
+func (p ledPartitions) Partition(id uuid.UUID, index int32) (*storage.Partition, error) {
+	plane, err := p.dataPlane.Get()
+	if err != nil {
+		return nil, err
+	}
+	topic, known := p.catalog.Snapshot().ByID(id)
+	if !known {
+		return nil, peer.ErrNotHere
+	}
+	return plane.Partitions.Partition(topic, index)
+}

@@ -1,0 +1,60 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
+	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+)
+
+// receive executes a request that another broker has forwarded, if this one is the controller.
+func (f *forwarder) receive(ctx context.Context, r peer.Request) ([]byte, error) {
+	if f.handlers.Load() == nil {
+		return nil, errors.Join(peer.ErrNotHere, dataplane.ErrStarting)
+	}
+	if !f.cluster.IsController() {
+		controller, known := f.cluster.activeController()
+		if !known {
+			controller.Node = assignment.NoBroker
+		}
+		return nil, &peer.NotHereError{Leader: controller.Node, Epoch: controller.Epoch}
+	}
+	return f.execute(ctx, r)
+}
+
+// execute runs the handler of a forwarded request, and returns the body of the response. The
+// controller authorizes a client's request by its own ACLs. A broker's own request runs as the
+// cluster owner, who is a super user.
+func (f *forwarder) execute(ctx context.Context, r peer.Request) ([]byte, error) {
+	var start protocol.StartFunc
+	switch route := f.handlers.Load().Find(r.Key); {
+	case r.Own:
+		start, r.Subject = route.Internal, auth.Subject{Principal: owner.Principal}
+	case route.OnController != nil:
+		start = route.Start
+	}
+	if start == nil {
+		return nil, fmt.Errorf("requests of key %d are not forwarded", r.Key)
+	}
+	header := codec.RequestHeader{Key: r.Key, Version: r.Version, ClientID: &r.ClientID}
+	message, err := codec.DecodeRequest(header, r.Body)
+	if err != nil {
+		return nil, fmt.Errorf("decode a forwarded request: %w", err)
+	}
+	ctx = metastore.WithRequest(ctx, r.ID)
+	conn := protocol.NewConn(protocol.ConnInfo{ID: fmt.Sprintf("request %s of broker %d", r.ID, r.Node), Listener: r.Listener, Subject: r.Subject})
+	reply, err := start(ctx, &protocol.Request{Header: header, Message: message, Conn: conn, Received: time.Now(), Size: len(r.Body)})(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return reply.Message.AppendTo(nil), nil
+}

@@ -1,0 +1,130 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/trust"
+)
+
+const (
+	// slowJoin is after how long a start logs that it waits for a controller.
+	slowJoin = 10 * time.Second
+	// upkeepInterval is also how long a request counts as evidence that clients reach this broker.
+	upkeepInterval = 5 * time.Second
+	// peerRenewal is how often the connections to peers are replaced, to use the current certificate.
+	peerRenewal = 12 * time.Hour
+)
+
+// join makes the broker a member of the cluster that its directory belongs to. It returns when the
+// broker has an assignment and a policy.
+func join(ctx context.Context, o Options) (*Member, error) {
+	m := &Member{membership: &membership{options: &o, started: time.Now()}}
+	var err error
+	if m.incarnation, err = o.Stores.Cluster.NextIncarnation(ctx); err != nil {
+		return nil, o.Stores.ClusterDirError(err)
+	}
+	if m.listener, m.address, err = listenForPeers(ctx, &o); err != nil {
+		return nil, err
+	}
+	m.connect()
+	m.forwarder = &forwarder{
+		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
+	}
+	m.tasks = newTaskGroup(ctx)
+	m.tasks.start("election", m.election.Run)
+	if err = m.enter(ctx); err == nil {
+		err = o.Stores.Slots.Open(len(m.Assignment().Slots))
+	}
+	if err != nil {
+		m.Close()
+		return nil, err
+	}
+	return m, nil
+}
+
+// enter waits for the key that the first controller of a directory creates, then serves the peers
+// and opens a session with the controller.
+func (m *Member) enter(ctx context.Context) error {
+	o := m.options
+	ctx, cancel := m.tasks.untilFailure(ctx)
+	defer cancel()
+	late := time.AfterFunc(slowJoin, func() {
+		o.Logger.Warn().Str("cluster_dir", o.Config.ClusterDir).Msg("no controller has answered yet; clients are served as soon as there is one")
+	})
+	defer late.Stop()
+	certificates, err := trust.Open(ctx, trust.Options{
+		Root: o.Stores.Cluster.Root(), ClusterID: o.Stores.Cluster.ClusterID(), Node: o.Config.BrokerID, Logger: o.Logger,
+	})
+	if err != nil {
+		return o.Stores.ClusterDirError(errors.Join(err, context.Cause(ctx)))
+	}
+	m.peers.open(certificates)
+	m.tasks.start("trust", func(ctx context.Context) error { certificates.Run(ctx); return nil })
+	m.tasks.start("peers", m.servePeers)
+	m.tasks.start("session", m.session.Run)
+	m.tasks.start("assignment", m.placement.Run)
+	m.tasks.start("upkeep", m.upkeep)
+	// A new controller publishes its assignment before it has read the policy.
+	err = m.placement.Await(ctx, func(a *assignment.Assignment) bool { return len(a.Slots) > 0 && o.Policies.Known() })
+	if err != nil {
+		return fmt.Errorf("wait for the controller: %w", err)
+	}
+	return nil
+}
+
+// upkeep does a member's periodic work until ctx ends.
+func (m *Member) upkeep(ctx context.Context) error {
+	tick := time.NewTicker(upkeepInterval)
+	defer tick.Stop()
+	renewed := time.Now()
+	reach := reachCheck{membership: m.membership}
+	for {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-tick.C:
+		}
+		m.reporter.reached.Store(false)
+		reach.advance(ctx)
+		if time.Since(renewed) > peerRenewal {
+			m.peers.renew()
+			renewed = time.Now()
+		}
+	}
+}
+
+// listenForPeers binds the port for other brokers. If the default port is in use, it takes a free one.
+func listenForPeers(ctx context.Context, o *Options) (net.Listener, string, error) {
+	p := o.Config.Peers
+	listener, err := o.Listen.Listen(ctx, net.JoinHostPort(bindHost(p), strconv.Itoa(p.Port)))
+	if err != nil && p.MayMove {
+		if listener, err = o.Listen.Listen(ctx, net.JoinHostPort(bindHost(p), "0")); err == nil {
+			o.Logger.Warn().Int("wanted", p.Port).Stringer("address", listener.Addr()).
+				Msg("port for other brokers is in use, another one was taken; --peer-listener chooses one")
+		}
+	}
+	if err != nil {
+		return nil, "", fmt.Errorf("listener for other brokers, --peer-listener: %w", err)
+	}
+	_, port, err := net.SplitHostPort(listener.Addr().String())
+	if err != nil {
+		return nil, "", errors.Join(err, listener.Close())
+	}
+	return listener, net.JoinHostPort(p.Host, port), nil
+}
+
+// bindHost is all addresses, unless the peers are on this machine: the name that they use may be
+// that of a gateway.
+func bindHost(p config.Peers) string {
+	if ip := net.ParseIP(p.Host); p.Host == "localhost" || ip != nil && ip.IsLoopback() {
+		return p.Host
+	}
+	return ""
+}

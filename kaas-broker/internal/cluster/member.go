@@ -1,0 +1,119 @@
+package cluster
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/delivery"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/placement"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+const (
+	// drainTimeout is how long a stopping broker waits for the others to take its partitions. It hands
+	// the rest over to the directory, as it does when there is no other broker.
+	drainTimeout = 15 * time.Second
+	drainPoll    = 20 * time.Millisecond
+)
+
+// Member is the cluster of a broker that shares its directories with others. Its membership begins
+// before the broker has anything to serve, and ends after it has handed everything over.
+type Member struct {
+	*membership
+
+	forwarder *forwarder
+}
+
+// JournalOwner implements Lifecycle.
+func (m *Member) JournalOwner() string {
+	return journals.Owner(m.options.Config.BrokerID, m.incarnation)
+}
+
+// ConfigureOwnership implements Lifecycle. The broker leads what the controller assigns to it.
+func (m *Member) ConfigureOwnership(o *ownership.Options) {
+	o.Plan, o.Changed, o.Admit = m.placement, m.reporter.notify, m.options.Format.Admit
+	// After a failover, commits and urgent takeovers share the volume's slots and the file server's
+	// budget with the rest.
+	o.Background = o.Parallel / 2
+}
+
+// ConfigureCoordinator implements Lifecycle.
+func (m *Member) ConfigureCoordinator(o *coordinator.Options) {
+	node, leaders := m.options.Config.BrokerID, placement.Leaders{Placement: m.placement, Own: m.options.DataPlane.Own}
+	o.Delivery = delivery.Markers{Self: node, Leaders: leaders, Local: m.options.localMarkers(), Remote: m.peers.at}
+	o.Peers = delivery.Slots{Self: node, Count: o.Slots, Leaders: leaders, Remote: m.peers.at}
+	o.TopicGone = leaders.TopicGone
+}
+
+// Attach implements Lifecycle.
+func (m *Member) Attach(p dataplane.Plane) error {
+	m.options.DataPlane.Set(p)
+	return nil
+}
+
+// Route implements Lifecycle.
+func (m *Member) Route(table api.Table) api.Table {
+	table = m.forwarder.route(table)
+	for i := range table {
+		table[i].Start = m.reporter.noticeClients(table[i].Start)
+	}
+	return table
+}
+
+// Tasks implements Lifecycle.
+func (m *Member) Tasks() map[string]func(context.Context) error {
+	return map[string]func(context.Context) error{"cluster": m.tasks.awaitFailure, "storage trials": m.runTrials}
+}
+
+func (m *Member) runTrials(ctx context.Context) error {
+	controllerChanged := make(chan struct{}, 1)
+	defer m.election.Watch(controllerChanged)()
+	m.trials.Run(ctx, controllerChanged)
+	return nil
+}
+
+// Advertise implements Lifecycle.
+func (m *Member) Advertise() { m.session.SetListeners(m.options.Advertised.Endpoints()) }
+
+// Drain implements Lifecycle.
+func (m *Member) Drain(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, drainTimeout)
+	defer cancel()
+	m.reporter.draining.Store(true)
+	m.reporter.notify()
+	plane, err := m.options.DataPlane.Get()
+	for err == nil && m.hasSuccessors() && len(plane.Partitions.Led()) > 0 {
+		err = retry.Sleep(ctx, drainPoll)
+	}
+}
+
+// hasSuccessors reports whether another broker can take this broker's partitions.
+func (m *Member) hasSuccessors() bool {
+	return slices.ContainsFunc(m.Assignment().Brokers, func(b assignment.Broker) bool {
+		return b.ID != m.options.Config.BrokerID && b.State == assignment.Alive
+	})
+}
+
+// Close implements Lifecycle.
+func (m *Member) Close() {
+	m.tasks.stop()
+	_ = m.listener.Close() // it may never have been served
+}
+
+// Topics implements Requests.
+func (m *Member) Topics() Topics {
+	return forwardedTopics{Access: m.controller.Topics(), forwarder: m.forwarder, catalog: m.options.Catalog}
+}
+
+// Policies implements Requests.
+func (m *Member) Policies() api.Policies { return m.controller.Policies() }
+
+// Office implements Requests.
+func (m *Member) Office() api.Office { return &m.office }

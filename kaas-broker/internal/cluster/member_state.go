@@ -1,0 +1,98 @@
+package cluster
+
+import (
+	"errors"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// Why a member is not ready.
+var (
+	errNotJoined = errors.New("the broker has not joined its cluster yet")
+	errFenced    = errors.New("the controller has taken this broker's partitions away, because it could not serve them")
+)
+
+// Assignment is the newest assignment that this broker knows; never nil.
+func (m *membership) Assignment() *assignment.Assignment { return m.placement.Current() }
+
+// InSession reports whether this broker has a session with a controller.
+func (m *membership) InSession() bool { return m.session.InSession() }
+
+func (m *membership) IsController() bool {
+	_, elected := m.election.InOffice()
+	return elected
+}
+
+func (m *membership) Incarnation() int64 { return m.incarnation }
+
+func (m *membership) View() api.Cluster { return m.view }
+
+func (m *membership) Trials() *trial.Prover { return m.trials }
+
+// Ready needs no controller once the broker has joined.
+func (m *membership) Ready() error {
+	if !m.joined.Load() {
+		return errNotJoined
+	}
+	if self, known := m.Assignment().Broker(m.options.Config.BrokerID); !known || self.State == assignment.Fenced {
+		return errFenced
+	}
+	return nil
+}
+
+func (m *membership) Assigned() (partitions, slots int) {
+	count := func(all []assignment.Partition) (own int) {
+		for i := range all {
+			if all[i].Assigned == m.options.Config.BrokerID {
+				own++
+			}
+		}
+		return own
+	}
+	a := m.Assignment()
+	for _, t := range a.Topics() {
+		if t.State == assignment.Live {
+			partitions += count(t.Partitions)
+		}
+	}
+	return partitions, count(a.Slots)
+}
+
+func (m *membership) Leaderless() int {
+	return clusterview.CountLeaderless(m.view, m.options.Catalog.Snapshot())
+}
+
+func (m *membership) BrokerStates() map[assignment.BrokerState]int {
+	states := map[assignment.BrokerState]int{assignment.Alive: 0, assignment.Draining: 0, assignment.Fenced: 0}
+	for _, b := range m.Assignment().Brokers {
+		states[b.State]++
+	}
+	return states
+}
+
+func (m *membership) PolicyAge() time.Duration {
+	refreshed, _ := m.session.Heard()
+	// A controller that is cut off from the directory may have been replaced without knowing it. Only
+	// the directory shows that the session is with the right one.
+	if read := m.election.LastRead(); read.Before(refreshed) {
+		refreshed = read
+	}
+	if read := m.lastRead.Load(); read != nil && read.After(refreshed) {
+		refreshed = *read
+	}
+	if refreshed.IsZero() {
+		refreshed = m.started
+	}
+	return time.Since(refreshed)
+}
+
+func (m *membership) Session() (Session, bool) {
+	s := Session{Applied: m.Assignment().Version}
+	s.Heartbeat, s.Renewed = m.session.Heard()
+	s.RoundTrip, s.Measured = m.session.RoundTrip()
+	return s, true
+}

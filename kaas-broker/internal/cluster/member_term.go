@@ -1,0 +1,160 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/election"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-controller/trust"
+)
+
+// DefaultSlots is the number of coordinator slots in a new cluster: enough for several brokers to
+// share them evenly.
+const DefaultSlots = 16
+
+// serveTerm runs the controller for one term of the election.
+func (m *membership) serveTerm(ctx context.Context, elected election.Term) error {
+	if err := trust.MakeKey(m.options.Stores.Cluster.Root(), elected.Epoch); err != nil {
+		return fmt.Errorf("make the key of the brokers: %w", err)
+	}
+	slots, err := m.options.Stores.Slots.Create(DefaultSlots)
+	if err != nil {
+		return err
+	}
+	term, err := m.controller.Begin(ctx, elected.Epoch, &clusterBrokers{self: m, elected: elected, slots: slots})
+	if err != nil {
+		return err
+	}
+	defer term.End()
+	return term.Run(ctx)
+}
+
+// clusterBrokers is control.Brokers for one term in a cluster. An office.Office keeps the brokers'
+// sessions, and assigns the partitions.
+type clusterBrokers struct {
+	self    *membership
+	elected election.Term
+	slots   int
+
+	// Set by Open.
+	assignments   *assignment.Ledger
+	office        *office.Office
+	closeSessions func()
+}
+
+func (b *clusterBrokers) Publish(a *assignment.Assignment) { b.self.placement.Apply(a) }
+
+// Prepare adds the coordinator's slots, and marks the directory as that of a cluster.
+func (b *clusterBrokers) Prepare(ctx context.Context, assignments *assignment.Ledger) error {
+	_, err := assignments.Change(ctx, func(d *assignment.Draft) error {
+		if len(d.Slots()) != b.slots {
+			unassigned := []assignment.Partition{{Assigned: assignment.NoBroker, Leader: assignment.NoBroker}}
+			d.SetSlots(slices.Repeat(unassigned, b.slots))
+		}
+		if len(d.Brokers()) == 0 {
+			// A single broker refuses a directory whose assignment names brokers. The first session
+			// would add one too late, when there may be records already.
+			d.SetBrokers([]assignment.Broker{{ID: b.self.options.Config.BrokerID, State: assignment.Fenced}})
+		}
+		return nil
+	})
+	return err
+}
+
+func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.Ledger, arrived func([]office.Led)) {
+	o := b.self.options
+	var dead []int32
+	if b.elected.Replaced != election.NoNode {
+		dead = []int32{b.elected.Replaced}
+	}
+	b.assignments = assignments
+	b.office = office.New(office.Options{
+		Node: o.Config.BrokerID, Ledger: assignments, Check: o.Stores.Claim.Check, Signs: b.heartbeats, Dead: dead,
+		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived, Logger: o.Logger,
+	})
+	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)
+	b.self.office.current.Store(b.office)
+}
+
+// heartbeats are those that all brokers write to the cluster directory.
+func (b *clusterBrokers) heartbeats() []office.Sign {
+	lives := b.self.election.Lives()
+	signs := make([]office.Sign, len(lives))
+	for i, l := range lives {
+		signs[i] = office.Sign(l)
+	}
+	return signs
+}
+
+func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
+	o.Place, o.Applied, o.RoomFor, o.Abandon = leaveUnassigned, b.office.Applied, b.checkCapacity, b.closeTopic
+}
+
+// leaveUnassigned leaves the choice of leaders for new partitions to the office. They keep their
+// volumes.
+func leaveUnassigned(_ *assignment.Draft, t *assignment.Topic, from int32) {
+	for i := int(from); i < len(t.Partitions); i++ {
+		p := &t.Partitions[i]
+		p.Assigned, p.Leader, p.Epoch, p.Moved, p.Pinned = assignment.NoBroker, assignment.NoBroker, 0, nil, false
+	}
+}
+
+// checkCapacity assumes that the live brokers share the partitions evenly.
+func (b *clusterBrokers) checkCapacity(partitions int) error {
+	return b.self.options.Files.Check(partitions / max(1, b.self.BrokerStates()[assignment.Alive]))
+}
+
+// closeTopic has all brokers close the partitions of a deleted topic.
+func (b *clusterBrokers) closeTopic(ctx context.Context, id uuid.UUID) error {
+	o := b.self.options
+	plane, err := o.DataPlane.Await(ctx)
+	if err != nil {
+		return err
+	}
+	o.Format.AwaitUnbound(ctx, b.self.peers.http.Load(), b.assignments.Current(), id)
+	return plane.Partitions.Abandon(ctx, id)
+}
+
+func (b *clusterBrokers) ConfigureFormat(t *formatlevel.Term) {
+	t.Peers = b.self.peers.http.Load
+	t.Dead = func(owner string) bool { return journals.IsDead(b.assignments.Current(), owner) }
+}
+
+// Run also ends when the cluster directory turns out not to fence on this broker.
+func (b *clusterBrokers) Run(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	defer watching.Wait()
+	defer cancel()
+	watching.Go(func() {
+		b.self.options.Stores.AwaitClusterDirRefusal(ctx)
+		cancel()
+	})
+	return b.office.Run(ctx)
+}
+
+func (b *clusterBrokers) Close() {
+	b.self.office.current.Store(nil)
+	b.closeSessions()
+}
+
+func (b *clusterBrokers) Propagated(ctx context.Context, version assignment.Version) error {
+	return b.office.Propagated(ctx, version)
+}
+
+func (b *clusterBrokers) Remove(node int32) error {
+	if err := b.office.Remove(node); err != nil {
+		return fmt.Errorf("broker %d: %w", node, err)
+	}
+	return nil
+}

@@ -1,0 +1,133 @@
+package cluster
+
+import (
+	"net"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/placement"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/election"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/session"
+)
+
+// membership holds the parts that connect a Member to its cluster, and implements State from them.
+type membership struct {
+	options     *Options
+	started     time.Time
+	incarnation int64
+	listener    net.Listener // for peers
+	address     string       // of listener, as the peers reach it
+
+	election   *election.Election
+	session    *session.Client // with the active controller
+	sessions   *session.Server // of all brokers, while this one is the controller
+	placement  *placement.Placement
+	view       *clusterview.View
+	controller *control.Controller
+	office     activeOffice
+	peers      *peerClient
+	reporter   *reporter
+	trials     *trial.Prover
+	tasks      *taskGroup
+
+	joined   atomic.Bool               // an assignment has named this process
+	lastRead atomic.Pointer[time.Time] // when the last successful readMetadata began
+}
+
+// connect creates the parts. They refer to each other, and none runs yet.
+func (m *membership) connect() {
+	o, node := m.options, m.options.Config.BrokerID
+	controllerChanged := make(chan struct{}, 1)
+	m.peers = &peerClient{dial: o.Dial}
+	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
+	m.trials = o.Stores.NewProver(m.trialPeers)
+	m.controller = control.New(o.Options, m)
+	m.sessions = session.NewServer(session.ServerOptions{
+		ClusterID: o.Stores.Cluster.ClusterID(), Current: m.Assignment, Controller: m.activeController, InOffice: m.IsController,
+		Session: func() *session.Client { return m.session },
+		Logger:  o.Logger,
+	})
+	m.session = session.NewClient(session.ClientOptions{
+		Hello:      office.Hello{Node: node, Incarnation: m.incarnation, Rack: o.Config.Rack, Listeners: o.Advertised.Endpoints(), Peer: m.address},
+		Controller: m.activeController, ControllerChanged: controllerChanged, Server: m.sessions,
+		Apply: m.applyAssignment, Decide: o.Policies.Apply,
+		Report: m.reporter.report, ReportChanged: m.reporter.changed,
+		TLS: m.peers.clientTLS, Dial: o.Dial, Logger: o.Logger,
+	})
+	m.placement = placement.New(placement.Options{
+		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: o.Follower.Apply, Logger: o.Logger,
+	})
+	m.view = clusterview.New(clusterview.Options{
+		Node: node, Advertised: o.Advertised.Lookup, Assignment: m.placement.Current,
+		Own: func(topic uuid.UUID, partition int32) (int32, bool) {
+			return o.DataPlane.Own(office.Key{Topic: topic, Partition: partition})
+		},
+	})
+	m.election = election.New(election.Options{
+		Dir: o.Stores.Cluster, Node: node, Incarnation: m.incarnation, Address: m.address,
+		Reached:       m.reporter.reached.Load,
+		InSession:     m.session.InSession,
+		Ask:           m.peers.askIfController,
+		Serve:         m.serveTerm,
+		PeerHeartbeat: m.office.peerHeartbeat,
+		Eligible:      func() bool { return o.Stores.ClusterDirRefusal() == nil },
+		Unsafe:        func(err error) { m.trials.Fail(volumes.ClusterDir, err) },
+		Logger:        o.Logger,
+	})
+	m.election.Watch(controllerChanged)
+}
+
+// applyAssignment takes an assignment from the session.
+func (m *membership) applyAssignment(a *assignment.Assignment) {
+	m.placement.Apply(a)
+	// The first assignments of a session may still describe the previous process.
+	if self, known := a.Broker(m.options.Config.BrokerID); known && self.Incarnation == m.incarnation {
+		m.joined.Store(true)
+	}
+	m.reporter.notify() // the client that asked for the change waits for this confirmation
+}
+
+// readMetadata is for a broker without a session.
+func (m *membership) readMetadata() (*assignment.Assignment, error) {
+	began := time.Now()
+	a, err := m.options.readMetadata()
+	if err == nil {
+		m.lastRead.Store(&began)
+	}
+	return a, err
+}
+
+// activeController returns the elected broker, once this one is able to connect to it.
+func (m *membership) activeController() (session.Controller, bool) {
+	c, known := m.election.Controller()
+	return session.Controller{Node: c.Node, Address: c.Address, Epoch: int32(c.Epoch)}, known && m.peers.ready()
+}
+
+// trialPeers are the other live brokers, the controller first.
+func (m *membership) trialPeers() []trial.Peer {
+	var peers []trial.Peer
+	add := func(node int32, address string) {
+		known := slices.ContainsFunc(peers, func(p trial.Peer) bool { return p.Node == node })
+		if !known && node != m.options.Config.BrokerID && address != "" {
+			peers = append(peers, trial.NewPeer(m.peers.http.Load(), node, address))
+		}
+	}
+	if controller, known := m.activeController(); known {
+		add(controller.Node, controller.Address)
+	}
+	for _, other := range m.Assignment().Brokers {
+		if other.State != assignment.Fenced {
+			add(other.ID, other.Peer)
+		}
+	}
+	return peers
+}

@@ -1,0 +1,88 @@
+package cluster
+
+import (
+	"context"
+	"crypto/tls"
+	"errors"
+	"net"
+	"net/http"
+	"sync/atomic"
+	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
+	"github.com/kaas-rs/kaas/kaas-controller/election"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/session"
+	"github.com/kaas-rs/kaas/kaas-controller/trust"
+)
+
+// peerClient connects to other brokers with this broker's certificate. It is safe for concurrent use.
+type peerClient struct {
+	dial func(ctx context.Context, network, address string) (net.Conn, error) // nil: TCP
+
+	// nil before open.
+	trust  atomic.Pointer[trust.Trust]
+	http   atomic.Pointer[http.Client]
+	client atomic.Pointer[peer.Client]
+}
+
+func (p *peerClient) open(certificates *trust.Trust) {
+	p.trust.Store(certificates)
+	p.renew()
+}
+
+func (p *peerClient) ready() bool { return p.trust.Load() != nil }
+
+// renew makes further calls use new connections.
+func (p *peerClient) renew() {
+	client := session.NewHTTPClient(p.clientTLS(trust.Anyone), p.dial)
+	p.http.Store(client)
+	p.client.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
+}
+
+// clientTLS requires the server to prove that node id.
+func (p *peerClient) clientTLS(node int32) *tls.Config { return p.trust.Load().ClientTLS(node) }
+
+// at returns the broker with that peer address.
+func (p *peerClient) at(address string) peer.Service { return p.client.Load().At(address) }
+
+// release asks a leader to hand a partition over.
+func (p *peerClient) release(ctx context.Context, address string, k office.Key, epoch int32) error {
+	return p.at(address).Release(ctx, peer.Key(k), epoch)
+}
+
+// askIfController returns nil if the broker at an address says that it is the active controller.
+func (p *peerClient) askIfController(ctx context.Context, address string) error {
+	if !p.ready() {
+		return dataplane.ErrStarting
+	}
+	active, err := session.Ask(ctx, address, p.clientTLS(trust.Anyone), p.dial)
+	if err == nil && !active {
+		err = election.ErrNotController
+	}
+	return err
+}
+
+// ping connects to a broker, which has to prove its node id.
+func (p *peerClient) ping(ctx context.Context, node int32, address string) error {
+	ctx, cancel := context.WithTimeout(ctx, pingTimeout)
+	defer cancel()
+	_, err := session.Ask(ctx, address, p.clientTLS(node), p.dial)
+	return err
+}
+
+// refusalProbe returns office.Options.Refuses for the network of dial; nil for TCP, its default.
+func (p *peerClient) refusalProbe() func(context.Context, string) bool {
+	if p.dial == nil {
+		return nil
+	}
+	return func(ctx context.Context, address string) bool {
+		conn, err := p.dial(ctx, "tcp", address)
+		if err != nil {
+			return errors.Is(err, syscall.ECONNREFUSED)
+		}
+		_ = conn.Close()
+		return false
+	}
+}

@@ -1,0 +1,50 @@
+package cluster
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+)
+
+// reporter builds what this broker sends to the controller with each heartbeat.
+type reporter struct {
+	membership *membership
+	changed    chan struct{} // has an element when a heartbeat should be sent at once
+	reached    atomic.Bool   // clients have sent requests lately
+	draining   atomic.Bool
+}
+
+func (r *reporter) report() office.Report {
+	m, o := r.membership, r.membership.options
+	report := office.Report{
+		Applied: m.Assignment().Version, Reached: r.reached.Load(), Volumes: o.Stores.Volumes.Usable(),
+		HeartbeatAge: m.election.HeartbeatAge(),
+		// Controllers of every release move all partitions away from a draining broker.
+		Draining: r.draining.Load() || o.Stores.Fault() != nil,
+	}
+	if plane, err := o.DataPlane.Get(); err == nil {
+		report.Led, report.Stalled = plane.Partitions.Led(), plane.Partitions.Health().Stalled
+	}
+	return report
+}
+
+// notify has the next heartbeat sent at once. It does not block.
+func (r *reporter) notify() {
+	select {
+	case r.changed <- struct{}{}:
+	default:
+	}
+}
+
+// noticeClients takes each request as evidence that clients reach this broker. The broker's own
+// requests have no remote address, and do not count.
+func (r *reporter) noticeClients(start protocol.StartFunc) protocol.StartFunc {
+	return func(ctx context.Context, request *protocol.Request) protocol.FinishFunc {
+		if !r.reached.Load() && request.Conn.Remote() != nil {
+			r.reached.Store(true)
+		}
+		return start(ctx, request)
+	}
+}

@@ -1,0 +1,146 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/delivery"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Single is the cluster of a broker that has its directories to itself, on disk or in memory.
+type Single struct {
+	singleState
+
+	governor  *governor
+	fenceOnce sync.Once
+}
+
+func openSingle(o Options) (*Single, error) {
+	if err := o.Stores.EnsureSlots(); err != nil {
+		return nil, err
+	}
+	s := &Single{singleState: singleState{options: &o, trials: o.Stores.NewProver(nil)}}
+	s.governor = &governor{
+		options: &o, controller: control.New(o.Options, s),
+		brokers: soleBroker{follower: o.Follower, journalOwner: journals.SingleOwner(o.Stores.Claim.Epoch())},
+	}
+	return s, nil
+}
+
+// JournalOwner implements Lifecycle.
+func (s *Single) JournalOwner() string { return s.governor.brokers.journalOwner }
+
+// ConfigureOwnership implements Lifecycle. The broker leads everything while it has its claim.
+func (s *Single) ConfigureOwnership(o *ownership.Options) {
+	if s.inMemory() {
+		o.MaxSegmentBytes = config.MemorySegmentBytes
+		o.Slots.Config.SegmentBytes = min(o.Slots.Config.SegmentBytes, config.MemorySegmentBytes)
+		return
+	}
+	o.Entitled = s.options.Stores.Claim.Check
+	o.Arrived = func(ctx context.Context, led office.Led) error {
+		return s.governor.controller.Topics().Arrived(ctx, led.Topic, led.Partition, led.Home)
+	}
+	o.Fenced = func(label string, err error) { s.fence(fmt.Errorf("partition %s: %w", label, err)) }
+}
+
+// ConfigureCoordinator implements Lifecycle.
+func (s *Single) ConfigureCoordinator(o *coordinator.Options) {
+	node := s.options.Config.BrokerID
+	o.Delivery = delivery.Markers{Self: node, Leaders: soleLeader{node, s.options.Catalog}, Local: s.options.localMarkers()}
+}
+
+// Attach implements Lifecycle. It begins the first term, which reads the topics.
+func (s *Single) Attach(p dataplane.Plane) error {
+	c := s.options.Config
+	s.options.DataPlane.Set(p)
+	s.partitions = p.Partitions
+	s.view = clusterview.NewSingle(api.Broker{NodeID: c.BrokerID, Rack: c.Rack, Advertised: s.options.Advertised.Lookup}, p.Partitions, p.Groups)
+	return s.governor.start()
+}
+
+// Route implements Lifecycle. Nothing is forwarded.
+func (*Single) Route(table api.Table) api.Table { return table }
+
+// Tasks implements Lifecycle.
+func (s *Single) Tasks() map[string]func(context.Context) error {
+	tasks := map[string]func(context.Context) error{"topics": s.governor.run}
+	if !s.inMemory() {
+		tasks["cluster directory"] = s.watchClaim
+		tasks["storage trials"] = func(ctx context.Context) error {
+			s.trials.Run(ctx, nil)
+			return nil
+		}
+	}
+	return tasks
+}
+
+// Advertise implements Lifecycle. There is no other broker to tell.
+func (*Single) Advertise() {}
+
+// Drain implements Lifecycle. There is no other broker to take a partition.
+func (*Single) Drain(context.Context) {}
+
+// Close implements Lifecycle.
+func (s *Single) Close() { s.governor.close() }
+
+// Topics implements Requests.
+func (s *Single) Topics() Topics { return s.governor.controller.Topics() }
+
+// Policies implements Requests.
+func (s *Single) Policies() api.Policies { return s.governor.controller.Policies() }
+
+// Office implements Requests.
+func (s *Single) Office() api.Office {
+	return soleOffice{s.options.Config.BrokerID, s.options.Follower}
+}
+
+func (s *Single) inMemory() bool { return s.options.Config.Mode == config.ModeDev }
+
+// watchClaim ends the broker when the cluster directory's claim, or its mount, is lost.
+func (s *Single) watchClaim(ctx context.Context) error {
+	err := s.options.Stores.Cluster.Watch(ctx)
+	if errors.Is(err, vfs.ErrMountLost) {
+		return err // no other process has taken over, so a supervisor should restart this one
+	}
+	if err != nil {
+		s.fence(err)
+	}
+	return nil
+}
+
+// fence ends the broker with the first reason.
+func (s *Single) fence(err error) {
+	s.fenceOnce.Do(func() { s.options.Fenced <- fmt.Errorf("%w: %w", stores.ErrFenced, err) })
+}
+
+// soleLeader is delivery.Leaders for a broker that leads everything. A topic that its catalog lacks
+// has been deleted, because the catalog is complete before the first slot is served.
+type soleLeader struct {
+	node    int32
+	catalog *catalog.Catalog
+}
+
+func (l soleLeader) Leader(k peer.Key) (delivery.Leader, bool) {
+	_, known := l.catalog.Snapshot().ByID(k.Topic)
+	return delivery.Leader{Node: l.node}, known
+}
+
+func (soleLeader) TopicGone(context.Context, uuid.UUID) (bool, error) { return true, nil }

@@ -1,0 +1,117 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"syscall"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+// The backoff before a new term follows one that has failed.
+const (
+	firstTermBackoff = 50 * time.Millisecond
+	maxTermBackoff   = 5 * time.Second
+)
+
+// governor takes the place of the election for a single broker: it begins a new term whenever one
+// has failed. Its methods must not overlap.
+type governor struct {
+	options    *Options
+	controller *control.Controller
+	brokers    soleBroker
+
+	term    *control.Term // nil after a failure
+	failure error
+}
+
+// start begins the first term. On a full volume nothing can be written. Then topics and users are
+// served as they are stored, and run begins the term when there is space.
+func (g *governor) start() error {
+	g.begin(context.Background())
+	if !errors.Is(g.failure, syscall.ENOSPC) && !errors.Is(g.failure, syscall.EDQUOT) {
+		return g.failure
+	}
+	a, err := g.options.readMetadata()
+	if err != nil {
+		return errors.Join(g.failure, err)
+	}
+	g.brokers.Publish(a)
+	return nil
+}
+
+func (g *governor) begin(ctx context.Context) {
+	g.term, g.failure = g.controller.Begin(ctx, g.options.Stores.Claim.Epoch(), g.brokers)
+}
+
+// run runs terms until ctx ends, or until another process has taken the directory over. In that
+// case Single.watchClaim ends the broker.
+func (g *governor) run(ctx context.Context) error {
+	backoff := retry.Backoff{Initial: firstTermBackoff, Max: maxTermBackoff}
+	for {
+		if g.term != nil {
+			if g.failure = g.term.Run(ctx); ctx.Err() != nil {
+				return nil
+			}
+			g.term.End()
+			g.term = nil
+			backoff.Reset()
+		}
+		if errors.Is(g.failure, clusterdir.ErrFenced) {
+			return nil
+		}
+		delay := backoff.Next()
+		g.options.Logger.Warn().Err(g.failure).Dur("pause", delay).Msg("topics could not be written; they are read again")
+		if retry.Sleep(ctx, delay) != nil {
+			return nil //nolint:nilerr // the broker is stopping
+		}
+		if g.failure = g.options.Stores.Claim.Renew(ctx); g.failure == nil {
+			g.begin(ctx)
+		}
+	}
+}
+
+func (g *governor) close() {
+	if g.term != nil {
+		g.term.Close()
+	}
+}
+
+// soleBroker is control.Brokers for a single broker. It applies each change before the change
+// returns, so there is nothing to wait for or to supervise.
+type soleBroker struct {
+	follower     *catalog.Follower
+	journalOwner string
+}
+
+func (b soleBroker) Publish(a *assignment.Assignment) { b.follower.Apply(a) }
+
+func (soleBroker) Prepare(context.Context, *assignment.Ledger) error { return nil }
+
+func (soleBroker) Open(*assignment.Ledger, *policy.Ledger, func([]office.Led)) {}
+
+func (soleBroker) ConfigureStore(*metastore.Options) {}
+
+func (b soleBroker) ConfigureFormat(t *formatlevel.Term) {
+	t.Dead = func(owner string) bool { return owner != b.journalOwner }
+}
+
+func (soleBroker) Run(ctx context.Context) error {
+	<-ctx.Done()
+	return nil
+}
+
+func (soleBroker) Close() {}
+
+func (soleBroker) Propagated(context.Context, assignment.Version) error { return nil }
+
+func (soleBroker) Remove(int32) error { return errors.New("this broker is the only one") }

@@ -1,0 +1,107 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
+
+// ErrNoTopic means that there is no topic with an id, or that its data is gone.
+var ErrNoTopic = errors.New("no such topic")
+
+// DeclaredTopics manages topics for a platform during one term. broker.Term documents the methods.
+// Errors that a retry cannot cure wrap declare.ErrRefused or ErrNoTopic.
+type DeclaredTopics struct{ term *Term }
+
+// NewDeclaredTopics returns the topics of a term.
+func NewDeclaredTopics(term *Term) DeclaredTopics { return DeclaredTopics{term} }
+
+// Declare creates or updates a topic to match its declaration.
+func (t DeclaredTopics) Declare(ctx context.Context, name string, d assignment.Declaration) (*assignment.Topic, error) {
+	topic, err := t.term.store.Declare(ctx, name, &d, t.term.Config.Topics.Partitions)
+	return topic, classify(err)
+}
+
+// Undeclare forgets the declaration of a topic, and keeps the topic.
+func (t DeclaredTopics) Undeclare(ctx context.Context, id uuid.UUID) error {
+	return classify(t.term.store.Undeclare(ctx, id))
+}
+
+// SetGuard sets which changes of a topic are refused to clients.
+func (t DeclaredTopics) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
+	return classify(t.term.store.SetGuard(ctx, id, guard))
+}
+
+// SoftDelete takes a topic out of service, and retains its data for some time.
+func (t DeclaredTopics) SoftDelete(ctx context.Context, id uuid.UUID, retention time.Duration) error {
+	return classify(t.term.store.Keep(ctx, id, retention))
+}
+
+// Restore brings a soft-deleted topic back.
+func (t DeclaredTopics) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
+	topic, err := t.term.store.Restore(ctx, id)
+	return topic, classify(err)
+}
+
+// Delete deletes a topic with its data.
+func (t DeclaredTopics) Delete(ctx context.Context, id uuid.UUID) error {
+	return classify(t.term.store.DeleteTopics(ctx, []uuid.UUID{id})[0])
+}
+
+// Size is how many bytes a topic takes on its volumes.
+func (t DeclaredTopics) Size(ctx context.Context, topic *assignment.Topic) (int64, error) {
+	return t.term.store.Size(ctx, topic)
+}
+
+// Outside counts the partitions of a topic on volumes that its configuration does not allow.
+func (t DeclaredTopics) Outside(topic *assignment.Topic) int { return t.term.store.Outside(topic) }
+
+// Move makes a volume the target of all partitions of a topic.
+func (t DeclaredTopics) Move(ctx context.Context, topic *assignment.Topic, volume string) error {
+	var targets []metastore.Target
+	for i := range topic.Partitions {
+		if p := &topic.Partitions[i]; cmp.Or(p.Target, p.Home().Volume) != volume {
+			targets = append(targets, metastore.Target{Topic: topic.Name, Partition: int32(i), Volume: volume})
+		}
+	}
+	err := cmp.Or(t.term.store.SetTargets(ctx, targets)...)
+	if errors.Is(err, volumes.ErrUnknown) || errors.Is(err, metastore.ErrCordoned) {
+		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+	}
+	return classify(err)
+}
+
+// Partitions counts the partitions of all topics, and those without a leader.
+func (t DeclaredTopics) Partitions() (all, leaderless int) {
+	topics := t.term.Catalog.Snapshot()
+	return topics.Partitions(), clusterview.CountLeaderless(t.term.Node().View(), topics)
+}
+
+// refusals are the errors of the store that last until the declaration changes.
+var refusals = []error{
+	metastore.ErrInvalidPartitions, metastore.ErrInvalidConfig, metastore.ErrCollision, metastore.ErrTopicExists, metastore.ErrNoRoom,
+	metastore.ErrGuarded, catalog.ErrInvalidName, catalog.ErrReservedName,
+}
+
+// classify wraps an error of the store in one that callers outside of this module can test for.
+func classify(err error) error {
+	switch {
+	case errors.Is(err, metastore.ErrUnknownTopic):
+		return fmt.Errorf("%w: %w", ErrNoTopic, err)
+	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
+		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+	}
+	return err
+}

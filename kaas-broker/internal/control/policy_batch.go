@@ -1,0 +1,73 @@
+package control
+
+import (
+	"cmp"
+	"context"
+	"errors"
+
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+)
+
+// policyBatcher lets edits that wait at the same time share one write, because each write encodes
+// the whole policy and sends it to every broker.
+type policyBatcher struct {
+	term  *Term
+	turn  chan struct{}    // has an element while a caller writes
+	edits chan *policyEdit // unbuffered: hands an edit to that caller
+}
+
+// policyEdit is a change of the policy that waits for a write.
+type policyEdit struct {
+	apply   func(next *policy.Policy) error // changes nothing if it fails
+	refusal error                           // of apply
+	result  chan error                      // of capacity 1
+}
+
+func newPolicyBatcher(term *Term) policyBatcher {
+	return policyBatcher{term: term, turn: make(chan struct{}, 1), edits: make(chan *policyEdit)}
+}
+
+// change makes an edit durable. It fails after the term, even if this broker has another one.
+func (b policyBatcher) change(ctx context.Context, apply func(next *policy.Policy) error) error {
+	edit := &policyEdit{apply: apply, result: make(chan error, 1)}
+	select {
+	case b.edits <- edit: // the caller that has the turn writes it
+	case b.turn <- struct{}{}:
+		b.write(ctx, b.collect(edit))
+		<-b.turn
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	return <-edit.result
+}
+
+// collect returns first and the edits of all waiting callers.
+func (b policyBatcher) collect(first *policyEdit) []*policyEdit {
+	edits := []*policyEdit{first}
+	for {
+		select {
+		case edit := <-b.edits:
+			edits = append(edits, edit)
+		default:
+			return edits
+		}
+	}
+}
+
+func (b policyBatcher) write(ctx context.Context, edits []*policyEdit) {
+	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
+	defer cancel()
+	_, err := b.term.changePolicy(ctx, func(next *policy.Policy) error {
+		for _, edit := range edits {
+			edit.refusal = edit.apply(next)
+		}
+		return nil
+	})
+	if errors.Is(err, office.ErrUnconfirmed) {
+		err = nil // it is stored, and awaitConfirmed goes on waiting
+	}
+	for _, edit := range edits {
+		edit.result <- cmp.Or(err, edit.refusal)
+	}
+}

@@ -1,0 +1,30 @@
+package broker
+
+import (
+	"context"
+	"net"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
+)
+
+func (b *Broker) bindListeners(ctx context.Context) (err error) {
+	if b.sockets, err = listeners.Bind(ctx, b.config.Listeners, b.options.Listen); err != nil {
+		return err
+	}
+	b.advertised = listeners.NewAdvertised(b.config.Listeners, b.sockets, b.options.Advertised)
+	return nil
+}
+
+// Addr is the bound address of a listener, nil for an unknown name.
+func (b *Broker) Addr(listener string) net.Addr { return b.server.Addr(listener) }
+
+// Advertise replaces Options.Advertised while the broker runs. Connections and leaders stay as they
+// are. In a cluster, clients learn the addresses as soon as a controller has heard of them. Calls
+// must not overlap.
+func (b *Broker) Advertise(overrides map[string]Address) {
+	b.advertised.Override(overrides)
+	b.cluster.Advertise()
+}
+
+// Advertised is where clients of a listener are sent, as host:port; empty for an unknown name.
+func (b *Broker) Advertised(listener string) string { return b.advertised.HostPort(listener) }

@@ -1,0 +1,78 @@
+package broker
+
+import (
+	"context"
+	"net"
+	"net/http"
+	"time"
+
+	"github.com/rs/zerolog"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/trace"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Options are what a broker is made of. Config is required.
+type Options struct {
+	Config  *config.Config
+	Version string // for /healthz and messages
+	// Logger gets what the broker has to tell. Clients can change its level (KIP-412), so that a
+	// sampler of its own is not asked.
+	Logger        zerolog.Logger
+	MeterProvider metric.MeterProvider // nil: no metrics
+	// TracerProvider gets a span for each request and each takeover of a partition; lines of the
+	// log that belong to one have its ids. nil: no traces
+	TracerProvider trace.TracerProvider
+	// MetricsHandler answers /metrics on the health server. nil: there is no such page.
+	MetricsHandler http.Handler
+	// OpenFiles is how many files this process may open: partitions for which that is too few are
+	// refused. 0: nobody knows.
+	OpenFiles int64
+	// Memory keeps everything, in either mode, so that it can outlive the broker; it stays the
+	// caller's to close. nil: new memory in dev mode, the configured directories in single mode.
+	Memory vfs.FS
+	// OpenVolume opens the file system of a volume beside the data directory, for volumes in memory
+	// and for tests in which one is missing, hangs or is replaced: it is called again and again, and
+	// what it returns is closed. nil: the configured path.
+	OpenVolume func(config.Volume) (vfs.FS, error)
+	// Listen binds the address of a listener, for networks in memory. nil: TCP.
+	Listen func(ctx context.Context, address string) (net.Listener, error)
+	// Dial connects to other brokers of a cluster, for networks in memory. nil: TCP.
+	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Advertised overrides advertised.listeners for the listeners that it names, in upper or lower
+	// case. It is for addresses that only the platform knows. Other brokers do not use them.
+	Advertised map[string]Address
+	// Elected is called each time this broker has become the controller of its cluster, and works
+	// beside it until ctx ends. nil: topics are only what clients make of them.
+	Elected func(ctx context.Context, term *Term)
+	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
+	// nil: /readyz follows Broker.Ready.
+	DelayReady func() error
+	// Clock is the machine's time of day, for whatever is removed because of its age. nil:
+	// time.Now.
+	Clock func() time.Time
+	// WrapFS puts a file system in front of each real one, for tests that inject faults. nil: none.
+	WrapFS func(vfs.FS) vfs.FS
+	// WrapAPI puts a function around every handler, for tests that inject errors and delays. nil:
+	// none.
+	WrapAPI func(protocol.API) protocol.API
+	// WrapDelivery puts something in front of the way of markers to partitions, for tests that lose
+	// and delay them. nil: none.
+	WrapDelivery func(coordinator.Delivery) coordinator.Delivery
+}
+
+// Address is where clients of a listener are sent.
+type Address = declare.Address
+
+// now is the machine's time of day.
+func (o *Options) now() time.Time {
+	if o.Clock != nil {
+		return o.Clock()
+	}
+	return time.Now()
+}

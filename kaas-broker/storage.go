@@ -1,0 +1,78 @@
+package broker
+
+import (
+	"context"
+	"math"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/memory"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clock"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+// checkpointAfter is how long a partition with a short tail is idle before its checkpoint. Copying
+// such a tail in a takeover costs less than a checkpoint after every pause.
+const checkpointAfter = 2 * time.Minute
+
+// openStorage opens the directories, the log engine and the stored format level.
+func (b *Broker) openStorage(ctx context.Context) (err error) {
+	if b.stores, err = stores.Open(ctx, b.options.stores()); err != nil {
+		return err
+	}
+	if err := b.openEngine(); err != nil {
+		return err
+	}
+	c := b.config
+	b.format, err = formatlevel.Open(formatlevel.Options{
+		Node: c.BrokerID, Configured: clusterdir.Level(c.Storage.FormatLevel), Store: b.stores.Journals(b.engine), Logger: b.log,
+		Journal: !c.Storage.DisableJournal && c.Mode != config.ModeDev, // in memory it would save nothing
+	})
+	if err != nil {
+		return b.stores.ClusterDirError(err)
+	}
+	return nil
+}
+
+// openEngine makes the log engine. Settings of 0 stand for no retention and for no deadline; the
+// engine's own 0 is its default.
+func (b *Broker) openEngine() error {
+	retention := b.config.Storage.RetentionInterval
+	if retention == 0 {
+		retention = -1
+	}
+	deadline := b.config.Storage.FsyncDeadline
+	if deadline == 0 {
+		deadline = math.MaxInt64
+	}
+	var err error
+	compaction := b.settings.Values().Storage()
+	b.engine, err = storage.NewEngine(storage.Options{
+		Clock:              clock.New(b.options.now),
+		Logger:             b.log,
+		MeterProvider:      b.options.MeterProvider,
+		Tripwires:          b.tripwires,
+		IODeadline:         deadline,
+		RetentionInterval:  retention,
+		MaxProducers:       rememberedProducers(memory.Limit()),
+		CompactionInterval: compaction.CompactionInterval,
+		CompactionMemory:   compaction.CompactionMemory,
+		CommitInterval:     b.config.Storage.CommitInterval,
+		CheckpointAfter:    checkpointAfter,
+		MaxOpenPartitions:  b.fileBudget().OpenPartitions(),
+	})
+	return err
+}
+
+// rememberedProducers is how many idempotent producers all partitions together remember: they take
+// a sixteenth of the memory, at 400 bytes each, but there are not fewer than one partition may
+// have. 0, the engine's default, stands for a memory of unknown size.
+func rememberedProducers(memoryBytes int64) int {
+	if memoryBytes <= 0 {
+		return 0
+	}
+	return int(max(memoryBytes/16/400, 250_000))
+}
