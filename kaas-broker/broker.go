@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -17,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
@@ -39,6 +39,7 @@ type Broker struct {
 	// Network.
 	sockets    listeners.Sockets
 	advertised *listeners.Advertised
+	apis       []protocol.API
 	server     *protocol.Server
 	health     *health.Server
 
@@ -66,11 +67,10 @@ type Broker struct {
 	levels    *loglevel.Levels
 	tripwires *batch.Tripwires
 	traffic   *traffic.Topics
-	meters    *meters
-	gauges    *gauges
-	describe  protocol.StartFunc // answers DescribeCluster
-	readiness readiness
-	draining  atomic.Bool
+	counters  *observe.Counters
+	observed  *observe.Broker
+	gauges    *observe.Gauges
+	readiness *observe.Readiness
 
 	fenced    chan error // of capacity 1
 	closeOnce sync.Once
@@ -81,9 +81,7 @@ type Broker struct {
 // must own alone. Nothing is served before Run. An error names the directory, file or address that
 // is to blame, and leaves nothing open.
 func Open(ctx context.Context, o Options) (*Broker, error) {
-	if o.TracerProvider != nil {
-		o.Logger = o.Logger.Hook(spanHook{})
-	}
+	o.Logger = observe.WithSpanIDs(o.Logger, o.TracerProvider)
 	levels := loglevel.New(o.Logger.GetLevel())
 	o.Logger = levels.Follow(o.Logger)
 	b := &Broker{
@@ -124,12 +122,14 @@ func (b *Broker) Close() error {
 func (b *Broker) closeAll() error {
 	var errs []error
 	if b.gauges != nil {
-		errs = append(errs, b.gauges.close())
+		errs = append(errs, b.gauges.Close())
 	}
 	if b.health != nil {
 		errs = append(errs, b.health.Close())
 	}
-	b.readiness.close()
+	if b.readiness != nil {
+		b.readiness.Close()
+	}
 	if b.cluster != nil {
 		b.cluster.Close()
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
@@ -34,7 +35,7 @@ func (b *Broker) ownershipOptions() ownership.Options {
 			Path: stores.SlotPath, Open: slots.OpenSlot,
 		},
 		Parallel: openfiles.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
-		Unsafe: b.cluster.Trials().Fail, Tracer: b.options.tracer(), Logger: b.log,
+		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
 	b.cluster.ConfigureOwnership(&o)
 	return o
@@ -67,7 +68,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		Stamp: func() time.Time { return volume.Later(b.options.now()) },
 	}
 	b.cluster.ConfigureCoordinator(&o)
-	o.Delivery = b.meters.CountMarkers(o.Delivery)
+	o.Delivery = b.counters.CountMarkers(o.Delivery)
 	if wrap := b.options.WrapDelivery; wrap != nil {
 		o.Delivery = wrap(o.Delivery)
 	}

@@ -2,9 +2,9 @@
 // listeners that a configuration names, and serves Kafka's protocol on them until it is told to
 // stop.
 //
-// It opens, drains and closes the parts in order, and holds the control plane: cluster membership,
-// the controller's term, request forwarding and access control. DESIGN.md names the files. Command
-// kaas is a thin layer over it, and so is package brokertest, which runs a broker inside a Go test.
+// The package is wiring: it creates the parts below internal, connects them, and runs, drains and
+// closes them in order. DESIGN.md describes the parts. Command kaas is a thin layer over it, and so
+// is package brokertest, which runs a broker inside a Go test.
 //
 // # Life cycle
 //

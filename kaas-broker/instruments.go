@@ -1,13 +1,24 @@
 package broker
 
-import "context"
+import (
+	"context"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
+)
 
 func (b *Broker) openCounters(context.Context) (err error) {
-	b.meters, err = newMeters(b.options.MeterProvider)
+	b.counters, err = observe.NewCounters(b.options.MeterProvider)
 	return err
 }
 
+// openInstruments is the last step of Open: metrics can be collected from here on.
 func (b *Broker) openInstruments(context.Context) (err error) {
-	b.gauges, err = b.showGauges()
+	b.observed = &observe.Broker{
+		Config: b.config, Version: b.options.Version, Started: b.started,
+		Cluster: b.cluster, Stores: b.stores, Format: b.format, Catalog: b.catalog, Partitions: b.partitions, Groups: b.groups,
+		Throttle: b.throttle, Traffic: b.traffic, Tripwires: b.tripwires,
+	}
+	b.readiness = observe.NewReadiness(b.observed, b.apis)
+	b.gauges, err = observe.RegisterGauges(b.options.MeterProvider, b.observed)
 	return err
 }

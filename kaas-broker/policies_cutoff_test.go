@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -70,7 +71,7 @@ func (r *ruled) expectStale(want bool, of ...*node) {
 	for _, n := range of {
 		report := n.Report()
 		told := strings.Contains(strings.Join(report.Problems, " "), "ACLs") && report.Status == "degraded"
-		if told != want || report.ACLsAgeMs >= stalePolicy.Milliseconds() != want {
+		if told != want || report.ACLsAgeMs >= observe.StalePolicy.Milliseconds() != want {
 			r.t.Errorf("broker %d is %s, ACLs are %d ms old, problems %q", n.config.BrokerID, report.Status, report.ACLsAgeMs, report.Problems)
 		}
 	}

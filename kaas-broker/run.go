@@ -73,7 +73,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 // drain has other brokers take what this one leads, answers what is under way, then ends the groups
 // and hands over the partitions that are left, those of the coordinator too.
 func (b *Broker) drain(ctx context.Context, endGroups func()) error {
-	b.draining.Store(true)
+	b.readiness.Drain()
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
 	b.cluster.Drain(ctx)

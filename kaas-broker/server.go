@@ -2,14 +2,11 @@ package broker
 
 import (
 	"context"
-	"slices"
-
-	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -20,10 +17,10 @@ func (b *Broker) openServer(context.Context) (err error) {
 		return err
 	}
 	handlers := api.New(b.handlerDeps())
-	apis := b.servedAPIs(handlers.Table())
+	b.apis = b.servedAPIs(handlers.Table())
 	c := protocol.Config{
-		APIs: apis, CurrentFeatures: handlers.Features, Limits: listeners.Limits(b.config.Network), Quotas: b.throttle,
-		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: errorName,
+		APIs: b.apis, CurrentFeatures: handlers.Features, Limits: listeners.Limits(b.config.Network), Quotas: b.throttle,
+		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: observe.ErrorName,
 	}
 	for _, l := range b.config.Listeners {
 		served := listeners.Config(l)
@@ -34,7 +31,6 @@ func (b *Broker) openServer(context.Context) (err error) {
 	if b.server, err = protocol.New(c); err != nil {
 		return err
 	}
-	b.describe = apis[slices.IndexFunc(apis, func(a protocol.API) bool { return a.Key == kmsg.DescribeCluster.Int16() })].Start
 	b.settings.Follow(b.applySettings)
 	return b.server.Listen()
 }
@@ -76,8 +72,8 @@ func (b *Broker) handlerDeps() api.Deps {
 		Authorizer: b.acls.Authorizer(),
 		FetchQuota: b.throttle,
 
-		Verifications: b.meters.verifications,
-		Reasons:       b.meters.reasons,
+		Verifications: b.counters.Verifications,
+		Reasons:       b.counters.Reasons,
 		Traffic:       b.traffic,
 		Tripwires:     b.tripwires,
 		Levels:        b.levels,
@@ -85,10 +81,3 @@ func (b *Broker) handlerDeps() api.Deps {
 	}
 }
 
-// errorName is Kafka's name of an error code.
-func errorName(code int16) string {
-	if code == kerr.NotLeaderForPartition.Code {
-		return "NOT_LEADER_OR_FOLLOWER" // kerr has the name from before Kafka 2.6
-	}
-	return kerr.TypedErrorForCode(code).Message
-}

@@ -1,10 +1,11 @@
-package broker
+package observe
 
 import (
 	"context"
 	"errors"
 	"fmt"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 	"go.opentelemetry.io/otel/metric/noop"
@@ -14,31 +15,35 @@ import (
 
 const meterName = "github.com/kaas-rs/kaas/kaas-broker"
 
-// meters are the instruments of what is neither a connection's nor the log's.
-type meters struct {
-	verifications metric.Int64Counter
-	markers       metric.Int64Counter
-	failures      metric.Int64Counter
-	reasons       metric.Int64Counter
-
-	commits, aborts metric.MeasurementOption
-}
-
-// newMeters creates the instruments. An error is of the provider's views.
-func newMeters(provider metric.MeterProvider) (*meters, error) {
+func meterOf(provider metric.MeterProvider) metric.Meter {
 	if provider == nil {
 		provider = noop.NewMeterProvider()
 	}
-	meter := provider.Meter(meterName)
-	m := &meters{commits: outcome("commit"), aborts: outcome("abort")}
+	return provider.Meter(meterName)
+}
+
+// Counters count events of transactions and groups. The protocol server and the log engine have
+// instruments of their own.
+type Counters struct {
+	// Verifications and Reasons are those of api.Deps.
+	Verifications, Reasons metric.Int64Counter
+
+	markers, failures metric.Int64Counter
+	commits, aborts   metric.MeasurementOption
+}
+
+// NewCounters creates the instruments. provider may be nil. An error comes from its views.
+func NewCounters(provider metric.MeterProvider) (*Counters, error) {
+	meter := meterOf(provider)
+	m := &Counters{commits: outcome("commit"), aborts: outcome("abort")}
 	var errs [4]error
-	m.verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
+	m.Verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
 		metric.WithDescription("Partitions about which the coordinator was asked before the first records of a transaction, by result."))
 	m.markers, errs[1] = meter.Int64Counter("kaas.transactions.markers", metric.WithUnit("{marker}"),
 		metric.WithDescription("Markers that the coordinator has placed in partitions, by outcome of the transaction."))
 	m.failures, errs[2] = meter.Int64Counter("kaas.transactions.marker.failures", metric.WithUnit("{marker}"),
 		metric.WithDescription("Attempts to place a marker that will be made again, by outcome of the transaction."))
-	m.reasons, errs[3] = meter.Int64Counter("kaas.groups.reasons", metric.WithUnit("{member}"),
+	m.Reasons, errs[3] = meter.Int64Counter("kaas.groups.reasons", metric.WithUnit("{member}"),
 		metric.WithDescription("Members that asked to join or leave a group, by request and by the kind of reason that they gave (KIP-800)."))
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
@@ -51,23 +56,23 @@ func outcome(name string) metric.MeasurementOption {
 }
 
 // CountMarkers counts the results of a delivery of transaction markers.
-func (m *meters) CountMarkers(d coordinator.Delivery) coordinator.Delivery {
+func (m *Counters) CountMarkers(d coordinator.Delivery) coordinator.Delivery {
 	return countedDelivery{d, m}
 }
 
 type countedDelivery struct {
-	next   coordinator.Delivery
-	meters *meters
+	next     coordinator.Delivery
+	counters *Counters
 }
 
 func (d countedDelivery) Deliver(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error {
 	errs := d.next.Deliver(ctx, m, to)
-	d.meters.delivered(ctx, m.Commit, errs)
+	d.counters.delivered(ctx, m.Commit, errs)
 	return errs
 }
 
 // delivered counts the results of one attempt to deliver a marker.
-func (m *meters) delivered(ctx context.Context, commit bool, errs []error) {
+func (m *Counters) delivered(ctx context.Context, commit bool, errs []error) {
 	of, failed := m.aborts, int64(0)
 	if commit {
 		of = m.commits
@@ -79,4 +84,12 @@ func (m *meters) delivered(ctx context.Context, commit bool, errs []error) {
 	}
 	m.markers.Add(ctx, int64(len(errs))-failed, of)
 	m.failures.Add(ctx, failed, of)
+}
+
+// ErrorName is Kafka's name of an error code.
+func ErrorName(code int16) string {
+	if code == kerr.NotLeaderForPartition.Code {
+		return "NOT_LEADER_OR_FOLLOWER" // kerr has the name from before Kafka 2.6
+	}
+	return kerr.TypedErrorForCode(code).Message
 }

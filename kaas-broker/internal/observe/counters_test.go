@@ -1,11 +1,11 @@
-package broker
+package observe
 
 import "testing"
 
 // Alert rules and docs/metrics.md use these names.
 func TestErrorsHaveKafkasNames(t *testing.T) {
 	for code, want := range map[int16]string{-1: "UNKNOWN_SERVER_ERROR", 6: "NOT_LEADER_OR_FOLLOWER", 56: "KAFKA_STORAGE_ERROR"} {
-		if got := errorName(code); got != want {
+		if got := ErrorName(code); got != want {
 			t.Errorf("error %d is called %s, want %s", code, got, want)
 		}
 	}

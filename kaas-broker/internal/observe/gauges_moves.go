@@ -1,4 +1,4 @@
-package broker
+package observe
 
 import (
 	"go.opentelemetry.io/otel/attribute"
@@ -7,13 +7,13 @@ import (
 
 // observeMoves shows what this broker moves to each volume. Volumes to which nothing moves are
 // shown too, so that a move that has ended is seen to end.
-func (g *gauges) observeMoves(o metric.Observer) {
+func (g *Gauges) observeMoves(o metric.Observer) {
 	type sum struct{ moving, failed, left int64 }
 	to := make(map[string]*sum)
-	for _, member := range g.broker.stores.Volumes.Members() {
+	for _, member := range g.broker.Stores.Volumes.Members() {
 		to[member.Name] = &sum{}
 	}
-	for _, m := range g.broker.partitions.Moves() {
+	for _, m := range g.broker.Partitions.Moves() {
 		s := to[m.To]
 		if s == nil {
 			continue // this broker does not know the volume, which its log says

@@ -1,4 +1,4 @@
-package broker
+package observe
 
 import (
 	"context"
@@ -7,7 +7,6 @@ import (
 
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
-	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 )
@@ -16,10 +15,8 @@ import (
 // partition, and groups of tools stay until their offsets expire.
 const maxGroupOffsets = 20_000
 
-// gauges show the state of the broker at the moment in which somebody collects metrics. They read
-// what is in memory, and take no lock that is held during a file operation: a file server that
-// hangs must not make all metrics vanish when they are needed most.
-type gauges struct {
+// Gauges read the state of the broker each time that metrics are collected.
+type Gauges struct {
 	broker       *Broker
 	registration metric.Registration
 
@@ -34,14 +31,10 @@ type gauges struct {
 	oldestTransaction, throttled, aclsAge             metric.Float64Observable
 }
 
-// showGauges registers them until close is called.
-func (b *Broker) showGauges() (*gauges, error) {
-	provider := b.options.MeterProvider
-	if provider == nil {
-		provider = noop.NewMeterProvider()
-	}
-	meter := provider.Meter(meterName)
-	g := &gauges{broker: b}
+// RegisterGauges registers them until Close is called. provider may be nil.
+func RegisterGauges(provider metric.MeterProvider, b *Broker) (*Gauges, error) {
+	meter := meterOf(provider)
+	g := &Gauges{broker: b}
 	all, err := g.create(meter)
 	if err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
@@ -52,10 +45,10 @@ func (b *Broker) showGauges() (*gauges, error) {
 	return g, nil
 }
 
-// close waits for a collection under way: afterwards nobody looks at the broker any more.
-func (g *gauges) close() error { return g.registration.Unregister() }
+// Close waits for a collection under way. Afterwards the broker is not read any more.
+func (g *Gauges) Close() error { return g.registration.Unregister() }
 
-func (g *gauges) create(meter metric.Meter) ([]metric.Observable, error) {
+func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 	var all []metric.Observable
 	var errs []error
 	for _, row := range []struct {
@@ -118,15 +111,15 @@ func attributes(pairs ...attribute.KeyValue) metric.ObserveOption {
 	return metric.WithAttributeSet(attribute.NewSet(pairs...))
 }
 
-func (g *gauges) observe(_ context.Context, o metric.Observer) error {
+func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	health := g.broker.partitionHealth()
 	g.observeCounts(o, g.partitions, health.Counts)
 	g.observeCounts(o, g.slots, health.Slots)
 	o.ObserveInt64(g.stalled, oneIf(health.Stalled))
-	o.ObserveFloat64(g.aclsAge, g.broker.cluster.PolicyAge().Seconds())
-	controller := g.broker.cluster.IsController()
+	o.ObserveFloat64(g.aclsAge, g.broker.Cluster.PolicyAge().Seconds())
+	controller := g.broker.Cluster.IsController()
 	o.ObserveInt64(g.controller, oneIf(controller))
-	if session, has := g.broker.cluster.Session(); has { // an epoch outlives the restart that is often the reason of a change
+	if session, has := g.broker.Cluster.Session(); has { // an epoch outlives the restart that is often the reason of a change
 		o.ObserveInt64(g.controllerChanges, int64(session.Applied.Epoch))
 	}
 	if controller {
@@ -149,31 +142,31 @@ func oneIf(is bool) int64 {
 	return 0
 }
 
-func (g *gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, c ownership.Counts) {
+func (g *Gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, c ownership.Counts) {
 	for state, count := range map[string]int{"led": c.Served, "recovering": c.Recovering, "failed": len(c.Failed)} {
 		o.ObserveInt64(gauge, int64(count), attributes(attribute.String("state", state)))
 	}
 }
 
-func (g *gauges) observeVolumes(o metric.Observer) {
-	for _, v := range g.broker.stores.Online() {
+func (g *Gauges) observeVolumes(o metric.Observer) {
+	for _, v := range g.broker.Stores.Online() {
 		of, usage := attributes(attribute.String("volume", v.ID())), v.Usage()
 		o.ObserveInt64(g.volumeTotal, usage.Total, of)
 		o.ObserveInt64(g.volumeUsable, usage.Free, of)
 		o.ObserveInt64(g.volumeFull, oneIf(v.Full()), of)
 	}
-	pool := g.broker.stores.Volumes
+	pool := g.broker.Stores.Volumes
 	for _, m := range pool.Members() {
 		_, err := pool.Volume(m.Name)
 		o.ObserveInt64(g.volumeAway, oneIf(err != nil), attributes(attribute.String("volume", m.Name)))
 	}
-	for name, unsafe := range g.broker.cluster.Trials().Verdicts() {
+	for name, unsafe := range g.broker.Cluster.Trials().Verdicts() {
 		o.ObserveInt64(g.volumeUnsafe, oneIf(unsafe), attributes(attribute.String("volume", name)))
 	}
 }
 
-func (g *gauges) observeLogs(o metric.Observer) {
-	for _, led := range g.broker.partitions.Leading() {
+func (g *Gauges) observeLogs(o metric.Observer) {
+	for _, led := range g.broker.Partitions.Leading() {
 		of, bounds := attributes(attribute.String("topic", led.Topic), attribute.Int("partition", int(led.Index))), led.Partition.Offsets()
 		o.ObserveInt64(g.logStart, bounds.LogStart, of)
 		o.ObserveInt64(g.highWatermark, bounds.HighWatermark, of)
@@ -181,28 +174,28 @@ func (g *gauges) observeLogs(o metric.Observer) {
 	}
 }
 
-func (g *gauges) observeTraffic(o metric.Observer) {
-	topics := g.broker.catalog.Snapshot()
+func (g *Gauges) observeTraffic(o metric.Observer) {
+	topics := g.broker.Catalog.Snapshot()
 	exists := func(name string) bool {
 		_, known := topics.ByName(name)
 		return known
 	}
-	for topic, counts := range g.broker.traffic.All(exists) {
+	for topic, counts := range g.broker.Traffic.All(exists) {
 		of := attributes(attribute.String("topic", topic))
 		records, received, sent := counts.Read()
 		o.ObserveInt64(g.records, records, of)
 		o.ObserveInt64(g.received, received, of)
 		o.ObserveInt64(g.sent, sent, of)
 	}
-	for site, counts := range g.broker.tripwires.Snapshot() {
+	for site, counts := range g.broker.Tripwires.Snapshot() {
 		of := attributes(attribute.String("site", string(site)))
 		o.ObserveInt64(g.decoded, int64(counts.Decoded), of)
 		o.ObserveInt64(g.reencoded, int64(counts.Reencoded), of)
 	}
 }
 
-func (g *gauges) observeCoordinator(o metric.Observer) {
-	census := g.broker.groups.Census(maxGroupOffsets)
+func (g *Gauges) observeCoordinator(o metric.Observer) {
+	census := g.broker.Groups.Census(maxGroupOffsets)
 	for state, count := range census.Groups {
 		o.ObserveInt64(g.groups, int64(count), attributes(attribute.String("state", state.String())))
 	}

@@ -1,4 +1,4 @@
-package broker
+package observe
 
 import (
 	"go.opentelemetry.io/otel/attribute"
@@ -6,12 +6,12 @@ import (
 )
 
 // observeCluster runs on the active controller only, so that sums over all brokers are right.
-func (g *gauges) observeCluster(o metric.Observer) {
-	for state, count := range g.broker.cluster.BrokerStates() {
+func (g *Gauges) observeCluster(o metric.Observer) {
+	for state, count := range g.broker.Cluster.BrokerStates() {
 		o.ObserveInt64(g.brokers, int64(count), attributes(attribute.String("state", string(state))))
 	}
-	topics := g.broker.catalog.Snapshot()
+	topics := g.broker.Catalog.Snapshot()
 	o.ObserveInt64(g.topics, int64(topics.Len()))
 	o.ObserveInt64(g.allPartitions, int64(topics.Partitions()))
-	o.ObserveInt64(g.leaderless, int64(g.broker.cluster.Leaderless()))
+	o.ObserveInt64(g.leaderless, int64(g.broker.Cluster.Leaderless()))
 }

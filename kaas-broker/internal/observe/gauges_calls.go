@@ -1,4 +1,4 @@
-package broker
+package observe
 
 import (
 	"go.opentelemetry.io/otel/attribute"
@@ -23,8 +23,8 @@ var callKinds = map[string][]vfs.OpKind{
 	"remove": {vfs.OpRemove, vfs.OpRmdir},
 }
 
-func (g *gauges) observeCalls(o metric.Observer) {
-	for volume, counter := range g.broker.stores.CallCounters() {
+func (g *Gauges) observeCalls(o metric.Observer) {
+	for volume, counter := range g.broker.Stores.CallCounters() {
 		for kind, operations := range callKinds {
 			var sum int64
 			for _, operation := range operations {

@@ -1,0 +1,43 @@
+package broker
+
+import (
+	"context"
+	"net"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
+)
+
+func (b *Broker) openHealth(ctx context.Context) error {
+	if b.config.Health.Address == "" {
+		return nil
+	}
+	var err error
+	b.health, err = health.Listen(ctx, health.Options{
+		Address: b.config.Health.Address, MayMove: b.config.Health.MayMove, Source: b, Logger: b.log, Profiles: b.config.Health.Profiles,
+		Metrics: b.options.MetricsHandler, DelayReady: b.options.DelayReady,
+	})
+	return err
+}
+
+// HealthAddr is the bound address of the health server, nil when there is none; moved says that the
+// configured port was taken.
+func (b *Broker) HealthAddr() (addr net.Addr, moved bool) {
+	if b.health == nil {
+		return nil, false
+	}
+	return b.health.Addr(), b.health.Moved()
+}
+
+// Report describes the broker for /healthz. It takes no lock that is held during a file operation.
+func (b *Broker) Report() health.Report { return b.observed.Report() }
+
+// Ready returns nil once every partition and every slot of the coordinator was taken over or has
+// failed to be, until the broker drains. One that cannot be taken does not hold the broker back. If
+// most cannot, the fault is the broker's: an upgrade must not go on to the next one. What lies on a
+// volume that is away does not count, as no broker may be able to serve it. In a cluster this one
+// must have joined once, and the controller must not have fenced it; that there is no controller
+// later does not keep it from serving.
+//
+// It also asks the broker something, as a client would, and returns within two seconds, whatever
+// hangs.
+func (b *Broker) Ready() error { return b.readiness.Ready() }

@@ -1,0 +1,6 @@
+// Package observe shows the state of a broker: metrics, trace ids in the log, the body of /healthz
+// and the answer of /readyz.
+//
+// It reads memory only, and takes no lock that is held during a file operation. A file server that
+// hangs must not take the metrics away when they are needed most.
+package observe
