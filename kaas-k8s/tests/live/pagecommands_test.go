@@ -64,7 +64,7 @@ func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
 	}
 	for _, page := range pages {
 		name := filepath.Base(page)
-		if len(commandsOf(read(t, page))) > 0 && name != "users.md" && !slices.Contains(tour, name) {
+		if strings.Contains(read(t, page), "```console") && name != "users.md" && !slices.Contains(tour, name) {
 			t.Errorf("%s has a console block that no test runs: add the page to tour", name)
 		}
 	}
