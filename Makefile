@@ -213,6 +213,7 @@ lint: tools ## Formatting and static analysis, vet included
 	scripts/each-module.sh all format lint
 	cd tools/release && ../../scripts/module.sh format lint
 	cd tools/api && ../../scripts/module.sh format lint
+	cd tools/docs && ../../scripts/module.sh format lint
 	scripts/lint-rigs.sh
 	scripts/lint-scripts.sh
 
@@ -233,6 +234,18 @@ check-workflows: tools ## Checks the workflows of continuous integration
 check-designs: ## Checks that each DESIGN.md names only what exists
 	$(TIMED) "names in DESIGN.md" scripts/check-designs.sh
 
+.PHONY: docs
+docs: ## Builds the book into .cache/site
+	$(TIMED) "site of the book" scripts/build-docs.sh
+
+.PHONY: check-docs
+check-docs: ## Checks the links, cited paths, commands and length of the documentation
+	$(TIMED) documentation scripts/check-docs.sh
+
+.PHONY: reference
+reference: ## Writes the generated pages of docs/reference
+	scripts/generate-reference.sh
+
 .PHONY: generate
 generate: ## Makes Go files of the .proto files, and resource definitions for Kubernetes of the Go types
 	scripts/generate-protos.sh
@@ -242,6 +255,7 @@ generate: ## Makes Go files of the .proto files, and resource definitions for Ku
 check-generated: ## Checks that no generated file is stale
 	$(TIMED) "generated Go files" scripts/generate-protos.sh check
 	$(TIMED) "generated resource definitions" scripts/generate-crds.sh check
+	$(TIMED) "generated reference" scripts/generate-reference.sh check
 
 .PHONY: check-modules
 check-modules: ## Builds and tidies each module without the workspace
@@ -262,7 +276,7 @@ vulnerabilities: tools ## Looks for known vulnerabilities, when their database c
 
 .PHONY: format
 format: tools ## Formats all Go files
-	$(TOOLS)/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/release
+	$(TOOLS)/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/docs tools/release
 
 .PHONY: tools
 tools: ## Builds the pinned tools into .cache/bin

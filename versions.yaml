@@ -26,5 +26,6 @@ untagged:
   - tools/controller-gen
   - tools/crds
   - tools/design
+  - tools/docs
   - tools/lint
   - tools/release

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # lint-scripts.sh: runs shellcheck on the shell scripts of scripts, .ci, deploy and rigs, and ruff
-# and mypy on the Python of rigs. It installs these linters if they are missing.
+# and mypy on the Python of rigs and tools/docs. It installs these linters if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 linters=(ruff==0.17.5 mypy==2.4.1)
@@ -20,10 +20,10 @@ while IFS= read -rd '' file; do
   [[ -f $file ]] || continue
   if [[ $file == *.sh ]] || head -n 1 "$file" | grep -qE '^#!.*\b(ba)?sh$'; then
     shell+=("$file")
-  elif [[ $file == rigs/*.py ]]; then
+  elif [[ $file == rigs/*.py || $file == tools/*.py ]]; then
     python+=("$file")
   fi
-done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs)
+done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs tools/docs)
 
 status=0
 shellcheck --external-sources --source-path SCRIPTDIR "${shell[@]}" || status=1

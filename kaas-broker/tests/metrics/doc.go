@@ -1,3 +1,3 @@
 // Package metrics tests what a broker measures, as an exporter of OpenTelemetry's SDK reads it, and
-// that docs/metrics.md lists exactly that.
+// that docs/reference/metrics.md lists exactly that.
 package metrics

@@ -16,38 +16,39 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// listed is a row of docs/metrics.md.
-type listed struct{ prometheus, unit, attributes string }
+// listed is a row of docs/reference/metrics.md.
+type listed struct{ prometheus, attributes string }
 
 var cell = regexp.MustCompile("`([^`]*)`")
 
 // readTable reads the rows that begin with the name of a metric.
 func readTable(t *testing.T) map[string]listed {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "metrics.md"))
+	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "reference", "metrics.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	rows := make(map[string]listed)
 	for line := range strings.Lines(string(page)) {
-		if !strings.HasPrefix(line, "| `kaas.") {
+		if !strings.HasPrefix(line, "| `kaas_") {
 			continue
 		}
 		cells := strings.Split(line, "|")
-		if len(cells) != 8 {
-			t.Errorf("row has %d columns, want 6: %s", len(cells)-2, line)
+		if len(cells) != 7 {
+			t.Errorf("row has %d columns, want 5: %s", len(cells)-2, line)
 			continue
 		}
-		name := cell.FindStringSubmatch(cells[1])[1]
+		names := cell.FindAllStringSubmatch(cells[1], -1)
+		prometheus, name := names[0][1], names[len(names)-1][1]
 		if _, twice := rows[name]; twice {
 			t.Errorf("%s is there twice", name)
 		}
 		var attributes []string
-		for _, found := range cell.FindAllStringSubmatch(cells[4], -1) {
+		for _, found := range cell.FindAllStringSubmatch(cells[3], -1) {
 			attributes = append(attributes, found[1])
 		}
 		slices.Sort(attributes)
-		rows[name] = listed{prometheus: strings.Trim(cells[2], " `"), unit: strings.TrimSpace(cells[3]), attributes: strings.Join(attributes, " ")}
+		rows[name] = listed{prometheus: prometheus, attributes: strings.Join(attributes, " ")}
 	}
 	return rows
 }
@@ -73,14 +74,10 @@ func row(t *testing.T, i metric.Instrument, points map[string]float64) listed {
 			}
 		}
 	}
-	shown, known := map[string]string{"By": "bytes", "s": "seconds", "": "0 or 1"}[i.Unit]
-	if !known {
-		shown = strings.Trim(i.Unit, "{}")
-	}
-	return listed{prometheus: name, unit: shown, attributes: strings.Join(slices.Sorted(maps.Keys(keys)), " ")}
+	return listed{prometheus: name, attributes: strings.Join(slices.Sorted(maps.Keys(keys)), " ")}
 }
 
-// docs/metrics.md lists what a broker measures, and nothing else.
+// docs/reference/metrics.md lists what a broker measures, and nothing else.
 func TestTable(t *testing.T) {
 	m := start(t, broker.Options{})
 	use(m)
@@ -92,11 +89,14 @@ func TestTable(t *testing.T) {
 			want.attributes = got.attributes
 		}
 		if !there || got != want {
-			t.Errorf("docs/metrics.md: %s has %+v, the broker %+v", name, got, want)
+			t.Errorf("docs/reference/metrics.md: %s has %+v, the broker %+v", name, got, want)
 		}
 		delete(rows, name)
 	}
 	for name := range rows {
-		t.Errorf("docs/metrics.md lists %s, which no broker measures", name)
+		if strings.HasPrefix(name, "kaas.kubernetes.") || strings.HasPrefix(name, "kaas.otlp.") {
+			continue // of the program around the broker
+		}
+		t.Errorf("docs/reference/metrics.md lists %s, which no broker measures", name)
 	}
 }

@@ -75,10 +75,10 @@ func TestRunbook(t *testing.T) {
 	}
 }
 
-// Rules and dashboard ask for metrics that there are, by the names in docs/metrics.md.
+// Rules and dashboard ask for metrics that there are, by the names in docs/reference/metrics.md.
 func TestQueriesNameMetrics(t *testing.T) {
 	known := map[string]bool{}
-	for _, name := range regexp.MustCompile("`(kaas_[a-z_]+)`").FindAllStringSubmatch(read(t, "../../../docs/metrics.md"), -1) {
+	for _, name := range regexp.MustCompile("`(kaas_[a-z_]+)`").FindAllStringSubmatch(read(t, "../../../docs/reference/metrics.md"), -1) {
 		known[name[1]] = true
 	}
 	for _, file := range []string{rulesFile, dashboardFile} {
@@ -89,7 +89,7 @@ func TestQueriesNameMetrics(t *testing.T) {
 		for _, name := range regexp.MustCompile(`\bkaas_[a-z_]+`).FindAllString(text, -1) {
 			base := regexp.MustCompile(`_seconds_(bucket|count|sum)$`).ReplaceAllString(name, "_seconds")
 			if !known[base] {
-				t.Errorf("%s asks for %s, which docs/metrics.md does not have", file, name)
+				t.Errorf("%s asks for %s, which docs/reference/metrics.md does not have", file, name)
 			}
 		}
 	}

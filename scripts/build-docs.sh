@@ -1,0 +1,23 @@
+#!/usr/bin/env bash
+# build-docs.sh: builds the book into .cache/site. It installs MkDocs and Mermaid if they are missing.
+# SITE_URL  where the site will be published, for its sitemap and its page for errors
+set -euo pipefail
+cd "$(dirname "$0")/.."
+mermaid=11.17.2
+mermaid_sha256=6ad2f42c3fc26bbf9e45cbb6d11898972573ea52b33a5f4ff51952899f950ffd
+requirements=tools/docs/site/requirements.txt
+cache=.cache/docs
+
+versions=$(cat "$requirements" && echo "$mermaid")
+if [[ $(cat "$cache/.complete" 2>/dev/null) != "$versions" ]]; then
+  scripts/dependencies.sh python3=python3 npm=npm
+  python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
+  python3 -m venv --clear "$cache/python"
+  "$cache/python/bin/pip" install -q --disable-pip-version-check --no-compile -r "$requirements"
+  # The package has a bundle, so its dependencies are not needed.
+  archive=$cache/$(npm pack --silent --pack-destination "$cache" "mermaid@$mermaid")
+  shasum --algorithm 256 --check --quiet <<<"$mermaid_sha256  $archive"
+  tar -xzOf "$archive" package/dist/mermaid.min.js >"$cache/mermaid.min.js"
+  echo "$versions" >"$cache/.complete"
+fi
+PYTHONPYCACHEPREFIX=$cache/bytecode exec "$cache/python/bin/mkdocs" build --config-file tools/docs/site/mkdocs.yml

@@ -1,0 +1,55 @@
+package main
+
+import (
+	"path"
+	"strings"
+)
+
+const (
+	summary = "docs/SUMMARY.md"
+	// generatedMark begins each page that `make reference` writes.
+	generatedMark = "<!-- Generated"
+	// introductions become part of generated pages, and are checked there.
+	introductions = "tools/docs/reference/pages/"
+	// wordBudget limits the README and the written pages of the book together.
+	wordBudget = 41_800
+)
+
+// checkSummary requires every page of the book in the table of contents, or in the index of a
+// folder that is there, as the decision records are.
+func (c *checker) checkSummary() {
+	contents := c.pages[summary]
+	if contents == nil {
+		c.reportf(place{summary, 1}, "the table of contents is missing")
+		return
+	}
+	listed := map[string]bool{summary: true}
+	for _, link := range contents.links {
+		file, _, _ := c.resolve(link)
+		listed[file] = true
+		if index := c.pages[file]; index != nil && path.Base(file) == "README.md" && file != "docs/README.md" {
+			for _, link := range index.links {
+				entry, _, _ := c.resolve(link)
+				listed[entry] = listed[entry] || strings.HasPrefix(entry, path.Dir(file)+"/")
+			}
+		}
+	}
+	for name := range c.pages {
+		if strings.HasPrefix(name, "docs/") && !listed[name] {
+			c.reportf(place{name, 1}, "the page is not in %s", summary)
+		}
+	}
+}
+
+// checkBudget counts words as wc -w does.
+func (c *checker) checkBudget() {
+	words := 0
+	for name := range c.pages {
+		if text := c.files[name]; (name == "README.md" || strings.HasPrefix(name, "docs/")) && !strings.HasPrefix(text, generatedMark) {
+			words += len(strings.Fields(text))
+		}
+	}
+	if words > wordBudget {
+		c.reportf(place{"README.md", 1}, "the README and the written pages in docs have %d words, %d above the budget", words, words-wordBudget)
+	}
+}

@@ -1,0 +1,93 @@
+package main
+
+import (
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+)
+
+// api is a Kafka API, with the versions that a running broker advertises.
+type api struct {
+	Key, Min, Max int
+	Name          string
+	Served        bool
+}
+
+// head is the comment that opens the file of a handler.
+type head struct {
+	file, name, versions, kips string
+	behavior, deviations       string
+}
+
+var headLine = regexp.MustCompile(`^(\w+), key (\d+), (v\d+(?:-v\d+)?)(?:\s\(([^)]*)\))?\.\n`)
+
+func readHeads(p *page) map[int]head {
+	heads := map[int]head{}
+	for _, file := range p.parse("kaas-broker/internal/api/*.go", "kaas-protocol/*.go") {
+		for _, comment := range file.Comments {
+			match := headLine.FindStringSubmatch(comment.Text())
+			if match == nil {
+				continue
+			}
+			key, _ := strconv.Atoi(match[2]) // digits
+			behavior, deviations, _ := strings.Cut(comment.Text()[len(match[0]):], "Deviations:")
+			heads[key] = head{file.name, match[1], match[3], match[4], behavior, strings.TrimSpace(deviations)}
+		}
+	}
+	return heads
+}
+
+func (a api) versions() string {
+	if a.Min == a.Max {
+		return fmt.Sprintf("v%d", a.Min)
+	}
+	return fmt.Sprintf("v%d-v%d", a.Min, a.Max)
+}
+
+func writeAPIs(p *page, apis []api) {
+	heads := readHeads(p)
+	var served, others [][]string
+	for _, a := range apis {
+		h, described := heads[a.Key]
+		switch {
+		case !a.Served:
+			others = append(others, []string{strconv.Itoa(a.Key), a.Name})
+			continue
+		case !described:
+			p.failf(`API %s has no description: its handler needs a comment "%s, key %d, %s."`, a.Name, a.Name, a.Key, a.versions())
+		case h.versions != a.versions():
+			p.failf("%s says %s, but the broker serves %s", h.file, h.versions, a.versions())
+		case h.deviations == "":
+			p.failf(`%s lacks "Deviations:" with a list or "none."`, h.file)
+		}
+		deviations := map[bool]string{true: "none", false: "yes"}[h.deviations == "none."]
+		served = append(served, []string{strconv.Itoa(a.Key), "[" + h.name + "](#" + strings.ToLower(h.name) + ")", a.versions(), deviations})
+	}
+	p.paragraph("## Supported APIs")
+	p.table(served, "Key", "API", "Versions", "Deviations")
+	p.paragraph("## Unsupported APIs")
+	p.paragraph(p.read("tools/docs/reference/pages/apis-unsupported.md"))
+	p.table(others, "Key", "API")
+	p.paragraph("## Behavior and deviations")
+	for _, a := range apis {
+		if a.Served {
+			writeHead(p, a.Key, heads[a.Key])
+		}
+	}
+}
+
+func writeHead(p *page, key int, h head) {
+	p.paragraph("### " + h.name)
+	if h.kips != "" {
+		h.versions += " (" + prose(h.kips) + ")"
+	}
+	p.paragraph(fmt.Sprintf("Key %d, %s. [Source](../../%s).", key, h.versions, h.file))
+	p.paragraphs(h.behavior)
+	if h.deviations == "none." {
+		p.paragraph("No deviations.")
+		return
+	}
+	p.paragraph("**Deviations**")
+	p.paragraphs(h.deviations)
+}

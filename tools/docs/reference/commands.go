@@ -1,0 +1,124 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"go/ast"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// command is a program or a subcommand. Its subcommands inherit its flags, unless it is a program.
+type command struct {
+	Name, Arguments      string
+	Short, Long, Example string
+	Flags                []commandFlag
+	Commands             []command
+	help                 string // shown as it is, for a program without a cobra tree
+}
+
+type commandFlag struct{ Name, Shorthand, Value, Default, Usage string }
+
+var (
+	logToolVerb = regexp.MustCompile(`(?m)^  kaas-log ([a-z]+) `)
+	logToolFlag = regexp.MustCompile(`(?m)^  --(\S+) (\S*) *(.*)$`)
+)
+
+// describeLogTool builds kaas-log and reads its help.
+func describeLogTool(ctx context.Context, root, scratch string) (command, error) {
+	program := filepath.Join(scratch, "kaas-log")
+	if _, err := output(ctx, filepath.Join(root, "kaas-storage/cmd/kaas-log"), "go", "build", "-ldflags=-s -w", "-o", program, "."); err != nil {
+		return command{}, err
+	}
+	help, err := output(ctx, root, program, "--help")
+	if err != nil {
+		return command{}, err
+	}
+	tool := command{Name: "kaas-log", help: string(help)}
+	for _, verb := range slices.CompactFunc(logToolVerb.FindAllStringSubmatch(tool.help, -1), slices.Equal[[]string]) {
+		help, err := exec.CommandContext(ctx, program, verb[1], "--help").CombinedOutput()
+		if err != nil {
+			return command{}, fmt.Errorf("run kaas-log %s --help: %w", verb[1], err)
+		}
+		text, flags, _ := strings.Cut(string(help), "\nFlags:")
+		c := command{Name: "kaas-log " + verb[1], help: text}
+		for _, match := range logToolFlag.FindAllStringSubmatch(flags, -1) {
+			c.Flags = append(c.Flags, commandFlag{Name: match[1], Value: match[2], Usage: match[3]})
+		}
+		tool.Commands = append(tool.Commands, c)
+	}
+	return tool, nil
+}
+
+// describeOperator reads the help from the source, because the operator takes long to build.
+func describeOperator(p *page) command {
+	operator := command{Name: "kaas-operator"}
+	for _, file := range p.parse("kaas-operator/cmd/kaas-operator/*.go") {
+		for node := range ast.Preorder(file.File) {
+			if spec, is := node.(*ast.ValueSpec); is && spec.Names[0].Name == "usage" && len(spec.Values) == 1 {
+				operator.help = stringOf(spec.Values[0])
+			}
+		}
+	}
+	return operator
+}
+
+func writeCommands(p *page, kaas, logTool command) {
+	var rows [][]string
+	for _, c := range kaas.Commands {
+		rows = append(rows, []string{c.link(), prose(c.Short)})
+	}
+	p.table(rows, "Command", "Purpose")
+	for _, program := range []command{kaas, logTool, describeOperator(p)} {
+		writeCommand(p, program)
+	}
+}
+
+func (c command) link() string {
+	return "[" + code(c.Name) + "](#" + strings.ReplaceAll(c.Name, " ", "-") + ")"
+}
+
+func writeCommand(p *page, c command) {
+	depth := strings.Count(c.Name, " ")
+	p.paragraph(strings.Repeat("#", 2+depth) + " " + c.Name)
+	summary, notes, _ := strings.Cut(c.Long, "\n\n")
+	if c.help != "" {
+		p.block("text", c.help)
+	} else {
+		short := p.describe("command "+c.Name, c.Short) + "."
+		if summary != "" {
+			short = prose(summary)
+		}
+		p.paragraph(short)
+		if depth > 0 && len(c.Commands) > 0 {
+			c.Arguments = "COMMAND"
+		}
+		p.paragraph("Usage: " + code(strings.TrimSpace(c.Name+" "+c.Arguments)+" [flags]"))
+	}
+	var rows [][]string
+	for _, f := range c.Flags {
+		rows = append(rows, f.row(p, c.Name))
+	}
+	p.table(rows, "Flag", "Meaning", "Default")
+	if c.Example != "" {
+		p.block("text", c.Example)
+	}
+	p.paragraphs(notes)
+	for _, verb := range c.Commands {
+		writeCommand(p, verb)
+	}
+}
+
+func (f commandFlag) row(p *page, command string) []string {
+	name := strings.TrimSpace("--" + f.Name + " " + f.Value)
+	if f.Shorthand != "" {
+		name = "-" + f.Shorthand + ", " + name
+	}
+	if slices.Contains([]string{"false", "[]", "0", "0s"}, f.Default) {
+		f.Default = ""
+	}
+	return []string{code(name), p.describe("flag --"+f.Name+" of "+command, f.Usage), code(f.Default)}
+}

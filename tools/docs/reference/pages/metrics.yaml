@@ -1,0 +1,274 @@
+# The order of docs/reference/metrics.md, and what an instrument does not declare. Type and meaning
+# come from the code. kaas-broker/tests/metrics compares the attributes with a running broker.
+- title: Cluster health
+  metrics:
+    - name: kaas.partitions
+      attributes: [state]
+      advice: >-
+        `recovering` for minutes, or any `failed`: `/healthz` names the partitions and the cause.
+    - name: kaas.coordinator.slots
+      attributes: [state]
+      advice: >-
+        As for partitions. The groups of a slot without a leader cannot commit.
+    - name: kaas.controller
+      advice: >-
+        The sum over all brokers must be 1. At 0, nothing fails over: see the brokers' logs.
+    - name: kaas.controller.changes
+      advice: >-
+        Every broker reports it, so take the maximum. If it rises without restarts, heartbeats to
+        the cluster directory are late.
+    - name: kaas.cluster.brokers
+      attributes: [state]
+      advice: >-
+        `fenced` for long: restart the broker, or unregister it.
+    - name: kaas.cluster.topics
+    - name: kaas.cluster.partitions
+      advice: >-
+        Thousands per broker make failovers longer.
+    - name: kaas.cluster.partitions.leaderless
+      advice: >-
+        Above 0 for more than a minute: their clients are waiting.
+    - name: kaas.acls.age
+      advice: >-
+        About a second at most in a healthy cluster. Above 10, the broker is cut off and may honor
+        [revoked ACLs](../security/acls.md#when-a-change-takes-effect).
+    - name: kaas.storage.stalled
+      advice: >-
+        1: check the file server and the network to it.
+- title: Clients
+  metrics:
+    - name: kaas.connections
+      attributes: [listener]
+      advice: >-
+        Near `max.connections`, new clients wait.
+    - name: kaas.connections.accepted
+      attributes: [listener]
+      advice: >-
+        Many per second: a client connects for each request.
+    - name: kaas.connections.refused
+      attributes: [listener, reason]
+      advice: >-
+        `address`: one IP address has too many. `quota`: it opens them too fast. Find the client, or
+        raise `max.connections.per.ip` or its `connection_creation_rate`.
+    - name: kaas.connections.closed
+      attributes: [listener, reason]
+      advice: >-
+        `client`, `idle` and `shutdown` are normal. `refused`: malformed or unsupported requests.
+        `login`: failed authentication. `session`: late re-authentication. `slow`: the client does
+        not read. `error`, `panic`: see the log.
+    - name: kaas.client.software
+      attributes: [name, version]
+      advice: >-
+        Shows who still uses an old client. After 100 kinds, the rest is `other`.
+    - name: kaas.requests
+      attributes: [api, version]
+    - name: kaas.request.duration
+      attributes: [api]
+      advice: >-
+        Fetch and JoinGroup wait on purpose. If Produce is slow but `kaas.storage.commit.duration`
+        is low, clients read slowly or CPU is short.
+    - name: kaas.request.errors
+      attributes: [api, reason]
+      advice: >-
+        The reasons are those of `kaas.connections.closed`.
+    - name: kaas.request.panics
+      attributes: [api]
+      advice: >-
+        Each one closed a connection and is a bug. Report it with the stack from the log.
+    - name: kaas.request.throttle
+      attributes: [api]
+      advice: >-
+        `kaas.quota.throttle` shows which clients.
+    - name: kaas.quota.throttle
+      attributes: [quota, user, client]
+      advice: >-
+        Always rising: the client exceeds its quota. `quota` is `produce`, `fetch`, `request` or
+        `mutations`. It covers clients throttled in the last hour; after 1,000, the rest is
+        `(others)`.
+    - name: kaas.response.errors
+      attributes: [api, error]
+      advice: >-
+        `UNKNOWN_SERVER_ERROR`, `KAFKA_STORAGE_ERROR`: see the log. Brief bursts of
+        `NOT_LEADER_OR_FOLLOWER`, `REBALANCE_IN_PROGRESS` and `MEMBER_ID_REQUIRED` are normal, and
+        so is `UNSUPPORTED_VERSION` for ApiVersions.
+    - name: kaas.network.received
+      attributes: [api]
+      advice: >-
+        Compare with the network's capacity.
+    - name: kaas.network.sent
+      attributes: [api]
+      advice: >-
+        Compare with the network's capacity.
+- title: Topics and partitions
+  metrics:
+    - name: kaas.topic.records
+      attributes: [topic]
+      advice: >-
+        Flat where records are expected: the producer is gone. After 1,000 topics, the rest is
+        `(others)`.
+    - name: kaas.topic.received
+      attributes: [topic]
+    - name: kaas.topic.sent
+      attributes: [topic]
+      advice: >-
+        Far above `kaas.topic.received`: many consumers, or one that keeps starting over.
+    - name: kaas.partition.high_watermark
+      attributes: [topic, partition]
+      advice: >-
+        See [Consumer lag](#consumer-lag).
+    - name: kaas.partition.log_start
+      attributes: [topic, partition]
+      advice: >-
+        Above a group's offset: records were deleted before the group read them.
+    - name: kaas.partition.size
+      attributes: [topic, partition]
+      advice: >-
+        One far larger than the others of its topic: keys are skewed.
+- title: Groups and transactions
+  metrics:
+    - name: kaas.groups
+      attributes: [state]
+      advice: >-
+        `PreparingRebalance` for minutes: members keep joining and leaving.
+    - name: kaas.groups.reasons
+      attributes: [request, reason]
+      advice: >-
+        `poll_timeout`: consumers take longer than `max.poll.interval.ms` for their records.
+    - name: kaas.group.offset
+      attributes: [group, topic, partition]
+      advice: >-
+        See [Consumer lag](#consumer-lag).
+    - name: kaas.group.offsets.omitted
+      advice: >-
+        A broker reports 20,000 offsets. Above 0: delete unused groups.
+    - name: kaas.transactions.open
+      attributes: [state]
+      advice: >-
+        `PrepareCommit` or `PrepareAbort` for minutes: a partition has no leader.
+    - name: kaas.transactions.oldest.age
+      advice: >-
+        Above the producers' `transaction.timeout.ms`: `read_committed` consumers are stuck behind
+        it.
+    - name: kaas.transactions.markers
+      attributes: [outcome]
+      advice: >-
+        Many `abort`: applications are failing.
+    - name: kaas.transactions.marker.failures
+      attributes: [outcome]
+      advice: >-
+        Rising for minutes: a partition has no leader.
+    - name: kaas.transactions.verifications
+      attributes: [result]
+      advice: >-
+        `refused`: a producer writes outside of its transaction.
+- title: Storage
+  metrics:
+    - name: kaas.log.dir.usable.bytes
+      attributes: [volume]
+      advice: >-
+        Below a tenth: delete topics, shorten retention or enlarge the volume.
+    - name: kaas.log.dir.total.bytes
+      attributes: [volume]
+    - name: kaas.log.dir.full
+      attributes: [volume]
+      advice: >-
+        1: free space at once. Consumers keep working.
+    - name: kaas.log.dir.away
+      attributes: [volume]
+      advice: >-
+        1: it is not mounted, is the wrong volume, or does not respond. Its partitions are not
+        served, and its size is not reported. `/healthz` and the log say why.
+    - name: kaas.log.dir.unsafe
+      attributes: [volume]
+      advice: >-
+        1: it has failed a [storage trial](../operate/file-systems.md#storage-trials), and nothing
+        is acknowledged on it. `/healthz` and the log say what to change. `cluster` is the cluster
+        directory.
+    - name: kaas.log.dir.moves
+      attributes: [volume, state]
+      advice: >-
+        `failed` for minutes: the log says why. The partition is served from its old volume.
+    - name: kaas.log.dir.moves.left
+      attributes: [volume]
+      advice: >-
+        Not falling: the volumes are slow, or `kaas.volume.move.bytes.per.second` is low.
+    - name: kaas.storage.commit.duration
+      advice: >-
+        A 99th percentile above a second: see the next two metrics.
+    - name: kaas.storage.sync.duration
+      advice: >-
+        High: the disk or file server is slow or overloaded.
+    - name: kaas.storage.claim.check.duration
+      advice: >-
+        High while fsyncs are fast: the file server or the network has a high latency.
+    - name: kaas.storage.commit.bytes
+    - name: kaas.storage.commits
+      attributes: [path]
+      advice: >-
+        Only `direct` with small batches on many partitions: the journal is off or full, or the
+        format level is too low.
+    - name: kaas.storage.journal.size
+      attributes: [volume]
+      advice: >-
+        Stuck at 128 MiB: segments are synced too slowly, and commits take the direct path.
+    - name: kaas.storage.journal.closed
+      attributes: [volume]
+      advice: >-
+        Rising: the file system is failing, or brokers take partitions without a handover. The log
+        says which.
+    - name: kaas.storage.journal.replayed.records
+      advice: >-
+        Normal after a broker's machine has failed.
+    - name: kaas.storage.calls
+      attributes: [volume, kind]
+      advice: >-
+        `kind` is `open`, `create`, `close`, `read`, `write`, `sync`, `stat`, `list`, `check` (of a
+        claim), `mkdir`, `rename` or `remove`. Compare `sync` plus `check` with the file server's
+        IOPS limit. The page cache absorbs most reads and writes, and `sendfile` is not counted.
+        `cluster` is the cluster directory.
+    - name: kaas.storage.takeover.duration
+      advice: >-
+        Seconds: long recovery after crashes, or a slow file server.
+    - name: kaas.storage.leadership.ended
+      advice: >-
+        Rising: brokers freeze, or the file system is failing. The log says which.
+    - name: kaas.storage.retention.freed.bytes
+      attributes: [volume]
+      advice: >-
+        Slower than `kaas.storage.commit.bytes` for longer than the retention time: the volume is
+        filling up.
+    - name: kaas.storage.compaction.duration
+      attributes: [outcome]
+      advice: >-
+        `failed`: see the log.
+    - name: kaas.storage.compaction.read.bytes
+    - name: kaas.storage.compaction.kept.bytes
+      advice: >-
+        Nearly as much as was read: raise `min.cleanable.dirty.ratio`.
+    - name: kaas.codec.batches.decoded
+      attributes: [site]
+      advice: >-
+        `up-convert`, `down-convert`: old clients, which cost CPU.
+    - name: kaas.codec.batches.reencoded
+      attributes: [site]
+      advice: >-
+        `recompress`: the topic's `compression.type` differs from the producers' codec.
+- title: Kubernetes and OTLP
+  introduction: >-
+    Brokers in pods report their calls to the API server. Every broker, and the operator, reports
+    failed exports. The operator also has controller-runtime's metrics, such as
+    `controller_runtime_reconcile_errors_total` and `rest_client_requests_total`.
+  metrics:
+    - name: kaas.kubernetes.requests
+      attributes: [verb, resource, code]
+      advice: >-
+        `403`: the Role lacks a rule. `429`, `5xx`, `error` (no response): changes of resources are
+        delayed, but clients are served.
+    - name: kaas.kubernetes.request.duration
+      attributes: [verb, resource]
+      advice: >-
+        Seconds: the API server is overloaded.
+    - name: kaas.otlp.export.failures
+      attributes: [signal]
+      advice: >-
+        Rising: see [Nothing arrives](../operate/monitoring.md#nothing-arrives).
