@@ -84,6 +84,7 @@ $(RELEASE): $(wildcard tools/release/*)
 .PHONY: test
 test: dependencies ## Runs the unit tests of every module, each on its own
 	scripts/each-module.sh $(if $(RACE),portable race,units test)
+	$(if $(RACE),,cd kaas-k8s/tests && GOWORK=off ../../$(TIMED) "test kaas-k8s with a broker" go test -vet off -p 2 ./topics ./users)
 
 .PHONY: test-install
 test-install: dependencies ## Tries go install, go get and make release on HEAD, from outside of this checkout
@@ -259,7 +260,7 @@ check-generated: ## Checks that no generated file is stale
 
 .PHONY: check-modules
 check-modules: ## Builds and tidies each module without the workspace
-	$(TIMED) "modules that come with brokertest" scripts/check-embedding.sh
+	$(TIMED) "dependencies of brokertest and kaas" scripts/check-embedding.sh
 	scripts/each-module.sh all build tidy
 
 .PHONY: cross

@@ -9,12 +9,12 @@ modules:
   kaas-coordinator: v0.1.0
   kaas-controller: v0.1.0
   kaas-k8s/api: v0.1.0
+  kaas-k8s: v0.1.0
   kaas-broker: v0.1.0
   kaas-telemetry: v0.1.0
   kaas-storage/examples/journal: v0.1.0
   kaas-storage/cmd/kaas-log: v0.1.0
   kaas-broker/cmd/kaas: v0.1.0
-  kaas-k8s: v0.1.0
   kaas-operator: v0.1.0
   kaas-broker/tests: v0.1.0
   kaas-k8s/tests: v0.1.0

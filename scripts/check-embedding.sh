@@ -1,9 +1,29 @@
 #!/usr/bin/env bash
-# check-embedding.sh: fails when a module whose tests use kaas-broker/brokertest would get modules of Kubernetes, or those that export metrics and traces, into its go.mod.
+# check-embedding.sh: fails when
+#   - kaas without the build tag kubernetes, or brokertest, compiles in a Kubernetes package
+#   - kaas-broker requires a Kubernetes module, or kaas-k8s requires kaas-broker
+#   - a module whose tests use brokertest would get Kubernetes, or the exporters of metrics and
+#     traces, into its go.mod
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
-export GOWORK=off GOFLAGS=-mod=mod
+kubernetes='k8s\.io/|github\.com/kaas-rs/kaas/kaas-k8s'
+
+# forbid PATTERN MESSAGE TEXT: fails when a line of the text matches.
+forbid() {
+  grep -E "$1" <<<"$3" >&2 || return 0
+  echo "check-embedding.sh: $2" >&2
+  exit 1
+}
+
+packages=$(GOWORK=auto go list -C kaas-broker/cmd/kaas -deps .)
+forbid "$kubernetes" "the plain kaas compiles these in; put their importer behind the build tag kubernetes" "$packages"
+packages=$(GOWORK=off go list -C kaas-broker -deps ./brokertest)
+forbid "$kubernetes" "brokertest compiles these in" "$packages"
+forbid "$kubernetes" "kaas-broker must not require these" "$(<kaas-broker/go.mod)"
+forbid 'kaas/kaas-broker' "kaas-k8s must not require kaas-broker; shared types belong in kaas-controller/declare" "$(<kaas-k8s/go.mod)"
+
+export GOWORK=off GOFLAGS="${GOFLAGS:-} -mod=mod"
 outside=$(mktemp -d)
 trap 'rm -rf "$outside"' EXIT
 cd "$outside"
@@ -28,8 +48,5 @@ go mod tidy 2>tidy.log || {
   exit 1
 }
 go vet ./...
-programs='k8s\.io/|github\.com/kaas-rs/kaas/kaas-(k8s|telemetry)|go\.opentelemetry\.io/otel/(sdk|exporters)|google\.golang\.org/grpc|github\.com/prometheus/'
-if grep -E "^\s*($programs)[^=]* v[^=]*$" go.mod >&2; then
-  echo "check-embedding.sh: these come with brokertest; only programs may need them (go mod why -m MODULE tells who does)" >&2
-  exit 1
-fi
+programs='(sigs\.)?k8s\.io/|github\.com/kaas-rs/kaas/kaas-(k8s|telemetry)|go\.opentelemetry\.io/otel/(sdk|exporters)|google\.golang\.org/grpc|github\.com/prometheus/'
+forbid "^\s*($programs)[^=]* v[^=]*$" "these come with brokertest; only programs may need them (go mod why -m MODULE tells who does)" "$(<go.mod)"

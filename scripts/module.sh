@@ -13,20 +13,24 @@ if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
   exit 2
 }
 
-vet() { go vet ./...; }
-build() { go build ./...; }
+# A module that has files behind the build tag kubernetes is checked without and with the tag.
+variants=('')
+if grep -qsx '//go:build kubernetes' ./*.go; then variants+=(kubernetes); fi
+
+vet() { go vet -tags "$tags" ./...; }
+build() { go build -tags "$tags" ./...; }
 
 # vet is a step of its own. Within go test it would first analyze every dependency.
-test() { go test -vet off -p 2 -timeout 20m ./...; }
+test() { go test -tags "$tags" -vet off -p 2 -timeout 20m ./...; }
 
 # Races need few schedules. `test` plays more of them, and runs ten times as fast.
 race() {
-  CGO_ENABLED=1 go test -vet off -p 2 -timeout 20m -race -short -skip '^TestEveryRuleIsNeeded$' ./...
+  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -timeout 20m -race -short -skip '^TestEveryRuleIsNeeded$' ./...
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
 tidy() { [[ -e go.work ]] || go mod tidy -diff; }
-lint() { "$tools/golangci-lint" run --config "$root/.golangci.yml" ./...; }
+lint() { "$tools/golangci-lint" run --config "$root/.golangci.yml" ${tags:+--build-tags "$tags"} ./...; }
 
 # Nested modules are looked at in their own turn.
 own_files() {
@@ -62,7 +66,8 @@ fuzz() {
 
 for step in "$@"; do
   case $step in
-    vet | build | test | race | tidy | format | lint | cross | fuzz) "$step" ;;
+    vet | build | test | race | lint) for tags in "${variants[@]}"; do "$step"; done ;;
+    tidy | format | cross | fuzz) "$step" ;;
     *)
       sed -n '2,5s/^# //p' "$0" >&2
       exit 2

@@ -5,13 +5,13 @@
 #   programs   those that are shipped as programs
 #   tests      the modules of tests with real clients and clusters
 #   units      all but the tests: their own tests need nothing but Go
-#   portable   the libraries, the examples and kaas-log, whose tests compile for macOS and Windows
+#   portable   the libraries but kaas-k8s, the examples and kaas-log: their tests compile for macOS and Windows
 set -euo pipefail
 cd "$(dirname "$0")/.."
 all() {
   sed -n '/^modules:/,/^[^ ]/s/^  \([^:]*\): v.*/\1/p' versions.yaml
 }
-programs='/cmd/|^kaas-k8s$|^kaas-operator$' tests='/tests$'
+programs='/cmd/|^kaas-operator$' tests='/tests$'
 case ${1:-all} in
   all) all ;;
   libraries) all | grep -Ev "$programs|$tests|/examples/" ;;

@@ -34,9 +34,14 @@ compile_tests() {
   GOWORK=off go test -C kaas-k8s/tests -c -o "$made/live.test" ./live
 }
 
-# build SOURCE FOLDER compiles the programs of an image. An earlier version may have no operator.
+# build SOURCE FOLDER compiles the programs of an image. An earlier version may have no operator,
+# and may keep the image's kaas in kaas-k8s.
 build() {
-  go build -C "$1/kaas-k8s" -ldflags '-s -w' -o "$2/" ./cmd/kaas
+  if [[ -e $1/kaas-k8s/cmd/kaas/main.go ]]; then
+    go build -C "$1/kaas-k8s" -ldflags '-s -w' -o "$2/" ./cmd/kaas
+  else
+    GOWORK=auto go build -C "$1/kaas-broker/cmd/kaas" -tags kubernetes -ldflags '-s -w' -o "$2/" .
+  fi
   [[ ! -d $1/kaas-operator ]] || go build -C "$1/kaas-operator" -ldflags '-s -w' -o "$2/" ./cmd/kaas-operator
 }
 

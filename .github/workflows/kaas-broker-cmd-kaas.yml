@@ -10,6 +10,7 @@ on:
       - kaas-coordinator/**
       - kaas-protocol/**
       - kaas-telemetry/**
+      - kaas-k8s/**
       - kaas-auth/**
       - scripts/**
       - tools/lint/**
@@ -25,6 +26,7 @@ on:
       - kaas-coordinator/**
       - kaas-protocol/**
       - kaas-telemetry/**
+      - kaas-k8s/**
       - kaas-auth/**
       - scripts/**
       - tools/lint/**

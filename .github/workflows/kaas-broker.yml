@@ -9,7 +9,6 @@ on:
       - kaas-controller/**
       - kaas-coordinator/**
       - kaas-protocol/**
-      - kaas-k8s/api/**
       - kaas-auth/**
       - scripts/**
       - tools/lint/**
@@ -24,7 +23,6 @@ on:
       - kaas-controller/**
       - kaas-coordinator/**
       - kaas-protocol/**
-      - kaas-k8s/api/**
       - kaas-auth/**
       - scripts/**
       - tools/lint/**

@@ -32,3 +32,4 @@ jobs:
           cache-dependency-path: "**/go.sum"
       - run: scripts/generate-crds.sh check
       - run: cd kaas-k8s/tests && GOWORK=off go vet ./...
+      - run: cd kaas-k8s/tests && GOWORK=off go test -race ./topics ./users

@@ -3,13 +3,9 @@ on:
   push:
     branches: [main]
     paths:
-      - kaas-broker/**
       - kaas-codec/**
       - kaas-storage/**
       - kaas-controller/**
-      - kaas-coordinator/**
-      - kaas-protocol/**
-      - kaas-telemetry/**
       - kaas-k8s/**
       - kaas-auth/**
       - scripts/**
@@ -19,13 +15,9 @@ on:
       - .github/workflows/kaas-k8s.yml
   pull_request:
     paths:
-      - kaas-broker/**
       - kaas-codec/**
       - kaas-storage/**
       - kaas-controller/**
-      - kaas-coordinator/**
-      - kaas-protocol/**
-      - kaas-telemetry/**
       - kaas-k8s/**
       - kaas-auth/**
       - scripts/**

@@ -14,7 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 const (
@@ -27,13 +27,13 @@ type File struct {
 	Path   string
 	Logger zerolog.Logger
 
-	last    map[string]broker.Address
+	last    map[string]declare.Address
 	failing bool
 }
 
 // Read returns the addresses by listener. A missing file has none. An unreadable one is logged, and
 // the last addresses stay.
-func (f *File) Read() map[string]broker.Address {
+func (f *File) Read() map[string]declare.Address {
 	addresses, err := parse(f.Path)
 	switch {
 	case err != nil && !f.failing:
@@ -47,7 +47,7 @@ func (f *File) Read() map[string]broker.Address {
 }
 
 // Follow calls advertise whenever the addresses differ from those read last, until ctx ends.
-func (f *File) Follow(ctx context.Context, advertise func(map[string]broker.Address)) {
+func (f *File) Follow(ctx context.Context, advertise func(map[string]declare.Address)) {
 	for {
 		select {
 		case <-ctx.Done():
@@ -60,7 +60,7 @@ func (f *File) Follow(ctx context.Context, advertise func(map[string]broker.Addr
 	}
 }
 
-func parse(path string) (map[string]broker.Address, error) {
+func parse(path string) (map[string]declare.Address, error) {
 	data, err := userfile.ReadPromptly(path, maxFileBytes)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
@@ -69,7 +69,7 @@ func parse(path string) (map[string]broker.Address, error) {
 	if err != nil {
 		return nil, err
 	}
-	addresses := map[string]broker.Address{}
+	addresses := map[string]declare.Address{}
 	for line := range strings.FieldsSeq(text) {
 		listener, address, _ := strings.Cut(line, "=")
 		host, portText, _ := net.SplitHostPort(address) // both are empty after an error
@@ -77,7 +77,7 @@ func parse(path string) (map[string]broker.Address, error) {
 		if err != nil || host == "" || port == 0 {
 			return nil, fmt.Errorf("%q is not LISTENER=HOST:PORT", line)
 		}
-		addresses[listener] = broker.Address{Host: host, Port: uint16(port)}
+		addresses[listener] = declare.Address{Host: host, Port: uint16(port)}
 	}
 	return addresses, nil
 }

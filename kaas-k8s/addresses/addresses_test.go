@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/addresses"
 )
 
@@ -19,7 +19,7 @@ func TestFollow(t *testing.T) {
 			t.Errorf("a missing file has %v", got)
 		}
 		calls := make(chan string, 10)
-		go file.Follow(t.Context(), func(a map[string]broker.Address) { calls <- fmt.Sprint(a) })
+		go file.Follow(t.Context(), func(a map[string]declare.Address) { calls <- fmt.Sprint(a) })
 		for _, step := range []struct{ name, text, want string }{
 			{"two listeners", "a=example.com:443\nb=[2001:db8::1]:9093\n", "map[a:{example.com 443} b:{2001:db8::1 9093}]"},
 			{"another order", "b=[2001:db8::1]:9093\na=example.com:443\n", ""},

@@ -12,8 +12,8 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
@@ -38,7 +38,7 @@ type Term interface {
 	Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) error
 	Size(ctx context.Context, topic *assignment.Topic) (int64, error)
 	Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error)
-	Volumes() []config.Volume
+	Volumes() []decl.Volume
 	OutsideBinding(topic *assignment.Topic) int
 	MoveTopic(ctx context.Context, topic *assignment.Topic, volume string) error
 }

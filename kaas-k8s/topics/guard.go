@@ -10,7 +10,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -21,8 +20,6 @@ import (
 type guardingTerm interface {
 	SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error
 }
-
-var _ guardingTerm = (*broker.Term)(nil)
 
 // isSuspended reports whether a resource is to have no effect on its topic for now.
 func isSuspended(o *v1alpha1.KafkaTopic) bool { return v1alpha1.IsUnmanaged(o) || v1alpha1.IsPaused(o) }

@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -102,9 +102,9 @@ func (r *reconciler) showTrouble(ctx context.Context, s *situation, do verb, err
 // change.
 func refusal(do verb, err error) (outcome step, permanent bool) {
 	switch {
-	case errors.Is(err, broker.ErrInvalidVolumeBinding) && (do == declare || do == restore):
+	case errors.Is(err, decl.ErrInvalidVolumeBinding) && (do == declare || do == restore):
 		return refused(reasonInvalidBinding, "%s", bindingSentence(err)), true
-	case errors.Is(err, broker.ErrRefused) && (do == declare || do == restore):
+	case errors.Is(err, decl.ErrRefused) && (do == declare || do == restore):
 		return refused(reasonRefused, "%s", sentenceOf(err)), true
 	case do == follow && (apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err)):
 		return refused(reasonRefused, "a client has changed the topic, and this KafkaTopic cannot follow: %v", err), true
@@ -114,7 +114,7 @@ func refusal(do verb, err error) (outcome step, permanent bool) {
 
 // sentenceOf is what a refusal says to people.
 func sentenceOf(err error) string {
-	return strings.TrimPrefix(err.Error(), broker.ErrRefused.Error()+": ")
+	return strings.TrimPrefix(err.Error(), decl.ErrRefused.Error()+": ")
 }
 
 // situation is how things are now.

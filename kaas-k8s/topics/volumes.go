@@ -11,19 +11,18 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
 // pool is the volumes that topics may lie on.
-type pool []config.Volume
+type pool []decl.Volume
 
-func (p pool) member(name string) (config.Volume, bool) {
-	i := slices.IndexFunc(p, func(v config.Volume) bool { return v.Name == name })
+func (p pool) member(name string) (decl.Volume, bool) {
+	i := slices.IndexFunc(p, func(v decl.Volume) bool { return v.Name == name })
 	if i < 0 {
-		return config.Volume{}, false
+		return decl.Volume{}, false
 	}
 	return p[i], true
 }
@@ -72,7 +71,7 @@ var fieldNames = strings.NewReplacer(v1alpha1.ConfigVolumes, "spec.storage.volum
 
 // bindingSentence tells the author of a resource which volumes are not possible.
 func bindingSentence(err error) string {
-	return fieldNames.Replace(strings.TrimPrefix(sentenceOf(err), broker.ErrInvalidVolumeBinding.Error()+": "))
+	return fieldNames.Replace(strings.TrimPrefix(sentenceOf(err), decl.ErrInvalidVolumeBinding.Error()+": "))
 }
 
 // headedFor is the volume that a partition lies on when nothing moves any more.

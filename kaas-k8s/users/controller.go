@@ -9,7 +9,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
@@ -26,8 +26,8 @@ const (
 // Term is what a Controller uses of the cluster. *broker.Term of kaas-broker is one.
 type Term interface {
 	DeclaredUsers() []string
-	DeclaredUser(name string) (d broker.DeclaredUser, known bool)
-	DeclareUser(ctx context.Context, d broker.DeclaredUser) (principal string, err error)
+	DeclaredUser(name string) (d declare.DeclaredUser, known bool)
+	DeclareUser(ctx context.Context, d declare.DeclaredUser) (principal string, err error)
 	UndeclareUser(ctx context.Context, name string) error
 	PasswordRevision(name string) string
 	HasRules() bool

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"strings"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -27,16 +27,16 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	dropped := r.dropClusterACLs(spec)
 	// Rights and quotas do not wait for the password.
 	password, passwordErr := r.newPassword(ctx, o)
-	principal, err := r.declareSpec(ctx, spec, broker.DeclaredUser{
+	principal, err := r.declareSpec(ctx, spec, declare.DeclaredUser{
 		Name: o.Name, UID: string(o.UID), Password: password, RevokePassword: isRevoked(o),
 	})
 	if err == nil && r.lacksPassword(o) {
 		err = cmp.Or(passwordErr, errNoCredential)
 	}
 	switch {
-	case errors.Is(err, broker.ErrRefused):
+	case errors.Is(err, declare.ErrRefused):
 		r.queue.AddAfter(o.Name, refusedPause)
-		became := refused(strings.TrimPrefix(err.Error(), broker.ErrRefused.Error()+": "))
+		became := refused(strings.TrimPrefix(err.Error(), declare.ErrRefused.Error()+": "))
 		return errors.Join(r.restrictFormer(ctx, o.Name), r.show(ctx, o, became))
 	case err == nil && dropped != "":
 		became := forbidden(dropped)
@@ -52,7 +52,7 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 
 // declareSpec declares a user with a spec, which it changes. The cluster stores the spec, and earlier
 // releases know only the list of operations.
-func (r *reconciler) declareSpec(ctx context.Context, spec *v1alpha1.KafkaUserSpec, d broker.DeclaredUser) (principal string, err error) {
+func (r *reconciler) declareSpec(ctx context.Context, spec *v1alpha1.KafkaUserSpec, d declare.DeclaredUser) (principal string, err error) {
 	if spec.Authorization != nil {
 		for i := range spec.Authorization.ACLs {
 			acl := &spec.Authorization.ACLs[i]

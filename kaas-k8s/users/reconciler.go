@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
@@ -124,6 +124,6 @@ func (r *reconciler) writeBack(ctx context.Context, name string) error {
 	return r.view.Update(o)
 }
 
-func (r *reconciler) named(d broker.DeclaredUser) *v1alpha1.KafkaUser {
+func (r *reconciler) named(d declare.DeclaredUser) *v1alpha1.KafkaUser {
 	return &v1alpha1.KafkaUser{ObjectMeta: metav1.ObjectMeta{Name: d.Name, Namespace: r.options.Namespace, UID: types.UID(d.UID)}}
 }

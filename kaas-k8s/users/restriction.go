@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -14,8 +13,6 @@ type privileges interface {
 	IsPrivileged(name, principal string) bool
 	CertificatePrincipals(subject string) []string
 }
-
-var _ privileges = (*broker.Term)(nil)
 
 const restrictedBy = "users.allowClusterAccess is false in the chart"
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 )
 
-// programs are the folders of the programs that users run. The image's kaas has the command line of
-// the first.
+// programs are the folders of the programs that users run. The build tag kubernetes adds no
+// command and no flag to the first.
 var programs = []string{"kaas-broker/cmd/kaas", "kaas-storage/cmd/kaas-log", "kaas-operator/cmd/kaas-operator"}
 
 // flagLine matches a flag and its shorthand in the table of a help text.

@@ -50,14 +50,12 @@ func TestInstallWithoutTags(t *testing.T) {
 	for _, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
 		t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
 	}
-	// Their READMEs have no example: they are programs first.
-	for dir, imported := range map[string]string{"kaas-k8s": "/identity", "kaas-operator": ""} {
-		t.Run(dir, func(t *testing.T) {
-			s := shell{dir: t.TempDir(), env: env}
-			s.write(t, "use.go", fmt.Sprintf("package use\nimport _ %q\n", pathPrefix+dir+imported))
-			s.run(t, "go mod init example.com/use && go get "+pathPrefix+dir+"@main && go mod tidy && go build")
-		})
-	}
+	// Its README has no example: it is a program first.
+	t.Run("kaas-operator", func(t *testing.T) {
+		s := shell{dir: t.TempDir(), env: env}
+		s.write(t, "use.go", fmt.Sprintf("package use\nimport _ %q\n", pathPrefix+"kaas-operator"))
+		s.run(t, "go mod init example.com/use && go get "+pathPrefix+"kaas-operator@main && go mod tidy && go build")
+	})
 }
 
 // runReadme follows the README of a library in a new module: its `go get` line with the given

@@ -1,5 +1,9 @@
 // Command kaas is the broker: `kaas` keeps everything in memory, `kaas --data-dir DIR` on disk. See
 // `kaas --help`.
+//
+// The container image builds it with the tag kubernetes, which adds the files k8s_*.go: the work of
+// a broker in a pod of a StatefulSet, and the variables of Kafka's images. Without the tag, no
+// Kubernetes package is compiled in.
 package main
 
 import (
@@ -14,15 +18,20 @@ import (
 )
 
 func main() {
-	machine := &command.Platform{Telemetry: export}
-	os.Exit(command.Main(os.Args[1:], os.Environ(), os.Stdin, os.Stdout, os.Stderr, machine))
+	environ := os.Environ()
+	os.Exit(command.Main(os.Args[1:], environ, os.Stdin, os.Stdout, os.Stderr, platform(environ)))
 }
 
-// export lets metrics and traces out of the process, as its variables say.
+// export starts the exporters of metrics and traces for a broker outside of a pod.
 func export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
-	t, err := telemetry.New(ctx, telemetry.Options{
-		Process: telemetry.Process{Version: o.Version, BrokerID: o.Config.BrokerID}, Logger: o.Logger,
-	})
+	return exportAs(ctx, o, telemetry.Process{})
+}
+
+// exportAs starts the exporters that the environment configures. It adds the broker's version and
+// id to process.
+func exportAs(ctx context.Context, o *broker.Options, process telemetry.Process) (command.Telemetry, error) {
+	process.Version, process.BrokerID = o.Version, o.Config.BrokerID
+	t, err := telemetry.New(ctx, telemetry.Options{Process: process, Logger: o.Logger})
 	if err != nil {
 		return nil, err
 	}

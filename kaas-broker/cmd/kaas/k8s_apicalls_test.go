@@ -1,3 +1,5 @@
+//go:build kubernetes
+
 package main
 
 import (
@@ -15,12 +17,13 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/identity"
 )
 
 func TestCallsAreMeasured(t *testing.T) {
 	server := httptest.NewServer(http.NotFoundHandler())
 	defer server.Close()
-	p := &pod{}
+	p := &pod{Pod: &identity.Pod{}}
 	api, err := newClient(&rest.Config{Host: server.URL, WrapTransport: p.calls.wrap})
 	if err != nil {
 		t.Fatal(err)

@@ -1,7 +1,10 @@
+//go:build kubernetes
+
 package main
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strings"
 	"sync"
@@ -10,12 +13,14 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/command"
 	"github.com/kaas-rs/kaas/kaas-k8s/addresses"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/crdcheck"
 	"github.com/kaas-rs/kaas/kaas-k8s/identity"
 	"github.com/kaas-rs/kaas/kaas-k8s/lease"
 	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
+	"github.com/kaas-rs/kaas/kaas-telemetry"
 )
 
 // pod is the pod that this process is the broker of. Its methods are those of a command.Platform,
@@ -77,6 +82,18 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		o.DelayReady = p.pacer.Err
 	}
 	return nil
+}
+
+// export starts the exporters with the names of this pod, and measures its calls to the API server.
+func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry, error) {
+	t, err := exportAs(ctx, o, telemetry.Process{Cluster: p.Cluster, Pod: p.Name, Namespace: p.Namespace})
+	if err != nil {
+		return nil, err
+	}
+	if err := p.calls.measure(t.MeterProvider()); err != nil {
+		return nil, errors.Join(err, t.Close())
+	}
+	return t, nil
 }
 
 // beside says on the pod whether the broker is ready, and in the log whether a CRD is too old.

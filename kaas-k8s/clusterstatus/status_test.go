@@ -23,7 +23,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
-	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
+	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
 )
 
 // world is an API server and the controller's view of its cluster.

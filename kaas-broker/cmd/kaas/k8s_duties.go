@@ -1,3 +1,5 @@
+//go:build kubernetes
+
 package main
 
 import (
@@ -9,8 +11,8 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
-	"github.com/kaas-rs/kaas/kaas-k8s/internal/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
