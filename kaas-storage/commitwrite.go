@@ -99,7 +99,7 @@ func (p *Partition) syncWritten(watch *watchdog) error {
 			return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
 		}
 	}
-	p.engine.metrics.sync(p.engine.ctx, time.Since(began))
+	p.engine.metrics.sync(p.engine.ctx, p.volume, time.Since(began))
 	return nil
 }
 

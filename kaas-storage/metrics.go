@@ -92,7 +92,11 @@ func (m *metrics) commit(ctx context.Context, d time.Duration, size int64) {
 	m.bytes.Add(ctx, size)
 }
 
-func (m *metrics) sync(ctx context.Context, d time.Duration) { m.syncs.Record(ctx, d.Seconds()) }
+func (m *metrics) sync(ctx context.Context, v *Volume, d time.Duration) {
+	m.syncs.Record(ctx, d.Seconds())
+	v.syncNanos.Add(int64(d))
+	v.syncs.Add(1)
+}
 
 func (m *metrics) check(ctx context.Context, d time.Duration) { m.checks.Record(ctx, d.Seconds()) }
 
@@ -116,7 +120,10 @@ type journalObserver struct {
 	attributes metric.AddOption
 }
 
-func (o journalObserver) Synced(took time.Duration)  { o.engine.metrics.sync(o.engine.ctx, took) }
+func (o journalObserver) Synced(took time.Duration) {
+	o.engine.metrics.sync(o.engine.ctx, o.volume, took)
+}
+
 func (o journalObserver) Checked(took time.Duration) { o.engine.metrics.check(o.engine.ctx, took) }
 
 func (o journalObserver) Resized(delta int64) {

@@ -79,6 +79,8 @@ type Volume struct {
 	// NFS reserves no space for those, so they are subtracted from the free space.
 	journaled atomic.Int64
 
+	syncs, syncNanos atomic.Int64 // see Syncs
+
 	compactions *compactions // a pointer keeps Volume comparable
 
 	fencing fencingState
@@ -254,6 +256,12 @@ func (v *Volume) Full() bool { return v.full.Load() }
 // Usage is the size and the free space when they were last looked at. It never asks the file
 // system.
 func (v *Volume) Usage() vfs.Usage { return *v.usage.Load() }
+
+// Syncs returns how many commits have synced records on this volume since it was opened, and the
+// total duration of those syncs.
+func (v *Volume) Syncs() (count int64, took time.Duration) {
+	return v.syncs.Load(), time.Duration(v.syncNanos.Load())
+}
 
 // admit takes bytes of an append from the room that was left when the free space was last looked
 // at. Stopping here, and not at the first failed write, keeps what is in flight from failing, and
