@@ -44,6 +44,9 @@ func NewMachine(c Config) *Machine {
 // State returns the group's state.
 func (m *Machine) State() State { return m.state }
 
+// MemberCount returns the number of members.
+func (m *Machine) MemberCount() int { return len(m.members.order) }
+
 // Generation returns the group's generation, 0 before the first.
 func (m *Machine) Generation() int32 { return m.generation }
 

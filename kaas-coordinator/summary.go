@@ -1,0 +1,50 @@
+package coordinator
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+)
+
+// GroupSummary describes a group for monitoring.
+type GroupSummary struct {
+	ID      string
+	State   group.State
+	Members int
+	Offsets []GroupOffset
+}
+
+// Summaries describes the groups of the slots that are served here. Unlike List and Describe it
+// does not wait for storage, so it may show changes that are not durable yet. It returns at most
+// maxGroups groups with maxOffsets offsets in all, and the number of groups that did not fit.
+func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummary, omitted int) {
+	for _, led := range c.all() {
+		if led.enter() != nil {
+			continue // the slot has moved to another broker
+		}
+		for _, id := range slices.Sorted(maps.Keys(led.groups)) {
+			if len(groups) >= maxGroups {
+				omitted++
+				continue
+			}
+			e := led.groups[id]
+			partitions := e.offsets.Partitions()
+			if len(partitions) > maxOffsets {
+				omitted++
+				continue
+			}
+			machine := e.live.Machine()
+			summary := GroupSummary{ID: id, State: machine.State(), Members: machine.MemberCount()}
+			for _, at := range partitions {
+				topic, known := c.topicID(at.Topic)
+				if committed, found := e.offsets.Get(at, topic); known && found {
+					summary.Offsets = append(summary.Offsets, GroupOffset{Group: id, Partition: at, Offset: committed.Offset})
+				}
+			}
+			groups, maxOffsets = append(groups, summary), maxOffsets-len(summary.Offsets)
+		}
+		led.Unlock()
+	}
+	return groups, omitted
+}
