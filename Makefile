@@ -217,6 +217,7 @@ lint: tools ## Formatting and static analysis, vet included
 	cd tools/docs && ../../scripts/module.sh format lint
 	scripts/lint-rigs.sh
 	scripts/lint-scripts.sh
+	scripts/lint-web.sh
 
 .PHONY: check-api
 check-api: ## Checks that everything a released commit offered is still there
@@ -291,7 +292,7 @@ dependencies: ## Installs what the tests need, or names it
 
 .PHONY: client-suites
 client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that `make test-clients` runs
-	@scripts/dependencies.sh go=golang git=git kcat=kcat java=default-jre-headless mvn=maven
+	@scripts/dependencies.sh go=golang git=git kcat=kcat chromium=chromium java=default-jre-headless mvn=maven
 
 # kafka-python is there twice: the old one as a client, the new one for its program.
 $(VENV)/.complete: $(PYTHON)/requirements.txt $(PYTHON)/admin.txt

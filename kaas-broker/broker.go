@@ -19,6 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/statuspage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
@@ -42,6 +43,7 @@ type Broker struct {
 	apis       []protocol.API
 	server     *protocol.Server
 	health     *health.Server
+	statusPage *statuspage.Page // nil when it is off
 
 	// Access control.
 	policies       *access.Policies

@@ -21,6 +21,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), Elected: b.options.elected(), Logger: b.log,
 		},
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
+		StatusService: b.statusPage.PeerHandler,
 	})
 	if err != nil {
 		return err

@@ -38,7 +38,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "17"
-      - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat
+      - run: sudo apt-get update -qq && sudo apt-get install -y -qq kcat chromium
       - run: make test-clients
       - run: make kafka-tools
       - run: make test-clients-race

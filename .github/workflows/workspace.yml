@@ -20,6 +20,7 @@ jobs:
       - run: scripts/check-workflows.sh
       - run: scripts/check-designs.sh
       - run: scripts/lint-scripts.sh
+      - run: scripts/lint-web.sh
   compatibility:
     runs-on: ubuntu-24.04
     timeout-minutes: 30

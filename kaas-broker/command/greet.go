@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"net/netip"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -73,6 +74,17 @@ func banner(out io.Writer, c *config.Config, b *broker.Broker, health string) {
 	if health != "" {
 		fmt.Fprintf(out, "  health    http://%s/healthz\n", health)
 	}
+	if c.Health.StatusPage {
+		fmt.Fprintf(out, "  status    http://%s/\n", browsable(health))
+	}
+}
+
+// browsable replaces a wildcard host, which browsers refuse to open.
+func browsable(address string) string {
+	if bound, err := netip.ParseAddrPort(address); err == nil && bound.Addr().IsUnspecified() {
+		return "localhost:" + strconv.Itoa(int(bound.Port()))
+	}
+	return address
 }
 
 // neighbors lists the brokers of a cluster. Where files are not shared after all, each is alone.

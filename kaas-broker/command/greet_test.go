@@ -34,7 +34,7 @@ func greeting(t *testing.T, arguments ...string) (words, logged string) {
 
 func TestGreeting(t *testing.T) {
 	words, logged := greeting(t, "--log-format", "text", "--health-addr", "127.0.0.1:0")
-	mention(t, "greeting", words, []string{"in dev mode", "clients   ADDRESS (PLAINTEXT)\n", "in memory", "--data-dir", "health    http://127.0.0.1:", "kcat -b ADDRESS"})
+	mention(t, "greeting", words, []string{"in dev mode", "clients   ADDRESS (PLAINTEXT)\n", "in memory", "--data-dir", "health    http://127.0.0.1:", "status    http://127.0.0.1:", "kcat -b ADDRESS"})
 	mention(t, "log", logged, nil)
 
 	words, logged = greeting(t, "--health-addr", "off")

@@ -84,6 +84,8 @@ type Health struct {
 	MayMove bool
 	// Profiles serves Go's profiles there too.
 	Profiles bool
+	// StatusPage serves the status page there, and this broker's part of it to other brokers.
+	StatusPage bool
 }
 
 // Log says what is logged and how.

@@ -21,6 +21,7 @@ const (
 	keyNodeID          = "kaas.cluster.node.id"
 	keyPeerListener    = "kaas.peer.listener"
 	keyHealthAddr      = "kaas.health.addr"
+	keyStatusPage      = "kaas.status.page.enable"
 	keyDebugProfiles   = "kaas.debug.pprof"
 	keyLogLevel        = "kaas.log.level"
 	keyLogFormat       = "kaas.log.format"
@@ -65,6 +66,8 @@ var ownKeys = append([]Key{
 		"Address on which the other brokers reach this one, as HOST:PORT or PORT. The default is port 9094 on the host of the first listener."),
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
 		"Address of /healthz, /readyz and /metrics, as HOST:PORT or PORT. The value off disables them."),
+	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
+		"Serves a read-only status page at / on the health address. Like /metrics, it shows the names of topics and groups without authentication."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,
 		"Serves CPU and memory profiles under /debug/pprof/ on the health address."),
 	served(keyLogLevel, configdef.TypeString, "info", static, configdef.OneOf("trace", "debug", "info", "warn", "error"),

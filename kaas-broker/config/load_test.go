@@ -47,7 +47,7 @@ func TestDefaults(t *testing.T) {
 		c.Listeners[0].AdvertisedPort != 9092 || c.Listeners[0].Protocol != config.ProtocolPlaintext || c.Listeners[0].TLS != nil {
 		t.Errorf("listeners %+v", c.Listeners)
 	}
-	if c.Health != (config.Health{Address: "127.0.0.1:8080", MayMove: true}) {
+	if c.Health != (config.Health{Address: "127.0.0.1:8080", MayMove: true, StatusPage: true}) {
 		t.Errorf("health %+v", c.Health)
 	}
 	if c.Log != (config.Log{Level: "info", Format: "auto"}) {
@@ -125,31 +125,31 @@ func TestEachSourceAndPrecedence(t *testing.T) {
 			"health by variable", nil,
 			[]string{"KAAS_HEALTH_ADDR=:8081"},
 			"",
-			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{:8081 false false}",
+			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{:8081 false false true}",
 		},
 		{
 			"health port alone",
 			[]string{"--health-addr", "8082"},
 			nil, "",
-			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8082 false false}",
+			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8082 false false true}",
 		},
 		{
 			"no health",
 			[]string{"--health-addr", "off"},
 			nil, "",
-			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{ false false}",
+			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{ false false false}",
 		},
 		{
 			"health of a single broker stays",
 			[]string{"--data-dir=/d"},
 			nil, "",
-			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8080 false false}",
+			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8080 false false true}",
 		},
 		{
 			"profiles",
 			[]string{"--health-addr=8082", "--override", "kaas.debug.pprof=true"},
 			nil, "",
-			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8082 false true}",
+			func(c *config.Config) string { return fmt.Sprint(c.Health) }, "{127.0.0.1:8082 false true true}",
 		},
 		{"compaction", nil, nil, "log.cleaner.backoff.ms=7\nlog.cleaner.dedupe.buffer.size=2000000", compaction, "7ms 2000000"},
 		{"compaction without a pause", nil, nil, "log.cleaner.backoff.ms=0", compaction, "1ms 16777216"},

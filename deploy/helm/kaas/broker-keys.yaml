@@ -94,6 +94,7 @@ keys:
   - kaas.ssl.certificate.file
   - kaas.ssl.client.ca.file
   - kaas.ssl.key.file
+  - kaas.status.page.enable
   - kaas.storage.allow.unsafe
   - kaas.storage.claim.check
   - kaas.storage.group.access

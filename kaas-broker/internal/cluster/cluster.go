@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"net"
+	"net/http"
 	"time"
 
 	"github.com/google/uuid"
@@ -19,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -35,6 +37,8 @@ type Options struct {
 	// Fenced gets one error, which wraps stores.ErrFenced, when another process has taken over a
 	// single broker's directory. It needs a buffer.
 	Fenced chan<- error
+	// StatusService returns the handler that gives other brokers this one's part of the status page.
+	StatusService func() (path string, handler http.Handler)
 }
 
 // Cluster is what the rest of a broker needs to know of the mode that it runs in.
@@ -94,6 +98,15 @@ type State interface {
 	Leaderless() int
 	// BrokerStates counts the brokers by state.
 	BrokerStates() map[assignment.BrokerState]int
+	// Assignment is the newest one that this broker knows. A single broker's lists only that broker.
+	Assignment() *assignment.Assignment
+	// Leader is the node id of a partition's leader, or api.NoBroker. Unlike View it never changes
+	// the order of takeovers.
+	Leader(topic *catalog.Topic, partition int32) int32
+	// Moves are the recent leader changes of a partition. Only the active controller knows them.
+	Moves(office.Key) []office.Move
+	// PeerClient authenticates this broker on the peer ports of others; nil for a single broker.
+	PeerClient() *http.Client
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.

@@ -2,12 +2,15 @@ package cluster
 
 import (
 	"errors"
+	"net/http"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // Why a member is not ready.
@@ -73,6 +76,19 @@ func (m *membership) BrokerStates() map[assignment.BrokerState]int {
 	}
 	return states
 }
+
+func (m *membership) Leader(topic *catalog.Topic, partition int32) int32 {
+	return m.view.Leader(topic, partition).Leader
+}
+
+func (m *membership) Moves(k office.Key) []office.Move {
+	if o := m.office.current.Load(); o != nil {
+		return o.Moves(k)
+	}
+	return nil
+}
+
+func (m *membership) PeerClient() *http.Client { return m.peers.http.Load() }
 
 func (m *membership) PolicyAge() time.Duration {
 	refreshed, _ := m.session.Heard()

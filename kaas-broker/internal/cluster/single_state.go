@@ -2,12 +2,15 @@ package cluster
 
 import (
 	"context"
+	"net/http"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // singleState implements State for Single.
@@ -40,6 +43,23 @@ func (s *singleState) Leaderless() int {
 func (*singleState) BrokerStates() map[assignment.BrokerState]int {
 	return map[assignment.BrokerState]int{assignment.Alive: 1}
 }
+
+func (s *singleState) Assignment() *assignment.Assignment {
+	c := s.options.Config
+	self := assignment.Broker{ID: c.BrokerID, State: assignment.Alive, Rack: c.Rack, Listeners: s.options.Advertised.Endpoints()}
+	return assignment.With(assignment.Assignment{Controller: c.BrokerID, Brokers: []assignment.Broker{self}}, nil)
+}
+
+func (s *singleState) Leader(topic *catalog.Topic, partition int32) int32 {
+	if _, leads := s.partitions.Own(office.Key{Topic: topic.ID, Partition: partition}); leads {
+		return s.options.Config.BrokerID
+	}
+	return api.NoBroker
+}
+
+func (*singleState) Moves(office.Key) []office.Move { return nil }
+
+func (*singleState) PeerClient() *http.Client { return nil }
 
 func (*singleState) PolicyAge() time.Duration { return 0 }
 

@@ -39,6 +39,8 @@ type Options struct {
 	Profiles bool
 	// Metrics answers /metrics; nil: there is no such page.
 	Metrics http.Handler
+	// StatusPage answers / and the paths below /status/; nil: there is no such page.
+	StatusPage http.Handler
 	// DelayReady, if set, is asked for /readyz when Source is ready.
 	DelayReady func() error
 }
@@ -125,6 +127,10 @@ func handler(o Options) http.Handler {
 	}
 	if o.Metrics != nil {
 		mux.Handle("GET /metrics", o.Metrics)
+	}
+	if o.StatusPage != nil {
+		mux.Handle("GET /{$}", o.StatusPage)
+		mux.Handle("GET /status/", o.StatusPage)
 	}
 	mux.HandleFunc("GET /healthz", func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("content-type", "application/json")

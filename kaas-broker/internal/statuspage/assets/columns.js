@@ -1,0 +1,178 @@
+// What each table shows.
+
+import { bar, latest, sparkline } from "./charts.js";
+import { html } from "./dom.js";
+import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } from "./format.js";
+
+/** @import { Broker, Column, Group, Move, Offset, Partition, Topic, Volume } from "./types.js" */
+
+/**
+ * What the cells need beside their own row.
+ * @typedef {object} Context
+ * @property {number} samples How many samples the width of a chart stands for.
+ * @property {number} now The broker's time, in milliseconds.
+ * @property {Map<string, number[]>} lags The recent lag of the visible groups.
+ */
+
+const ALMOST_FULL = 0.9;
+
+/** @type {Record<string, string>} */
+const TONES = {
+  alive: "good",
+  draining: "warning",
+  fenced: "critical",
+  Stable: "good",
+  PreparingRebalance: "warning",
+  CompletingRebalance: "warning",
+};
+
+/** @param {string} name */
+const state = (name) =>
+  html("span", { class: `state ${TONES[name] ?? ""}`, title: name }, name.endsWith("Rebalance") ? "Rebalancing" : name);
+
+/** @param {string} text @param {string} tone */
+const tag = (text, tone) => html("span", { class: `tag ${tone}` }, text);
+
+/** @param {string[]} parts */
+const detail = (...parts) => {
+  const text = parts.filter(Boolean).join(" · ");
+  return html("small", { title: text }, text);
+};
+
+/** @param {"topic" | "group"} kind @param {string} name */
+const opener = (kind, name) =>
+  html("button", { type: "button", class: "link", title: name, [`data-${kind}`]: name }, name || '""');
+
+/** @param {boolean} partial @param {string} text */
+const atLeast = (partial, text) =>
+  partial ? html("span", { title: "No broker has reported some of the partitions" }, `≥ ${text}`) : text;
+
+/** @param {number} value @param {(value: number) => string} format */
+const quietZero = (value, format) => (value === 0 ? html("span", { class: "muted" }, format(0)) : format(value));
+
+/** @param {Context} context @returns {Column<Broker>[]} */
+export const brokerColumns = (context) => [
+  {
+    title: "Broker",
+    style: "name",
+    cell: (b) => [
+      html("b", {}, String(b.id)),
+      b.controller ? tag("controller", "accent") : "",
+      detail(b.address, b.rack, b.version),
+    ],
+  },
+  { title: "State", cell: (b) => state(b.state) },
+  { title: "Uptime", style: "number optional", cell: (b) => (b.reported ? duration(b.uptime_ms) : UNKNOWN) },
+  { title: "Leads", style: "number", cell: (b) => count(b.leads) },
+  { title: "Out", style: "number optional", cell: (b) => (b.reported ? quietZero(b.bytes_out, byteRate) : UNKNOWN) },
+  { title: "In", style: "number", cell: (b) => (b.reported ? quietZero(latest(b.bytes_in), byteRate) : UNKNOWN) },
+  { title: "Trend", style: "chart optional", cell: (b) => sparkline(b.bytes_in, byteRate, context.samples) },
+];
+
+/** @param {Volume} v */
+function fillLevel(v) {
+  if (v.total_bytes === 0) return UNKNOWN;
+  const share = 1 - v.free_bytes / v.total_bytes;
+  const tone = share > ALMOST_FULL ? "warning" : "accent";
+  return [
+    bar(share, v.full ? "critical" : tone),
+    `${Math.round(100 * share)}%`,
+    detail(`${bytes(v.free_bytes)} free of ${bytes(v.total_bytes)}`),
+  ];
+}
+
+/** @param {Context} context @returns {Column<Volume>[]} */
+export const volumeColumns = (context) => [
+  {
+    title: "Volume",
+    style: "name",
+    cell: (v) => [
+      html("b", { title: v.path }, v.name),
+      v.offline ? tag("offline", "critical") : "",
+      v.full ? tag("full", "critical") : "",
+      detail(counted(v.partitions, "partition"), v.file_system),
+    ],
+  },
+  { title: "Used", cell: fillLevel },
+  { title: "Sync", style: "number", cell: (v) => latency(latest(v.sync_ms)) },
+  { title: "Trend", style: "chart optional", cell: (v) => sparkline(v.sync_ms, latency, context.samples) },
+];
+
+/** @param {Context} context @returns {Column<Topic>[]} */
+export const topicColumns = (context) => [
+  {
+    title: "Topic",
+    sort: "name",
+    style: "name",
+    cell: (t) => [
+      opener("topic", t.name),
+      t.leaderless > 0 ? tag(`${count(t.leaderless)} leaderless`, "critical") : "",
+    ],
+  },
+  { title: "Partitions", sort: "partitions", style: "number optional", cell: (t) => count(t.partitions) },
+  { title: "Size", sort: "bytes", style: "number", cell: (t) => atLeast(t.partial, bytes(t.bytes)) },
+  { title: "Records/s", sort: "records", style: "number optional", cell: (t) => quietZero(t.records, decimal) },
+  { title: "Out", sort: "bytes_out", style: "number optional", cell: (t) => quietZero(t.bytes_out, byteRate) },
+  { title: "In", sort: "bytes_in", style: "number", cell: (t) => quietZero(latest(t.bytes_in), byteRate) },
+  { title: "Trend", style: "chart optional", cell: (t) => sparkline(t.bytes_in, byteRate, context.samples) },
+];
+
+/** @param {Context} context @returns {Column<Group>[]} */
+export const groupColumns = (context) => [
+  { title: "Group", sort: "name", style: "name", cell: (g) => opener("group", g.name) },
+  { title: "State", sort: "state", cell: (g) => state(g.state) },
+  { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
+  {
+    title: "Lag",
+    sort: "lag",
+    style: "number",
+    cell: (g) => (g.partitions > 0 ? atLeast(g.partial, count(g.lag)) : UNKNOWN),
+  },
+  { title: "Trend", style: "chart optional", cell: (g) => sparkline(context.lags.get(g.name) ?? null, count, 0) },
+];
+
+/** @param {Context} context @returns {Column<Move>[]} */
+export const moveColumns = (context) => [
+  {
+    title: "When",
+    sort: "time",
+    cell: (m) =>
+      html(
+        "time",
+        { datetime: m.time, title: new Date(m.time).toLocaleString() },
+        `${duration(context.now - Date.parse(m.time))} ago`,
+      ),
+  },
+  { title: "Brokers", cell: (m) => `${m.from} → ${m.to.join(", ")}` },
+  { title: "Reason", style: "text", cell: (m) => m.reason },
+  { title: "Partitions", sort: "partitions", style: "number optional", cell: (m) => count(m.partitions) },
+  { title: "Coordinator slots", style: "number optional", cell: (m) => quietZero(m.slots, count) },
+  {
+    title: "Including",
+    style: "name optional examples",
+    cell: (m) => html("span", { class: "muted", title: m.examples.join(", ") }, m.examples.join(", ")),
+  },
+];
+
+/** @type {Column<Partition>[]} */
+export const partitionColumns = [
+  { title: "Partition", sort: "partition", cell: (p) => String(p.partition) },
+  { title: "Leader", sort: "leader", cell: (p) => (p.leader < 0 ? tag("none", "critical") : String(p.leader)) },
+  { title: "Volume", sort: "volume", style: "optional", cell: (p) => p.volume },
+  {
+    title: "Start offset",
+    sort: "start",
+    style: "number optional",
+    cell: (p) => (p.reported ? count(p.start) : UNKNOWN),
+  },
+  { title: "End offset", sort: "end", style: "number", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
+  { title: "Size", sort: "bytes", style: "number", cell: (p) => (p.reported ? bytes(p.bytes) : UNKNOWN) },
+];
+
+/** @type {Column<Offset>[]} */
+export const offsetColumns = [
+  { title: "Partition", sort: "partition", style: "text", cell: (o) => `${o.topic}-${o.partition}` },
+  { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
+  { title: "End offset", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
+  { title: "Lag", sort: "lag", style: "number", cell: (o) => (o.reported ? count(o.lag) : UNKNOWN) },
+];

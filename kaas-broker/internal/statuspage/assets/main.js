@@ -1,0 +1,205 @@
+import { tile } from "./charts.js";
+import {
+  brokerColumns,
+  groupColumns,
+  moveColumns,
+  offsetColumns,
+  partitionColumns,
+  topicColumns,
+  volumeColumns,
+} from "./columns.js";
+import { byId, html, update } from "./dom.js";
+import { byteRate, bytes, counted, decimal, duration, latency } from "./format.js";
+import { load, PagedTable, Table } from "./table.js";
+
+/** @import { Context } from "./columns.js" */
+/** @import { Group, Overview } from "./types.js" */
+
+const REFRESH_MS = 2500;
+const LAG_SAMPLES = 120;
+
+/** @type {Context} */
+const context = { samples: 0, now: 0, lags: new Map() };
+let lagsSampledAt = 0;
+let paused = false;
+
+const brokers = new Table(byId("brokers"), "Brokers", brokerColumns(context));
+const volumes = new Table(byId("volumes"), "Volumes", volumeColumns(context));
+const tables = [
+  new PagedTable(byId("topics"), {
+    title: "Topics",
+    name: "topics",
+    columns: topicColumns(context),
+    sort: "-bytes",
+    limit: 10,
+    empty: "There are no topics.",
+    onError: showFailure,
+  }),
+  new PagedTable(byId("groups"), {
+    title: "Groups",
+    name: "groups",
+    columns: groupColumns(context),
+    sort: "-lag",
+    limit: 10,
+    empty: "There are no consumer groups.",
+    onError: showFailure,
+    onRows: sampleLags,
+  }),
+  new PagedTable(byId("moves"), {
+    title: "Leader moves",
+    name: "moves",
+    columns: moveColumns(context),
+    sort: "-time",
+    limit: 5,
+    empty: "No leader moves are known.",
+    onError: showFailure,
+  }),
+];
+
+const dialog = /** @type {HTMLDialogElement} */ (byId("details"));
+/** @type {{ refresh(): Promise<void> } | undefined} */
+let details;
+
+/**
+ * Brokers compute lag only while the page is viewed, so its history is kept here.
+ * @param {Group[]} groups
+ */
+function sampleLags(groups) {
+  if (lagsSampledAt === context.now) return;
+  lagsSampledAt = context.now;
+  context.lags = new Map(groups.map((g) => [g.name, [...(context.lags.get(g.name) ?? []), g.lag].slice(-LAG_SAMPLES)]));
+}
+
+/**
+ * @param {string} text
+ * @param {string} tone
+ */
+function showHealth(text, tone) {
+  update(byId("health"), text);
+  byId("health").className = `pill ${tone}`;
+  document.title = `${text} · kaas`;
+}
+
+/** @param {unknown} error */
+function showFailure(error) {
+  showHealth("Broker not answering", "critical");
+  byId("health").title = String(error);
+  document.body.classList.add("stale");
+}
+
+/** @param {Overview} o */
+function showProblems(o) {
+  const problems = o.problems ?? [];
+  const gaps = o.gaps ?? [];
+  if (problems.length > 0) {
+    showHealth(counted(problems.length, "problem"), problems.some((p) => p.critical) ? "critical" : "warning");
+  } else if (o.brokers.some((b) => !b.reported)) {
+    showHealth("Incomplete", "warning");
+  } else {
+    showHealth("Healthy", "good");
+  }
+  update(
+    byId("problems"),
+    ...problems.map((p) =>
+      html(
+        "li",
+        { class: `notice ${p.critical ? "critical" : "warning"}` },
+        html("b", {}, p.critical ? "Critical" : "Warning"),
+        html("span", {}, p.text),
+        html(
+          "a",
+          { href: p.runbook, target: "_blank", rel: "noreferrer" },
+          p.alert ? `Runbook: ${p.alert}` : "Runbook",
+        ),
+      ),
+    ),
+    ...gaps.map((text) => html("li", { class: "notice" }, html("b", {}, "Incomplete"), html("span", {}, text))),
+  );
+}
+
+/** @param {Overview} o */
+function showOverview(o) {
+  const samples = o.records?.length ?? 0;
+  context.samples = samples;
+  context.now = Date.parse(o.time);
+  showProblems(o);
+  const totals = [counted(o.topics, "topic"), counted(o.partitions, "partition"), counted(o.groups, "group")];
+  update(byId("summary"), [...totals, bytes(o.bytes)].join(" · "));
+  update(byId("updated"), `Updated ${new Date(o.time).toLocaleTimeString([], { hour12: false })}`);
+  update(
+    byId("origin"),
+    `Cluster ${o.cluster_id}, as seen by broker ${o.served_by}. `,
+    `Charts show the last ${duration(1000 * samples * o.sample_seconds)}.`,
+  );
+  update(
+    byId("charts"),
+    tile("Records in", o.records, (n) => `${decimal(n)}/s`, samples),
+    tile("Bytes in", o.bytes_in, byteRate, samples),
+    tile("Bytes out", o.bytes_out, byteRate, samples),
+    tile("Mean sync latency", o.sync_ms, latency, samples),
+  );
+  brokers.show(o.brokers, "No broker has joined yet.");
+  volumes.show(o.volumes ?? [], "No volume is open.");
+}
+
+async function refresh() {
+  try {
+    showOverview(/** @type {Overview} */ (await load("overview")));
+    await Promise.all([...tables, details].map((table) => table?.refresh()));
+    byId("health").title = "";
+    document.body.classList.remove("stale");
+  } catch (error) {
+    showFailure(error);
+  }
+}
+
+/** @param {DOMStringMap} of The data attributes of the name that was clicked. */
+function openDetails({ topic, group }) {
+  const section = byId("details-table");
+  const common = { limit: 15, onError: showFailure };
+  if (topic !== undefined) {
+    details = new PagedTable(section, {
+      ...common,
+      title: topic,
+      name: "partitions",
+      parameters: { topic },
+      columns: partitionColumns,
+      sort: "partition",
+      empty: "The topic has been deleted.",
+    });
+  } else if (group !== undefined) {
+    details = new PagedTable(section, {
+      ...common,
+      title: group,
+      name: "offsets",
+      parameters: { group },
+      columns: offsetColumns,
+      sort: "-lag",
+      empty: "The group has no committed offsets.",
+    });
+  } else {
+    return;
+  }
+  details.refresh().catch(showFailure);
+  dialog.showModal();
+}
+
+document.addEventListener("click", ({ target }) => {
+  if (target === dialog)
+    dialog.close(); // the backdrop
+  else if (target instanceof HTMLElement) openDetails(target.dataset);
+});
+dialog.addEventListener("close", () => {
+  if (!dialog.open) details = undefined;
+});
+byId("pause").addEventListener("click", () => {
+  paused = !paused;
+  update(byId("pause"), paused ? "Resume" : "Pause");
+});
+
+// Each refresh waits for the previous one, and a hidden tab asks for nothing.
+async function poll() {
+  if (!paused && !document.hidden) await refresh();
+  setTimeout(poll, REFRESH_MS);
+}
+refresh().then(() => setTimeout(poll, REFRESH_MS));

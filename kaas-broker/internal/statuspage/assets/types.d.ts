@@ -1,0 +1,126 @@
+// The broker's answers, as overview.go, snapshot.go, moves.go and table.go encode them. Go encodes
+// an empty list as null.
+
+/** One value for each sample, the newest last. */
+export type Series = number[] | null;
+
+export interface Overview {
+  cluster_id: string;
+  served_by: number;
+  time: string;
+  sample_seconds: number;
+  topics: number;
+  partitions: number;
+  leaderless: number;
+  groups: number;
+  bytes: number;
+  records: Series;
+  bytes_in: Series;
+  bytes_out: Series;
+  sync_ms: Series;
+  brokers: Broker[];
+  volumes: Volume[] | null;
+  problems: Problem[] | null;
+  gaps: string[] | null;
+}
+
+export interface Broker {
+  id: number;
+  state: string;
+  controller: boolean;
+  address: string;
+  rack: string;
+  leads: number;
+  reported: boolean;
+  version: string;
+  uptime_ms: number;
+  bytes_in: Series;
+  bytes_out: number;
+}
+
+export interface Volume {
+  name: string;
+  path: string;
+  file_system: string;
+  total_bytes: number;
+  free_bytes: number;
+  full: boolean;
+  offline: boolean;
+  partitions: number;
+  sync_ms: Series;
+}
+
+export interface Problem {
+  alert: string;
+  text: string;
+  critical: boolean;
+  runbook: string;
+}
+
+export interface Topic {
+  name: string;
+  partitions: number;
+  leaderless: number;
+  bytes: number;
+  partial: boolean;
+  records: number;
+  bytes_in: Series;
+  bytes_out: number;
+}
+
+export interface Partition {
+  partition: number;
+  leader: number;
+  volume: string;
+  reported: boolean;
+  start: number;
+  end: number;
+  bytes: number;
+}
+
+export interface Group {
+  name: string;
+  state: string;
+  members: number;
+  coordinator: number;
+  partitions: number;
+  lag: number;
+  partial: boolean;
+}
+
+export interface Offset {
+  topic: string;
+  partition: number;
+  committed: number;
+  reported: boolean;
+  end: number;
+  lag: number;
+}
+
+export interface Move {
+  time: string;
+  from: number;
+  to: number[];
+  reason: string;
+  partitions: number;
+  slots: number;
+  examples: string[];
+}
+
+export interface TablePage<Row> {
+  total: number;
+  matched: number;
+  offset: number;
+  rows: Row[] | null;
+}
+
+export type Content = Node | string;
+
+export interface Column<Row> {
+  title: string;
+  cell: (row: Row) => Content | Content[];
+  /** The broker's name for this order. Without one, the column is not sortable. */
+  sort?: string;
+  /** Classes of style.css: number, name, chart, text, optional. */
+  style?: string;
+}

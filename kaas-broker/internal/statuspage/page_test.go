@@ -1,0 +1,204 @@
+package statuspage
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"reflect"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+func equal[T any](t *testing.T, what string, got, want T) {
+	t.Helper()
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("%s:\n got %+v\nwant %+v", what, got, want)
+	}
+}
+
+// ordersCluster has one partition on each of three brokers, and a group on broker 1.
+func ordersCluster() *fakeCluster {
+	c := newCluster(3, topic("orders", 0, 1, 2))
+	for i, b := range c.brokers {
+		b.part.Logs = map[string][]Log{"orders": {{Partition: int32(i), End: 100, Bytes: 1000}}}
+		b.part.Volumes = []Volume{{Name: "default", TotalBytes: 100, FreeBytes: 50}}
+	}
+	offsets := map[string][]Offset{"orders": {{0, 90}, {1, 105}, {2, 70}}}
+	c.brokers[1].part.Groups = []Group{{Name: "billing", State: "Stable", Members: 2, Offsets: offsets}}
+	c.brokers[0].part.Moves = []Move{{From: 1, Reason: "a reason"}}
+	return c
+}
+
+func TestEveryBrokerShowsTheWholeCluster(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		// Broker 2 still reports a partition that it has lost, and knows of one that is new.
+		c.brokers[2].part.Logs["orders"] = []Log{{2, 0, 100, 1000}, {0, 0, 95, 950}, {3, 0, 1, 1}}
+		c.start(t)
+		for i, b := range c.brokers {
+			b.count(Counters{
+				Topics:  map[string]Traffic{"orders": {Records: 50, BytesIn: 500, BytesOut: 1000}},
+				Volumes: map[string]Syncs{"default": {Count: int64(i + 1), Took: 4 * time.Millisecond}},
+			})
+		}
+		time.Sleep(sampleInterval + time.Millisecond)
+		for _, b := range c.brokers {
+			o := get[overview](t, b, "overview")
+			equal(t, "totals", []any{o.Records, o.BytesIn, o.BytesOut, o.SyncMs, o.Bytes, o.Groups, o.Partitions},
+				[]any{Series{30}, Series{300}, Series{600}, Series{2}, int64(3000), 1, 3})
+			equal(t, "problems and gaps", len(o.Problems)+len(o.Gaps), 0)
+			equal(t, "controller", []bool{o.Brokers[0].Controller, o.Brokers[1].Controller}, []bool{true, false})
+			equal(t, "volumes", o.Volumes, []volumeRow{{Volume{Name: "default", TotalBytes: 100, FreeBytes: 50}, 3, Series{2}}})
+			equal(t, "topics", get[tablePage[topicRow]](t, b, "topics").Rows,
+				[]topicRow{{Name: "orders", Partitions: 3, Bytes: 3000, Records: 30, BytesIn: Series{300}, BytesOut: 600}})
+			equal(t, "groups", get[tablePage[groupRow]](t, b, "groups").Rows,
+				[]groupRow{{Name: "billing", State: "Stable", Members: 2, Coordinator: 1, Partitions: 3, Lag: 40}})
+			equal(t, "worst lag", get[tablePage[offsetRow]](t, b, "offsets?group=billing&sort=-lag&limit=1").Rows,
+				[]offsetRow{{Topic: "orders", Partition: 2, Committed: 70, Reported: true, End: 100, Lag: 30}})
+			equal(t, "moves", get[tablePage[Move]](t, b, "moves").Total, 1)
+		}
+	})
+}
+
+func TestMissingPartIsExplained(t *testing.T) {
+	answer := func(h http.HandlerFunc) func(*fakeCluster) {
+		return func(c *fakeCluster) { c.brokers[2].peer = h }
+	}
+	_, off := (*Page)(nil).PeerHandler()
+	_, starting := new(Page).PeerHandler()
+	for want, breakIt := range map[string]func(*fakeCluster){
+		"runs an older release":     answer(http.NotFound),
+		"status page turned off":    answer(off.ServeHTTP),
+		"is starting":               answer(starting.ServeHTTP),
+		"did not answer in time":    answer(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }),
+		"sent an unreadable answer": answer(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{") }),
+		"cannot be reached":         func(c *fakeCluster) { c.Brokers[2].Peer = "nowhere" },
+		"broker 1 answered there":   func(c *fakeCluster) { c.Brokers[2].Peer = "1" },
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := ordersCluster()
+			breakIt(c)
+			c.start(t)
+			o := get[overview](t, c.brokers[0], "overview")
+			if len(o.Gaps) != 1 || !strings.HasPrefix(o.Gaps[0], "Broker 2 ") || !strings.Contains(o.Gaps[0], want) || o.Brokers[2].Reported {
+				t.Errorf("want %q, got %q", want, o.Gaps)
+			}
+			group := get[tablePage[groupRow]](t, c.brokers[0], "groups").Rows[0]
+			orders := get[tablePage[topicRow]](t, c.brokers[0], "topics").Rows[0]
+			if !group.Partial || group.Lag != 10 || !orders.Partial || orders.Bytes != 2000 {
+				t.Errorf("%s: figures must be marked as partial: %+v, %+v", want, group, orders)
+			}
+		})
+	}
+}
+
+func TestClusterProblems(t *testing.T) {
+	for name, test := range map[string]struct {
+		change func(*fakeCluster)
+		want   []Alert
+	}{
+		"controller of an older release": {func(c *fakeCluster) { c.brokers[0].peer = http.NotFoundHandler() }, nil},
+		"controller has resigned":        {func(c *fakeCluster) { c.brokers[0].part.Controller = false }, []Alert{alertNoController}},
+		"controller is dead": {func(c *fakeCluster) {
+			c.Brokers[0].Peer, c.brokers[1].part.HeartbeatAgeMs = "nowhere", 6000
+		}, []Alert{alertNoController}},
+		"fenced broker": {func(c *fakeCluster) {
+			c.Brokers[2].State, c.Topics[0].Partitions[2].Leader = assignment.Fenced, assignment.NoBroker
+		}, []Alert{alertLeaderless, alertBrokerGone}},
+		"volume almost full": {func(c *fakeCluster) { c.brokers[0].part.Volumes[0].FreeBytes = 9 }, []Alert{alertVolumeAlmostFull}},
+		"volume full on one": {func(c *fakeCluster) { c.brokers[2].part.Volumes[0].Full = true }, []Alert{alertVolumeFull}},
+		"critical ones first": {func(c *fakeCluster) {
+			c.brokers[0].part.Problems = slices.Repeat([]Problem{{Alert: alertACLsStale}}, 2*maxProblems)
+			c.brokers[2].part.Problems = []Problem{{Alert: alertStorageStalled}}
+		}, append([]Alert{alertStorageStalled}, slices.Repeat([]Alert{alertACLsStale}, maxProblems-1)...)},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c := ordersCluster()
+			test.change(c)
+			c.start(t)
+			equal(t, name, alerts(get[overview](t, c.brokers[1], "overview")), test.want)
+		})
+	}
+}
+
+func TestViewersShareOneSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		c.start(t)
+		time.Sleep(time.Minute)
+		equal(t, "parts built without a viewer", c.brokers[0].parts.Load(), 0)
+		for round := range int32(2) {
+			var viewers sync.WaitGroup
+			for i := range 90 {
+				viewers.Go(func() { request(c.brokers[i%3], "/status/topics") })
+			}
+			viewers.Wait()
+			for _, b := range c.brokers {
+				equal(t, "parts built and sent", []int32{b.parts.Load(), b.asked.Load()}, []int32{round + 1, 2 * (round + 1)})
+			}
+			time.Sleep(cacheTTL)
+		}
+	})
+}
+
+func TestTenThousandPartitionsArePaged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(1, topic("wide", make([]int32, 10_000)...))
+		b := c.brokers[0]
+		b.part.Logs = map[string][]Log{}
+		for i := range 10_000 {
+			name := fmt.Sprintf("Topic-%04d", i)
+			c.Topics, b.part.Logs[name] = append(c.Topics, topic(name, 0)), []Log{{Bytes: int64(i)}}
+		}
+		c.start(t)
+		for query, want := range map[string]string{
+			"limit=2":                             "10001 0 [Topic-0000 Topic-0001]",
+			"limit=2&sort=-bytes&offset=2":        "10001 2 [Topic-9997 Topic-9996]",
+			"limit=2&sort=-partitions":            "10001 0 [wide Topic-0000]",
+			"limit=3&filter=+tOPIC-777&offset=99": "10 9 [Topic-7779]",
+			"filter=nothing&offset=20":            "0 0 []",
+		} {
+			page := get[tablePage[topicRow]](t, b, "topics?"+query)
+			var names []string
+			for _, row := range page.Rows {
+				names = append(names, row.Name)
+			}
+			equal(t, query, fmt.Sprint(page.Matched, page.Offset, names), want)
+		}
+		equal(t, "last partition", get[tablePage[partitionRow]](t, b, "partitions?topic=wide&sort=-partition").Rows[0].Partition, 9999)
+		for _, query := range []string{"overview", "topics?limit=100", "partitions?topic=wide&limit=100", "partitions?topic=gone", "offsets?group=gone"} {
+			if w := request(b, "/status/"+query); w.Code != http.StatusOK || w.Body.Len() > 20<<10 {
+				t.Errorf("%s: status %d, %d bytes", query, w.Code, w.Body.Len())
+			}
+		}
+		for _, query := range []string{"limit=101", "limit=0", "limit=x", "offset=-1", "offset=99999999999999999999", "sort=color", "sort=-"} {
+			equal(t, query, request(b, "/status/topics?"+query).Code, http.StatusBadRequest)
+		}
+	})
+}
+
+func TestRoutes(t *testing.T) {
+	for target, want := range map[string]string{
+		"/":                  "200 text/html",
+		"/status/main.js":    "200 text/javascript",
+		"/status/style.css":  "200 text/css",
+		"/status/overview":   "503 text/plain",
+		"/status/":           "404 text/plain",
+		"/status/types.d.ts": "404 text/plain",
+		"/status/a/main.js":  "404 text/plain",
+	} {
+		w := request(new(Page), target)
+		if got := fmt.Sprint(w.Code, " ", w.Header().Get("Content-Type")); !strings.HasPrefix(got, want) {
+			t.Errorf("%s: got %s, want %s", target, got, want)
+		}
+		if policy := w.Header().Get("Content-Security-Policy"); !strings.Contains(policy, "default-src 'none'") || strings.Contains(policy, "unsafe") {
+			t.Errorf("%s: policy %q", target, policy)
+		}
+	}
+}

@@ -1,0 +1,115 @@
+package statuspage
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+	"unicode/utf8"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
+)
+
+func TestSamplerSurvivesRestartedCounters(t *testing.T) {
+	var s sampler
+	now := time.Unix(0, 0)
+	record := func(after time.Duration, bytes int64) {
+		now = now.Add(after)
+		s.record(now, Counters{Topics: map[string]Traffic{"t": {BytesIn: bytes}, "idle": {BytesIn: 7}}})
+	}
+	record(0, 1000)
+	record(5*time.Second, 1500)
+	record(10*time.Second, 2000) // a late sample
+	record(5*time.Second, 50)    // the topic was created again
+	equal(t, "rates", s.history().Topics, map[string]TopicRates{"t": {BytesIn: Series{100, 50, 10}}})
+	for range 2 * samplesKept {
+		record(5*time.Second, 50)
+	}
+	equal(t, "old samples", s.history().BytesIn, make(Series, samplesKept))
+}
+
+func TestSeriesAreAlignedAtTheirEnds(t *testing.T) {
+	long := Series{1, 2, 3}
+	equal(t, "sum", Series{10}.plus(long), Series{1, 2, 13})
+	equal(t, "operand", long, Series{1, 2, 3})
+}
+
+func TestMovesAreGroupedByCause(t *testing.T) {
+	at := func(seconds int) time.Time { return time.Unix(int64(seconds), 0) }
+	moved := slices.Repeat([]assignment.Partition{{Moved: &assignment.Move{}}}, 5)
+	a := assignment.With(assignment.Assignment{Slots: moved[:1]}, []*assignment.Topic{
+		{Name: "t", ID: uuid.UUID{1}, State: assignment.Live, Partitions: moved},
+		{Name: "deleted", ID: uuid.UUID{2}, State: assignment.Deleting, Partitions: moved},
+	})
+	got := recentMoves(a, func(k office.Key) []office.Move {
+		if k.IsSlot() {
+			return []office.Move{{Time: at(900), From: 1, To: 2, Reason: "draining"}}
+		}
+		return []office.Move{
+			{Time: at(0), From: assignment.NoBroker, To: 1, Reason: "new"},
+			{Time: at(100 + 10*int(k.Partition)), From: 1, To: 3 - k.Partition%2, Reason: "draining"},
+		}
+	})
+	equal(t, "moves", got, []Move{
+		{at(900), 1, []int32{2}, "draining", 0, 1, []string{"coordinator-0"}},
+		{at(140), 1, []int32{2, 3}, "draining", 5, 0, []string{"t-4", "t-3", "t-2"}},
+	})
+}
+
+func TestBrokerProblems(t *testing.T) {
+	failed := slices.Repeat([]health.FailedPartition{{Partition: "t-0", Reason: "broken\n"}}, 10_000)
+	problems := brokerProblems(&health.Report{
+		BrokerID: 7, StorageStalled: true,
+		VolumesUnsafe: []health.UnsafeVolume{{}}, VolumesAway: []health.AwayVolume{{}},
+		PartitionsFailed: append(failed, health.FailedPartition{Partition: "coordinator-3"}),
+		Problems:         []string{"ACLs and users have not been refreshed", coordinator.Problem{Err: fs.ErrInvalid}.String(), "other"},
+	}, 2*time.Hour)
+	var got []Alert
+	for _, p := range problems {
+		got = append(got, p.Alert)
+	}
+	equal(t, "alerts", got, []Alert{
+		alertStorageStalled, alertVolumeUnsafe, alertVolumeAway, alertLeaderless, alertLeaderless, alertLeaderless,
+		alertSlotsNotServed, alertACLsStale, alertSlotsNotServed, "", alertTransactionHangs,
+	})
+	equal(t, "text", problems[5].Text, `Broker 7: partition t-0 is not served: broken\n (9997 more in /healthz)`)
+}
+
+func TestAlertsLinkLikeTheAlertRules(t *testing.T) {
+	rules, err := os.ReadFile("../../../deploy/helm/kaas/rules/kaas.yaml")
+	if errors.Is(err, fs.ErrNotExist) {
+		t.Skip("needs the whole repository")
+	}
+	source, _ := os.ReadFile("problems.go")
+	names := regexp.MustCompile(`Alert = "(\w+)"`).FindAllSubmatch(source, -1)
+	if len(names) == 0 {
+		t.Fatal("problems.go declares no alerts")
+	}
+	for _, name := range names {
+		if url := Alert(name[1]).url(); !strings.Contains(string(rules), "runbook_url: "+url+"\n") {
+			t.Errorf("no alert rule links to %s", url)
+		}
+	}
+}
+
+func TestDisplayName(t *testing.T) {
+	equal(t, "markup", displayName("<b>käse</b>"), "<b>käse</b>")
+	equal(t, "controls", displayName("a\u202e\x00\xff"), `a\u202e\x00\xff`)
+	for _, char := range []string{"a", "ä", "🧀"} {
+		longest := strings.Repeat(char, maxNameRunes)
+		equal(t, "longest name", displayName(longest), longest)
+		one, two := displayName(longest+longest+"1"), displayName(longest+longest+"2")
+		if one == two || !utf8.ValidString(one) || utf8.RuneCountInString(one) != maxNameRunes+9 {
+			t.Errorf("shortened names %q and %q", one, two)
+		}
+	}
+}

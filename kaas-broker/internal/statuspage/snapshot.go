@@ -1,0 +1,165 @@
+package statuspage
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// snapshot is the whole cluster at one moment. Viewers share it, and it never changes.
+type snapshot struct {
+	overview *overview
+	topics   *table[topicRow]
+	groups   *table[groupRow]
+	moves    *table[Move]
+
+	partitions map[string][]partitionRow // by topic and index
+	offsets    map[string]map[string][]Offset
+}
+
+type topicRow struct {
+	Name       string  `json:"name"`
+	Partitions int     `json:"partitions"`
+	Leaderless int     `json:"leaderless"`
+	Bytes      int64   `json:"bytes"`
+	Partial    bool    `json:"partial"` // no broker reported some of its partitions
+	Records    float64 `json:"records"`
+	BytesIn    Series  `json:"bytes_in"`
+	BytesOut   float64 `json:"bytes_out"`
+}
+
+type partitionRow struct {
+	Partition int32  `json:"partition"`
+	Leader    int32  `json:"leader"`
+	Volume    string `json:"volume"`
+	Reported  bool   `json:"reported"` // false: the fields below are unknown
+	Start     int64  `json:"start"`
+	End       int64  `json:"end"`
+	Bytes     int64  `json:"bytes"`
+}
+
+type groupRow struct {
+	Name        string `json:"name"`
+	State       string `json:"state"`
+	Members     int    `json:"members"`
+	Coordinator int32  `json:"coordinator"`
+	Partitions  int    `json:"partitions"`
+	Lag         int64  `json:"lag"`
+	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
+}
+
+type offsetRow struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	Committed int64  `json:"committed"`
+	Reported  bool   `json:"reported"` // false: the fields below are unknown
+	End       int64  `json:"end"`
+	Lag       int64  `json:"lag"`
+}
+
+func newSnapshot(c *cluster) *snapshot {
+	s := &snapshot{overview: c.overview(), partitions: c.partitions(), offsets: map[string]map[string][]Offset{}}
+	parts := c.orderedParts()
+	topics := make([]topicRow, len(c.Topics))
+	for i, t := range c.Topics {
+		topics[i] = s.topicRow(t.Name, parts)
+		s.overview.Bytes += topics[i].Bytes
+	}
+	var groups []groupRow
+	for _, p := range parts {
+		for _, g := range p.Groups {
+			// While a slot moves, two brokers may report its groups.
+			if _, seen := s.offsets[g.Name]; !seen {
+				s.offsets[g.Name] = g.Offsets
+				groups = append(groups, s.groupRow(g, p.Node))
+			}
+		}
+		s.overview.Groups += p.OmittedGroups
+	}
+	s.overview.Groups += len(groups)
+	var moves []Move
+	if p := c.parts[c.controller()]; p != nil {
+		moves = p.Moves
+	}
+	s.topics, s.groups, s.moves = newTable(topicColumns, topics), newTable(groupColumns, groups), newTable(moveColumns, moves)
+	return s
+}
+
+// partitions joins the metadata with the leaders' reports. While a partition moves, two brokers may
+// report it, and the higher end offset is the newer one.
+func (c *cluster) partitions() map[string][]partitionRow {
+	all := make(map[string][]partitionRow, len(c.Topics))
+	for _, t := range c.Topics {
+		rows := make([]partitionRow, len(t.Partitions))
+		for i, p := range t.Partitions {
+			rows[i] = partitionRow{Partition: int32(i), Leader: p.Leader, Volume: p.Volume}
+		}
+		all[t.Name] = rows
+	}
+	for _, p := range c.orderedParts() {
+		for topic, logs := range p.Logs {
+			for _, log := range logs {
+				if row := partitionAt(all[topic], log.Partition); row != nil && log.End >= row.End {
+					row.Reported, row.Start, row.End, row.Bytes = true, log.Start, log.End, log.Bytes
+				}
+			}
+		}
+	}
+	return all
+}
+
+// partitionAt returns nil for a partition that the local metadata does not have yet.
+func partitionAt(rows []partitionRow, index int32) *partitionRow {
+	if index < 0 || int(index) >= len(rows) {
+		return nil
+	}
+	return &rows[index]
+}
+
+func (s *snapshot) topicRow(name string, parts []*Part) topicRow {
+	row := topicRow{Name: name, Partitions: len(s.partitions[name])}
+	for _, p := range s.partitions[name] {
+		row.Bytes += p.Bytes
+		row.Partial = row.Partial || !p.Reported
+		if p.Leader == assignment.NoBroker {
+			row.Leaderless++
+		}
+	}
+	for _, p := range parts {
+		rates := p.History.Topics[name]
+		row.Records += rates.Records
+		row.BytesOut += rates.BytesOut
+		row.BytesIn = row.BytesIn.plus(rates.BytesIn)
+	}
+	return row
+}
+
+func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
+	row := groupRow{Name: g.Name, State: g.State, Members: g.Members, Coordinator: coordinator}
+	for _, o := range s.offsetRows(g.Offsets) {
+		row.Partitions++
+		row.Lag += o.Lag
+		row.Partial = row.Partial || !o.Reported
+	}
+	return row
+}
+
+// offsetRows computes lag as Kafka's tools do: the high watermark minus the committed offset. The
+// two are read at different moments, so the difference may be negative.
+func (s *snapshot) offsetRows(byTopic map[string][]Offset) []offsetRow {
+	var rows []offsetRow
+	for _, topic := range slices.Sorted(maps.Keys(byTopic)) {
+		for _, o := range byTopic[topic] {
+			if o.Offset < 0 {
+				continue // Kafka's way to commit "no offset"
+			}
+			row := offsetRow{Topic: topic, Partition: o.Partition, Committed: o.Offset}
+			if p := partitionAt(s.partitions[topic], o.Partition); p != nil && p.Reported {
+				row.Reported, row.End, row.Lag = true, p.End, max(p.End-o.Offset, 0)
+			}
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}

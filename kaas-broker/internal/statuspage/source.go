@@ -1,0 +1,104 @@
+package statuspage
+
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// Source is the local broker. Its methods never wait for storage or for the network.
+type Source interface {
+	// Counters is called for every sample, with or without viewers, and must be cheap.
+	Counters() Counters
+	// Part describes this broker, except for the fields that are computed from Counters.
+	Part() *Part
+	// Metadata describes the cluster as this broker knows it.
+	Metadata() Metadata
+}
+
+// Counters only grow, except that they restart from zero with a new topic or a reopened volume.
+type Counters struct {
+	Topics  map[string]Traffic
+	Volumes map[string]Syncs
+}
+
+// Traffic counts what clients have produced and fetched.
+type Traffic struct{ Records, BytesIn, BytesOut int64 }
+
+// Syncs counts the syncs of a volume and their total duration.
+type Syncs struct {
+	Count int64
+	Took  time.Duration
+}
+
+// Metadata is what every broker knows about the cluster.
+type Metadata struct {
+	ClusterID  string
+	Controller int32
+	Brokers    []assignment.Broker // in order of their ids
+	Topics     []Topic
+}
+
+// Topic is a topic with its partitions, by index.
+type Topic struct {
+	Name       string
+	Partitions []Partition
+}
+
+// Partition is where a partition is led and stored.
+type Partition struct {
+	Leader int32 // assignment.NoBroker while it has none
+	Volume string
+}
+
+// Part is one broker's contribution to the page. Brokers of different releases exchange it as JSON:
+// add fields, and never change the meaning of one.
+type Part struct {
+	Node           int32  `json:"node"`
+	Version        string `json:"version"`
+	UptimeMs       int64  `json:"uptime_ms"`
+	Controller     bool   `json:"controller"` // it is the active controller
+	HeartbeatAgeMs int64  `json:"heartbeat_age_ms"`
+
+	Problems      []Problem        `json:"problems"`
+	Volumes       []Volume         `json:"volumes"`
+	Logs          map[string][]Log `json:"logs"` // the partitions that it leads, by topic
+	Groups        []Group          `json:"groups"`
+	OmittedGroups int              `json:"omitted_groups"`
+	Moves         []Move           `json:"moves"` // only from the active controller
+
+	History History `json:"history"`
+}
+
+// Volume is a volume as one broker sees it.
+type Volume struct {
+	Name       string `json:"name"`
+	Path       string `json:"path"`
+	FileSystem string `json:"file_system"`
+	TotalBytes int64  `json:"total_bytes"` // 0: unknown
+	FreeBytes  int64  `json:"free_bytes"`
+	Full       bool   `json:"full"`
+	Offline    bool   `json:"offline"`
+}
+
+// Log is the extent of a partition.
+type Log struct {
+	Partition int32 `json:"p"`
+	Start     int64 `json:"start,omitzero"`
+	End       int64 `json:"end,omitzero"` // the high watermark
+	Bytes     int64 `json:"bytes,omitzero"`
+}
+
+// Group is a consumer group.
+type Group struct {
+	Name    string              `json:"name"`
+	State   string              `json:"state"`
+	Members int                 `json:"members"`
+	Offsets map[string][]Offset `json:"offsets"` // by topic
+}
+
+// Offset is a committed offset.
+type Offset struct {
+	Partition int32 `json:"p"`
+	Offset    int64 `json:"offset"`
+}

@@ -1,0 +1,119 @@
+package statuspage
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"net/http"
+	"net/http/httptest"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+)
+
+// fakeBroker is a Source with its Page.
+type fakeBroker struct {
+	Page
+	cluster *fakeCluster
+	part    Part
+	parts   atomic.Int32 // calls of Part
+	asked   atomic.Int32 // requests from other brokers
+	peer    http.Handler // replaces the page on the peer port
+
+	mu       sync.Mutex
+	counters Counters
+}
+
+func (b *fakeBroker) Metadata() Metadata { return b.cluster.Metadata }
+
+func (b *fakeBroker) Part() *Part {
+	b.parts.Add(1)
+	return new(b.part)
+}
+
+func (b *fakeBroker) Counters() Counters {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.counters
+}
+
+func (b *fakeBroker) count(c Counters) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.counters = c
+}
+
+// fakeCluster is also the network between its brokers. Broker 0 is the controller.
+type fakeCluster struct {
+	Metadata
+	brokers []*fakeBroker
+}
+
+func newCluster(brokers int, topics ...Topic) *fakeCluster {
+	c := &fakeCluster{Metadata: Metadata{ClusterID: "test", Topics: topics}}
+	for id := range int32(brokers) {
+		c.Brokers = append(c.Brokers, assignment.Broker{ID: id, State: assignment.Alive, Peer: strconv.Itoa(int(id))})
+		c.brokers = append(c.brokers, &fakeBroker{cluster: c, part: Part{Node: id, Controller: id == 0}})
+	}
+	return c
+}
+
+// start must be called in a synctest bubble.
+func (c *fakeCluster) start(t *testing.T) {
+	for _, b := range c.brokers {
+		go b.Run(t.Context(), b, func() *http.Client { return &http.Client{Transport: c} })
+	}
+	synctest.Wait()
+}
+
+func (c *fakeCluster) RoundTrip(r *http.Request) (*http.Response, error) {
+	id, err := strconv.Atoi(r.URL.Host)
+	if err != nil {
+		return nil, errors.New("connection refused")
+	}
+	b := c.brokers[id]
+	b.asked.Add(1)
+	_, handler := b.PeerHandler()
+	if b.peer != nil {
+		handler = b.peer
+	}
+	w := httptest.NewRecorder()
+	handler.ServeHTTP(w, r)
+	return w.Result(), context.Cause(r.Context())
+}
+
+func topic(name string, leaders ...int32) Topic {
+	t := Topic{Name: name}
+	for _, leader := range leaders {
+		t.Partitions = append(t.Partitions, Partition{Leader: leader, Volume: "default"})
+	}
+	return t
+}
+
+func request(h http.Handler, target string) *httptest.ResponseRecorder {
+	w := httptest.NewRecorder()
+	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, target, nil))
+	return w
+}
+
+func get[T any](t *testing.T, h http.Handler, query string) T {
+	t.Helper()
+	w := request(h, "/status/"+query)
+	var answer T
+	if err := json.Unmarshal(w.Body.Bytes(), &answer); err != nil {
+		t.Fatalf("%s: %d %s", query, w.Code, w.Body)
+	}
+	return answer
+}
+
+func alerts(o overview) []Alert {
+	var all []Alert
+	for _, p := range o.Problems {
+		all = append(all, p.Alert)
+	}
+	return all
+}
