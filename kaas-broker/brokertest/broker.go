@@ -2,58 +2,34 @@ package brokertest
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"maps"
-	"math/rand/v2"
-	"net"
-	"strconv"
+	"sync/atomic"
 	"testing"
-	"time"
 
-	"github.com/rs/zerolog"
-
-	broker "github.com/kaas-rs/kaas/kaas-broker"
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const (
-	host     = "127.0.0.1"
-	listener = "PLAINTEXT"
-	// createTimeout bounds CreateTopic.
-	createTimeout = 30 * time.Second
-)
-
-// Broker is a broker that runs in this process.
+// Broker is a broker that runs in this process, alone or in a [Cluster].
 type Broker struct {
 	t         testing.TB
+	cluster   *Cluster // nil for a single broker
+	id        int32
 	settings  settings
 	address   string
 	memory    *vfs.Mem
 	rules     rules
 	files     fileHooks
 	log       *testLog
-	running   *run
+	running   atomic.Pointer[run] // nil while it is stopped
 	clusterID string
-}
-
-// run is the time between one start and the next stop.
-type run struct {
-	broker *broker.Broker
-	stop   context.CancelFunc
-	ended  chan error
 }
 
 // Start runs a broker on a free port of 127.0.0.1 until the test ends. It fails the test when that
 // is not possible.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
-	b := &Broker{t: t, settings: settings{memory: DefaultMemory, level: zerolog.InfoLevel}}
-	for _, option := range options {
-		option(&b.settings)
-	}
+	b := &Broker{t: t, settings: newSettings(options)}
 	b.memory = vfs.NewMem(b.settings.memory)
 	b.log = newTestLog(t, b.settings.verbose)
 	t.Cleanup(b.cleanUp)
@@ -61,90 +37,13 @@ func Start(t testing.TB, options ...Option) *Broker {
 	return b
 }
 
-// startAnywhere tries ports until one is free.
-func (b *Broker) startAnywhere() {
-	b.t.Helper()
-	var err error
-	for range 10 {
-		if b.address, err = freeAddress(); err != nil {
-			continue
-		}
-		if err = b.start(); err == nil {
-			return
-		}
-		if busy := (*net.OpError)(nil); !errors.As(err, &busy) {
-			break // the configuration, not the port
-		}
-	}
-	b.t.Fatalf("start broker: %v", err)
-}
-
-// The ports lie below those that systems give to outgoing connections: while the broker is stopped,
-// a client that dials it again and again could otherwise be given its port, and be connected to
-// itself.
-const (
-	firstPort = 20_000
-	ports     = 12_000
-)
-
-// freeAddress finds an address that nobody listens on.
-func freeAddress() (string, error) {
-	address := net.JoinHostPort(host, strconv.Itoa(firstPort+rand.IntN(ports)))
-	probe, err := net.Listen("tcp", address) //nolint:noctx // binding waits for nobody
-	if err != nil {
-		return "", err
-	}
-	return address, probe.Close()
-}
-
-func (b *Broker) start() error {
-	c, err := b.config()
-	if err != nil {
-		return err
-	}
-	opened, err := broker.Open(context.Background(), broker.Options{
-		Config:  c,
-		Version: "test",
-		Logger:  zerolog.New(b.log).Level(b.settings.level).With().Timestamp().Logger(),
-		Memory:  b.memory,
-		WrapFS:  b.files.wrap,
-		WrapAPI: b.rules.wrap,
-	})
-	if err != nil {
-		return err
-	}
-	ctx, cancel := context.WithCancel(context.Background())
-	r := &run{broker: opened, stop: cancel, ended: make(chan error, 1)}
-	go func() { r.ended <- opened.Run(ctx) }()
-	b.running, b.clusterID = r, opened.ClusterID()
-	return nil
-}
-
-// config is what the options say, over what suits a test.
-func (b *Broker) config() (*config.Config, error) {
-	arguments := []string{
-		"--listeners", listener + "://" + b.address, "--health-addr", "off",
-		"--override", "group.initial.rebalance.delay.ms=0",
-	}
-	for _, override := range b.settings.overrides {
-		arguments = append(arguments, "--override", override)
-	}
-	c, err := config.Load(config.Input{Args: arguments})
-	if err != nil {
-		return nil, err
-	}
-	if c.Mode != config.ModeDev {
-		return nil, fmt.Errorf("a broker in a test keeps everything in memory: leave out %s", c.DataDir)
-	}
-	return c, nil
-}
-
 func (b *Broker) cleanUp() {
-	if b.running != nil {
-		b.Stop()
-	}
+	b.Stop()
 	b.log.finish()
 }
+
+// ID is the broker's node id.
+func (b *Broker) ID() int32 { return b.id }
 
 // Addr is the broker's host:port. It stays the same over restarts.
 func (b *Broker) Addr() string { return b.address }
@@ -160,39 +59,70 @@ func (b *Broker) ClusterID() string { return b.clusterID }
 // made, for example because it exists.
 func (b *Broker) CreateTopic(name string, partitions int32, config map[string]string) {
 	b.t.Helper()
-	if b.running == nil {
+	if b.cluster != nil {
+		b.cluster.CreateTopic(name, partitions, config)
+		return
+	}
+	r := b.running.Load()
+	if r == nil {
 		b.t.Fatalf("create topic %s: the broker is stopped", name)
 	}
-	ctx, cancel := context.WithTimeout(b.t.Context(), createTimeout)
+	ctx, cancel := context.WithTimeout(b.t.Context(), timeout)
 	defer cancel()
-	if err := b.running.broker.CreateTopic(ctx, name, partitions, config); err != nil {
+	if err := r.broker.CreateTopic(ctx, name, partitions, config); err != nil {
 		b.t.Fatal(err)
 	}
 }
 
-// Stop ends the broker as a rollout does: requests under way are answered, then connections are
-// closed. Its files stay. Stopping a stopped broker does nothing.
+// Stop ends the broker as a rollout does: in a cluster it hands its partitions to other brokers,
+// requests under way are answered, then connections are closed. Its files stay. Stopping a stopped
+// broker does nothing.
 func (b *Broker) Stop() {
 	b.t.Helper()
-	if b.running == nil {
+	r := b.running.Swap(nil)
+	if r == nil {
 		return
 	}
-	r := b.running
-	b.running = nil
 	r.stop()
 	if err := <-r.ended; err != nil {
 		b.t.Errorf("broker: %v", err)
 	}
 }
 
-// Start runs a stopped broker again, on the same address and files.
+// Kill ends the broker as kill -9 does. At one moment its connections are closed and its file calls
+// cease: it answers no request under way, hands no partition over and tells no other broker. What
+// it has written stays. Kill does not wait for the failover; [Cluster.Leader] does. Killing a
+// stopped broker does nothing.
+func (b *Broker) Kill() {
+	b.t.Helper()
+	kill(b)
+}
+
+// kill cuts all of these brokers off before it waits for any.
+func kill(brokers ...*Broker) {
+	for _, b := range brokers {
+		b.t.Helper()
+		if r := b.running.Swap(nil); r != nil {
+			if err := r.cutOff(); err != nil {
+				b.t.Errorf("broker %d: %v", b.id, err)
+			}
+			defer r.reap(b.cluster != nil)
+		}
+	}
+}
+
+// Start runs a stopped or killed broker again, on the same address and files. In a cluster it
+// returns when the broker is ready and all others list it.
 func (b *Broker) Start() {
 	b.t.Helper()
-	if b.running != nil {
+	if b.running.Load() != nil {
 		b.t.Fatal("start broker: it runs")
 	}
 	if err := b.start(); err != nil {
 		b.t.Fatalf("start broker: %v", err)
+	}
+	if b.cluster != nil {
+		b.cluster.awaitJoined(b)
 	}
 }
 
@@ -208,10 +138,11 @@ func (b *Broker) Restart() {
 // and fetching it passes none, with the exceptions that kaas-codec/batch lists.
 func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
 	b.t.Helper()
-	if b.running == nil {
+	r := b.running.Load()
+	if r == nil {
 		b.t.Fatal("tripwires: the broker is stopped")
 	}
-	counts := b.running.broker.Tripwires().Snapshot()
+	counts := r.broker.Tripwires().Snapshot()
 	maps.DeleteFunc(counts, func(_ batch.Site, c batch.Counts) bool { return c == batch.Counts{} })
 	return counts
 }

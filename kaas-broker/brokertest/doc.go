@@ -15,6 +15,25 @@
 // group.initial.rebalance.delay.ms sets how long it waits for others, which are three seconds in
 // Kafka.
 //
+// # Clusters
+//
+// [StartCluster] runs several brokers on one file system. [Broker.Kill] is a crash, after which
+// other brokers take the partitions over:
+//
+//	cluster := brokertest.StartCluster(t, 3)
+//	cluster.CreateTopic("orders", 3, nil)
+//	cluster.Leader("orders", 0).Kill()
+//	cluster.Controller().Restart()
+//
+// # Users and ACLs
+//
+// With the option [Authentication] clients need a password, and with [Authorization] also ACLs. Both
+// work for a broker and for a cluster:
+//
+//	broker := brokertest.Start(t, brokertest.Authorization())
+//	broker.CreateUser("ada", "secret")
+//	broker.Allow("ada", brokertest.Topic("orders"), brokertest.Read, brokertest.Write)
+//
 // # Trouble on demand
 //
 // [Broker.Intercept] makes the next requests of an API fail, wait or lose their connection, so that
@@ -26,8 +45,8 @@
 // # Life cycle
 //
 // Start returns when the broker serves. It ends with the test. What the broker logged appears in
-// the output of a test that failed. All methods may be called concurrently, except Stop, Start and
-// Restart.
+// the output of a test that failed. All methods may be called concurrently, except Stop, Kill, Start
+// and Restart of one broker.
 //
 // It works wherever Go does, Windows and macOS included.
 package brokertest

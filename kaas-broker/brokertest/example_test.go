@@ -2,11 +2,14 @@ package brokertest_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 )
@@ -60,4 +63,63 @@ func ExampleBroker_Intercept() {
 	// Output:
 	// <nil> offset 0 after 1 lost answer
 	// <nil> offset 1
+}
+
+// A record that was acknowledged before its leader crashed is read from another broker.
+func ExampleStartCluster() {
+	test := func(t testing.TB) {
+		cluster := brokertest.StartCluster(t, 3)
+		cluster.CreateTopic("orders", 1, nil)
+
+		producer, err := kgo.NewClient(kgo.SeedBrokers(cluster.Bootstrap()...), kgo.DefaultProduceTopic("orders"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer producer.Close()
+		if err := producer.ProduceSync(t.Context(), kgo.StringRecord("one coffee")).FirstErr(); err != nil {
+			t.Fatal(err)
+		}
+
+		cluster.Leader("orders", 0).Kill()
+
+		leader := cluster.Leader("orders", 0) // waits for the failover
+		consumer, err := kgo.NewClient(kgo.SeedBrokers(leader.Addr()), kgo.ConsumeTopics("orders"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer consumer.Close()
+		for _, record := range consumer.PollFetches(t.Context()).Records() {
+			fmt.Printf("%s\n", record.Value)
+		}
+	}
+	runAsTest(test)
+	// Output: one coffee
+}
+
+// Only the user with an ACL can produce.
+func ExampleAuthorization() {
+	test := func(t testing.TB) {
+		broker := brokertest.Start(t, brokertest.Authorization())
+		broker.CreateTopic("orders", 1, nil)
+		broker.CreateUser("ada", "secret")
+		broker.CreateUser("bob", "secret")
+		broker.Allow("ada", brokertest.Topic("orders"), brokertest.Write)
+
+		for _, user := range []string{"ada", "bob"} {
+			client, err := kgo.NewClient(
+				kgo.SeedBrokers(broker.Bootstrap()...), kgo.DefaultProduceTopic("orders"),
+				kgo.SASL(scram.Auth{User: user, Pass: "secret"}.AsSha512Mechanism()),
+			)
+			if err != nil {
+				t.Fatal(err)
+			}
+			err = client.ProduceSync(t.Context(), kgo.StringRecord("one coffee")).FirstErr()
+			fmt.Println(user, "produced:", err == nil, "refused:", errors.Is(err, kerr.TopicAuthorizationFailed))
+			client.Close()
+		}
+	}
+	runAsTest(test)
+	// Output:
+	// ada produced: true refused: false
+	// bob produced: false refused: true
 }

@@ -94,7 +94,7 @@ func release(sections [][]protocol.Section) {
 
 // Intercept lets action happen to the next n requests with an API key (AnyKey: any), on whatever
 // connection; n < 0 means all from now on. Of several interceptions that apply the oldest counts.
-// ApiVersions (18) cannot be intercepted.
+// ApiVersions (18) cannot be intercepted, nor can the requests of this package itself.
 func (b *Broker) Intercept(key int16, n int, action Action) *Interception {
 	i := &Interception{rules: &b.rules, key: key, left: n, action: action}
 	b.rules.mutex.Lock()
@@ -137,6 +137,9 @@ type rules struct {
 func (r *rules) wrap(api protocol.API) protocol.API {
 	start := api.Start
 	api.Start = func(ctx context.Context, request *protocol.Request) protocol.FinishFunc {
+		if id := request.Header.ClientID; id != nil && *id == adminClientID {
+			return start(ctx, request)
+		}
 		if i := r.next(api.Key); i != nil {
 			return i.action.begin(start)(ctx, request)
 		}

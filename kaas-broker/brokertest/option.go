@@ -8,7 +8,7 @@ import (
 // in.
 const DefaultMemory = 64 << 20
 
-// Option is a choice for Start.
+// Option is a choice for Start and StartCluster.
 type Option func(*settings)
 
 type settings struct {
@@ -16,6 +16,30 @@ type settings struct {
 	level     zerolog.Level
 	verbose   bool
 	overrides []string
+
+	authentication, authorization bool
+}
+
+func newSettings(options []Option) settings {
+	s := settings{memory: DefaultMemory, level: zerolog.InfoLevel}
+	for _, option := range options {
+		option(&s)
+	}
+	return s
+}
+
+// Authentication makes clients authenticate as users that [Broker.CreateUser] has made. The protocol
+// is SASL_PLAINTEXT, with the mechanisms SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. Every user may do
+// everything. The broker also opens a port on 127.0.0.1 without authentication, for this package's
+// own requests.
+func Authentication() Option {
+	return func(s *settings) { s.authentication = true }
+}
+
+// Authorization is Authentication with ACLs: a user may only do what [Broker.Allow] has allowed.
+// Config("super.users", "User:admin") exempts a user.
+func Authorization() Option {
+	return func(s *settings) { s.authentication, s.authorization = true, true }
 }
 
 // Config sets a broker property under Kafka's name, for example Config("auto.create.topics.enable",
@@ -25,7 +49,7 @@ func Config(key, value string) Option {
 }
 
 // Memory sets how many bytes the broker's files may take, instead of DefaultMemory. When they are
-// used up the broker behaves as with a full disk.
+// used up the broker behaves as with a full disk. The brokers of a cluster share them.
 func Memory(bytes int64) Option {
 	return func(s *settings) { s.memory = bytes }
 }

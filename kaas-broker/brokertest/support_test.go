@@ -44,8 +44,11 @@ func runAsTest(test func(t testing.TB)) {
 	test(t)
 }
 
+// bootstrapper is a broker or a cluster.
+type bootstrapper interface{ Bootstrap() []string }
+
 // newClient returns a client that tries again quickly.
-func newClient(t *testing.T, broker *brokertest.Broker, options ...kgo.Opt) *kgo.Client {
+func newClient(t *testing.T, broker bootstrapper, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(broker.Bootstrap()...),
@@ -63,7 +66,7 @@ func newClient(t *testing.T, broker *brokertest.Broker, options ...kgo.Opt) *kgo
 // within ends with the test or after a time in which everything here is done many times over.
 func within(t *testing.T) context.Context {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
 	t.Cleanup(cancel)
 	return ctx
 }
