@@ -53,11 +53,11 @@ func newMeters(provider metric.MeterProvider) (*meters, error) {
 	b := meterBuilder{meter: provider.Meter(meterName)}
 	m := &meters{seen: make(map[[2]string]struct{}), errorName: numbered}
 	m.accepted = b.count("kaas.connections.accepted", "{connection}", "Connections accepted, by listener.")
-	m.refused = b.count("kaas.connections.refused", "{connection}", "Connections closed instead of served, by listener and reason.")
+	m.refused = b.count("kaas.connections.refused", "{connection}", "Connections refused, by listener and reason.")
 	m.closed = b.count("kaas.connections.closed", "{connection}", "Connections that ended, by listener and reason.")
 	m.requests = b.count("kaas.requests", "{request}", "Requests started, by API and version.")
 	m.errors = b.count("kaas.request.errors", "{request}", "Requests that closed their connection, by API and reason.")
-	m.codes = b.count("kaas.response.errors", "{error}", "Error codes in responses, of whole requests and of single rows, by API and error.")
+	m.codes = b.count("kaas.response.errors", "{error}", "Error codes in responses, one for each request or partition, by API and error.")
 	m.panics = b.count("kaas.request.panics", "{panic}", "Panics in handlers, by API.")
 	m.received = b.count("kaas.network.received", "By", "Bytes of requests, by API.")
 	m.sent = b.count("kaas.network.sent", "By", "Bytes of responses, by API.")
@@ -71,12 +71,12 @@ func newMeters(provider metric.MeterProvider) (*meters, error) {
 		// Those of the API are made for milliseconds.
 		seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30)
 		m.duration, err = meter.Float64Histogram("kaas.request.duration", metric.WithUnit("s"), seconds,
-			metric.WithDescription("Time from the whole request to the sent response, by API."))
+			metric.WithDescription("Time from reading a request to sending its response, by API."))
 		return err
 	})
 	b.other(func(meter metric.Meter) (err error) {
 		m.throttled, err = meter.Float64Counter("kaas.request.throttle", metric.WithUnit("s"),
-			metric.WithDescription("Time for which connections were muted by a quota, by API."))
+			metric.WithDescription("Time for which connections were throttled by a quota, by API."))
 		return err
 	})
 	return m, b.err

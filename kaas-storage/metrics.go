@@ -53,33 +53,33 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	var m metrics
 	var errs [14]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
-		metric.WithDescription("Time from claim to service of a partition"))
+		metric.WithDescription("Time to take over a partition, from claim to service."))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
-		metric.WithDescription("Time of one group commit: write, sync, fence check"))
+		metric.WithDescription("Time of one group commit: write, fsync and claim check."))
 	m.bytes, errs[2] = meter.Int64Counter("kaas.storage.commit.bytes", metric.WithUnit("By"),
-		metric.WithDescription("Bytes of record batches written"))
+		metric.WithDescription("Bytes of record batches written, including those of the coordinator."))
 	m.ended, errs[3] = meter.Int64Counter("kaas.storage.leadership.ended", metric.WithUnit("{leadership}"),
-		metric.WithDescription("Leaderships that ended by a fence or an error"))
+		metric.WithDescription("Partition leaderships that ended by fencing or by an error."))
 	m.compactions, errs[4] = meter.Float64Histogram("kaas.storage.compaction.duration", metric.WithUnit("s"), seconds,
-		metric.WithDescription("Time of one compaction of a partition; outcome is ok or failed"))
+		metric.WithDescription("Time to compact a partition, by outcome: ok or failed."))
 	m.compacted, errs[5] = meter.Int64Counter("kaas.storage.compaction.read.bytes", metric.WithUnit("By"),
-		metric.WithDescription("Bytes of record batches that compaction has read"))
+		metric.WithDescription("Bytes of record batches that compaction has read."))
 	m.kept, errs[6] = meter.Int64Counter("kaas.storage.compaction.kept.bytes", metric.WithUnit("By"),
-		metric.WithDescription("Bytes of record batches that compaction has kept of them"))
+		metric.WithDescription("Bytes of record batches that compaction has kept."))
 	m.syncs, errs[7] = meter.Float64Histogram("kaas.storage.sync.duration", metric.WithUnit("s"), seconds,
-		metric.WithDescription("Time in which the file system has made the records of one group commit durable"))
+		metric.WithDescription("Time of the fsync of one group commit."))
 	m.checks, errs[8] = meter.Float64Histogram("kaas.storage.claim.check.duration", metric.WithUnit("s"), seconds,
-		metric.WithDescription("Time of the check behind a sync that the partition's claim is still held"))
+		metric.WithDescription("Time of the check, after an fsync, that the broker is still the leader."))
 	m.commitPaths, errs[9] = meter.Int64Counter("kaas.storage.commits", metric.WithUnit("{commit}"),
-		metric.WithDescription("Commit groups made durable; path is direct or journaled"))
+		metric.WithDescription("Group commits, by path: journaled (one fsync for many partitions) or direct."))
 	m.journalSize, errs[10] = meter.Int64UpDownCounter("kaas.storage.journal.size", metric.WithUnit("By"),
-		metric.WithDescription("Bytes in this broker's open journals on a volume"))
+		metric.WithDescription("Size of this broker's open journals, which a takeover has to read, by volume."))
 	m.journalClosed, errs[11] = meter.Int64Counter("kaas.storage.journal.closed", metric.WithUnit("{journal}"),
-		metric.WithDescription("Journals that a fence or an error has closed, so that their partitions had to rebind"))
+		metric.WithDescription("Journals that were closed by an error or by fencing, by volume."))
 	m.replayed, errs[12] = meter.Int64Counter("kaas.storage.journal.replayed.records", metric.WithUnit("{record}"),
-		metric.WithDescription("Records that takeovers found in a journal and not in segments"))
+		metric.WithDescription("Records that takeovers found only in a journal."))
 	m.freed, errs[13] = meter.Int64Counter("kaas.storage.retention.freed.bytes", metric.WithUnit("By"),
-		metric.WithDescription("Bytes of record batches that retention has deleted, by volume"))
+		metric.WithDescription("Bytes of record batches that retention has deleted, by volume."))
 	return &m, errors.Join(errs[:]...)
 }
 

@@ -3,7 +3,8 @@
 # and mypy on the Python of rigs and tools/docs. It installs these linters if they are missing.
 set -euo pipefail
 cd "$(dirname "$0")/.."
-linters=(ruff==0.17.5 mypy==2.4.1)
+# mypy needs the types of the packages that tools/docs imports.
+linters=(ruff==0.17.5 mypy==2.4.1 mkdocs==1.6.1 types-Markdown==3.11.4.20261217)
 venv=.cache/python-linters
 
 scripts/dependencies.sh git=git shellcheck=shellcheck python3=python3

@@ -38,13 +38,13 @@ func NewCounters(provider metric.MeterProvider) (*Counters, error) {
 	m := &Counters{commits: outcome("commit"), aborts: outcome("abort")}
 	var errs [4]error
 	m.Verifications, errs[0] = meter.Int64Counter("kaas.transactions.verifications", metric.WithUnit("{partition}"),
-		metric.WithDescription("Partitions about which the coordinator was asked before the first records of a transaction, by result."))
+		metric.WithDescription("Partitions verified with the coordinator before the first records of a transaction, by result."))
 	m.markers, errs[1] = meter.Int64Counter("kaas.transactions.markers", metric.WithUnit("{marker}"),
-		metric.WithDescription("Markers that the coordinator has placed in partitions, by outcome of the transaction."))
+		metric.WithDescription("Transaction markers written, by outcome: commit or abort."))
 	m.failures, errs[2] = meter.Int64Counter("kaas.transactions.marker.failures", metric.WithUnit("{marker}"),
-		metric.WithDescription("Attempts to place a marker that will be made again, by outcome of the transaction."))
+		metric.WithDescription("Failed writes of transaction markers, which are retried, by outcome."))
 	m.Reasons, errs[3] = meter.Int64Counter("kaas.groups.reasons", metric.WithUnit("{member}"),
-		metric.WithDescription("Members that asked to join or leave a group, by request and by the kind of reason that they gave (KIP-800)."))
+		metric.WithDescription("Members that joined or left a group, by request and by the reason that they gave (KIP-800)."))
 	if err := errors.Join(errs[:]...); err != nil {
 		return nil, fmt.Errorf("metrics: %w", err)
 	}

@@ -55,28 +55,28 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		into                    *metric.Int64Observable
 		name, unit, description string
 	}{
-		{&g.controller, "kaas.controller", "", "1 on the broker that is the cluster's controller, 0 on the others."},
-		{&g.partitions, "kaas.partitions", "{partition}", "Partitions that are assigned to this broker, by state."},
-		{&g.slots, "kaas.coordinator.slots", "{slot}", "Slots of the coordinator that are assigned to this broker, by state."},
-		{&g.stalled, "kaas.storage.stalled", "", "1 while a partition is not served because the file system did not answer in time."},
-		{&g.brokers, "kaas.cluster.brokers", "{broker}", "Brokers of the cluster, by state. Only the controller tells."},
-		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics of the cluster. Only the controller tells."},
-		{&g.allPartitions, "kaas.cluster.partitions", "{partition}", "Partitions of the cluster. Only the controller tells."},
-		{&g.leaderless, "kaas.cluster.partitions.leaderless", "{partition}", "Partitions that nobody leads. Only the controller tells."},
+		{&g.controller, "kaas.controller", "", "1 on the active controller, 0 on the other brokers."},
+		{&g.partitions, "kaas.partitions", "{partition}", "Partitions assigned to this broker, by state: led, recovering (being taken over) or failed."},
+		{&g.slots, "kaas.coordinator.slots", "{slot}", "Coordinator partitions (slots) assigned to this broker, by state: led, recovering or failed."},
+		{&g.stalled, "kaas.storage.stalled", "", "1 while a partition is out of service because a file operation timed out."},
+		{&g.brokers, "kaas.cluster.brokers", "{broker}", "Brokers by state: alive, draining or fenced (dead or cut off). Reported by the active controller."},
+		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics in the cluster. Reported by the active controller."},
+		{&g.allPartitions, "kaas.cluster.partitions", "{partition}", "Partitions of all topics. Reported by the active controller."},
+		{&g.leaderless, "kaas.cluster.partitions.leaderless", "{partition}", "Partitions without a leader. Reported by the active controller."},
 		{&g.volumeTotal, "kaas.log.dir.total.bytes", "By", "Size of the file system, by volume."},
-		{&g.volumeUsable, "kaas.log.dir.usable.bytes", "By", "What may still be written, by volume, as of the last answer."},
-		{&g.volumeFull, "kaas.log.dir.full", "", "1 while a volume takes no records because it is full."},
-		{&g.volumeAway, "kaas.log.dir.away", "", "1 while a volume cannot be used by this broker."},
+		{&g.volumeUsable, "kaas.log.dir.usable.bytes", "By", "Free space of the file system, as last measured, by volume."},
+		{&g.volumeFull, "kaas.log.dir.full", "", "1 while a volume refuses records because it is full."},
+		{&g.volumeAway, "kaas.log.dir.away", "", "1 while a volume is offline on this broker."},
 		{&g.volumeUnsafe, "kaas.log.dir.unsafe", "", "1 once this broker has found that a volume does not fence."},
-		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker moves to a volume, by state."},
-		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "What is still to be copied of them."},
-		{&g.logStart, "kaas.partition.log_start", "{offset}", "First offset that can be read, of partitions that are led here."},
-		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "Offset behind the last acknowledged record, of partitions that are led here."},
-		{&g.size, "kaas.partition.size", "By", "Size of the log, of partitions that are led here."},
-		{&g.groups, "kaas.groups", "{group}", "Groups that are coordinated here, by state."},
+		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker is moving to a volume, by state: moving (or queued), or failed."},
+		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "Bytes still to be copied for partitions that are moving to a volume."},
+		{&g.logStart, "kaas.partition.log_start", "{offset}", "Log start offset of each partition that this broker leads."},
+		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "High watermark of each partition that this broker leads."},
+		{&g.size, "kaas.partition.size", "By", "Size of each partition that this broker leads."},
+		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
-		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that are open, or whose markers are not all placed, by state."},
+		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
 	} {
 		gauge, err := meter.Int64ObservableGauge(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
 		*row.into, all, errs = gauge, append(all, gauge), append(errs, err)
@@ -85,23 +85,23 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		into                    *metric.Int64Observable
 		name, unit, description string
 	}{
-		{&g.controllerChanges, "kaas.controller.changes", "{change}", "Changes of the cluster's active controller since its creation: the controller epoch."},
-		{&g.records, "kaas.topic.records", "{record}", "Records that clients have appended, by topic."},
-		{&g.received, "kaas.topic.received", "By", "Bytes of record batches that clients have appended, by topic."},
+		{&g.controllerChanges, "kaas.controller.changes", "{change}", "Changes of the active controller since the cluster was created: the controller epoch."},
+		{&g.records, "kaas.topic.records", "{record}", "Records that clients have produced, by topic."},
+		{&g.received, "kaas.topic.received", "By", "Bytes of record batches that clients have produced, by topic."},
 		{&g.sent, "kaas.topic.sent", "By", "Bytes of record batches that clients have fetched, by topic."},
 		{&g.calls, "kaas.storage.calls", "{call}", "Calls to the file system, by volume and kind."},
-		{&g.decoded, "kaas.codec.batches.decoded", "{batch}", "Batches whose records were decoded, by place in the code."},
-		{&g.reencoded, "kaas.codec.batches.reencoded", "{batch}", "Batches whose records were encoded anew, by place in the code."},
+		{&g.decoded, "kaas.codec.batches.decoded", "{batch}", "Batches whose records were decoded, by call site."},
+		{&g.reencoded, "kaas.codec.batches.reencoded", "{batch}", "Batches that were re-encoded, by call site."},
 	} {
 		counter, err := meter.Int64ObservableCounter(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
 		*row.into, all, errs = counter, append(all, counter), append(errs, err)
 	}
 	age, err := meter.Float64ObservableGauge("kaas.transactions.oldest.age", metric.WithUnit("s"),
-		metric.WithDescription("Time since the oldest transaction that has not ended was begun; 0 without one."))
+		metric.WithDescription("Age of the oldest open transaction; 0 without one."))
 	throttled, failed := meter.Float64ObservableCounter("kaas.quota.throttle", metric.WithUnit("s"),
-		metric.WithDescription("Time for which clients were held back, by quota and by the user and client id that it is for."))
+		metric.WithDescription("Time for which clients were throttled, by quota type, user and client id."))
 	aclsAge, noACLsAge := meter.Float64ObservableGauge("kaas.acls.age", metric.WithUnit("s"),
-		metric.WithDescription("Time since this broker last knew that its ACLs and users were current."))
+		metric.WithDescription("Time since this broker last confirmed that its ACLs and users are current."))
 	g.oldestTransaction, g.throttled, g.aclsAge = age, throttled, aclsAge
 	return append(all, age, throttled, aclsAge), errors.Join(append(errs, err, failed, noACLsAge)...)
 }

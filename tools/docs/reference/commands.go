@@ -113,7 +113,7 @@ func writeCommand(p *page, c command) {
 }
 
 func (f commandFlag) row(p *page, command string) []string {
-	name := strings.TrimSpace("--" + f.Name + " " + f.Value)
+	name := strings.TrimSpace("--" + f.Name + " " + strings.ReplaceAll(f.Value, "|", " or "))
 	if f.Shorthand != "" {
 		name = "-" + f.Shorthand + ", " + name
 	}

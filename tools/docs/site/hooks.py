@@ -9,7 +9,7 @@ from markdown import Markdown
 from markdown.extensions import Extension
 from markdown.treeprocessors import Treeprocessor
 from mkdocs.config.defaults import MkDocsConfig
-from mkdocs.structure.files import File, Files, InclusionLevel
+from mkdocs.structure.files import File, Files
 from mkdocs.structure.pages import Page
 from mkdocs.utils import get_relative_url
 
@@ -61,12 +61,6 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
         MERMAID: ROOT / ".cache/docs/mermaid.min.js",
     }.items():
         files.append(File.generated(config, name, abs_src_path=str(source)))
-
-
-def on_env(env: object, config: MkDocsConfig, files: Files) -> None:
-    """Keeps the table of contents, which is the navigation, from becoming a page."""
-    if summary := files.get_file_from_path("SUMMARY.md"):
-        summary.inclusion = InclusionLevel.EXCLUDED
 
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> None:

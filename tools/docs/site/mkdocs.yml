@@ -34,6 +34,7 @@ plugins:
   - literate-nav:
       nav_file: SUMMARY.md
 markdown_extensions:
+  - sane_lists
   - tables
   - pymdownx.highlight
   - pymdownx.superfences:
