@@ -2,6 +2,7 @@ package main
 
 import (
 	"path"
+	"regexp"
 	"strings"
 )
 
@@ -37,6 +38,26 @@ func (c *checker) checkSummary() {
 	for name := range c.pages {
 		if strings.HasPrefix(name, "docs/") && !listed[name] {
 			c.reportf(place{name, 1}, "the page is not in %s", summary)
+		}
+	}
+}
+
+// nested matches the indentation of a list item or a code fence.
+var nested = regexp.MustCompile("^( *)(```|[-*] |\\d+\\. )")
+
+// checkIndentation finds nesting that GitHub renders and MkDocs does not.
+func (c *checker) checkIndentation(p *page) {
+	inFence := false
+	for i, line := range strings.Split(c.files[p.name], "\n") {
+		match := nested.FindStringSubmatch(line)
+		if match == nil {
+			continue
+		}
+		if !inFence && len(match[1])%4 != 0 {
+			c.reportf(place{p.name, i + 1}, "indent nested lists and code by four spaces, or they break in the site")
+		}
+		if match[2] == "```" {
+			inFence = !inFence
 		}
 	}
 }

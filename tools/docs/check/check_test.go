@@ -53,6 +53,7 @@ func TestGoodPages(t *testing.T) {
 		fenced("console", "$ bin/kaas users add ada -o json \\\n    --dry-run\nkaas said (this\n$ cat <<EOF\nmake nothing\nEOF"),
 		fenced("sh", `KAAS_DATA_DIR=d make run ARGS="--data-dir $PWD --override listener.name.a.num.partitions=1"`),
 		fenced("sh", `kaas --override zookeeper.connect=x; helm install --set 'listeners[0].port=1,broker.config.num\.partitions=2'`),
+		"1. a\n    - b\n\n" + fenced("yaml", "a:\n  - b"),
 		fenced("yaml", "apiVersion: v1\nbroker: {anything: 1}"),
 	} {
 		if problems := problemsWith(t, "docs/page.md", text); len(problems) > 0 {
@@ -78,6 +79,7 @@ func TestMistakes(t *testing.T) {
 		{"alerts.yaml", "url: https://github.com/kaas-rs/kaas/blob/main/docs/page.md#gone", "has no heading #gone"},
 		{"docs/new.md", "# New", "docs/new.md:1: the page is not in docs/SUMMARY.md"},
 		{"docs/adr/2.md", "", "is not in docs/SUMMARY.md"},
+		{page, "1. a\n   - b", "docs/page.md:2: indent nested lists"},
 		{page, strings.Repeat("word ", wordBudget), "above the budget"},
 		{page, "~kaas user add~", "kaas has no command user"},
 		{page, fenced("sh", "true\nkaas users remove ada"), "docs/page.md:3: kaas users has no command remove"},

@@ -44,8 +44,7 @@ func (c *checker) checkExamples(p *page) {
 }
 
 func (c *checker) checkOwnName(at place, text string) {
-	match := leadingName.FindStringSubmatch(text)
-	if match != nil && !c.product.ownNames[match[1]] && !strings.HasPrefix(text, "KAAS_LISTENER_NAME_") {
+	if match := leadingName.FindStringSubmatch(text); match != nil && !c.product.hasOwnName(match[1]) {
 		c.reportf(at, "kaas has no %s", match[1])
 	}
 }

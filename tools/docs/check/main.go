@@ -62,6 +62,9 @@ func check(tree fs.FS, names []string) ([]string, error) {
 	}
 	for _, p := range c.pages {
 		c.checkLinks(p)
+		if strings.HasPrefix(p.name, "docs/") {
+			c.checkIndentation(p)
+		}
 		if path.Base(p.name) != "CHANGELOG.md" { // a changelog also names what is gone
 			c.checkCitedPaths(p)
 			c.checkExamples(p)

@@ -114,6 +114,11 @@ func readCommands(page string) map[string]command {
 	return commands
 }
 
+// hasOwnName also accepts the variables whose names are composed at run time.
+func (p product) hasOwnName(name string) bool {
+	return p.ownNames[name] || strings.HasPrefix(name, "KAAS_LISTENER_NAME_") || strings.HasPrefix(name, "KAAS_NFS_")
+}
+
 // hasBrokerKey also accepts the keys of one listener and of a config provider.
 func (p product) hasBrokerKey(key string) bool {
 	if p.brokerKeys[key] || strings.HasPrefix(key, "config.providers.") {
