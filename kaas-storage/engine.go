@@ -287,39 +287,15 @@ func (e *Engine) isClosed() bool {
 // and discard runs after it; discard also runs after an error of f, so that it can close what f was
 // given.
 func (e *Engine) blocking(ctx context.Context, v *Volume, f func() error, discard ...func()) error {
-	result := make(chan error)
-	cleanUp := func() {
-		for _, d := range discard {
-			d()
-		}
-	}
-	err := e.start(func() {
-		err := v.enter(ctx)
-		if err == nil {
-			err = f()
-			v.leave()
-		}
-		if err != nil {
-			cleanUp()
-		}
-		select {
-		case result <- err:
-		case <-ctx.Done():
-			if err == nil {
-				cleanUp()
+	call := vfs.BoundedCall{Slots: v.slots, Go: e.start}
+	if len(discard) > 0 {
+		call.Discard = func() {
+			for _, d := range discard {
+				d()
 			}
 		}
-	})
-	if err != nil {
-		cleanUp()
-		return err
 	}
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return call.Run(ctx, f)
 }
 
 // snapshot lists the open partitions, all of them and by volume.

@@ -3,6 +3,8 @@ package election
 import (
 	"context"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // maxCalls bounds the file calls that are under way, so that calls that hang do not pile up.
@@ -15,39 +17,25 @@ type calls struct {
 
 func newCalls() *calls { return &calls{slots: make(chan struct{}, maxCalls)} }
 
-// limit returns the call's result, or errHung after the deadline, or why the context ended. In the
-// latter cases the call goes on, and nobody hears of its result.
-func limit[T any](ctx context.Context, c *calls, deadline time.Duration, call func() (T, error)) (T, error) {
-	type result struct {
-		value T
-		err   error
-	}
-	var none T
+// run returns the call's error, or errHung after the deadline, or why the context ended. In the
+// latter cases the call goes on, and its result is dropped.
+func (c *calls) run(ctx context.Context, deadline time.Duration, call func() error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, errHung)
 	defer cancel()
-	select {
-	case c.slots <- struct{}{}:
-	case <-ctx.Done():
-		return none, context.Cause(ctx)
-	}
-	done := make(chan result, 1)
-	go func() {
-		defer func() { <-c.slots }()
-		value, err := call()
-		done <- result{value, err}
-	}()
-	select {
-	case r := <-done:
-		return r.value, r.err
-	case <-ctx.Done():
-		return none, context.Cause(ctx)
-	}
+	return vfs.BoundedCall{Slots: c.slots}.Run(ctx, call)
 }
 
-// run is limit for calls without a value.
-func (c *calls) run(ctx context.Context, deadline time.Duration, call func() error) error {
-	_, err := limit(ctx, c, deadline, func() (struct{}, error) { return struct{}{}, call() })
-	return err
+// limit is run for calls with a value, which is zero after any error.
+func limit[T any](ctx context.Context, c *calls, deadline time.Duration, call func() (T, error)) (T, error) {
+	var value, none T
+	err := c.run(ctx, deadline, func() (err error) {
+		value, err = call()
+		return err
+	})
+	if err != nil {
+		return none, err
+	}
+	return value, nil
 }
 
 // drain waits until no call is under way, and reports whether that came in time. No call may begin

@@ -33,7 +33,7 @@ type BoundedCall struct {
 }
 
 // Run runs call and returns its error. If ctx ends first, the error is or wraps [context.Cause].
-// After an error call may still be running, so only Discard may read what call writes.
+// An abandoned call is still running, so only Discard may read what it writes.
 func (b BoundedCall) Run(ctx context.Context, call func() error) error {
 	// Unbuffered, so that a result goes either to Run or to Discard, never to both or neither.
 	result := make(chan error)

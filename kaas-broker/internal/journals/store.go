@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Root is a directory that holds storage.JournalDir.
@@ -120,17 +121,5 @@ const (
 func bounded(ctx context.Context, work func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(ctx, workTimeout)
 	defer cancel()
-	result := make(chan error, 1)
-	go func() { result <- work(ctx) }()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-	}
-	select {
-	case err := <-result:
-		return err
-	case <-time.After(hangGrace):
-		return fmt.Errorf("the file system does not answer: %w", context.Cause(ctx))
-	}
+	return vfs.BoundedCall{Grace: hangGrace}.Run(ctx, func() error { return work(ctx) })
 }

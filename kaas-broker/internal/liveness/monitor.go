@@ -107,15 +107,10 @@ func (m *Monitor) set(i int, err error) {
 
 // check leaves a call that hangs behind when ctx ends.
 func (m Mount) check(ctx context.Context) error {
-	result := make(chan error, 1)
-	go func() { result <- m.Check() }()
-	select {
-	case err := <-result:
-		if err != nil {
+	return vfs.BoundedCall{}.Run(ctx, func() error {
+		if err := m.Check(); err != nil {
 			return fmt.Errorf("%s: %w", m.Path, err)
 		}
 		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	})
 }

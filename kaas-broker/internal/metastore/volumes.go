@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Volumes are those that topics lie on; *volumes.Pool has them.
@@ -54,23 +55,17 @@ func onVolume(ctx context.Context, all Volumes, name string, work func(*storage.
 	if name == assignment.DefaultVolume {
 		return work(v)
 	}
-	ended := make(chan error, 1)
-	go func() { ended <- work(v) }()
-	look := time.NewTicker(hangInterval)
-	defer look.Stop()
-	for {
-		select {
-		case err := <-ended:
-			return err
-		case <-look.C:
-			if _, err := all.Volume(name); err != nil {
-				return err
-			}
-			if ctx.Err() != nil {
-				return fmt.Errorf("volume %s does not answer: %w", name, context.Cause(ctx))
-			}
+	call := vfs.BoundedCall{OverdueAfter: hangInterval, Overdue: func() (time.Duration, error) {
+		if _, err := all.Volume(name); err != nil {
+			return 0, err
 		}
-	}
+		if ctx.Err() != nil {
+			return 0, fmt.Errorf("volume %s does not answer: %w", name, context.Cause(ctx))
+		}
+		return hangInterval, nil
+	}}
+	// Only Overdue looks at ctx, so work on a healthy volume finishes even if ctx has ended.
+	return call.Run(context.WithoutCancel(ctx), func() error { return work(v) })
 }
 
 // onEach does work on several volumes side by side, and returns one error for each.

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -183,12 +184,5 @@ func aside(ctx context.Context, calls func() error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
-	result := make(chan error, 1)
-	go func() { result <- calls() }()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return vfs.BoundedCall{}.Run(ctx, calls)
 }

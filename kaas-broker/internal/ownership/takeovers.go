@@ -126,27 +126,23 @@ func (m *Manager) entitled(k office.Key, at place, home assignment.Home) error {
 // operation goes on by itself: nothing can stop one that hangs, and waiting for it would keep the
 // worker, and the end of the manager, as long as the volume hangs.
 func openDir(ctx context.Context, open func() (vfs.Dir, error)) (vfs.Dir, error) {
-	type opened struct {
-		dir vfs.Dir
-		err error
-	}
-	result := make(chan opened)
-	go func() {
-		dir, err := open()
-		select {
-		case result <- opened{dir, err}:
-		case <-ctx.Done():
-			if err == nil {
-				_ = dir.Close()
-			}
+	var dir vfs.Dir
+	closeLate := func() {
+		if dir != nil {
+			_ = dir.Close()
 		}
-	}()
-	select {
-	case o := <-result:
-		return o.dir, o.err
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
 	}
+	err := vfs.BoundedCall{Discard: closeLate}.Run(ctx, func() error {
+		opened, err := open()
+		if err == nil {
+			dir = opened
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return dir, nil
 }
 
 // taken records the outcome of one takeover. The old leadership's partition is closed only now:

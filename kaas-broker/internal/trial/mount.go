@@ -10,6 +10,7 @@ import (
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -60,22 +61,7 @@ func (m *mount) unsafe() error {
 
 // call runs file calls, and leaves them behind when ctx ends first.
 func (m *mount) call(ctx context.Context, work func() error) error {
-	select {
-	case m.calls <- struct{}{}:
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
-	result := make(chan error, 1)
-	go func() {
-		defer func() { <-m.calls }()
-		result <- work()
-	}()
-	select {
-	case err := <-result:
-		return err
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return vfs.BoundedCall{Slots: m.calls}.Run(ctx, work)
 }
 
 // step runs one step of a trial.

@@ -73,39 +73,26 @@ func (k *keeper) run(ctx context.Context) {
 	}
 }
 
-// found is the outcome of one look.
-type found struct {
-	volume *storage.Volume
-	err    error
-}
-
-// look makes the file calls on a goroutine of their own: nothing can end one that hangs.
+// look checks the volume once. The volume is offline while the check hangs.
 func (k *keeper) look(ctx context.Context) error {
-	result := make(chan found, 1)
-	go func() {
-		v, err := k.find(ctx)
-		result <- found{v, err}
-	}()
-	timer := time.NewTimer(patience)
-	defer timer.Stop()
-	for {
-		select {
-		case f := <-result:
-			k.pool.Replace(k.member.Name, f.volume, f.err)
-			k.tell(f.err)
-			return f.err
-		case <-timer.C:
-			k.pool.Replace(k.member.Name, nil, errHangs)
-			k.tell(errHangs)
-			timer.Reset(tellAgain)
-		case <-ctx.Done():
-			select {
-			case <-result:
-			case <-time.After(grace):
-			}
-			return nil
-		}
+	call := vfs.BoundedCall{Grace: grace, OverdueAfter: patience, Overdue: func() (time.Duration, error) {
+		k.pool.Replace(k.member.Name, nil, errHangs)
+		k.tell(errHangs)
+		return tellAgain, nil
+	}}
+	var volume *storage.Volume
+	err := call.Run(ctx, func() (err error) {
+		volume, err = k.find(ctx)
+		return err
+	})
+	select {
+	case <-ctx.Done(): // the check may still be running
+		return nil
+	default:
 	}
+	k.pool.Replace(k.member.Name, volume, err)
+	k.tell(err)
+	return err
 }
 
 // tell logs that the volume is away, now and then, and that it is back.
