@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Coordinator serves the slots that this process leads.
@@ -83,23 +84,20 @@ const (
 
 // keep serves one slot again and again.
 func (c *Coordinator) keep(ctx context.Context, number int) {
-	pause := firstPause
+	backoff := retry.Backoff{Initial: firstPause, Max: lastPause}
 	for ctx.Err() == nil {
 		served, err := c.acquireAndServe(ctx, number)
 		if ctx.Err() != nil {
 			break
 		}
 		if served {
-			pause = firstPause
+			backoff.Reset()
 			continue
 		}
 		c.seats[number].Store(&seat{failure: err})
-		c.log.Error().Err(err).Int("slot", number).Dur("pause", pause).Msg("coordinator slot could not be opened")
-		select {
-		case <-ctx.Done():
-		case <-time.After(pause):
-		}
-		pause = min(2*pause, lastPause)
+		delay := backoff.Next()
+		c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator slot could not be opened")
+		_ = retry.Sleep(ctx, delay)
 	}
 	c.seats[number].Store(nil)
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Marker tells a participant how a transaction ended.
@@ -87,7 +88,8 @@ func (c *Coordinator) deliver(ctx context.Context, led *leadership, id string, d
 		CoordinatorEpoch: led.epoch, Identity: decided.Identity,
 	}
 	owed := c.debtsOf(decided)
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+	backoff := retry.Backoff{Initial: firstRetry, Max: lastRetry}
+	for {
 		var err error
 		if owed, err = c.place(ctx, m, owed); owed.count() == 0 {
 			if err = c.complete(led, id, decided); err == nil {
@@ -97,13 +99,12 @@ func (c *Coordinator) deliver(ctx context.Context, led *leadership, id string, d
 		if ctx.Err() != nil {
 			return
 		}
-		if pause == lastRetry {
+		delay := backoff.Next()
+		if delay == lastRetry {
 			c.log.Warn().Err(err).Str("transactional_id", id).Int("participants", owed.count()).Msg("transaction waits for its markers")
 		}
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, delay) != nil {
 			return
-		case <-time.After(pause):
 		}
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync/atomic"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // longestCompactionPause bounds the time between two tries of a partition whose compaction fails.
@@ -28,8 +30,8 @@ type compactions struct {
 
 // compactionFailure puts a partition off.
 type compactionFailure struct {
-	until time.Time
-	pause time.Duration
+	until   time.Time
+	backoff retry.Backoff
 }
 
 func newCompactions() *compactions {
@@ -129,8 +131,8 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	if !again {
 		p.log.Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")
 	}
-	failure.pause = min(max(2*failure.pause, e.compactionInterval()), longestCompactionPause)
-	failure.until = time.Now().Add(failure.pause)
+	failure.backoff.Initial, failure.backoff.Max = e.compactionInterval(), longestCompactionPause
+	failure.until = time.Now().Add(failure.backoff.Next())
 	p.volume.compactions.failing[p] = failure
 }
 

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -87,7 +88,7 @@ func (h *journalHome) usableLocked() *ownJournal {
 // backOffLocked lets the first two failures in a row be retried at once.
 func (h *journalHome) backOffLocked() {
 	if h.failures++; h.failures > 2 {
-		h.retryAt = time.Now().Add(min(time.Second<<min(h.failures-3, 5), maxJournalBackoff))
+		h.retryAt = time.Now().Add(retry.Delay(time.Second, maxJournalBackoff, h.failures-2))
 	}
 }
 

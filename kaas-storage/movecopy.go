@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -280,14 +281,7 @@ func (m *mover) pace(ctx context.Context) error {
 		return nil
 	}
 	due := time.Duration(float64(m.copied) / float64(m.o.BytesPerSecond) * float64(time.Second))
-	timer := time.NewTimer(due - time.Since(m.began))
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return retry.Sleep(ctx, due-time.Since(m.began))
 }
 
 // close leaves nothing open. A volume that hangs may keep it for long, but nobody waits for it.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -205,7 +206,7 @@ func readStamp(root vfs.Dir) (stamp, error) {
 		var damage *CorruptionError
 		switch {
 		case errors.As(err, &damage) && attempt < 6:
-			time.Sleep(50 * time.Millisecond << attempt) // about three seconds in all
+			time.Sleep(retry.Delay(50*time.Millisecond, 2*time.Second, attempt+1)) // about three seconds in all
 		case errors.Is(err, syscall.ESTALE) && attempt < 3:
 		default:
 			return s, err

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"syscall"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 
 // live renews this broker's sign every second.
 func (e *Election) live(ctx context.Context, own *pulse) {
-	for began := time.Now(); pause(ctx, lifePause-time.Since(began)); {
+	for began := time.Now(); retry.Sleep(ctx, lifePause-time.Since(began)) == nil; {
 		began = time.Now()
 		e.renew(ctx, own)
 	}
@@ -56,7 +58,7 @@ func (e *Election) isAble() bool {
 // ask asks the broker that showed itself as controller whether it still is, while this one has no
 // session with any.
 func (e *Election) ask(ctx context.Context) {
-	for pause(ctx, askPause) {
+	for retry.Sleep(ctx, askPause) == nil {
 		controller, shown := e.Controller()
 		if _, holds := e.InOffice(); holds || !shown || controller.Node == e.options.Node || e.options.InSession() {
 			continue
@@ -80,16 +82,4 @@ func (e *Election) isRefused(controller sign) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.refused == controller.epoch
-}
-
-// pause waits, and reports false when the context has ended.
-func pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return ctx.Err() == nil
-	}
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -127,5 +128,5 @@ func (e *Election) attempt(ctx, claiming context.Context, before view) time.Dura
 	if e.vain == 1 || e.vain%10 == 0 {
 		logger.Warn().Err(err).Int("terms", e.vain).Msg("this broker has given up the office of the controller")
 	}
-	return standBack << min(e.vain-1, 3)
+	return retry.Delay(standBack, 8*standBack, e.vain)
 }

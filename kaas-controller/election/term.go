@@ -9,6 +9,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -86,7 +87,7 @@ func (e *Election) show(ctx context.Context, own *pulse, renewed chan<- struct{}
 		} else {
 			e.options.Logger.Warn().Err(err).Msg("other brokers may take the controller for dead")
 		}
-		if !pause(ctx, officePause-time.Since(began)) {
+		if retry.Sleep(ctx, officePause-time.Since(began)) != nil {
 			return
 		}
 	}
@@ -94,7 +95,7 @@ func (e *Election) show(ctx context.Context, own *pulse, renewed chan<- struct{}
 
 // guard ends the term when another broker has claimed the office, or the mount is dead.
 func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc) {
-	for pause(ctx, checkPause) {
+	for retry.Sleep(ctx, checkPause) == nil {
 		err := e.calls.run(ctx, silence, e.options.Dir.CheckClaim)
 		switch {
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):

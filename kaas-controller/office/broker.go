@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // broker is what the office knows of one node id. Office.mu guards it.
@@ -61,10 +62,9 @@ func (o *Office) dial(ctx context.Context) {
 		o.work.Go(func() {
 			ctx, cancel := context.WithTimeout(ctx, dialTimeout)
 			defer cancel()
-			for pause := firstDialPause; !o.options.Refuses(ctx, address); pause *= 2 {
-				select {
-				case <-time.After(pause):
-				case <-ctx.Done():
+			backoff := retry.Backoff{Initial: firstDialPause, Max: dialTimeout}
+			for !o.options.Refuses(ctx, address) {
+				if retry.Sleep(ctx, backoff.Next()) != nil {
 					return
 				}
 			}

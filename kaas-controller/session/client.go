@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Waits between two attempts to join: from shortest, doubling up to longest.
@@ -86,7 +87,7 @@ func (c *Client) Run(ctx context.Context) error {
 	defer applying.Wait()
 	defer cancel()
 	applying.Go(func() { c.apply(ctx) })
-	wait, missing := shortestWait, newOutage(c.options.Logger)
+	backoff, missing := retry.Backoff{Initial: shortestWait, Max: longestWait}, newOutage(c.options.Logger)
 	for ctx.Err() == nil {
 		controller, known := c.options.Controller()
 		if !known {
@@ -103,18 +104,18 @@ func (c *Client) Run(ctx context.Context) error {
 			case ctx.Err() != nil:
 				return nil
 			case joined:
-				wait = shortestWait
+				backoff.Reset()
 				missing.ended(controller, err)
 			default:
 				missing.lasts(controller, err)
 			}
 		}
+		wait := backoff.Next()
 		select {
 		case <-ctx.Done():
 		case <-c.options.ControllerChanged:
-			wait = shortestWait
+			backoff.Reset()
 		case <-time.After(wait/2 + rand.N(wait)): // so that not all brokers come at once
-			wait = min(2*wait, longestWait)
 		}
 	}
 	return nil

@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -72,10 +73,8 @@ func Open(ctx context.Context, o Options) (*Trust, error) {
 		if !errors.Is(err, errNoKey) {
 			return t, err
 		}
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, waitInterval) != nil {
 			return nil, fmt.Errorf("wait for the controller to make a peer key: %w", ctx.Err())
-		case <-time.After(waitInterval):
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -91,10 +92,8 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, erro
 		id, err = beginIdentity(root, o, create)
 	}
 	for waited := time.Duration(0); errors.Is(err, errUnfinished) && waited < identityPatience; waited += identityPause {
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, identityPause) != nil {
 			return "", ctx.Err()
-		case <-time.After(identityPause):
 		}
 		id, err = readIdentity(root)
 	}

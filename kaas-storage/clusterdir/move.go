@@ -9,6 +9,7 @@ import (
 	"time"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -127,7 +128,7 @@ func durableIdentity(root vfs.Dir) (identity, error) {
 }
 
 func (m *move) transfer(ctx context.Context) error {
-	if err := unchangedDuring(m.from, func() error { return sleep(ctx, quietPeriod) }); err != nil {
+	if err := unchangedDuring(m.from, func() error { return awaitQuietPeriod(ctx) }); err != nil {
 		return err
 	}
 	return m.withClaim(ctx, m.from, func(check func() error) error {
@@ -224,11 +225,9 @@ func writeIdentity(root vfs.Dir, content identity, check func() error) error {
 	return vfs.WriteFileAtomic(root, IdentityName, data)
 }
 
-func sleep(ctx context.Context, pause time.Duration) error {
-	select {
-	case <-ctx.Done():
+func awaitQuietPeriod(ctx context.Context) error {
+	if retry.Sleep(ctx, quietPeriod) != nil {
 		return ctx.Err()
-	case <-time.After(pause):
-		return nil
 	}
+	return nil
 }

@@ -9,7 +9,7 @@ import (
 // CheckIdle watches the directory for a few seconds. The error wraps ErrInUse if a broker of a
 // cluster runs on it. A single broker goes unnoticed; Claim ends it.
 func (d *Dir) CheckIdle(ctx context.Context) error {
-	return unchangedDuring(d.root, func() error { return sleep(ctx, quietPeriod) })
+	return unchangedDuring(d.root, func() error { return awaitQuietPeriod(ctx) })
 }
 
 // skippedBlocks is more than brokers take between two snapshots.

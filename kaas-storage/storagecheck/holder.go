@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -191,7 +192,7 @@ func (h *holder) lead(ctx context.Context, r request, acked map[int64]string) er
 		if n == recordsBeforeFreeze && r.Freeze > 0 {
 			err = frozen.freeze(ctx, r.Freeze)
 		} else {
-			err = sleep(ctx, pace)
+			err = retry.Sleep(ctx, pace)
 		}
 		if err != nil {
 			return err
@@ -219,14 +220,5 @@ func (f *freezer) freeze(ctx context.Context, duration time.Duration) error {
 	thawed := make(chan struct{})
 	defer close(thawed)
 	f.thawed.Store(&thawed)
-	return sleep(ctx, duration)
-}
-
-func sleep(ctx context.Context, duration time.Duration) error {
-	select {
-	case <-time.After(duration):
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
-	}
+	return retry.Sleep(ctx, duration)
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Feature is the name of the level in ApiVersions and UpdateFeatures, and of the broker setting.
@@ -96,7 +97,8 @@ func (b *Broker) Run(ctx context.Context) error {
 	if format := b.Format(); format.Target < clusterdir.HighestLevel && b.options.Configured == 0 {
 		b.options.Logger.Info().Int16("format_level", int16(format.Level)).Msg(raiseAdvice())
 	}
-	for backoff := firstBackoff; ; {
+	backoff := retry.Backoff{Initial: firstBackoff, Max: maxBackoff}
+	for {
 		select {
 		case <-ctx.Done():
 			return nil
@@ -104,12 +106,12 @@ func (b *Broker) Run(ctx context.Context) error {
 		}
 		err := b.refresh(ctx)
 		if err == nil || ctx.Err() != nil {
-			backoff = firstBackoff
+			backoff.Reset()
 			continue
 		}
-		b.options.Logger.Warn().Err(err).Dur("retry_in", backoff).Msg("the format level could not be applied")
-		sleep(ctx, backoff)
-		backoff = min(2*backoff, maxBackoff)
+		delay := backoff.Next()
+		b.options.Logger.Warn().Err(err).Dur("retry_in", delay).Msg("the format level could not be applied")
+		_ = retry.Sleep(ctx, delay)
 		signal(b.wake)
 	}
 }
@@ -245,12 +247,5 @@ func signal(wake chan<- struct{}) {
 	select {
 	case wake <- struct{}{}:
 	default:
-	}
-}
-
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
 	}
 }

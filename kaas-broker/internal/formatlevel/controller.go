@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -96,7 +97,8 @@ func (c *controller) run(ctx context.Context) {
 	volumesChanged := make(chan struct{}, 1)
 	defer c.store.Volumes.Watch(volumesChanged)()
 	var logged string
-	for backoff := firstBackoff; ; {
+	backoff := retry.Backoff{Initial: firstBackoff, Max: maxBackoff}
+	for {
 		err := c.pass(ctx)
 		if ctx.Err() != nil {
 			return
@@ -104,9 +106,10 @@ func (c *controller) run(ctx context.Context) {
 		c.publish(err)
 		wait := stampInterval
 		if err == nil {
-			backoff, logged = firstBackoff, ""
+			backoff.Reset()
+			logged = ""
 		} else {
-			wait, backoff = backoff, min(2*backoff, maxBackoff)
+			wait = backoff.Next()
 		}
 		// The first passes of a change usually find a broker that is not finished yet.
 		if wait == maxBackoff && err.Error() != logged {
@@ -120,7 +123,7 @@ func (c *controller) run(ctx context.Context) {
 		case <-volumesChanged:
 		case r := <-c.requests:
 			r.answer <- c.accept(ctx, r)
-			backoff = firstBackoff
+			backoff.Reset()
 		}
 	}
 }
@@ -277,7 +280,7 @@ func (c *controller) finish(ctx context.Context, next clusterdir.Format) error {
 	ctx, cancel := context.WithTimeout(ctx, propagationTimeout)
 	defer cancel()
 	for ctx.Err() == nil && c.survey(ctx).applied(c.format.Epoch) != nil {
-		sleep(ctx, firstBackoff/4)
+		_ = retry.Sleep(ctx, firstBackoff/4)
 	}
 	return nil
 }

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -31,12 +33,7 @@ type Sweeper struct {
 // Run sweeps until ctx ends. It waits first, so that the takeovers after a crash have the file
 // server to themselves.
 func (s *Sweeper) Run(ctx context.Context) {
-	for failures := 0; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(min(sweepInterval<<min(max(failures-1, 0), 8), maxSweepInterval)):
-		}
+	for failures := 0; retry.Sleep(ctx, retry.Delay(sweepInterval, maxSweepInterval, failures)) == nil; {
 		if !s.Enabled() {
 			continue
 		}

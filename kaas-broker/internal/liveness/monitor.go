@@ -13,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -76,12 +77,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 
 func (m *Monitor) watch(ctx context.Context, i int) {
 	mount := m.mounts[i]
-	for failures := 0; ; {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(checkInterval):
-		}
+	for failures := 0; retry.Sleep(ctx, checkInterval) == nil; {
 		switch err := mount.check(ctx); {
 		case isDead(err):
 			if failures++; failures == deadAfter {

@@ -13,6 +13,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -33,10 +34,10 @@ type chore struct {
 	state assignment.TopicState
 }
 
-// attempt is when a chore is done next, and the pause after that if it fails.
+// attempt is when a chore is done next, and how often it has been tried.
 type attempt struct {
 	at    time.Time
-	pause time.Duration
+	tries int
 }
 
 // Run finishes what requests have begun: it completes topics that are "making", removes what is
@@ -68,7 +69,7 @@ func (s *Store) Run(ctx context.Context) error {
 func (s *Store) adopt() {
 	for _, t := range s.options.Ledger.Current().Topics() {
 		if t.State == assignment.Making {
-			s.retryAt[chore{t.ID, t.State}] = attempt{pause: firstRetryPause}
+			s.retryAt[chore{t.ID, t.State}] = attempt{}
 		}
 	}
 }
@@ -80,15 +81,16 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 		todo := chore{t.ID, t.State}
 		a, known := s.retryAt[todo]
 		if !known {
-			a = attempt{now.Add(first), firstRetryPause}
+			a = attempt{at: now.Add(first)}
 			s.retryAt[todo] = a
 		}
 		if a.at.After(now) {
 			next = min(next, a.at.Sub(now))
 			return false
 		}
-		s.retryAt[todo] = attempt{now.Add(a.pause), min(2*a.pause, lastRetryPause)}
-		next = min(next, a.pause)
+		delay := retry.Delay(firstRetryPause, lastRetryPause, a.tries+1)
+		s.retryAt[todo] = attempt{now.Add(delay), a.tries + 1}
+		next = min(next, delay)
 		return true
 	}
 	var orphans, deleted, cleared []*assignment.Topic

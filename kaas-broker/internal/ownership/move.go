@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -264,7 +265,7 @@ func (m *Manager) tried(ctx context.Context, a *attempt, err error) {
 func (m *Manager) pauseMoveLocked(e *entry, err error) {
 	e.move.failure = err
 	e.move.failures++
-	delay := min(firstMoveRetry<<min(e.move.failures-1, 20), lastMoveRetry)
+	delay := retry.Delay(firstMoveRetry, lastMoveRetry, e.move.failures)
 	var timer *time.Timer
 	timer = time.AfterFunc(delay, func() {
 		m.mu.Lock()

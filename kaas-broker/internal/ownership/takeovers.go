@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -210,7 +211,7 @@ func (m *Manager) failedLocked(ctx context.Context, e *entry, err error) {
 	e.failure, e.followed = err, false
 	e.attempts++
 	e.announceLocked()
-	delay := retryDelay(e.attempts)
+	delay := retry.Delay(firstRetry, lastRetry, e.attempts)
 	if e.attempts == 1 || e.attempts%10 == 0 {
 		level := zerolog.WarnLevel
 		if errors.Is(err, volumes.ErrAway) {
@@ -220,11 +221,6 @@ func (m *Manager) failedLocked(ctx context.Context, e *entry, err error) {
 			Msg("partition cannot be taken over")
 	}
 	m.retryLocked(e, delay)
-}
-
-// retryDelay is the time after the given number of failures in a row, at least one.
-func retryDelay(attempts int) time.Duration {
-	return min(firstRetry<<min(attempts-1, 10), lastRetry)
 }
 
 func (m *Manager) retryLocked(e *entry, delay time.Duration) {

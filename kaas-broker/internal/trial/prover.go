@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -99,11 +100,11 @@ func (m *mount) askForRound() {
 
 // runProbes waits first: the volume was probed when it was opened.
 func (p *Prover) runProbes(ctx context.Context, m *mount) {
-	for sleep(ctx, interval, nil) {
+	for retry.Sleep(ctx, interval) == nil {
 		err := confirm(func() error {
 			// The probe syncs nothing, so a crash of the file server can fail it. One crash must not
 			// fail several.
-			sleep(ctx, probePause, nil)
+			_ = retry.Sleep(ctx, probePause)
 			return m.probe(ctx)
 		})
 		if errors.Is(err, ErrUnsafe) {
@@ -123,15 +124,21 @@ func (p *Prover) runTrials(ctx context.Context, m *mount) {
 		defer cancel()
 		m.close(closing)
 	}()
-	for backoff := firstBackoff; ; {
+	backoff := retry.Backoff{Initial: firstBackoff, Max: interval}
+	for {
 		wait := interval
 		if err := p.round(ctx, m); err != nil {
 			p.logInconclusive(ctx, m, err)
-			wait, backoff = backoff, min(2*backoff, interval)
+			wait = backoff.Next()
 		} else {
-			backoff = firstBackoff
+			backoff.Reset()
 		}
-		if !sleep(ctx, wait, m.wake) {
+		select {
+		case <-ctx.Done():
+		case <-time.After(wait):
+		case <-m.wake:
+		}
+		if ctx.Err() != nil {
 			return
 		}
 	}
@@ -146,14 +153,4 @@ func (p *Prover) logInconclusive(ctx context.Context, m *mount, err error) {
 		level = zerolog.WarnLevel
 	}
 	p.options.Logger.WithLevel(level).Err(err).Str("volume", m.Name).Msg("storage trial was inconclusive, and will be repeated")
-}
-
-// sleep returns false when ctx has ended.
-func sleep(ctx context.Context, d time.Duration, wake <-chan struct{}) bool {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	case <-wake:
-	}
-	return ctx.Err() == nil
 }

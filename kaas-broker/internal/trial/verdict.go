@@ -10,6 +10,7 @@ import (
 	"connectrpc.com/connect"
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // recheckTimeout bounds how long a volume stays in service after a definite failure, while this
@@ -152,7 +153,7 @@ func (p *Prover) recheck(ctx context.Context, m *mount, failure error) {
 					passed.Store(true)
 					cancel()
 				}
-				if errors.Is(err, ErrUnsafe) || isUnsupported(err) || !sleep(trying, time.Second, nil) {
+				if errors.Is(err, ErrUnsafe) || isUnsupported(err) || retry.Sleep(trying, time.Second) != nil {
 					return
 				}
 			}

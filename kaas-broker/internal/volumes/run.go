@@ -9,6 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -52,23 +53,20 @@ type keeper struct {
 }
 
 func (k *keeper) run(ctx context.Context) {
-	for pause := firstRetry; ; {
+	backoff := retry.Backoff{Initial: firstRetry, Max: lastRetry}
+	for {
 		err := k.look(ctx)
 		wait := checkInterval
 		switch {
 		case err == nil:
-			pause = firstRetry
+			backoff.Reset()
 		case errors.Is(err, errNew):
 			wait = firstRetry // a cluster that starts has a controller soon
 		default:
-			wait, pause = pause, min(2*pause, lastRetry)
+			wait = backoff.Next()
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-ctx.Done():
-			timer.Stop()
+		if retry.Sleep(ctx, wait) != nil {
 			return
-		case <-timer.C:
 		}
 	}
 }
