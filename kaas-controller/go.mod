@@ -11,6 +11,7 @@ require (
 )
 
 require (
+	connectrpc.com/grpcreflect v1.3.1
 	github.com/cespare/xxhash/v2 v2.3.0 // indirect
 	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261226032835-eb1d490f70d7
 	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032835-eb1d490f70d7 // indirect
@@ -20,6 +21,7 @@ require (
 	github.com/pierrec/lz4/v4 v4.1.33 // indirect
 	go.opentelemetry.io/otel v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
+	golang.org/x/sync v0.23.0 // indirect
 	golang.org/x/sys v0.50.0 // indirect
 )
 

@@ -6,9 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // parallelRebinds bounds the partitions that rebind at once. Each syncs its segment and writes its
@@ -123,18 +124,17 @@ func (p *Partition) closeJournal(cause error) {
 func rebindAll(ctx context.Context, partitions []*Partition) error {
 	partitions = byLastAppend(partitions)
 	errs := make([]error, len(partitions))
-	var next atomic.Int64
-	var workers sync.WaitGroup
-	for range min(parallelRebinds, len(partitions)) {
-		workers.Go(func() {
-			for i := next.Add(1) - 1; i < int64(len(partitions)); i = next.Add(1) - 1 {
-				if err := partitions[i].rebind(ctx); partitions[i].Err() == nil {
-					errs[i] = err
-				}
+	var rebinds errgroup.Group
+	rebinds.SetLimit(parallelRebinds)
+	for i, p := range partitions {
+		rebinds.Go(func() error {
+			if err := p.rebind(ctx); p.Err() == nil {
+				errs[i] = err
 			}
+			return nil
 		})
 	}
-	workers.Wait()
+	_ = rebinds.Wait()
 	return cmp.Or(errs...)
 }
 

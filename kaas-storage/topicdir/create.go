@@ -8,7 +8,8 @@ import (
 	"io/fs"
 	"slices"
 	"sync"
-	"sync/atomic"
+
+	"golang.org/x/sync/errgroup"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -70,16 +71,15 @@ const parallel = 32
 
 // sideBySide calls do for 0 to n-1, up to parallel of them at a time.
 func sideBySide(n int, do func(i int)) {
-	var next atomic.Int64
-	var work sync.WaitGroup
-	for range min(n, parallel) {
-		work.Go(func() {
-			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
-				do(i)
-			}
+	var group errgroup.Group
+	group.SetLimit(parallel)
+	for i := range n {
+		group.Go(func() error {
+			do(i)
+			return nil
 		})
 	}
-	work.Wait()
+	_ = group.Wait()
 }
 
 func makeNames(files vfs.FS, names []string) error {

@@ -1,6 +1,6 @@
 package api
 
-import "sync"
+import "golang.org/x/sync/errgroup"
 
 // maxParallel is how many groups, transactions or partitions of one request are worked on at a
 // time: each waits for the file system.
@@ -8,14 +8,13 @@ const maxParallel = 8
 
 // inParallel does the work for 0 to count-1, a few at a time, and returns when all is done.
 func inParallel(count int, work func(i int)) {
-	var running sync.WaitGroup
-	slots := make(chan struct{}, maxParallel)
+	var group errgroup.Group
+	group.SetLimit(maxParallel)
 	for i := range count {
-		slots <- struct{}{}
-		running.Go(func() {
-			defer func() { <-slots }()
+		group.Go(func() error {
 			work(i)
+			return nil
 		})
 	}
-	running.Wait()
+	_ = group.Wait()
 }

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -116,25 +118,23 @@ type takeoverTest func(p partition, dir vfs.Dir) (bool, error)
 // each returns one of the failures.
 func (u *Unbinder) each(ctx context.Context, all []partition, needsTakeover takeoverTest) error {
 	errs := make([]error, len(all))
-	turns := make(chan struct{}, parallelUnbinds)
-	var running sync.WaitGroup
+	var running errgroup.Group
+	running.SetLimit(parallelUnbinds)
 	for i, p := range all {
 		if _, finished := u.finished.Load(p.key); finished {
 			continue
 		}
-		turns <- struct{}{}
-		if errs[i] = ctx.Err(); errs[i] != nil {
-			break
-		}
-		running.Go(func() {
-			defer func() { <-turns }()
-			errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, needsTakeover) })
+		running.Go(func() error {
+			if errs[i] = ctx.Err(); errs[i] == nil {
+				errs[i] = bounded(ctx, func(ctx context.Context) error { return u.unbind(ctx, p, needsTakeover) })
+			}
 			if errs[i] == nil {
 				u.finished.Store(p.key, true)
 			}
+			return nil
 		})
 	}
-	running.Wait()
+	_ = running.Wait()
 	for i, err := range errs {
 		if err != nil {
 			return fmt.Errorf("partition %s: %w", all[i], err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -190,16 +191,15 @@ func (s *Store) clear(ctx context.Context, deleted []*assignment.Topic) {
 
 // inTurns calls do for 0 to n-1, some of them at a time.
 func inTurns(n int, do func(i int)) {
-	var work sync.WaitGroup
-	turns := make(chan struct{}, clearings)
+	var group errgroup.Group
+	group.SetLimit(clearings)
 	for i := range n {
-		turns <- struct{}{}
-		work.Go(func() {
-			defer func() { <-turns }()
+		group.Go(func() error {
 			do(i)
+			return nil
 		})
 	}
-	work.Wait()
+	_ = group.Wait()
 }
 
 // clearTopic removes the directories of a topic, then what else is kept of it. A volume that cannot

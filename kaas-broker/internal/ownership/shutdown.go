@@ -3,7 +3,8 @@ package ownership
 import (
 	"context"
 	"errors"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -15,26 +16,20 @@ func (m *Manager) Shutdown(ctx context.Context) error {
 	led := m.endAll()
 	m.stop()
 	m.work.Wait()
-	var mu sync.Mutex
-	var errs []error
-	var handovers sync.WaitGroup
-	slots := make(chan struct{}, m.options.Parallel)
-	for _, p := range led {
-		slots <- struct{}{}
-		handovers.Go(func() {
-			defer func() { <-slots }()
+	errs := make([]error, len(led))
+	var handovers errgroup.Group
+	handovers.SetLimit(m.options.Parallel)
+	for i, p := range led {
+		handovers.Go(func() error {
 			if p.Err() != nil {
 				p.Abandon()
-				return
+			} else if err := p.Handover(ctx); m.options.Fenced != nil || !errors.Is(err, storage.ErrFenced) {
+				errs[i] = err
 			}
-			if err := p.Handover(ctx); err != nil && (m.options.Fenced != nil || !errors.Is(err, storage.ErrFenced)) {
-				mu.Lock()
-				defer mu.Unlock()
-				errs = append(errs, err)
-			}
+			return nil
 		})
 	}
-	handovers.Wait()
+	_ = handovers.Wait()
 	return errors.Join(errs...)
 }
 

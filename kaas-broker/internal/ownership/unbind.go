@@ -2,10 +2,10 @@ package ownership
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -18,19 +18,18 @@ const unbindTimeout = 10 * time.Second
 func (m *Manager) giveUp(partitions ...*storage.Partition) {
 	ctx, cancel := context.WithTimeout(m.ctx, unbindTimeout)
 	defer cancel()
-	turns := make(chan struct{}, m.options.Parallel)
-	var unbinding sync.WaitGroup
+	var unbinding errgroup.Group
+	unbinding.SetLimit(m.options.Parallel)
 	for _, p := range partitions {
-		turns <- struct{}{}
-		unbinding.Go(func() {
-			defer func() { <-turns }()
+		unbinding.Go(func() error {
 			if ctx.Err() == nil {
 				_ = p.Unbind(ctx)
 			}
 			p.Abandon()
+			return nil
 		})
 	}
-	unbinding.Wait()
+	_ = unbinding.Wait()
 }
 
 // giveUpLocked runs giveUp for the partitions of a topic in the background.

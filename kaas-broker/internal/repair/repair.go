@@ -25,6 +25,7 @@ import (
 	"sync"
 
 	"github.com/google/uuid"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -94,24 +95,23 @@ func Run(ctx context.Context, o Options) error {
 
 // repairPartitions goes on after a failure, so that one run names every damaged partition.
 func (r *repair) repairPartitions(ctx context.Context, topics []*topic, state *coordinatorState) error {
-	var work sync.WaitGroup
 	var failures []error
-	turns := make(chan struct{}, parallel)
+	var work errgroup.Group
+	work.SetLimit(parallel)
 	for _, t := range topics {
 		for index := int32(0); int(index) < len(t.row.Partitions) && ctx.Err() == nil; index++ {
-			turns <- struct{}{}
-			work.Go(func() {
-				defer func() { <-turns }()
+			work.Go(func() error {
 				end, err := r.repairPartition(ctx, t, index, state)
 				r.mutex.Lock()
 				defer r.mutex.Unlock()
 				if r.ends[partitionID{t.row.ID, index}] = end; err != nil {
 					failures = append(failures, fmt.Errorf("partition %s-%d: %w", t.row.Name, index, err))
 				}
+				return nil
 			})
 		}
 	}
-	work.Wait()
+	_ = work.Wait()
 	return cmp.Or(context.Cause(ctx), errors.Join(failures...))
 }
 

@@ -5,7 +5,8 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -39,17 +40,16 @@ type indexedEntry struct {
 func (f *Fenced) Index() (*Index, error) {
 	x := &Index{journal: f, files: make([]*indexedFile, len(f.files))}
 	errs := make([]error, len(f.files))
-	slots := make(chan struct{}, parallelScans)
-	var scans sync.WaitGroup
+	var scans errgroup.Group
+	scans.SetLimit(parallelScans)
 	for i, name := range f.files {
 		x.files[i] = &indexedFile{name: name}
-		slots <- struct{}{}
-		scans.Go(func() {
-			defer func() { <-slots }()
+		scans.Go(func() error {
 			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir))
+			return nil
 		})
 	}
-	scans.Wait()
+	_ = scans.Wait() // errs is in file order, so the reported error does not depend on timing
 	if err := cmp.Or(errs...); err != nil {
 		x.Close()
 		return nil, err
