@@ -9,4 +9,5 @@
 // DeepCopy.
 //
 // +groupName=kaas.rs
+// +kubebuilder:object:generate=true
 package v1alpha1
