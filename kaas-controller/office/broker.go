@@ -27,6 +27,9 @@ type broker struct {
 	cut    bool // and yet it lives
 
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
+
+	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
+	changes    []StateChange // likewise
 }
 
 func (b *broker) inSession() bool { return b.session != nil && !b.left }
@@ -98,6 +101,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		}
 		o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
 			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
+		b.recordChange(state, why, o.desk.signs.of[b.ID], now)
 		b.State, b.why = state, why
 		o.suspect(b, now)
 		o.changed = true
@@ -138,7 +142,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 	case sign.Incarnation > b.Incarnation:
 		return assignment.Fenced, "a newer process has its node id, and has not joined"
 	case pulse == still:
-		return assignment.Fenced, "it is silent, and its sign of life stands still"
+		return assignment.Fenced, "its heartbeats have stopped on the network and in the cluster directory"
 	case pulse == unclear:
 		return b.State, b.why
 	case o.reached() && !sign.Reached:

@@ -46,10 +46,7 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 	if len(moves) == 0 {
 		moves = earlier(before)
 	}
-	if len(moves) == movesKept {
-		moves = slices.Delete(moves, 0, 1)
-	}
-	o.history[key] = append(moves, m)
+	o.history[key] = appendBounded(moves, movesKept, m)
 }
 
 // forgetMoves forgets those of partitions that are gone.

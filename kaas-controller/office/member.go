@@ -54,6 +54,9 @@ type Report struct {
 	// HeartbeatAge is the time since it last wrote to the cluster directory without delay. A broker
 	// that does not measure it reports 0, and so counts as able to write.
 	HeartbeatAge time.Duration
+	// RoundTrip is the time to the controller and back, as the session last measured it; 0 if it has
+	// not. It is only shown to operators.
+	RoundTrip time.Duration
 	// Volumes are those that it can use, all but the default one, in order. Partitions on others are
 	// for brokers that can.
 	Volumes []string

@@ -59,6 +59,7 @@ func (s *session) Report(r Report) {
 	// planned anew.
 	slices.SortFunc(r.Led, compareLed)
 	b.heard = time.Now()
+	b.recordHeartbeat(r, b.heard)
 	if wrote := b.heard.Add(-r.HeartbeatAge); b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
 		s.office.peerWrote = wrote
 	}

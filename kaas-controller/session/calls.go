@@ -18,8 +18,9 @@ type calls interface {
 
 // remote asks another process.
 type remote struct {
-	service controllerv1.ControllerServiceClient
-	hello   office.Hello
+	service    controllerv1.ControllerServiceClient
+	heartbeats controllerv1.HeartbeatServiceClient
+	hello      office.Hello
 }
 
 func (r remote) confirm(ctx context.Context) (assignment.Version, error) {

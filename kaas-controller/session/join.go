@@ -49,9 +49,11 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 	}
 	client := NewHTTPClient(trust, c.options.Dial)
 	defer client.CloseIdleConnections()
-	service := controllerv1.NewControllerServiceClient(client, baseURL(controller.Address, trust != nil),
+	url := baseURL(controller.Address, trust != nil)
+	service := controllerv1.NewControllerServiceClient(client, url,
 		connect.WithReadMaxBytes(maxResponse),
 		connect.WithAcceptCompression("gzip", nil, nil)) // takes longer than the network between brokers
+	heartbeats := controllerv1.NewHeartbeatServiceClient(client, url, connect.WithReadMaxBytes(maxResponse))
 	// It begins before the call: that may be silent, too.
 	silent := time.AfterFunc(silence, func() { cancel(errSilent) })
 	defer silent.Stop()
@@ -60,7 +62,7 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 		return false, err
 	}
 	work.Go(func() { c.send(ctx, stream, hello) })
-	return c.receive(ctx, stream, silent, remote{service, hello})
+	return c.receive(ctx, stream, silent, remote{service, heartbeats, hello})
 }
 
 // awaitOther returns true when another broker is controller, or the same one anew; false when ctx
@@ -145,6 +147,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 	}
 	known := led{}
 	_ = c.report(ctx, func(r office.Report) error {
+		r.RoundTrip, _ = c.RoundTrip()
 		return stream.Send(&controllerv1.SessionRequest{
 			Content: &controllerv1.SessionRequest_Report{Report: known.encode(r)},
 			Clock:   c.clock(),

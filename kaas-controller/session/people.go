@@ -55,12 +55,6 @@ func (s service) DescribeCluster(context.Context, *controllerv1.DescribeClusterR
 	return answer, nil
 }
 
-// ListBrokers implements the service.
-func (s service) ListBrokers(context.Context, *controllerv1.ListBrokersRequest) (*controllerv1.ListBrokersResponse, error) {
-	a, _ := s.newest()
-	return &controllerv1.ListBrokersResponse{Brokers: mapAll(a.Brokers, encodeBroker)}, nil
-}
-
 // GetAssignment implements the service.
 func (s service) GetAssignment(context.Context, *controllerv1.GetAssignmentRequest) (*controllerv1.GetAssignmentResponse, error) {
 	a, _ := s.newest()
@@ -86,8 +80,11 @@ func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionR
 			Partition: encodePartition(rows[key.Partition]), Moves: mapAll(d.office.Moves(key), encodeMove), AnsweredByController: true,
 		}, nil
 	}
-	if s.options.Session != nil && !r.GetForwarded() {
-		if answer, err := s.options.Session().partition(ctx, r.GetTopic(), r.GetPartition()); err == nil {
+	if controller, err := s.forwardTo(r.GetForwarded()); err == nil {
+		ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
+		defer cancel()
+		request := &controllerv1.GetPartitionRequest{Topic: r.GetTopic(), Partition: r.GetPartition(), Forwarded: true}
+		if answer, err := controller.service.GetPartition(ctx, request); err == nil {
 			return answer, nil
 		}
 	}
@@ -98,19 +95,21 @@ func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionR
 // it knows.
 const forwardTimeout = 2 * time.Second
 
-// partition asks the controller what a person has asked this broker.
-func (c *Client) partition(ctx context.Context, topic string, number int32) (*controllerv1.GetPartitionResponse, error) {
-	controller, err := c.present()
+// forwardTo returns the active controller, for a call that only it can answer in full. A call is
+// forwarded once at most.
+func (s *Server) forwardTo(forwarded bool) (remote, error) {
+	if forwarded || s.options.Session == nil {
+		return remote{}, office.ErrEnded
+	}
+	controller, err := s.options.Session().present()
 	if err != nil {
-		return nil, err
+		return remote{}, err
 	}
 	other, is := controller.(remote)
 	if !is {
-		return nil, ErrNoSession // the office of this process has just ended
+		return remote{}, ErrNoSession // this broker's own term has just ended
 	}
-	ctx, cancel := context.WithTimeout(ctx, forwardTimeout)
-	defer cancel()
-	return other.service.GetPartition(ctx, &controllerv1.GetPartitionRequest{Topic: topic, Partition: number, Forwarded: true})
+	return other, nil
 }
 
 func encodeMove(m office.Move) *controllerv1.Move {

@@ -36,6 +36,7 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 	m := &controllerv1.Report{
 		Applied: encodeVersion(r.Applied), Reached: r.Reached, Stalled: r.Stalled, Draining: r.Draining, Volumes: r.Volumes,
 		HeartbeatAgeMs: uint32(min(max(r.HeartbeatAge.Milliseconds(), 0), math.MaxUint32)),
+		RoundTripNs:    int64(r.RoundTrip),
 	}
 	for _, l := range r.Led {
 		now := leadership{l.Epoch, l.Home}
@@ -124,7 +125,8 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	return office.Report{
 		Applied: decodeVersion(m.GetApplied()), Reached: m.GetReached(), Stalled: m.GetStalled(), Draining: m.GetDraining(),
 		Volumes: m.GetVolumes(), HeartbeatAge: time.Duration(m.GetHeartbeatAgeMs()) * time.Millisecond,
-		Led: slices.Clone(r.all), // the office keeps it
+		RoundTrip: time.Duration(m.GetRoundTripNs()),
+		Led:       slices.Clone(r.all), // the office keeps it
 	}, nil
 }
 

@@ -44,7 +44,7 @@ type ServerOptions struct {
 	Logger     zerolog.Logger
 }
 
-// Server serves kaas.controller.v1.ControllerService.
+// Server serves the services of kaas.controller.v1.
 type Server struct {
 	options ServerOptions
 
@@ -79,11 +79,9 @@ func (s *Server) Open(o Office, current func() *assignment.Assignment, decided f
 	}
 }
 
-// Handler returns the service and the path to mount it at.
+// Handler returns ControllerService and the path to mount it at. Mount adds the other services, too.
 func (s *Server) Handler() (path string, handler http.Handler) {
-	path, service := controllerv1.NewControllerServiceHandler(service{s},
-		connect.WithReadMaxBytes(maxRequest),
-		connect.WithCodec(jsonCodec{"json"}), connect.WithCodec(jsonCodec{"json; charset=utf-8"}))
+	path, service := controllerv1.NewControllerServiceHandler(service{s}, connect.WithReadMaxBytes(maxRequest), readableJSON())
 	return path, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c := caller{stream: http.NewResponseController(w), believed: r.TLS == nil}
 		c.node, c.proved = trust.Peer(r.TLS)

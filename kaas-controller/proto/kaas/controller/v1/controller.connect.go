@@ -72,7 +72,8 @@ type ControllerServiceClient interface {
 	GetTopic(context.Context, *GetTopicRequest) (*GetTopicResponse, error)
 	// DescribeCluster says who is controller, and how much there is.
 	DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error)
-	// ListBrokers returns the brokers, also dead ones that are remembered.
+	// ListBrokers returns the brokers, also dead ones that are remembered. Other brokers ask the controller for
+	// the heartbeats.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
 	// GetAssignment returns the newest assignment that the asked broker knows.
 	GetAssignment(context.Context, *GetAssignmentRequest) (*GetAssignmentResponse, error)
@@ -222,7 +223,8 @@ type ControllerServiceHandler interface {
 	GetTopic(context.Context, *GetTopicRequest) (*GetTopicResponse, error)
 	// DescribeCluster says who is controller, and how much there is.
 	DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error)
-	// ListBrokers returns the brokers, also dead ones that are remembered.
+	// ListBrokers returns the brokers, also dead ones that are remembered. Other brokers ask the controller for
+	// the heartbeats.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
 	// GetAssignment returns the newest assignment that the asked broker knows.
 	GetAssignment(context.Context, *GetAssignmentRequest) (*GetAssignmentResponse, error)

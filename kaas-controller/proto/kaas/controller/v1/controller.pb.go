@@ -10,6 +10,7 @@ package controllerv1
 import (
 	protoreflect "google.golang.org/protobuf/reflect/protoreflect"
 	protoimpl "google.golang.org/protobuf/runtime/protoimpl"
+	durationpb "google.golang.org/protobuf/types/known/durationpb"
 	timestamppb "google.golang.org/protobuf/types/known/timestamppb"
 	reflect "reflect"
 	sync "sync"
@@ -311,6 +312,7 @@ type Report struct {
 	Lost           []*Led                 `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`                                              // what it leads no more; without epochs and homes
 	Volumes        []string               `protobuf:"bytes,7,rep,name=volumes,proto3" json:"volumes,omitempty"`                                        // that it can use, all but the default one
 	HeartbeatAgeMs uint32                 `protobuf:"varint,8,opt,name=heartbeat_age_ms,json=heartbeatAgeMs,proto3" json:"heartbeat_age_ms,omitempty"` // since it last wrote to the cluster directory without delay
+	RoundTripNs    int64                  `protobuf:"varint,9,opt,name=round_trip_ns,json=roundTripNs,proto3" json:"round_trip_ns,omitempty"`          // to the controller and back, as last measured; 0: not measured
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -397,6 +399,13 @@ func (x *Report) GetVolumes() []string {
 func (x *Report) GetHeartbeatAgeMs() uint32 {
 	if x != nil {
 		return x.HeartbeatAgeMs
+	}
+	return 0
+}
+
+func (x *Report) GetRoundTripNs() int64 {
+	if x != nil {
+		return x.RoundTripNs
 	}
 	return 0
 }
@@ -858,6 +867,11 @@ type Broker struct {
 	Rack          string                 `protobuf:"bytes,4,opt,name=rack,proto3" json:"rack,omitempty"`
 	Listeners     []*Endpoint            `protobuf:"bytes,5,rep,name=listeners,proto3" json:"listeners,omitempty"`
 	Peer          string                 `protobuf:"bytes,6,opt,name=peer,proto3" json:"peer,omitempty"`
+	Reason        *string                `protobuf:"bytes,7,opt,name=reason,proto3,oneof" json:"reason,omitempty"`                              // for the state
+	LastHeartbeat *timestamppb.Timestamp `protobuf:"bytes,8,opt,name=last_heartbeat,json=lastHeartbeat,proto3" json:"last_heartbeat,omitempty"` // by the controller's clock
+	HeartbeatAge  *durationpb.Duration   `protobuf:"bytes,9,opt,name=heartbeat_age,json=heartbeatAge,proto3" json:"heartbeat_age,omitempty"`
+	RoundTrip     *durationpb.Duration   `protobuf:"bytes,10,opt,name=round_trip,json=roundTrip,proto3" json:"round_trip,omitempty"` // as the broker measured it; missing if it has not
+	Applied       *Version               `protobuf:"bytes,11,opt,name=applied,proto3" json:"applied,omitempty"`                      // the assignment that it had applied at its last heartbeat
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -932,6 +946,41 @@ func (x *Broker) GetPeer() string {
 		return x.Peer
 	}
 	return ""
+}
+
+func (x *Broker) GetReason() string {
+	if x != nil && x.Reason != nil {
+		return *x.Reason
+	}
+	return ""
+}
+
+func (x *Broker) GetLastHeartbeat() *timestamppb.Timestamp {
+	if x != nil {
+		return x.LastHeartbeat
+	}
+	return nil
+}
+
+func (x *Broker) GetHeartbeatAge() *durationpb.Duration {
+	if x != nil {
+		return x.HeartbeatAge
+	}
+	return nil
+}
+
+func (x *Broker) GetRoundTrip() *durationpb.Duration {
+	if x != nil {
+		return x.RoundTrip
+	}
+	return nil
+}
+
+func (x *Broker) GetApplied() *Version {
+	if x != nil {
+		return x.Applied
+	}
+	return nil
 }
 
 type Endpoint struct {
@@ -1576,6 +1625,7 @@ func (x *DescribeClusterResponse) GetPartitionsWithoutLeader() int32 {
 
 type ListBrokersRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
+	Forwarded     bool                   `protobuf:"varint,1,opt,name=forwarded,proto3" json:"forwarded,omitempty"` // by another broker, so it is not forwarded again
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1610,11 +1660,19 @@ func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
 	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
 }
 
+func (x *ListBrokersRequest) GetForwarded() bool {
+	if x != nil {
+		return x.Forwarded
+	}
+	return false
+}
+
 type ListBrokersResponse struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Brokers       []*Broker              `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state                protoimpl.MessageState `protogen:"open.v1"`
+	Brokers              []*Broker              `protobuf:"bytes,1,rep,name=brokers,proto3" json:"brokers,omitempty"`
+	AnsweredByController bool                   `protobuf:"varint,2,opt,name=answered_by_controller,json=answeredByController,proto3" json:"answered_by_controller,omitempty"` // otherwise reasons and heartbeats are missing
+	unknownFields        protoimpl.UnknownFields
+	sizeCache            protoimpl.SizeCache
 }
 
 func (x *ListBrokersResponse) Reset() {
@@ -1652,6 +1710,13 @@ func (x *ListBrokersResponse) GetBrokers() []*Broker {
 		return x.Brokers
 	}
 	return nil
+}
+
+func (x *ListBrokersResponse) GetAnsweredByController() bool {
+	if x != nil {
+		return x.AnsweredByController
+	}
+	return false
 }
 
 type GetAssignmentRequest struct {
@@ -1928,7 +1993,7 @@ var File_kaas_controller_v1_controller_proto protoreflect.FileDescriptor
 
 const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\n" +
-	"#kaas/controller/v1/controller.proto\x12\x12kaas.controller.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x01\n" +
+	"#kaas/controller/v1/controller.proto\x12\x12kaas.controller.v1\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\"\xa9\x01\n" +
 	"\x0eSessionRequest\x121\n" +
 	"\x05hello\x18\x01 \x01(\v2\x19.kaas.controller.v1.HelloH\x00R\x05hello\x124\n" +
 	"\x06report\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ReportH\x00R\x06report\x12\x19\n" +
@@ -1949,7 +2014,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x04 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xab\x02\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xcf\x02\n" +
 	"\x06Report\x125\n" +
 	"\aapplied\x18\x01 \x01(\v2\x1b.kaas.controller.v1.VersionR\aapplied\x12\x18\n" +
 	"\areached\x18\x02 \x01(\bR\areached\x12\x18\n" +
@@ -1958,7 +2023,8 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x03led\x18\x05 \x03(\v2\x17.kaas.controller.v1.LedR\x03led\x12+\n" +
 	"\x04lost\x18\x06 \x03(\v2\x17.kaas.controller.v1.LedR\x04lost\x12\x18\n" +
 	"\avolumes\x18\a \x03(\tR\avolumes\x12(\n" +
-	"\x10heartbeat_age_ms\x18\b \x01(\rR\x0eheartbeatAgeMs\"\x83\x01\n" +
+	"\x10heartbeat_age_ms\x18\b \x01(\rR\x0eheartbeatAgeMs\x12\"\n" +
+	"\rround_trip_ns\x18\t \x01(\x03R\vroundTripNs\"\x83\x01\n" +
 	"\x03Led\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\fR\x05topic\x12\x1e\n" +
 	"\n" +
@@ -1998,14 +2064,22 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\aBrokers\x124\n" +
 	"\abrokers\x18\x01 \x03(\v2\x1a.kaas.controller.v1.BrokerR\abrokers\"<\n" +
 	"\x05Slots\x123\n" +
-	"\x05slots\x18\x01 \x03(\v2\x1d.kaas.controller.v1.PartitionR\x05slots\"\xb4\x01\n" +
+	"\x05slots\x18\x01 \x03(\v2\x1d.kaas.controller.v1.PartitionR\x05slots\"\xd0\x03\n" +
 	"\x06Broker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x14\n" +
 	"\x05state\x18\x03 \x01(\tR\x05state\x12\x12\n" +
 	"\x04rack\x18\x04 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x05 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x06 \x01(\tR\x04peer\"F\n" +
+	"\x04peer\x18\x06 \x01(\tR\x04peer\x12\x1b\n" +
+	"\x06reason\x18\a \x01(\tH\x00R\x06reason\x88\x01\x01\x12A\n" +
+	"\x0elast_heartbeat\x18\b \x01(\v2\x1a.google.protobuf.TimestampR\rlastHeartbeat\x12>\n" +
+	"\rheartbeat_age\x18\t \x01(\v2\x19.google.protobuf.DurationR\fheartbeatAge\x128\n" +
+	"\n" +
+	"round_trip\x18\n" +
+	" \x01(\v2\x19.google.protobuf.DurationR\troundTrip\x125\n" +
+	"\aapplied\x18\v \x01(\v2\x1b.kaas.controller.v1.VersionR\aappliedB\t\n" +
+	"\a_reason\"F\n" +
 	"\bEndpoint\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04host\x18\x02 \x01(\tR\x04host\x12\x12\n" +
@@ -2063,10 +2137,12 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\b \x01(\x05R\n" +
 	"partitions\x12:\n" +
-	"\x19partitions_without_leader\x18\t \x01(\x05R\x17partitionsWithoutLeader\"\x14\n" +
-	"\x12ListBrokersRequest\"K\n" +
+	"\x19partitions_without_leader\x18\t \x01(\x05R\x17partitionsWithoutLeader\"2\n" +
+	"\x12ListBrokersRequest\x12\x1c\n" +
+	"\tforwarded\x18\x01 \x01(\bR\tforwarded\"\x81\x01\n" +
 	"\x13ListBrokersResponse\x124\n" +
-	"\abrokers\x18\x01 \x03(\v2\x1a.kaas.controller.v1.BrokerR\abrokers\"\x16\n" +
+	"\abrokers\x18\x01 \x03(\v2\x1a.kaas.controller.v1.BrokerR\abrokers\x124\n" +
+	"\x16answered_by_controller\x18\x02 \x01(\bR\x14answeredByController\"\x16\n" +
 	"\x14GetAssignmentRequest\"W\n" +
 	"\x15GetAssignmentResponse\x12>\n" +
 	"\n" +
@@ -2140,6 +2216,7 @@ var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	nil,                             // 29: kaas.controller.v1.Topic.ConfigEntry
 	nil,                             // 30: kaas.controller.v1.Topic.ReplicasEntry
 	(*timestamppb.Timestamp)(nil),   // 31: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 32: google.protobuf.Duration
 }
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	2,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
@@ -2164,38 +2241,42 @@ var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	11, // 19: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
 	15, // 20: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
 	12, // 21: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
-	29, // 22: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
-	15, // 23: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
-	31, // 24: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
-	30, // 25: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
-	6,  // 26: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
-	13, // 27: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
-	6,  // 28: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
-	11, // 29: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
-	7,  // 30: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	15, // 31: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
-	28, // 32: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
-	31, // 33: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
-	14, // 34: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
-	0,  // 35: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
-	16, // 36: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
-	18, // 37: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
-	20, // 38: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
-	22, // 39: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
-	24, // 40: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
-	26, // 41: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
-	1,  // 42: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
-	17, // 43: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
-	19, // 44: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
-	21, // 45: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
-	23, // 46: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
-	25, // 47: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
-	27, // 48: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
-	42, // [42:49] is the sub-list for method output_type
-	35, // [35:42] is the sub-list for method input_type
-	35, // [35:35] is the sub-list for extension type_name
-	35, // [35:35] is the sub-list for extension extendee
-	0,  // [0:35] is the sub-list for field type_name
+	31, // 22: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
+	32, // 23: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
+	32, // 24: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
+	6,  // 25: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
+	29, // 26: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
+	15, // 27: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
+	31, // 28: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
+	30, // 29: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
+	6,  // 30: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
+	13, // 31: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
+	6,  // 32: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
+	11, // 33: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
+	7,  // 34: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	15, // 35: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
+	28, // 36: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
+	31, // 37: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
+	14, // 38: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
+	0,  // 39: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
+	16, // 40: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
+	18, // 41: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
+	20, // 42: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
+	22, // 43: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
+	24, // 44: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
+	26, // 45: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
+	1,  // 46: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
+	17, // 47: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
+	19, // 48: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
+	21, // 49: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
+	23, // 50: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
+	25, // 51: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
+	27, // 52: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
+	46, // [46:53] is the sub-list for method output_type
+	39, // [39:46] is the sub-list for method input_type
+	39, // [39:39] is the sub-list for extension type_name
+	39, // [39:39] is the sub-list for extension extendee
+	0,  // [0:39] is the sub-list for field type_name
 }
 
 func init() { file_kaas_controller_v1_controller_proto_init() }
@@ -2212,6 +2293,7 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Change)(nil),
 		(*SessionResponse_Policy)(nil),
 	}
+	file_kaas_controller_v1_controller_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
