@@ -23,7 +23,7 @@ import (
 func (m *Member) servePeers(ctx context.Context) error {
 	service := peerService{options: m.options, forwarder: m.forwarder, peers: m.peers}
 	mux := http.NewServeMux()
-	mux.Handle(m.sessions.Handler())
+	m.sessions.Mount(mux)
 	mux.Handle(onlyBrokers(peer.NewHandler(service)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(service.awaitTopicClosed)))
