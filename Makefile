@@ -174,21 +174,27 @@ test-packaged-chart: ## Installs the chart and the image that `make test-install
 	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
 
 .PHONY: bench
-bench: build ## Races kaas against Apache Kafka and writes docs/benchmarks, about 80 minutes; then bench-filer
+bench: build ## Races kaas against Apache Kafka and writes .cache/bench, about 80 minutes; then bench-filer
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench $(BENCH)
 	$(if $(filter-out -quick,$(BENCH)),,$(MAKE) bench-filer)
 
 .PHONY: bench-filer
-bench-filer: build ## Measures latency and file calls of many partitions on the model of a file server, as root, and writes docs/benchmarks; 15 minutes
+bench-filer: build ## Measures latency and file calls of many partitions on the model of a file server, as root, and writes .cache/bench; 15 minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd rigs/filer && GOWORK=off go build -o ../../bin/filer .
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench -filer $(BENCH)
 
+.PHONY: bench-gluster
+bench-gluster: build ## Runs the short workloads of `make bench` on one mount of GlusterFS, as root, and writes .cache/bench/gluster
+	@scripts/dependencies.sh java=default-jre-headless mvn=maven
+	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
+	scripts/bench-gluster.sh $(BENCH)
+
 .PHONY: bench-cluster
-bench-cluster: build ## Strikes down brokers of a kaas cluster and of an Apache Kafka cluster and writes docs/benchmarks, some minutes
+bench-cluster: build ## Strikes down brokers of a kaas cluster and of an Apache Kafka cluster and writes .cache/bench, some minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench -cluster $(BENCH)

@@ -1,5 +1,5 @@
 // Command bench races kaas against Apache Kafka 3.7.2 on one machine and writes what it found to
-// docs/benchmarks.
+// .cache/bench. README.md says how to publish a run, compare two builds, and profile.
 //
 // Three contestants run the same works with the same client in rounds that are interleaved: kaas in
 // single mode, Apache Kafka with log.flush.interval.messages=1, which syncs before it acknowledges

@@ -52,7 +52,7 @@ func (r *filerReport) write(dir string) error {
 func (r *filerReport) markdown() string {
 	m := r.Machine
 	text := fmt.Sprintf("# Many partitions on a file server: kaas and Apache Kafka %s\n\n"+
-		"Brokers, client and the [filer](../../rigs/filer), a model of a file server, share one machine:\n"+
+		"Brokers, client and rigs/filer, a model of a file server, share one machine:\n"+
 		"%d cores (%s), %.0f GB of memory, %s, %s.\nTo repeat it:\n\n    %s\n",
 		kafkaVersion, m.Cores, m.Processor, m.MemoryGB, m.System, m.FileSystem, r.Command)
 	if m.busy() {

@@ -31,7 +31,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.StringVar(&f.binary, "kaas", "", "kaas's binary (default bin/kaas in the repository)")
 	set.StringVar(&f.baseline, "baseline", "", "another binary of kaas: compare with it, request by request, instead of with Apache Kafka")
 	set.StringVar(&f.dir, "dir", "", "folder on the disk to be used (default .cache in the repository)")
-	set.StringVar(&f.out, "out", "", "folder for the report (default docs/benchmarks in the repository; none with -quick or -works)")
+	set.StringVar(&f.out, "out", "", "folder for the report (default .cache/bench in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
 	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+everybody()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
 	set.StringVar(&f.works, "works", "", "part of the names of the works to run; with -filer whole names, with commas (default all)")
@@ -84,7 +84,7 @@ func (f *flags) complete() {
 		f.dir = filepath.Join(f.root, ".cache")
 	}
 	if f.out == "" && !f.quick && f.works == "" {
-		f.out = filepath.Join(f.root, "docs", "benchmarks")
+		f.out = filepath.Join(f.root, ".cache", "bench")
 	}
 }
 

@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# bench-gluster.sh [FLAG...]: runs the short workloads of bin/bench on one mount of a new GlusterFS
+# volume, and removes the volume. Needs root and /dev/fuse.
+set -euo pipefail
+cd "$(dirname "$0")/.."
+dir=$(mktemp -d)
+trap 'rigs/fs-rig/down.sh "$dir"' EXIT
+rigs/fs-rig/up.sh gluster "$dir" 1
+bin/bench -quick -dir "$dir/1" -out .cache/bench/gluster "$@"
