@@ -12,8 +12,10 @@ require (
 	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032835-eb1d490f70d7
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0
 	github.com/rs/zerolog v1.35.1
+	github.com/spf13/cobra v1.10.2
 	github.com/spf13/pflag v1.1.0
 	github.com/twmb/franz-go v1.22.3
+	github.com/twmb/franz-go/pkg/kadm v1.20.0
 	github.com/twmb/franz-go/pkg/kmsg v1.15.1
 	github.com/youmark/pkcs8 v0.0.0-20240726163527-a2c0da244d78
 	go.opentelemetry.io/otel v1.47.0
@@ -31,6 +33,7 @@ require (
 require (
 	connectrpc.com/grpcreflect v1.3.1 // indirect
 	github.com/go-jose/go-jose/v4 v4.1.9 // indirect
+	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 )
 
 require (

@@ -12,7 +12,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/users"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 

@@ -27,7 +27,7 @@ func TestApplyOverTLS(t *testing.T) {
 		write(t, properties, test.properties)
 		var stdout, stderr strings.Builder
 		arguments := []string{"-f", "-", "--bootstrap-server", address, "--command-config", properties}
-		if code := runApply(arguments, nil, strings.NewReader(ordersManifest), &stdout, &stderr); code != test.code {
+		if code := Main(append([]string{"apply"}, arguments...), nil, strings.NewReader(ordersManifest), &stdout, &stderr, nil); code != test.code {
 			t.Errorf("%s: exit code %d, want %d\n%s%s", name, code, test.code, &stdout, &stderr)
 		}
 	}

@@ -30,7 +30,7 @@ func TestApplyUsage(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			var stdout, stderr strings.Builder
-			if code := runApply(test.arguments, nil, strings.NewReader("kind: Pod"), &stdout, &stderr); code != test.code {
+			if code := Main(append([]string{"apply"}, test.arguments...), nil, strings.NewReader("kind: Pod"), &stdout, &stderr, nil); code != test.code {
 				t.Errorf("exit code %d, want %d", code, test.code)
 			}
 			mention(t, "standard output", stdout.String(), test.stdout)
@@ -43,7 +43,7 @@ func TestApplyAsJSON(t *testing.T) {
 	broker := brokertest.Start(t)
 	var stdout, stderr strings.Builder
 	arguments := []string{"-f", "-", "--bootstrap-server", broker.Addr(), "--output", "json"}
-	if code := runApply(arguments, nil, strings.NewReader(ordersManifest), &stdout, &stderr); code != exitOK {
+	if code := Main(append([]string{"apply"}, arguments...), nil, strings.NewReader(ordersManifest), &stdout, &stderr, nil); code != exitOK {
 		t.Errorf("exit code %d: %s", code, &stderr)
 	}
 	var result struct {

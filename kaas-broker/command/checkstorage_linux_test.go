@@ -40,7 +40,7 @@ func TestCheckStorageUsage(t *testing.T) {
 		"cannot be used with": {dir, "--role", "0", "--peer", "x", "--second-mount", dir},
 		"part of a file name": {dir, "--role", "taker", "--peer", "../x"},
 	} {
-		if code, output := checkStorage(args...); code != exitIncomplete || !strings.Contains(output, text) {
+		if code, output := checkStorage(args...); code != 2 || !strings.Contains(output, text) {
 			t.Errorf("%v: exit %d: %s", args, code, output)
 		}
 	}

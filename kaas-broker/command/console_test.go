@@ -15,6 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 )
 
+const serverVariable = "KAAS_BOOTSTRAP_SERVER"
+
 // call runs a subcommand against a broker and expects an exit code.
 func call(t *testing.T, server string, code int, input string, arguments ...string) (stdout, stderr string) {
 	t.Helper()
@@ -194,7 +196,7 @@ func TestConsoleUsage(t *testing.T) {
 			mention(t, "standard error", said, []string{test.want, "see kaas " + test.arguments[0] + " --help"})
 		})
 	}
-	for _, word := range []string{commandProduce, commandConsume} {
+	for _, word := range []string{"produce", "consume"} {
 		help, _ := call(t, "", exitOK, "", word, "--help")
 		mention(t, "help", help, []string{"Usage: kaas " + word, "kubectl exec", "--bootstrap-server HOST:PORT", serverVariable, "(default localhost:9092)", "Exit codes"})
 	}

@@ -1,6 +1,6 @@
 // Package command is the program kaas, from its arguments to its exit code: what it prints and
-// logs, signals, the tuning of Go's runtime, and the subcommands. The broker itself is package
-// broker.
+// logs, signals, and the tuning of Go's runtime. The broker itself is package broker, and the
+// subcommands are in internal/cli.
 //
 // [Main] runs once in a process, which is its own: it listens for signals, and a second SIGINT or
 // SIGTERM ends the process. A module that adds something to the broker, such as Kubernetes, builds

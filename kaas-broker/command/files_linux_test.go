@@ -87,15 +87,6 @@ func TestHostnameCheckOffStillChecksTheCA(t *testing.T) {
 	}
 }
 
-func TestPasswordFile(t *testing.T) {
-	if password, err := readPassword(tempFile(t, "\ufefflovelace\r\n"), nil); password != "lovelace" || err != nil {
-		t.Errorf("read %q, %v", string(password), err)
-	}
-	if _, err := readPassword("/dev/zero", nil); err == nil || !strings.Contains(err.Error(), "limit") {
-		t.Errorf("an endless file: %v", err)
-	}
-}
-
 func TestSignalEndsTheReadOfAPipe(t *testing.T) {
 	t.Parallel()
 	for _, arguments := range []string{"apply -f", "users list --command-config", "produce --topic a x --command-config"} {

@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -26,10 +27,16 @@ const (
 // Main runs the program kaas with these arguments, without its own name, and variables in the form
 // of os.Environ. It returns the exit code. platform is what the program runs on; nil: a machine.
 func Main(args, environ []string, stdin io.Reader, stdout, stderr io.Writer, platform *Platform) int {
-	if len(args) > 0 {
-		if run, is := subcommands()[args[0]]; is {
-			return run(args[1:], environ, stdin, stdout, stderr)
-		}
+	if cli.Handles(args) {
+		return cli.Run(args, cli.Process{
+			Environ: environ, Stdin: stdin, Stdout: stdout, Stderr: stderr, Version: version(), Commit: stampedCommit,
+			ActAsBroker: func(c *config.Config) (zerolog.Logger, error) {
+				if c.Storage.GroupAccess {
+					unmaskGroup()
+				}
+				return newLogger(c.Log, stderr)
+			},
+		})
 	}
 	return runBroker(args, environ, stdout, stderr, platform)
 }
@@ -42,7 +49,7 @@ func runBroker(args, environ []string, stdout, stderr io.Writer, platform *Platf
 		fmt.Fprint(stdout, config.Usage())
 		return exitOK
 	case errors.Is(err, config.ErrVersion):
-		fmt.Fprintln(stdout, versionLine(version(), stampedCommit))
+		fmt.Fprintln(stdout, cli.VersionLine(version(), stampedCommit))
 		return exitOK
 	case refusal != nil: // whatever is wrong beside it may only be its consequence
 		fmt.Fprintln(printable.Lines(stderr), "kaas:", refusal)

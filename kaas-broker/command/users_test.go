@@ -51,7 +51,7 @@ func TestUsers(t *testing.T) {
 	mention(t, "standard error", said, []string{"there is no user eve", "kaas users add eve"})
 
 	said, _ = call(t, server, exitOK, "", "users", "add", "shop", "-o", "json")
-	var made usersResult
+	var made struct{ Users []struct{ Password string } }
 	if err := json.Unmarshal([]byte(said), &made); err != nil || len(made.Users) != 1 || len(made.Users[0].Password) < 20 {
 		t.Errorf("made %s: %v", said, err)
 	}

@@ -5,14 +5,6 @@ import "runtime/debug"
 // A release build sets these with the linker's -X flag: see scripts/build-static.sh.
 var stampedVersion, stampedCommit string
 
-// versionLine is the output of --version.
-func versionLine(version, commit string) string {
-	if commit == "" {
-		return "kaas " + version
-	}
-	return "kaas " + version + " (commit " + commit + ")"
-}
-
 // version is the version of the release, else that of the module, else the commit.
 func version() string {
 	if stampedVersion != "" {

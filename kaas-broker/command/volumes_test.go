@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/logdirs"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
 )
 
 func TestVolumesUsage(t *testing.T) {
@@ -78,7 +78,13 @@ func TestDrain(t *testing.T) {
 	}
 
 	said, _ = call(t, p.address, exitOK, "", "volumes", "-o", "json")
-	var list struct{ Volumes []volumeResult }
+	var list struct {
+		Volumes []struct {
+			Partitions int
+			FreeBytes  int64
+			Moves      []any
+		}
+	}
 	if err := json.Unmarshal([]byte(said), &list); err != nil || len(list.Volumes) != 3 {
 		t.Fatalf("list %s: %v", said, err)
 	}

@@ -123,7 +123,8 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 		e.add(setting{keyAuthorizer, StandardAuthorizer, Origin{Layer: LayerEnvironment, Name: name}})
 	case name == "KAAS_AUTHORIZATION_TYPE":
 		e.reject(name, fmt.Errorf("%w: %s; the only type is simple", ErrNotServed, value))
-	case slices.Contains(silentVariables, name) || !strings.HasPrefix(name, variablePrefix) || serviceVariable.MatchString(name):
+	case slices.Contains(silentVariables, name) || clientVariable.MatchString(name):
+	case !strings.HasPrefix(name, variablePrefix) || serviceVariable.MatchString(name):
 	case slices.Contains(idleVariables, name):
 		e.warn(name, "has no effect in this version")
 	default:
@@ -147,6 +148,10 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 // silentVariables say what holds anyway, or are for others: clients (kaas produce, kaas consume,
 // kaas apply) and telemetry.
 var silentVariables = []string{"KAAS_AUTH_DISABLED", "KAAS_REQUIRE_SASL", "KAAS_BOOTSTRAP_SERVER", "KAAS_METRIC_EXPORT_INTERVAL"}
+
+// clientVariable matches the credentials and security settings of the command line, which a broker
+// that is started from the same shell must neither follow nor refuse.
+var clientVariable = regexp.MustCompile(`^KAAS_(COMMAND_CONFIG|CLIENT_(USERNAME|PASSWORD|(SECURITY|SSL|SASL)_.+))$`)
 
 // idleVariables belong to parts that this version does not have.
 var idleVariables = []string{"KAAS_NAMESPACE"}

@@ -16,14 +16,25 @@ func Usage() string {
 const usageHead = `kaas is a Kafka broker. Any Kafka client can talk to it.
 
 Usage: kaas [flags]
-       kaas produce --topic NAME [VALUE...]    write records; see kaas produce --help
-       kaas consume --topic NAME               print records; see kaas consume --help
-       kaas apply -f FILE                      make topics and users what manifests say; see kaas apply --help
-       kaas users add NAME                     let somebody log in; see kaas users --help
-       kaas volumes                            show volumes, and move topics between them; see kaas volumes --help
-       kaas move-cluster-dir FROM TO           move the cluster directory; see kaas move-cluster-dir --help
-       kaas repair-volumes --data-dir DIR      make restored volumes agree; see kaas repair-volumes --help
-       kaas check-storage DIR                  test whether a volume is safe; see kaas check-storage --help
+       kaas produce --topic NAME [VALUE...]    write records
+       kaas consume --topic NAME               print records
+       kaas status                             show brokers, controller, volumes and problems
+       kaas topics                             list, describe, create, alter, delete and restore topics
+       kaas groups                             list consumer groups, show their lag, reset offsets, delete them
+       kaas transactions                       list, describe and abort transactions
+       kaas config                             show and change settings of brokers and topics
+       kaas users                              manage users and passwords
+       kaas acls                               list, create and delete ACLs
+       kaas quotas                             list, set and delete client quotas
+       kaas apply -f FILE                      make topics and users what manifests say
+       kaas volumes                            show volumes, and move topics between them
+       kaas move-cluster-dir FROM TO           move the cluster directory
+       kaas repair-volumes --data-dir DIR      make restored volumes agree
+       kaas check-storage DIR                  test whether a volume is safe
+       kaas completion SHELL                   print the completion script for a shell
+       kaas version                            print the version
+
+Each command has its own help, as in kaas produce --help.
 
 Try it, in memory, gone when it stops; the other commands in a second terminal:
   kaas

@@ -17,12 +17,14 @@ package api
 //   - validate_only returns no topic id (Kafka: one that is never used).
 //   - Two names in one request that differ only in dots and underscores collide.
 //   - A topic has at most 10,000 partitions.
+// The only setting kaas.restore.topic.id restores a soft-deleted topic instead of creating one.
 
 import (
 	"cmp"
 	"context"
 	"strings"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -35,15 +37,17 @@ import (
 
 // creation is one topic of a request on its way.
 type creation struct {
-	wanted *kmsg.CreateTopicsRequestTopic
-	new    metastore.NewTopic
-	topic  *catalog.Topic // what became of it
-	err    error
+	wanted  *kmsg.CreateTopicsRequestTopic
+	new     metastore.NewTopic
+	restore uuid.UUID      // of the soft-deleted topic that is wanted instead of a new one
+	topic   *catalog.Topic // what became of it
+	err     error
 }
 
 func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, request *kmsg.CreateTopicsRequest) (kmsg.Response, error) {
 	creations := h.planTopics(ctx, r.Conn, request)
 	client := patienceOf(r, request.TimeoutMillis)
+	h.restoreTopics(ctx, client, creations, request.ValidateOnly)
 	h.carryOut(ctx, client, creations, request.ValidateOnly)
 	response := responseTo[*kmsg.CreateTopicsResponse](request)
 	for _, c := range creations {
@@ -77,6 +81,10 @@ func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request 
 		default:
 			if topic, made := h.Topics.Made(ctx, name); made {
 				c.topic = topic
+				break
+			}
+			if isRestore(c.wanted) {
+				c.restore, c.err = h.planRestore(conn, c.wanted)
 				break
 			}
 			c.new, c.err = h.planTopic(snapshot, c.wanted)

@@ -13,6 +13,7 @@ package api
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
 //   - The loggers are those of kaas (package loglevel).
 //   - If a request repeats a resource very often, the further repetitions are refused.
+// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics.
 
 import (
 	"context"
@@ -54,6 +55,9 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		row := kmsg.NewDescribeConfigsResponseResource()
 		row.ResourceType, row.ResourceName, row.ErrorMessage = wanted.ResourceType, wanted.ResourceName, new(string)
 		entries, err := h.configEntries(r.Conn, view, resource, wanted.ConfigNames)
+		if err == nil && asksForSoftDeleted(request) {
+			entries, err = h.softDeletedEntry(r.Conn)
+		}
 		if repeats > maxRepeats {
 			entries, err = nil, refuse(kerr.InvalidRequest, "the request repeats too many resources")
 		}

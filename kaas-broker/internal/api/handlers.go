@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -43,6 +44,9 @@ type Topics interface {
 	AlterConfigs(ctx context.Context, alterations []metastore.Alteration, validateOnly bool) []metastore.Outcome
 	DeleteTopics(ctx context.Context, ids []uuid.UUID) []error
 	SetReplicas(ctx context.Context, lists []metastore.ReplicaList) error
+	RestoreTopic(ctx context.Context, name string, id uuid.UUID, validateOnly bool) metastore.Outcome
+	// SoftDeleted never blocks. known is false unless this broker is the active controller.
+	SoftDeleted() (topics []softdelete.Topic, known bool)
 	// Made and Deleted find what an earlier attempt of the same request has done, see
 	// metastore.WithRequest.
 	Made(ctx context.Context, name string) (*catalog.Topic, bool)

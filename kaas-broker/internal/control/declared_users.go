@@ -12,7 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/manifest"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )

@@ -80,14 +80,10 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID) (*assignment.Top
 	switch {
 	case found && row.State == assignment.Live:
 		return row, nil
-	case !found || row.State != assignment.Kept:
+	case !found:
 		return nil, ErrUnknownTopic
 	}
-	checks := s.checksOf(draft)
-	if err := checks.name(row.Name); err != nil {
-		return nil, err
-	}
-	if err := checks.room(int32(len(row.Partitions))); err != nil {
+	if err := s.checkRestore(draft, row); err != nil {
 		return nil, err
 	}
 	next := row.Clone()

@@ -1,0 +1,150 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// Client administers one cluster.
+type Client struct {
+	raw *kgo.Client
+	adm *kadm.Client
+}
+
+// New returns a client that gives the brokers the timeout for each change.
+func New(client *kgo.Client, timeout time.Duration) *Client {
+	adm := kadm.NewClient(client)
+	adm.SetTimeoutMillis(int32(min(timeout.Milliseconds(), math.MaxInt32)))
+	return &Client{raw: client, adm: adm}
+}
+
+// Action is what happens to the subject of an Outcome.
+type Action string
+
+// The actions.
+const (
+	Created   Action = "created"
+	Altered   Action = "altered"
+	Deleted   Action = "deleted"
+	Restored  Action = "restored"
+	Aborted   Action = "aborted"
+	Unchanged Action = "unchanged"
+)
+
+// Outcome is the result of changing one thing, such as a topic.
+type Outcome struct {
+	Name   string `json:"name"`
+	Action Action `json:"action"`
+	// Done is false in a dry run, and if nothing was changed. With an Error, it means that only
+	// Changes were made.
+	Done    bool     `json:"done"`
+	Changes []Change `json:"changes,omitempty"`
+	Error   string   `json:"error,omitempty"`
+}
+
+// Change is one value before and after. One of the two may be nil.
+type Change struct {
+	Key  string  `json:"key"`
+	From *string `json:"from"`
+	To   *string `json:"to"`
+}
+
+// finish records the answer to the change, or to its validation.
+func (o *Outcome) finish(dryRun bool, err error) {
+	if o.Error = errorText(err); err != nil {
+		o.Changes = nil
+	}
+	o.Done = err == nil && !dryRun && o.Action != Unchanged
+}
+
+func text(value any) *string { return new(fmt.Sprint(value)) }
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// withMessage replaces the generic description of a Kafka error with the broker's own message.
+func withMessage(err error, message string) error {
+	var code *kerr.Error
+	if message == "" || !errors.As(err, &code) {
+		return err
+	}
+	return &brokerError{code, message}
+}
+
+type brokerError struct {
+	code    *kerr.Error
+	message string
+}
+
+func (e *brokerError) Error() string { return e.code.Message + ": " + e.message }
+
+func (e *brokerError) Unwrap() error { return e.code }
+
+// errorOf is the error of a response's entry, nil for none.
+func errorOf(code int16, message *string) error {
+	if message == nil {
+		return kerr.ErrorForCode(code)
+	}
+	return withMessage(kerr.ErrorForCode(code), *message)
+}
+
+var errNoAnswer = errors.New("the broker's response does not mention it")
+
+// unique sorts names and drops repeats, which Kafka refuses.
+func unique(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// retryInterval is the backoff of retry.
+const retryInterval = 100 * time.Millisecond
+
+// retry repeats an attempt while it fails with an error that passes by itself, such as a leader
+// election. When ctx ends, it returns the last such error.
+func retry(ctx context.Context, attempt func() error) error {
+	var last error
+	for {
+		err := attempt()
+		if err != nil && last != nil && ctx.Err() != nil {
+			return last
+		}
+		if !isTransient(err) {
+			return err
+		}
+		last = err
+		select {
+		case <-ctx.Done():
+			return err
+		case <-time.After(retryInterval):
+		}
+	}
+}
+
+func isTransient(err error) bool {
+	return slices.ContainsFunc([]error{
+		kerr.LeaderNotAvailable, kerr.NotLeaderForPartition, kerr.OffsetNotAvailable, kerr.NotController,
+		kerr.CoordinatorLoadInProgress, kerr.CoordinatorNotAvailable, kerr.NotCoordinator, kerr.ConcurrentTransactions,
+	}, func(transient error) bool { return errors.Is(err, transient) })
+}
+
+// shardError makes the first error of a request to several brokers visible to errors.Is.
+func shardError(err error) error {
+	var shards *kadm.ShardErrors
+	if errors.As(err, &shards) && len(shards.Errs) > 0 {
+		first := shards.Errs[0]
+		if first.Broker.NodeID < 0 {
+			return first.Err
+		}
+		return fmt.Errorf("broker %d: %w", first.Broker.NodeID, first.Err)
+	}
+	return err
+}

@@ -1,0 +1,211 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Resource is a topic, a broker, or the defaults of all brokers.
+type Resource struct {
+	kind kmsg.ConfigResourceType
+	name string
+}
+
+// TopicResource names a topic.
+func TopicResource(name string) Resource { return Resource{kmsg.ConfigResourceTypeTopic, name} }
+
+// BrokerResource names a broker by its id. The empty id stands for the defaults of all brokers.
+func BrokerResource(id string) Resource { return Resource{kmsg.ConfigResourceTypeBroker, id} }
+
+func (r Resource) String() string {
+	switch {
+	case r.kind == kmsg.ConfigResourceTypeTopic:
+		return "topic " + r.name
+	case r.name == "":
+		return "all brokers"
+	default:
+		return "broker " + r.name
+	}
+}
+
+// source is where the overrides of the resource itself come from.
+func (r Resource) source() kmsg.ConfigSource {
+	switch {
+	case r.kind == kmsg.ConfigResourceTypeTopic:
+		return kmsg.ConfigSourceDynamicTopicConfig
+	case r.name == "":
+		return kmsg.ConfigSourceDynamicDefaultBrokerConfig
+	default:
+		return kmsg.ConfigSourceDynamicBrokerConfig
+	}
+}
+
+// Setting is a key with its effective value.
+type Setting struct {
+	Key   string  `json:"key"`
+	Value *string `json:"value"` // nil if there is none, or if it is sensitive
+	// Source is topic, broker, cluster (set for all brokers), static (set at the start) or default.
+	Source    string `json:"source"`
+	Sensitive bool   `json:"sensitive,omitempty"`
+	ReadOnly  bool   `json:"readOnly,omitempty"`
+
+	override bool // it is set on the resource itself
+}
+
+// SourceDefault is the Source of a setting that nobody has set.
+const SourceDefault = "default"
+
+// Hidden stands for a sensitive value.
+const Hidden = "(hidden)"
+
+var sources = map[kmsg.ConfigSource]string{
+	kmsg.ConfigSourceDynamicTopicConfig:         "topic",
+	kmsg.ConfigSourceDynamicBrokerConfig:        "broker",
+	kmsg.ConfigSourceDynamicDefaultBrokerConfig: "cluster",
+	kmsg.ConfigSourceStaticBrokerConfig:         "static",
+	kmsg.ConfigSourceDefaultConfig:              SourceDefault,
+}
+
+// Config is the configuration of a resource.
+type Config struct {
+	Resource string    `json:"resource"`
+	Settings []Setting `json:"settings"`
+}
+
+// FirstBroker is the broker with the lowest id.
+func (c *Client) FirstBroker(ctx context.Context) (Resource, error) {
+	brokers, err := c.adm.ListBrokers(ctx)
+	if err != nil || len(brokers) == 0 {
+		return Resource{}, fmt.Errorf("list brokers: %w", cmp.Or(err, errNoAnswer))
+	}
+	return BrokerResource(strconv.Itoa(int(brokers[0].NodeID))), nil
+}
+
+// DescribeConfig returns these keys of a resource, or all if there are none.
+func (c *Client) DescribeConfig(ctx context.Context, r Resource, keys []string) (Config, error) {
+	settings, err := c.settings(ctx, r)
+	if err != nil {
+		return Config{}, fmt.Errorf("%s: %w", r, err)
+	}
+	if len(keys) == 0 {
+		return Config{r.String(), settings}, nil
+	}
+	known := make([]string, len(settings))
+	for i, s := range settings {
+		known[i] = s.Key
+	}
+	for _, key := range keys {
+		if !slices.Contains(known, key) {
+			return Config{}, fmt.Errorf("%s: no setting %s%s", r, key, didYouMean(key, known))
+		}
+	}
+	return Config{r.String(), slices.DeleteFunc(settings, func(s Setting) bool { return !slices.Contains(keys, s.Key) })}, nil
+}
+
+// settings describes a resource, in the order of the keys. kadm can neither name keys nor tell
+// which are read-only.
+func (c *Client) settings(ctx context.Context, r Resource, keys ...string) ([]Setting, error) {
+	request := kmsg.NewPtrDescribeConfigsRequest()
+	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: r.kind, ResourceName: r.name, ConfigNames: keys}}
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil || len(response.Resources) != 1 {
+		return nil, cmp.Or(err, errNoAnswer)
+	}
+	resource := response.Resources[0]
+	if err := errorOf(resource.ErrorCode, resource.ErrorMessage); err != nil {
+		return nil, err
+	}
+	settings := make([]Setting, len(resource.Configs))
+	for i, entry := range resource.Configs {
+		source := cmp.Or(sources[entry.Source], entry.Source.String())
+		settings[i] = Setting{entry.Name, entry.Value, source, entry.IsSensitive, entry.ReadOnly, entry.Source == r.source()}
+	}
+	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
+	return settings, nil
+}
+
+func overrides(settings []Setting) map[string]string {
+	values := map[string]string{}
+	for _, s := range settings {
+		if s.override {
+			values[s.Key] = *cmp.Or(s.Value, new(Hidden))
+		}
+	}
+	return values
+}
+
+// ConfigEdit sets some keys and removes the overrides of others. All other keys stay as they are.
+type ConfigEdit struct {
+	Set   map[string]string
+	Unset []string
+}
+
+// AlterConfig changes a resource in one request. In a dry run the broker only validates it.
+func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
+	o := Outcome{Name: r.String(), Action: Unchanged}
+	if len(edit.Set)+len(edit.Unset) == 0 {
+		return o
+	}
+	before, err := c.settings(ctx, r)
+	if err == nil {
+		// The request is sent even if nothing seems to change: a broker's view may be behind.
+		err = c.alterConfig(ctx, r, edit, dryRun)
+	}
+	if o.Changes = edit.changes(before); len(o.Changes) > 0 || err != nil {
+		o.Action = Altered
+	}
+	o.finish(dryRun, err)
+	return o
+}
+
+// alterConfig does not use kadm, whose methods differ by the kind of resource.
+func (c *Client) alterConfig(ctx context.Context, r Resource, edit ConfigEdit, validateOnly bool) error {
+	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: r.kind, ResourceName: r.name}
+	for key, value := range edit.Set {
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpSet, Value: &value})
+	}
+	for _, key := range unique(edit.Unset) {
+		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Op: kmsg.IncrementalAlterConfigOpDelete})
+	}
+	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
+	request.ValidateOnly, request.Resources = validateOnly, append(request.Resources, resource)
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil || len(response.Resources) != 1 {
+		return cmp.Or(err, errNoAnswer)
+	}
+	return errorOf(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
+}
+
+// changes compares the edit with the settings before it, without repeating a secret.
+func (e ConfigEdit) changes(before []Setting) (changes []Change) {
+	settings := make(map[string]Setting, len(before))
+	for _, s := range before {
+		settings[s.Key] = s
+	}
+	for _, key := range slices.Sorted(maps.Keys(e.Set)) {
+		old, known := settings[key]
+		switch value := e.Set[key]; {
+		case old.Sensitive || !known && secretKey.MatchString(key):
+			changes = append(changes, Change{Key: key, To: new(Hidden)})
+		case !old.override || old.Value == nil || *old.Value != value:
+			changes = append(changes, Change{Key: key, From: old.Value, To: &value})
+		}
+	}
+	for _, key := range unique(e.Unset) {
+		if old := settings[key]; old.override {
+			changes = append(changes, Change{Key: key, From: cmp.Or(old.Value, new(Hidden))})
+		}
+	}
+	return changes
+}
+
+// secretKey matches the keys of Kafka's type PASSWORD, for keys that a broker does not describe
+// before they are set.
+var secretKey = regexp.MustCompile(`password|secret|jaas\.config|\.key$|certificate`)

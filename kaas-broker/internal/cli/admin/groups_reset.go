@@ -1,0 +1,156 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+)
+
+// Position is where a group's offsets are reset to. Exactly one field is set.
+type Position struct {
+	offset *int64
+	shift  *int64
+	time   *time.Time
+}
+
+// ParsePosition reads earliest, latest, an offset, +N or -N from the committed offset, a time in
+// RFC 3339, or a duration before now.
+func ParsePosition(text string, now time.Time) (Position, error) {
+	signed := strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-")
+	if number, err := strconv.ParseInt(text, 10, 64); err == nil && signed {
+		return Position{shift: &number}, nil
+	} else if err == nil {
+		return Position{offset: &number}, nil
+	}
+	if at, err := time.Parse(time.RFC3339, text); err == nil {
+		return Position{time: &at}, nil
+	}
+	if ago, err := time.ParseDuration(text); err == nil && !signed {
+		return Position{time: new(now.Add(-ago))}, nil
+	}
+	switch text {
+	case "earliest":
+		return Position{offset: new(int64(0))}, nil
+	case "latest":
+		return Position{offset: new(int64(math.MaxInt64))}, nil
+	}
+	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31T12:00:00Z, or an age such as 90m")
+}
+
+// Selection maps topics to some of their partitions, or to nil for all.
+type Selection map[string]map[int32]bool
+
+// ResetOffsets commits new offsets for an inactive group, within the range of each partition. An
+// empty selection means the partitions with a committed offset. Nothing is committed unless every
+// new offset is known.
+func (c *Client) ResetOffsets(ctx context.Context, group string, selected Selection, to Position, dryRun bool) ([]Outcome, error) {
+	described, committed, err := c.group(ctx, group)
+	if err = cmp.Or(err, checkInactive(&described)); err != nil {
+		return nil, fmt.Errorf("%s: %w", group, err)
+	}
+	if len(selected) == 0 {
+		if selected = committedPartitions(committed); len(selected) == 0 {
+			return nil, fmt.Errorf("group %s has no committed offsets; name a topic with --topic", group)
+		}
+	}
+	topics, err := c.lookUp(ctx, slices.Collect(maps.Keys(selected)))
+	if err != nil {
+		return nil, err
+	}
+	var offsets kadm.Offsets
+	for i := range topics {
+		t := &topics[i]
+		if t.err == nil {
+			t.err = c.planReset(ctx, &t.Topic, selected[t.Name], to, committed, &offsets)
+		}
+		if t.err != nil {
+			return nil, fmt.Errorf("topic %s: %w; nothing was changed", t.Name, t.err)
+		}
+	}
+	var responses kadm.OffsetResponses
+	if !dryRun {
+		if responses, err = c.adm.CommitOffsets(ctx, group, offsets); err != nil {
+			return nil, fmt.Errorf("commit the offsets of %s: %w", group, err)
+		}
+	}
+	o := Outcome{Name: group, Action: Altered}
+	for _, offset := range offsets.Sorted() {
+		change := Change{Key: partitionName(offset.Topic, offset.Partition), To: text(offset.At)}
+		if old, found := committed.Lookup(offset.Topic, offset.Partition); found && old.At >= 0 {
+			change.From = text(old.At)
+		}
+		if response, _ := responses.Lookup(offset.Topic, offset.Partition); response.Err != nil {
+			o.Error = cmp.Or(o.Error, change.Key+": "+response.Err.Error())
+			continue
+		}
+		o.Changes, o.Done = append(o.Changes, change), !dryRun
+	}
+	return []Outcome{o}, nil
+}
+
+func committedPartitions(committed kadm.OffsetResponses) Selection {
+	selected := Selection{}
+	for _, offset := range committed.Sorted() {
+		if selected[offset.Topic] == nil {
+			selected[offset.Topic] = map[int32]bool{}
+		}
+		selected[offset.Topic][offset.Partition] = true
+	}
+	return selected
+}
+
+// planReset adds the new offsets of one topic to plan.
+func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *kadm.Offsets) error {
+	for index := range partitions {
+		if int(index) >= len(t.Partitions) {
+			return fmt.Errorf("there is no partition %d: the last is %d", index, len(t.Partitions)-1)
+		}
+	}
+	var (
+		atTime  kadm.ListedOffsets
+		timeErr error
+	)
+	if to.time != nil {
+		atTime, timeErr = listOffsets(ctx, t.Name, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+			return c.adm.ListOffsetsAfterMilli(ctx, max(to.time.UnixMilli(), 0), topics...) // negative times are commands
+		})
+	}
+	c.addOffsets(ctx, t)
+	for _, p := range t.Partitions {
+		if partitions != nil && !partitions[p.Partition] {
+			continue
+		}
+		var (
+			offset int64
+			err    error
+		)
+		switch old, found := committed.Lookup(t.Name, p.Partition); {
+		case p.Error != "":
+			err = errors.New(p.Error)
+		case to.offset != nil:
+			offset = *to.offset
+		case to.time != nil:
+			if offset, err = offsetOf(atTime, timeErr, t.Name, p.Partition); offset < 0 {
+				offset = p.EndOffset // no record is that new
+			}
+		case !found || old.At < 0:
+			err = errors.New("there is no committed offset to count from")
+		default:
+			offset = old.At + min(*to.shift, math.MaxInt64-old.At)
+		}
+		if err != nil {
+			return fmt.Errorf("partition %d: %w", p.Partition, err)
+		}
+		plan.AddOffset(t.Name, p.Partition, min(max(offset, p.StartOffset), p.EndOffset), -1)
+	}
+	return nil
+}

@@ -1,0 +1,233 @@
+package logdirs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
+)
+
+// Job is partitions that shall lie elsewhere. The brokers do the work and go on without it; a job
+// that is run again goes on where it was.
+type Job struct {
+	Cluster *kgo.Client
+	// From is the volume that they shall leave; empty: wherever they are.
+	From string
+	// Picks says which partitions; nil: all.
+	Picks func(Place) bool
+	// To are the volumes that they shall go to; empty: those that their topics may lie on.
+	To []string
+	// Every is the time between two looks.
+	Every time.Duration
+	// Patience is how long brokers may not answer.
+	Patience time.Duration
+	// Show is told of every look.
+	Show func(Progress)
+
+	chosen map[Place]string
+	seen   map[Place]bool // that had not arrived at some look
+	total  int
+	meter  Meter
+}
+
+// Progress is how far a job is.
+type Progress struct {
+	Partitions int           `json:"partitions"`              // that are left
+	Total      int           `json:"total"`                   // the most that there were
+	Bytes      int64         `json:"bytes"`                   // that are left to copy
+	Rate       int64         `json:"bytesPerSecond"`          // 0: unknown
+	Left       time.Duration `json:"-"`                       // 0: unknown
+	Seconds    int64         `json:"secondsLeft,omitzero"`    // the same
+	Obstacle   string        `json:"obstacle,omitempty"`      // why something is not on its way yet
+	Silent     []int32       `json:"silentBrokers,omitempty"` // whose partitions are not counted
+}
+
+// calm is how many looks in a row must find nothing when some partition is in no broker's answer:
+// it may have been deleted, or have no leader for a moment.
+const calm = 3
+
+// Run sends the partitions on their way and returns when all have arrived. Partitions that come to
+// the volume meanwhile go, too. Where something has no place, an error comes before anything moves.
+func (j *Job) Run(ctx context.Context) error {
+	j.chosen, j.seen = map[Place]string{}, map[Place]bool{}
+	answered := time.Now()
+	for nothing := 0; ; {
+		view, err := Look(ctx, j.Cluster)
+		switch {
+		case ctx.Err() != nil:
+			return context.Cause(ctx)
+		case err != nil && time.Since(answered) > j.Patience:
+			return err
+		case err == nil:
+			answered = time.Now()
+			left := j.left(view)
+			obstacle, err := j.send(ctx, view, left)
+			if err != nil {
+				return err
+			}
+			obstacle = cmp.Or(obstacle, j.hidden(view), view.Stuck(left))
+			j.show(view, left, obstacle)
+			if nothing++; len(left) > 0 || len(view.Silent) > 0 || obstacle != "" {
+				nothing = 0
+			}
+			if nothing == calm || nothing > 0 && j.allSeen(view) {
+				return nil
+			}
+		}
+		select {
+		case <-time.After(j.Every):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+	}
+}
+
+// Plan returns the partitions that Run would move, each with its Target, and moves none.
+func (j *Job) Plan(ctx context.Context, view *View) ([]Partition, error) {
+	j.chosen, j.seen = map[Place]string{}, map[Place]bool{}
+	left := j.left(view)
+	if obstacle := j.hidden(view); obstacle != "" {
+		return nil, errors.New(obstacle)
+	}
+	destinations, err := j.destinations(ctx, view, j.resting(left))
+	for i := range left {
+		left[i].Target = cmp.Or(destinations[left[i].Place], left[i].Target)
+	}
+	return left, err
+}
+
+// resting are the partitions that are not yet on their way to one of the wanted volumes.
+func (j *Job) resting(left []Partition) (resting []Partition) {
+	for _, p := range left {
+		if p.Target == "" || len(j.To) > 0 && !slices.Contains(j.To, p.Target) {
+			resting = append(resting, p)
+		}
+	}
+	return resting
+}
+
+// allSeen reports whether every partition that had to move is somewhere.
+func (j *Job) allSeen(view *View) bool {
+	for place := range j.seen {
+		if view.home(place) == "" {
+			return false
+		}
+	}
+	return len(j.seen) > 0
+}
+
+// hidden is why partitions may be left that no broker tells of, empty if there is no reason. Without
+// it a volume that fails while it is drained would be called empty, and somebody throws it away.
+func (j *Job) hidden(view *View) string {
+	for i := range view.Volumes {
+		v := &view.Volumes[i]
+		leaves := v.Name == j.From || j.From == "" && len(j.seen) > 0 && !j.allSeen(view)
+		if leaves && len(v.Blind) > 0 {
+			return fmt.Sprintf("partitions may be left on %s, which brokers %v cannot use; their logs say why", v.Name, v.Blind)
+		}
+	}
+	return ""
+}
+
+// left are the partitions that have not arrived, or are about to leave again.
+func (j *Job) left(view *View) (left []Partition) {
+	for i := range view.Volumes {
+		volume := &view.Volumes[i]
+		if j.From != "" && volume.Name != j.From {
+			continue
+		}
+		there := slices.Contains(j.To, volume.Name)
+		for _, p := range volume.Partitions {
+			if (j.Picks == nil || j.Picks(p.Place)) && !(there && j.goesRight(p)) {
+				left = append(left, p)
+				j.seen[p.Place] = true
+			}
+		}
+	}
+	return left
+}
+
+// goesRight reports whether a partition that lies on one of the wanted volumes stays on them.
+func (j *Job) goesRight(p Partition) bool { return p.Target == "" || slices.Contains(j.To, p.Target) }
+
+// send asks for the moves that nobody has asked for yet. An obstacle may pass by itself.
+func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle string, err error) {
+	resting := j.resting(left)
+	if len(resting) == 0 {
+		return "", nil
+	}
+	destinations, err := j.destinations(ctx, view, resting)
+	if err != nil {
+		if len(j.chosen) > 0 { // it has begun, and others go on
+			return err.Error(), nil
+		}
+		return "", err
+	}
+	for place, refused := range view.Send(ctx, j.Cluster, resting, destinations) {
+		switch {
+		case errors.Is(refused, kerr.UnknownTopicOrPartition): // deleted meanwhile
+		case errors.Is(refused, ErrTryAgain), errors.Is(refused, kerr.KafkaStorageError):
+			obstacle = fmt.Sprintf("partition %s waits: %v", place, refused)
+		default:
+			return "", fmt.Errorf("move partition %s to %s: %w", place, destinations[place], refused)
+		}
+	}
+	return obstacle, nil
+}
+
+// destinations keeps to what was chosen before, so that no partition turns round on its way.
+func (j *Job) destinations(ctx context.Context, view *View, resting []Partition) (map[Place]string, error) {
+	var fresh []Partition
+	for _, p := range resting {
+		if home := view.home(p.Place); slices.Contains(j.To, home) {
+			j.chosen[p.Place] = home // which ends the move to another one
+		} else if before := view.Volume(j.chosen[p.Place]); before == nil || before.Away != nil {
+			fresh = append(fresh, p)
+		}
+	}
+	bindings := make(map[string]binding.Binding)
+	wanted := binding.Of(map[string]string{topicconfig.Volumes: strings.Join(j.To, ",")})
+	var topics []string
+	for _, p := range fresh {
+		if _, known := bindings[p.Topic]; !known {
+			bindings[p.Topic] = wanted
+			topics = append(topics, p.Topic)
+		}
+	}
+	if len(j.To) == 0 {
+		var err error
+		if bindings, err = Bindings(ctx, j.Cluster, topics); err != nil {
+			return nil, err
+		}
+	}
+	chosen, err := view.Spread(fresh, bindings)
+	if err != nil {
+		return nil, err
+	}
+	for place, volume := range chosen {
+		j.chosen[place] = volume
+	}
+	return j.chosen, nil
+}
+
+func (j *Job) show(view *View, left []Partition, obstacle string) {
+	p := Progress{Partitions: len(left), Obstacle: obstacle, Silent: view.Silent}
+	for _, one := range left {
+		p.Bytes += max(one.Size-one.Copied, 0)
+	}
+	j.total = max(j.total, p.Partitions)
+	p.Total = j.total
+	var rate float64
+	rate, p.Left = j.meter.Add(time.Now(), p.Bytes)
+	p.Rate, p.Seconds = int64(rate), int64(p.Left/time.Second)
+	j.Show(p)
+}

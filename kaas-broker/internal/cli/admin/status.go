@@ -1,0 +1,216 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Status is the health of a cluster.
+type Status struct {
+	// Healthy means that there are no Problems.
+	Healthy   bool   `json:"healthy"`
+	ClusterID string `json:"clusterId"`
+	// Controller is the id of the active controller, -1 if there is none.
+	Controller int32          `json:"controller"`
+	Topics     int            `json:"topics"`
+	Partitions int            `json:"partitions"`
+	Brokers    []BrokerStatus `json:"brokers"`
+	Volumes    []VolumeStatus `json:"volumes"`
+	Problems   []string       `json:"problems"`
+	// Warnings say what may become a problem, and what could not be checked.
+	Warnings []string `json:"warnings"`
+}
+
+// BrokerStatus is one broker of a Status.
+type BrokerStatus struct {
+	ID      int32   `json:"id"`
+	Address string  `json:"address"`
+	Rack    *string `json:"rack,omitempty"`
+	State   string  `json:"state"` // up, unreachable or fenced
+	Leads   int     `json:"leads"` // partitions
+	// LastHeartbeat is when the active controller last heard from the broker, by its own clock.
+	LastHeartbeat time.Time `json:"lastHeartbeat,omitzero"`
+}
+
+const (
+	brokerUp          = "up"
+	brokerUnreachable = "unreachable"
+	brokerFenced      = "fenced"
+)
+
+func (s *Status) problemf(format string, args ...any) {
+	s.Problems = append(s.Problems, fmt.Sprintf(format, args...))
+}
+
+func (s *Status) warnf(format string, args ...any) {
+	s.Warnings = append(s.Warnings, fmt.Sprintf(format, args...))
+}
+
+// Status checks the cluster. It fails only if no broker returns metadata.
+func (c *Client) Status(ctx context.Context) (Status, error) {
+	cluster, err := c.adm.Metadata(ctx)
+	if err != nil {
+		return Status{}, fmt.Errorf("describe the cluster: %w", err)
+	}
+	s := Status{ClusterID: cluster.Cluster, Controller: cluster.Controller, Volumes: []VolumeStatus{}, Problems: []string{}, Warnings: []string{}}
+	// The checks run at the same time, so that a frozen broker costs one timeout.
+	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
+	defer cancel()
+	var (
+		checks               sync.WaitGroup
+		quorum               kmsg.DescribeQuorumResponseTopicPartition
+		fenced               []BrokerStatus
+		volumes              []VolumeStatus
+		quorumErr, volumeErr error
+	)
+	pings := make([]error, len(cluster.Brokers))
+	for i, b := range cluster.Brokers {
+		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
+		checks.Go(func() { _, pings[i] = c.raw.Broker(int(b.NodeID)).Request(ctx, kmsg.NewPtrApiVersionsRequest()) })
+	}
+	checks.Go(func() { quorum, quorumErr = c.quorum(ctx) })
+	checks.Go(func() { fenced = c.fencedBrokers(ctx) })
+	checks.Go(func() { volumes, volumeErr = c.volumes(ctx, cluster.Brokers) })
+	checks.Wait()
+	s.addBrokers(pings, fenced)
+	s.addController(&quorum, quorumErr)
+	s.addPartitions(cluster.Topics)
+	s.addVolumes(volumes, volumeErr)
+	s.Healthy = len(s.Problems) == 0
+	return s, nil
+}
+
+// checkTimeout is how long a broker may take to answer before that is a problem.
+const checkTimeout = 10 * time.Second
+
+func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
+
+// fencedBrokers returns none if the cluster cannot list them, as Kafka before 4.0.
+func (c *Client) fencedBrokers(ctx context.Context) (fenced []BrokerStatus) {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeFencedBrokers = true
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil {
+		return nil
+	}
+	for _, b := range response.Brokers {
+		if b.IsFenced {
+			fenced = append(fenced, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerFenced})
+		}
+	}
+	return fenced
+}
+
+func (s *Status) addBrokers(pings []error, fenced []BrokerStatus) {
+	for i, err := range pings {
+		if b := &s.Brokers[i]; err != nil {
+			b.State = brokerUnreachable
+			s.problemf("broker %d does not answer at %s: %v", b.ID, b.Address, err)
+		}
+	}
+	for _, b := range fenced {
+		s.Brokers = append(slices.DeleteFunc(s.Brokers, func(listed BrokerStatus) bool { return listed.ID == b.ID }), b)
+		s.problemf("broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", b.ID)
+	}
+	slices.SortFunc(s.Brokers, func(a, b BrokerStatus) int { return cmp.Compare(a.ID, b.ID) })
+}
+
+// errNoQuorum means that the cluster does not serve DescribeQuorum, as Kafka with ZooKeeper.
+var errNoQuorum = errors.New("no metadata quorum")
+
+// quorum asks the active controller itself. In KRaft mode, Metadata names a random broker instead.
+func (c *Client) quorum(ctx context.Context) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c.raw)
+	if err != nil {
+		return quorum, err
+	}
+	if !slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == request.Key() }) {
+		return quorum, errNoQuorum
+	}
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil {
+		return quorum, err
+	}
+	if response.ErrorCode != 0 || len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+		return quorum, cmp.Or(kerr.ErrorForCode(response.ErrorCode), errNoAnswer)
+	}
+	quorum = response.Topics[0].Partitions[0]
+	return quorum, kerr.ErrorForCode(quorum.ErrorCode)
+}
+
+func (s *Status) addController(quorum *kmsg.DescribeQuorumResponseTopicPartition, err error) {
+	switch {
+	case err == nil:
+		s.Controller = quorum.LeaderID
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		s.warnf("the controller was not checked: that needs Describe on the cluster")
+	case !errors.Is(err, errNoQuorum) && s.Controller >= 0:
+		s.problemf("the active controller does not answer: %v", err)
+	}
+	if s.Controller < 0 {
+		s.problemf("there is no active controller")
+	}
+	for _, replica := range slices.Concat(quorum.CurrentVoters, quorum.Observers) {
+		if b := s.broker(replica.ReplicaID); b != nil && replica.LastFetchTimestamp > 0 {
+			b.LastHeartbeat = time.UnixMilli(replica.LastFetchTimestamp).UTC()
+		}
+	}
+}
+
+func (s *Status) broker(id int32) *BrokerStatus {
+	if i := slices.IndexFunc(s.Brokers, func(b BrokerStatus) bool { return b.ID == id }); i >= 0 {
+		return &s.Brokers[i]
+	}
+	return nil
+}
+
+func (s *Status) addPartitions(topics kadm.TopicDetails) {
+	var leaderless, underReplicated []string
+	for _, t := range topics.Sorted() {
+		s.Topics++
+		if t.Err != nil {
+			s.problemf("topic %s: %v", t.Topic, t.Err)
+		}
+		for _, p := range t.Partitions.Sorted() {
+			s.Partitions++
+			leader := s.broker(p.Leader)
+			if leader == nil {
+				leaderless = append(leaderless, partitionName(p.Topic, p.Partition))
+				continue
+			}
+			leader.Leads++
+			if len(p.ISR) < len(p.Replicas) {
+				underReplicated = append(underReplicated, partitionName(p.Topic, p.Partition))
+			}
+		}
+	}
+	if len(leaderless) > 0 {
+		s.problemf("partitions without a leader: %s", abridge(leaderless))
+	}
+	if len(underReplicated) > 0 {
+		s.problemf("under-replicated partitions: %s", abridge(underReplicated))
+	}
+}
+
+// abridge keeps a list within one line.
+func abridge(names []string) string {
+	const shown = 5
+	if len(names) <= shown {
+		return strings.Join(names, ", ")
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(names[:shown], ", "), len(names)-shown)
+}

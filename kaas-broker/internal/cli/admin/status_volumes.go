@@ -1,0 +1,141 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+)
+
+// VolumeStatus is a volume of kaas, which all brokers share, or a log directory of one broker of
+// Apache Kafka. -1 stands for an unknown size.
+type VolumeStatus struct {
+	Name       string `json:"name"`
+	Path       string `json:"path"`
+	Partitions int    `json:"partitions"`
+	Bytes      int64  `json:"bytes"` // of its partitions
+	FreeBytes  int64  `json:"freeBytes"`
+	TotalBytes int64  `json:"totalBytes"`
+	Error      string `json:"error,omitempty"` // why some broker cannot use it
+}
+
+const (
+	// fullBytes is the free space below which a volume counts as full. By default, kaas stops
+	// appends there.
+	fullBytes = 8 << 20
+	// warnPercent is the fill level from which a volume gets a warning.
+	warnPercent = 90
+)
+
+func (s *Status) addVolumes(volumes []VolumeStatus, err error) {
+	switch {
+	case errors.Is(err, kerr.ClusterAuthorizationFailed):
+		s.warnf("the volumes were not checked: that needs Describe and DescribeConfigs on the cluster")
+	case err != nil:
+		s.problemf("the volumes could not all be checked: %v", err)
+	}
+	s.Volumes = append(s.Volumes, volumes...)
+	for _, v := range volumes {
+		switch {
+		case v.Error != "":
+			s.problemf("volume %s (%s) is offline: %s", v.Name, v.Path, v.Error)
+		case v.TotalBytes <= 0 || v.FreeBytes < 0:
+		case v.FreeBytes < min(fullBytes, v.TotalBytes/100):
+			s.problemf("volume %s (%s) is full", v.Name, v.Path)
+		case v.UsedPercent() >= warnPercent:
+			s.warnf("volume %s (%s) is %d%% full", v.Name, v.Path, v.UsedPercent())
+		}
+	}
+}
+
+// UsedPercent is the fill level of the volume's file system, -1 if it is unknown.
+func (v *VolumeStatus) UsedPercent() int64 {
+	if v.TotalBytes <= 0 || v.FreeBytes < 0 {
+		return -1
+	}
+	return int64(100 * float64(v.TotalBytes-v.FreeBytes) / float64(v.TotalBytes))
+}
+
+// volumes may return both some volumes and an error.
+func (c *Client) volumes(ctx context.Context, brokers kadm.BrokerDetails) ([]VolumeStatus, error) {
+	if c.isKaas(ctx, brokers) {
+		return c.sharedVolumes(ctx)
+	}
+	volumes, errs := make([][]VolumeStatus, len(brokers)), make([]error, len(brokers))
+	var requests sync.WaitGroup
+	for i, b := range brokers {
+		requests.Go(func() { volumes[i], errs[i] = c.logDirs(ctx, b.NodeID) })
+	}
+	requests.Wait()
+	return slices.Concat(volumes...), cmp.Or(errs...)
+}
+
+// isKaas believes the first broker that answers, so that a frozen one does not delay the check.
+func (c *Client) isKaas(ctx context.Context, brokers kadm.BrokerDetails) bool {
+	answers := make(chan error, len(brokers))
+	for _, b := range brokers {
+		go func() { // ends with ctx
+			_, err := c.deletedTopicsOf(ctx, b.NodeID)
+			answers <- err
+		}()
+	}
+	for range brokers {
+		if err := <-answers; err == nil || errors.Is(err, ErrNoSoftDeletion) {
+			return err == nil
+		}
+	}
+	return false
+}
+
+func (c *Client) sharedVolumes(ctx context.Context) ([]VolumeStatus, error) {
+	view, err := logdirs.Look(ctx, c.raw)
+	if err != nil {
+		return nil, err
+	}
+	volumes := make([]VolumeStatus, len(view.Volumes))
+	for i := range view.Volumes {
+		v := &view.Volumes[i]
+		volumes[i] = VolumeStatus{v.Name, v.Path, len(v.Partitions), v.Size(), v.Free, v.Total, errorText(v.Away)}
+		if v.Away == nil && len(v.Blind) > 0 {
+			volumes[i].Error = fmt.Sprintf("brokers %v cannot use it", v.Blind)
+		}
+	}
+	if len(view.Silent) > 0 {
+		return volumes, fmt.Errorf("no answer from brokers %v", view.Silent)
+	}
+	return volumes, nil
+}
+
+// logDirs does not use kadm, which leaves out the size of the file system.
+func (c *Client) logDirs(ctx context.Context, broker int32) ([]VolumeStatus, error) {
+	response, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(ctx, c.raw.Broker(int(broker)))
+	if err != nil {
+		return nil, fmt.Errorf("broker %d: %w", broker, err)
+	}
+	if len(response.Dirs) == 0 { // versions before 3 have no error code
+		return nil, cmp.Or(kerr.ErrorForCode(response.ErrorCode), error(kerr.ClusterAuthorizationFailed))
+	}
+	volumes := make([]VolumeStatus, len(response.Dirs))
+	for i, dir := range response.Dirs {
+		v := VolumeStatus{
+			Name: fmt.Sprintf("broker-%d", broker), Path: dir.Dir, FreeBytes: dir.UsableBytes, TotalBytes: dir.TotalBytes,
+			Error: errorText(kerr.ErrorForCode(dir.ErrorCode)),
+		}
+		for _, topic := range dir.Topics {
+			for _, p := range topic.Partitions {
+				v.Partitions++
+				v.Bytes += p.Size
+			}
+		}
+		volumes[i] = v
+	}
+	return volumes, nil
+}

@@ -1,0 +1,199 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+)
+
+// TopicSummary is a topic in a list.
+type TopicSummary struct {
+	Name       string `json:"name"`
+	Internal   bool   `json:"internal,omitempty"`
+	Partitions int    `json:"partitions"`
+	Replicas   int    `json:"replicas"`
+	Error      string `json:"error,omitempty"`
+}
+
+// Topic is a topic with its partitions.
+type Topic struct {
+	Name       string      `json:"name"`
+	ID         string      `json:"id,omitempty"` // in base64, as Kafka's tools print it
+	Internal   bool        `json:"internal,omitempty"`
+	Partitions []Partition `json:"partitions"`
+	// Config holds the topic's overrides. It is nil if the client may not read them.
+	Config map[string]string `json:"config"`
+	Error  string            `json:"error,omitempty"`
+}
+
+// Partition is a partition of a Topic. -1 stands for an unknown number.
+type Partition struct {
+	Partition   int32   `json:"partition"`
+	Leader      int32   `json:"leader"`
+	LeaderEpoch int32   `json:"leaderEpoch"`
+	Replicas    []int32 `json:"replicas"`
+	ISR         []int32 `json:"isr"`
+	StartOffset int64   `json:"startOffset"`
+	EndOffset   int64   `json:"endOffset"`
+	Error       string  `json:"error,omitempty"`
+}
+
+// TopicNames lists the topics that the client may describe, in order.
+func (c *Client) TopicNames(ctx context.Context) ([]string, error) {
+	topics, err := c.adm.ListTopicsWithInternal(ctx)
+	return topics.Names(), err
+}
+
+// ListTopics lists the topics that the client may describe, in order.
+func (c *Client) ListTopics(ctx context.Context, internal bool) ([]TopicSummary, error) {
+	topics, err := c.adm.ListTopicsWithInternal(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list topics: %w", err)
+	}
+	list := []TopicSummary{}
+	for _, t := range topics.Sorted() {
+		if internal || !t.IsInternal {
+			list = append(list, TopicSummary{t.Topic, t.IsInternal, len(t.Partitions), t.Partitions.NumReplicas(), errorText(t.Err)})
+		}
+	}
+	return list, nil
+}
+
+// lookUp returns the metadata of topics, without offsets and settings, in the order of their names.
+// kadm would fail as a whole if the client may not describe one of them.
+func (c *Client) lookUp(ctx context.Context, names []string) ([]lookedUp, error) {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
+	for _, name := range unique(names) {
+		request.Topics = append(request.Topics, kmsg.MetadataRequestTopic{Topic: &name})
+	}
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil {
+		return nil, fmt.Errorf("describe topics: %w", err)
+	}
+	var topics []lookedUp
+	for _, t := range response.Topics {
+		if t.Topic != nil {
+			topics = append(topics, lookedUp{topicOf(t), kerr.ErrorForCode(t.ErrorCode)})
+		}
+	}
+	slices.SortFunc(topics, func(a, b lookedUp) int { return cmp.Compare(a.Name, b.Name) })
+	c.suggestTopics(ctx, topics)
+	return topics, nil
+}
+
+type lookedUp struct {
+	Topic
+
+	err error
+}
+
+func topicOf(t kmsg.MetadataResponseTopic) Topic {
+	topic := Topic{Name: *t.Topic, Internal: t.IsInternal, Partitions: []Partition{}}
+	if t.TopicID != [16]byte{} {
+		topic.ID = FormatTopicID(t.TopicID)
+	}
+	for _, p := range t.Partitions {
+		topic.Partitions = append(topic.Partitions, Partition{
+			Partition: p.Partition, Leader: p.Leader, LeaderEpoch: p.LeaderEpoch, StartOffset: -1, EndOffset: -1,
+			Replicas: append([]int32{}, p.Replicas...), ISR: append([]int32{}, p.ISR...),
+		})
+	}
+	slices.SortFunc(topic.Partitions, func(a, b Partition) int { return cmp.Compare(a.Partition, b.Partition) })
+	return topic
+}
+
+// suggestTopics adds a similar name to the error of each topic that does not exist.
+func (c *Client) suggestTopics(ctx context.Context, topics []lookedUp) {
+	var existing []string
+	for i := range topics {
+		t := &topics[i]
+		if !errors.Is(t.err, kerr.UnknownTopicOrPartition) {
+			continue
+		}
+		if existing == nil {
+			existing, _ = c.TopicNames(ctx) // the error is complete without a suggestion
+		}
+		t.err = withMessage(t.err, "no such topic"+didYouMean(t.Name, existing))
+	}
+}
+
+func didYouMean(name string, existing []string) string {
+	if nearest := configdef.Nearest(name, existing); nearest != "" {
+		return " (did you mean " + nearest + "?)"
+	}
+	return ""
+}
+
+// DescribeTopics describes topics with their offsets and overrides.
+func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, error) {
+	found, err := c.lookUp(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	topics := make([]Topic, len(found))
+	for i, t := range found {
+		if t.err == nil {
+			c.addOffsets(ctx, &t.Topic)
+			var settings []Setting
+			if settings, t.err = c.settings(ctx, TopicResource(t.Name)); t.err == nil {
+				t.Config = overrides(settings)
+			} else if errors.Is(t.err, kerr.TopicAuthorizationFailed) {
+				t.err = nil
+			}
+		}
+		topics[i] = t.Topic
+		topics[i].Error = errorText(t.err)
+	}
+	return topics, nil
+}
+
+func (c *Client) addOffsets(ctx context.Context, t *Topic) {
+	starts, startErr := listOffsets(ctx, t.Name, c.adm.ListStartOffsets)
+	ends, endErr := listOffsets(ctx, t.Name, c.adm.ListEndOffsets)
+	for i := range t.Partitions {
+		p := &t.Partitions[i]
+		var noStart, noEnd error
+		p.StartOffset, noStart = offsetOf(starts, startErr, t.Name, p.Partition)
+		p.EndOffset, noEnd = offsetOf(ends, endErr, t.Name, p.Partition)
+		p.Error = errorText(cmp.Or(noStart, noEnd))
+	}
+}
+
+// leaderTimeout is how long a partition may lack a leader, as a new one does, before its offsets
+// count as unknown.
+const leaderTimeout = 5 * time.Second
+
+// listOffsets returns the offsets that are known. The error says why others are not.
+func listOffsets(
+	ctx context.Context, topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error),
+) (offsets kadm.ListedOffsets, err error) {
+	waiting, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	err = retry(waiting, func() error {
+		offsets, err = list(ctx, topic)
+		return cmp.Or(shardError(err), offsets.Error())
+	})
+	return offsets, err
+}
+
+// offsetOf finds a partition in the result of listOffsets. The offset is -1 if there is an error.
+func offsetOf(offsets kadm.ListedOffsets, listErr error, topic string, partition int32) (int64, error) {
+	listed, found := offsets.Lookup(topic, partition)
+	switch {
+	case !found:
+		return -1, cmp.Or(listErr, errNoAnswer)
+	case listed.Err != nil:
+		return -1, listed.Err
+	}
+	return listed.Offset, nil
+}

@@ -1,0 +1,183 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// NewTopic says how topics are created. -1 stands for the broker's default.
+type NewTopic struct {
+	Partitions  int32
+	Replicas    int16
+	Config      map[string]string
+	IfNotExists bool
+}
+
+// CreateTopics creates topics. In a dry run the controller only validates them.
+func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic, dryRun bool) ([]Outcome, error) {
+	create := c.adm.CreateTopics
+	if dryRun {
+		create = c.adm.ValidateCreateTopics
+	}
+	config := make(map[string]*string, len(spec.Config))
+	for key, value := range spec.Config {
+		config[key] = &value
+	}
+	names = unique(names)
+	responses, err := create(ctx, spec.Partitions, spec.Replicas, config, names...)
+	if err != nil {
+		return nil, fmt.Errorf("create topics: %w", err)
+	}
+	outcomes := make([]Outcome, len(names))
+	for i, name := range names {
+		o := Outcome{Name: name, Action: Created}
+		response, err := responses.On(name, nil)
+		err = cmp.Or(err, withMessage(response.Err, response.ErrMessage))
+		if spec.IfNotExists && errors.Is(err, kerr.TopicAlreadyExists) {
+			o.Action, err = Unchanged, nil
+		} else {
+			if partitions := max(response.NumPartitions, spec.Partitions); partitions > 0 {
+				o.Changes = append(o.Changes, Change{Key: keyPartitions, To: text(partitions)})
+			}
+			for _, key := range slices.Sorted(maps.Keys(config)) {
+				o.Changes = append(o.Changes, Change{Key: key, To: config[key]})
+			}
+		}
+		o.finish(dryRun, err)
+		outcomes[i] = o
+	}
+	return outcomes, nil
+}
+
+const keyPartitions = "partitions"
+
+// TopicEdit is a change of existing topics.
+type TopicEdit struct {
+	ConfigEdit
+
+	// Partitions is the new total; 0 leaves it as it is.
+	Partitions int
+}
+
+// AlterTopics changes topics. Nothing of a topic changes unless the controller accepts both its
+// settings and its partitions.
+func (c *Client) AlterTopics(ctx context.Context, names []string, edit TopicEdit, dryRun bool) ([]Outcome, error) {
+	topics, err := c.lookUp(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	outcomes := make([]Outcome, len(topics))
+	for i := range topics {
+		outcomes[i] = c.alterTopic(ctx, &topics[i], edit, dryRun)
+	}
+	return outcomes, nil
+}
+
+func (c *Client) alterTopic(ctx context.Context, t *lookedUp, edit TopicEdit, dryRun bool) Outcome {
+	err := t.err
+	grows := edit.Partitions != 0 && edit.Partitions != len(t.Partitions)
+	if err == nil && grows {
+		err = c.setPartitions(ctx, t.Name, edit.Partitions, true)
+	}
+	if err != nil {
+		return Outcome{Name: t.Name, Action: Altered, Error: err.Error()}
+	}
+	o := c.AlterConfig(ctx, TopicResource(t.Name), edit.ConfigEdit, dryRun)
+	o.Name = t.Name
+	if o.Error != "" || !grows {
+		return o
+	}
+	o.Action = Altered
+	if !dryRun { // last, because it cannot be undone
+		if err := c.setPartitions(ctx, t.Name, edit.Partitions, false); err != nil {
+			o.Error = "add partitions: " + err.Error()
+			return o
+		}
+	}
+	o.Changes = append(o.Changes, Change{Key: keyPartitions, From: text(len(t.Partitions)), To: text(edit.Partitions)})
+	o.finish(dryRun, nil)
+	return o
+}
+
+func (c *Client) setPartitions(ctx context.Context, topic string, total int, validateOnly bool) error {
+	update := c.adm.UpdatePartitions
+	if validateOnly {
+		update = c.adm.ValidateUpdatePartitions
+	}
+	responses, err := update(ctx, total, topic)
+	if err != nil {
+		return err
+	}
+	response, err := responses.On(topic, nil)
+	return cmp.Or(err, withMessage(response.Err, response.ErrMessage))
+}
+
+// DeleteTopics deletes topics with their records. Kafka cannot validate a deletion, so a dry run
+// only finds the topics and counts their offsets.
+func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dryRun bool) ([]Outcome, error) {
+	topics, err := c.lookUp(ctx, names)
+	if err != nil {
+		return nil, err
+	}
+	if !dryRun {
+		if err := c.deleteTopics(ctx, topics); err != nil {
+			return nil, fmt.Errorf("delete topics: %w", err)
+		}
+	}
+	outcomes := make([]Outcome, len(topics))
+	for i, t := range topics {
+		o := Outcome{Name: t.Name, Action: Deleted}
+		switch {
+		case ifExists && errors.Is(t.err, kerr.UnknownTopicOrPartition):
+			o.Action, t.err = Unchanged, nil
+		case dryRun && t.err == nil:
+			o.Changes = c.contents(ctx, &t.Topic)
+		}
+		o.finish(dryRun, t.err)
+		outcomes[i] = o
+	}
+	return outcomes, nil
+}
+
+// deleteTopics records each answer in its topic. It also sends the topics that were not found: the
+// controller may know a new topic before the broker that was asked does.
+func (c *Client) deleteTopics(ctx context.Context, topics []lookedUp) error {
+	names := make([]string, len(topics))
+	for i := range topics {
+		names[i] = topics[i].Name
+	}
+	responses, err := c.adm.DeleteTopics(ctx, names...)
+	if err != nil {
+		return err
+	}
+	for i := range topics {
+		t := &topics[i]
+		response, answered := responses[t.Name]
+		if !answered {
+			t.err = errNoAnswer
+		} else if response.Err == nil || !errors.Is(t.err, response.Err) { // else keep the suggestion
+			t.err = withMessage(response.Err, response.ErrMessage)
+		}
+	}
+	return nil
+}
+
+// contents says what the deletion of a topic removes.
+func (c *Client) contents(ctx context.Context, t *Topic) []Change {
+	changes := []Change{{Key: keyPartitions, From: text(len(t.Partitions))}}
+	c.addOffsets(ctx, t)
+	var offsets int64
+	for _, p := range t.Partitions {
+		if p.Error != "" {
+			return changes
+		}
+		offsets += p.EndOffset - p.StartOffset
+	}
+	return append(changes, Change{Key: "offsets", From: text(offsets)})
+}

@@ -1,0 +1,116 @@
+package admin
+
+import (
+	"context"
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
+)
+
+// ErrNoSoftDeletion means that the cluster is Apache Kafka, or an older kaas.
+var ErrNoSoftDeletion = errors.New("this cluster cannot list or restore soft-deleted topics: that is a feature of kaas")
+
+// FormatTopicID writes an id as Kafka's tools do.
+func FormatTopicID(id [16]byte) string { return base64.RawURLEncoding.EncodeToString(id[:]) }
+
+// ParseTopicID reads an id as Kafka's tools write it, or as a UUID.
+func ParseTopicID(text string) (uuid.UUID, error) {
+	if raw, err := base64.RawURLEncoding.DecodeString(text); err == nil && len(raw) == len(uuid.Nil) {
+		return uuid.UUID(raw), nil
+	}
+	return uuid.Parse(text)
+}
+
+// DeletedTopics lists the soft-deleted topics that the client may describe.
+func (c *Client) DeletedTopics(ctx context.Context) (topics []softdelete.Topic, err error) {
+	err = retry(ctx, func() error {
+		cluster, err := c.adm.BrokerMetadata(ctx)
+		if err != nil {
+			return err
+		}
+		if cluster.Controller < 0 {
+			return kerr.NotController
+		}
+		list, err := c.deletedTopicsOf(ctx, cluster.Controller)
+		if err != nil {
+			return err
+		}
+		if list == nil {
+			return kerr.NotController
+		}
+		return json.Unmarshal([]byte(*list), &topics)
+	})
+	if err != nil && !errors.Is(err, ErrNoSoftDeletion) {
+		return nil, fmt.Errorf("list soft-deleted topics: %w", err)
+	}
+	return topics, err
+}
+
+// deletedTopicsOf returns nil if the broker is not the active controller.
+func (c *Client) deletedTopicsOf(ctx context.Context, broker int32) (*string, error) {
+	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), softdelete.ListKey)
+	if err != nil {
+		return nil, err
+	}
+	if len(settings) != 1 || settings[0].Key != softdelete.ListKey {
+		return nil, ErrNoSoftDeletion
+	}
+	return settings[0].Value, nil
+}
+
+// DeletedTopicNames lists the names of DeletedTopics.
+func (c *Client) DeletedTopicNames(ctx context.Context) ([]string, error) {
+	topics, err := c.DeletedTopics(ctx)
+	names := make([]string, len(topics))
+	for i, t := range topics {
+		names[i] = t.Name
+	}
+	return unique(names), err
+}
+
+// RestoreTopic brings a soft-deleted topic back. id may be uuid.Nil if only one has the name.
+func (c *Client) RestoreTopic(ctx context.Context, name string, id uuid.UUID, dryRun bool) ([]Outcome, error) {
+	if id == uuid.Nil {
+		deleted, err := c.DeletedTopics(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if id, err = onlyDeleted(deleted, name); err != nil {
+			return nil, err
+		}
+	}
+	spec := NewTopic{Partitions: -1, Replicas: -1, Config: map[string]string{softdelete.RestoreKey: id.String()}}
+	outcomes, err := c.CreateTopics(ctx, []string{name}, spec, dryRun)
+	for i := range outcomes {
+		o := &outcomes[i]
+		o.Action = Restored
+		o.Changes = slices.DeleteFunc(o.Changes, func(c Change) bool { return c.Key == softdelete.RestoreKey })
+	}
+	return outcomes, err
+}
+
+func onlyDeleted(deleted []softdelete.Topic, name string) (id uuid.UUID, err error) {
+	var names, ids []string
+	for _, t := range deleted {
+		if names = append(names, t.Name); t.Name == name {
+			id, ids = t.ID, append(ids, t.ID.String())
+		}
+	}
+	switch len(ids) {
+	case 0:
+		return id, fmt.Errorf("%s is not among the soft-deleted topics%s; a deletion through Kafka's API is final", name, didYouMean(name, names))
+	case 1:
+		return id, nil
+	default:
+		return id, fmt.Errorf("%d soft-deleted topics are named %s; choose one with --id: %s", len(ids), name, strings.Join(ids, ", "))
+	}
+}

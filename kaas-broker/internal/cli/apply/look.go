@@ -1,0 +1,94 @@
+package apply
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/manifest"
+)
+
+// look compares topics with their manifests and changes nothing. What is impossible is among the
+// Errors of its row; the error is that of the connection.
+func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic) ([]Change, error) {
+	states, err := describe(ctx, cluster, topics)
+	if err != nil {
+		return nil, err
+	}
+	changes := make([]Change, 0, len(topics))
+	for _, t := range topics {
+		changes = append(changes, compare(t, states[t.Name]))
+	}
+	return changes, nil
+}
+
+func compare(t manifest.Topic, s *state) Change {
+	c := Change{Topic: t.Name, Place: t.Place, Action: None, replicas: t.Replicas}
+	if s.err != nil {
+		c.Errors = []string{s.err.Error()}
+		return c
+	}
+	c.Config = s.settings(t.Config)
+	if !s.exists {
+		c.Action, c.Partitions = Create, &Count{To: t.Partitions}
+		return c
+	}
+	switch {
+	case t.Partitions != 0 && t.Partitions < s.partitions:
+		c.Errors = []string{fmt.Sprintf("the topic has %d partitions and the manifest %d: they can only grow; write partitions: %d or more, or delete the topic first, with its records",
+			s.partitions, t.Partitions, s.partitions)}
+	case t.Partitions > s.partitions:
+		c.Partitions = &Count{From: s.partitions, To: t.Partitions}
+	}
+	if t.Replicas != 0 && t.Replicas != s.replicas {
+		c.Notes = append(c.Notes, fmt.Sprintf("replicas: %d has no effect: the topic has %d, which apply does not change", t.Replicas, s.replicas))
+	}
+	if c.Partitions != nil || len(c.Config) > 0 {
+		c.Action = Alter
+	}
+	return c
+}
+
+// settings are the keys in which the topic differs from what is wanted. Keys that it has and a
+// manifest lacks are among them.
+func (s *state) settings(wanted map[string]string) []Setting {
+	keys := slices.Collect(maps.Keys(wanted))
+	for key, entry := range s.config {
+		if _, stays := wanted[key]; entry.own && !stays {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	var changed []Setting
+	for _, key := range keys {
+		setting, entry := Setting{Key: key}, s.config[key]
+		if entry.own {
+			setting.From = &entry.value
+		}
+		if value, stays := wanted[key]; stays {
+			setting.To = &value
+		}
+		if !entry.own || setting.To == nil || !same(entry.kind, entry.value, *setting.To) {
+			changed = append(changed, setting)
+		}
+	}
+	return changed
+}
+
+// same compares values as Kafka reads them: "compact, delete" is "compact,delete".
+func same(kind configdef.Type, a, b string) bool {
+	if a == b {
+		return true
+	}
+	definition := configdef.Definition{Type: kind}
+	first, err := definition.Parse(a)
+	if err != nil {
+		return false
+	}
+	second, err := definition.Parse(b)
+	return err == nil && first.Text() == second.Text()
+}

@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"errors"
+	"flag"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
+)
+
+// exitIncomplete is the exit code of a storage check without a verdict. 1 means unsafe.
+const exitIncomplete = 2
+
+func checkStorageCommand(p *Process) *cobra.Command {
+	var (
+		options storagecheck.Options
+		output  string
+	)
+	_, help, _ := strings.Cut(storagecheck.Help("kaas check-storage"), "\n\n") // without its usage line
+	cmd := &cobra.Command{
+		Use: "check-storage DIR", Short: "Test whether a volume is safe", Long: help,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 1 {
+				return usagef("name one directory")
+			}
+			if err := checkOutput(output); err != nil {
+				return err
+			}
+			options.Dir, options.JSON = args[0], options.JSON || output == formatJSON
+			ctx, stop := interruptible()
+			defer stop()
+			switch err := storagecheck.Run(ctx, options, p.Stdout, p.Stderr); {
+			case err == nil:
+				return nil
+			case errors.Is(err, storagecheck.ErrUnsafe):
+				return exitError(exitFailed)
+			default:
+				p.notice(cmd)(err.Error())
+				return exitError(exitIncomplete)
+			}
+		},
+	}
+	var shared flag.FlagSet
+	options.Flags(&shared)
+	cmd.Flags().AddGoFlagSet(&shared)
+	addOutput(cmd.Flags(), &output)
+	completeOutput(cmd)
+	return cmd
+}

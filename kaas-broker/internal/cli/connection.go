@@ -1,0 +1,124 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+)
+
+// connection holds the flags that an administrative command shares with its verbs.
+type connection struct {
+	process *Process
+	cluster clientconfig.Cluster
+	output  string
+	timeout time.Duration
+}
+
+func newConnection(cmd *cobra.Command, p *Process) *connection {
+	c := &connection{process: p}
+	flags := cmd.PersistentFlags()
+	addAdministered(flags, p, &c.cluster)
+	addOutput(flags, &c.output)
+	flags.DurationVar(&c.timeout, "timeout", defaultTimeout, "give up after `TIME`")
+	completeOutput(cmd)
+	return c
+}
+
+// call is the part of a verb that talks to the cluster.
+type call[T any] func(ctx context.Context, client *admin.Client) (T, error)
+
+// run connects, makes the call, and prints its result: as JSON under key, or as the text that write
+// makes of it. With an empty key the result is the whole JSON object. The command fails if write
+// records a failure.
+func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page, T), do call[T]) error {
+	if err := cmp.Or(checkOutput(c.output), checkTimeout(c.timeout)); err != nil {
+		return err
+	}
+	ctx, stop := interruptible()
+	defer stop()
+	stopProgress := showProgress(c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
+	result, err := within(ctx, c.cluster, c.timeout, do)
+	stopProgress()
+	if err != nil {
+		return err
+	}
+	var text page
+	write(&text, result)
+	switch {
+	case c.output == formatText:
+		_, err = io.WriteString(c.process.Stdout, text.text.String())
+	case key == "":
+		err = printJSON(c.process.Stdout, result)
+	default:
+		err = printJSON(c.process.Stdout, map[string]T{key: result})
+	}
+	for _, failure := range text.failures {
+		c.process.notice(cmd)(failure)
+	}
+	if err == nil && len(text.failures) > 0 {
+		return exitError(exitFailed)
+	}
+	return err
+}
+
+// within connects and makes a call, both within the timeout.
+func within[T any](ctx context.Context, cluster clientconfig.Cluster, timeout time.Duration, do call[T]) (result T, err error) {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	client, err := cluster.Connect(ctx)
+	if err != nil {
+		return result, err
+	}
+	defer client.Close()
+	result, err = do(ctx, admin.New(client, timeout))
+	switch {
+	case errors.Is(err, context.DeadlineExceeded):
+		err = fmt.Errorf("no answer within %v (--timeout); a change may still take effect: %w", timeout, err)
+	case errors.Is(err, context.Canceled):
+		err = errors.New("interrupted; a change may still take effect")
+	}
+	return result, err
+}
+
+// change is run for verbs that change something.
+func change(cmd *cobra.Command, c *connection, do call[[]admin.Outcome]) error {
+	return run(cmd, c, "results", writeOutcomes, do)
+}
+
+func writeOutcomes(p *page, outcomes []admin.Outcome) {
+	for _, o := range outcomes {
+		if p.failed(o.Name, o.Error) && !o.Done {
+			continue
+		}
+		if o.Done || o.Action == admin.Unchanged {
+			p.linef("%s: %s", o.Name, o.Action)
+		} else {
+			p.linef("%s: would be %s (dry run)", o.Name, o.Action)
+		}
+		for _, c := range o.Changes {
+			switch {
+			case c.From == nil:
+				p.linef("  %s: %s", c.Key, *c.To)
+			case c.To == nil:
+				p.linef("  %s: %s, removed", c.Key, *c.From)
+			default:
+				p.linef("  %s: %s -> %s", c.Key, *c.From, *c.To)
+			}
+		}
+	}
+}
+
+// defaultVerb makes a command without a verb do what that verb does without flags.
+func defaultVerb(parent, verb *cobra.Command) {
+	parent.Args, parent.RunE = noArguments, verb.RunE
+	parent.AddCommand(verb)
+}

@@ -1,0 +1,43 @@
+package console
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+)
+
+// Cluster is the Kafka to talk to.
+type Cluster struct {
+	// Servers are its bootstrap servers, each as HOST:PORT.
+	Servers []string
+	// ClientConfig says how to reach them; nil for plaintext.
+	ClientConfig *clientconfig.File
+	// Patience is how long it may take to answer, whatever is wrong with it. It must be above 0.
+	Patience time.Duration
+	// Notice is told what is waited for, when that takes longer than usual.
+	Notice func(text string)
+}
+
+// connection is a client that can tell why the cluster does not serve a topic.
+type connection struct {
+	*kgo.Client
+
+	cluster Cluster
+}
+
+func (c Cluster) connect(ctx context.Context, options ...kgo.Opt) (*connection, error) {
+	secured, err := c.ClientConfig.Options(ctx)
+	if err != nil {
+		return nil, err
+	}
+	options = append(append(secured, kgo.SeedBrokers(c.Servers...), kgo.ClientID("kaas"), kgo.DisableClientMetrics()), options...)
+	client, err := kgo.NewClient(options...)
+	if err != nil {
+		return nil, fmt.Errorf("--bootstrap-server: %w", err)
+	}
+	return &connection{Client: client, cluster: c}, nil
+}

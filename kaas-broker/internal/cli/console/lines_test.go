@@ -1,0 +1,49 @@
+package console_test
+
+import (
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
+)
+
+func join(input io.Reader) string {
+	var all []string
+	for line, err := range console.Lines(input) {
+		if err != nil {
+			line = []byte(err.Error())
+		}
+		all = append(all, string(line))
+	}
+	return strings.Join(all, "|")
+}
+
+func TestLines(t *testing.T) {
+	for input, want := range map[string]string{
+		"":                  "",
+		"a \r\n\nb":         "a ||b",
+		"\ufeffa\r\nb\r\n":  "a|b",
+		"\xff\n\xe9\x1b[2J": "\xff|\xe9\x1b[2J",
+		"\xff\xfe\xe9\x00\r\x00\n\x00\x3d\xd8\x80\xde": "é|🚀",
+		"\xfe\xff\x00a\x00\n\x00b":                     "a|b",
+		"\xff\xfea\x00\n\x00b":                         "a|it starts with the byte order mark of UTF-16, but is not UTF-16; save it as UTF-8",
+	} {
+		if got := join(strings.NewReader(input)); got != want {
+			t.Errorf("%q: got %q, want %q", input, got, want)
+		}
+	}
+}
+
+type endless struct{}
+
+func (endless) Read(p []byte) (int, error) {
+	clear(p)
+	return len(p), nil
+}
+
+func TestEndlessLine(t *testing.T) {
+	if got := join(io.MultiReader(strings.NewReader("a\n"), endless{})); got != "a|line 2 is longer than the limit of 1 MiB" {
+		t.Errorf("got %.100q", got)
+	}
+}

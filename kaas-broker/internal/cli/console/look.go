@@ -1,0 +1,151 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+)
+
+// answerTime is how long one broker has for one answer.
+const answerTime = 5 * time.Second
+
+// obstacle is why a topic cannot be used, and what to do about it.
+type obstacle struct {
+	text string
+	// lasts reports that a broker has refused for good: waiting does not help.
+	lasts bool
+}
+
+func (o *obstacle) Error() string { return o.text }
+
+func obstaclef(format string, args ...any) *obstacle {
+	return &obstacle{text: fmt.Sprintf(format, args...)}
+}
+
+// look finds what keeps the topic from being used now; nil: nothing.
+func (c *connection) look(ctx context.Context, topic string, create bool) (partitions int32, found *obstacle) {
+	server, answer, found := c.ask(ctx, topic, create)
+	if found != nil {
+		return 0, found
+	}
+	if len(answer.Topics) != 1 {
+		return 0, obstaclef("%s answers for %d topics when it is asked for one", server, len(answer.Topics))
+	}
+	row := answer.Topics[0]
+	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
+		return 0, unusable(topic, create, err)
+	}
+	leaders := make(map[int32]bool)
+	for _, p := range row.Partitions {
+		if p.Leader < 0 {
+			return 0, obstaclef("partition %d of topic %s has no leader yet", p.Partition, topic)
+		}
+		leaders[p.Leader] = true
+	}
+	for _, broker := range answer.Brokers {
+		if !leaders[broker.NodeID] {
+			continue
+		}
+		if err := c.reach(ctx, broker.NodeID); err != nil {
+			return 0, obstaclef("%s answers, but sends its clients to %s, which cannot be reached from here (%s): "+
+				"let that broker advertise an address that can be, with --advertised-listeners (advertised.listeners of Apache Kafka)",
+				server, net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))), reason(err))
+		}
+	}
+	return int32(len(row.Partitions)), nil
+}
+
+// ask asks one bootstrap server after the other for the topic. server is the one that has answered.
+func (c *connection) ask(ctx context.Context, topic string, create bool) (server string, answer *kmsg.MetadataResponse, found *obstacle) {
+	row := kmsg.NewMetadataRequestTopic()
+	row.Topic = &topic
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics, request.AllowAutoTopicCreation = []kmsg.MetadataRequestTopic{row}, create
+	found = &obstacle{lasts: true}
+	var failures []string
+	advice := ""
+	for i, seed := range c.SeedBrokers() {
+		ctx, cancel := context.WithTimeout(ctx, answerTime)
+		response, err := seed.Request(ctx, request)
+		cancel()
+		if err == nil {
+			return c.cluster.Servers[i], response.(*kmsg.MetadataResponse), nil
+		}
+		failures = append(failures, fmt.Sprintf("%s (%s)", c.cluster.Servers[i], reason(err)))
+		found.lasts = found.lasts && refuses(err)
+		advice = cmp.Or(advice, clientconfig.Advice(err))
+	}
+	servers := strings.Join(failures, ", ")
+	switch {
+	case found.lasts:
+		found.text = fmt.Sprintf("refused by %s: --command-config says how to log in", servers)
+	case advice != "":
+		found.text = fmt.Sprintf("cannot ask the Kafka at %s: %s", servers, advice)
+	default:
+		found.text = fmt.Sprintf("no Kafka broker answers at %s: start one there, or name another with --bootstrap-server", servers)
+	}
+	return "", nil, found
+}
+
+// reach connects to a broker at the address that it advertises.
+func (c *connection) reach(ctx context.Context, node int32) error {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	_, err := c.Broker(int(node)).Request(ctx, kmsg.NewPtrApiVersionsRequest())
+	if err != nil {
+		c.ForceMetadataRefresh() // it may have another address by now
+	}
+	return err
+}
+
+// refuses reports whether a broker has said no for good.
+func refuses(err error) bool {
+	var refusal *kerr.Error
+	return errors.As(err, &refusal) && !refusal.Retriable
+}
+
+// allowing says who can help a user without rights.
+const allowing = "an administrator can allow it with kaas apply or kafka-acls.sh (TOPIC_AUTHORIZATION_FAILED)"
+
+// unusable says what to do about a topic for which brokers answer an error.
+func unusable(topic string, create bool, err error) *obstacle {
+	found := &obstacle{lasts: refuses(err)}
+	switch {
+	case errors.Is(err, kerr.UnknownTopicOrPartition) && create:
+		found.text = fmt.Sprintf("there is no topic %s, and writing to it does not make it (auto.create.topics.enable=false): make it first, for example with kaas apply", topic)
+	case errors.Is(err, kerr.UnknownTopicOrPartition):
+		found.text = fmt.Sprintf("there is no topic %s: writing makes it, for example kaas produce --topic %s hello", topic, topic)
+	case errors.Is(err, kerr.InvalidTopicException):
+		found.text = fmt.Sprintf("%q cannot be a topic's name: want up to 249 letters, digits, dots, hyphens and underscores", topic)
+	case errors.Is(err, kerr.TopicAuthorizationFailed) && create:
+		found.text = fmt.Sprintf("this user may not write to topic %s, or may not create it if there is none: %s", topic, allowing)
+	case errors.Is(err, kerr.TopicAuthorizationFailed):
+		found.text = fmt.Sprintf("this user may not read topic %s: %s", topic, allowing)
+	default:
+		found.text = fmt.Sprintf("topic %s: %s", topic, err)
+	}
+	return found
+}
+
+// reason leaves out of a failure to connect what is said beside it.
+func reason(err error) string {
+	var failure *net.OpError
+	switch {
+	case errors.As(err, &failure) && failure.Op == "dial":
+		return failure.Err.Error()
+	case errors.Is(err, context.DeadlineExceeded):
+		return "no answer"
+	default:
+		return err.Error()
+	}
+}

@@ -1,0 +1,54 @@
+package cli
+
+import (
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
+)
+
+func consumeCommand(p *Process) *cobra.Command {
+	var f consumeFlags
+	cmd := &cobra.Command{
+		Use: "consume --topic NAME", Short: "Print the records of a topic", Long: consumeHelp, Example: consumeExamples,
+		SuggestFor: []string{"read", "tail"}, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.check(cmd.Flags(), args); err != nil {
+				return usageError{err}
+			}
+			f.Notice = p.notice(cmd)
+			return f.run(p)
+		},
+	}
+	f.add(cmd.Flags(), p)
+	completeOutput(cmd)
+	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
+	completeFlag(cmd, "group", completeConsole(&f.Cluster, (*admin.Client).GroupNames))
+	return cmd
+}
+
+func (f *consumeFlags) run(p *Process) error {
+	stderr := printable.Lines(p.Stderr)
+	if isTerminal(p.Stderr) && f.fromNowOn() {
+		fmt.Fprintln(stderr, "Shows records that come from now on; --from-beginning shows earlier ones, too. Ctrl-C ends.")
+	}
+	f.Print = func(records []*kgo.Record) error { return f.print(p.Stdout, records) }
+	ctx, stop := interruptible()
+	defer stop()
+	count, err := console.Consume(ctx, &f.Consumption)
+	read := counted(count, "record") + " read from " + f.Topic
+	switch {
+	case err != nil && count == 0:
+		return err
+	case err != nil:
+		return fmt.Errorf("%w; %s", err, read)
+	case count < f.minMessages:
+		return fmt.Errorf("%s, and --min-messages wants %d", read, f.minMessages)
+	}
+	fmt.Fprintln(stderr, read)
+	return nil
+}

@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+)
+
+// The flags in this file mean the same in every command that has them.
+
+// Formats of --output.
+const (
+	formatText = "text"
+	formatJSON = "json"
+)
+
+const (
+	// defaultServer is where kaas listens by default.
+	defaultServer = "localhost:9092"
+	// defaultTimeout is how long a cluster needs to come up, and some more.
+	defaultTimeout = 30 * time.Second
+
+	serverVariable = "KAAS_BOOTSTRAP_SERVER"
+	fileVariable   = "KAAS_COMMAND_CONFIG"
+)
+
+// addCluster adds the flags that say which Kafka to talk to, and returns the file of
+// --command-config.
+func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconfig.File {
+	server := cmp.Or(p.variable(serverVariable), defaultServer)
+	flags.StringSliceVarP(servers, "bootstrap-server", "b", strings.Split(server, ","), "connect to the Kafka broker at `HOST:PORT`; also "+serverVariable)
+	flags.Lookup("bootstrap-server").DefValue = server // without the brackets of a list
+	file := &clientconfig.File{Environ: p.Environ}
+	flags.StringVar(&file.Path, "command-config", p.variable(fileVariable),
+		"read Kafka's client properties (security.protocol, ssl.*, sasl.*) from `FILE`; also "+fileVariable)
+	return file
+}
+
+// addAdministered is addCluster for the commands of administrators.
+func addAdministered(flags *pflag.FlagSet, p *Process, cluster *clientconfig.Cluster) {
+	cluster.ClientConfig = addCluster(flags, p, &cluster.Servers)
+	flags.StringVar(&cluster.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`")
+}
+
+func addOutput(flags *pflag.FlagSet, format *string) {
+	flags.StringVarP(format, "output", "o", formatText, "print `FORMAT`: text or json")
+}
+
+func addDryRun(flags *pflag.FlagSet, dryRun *bool) {
+	flags.BoolVar(dryRun, "dry-run", false, "show what would change, and change nothing")
+}
+
+func checkOutput(format string) error {
+	if format != formatText && format != formatJSON {
+		return usagef("--output %s: want %s or %s", format, formatText, formatJSON)
+	}
+	return nil
+}
+
+func checkTimeout(timeout time.Duration) error {
+	if timeout <= 0 {
+		return usagef("--timeout %v: want a time above 0, such as 30s", timeout)
+	}
+	return nil
+}
+
+// parsePairs reads arguments of the form KEY=VALUE.
+func parsePairs(texts []string) (map[string]string, error) {
+	pairs := make(map[string]string, len(texts))
+	for _, text := range texts {
+		key, value, is := strings.Cut(text, "=")
+		if !is || key == "" {
+			return nil, usagef("%q: want KEY=VALUE", text)
+		}
+		if _, twice := pairs[key]; twice {
+			return nil, usagef("%s is given twice", key)
+		}
+		pairs[key] = value
+	}
+	return pairs, nil
+}
+
+// verbOf returns a verb that shares the flags and the RunE of its parent, which gets the verb as
+// its first argument.
+func verbOf(parent *cobra.Command, use, short string) *cobra.Command {
+	verb := &cobra.Command{Use: use, Short: short, RunE: func(cmd *cobra.Command, args []string) error {
+		return parent.RunE(cmd, append([]string{cmd.Name()}, args...))
+	}}
+	parent.AddCommand(verb)
+	return verb
+}

@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+func groupsCommand(p *Process) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "groups", Aliases: []string{"group"}, Short: "List consumer groups, show their lag, reset their offsets, and delete them",
+		Example: `See how far a group is behind, and have it read the last hour again:
+  kaas groups describe billing
+  kaas groups reset-offsets billing --to 1h --dry-run`,
+	}
+	c := newConnection(cmd, p)
+	defaultVerb(cmd, &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List groups (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return run(cmd, c, "groups", writeGroupList, func(ctx context.Context, client *admin.Client) ([]admin.GroupSummary, error) {
+				return client.ListGroups(ctx)
+			})
+		},
+	})
+	cmd.AddCommand(describeGroups(c), resetOffsets(c), deleteGroups(c))
+	return cmd
+}
+
+func writeGroupList(p *page, groups []admin.GroupSummary) {
+	var rows [][]any
+	for _, g := range groups {
+		rows = append(rows, []any{g.Name, g.State, g.ProtocolType, g.Coordinator})
+	}
+	p.table("GROUP STATE TYPE COORDINATOR", rows)
+}
+
+func describeGroups(c *connection) *cobra.Command {
+	var topic string
+	cmd := &cobra.Command{
+		Use: "describe GROUP...", Short: "Show members, committed offsets and lag", SuggestFor: []string{"show", "get", "lag"},
+		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
+		RunE: func(cmd *cobra.Command, names []string) error {
+			return run(cmd, c, "groups", writeGroups, func(ctx context.Context, client *admin.Client) ([]admin.Group, error) {
+				return client.DescribeGroups(ctx, names, topic), nil
+			})
+		},
+	}
+	cmd.Flags().StringVarP(&topic, "topic", "t", "", "show only the partitions of `TOPIC`")
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
+	return cmd
+}
+
+func writeGroups(p *page, groups []admin.Group) {
+	for i := range groups {
+		g := &groups[i]
+		if p.failed(g.Name, g.Error) {
+			continue
+		}
+		var rows [][]any
+		for _, one := range g.Partitions {
+			p.failed(fmt.Sprintf("%s: %s-%d", g.Name, one.Topic, one.Partition), one.Error)
+			member := cmp.Or(one.Member, &admin.Member{})
+			rows = append(rows, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag, member.ClientID, member.Host, member.ID})
+		}
+		p.paragraph()
+		p.table("", [][]any{{"Group:", g.Name}, {"State:", g.State}, {"Coordinator:", g.Coordinator}, {"Members:", len(g.Members)}, {"Lag:", g.Lag}})
+		p.paragraph()
+		p.table("TOPIC PARTITION COMMITTED END LAG CLIENT HOST MEMBER", rows)
+	}
+}
+
+func resetOffsets(c *connection) *cobra.Command {
+	var (
+		topics []string
+		to     string
+		dryRun bool
+	)
+	cmd := &cobra.Command{
+		Use: "reset-offsets GROUP --to POSITION", Aliases: []string{"reset"}, SuggestFor: []string{"seek"},
+		Short: "Commit new offsets for a group without members",
+		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
+
+POSITION is earliest, latest, an offset, +N or -N from the committed offset, a time such as 2030-01-31T12:00:00Z,
+or an age such as 90m. An offset outside of a partition becomes the partition's start or end.`,
+		Example: `Read everything again, or skip one record of one partition:
+  kaas groups reset-offsets billing --to earliest
+  kaas groups reset-offsets billing -t orders:3 --to +1`,
+		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			position, err := admin.ParsePosition(to, time.Now())
+			if err != nil {
+				return usagef("--to %q: %w", to, err)
+			}
+			selected, err := parseSelection(topics)
+			if err != nil {
+				return usageError{err}
+			}
+			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+				return client.ResetOffsets(ctx, args[0], selected, position, dryRun)
+			})
+		},
+	}
+	cmd.Flags().StringVar(&to, "to", "", "move to `POSITION`")
+	cmd.Flags().StringArrayVarP(&topics, "topic", "t", nil, "reset `TOPIC[:PARTITIONS]` instead of all partitions with a committed offset; may be repeated")
+	addDryRun(cmd.Flags(), &dryRun)
+	completeFlag(cmd, "to", words("earliest", "latest"))
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
+	return cmd
+}
+
+func parseSelection(texts []string) (admin.Selection, error) {
+	selected := admin.Selection{}
+	for _, text := range texts {
+		topic, partitions, err := parsePartitions(text)
+		if err != nil {
+			return nil, err
+		}
+		if _, twice := selected[topic]; twice {
+			return nil, fmt.Errorf("topic %s is named twice; list its partitions as in %[1]s:0,3-5", topic)
+		}
+		selected[topic] = partitions
+	}
+	return selected, nil
+}
+
+func deleteGroups(c *connection) *cobra.Command {
+	var dryRun bool
+	cmd := &cobra.Command{
+		Use: "delete GROUP...", Short: "Delete groups without members, and their offsets", SuggestFor: []string{"remove", "rm"},
+		Args: someNames("group"), ValidArgsFunction: c.complete((*admin.Client).GroupNames),
+		RunE: func(cmd *cobra.Command, names []string) error {
+			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+				return client.DeleteGroups(ctx, names, dryRun), nil
+			})
+		},
+	}
+	addDryRun(cmd.Flags(), &dryRun)
+	return cmd
+}

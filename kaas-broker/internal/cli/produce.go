@@ -1,0 +1,73 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/console"
+)
+
+func produceCommand(p *Process) *cobra.Command {
+	var f produceFlags
+	cmd := &cobra.Command{
+		Use: "produce --topic NAME [VALUE...]", Short: "Write records to a topic", Long: produceHelp, Example: produceExamples,
+		SuggestFor: []string{"write", "send"}, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, values []string) error {
+			if err := f.check(); err != nil {
+				return usageError{err}
+			}
+			f.Notice = p.notice(cmd)
+			return f.run(p, values)
+		},
+	}
+	f.add(cmd.Flags(), p)
+	completeOutput(cmd)
+	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
+	return cmd
+}
+
+func completeConsole(c *console.Cluster, list lister) cobra.CompletionFunc {
+	return completeNames(func() clientconfig.Cluster {
+		return clientconfig.Cluster{Servers: c.Servers, ClientConfig: c.ClientConfig}
+	}, list)
+}
+
+func (f *produceFlags) run(p *Process, values []string) error {
+	stderr := printable.Lines(p.Stderr)
+	typed := false
+	f.Lines = console.Texts(values)
+	if len(values) == 0 {
+		f.Lines, typed = console.Lines(p.Stdin), isTerminal(p.Stdin)
+	}
+	if typed {
+		fmt.Fprintln(stderr, "Each line becomes a record. Ctrl-D ends.")
+	}
+	ctx, stop := interruptible()
+	defer stop()
+	acknowledged, err := console.Produce(ctx, &f.Production)
+	if f.output == formatJSON { // also after a failure: the count says where to resume
+		err = errors.Join(err, printJSON(p.Stdout, map[string]any{"topic": f.Topic, "records": acknowledged}))
+	}
+	written := counted(acknowledged, "record") + " written to " + f.Topic
+	switch {
+	case err != nil && !(typed && errors.Is(err, console.ErrInterrupted)):
+		return fmt.Errorf("%w; %s", err, written)
+	case acknowledged == 0 && !typed:
+		fmt.Fprintln(stderr, "Nothing was written: standard input is empty (kubectl exec and docker exec pass it on with -i).")
+	default:
+		fmt.Fprintln(stderr, written)
+	}
+	return nil
+}
+
+func counted(count int, noun string) string {
+	if count == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", count, noun)
+}

@@ -1,0 +1,140 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/rs/zerolog"
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+)
+
+// Process is what a command gets from the program that runs it.
+type Process struct {
+	// Environ has the form of os.Environ.
+	Environ        []string
+	Stdin          io.Reader
+	Stdout, Stderr io.Writer
+	// Version and Commit identify the build. Commit may be empty.
+	Version, Commit string
+	// ActAsBroker sets the file mode mask of a broker with this configuration, and returns that
+	// broker's logger. It is for commands that write to the volumes.
+	ActAsBroker func(c *config.Config) (zerolog.Logger, error)
+}
+
+// NewCommand returns the whole command tree, for generating the command reference. It has no side
+// effects, and its defaults do not depend on the environment. Use Run to execute a command.
+//
+// The root stands for the broker, whose flags belong to config.Load: config.Usage lists them.
+func NewCommand() *cobra.Command { return newRoot(&Process{}) }
+
+func newRoot(p *Process) *cobra.Command {
+	root := &cobra.Command{
+		Use:   "kaas",
+		Short: "Run a Kafka broker, or administer a cluster",
+		Args:  cobra.ArbitraryArgs,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if strings.HasPrefix(args[0], "-") {
+				return usagef("%s needs a command, such as kaas status", args[0])
+			}
+			return unknownCommand(cmd, args[0])
+		},
+		DisableFlagParsing: true,
+		DisableAutoGenTag:  true,
+		SilenceErrors:      true,
+		SilenceUsage:       true,
+		CompletionOptions:  cobra.CompletionOptions{DisableDefaultCmd: true},
+	}
+	root.AddCommand(
+		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), volumesCommand(p),
+		statusCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
+		aclsCommand(p), quotasCommand(p), configCommand(p),
+		moveClusterDirCommand(p), repairVolumesCommand(p), checkStorageCommand(p),
+		versionCommand(p), completionCommand(p),
+	)
+	root.SetFlagErrorFunc(flagError)
+	addHelp(root)
+	return root
+}
+
+// Handles reports whether the arguments are for Run. Otherwise they start a broker, which takes
+// only flags.
+func Handles(args []string) bool {
+	if len(args) == 0 {
+		return false
+	}
+	name, _, _ := strings.Cut(args[0], "=")
+	return !strings.HasPrefix(name, "-") || slices.Contains(leadingFlags, name)
+}
+
+// leadingFlags may stand before the command, as in an alias. A broker has none of them.
+var leadingFlags = []string{"-b", "--bootstrap-server", "--command-config", "-o", "--output"}
+
+// Run executes the command that args name, and returns the exit code. Handles(args) must be true.
+func Run(args []string, p Process) int {
+	root := newRoot(&p)
+	root.SetArgs(args)
+	root.SetOut(p.Stdout)
+	root.SetErr(p.Stderr)
+	cmd, _, _ := root.Find(args) // ExecuteC reports the error
+	err := checkDashes(cmd, args)
+	if err == nil {
+		cmd, err = root.ExecuteC()
+	}
+	return p.report(cmd, err)
+}
+
+// report prints the error of a command, and chooses the exit code.
+func (p *Process) report(cmd *cobra.Command, err error) int {
+	var (
+		reported exitError
+		usage    usageError
+	)
+	switch {
+	case err == nil:
+		return exitOK
+	case errors.As(err, &reported):
+		return int(reported)
+	case errors.As(err, &usage):
+		p.notice(cmd)(fmt.Sprintf("%v; see %s --help", err, cmd.CommandPath()))
+		return exitUsage
+	default:
+		p.notice(cmd)(err.Error())
+		return exitFailed
+	}
+}
+
+// notice returns a function that prints one line of a command to standard error.
+func (p *Process) notice(cmd *cobra.Command) func(text string) {
+	for cmd.HasParent() && cmd.Parent().HasParent() {
+		cmd = cmd.Parent()
+	}
+	return func(text string) { fmt.Fprintf(p.Stderr, "%s: %s\n", cmd.CommandPath(), printable.Text(text)) }
+}
+
+// variable is the value of an environment variable, empty if it is not set.
+func (p *Process) variable(name string) (value string) {
+	for _, entry := range p.Environ {
+		if text, is := strings.CutPrefix(entry, name+"="); is && text != "" {
+			value = text
+		}
+	}
+	return value
+}
+
+// interruptible returns a context that the first SIGINT or SIGTERM ends. A second one ends the
+// process.
+func interruptible() (ctx context.Context, stop context.CancelFunc) {
+	ctx, stop = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(ctx, stop)
+	return ctx, stop
+}

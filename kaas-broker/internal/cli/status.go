@@ -1,0 +1,68 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+func statusCommand(p *Process) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "status", Short: "Show brokers, controller, volumes and problems", SuggestFor: []string{"health", "cluster", "brokers"},
+		Long: `kaas status shows brokers, controller, volumes and problems, on any Kafka.
+
+Problems are a missing controller, brokers that are fenced or do not answer, partitions without a leader or with
+replicas out of sync, and volumes that are offline or full. Warnings do not change the exit code.
+Against kaas it shows the shared volumes by name; against Apache Kafka, each broker's log directories.
+
+Exit codes: 0 no problems; 1 problems, or no broker answers; 2 wrong usage.`,
+		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
+	}
+	c := newConnection(cmd, p)
+	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
+		var status admin.Status
+		err := run(cmd, c, "", writeStatus, func(ctx context.Context, client *admin.Client) (_ admin.Status, err error) {
+			status, err = client.Status(ctx)
+			return status, err
+		})
+		if err == nil && !status.Healthy {
+			return exitError(exitFailed)
+		}
+		return err
+	}
+	return cmd
+}
+
+func writeStatus(p *page, s admin.Status) {
+	p.table("", [][]any{{"Cluster:", s.ClusterID}, {"Controller:", s.Controller}, {"Topics:", s.Topics}, {"Partitions:", s.Partitions}})
+	var brokers, volumes [][]any
+	for _, b := range s.Brokers {
+		brokers = append(brokers, []any{b.ID, b.Address, b.State, b.Leads, b.LastHeartbeat})
+	}
+	p.paragraph()
+	p.table("BROKER ADDRESS STATE LEADS LAST-HEARTBEAT", brokers)
+	for _, v := range s.Volumes {
+		used := "?"
+		if v.UsedPercent() >= 0 {
+			used = fmt.Sprintf("%d%%", v.UsedPercent())
+		}
+		volumes = append(volumes, []any{v.Name, v.Partitions, known(v.Bytes), known(v.FreeBytes), used, v.Path})
+	}
+	if len(volumes) > 0 {
+		p.paragraph()
+		p.table("VOLUME PARTITIONS SIZE FREE USED PATH", volumes)
+	}
+	p.paragraph()
+	for _, warning := range s.Warnings {
+		p.linef("Warning: %s", warning)
+	}
+	for _, problem := range s.Problems {
+		p.linef("Problem: %s", problem)
+	}
+	if s.Healthy {
+		p.linef("No problems.")
+	}
+}

@@ -1,0 +1,111 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
+)
+
+func topicsCommand(p *Process) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "topics", Aliases: []string{"topic"}, Short: "List, describe, create, alter, delete and restore topics",
+		Example: `Create a topic, look at it, and keep its records for a day:
+  kaas topics create orders --partitions 6
+  kaas topics describe orders
+  kaas topics alter orders --config retention.ms=86400000`,
+	}
+	c := newConnection(cmd, p)
+	defaultVerb(cmd, listTopics(c))
+	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), restoreTopic(c))
+	return cmd
+}
+
+// topicVerb completes a verb that takes topics as arguments, or with -t.
+func topicVerb(cmd *cobra.Command, complete cobra.CompletionFunc, run func(names []string) error) *cobra.Command {
+	flagged := cmd.Flags().StringArrayP("topic", "t", nil, "name a `TOPIC`, as an argument does")
+	cmd.ValidArgsFunction = complete
+	completeFlag(cmd, "topic", complete)
+	cmd.RunE = func(_ *cobra.Command, args []string) error {
+		names := slices.Concat(*flagged, args)
+		if err := someNames("topic")(cmd, names); err != nil {
+			return err
+		}
+		return run(names)
+	}
+	return cmd
+}
+
+func listTopics(c *connection) *cobra.Command {
+	var internal, deleted bool
+	cmd := &cobra.Command{
+		Use: "list", Aliases: []string{"ls"}, Short: "List topics (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			if deleted {
+				return run(cmd, c, "deletedTopics", writeDeletedTopics, func(ctx context.Context, client *admin.Client) ([]softdelete.Topic, error) {
+					return client.DeletedTopics(ctx)
+				})
+			}
+			return run(cmd, c, "topics", writeTopicList, func(ctx context.Context, client *admin.Client) ([]admin.TopicSummary, error) {
+				return client.ListTopics(ctx, internal)
+			})
+		},
+	}
+	cmd.Flags().BoolVar(&internal, "internal", false, "include internal topics")
+	cmd.Flags().BoolVar(&deleted, "deleted", false, "list the soft-deleted topics that kaas can restore instead")
+	return cmd
+}
+
+func writeTopicList(p *page, topics []admin.TopicSummary) {
+	var rows [][]any
+	for _, t := range topics {
+		if !p.failed(t.Name, t.Error) {
+			rows = append(rows, []any{t.Name, t.Partitions, t.Replicas})
+		}
+	}
+	p.table("TOPIC PARTITIONS REPLICAS", rows)
+}
+
+func writeDeletedTopics(p *page, topics []softdelete.Topic) {
+	var rows [][]any
+	for _, t := range topics {
+		rows = append(rows, []any{t.Name, t.ID, t.Partitions, time.Duration(t.SecondsLeft) * time.Second})
+	}
+	p.table("TOPIC ID PARTITIONS TIME-LEFT", rows)
+}
+
+func describeTopics(c *connection) *cobra.Command {
+	cmd := &cobra.Command{Use: "describe TOPIC...", Short: "Show partitions, leaders, offsets and overrides", SuggestFor: []string{"show", "get"}}
+	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
+		return run(cmd, c, "topics", writeTopics, func(ctx context.Context, client *admin.Client) ([]admin.Topic, error) {
+			return client.DescribeTopics(ctx, names)
+		})
+	})
+}
+
+func writeTopics(p *page, topics []admin.Topic) {
+	for _, t := range topics {
+		if p.failed(t.Name, t.Error) {
+			continue
+		}
+		head := [][]any{{"Topic:", t.Name}, {"Id:", t.ID}}
+		for _, key := range slices.Sorted(maps.Keys(t.Config)) {
+			head = append(head, []any{"Config:", key + "=" + t.Config[key]})
+		}
+		var rows [][]any
+		for _, one := range t.Partitions {
+			p.failed(fmt.Sprintf("%s-%d", t.Name, one.Partition), one.Error)
+			rows = append(rows, []any{one.Partition, one.Leader, one.LeaderEpoch, one.Replicas, one.ISR, one.StartOffset, one.EndOffset})
+		}
+		p.paragraph()
+		p.table("", head)
+		p.paragraph()
+		p.table("PARTITION LEADER EPOCH REPLICAS ISR START END", rows)
+	}
+}

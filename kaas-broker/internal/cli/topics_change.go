@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"context"
+	"math"
+
+	"github.com/google/uuid"
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+func createTopics(c *connection) *cobra.Command {
+	var (
+		spec   admin.NewTopic
+		config []string
+		dryRun bool
+	)
+	cmd := &cobra.Command{Use: "create TOPIC...", Short: "Create topics", SuggestFor: []string{"add", "new"}}
+	flags := cmd.Flags()
+	flags.Int32VarP(&spec.Partitions, "partitions", "p", -1, "create `N` partitions; -1 is the broker's num.partitions")
+	flags.Int16VarP(&spec.Replicas, "replication-factor", "r", -1, "ask for `N` replicas; -1 is the broker's default")
+	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic; may be repeated")
+	flags.BoolVar(&spec.IfNotExists, "if-not-exists", false, "succeed if a topic exists, and leave it as it is")
+	addDryRun(flags, &dryRun)
+	return topicVerb(cmd, cobra.NoFileCompletions, func(names []string) (err error) {
+		if spec.Config, err = parsePairs(config); err != nil {
+			return err
+		}
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			return client.CreateTopics(ctx, names, spec, dryRun)
+		})
+	})
+}
+
+func alterTopics(c *connection) *cobra.Command {
+	var (
+		edit   admin.TopicEdit
+		config []string
+		dryRun bool
+	)
+	cmd := &cobra.Command{Use: "alter TOPIC...", Short: "Add partitions, or change settings", SuggestFor: []string{"update", "edit", "set"}}
+	flags := cmd.Flags()
+	flags.IntVarP(&edit.Partitions, "partitions", "p", 0, "grow to `N` partitions, which changes where keys go and cannot be undone")
+	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic; may be repeated")
+	flags.StringArrayVar(&edit.Unset, "delete-config", nil, "return `KEY` to the broker's default; may be repeated")
+	addDryRun(flags, &dryRun)
+	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) (err error) {
+		switch edit.Set, err = parsePairs(config); {
+		case err != nil:
+			return err
+		case flags.Changed("partitions") && (edit.Partitions < 1 || edit.Partitions > math.MaxInt32):
+			return usagef("--partitions %d: want a number from 1 to %d", edit.Partitions, math.MaxInt32)
+		case edit.Partitions == 0 && len(edit.Set) == 0 && len(edit.Unset) == 0:
+			return usagef("nothing to change: write --partitions, --config or --delete-config")
+		}
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			return client.AlterTopics(ctx, names, edit, dryRun)
+		})
+	})
+}
+
+func deleteTopics(c *connection) *cobra.Command {
+	var ifExists, dryRun bool
+	cmd := &cobra.Command{Use: "delete TOPIC...", Short: "Delete topics and their records permanently", SuggestFor: []string{"remove", "rm", "drop"}}
+	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if a topic does not exist")
+	addDryRun(cmd.Flags(), &dryRun)
+	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			return client.DeleteTopics(ctx, names, ifExists, dryRun)
+		})
+	})
+}
+
+func restoreTopic(c *connection) *cobra.Command {
+	var (
+		idText string
+		dryRun bool
+	)
+	cmd := &cobra.Command{
+		Use: "restore TOPIC", Short: "Bring back a soft-deleted topic (kaas only)", SuggestFor: []string{"undelete"},
+		Long: `kaas topics restore brings back a soft-deleted topic, with its records and settings.
+
+kaas soft-deletes a topic when its KafkaTopic resource is deleted. A deletion through Kafka's API, as by
+kaas topics delete, is final. The name must be free. The client needs Create on the topic, and Alter and
+DescribeConfigs on the cluster.`,
+		Example: `See what can be restored, and restore it:
+  kaas topics list --deleted
+  kaas topics restore orders`,
+	}
+	cmd.Flags().StringVar(&idText, "id", "", "choose the topic with this `ID`, if several had the name")
+	addDryRun(cmd.Flags(), &dryRun)
+	return topicVerb(cmd, firstArgument(c.complete((*admin.Client).DeletedTopicNames)), func(names []string) error {
+		if err := noArguments(cmd, names[1:]); err != nil {
+			return err
+		}
+		var id uuid.UUID
+		if cmd.Flags().Changed("id") {
+			var err error
+			if id, err = admin.ParseTopicID(idText); err != nil {
+				return usagef("--id %s: want an id as kaas topics list --deleted prints it", idText)
+			}
+		}
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			return client.RestoreTopic(ctx, names[0], id, dryRun)
+		})
+	})
+}

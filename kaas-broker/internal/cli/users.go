@@ -1,0 +1,179 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
+)
+
+func usersCommand(p *Process) *cobra.Command {
+	var f usersFlags
+	cmd := &cobra.Command{
+		Use: "users", Short: "Manage the users that authenticate with a password", Long: usersHelp, Example: usersExamples,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if err := f.check(cmd, args); err != nil {
+				return usageError{err}
+			}
+			for _, warning := range users.Warnings(f.rules) {
+				p.notice(cmd)("warning: " + warning)
+			}
+			return f.run(p)
+		},
+	}
+	f.add(cmd.PersistentFlags(), p)
+	completeFlag(cmd, "output", words(formatText, formatJSON, formatProperties))
+	verbOf(cmd, verbAdd+" NAME", "Create a user").SuggestFor = []string{"create"}
+	verbOf(cmd, verbPassword+" NAME", "Set a new password")
+	verbOf(cmd, verbList, "List users with their ACLs")
+	verbOf(cmd, verbRemove+" NAME", "Delete a user's password and ACLs").SuggestFor = []string{"delete"}
+	return cmd
+}
+
+func (f *usersFlags) run(p *Process) (err error) {
+	var result usersResult
+	switch f.verb {
+	case verbAdd, verbPassword:
+		result, err = f.setPassword(p.Stdin, p.Stderr)
+	case verbRemove:
+		result, err = f.ask(f.remove)
+	default:
+		result, err = f.ask(f.list)
+	}
+	if err != nil {
+		return err
+	}
+	result.DryRun = f.dryRun
+	return cmp.Or(result.show(f, p.Stdout), result.unconfirmed)
+}
+
+// ask connects and runs one verb.
+func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error)) (usersResult, error) {
+	ctx, stop := interruptible()
+	defer stop()
+	ctx, cancel := context.WithTimeout(ctx, f.timeout)
+	defer cancel()
+	cluster, err := f.cluster.Connect(ctx)
+	if err != nil {
+		return usersResult{}, err
+	}
+	defer cluster.Close()
+	steps := &users.Sequence{Cluster: cluster}
+	result, err := verb(ctx, steps)
+	result.unconfirmed = steps.Unconfirmed
+	return result, err
+}
+
+// setPassword is `kaas users add` and `kaas users password`. Whether that is possible is found out
+// before anybody types a password.
+func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult, error) {
+	if _, err := f.ask(f.checkUser); err != nil {
+		return usersResult{}, err
+	}
+	if f.dryRun {
+		return usersResult{Users: []userResult{{Name: f.user, Rules: texts(f.rules)}}}, nil
+	}
+	password, made, err := f.choosePassword(stdin, stderr)
+	if err != nil {
+		return usersResult{}, err
+	}
+	return f.ask(func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+		// Rights first: a user without them could be mistaken for one that is ready.
+		if err := users.AddRules(ctx, cluster, f.rules); err != nil {
+			return usersResult{}, err
+		}
+		result := usersResult{Users: []userResult{{Name: f.user, Rules: texts(f.rules)}}, password: password}
+		if made {
+			result.Users[0].Password = string(password)
+		}
+		return result, users.SetPassword(ctx, cluster, f.user, password)
+	})
+}
+
+// checkUser makes sure that nobody gets a new password by accident.
+func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+	found, err := users.Passwords(ctx, cluster, f.user)
+	switch exists := len(found) > 0; {
+	case err != nil:
+		return usersResult{}, err
+	case exists && f.verb == verbAdd:
+		return usersResult{}, fmt.Errorf("there is a user %s, and nothing was changed; kaas users password %s sets a new password, kaas acls, kaas apply and kafka-acls.sh change ACLs", f.user, users.ShellWord(f.user))
+	case !exists && f.verb == verbPassword:
+		return usersResult{}, fmt.Errorf("there is no user %s; kaas users add %s makes one", f.user, users.ShellWord(f.user))
+	}
+	return usersResult{}, nil
+}
+
+// remove ends a user's login first, so that no connection begins between the two steps. Rules go,
+// too: the next user of that name shall not inherit them.
+func (f *usersFlags) remove(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+	removed, err := f.removePassword(ctx, cluster)
+	if err != nil {
+		return usersResult{}, err
+	}
+	rules, err := users.Rules(ctx, cluster, userPrincipal+f.user)
+	if err != nil && !users.Unruled(err) {
+		return usersResult{}, err
+	}
+	if !f.dryRun {
+		if err := users.RemoveRules(ctx, cluster, rules); err != nil {
+			return usersResult{}, err
+		}
+	}
+	if !removed && len(rules) == 0 {
+		return usersResult{}, fmt.Errorf("there is no user %s; kaas users list shows all", f.user)
+	}
+	return usersResult{Users: []userResult{{Name: f.user, Rules: texts(rules)}}}, nil
+}
+
+// removePassword reports whether the user had a password.
+func (f *usersFlags) removePassword(ctx context.Context, cluster kmsg.Requestor) (bool, error) {
+	if !f.dryRun {
+		return users.RemovePassword(ctx, cluster, f.user)
+	}
+	found, err := users.Passwords(ctx, cluster, f.user)
+	return len(found) > 0, err
+}
+
+func (f *usersFlags) list(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
+	found, err := users.Passwords(ctx, cluster)
+	if err != nil {
+		return usersResult{}, err
+	}
+	rules, err := users.Rules(ctx, cluster, "")
+	if err != nil && !users.Unruled(err) {
+		return usersResult{}, err
+	}
+	result := usersResult{unruled: err != nil}
+	of := make(map[string][]auth.Rule)
+	for name := range found {
+		of[userPrincipal+name] = nil
+	}
+	for _, rule := range rules {
+		of[rule.Principal] = append(of[rule.Principal], rule)
+	}
+	for _, principal := range slices.Sorted(maps.Keys(of)) {
+		row := userResult{Name: shortName(principal), Rules: texts(of[principal])}
+		row.Mechanisms = found[row.Name]
+		result.Users = append(result.Users, row)
+	}
+	slices.SortStableFunc(result.Users, func(a, b userResult) int { return cmp.Compare(a.Name, b.Name) })
+	return result, nil
+}
+
+func texts(rules []auth.Rule) []string {
+	all := make([]string, len(rules))
+	for i, rule := range rules {
+		all[i] = users.Text(rule)
+	}
+	slices.Sort(all)
+	return all
+}
