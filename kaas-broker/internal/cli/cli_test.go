@@ -1,0 +1,150 @@
+package cli_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+)
+
+// nowhere is an address at which nothing listens.
+const nowhere = "127.0.0.1:1"
+
+func TestScenarios(t *testing.T) {
+	t.Parallel()
+	var options []brokertest.Option
+	for key, value := range clitest.BrokerSettings() {
+		options = append(options, brokertest.Config(key, value))
+	}
+	clitest.RunScenarios(t, brokertest.Start(t, options...).Addr())
+}
+
+func TestWrongUsage(t *testing.T) {
+	sh := clitest.NewShell(t, nowhere)
+	for line, want := range map[string]string{
+		"produse":                         "did you mean kaas produce?",
+		"produse --topic a --help":        "did you mean kaas produce?",
+		"help produse":                    "did you mean kaas produce?",
+		"topics lsit":                     "did you mean kaas topics list?",
+		"topics craete a --partitions 2":  "did you mean kaas topics create?",
+		"topics remove a":                 "did you mean kaas topics delete?",
+		"users lst":                       "did you mean kaas users list?",
+		"volumes drian old":               "did you mean kaas volumes drain?",
+		"topics delete a --dryrun":        "did you mean --dry-run?",
+		"produce -topic orders hello":     "-topic needs two dashes",
+		"topics --dry-run delete a":       "see kaas topics",
+		"topics delete":                   "which topic?",
+		"topics describe ''":              "which topic?",
+		"topics alter a":                  "nothing to change",
+		"topics alter a -p 4294967299":    "--partitions",
+		"topics create a -c retention.ms": "want KEY=VALUE",
+		"topics restore a --id 7":         "--id 7",
+		"groups reset-offsets a":          "want earliest",
+		"groups reset-offsets a --to=-1h": "want earliest",
+		"acls delete ada":                 "which ACLs?",
+		"quotas delete":                   "whose quota?",
+		"quotas set --user a x=NaN":       "above 0",
+		"config set -t '' retention.ms=1": "--topic is empty",
+		"config set --broker '' a=1":      "want a broker's id",
+		"config describe -t a --broker 1": "exclude each other",
+		"status -o yaml":                  "want text or json",
+		"completion csh":                  "want bash",
+		"-b " + nowhere:                   "needs a command",
+	} {
+		sh.Expect(line, 2, want, "--help")
+	}
+}
+
+func TestOfflineCommands(t *testing.T) {
+	sh := clitest.NewShell(t, nowhere)
+	sh.Expect("version", 0, "kaas v1.2.3")
+	sh.Expect("version -o json", 0, `"version": "v1.2.3"`)
+	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
+		sh.Expect("completion "+shell, 0, "__complete")
+	}
+	for _, line := range []string{"produce -h", "produce -help", "help produce"} {
+		sh.Expect(line, 0, "Usage: kaas produce")
+	}
+	sh.Expect("__complete to", 0, "topics")
+	if r := sh.Expect("__complete topics describe ''", 0); r.Stdout != ":4\n" {
+		t.Errorf("without a broker, the completions are %q", r.Stdout)
+	}
+}
+
+func TestTree(t *testing.T) {
+	shorthands := map[string]string{"b": "bootstrap-server", "t": "topic", "o": "output", "g": "group"}
+	readOnly := " list describe produce consume status version completion check-storage "
+	offline := " move-cluster-dir repair-volumes "
+	sh := clitest.NewShell(t, nowhere)
+	var visit func(*cobra.Command)
+	visit = func(cmd *cobra.Command) {
+		sh.Expect(strings.TrimPrefix(cmd.CommandPath(), "kaas ")+" --help", 0, "Usage: "+cmd.CommandPath())
+		cmd.InitDefaultHelpFlag()
+		for short, long := range shorthands {
+			if cmd.Flags().ShorthandLookup(short) != cmd.Flags().Lookup(long) {
+				t.Errorf("%s: -%s is not --%s", cmd.CommandPath(), short, long)
+			}
+		}
+		if !cmd.HasSubCommands() && !strings.Contains(readOnly+offline, " "+cmd.Name()+" ") && cmd.Flag("dry-run") == nil {
+			t.Errorf("%s has no --dry-run", cmd.CommandPath())
+		}
+		for _, verb := range cmd.Commands() {
+			visit(verb)
+		}
+	}
+	for _, cmd := range cli.NewCommand().Commands() {
+		if !strings.Contains(config.Usage(), "       "+cmd.CommandPath()+" ") {
+			t.Errorf("kaas --help does not list %s", cmd.Name())
+		}
+		visit(cmd)
+	}
+}
+
+func TestFlagBeforeTheCommandWinsOverTheEnvironment(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Start(t)
+	broker.CreateTopic("orders", 1, nil)
+	if !cli.Handles([]string{"-b", broker.Addr(), "topics"}) || cli.Handles([]string{"--data-dir", "topics"}) {
+		t.Error("Handles confuses the flags of a client and of a broker")
+	}
+	sh := clitest.NewShell(t, nowhere)
+	sh.Await("-b "+broker.Addr()+" topics list", 0, "orders")
+	sh.Await("__complete consume -b "+broker.Addr()+" -t ''", 0, "orders :4")
+	sh.Expect("status", 1, "cannot ask the Kafka at "+nowhere)
+}
+
+func TestNamesStayText(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("topics create orders", 0)
+	sh.Await("topics describe orders", 0)
+	const odd = "'a\x1b[2J\nb\tc\u202e'"
+	for _, group := range []string{odd, "'$(date)'", "'_activeHelp_ hi'", "plain"} {
+		sh.Expect("groups reset-offsets "+group+" -t orders --to 0", 0)
+	}
+	for _, line := range []string{"groups list", "groups list -o json", "groups describe " + odd, "groups delete --dry-run " + odd} {
+		if r := sh.Expect(line, 0, `[2J\nb\tc\u202e`); strings.ContainsAny(r.Stdout+r.Stderr, "\x1b\t\u202e") {
+			t.Errorf("%q prints %q", line, r.Stdout)
+		}
+	}
+	if r := sh.Expect("__complete groups describe ''", 0); r.Stdout != "plain\n:4\n" {
+		t.Errorf("the completions are %q", r.Stdout)
+	}
+}
+
+func TestStatusFailsWithAProblem(t *testing.T) {
+	t.Parallel()
+	broker := brokertest.Start(t)
+	sh := clitest.NewShell(t, broker.Addr())
+	sh.Await("status", 0, "default 0 0 B", "No problems.")
+	broker.Intercept(int16(kmsg.DescribeLogDirs), -1, brokertest.Fail(kerr.KafkaStorageError.Code))
+	sh.Expect("status", 1, "Problem:", "KAFKA_STORAGE_ERROR", "!No problems")
+	sh.Expect("status -o json", 1, `"healthy": false`)
+}
