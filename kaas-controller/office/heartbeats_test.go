@@ -14,7 +14,7 @@ func TestStateChangeOutlastsTheHeartbeats(t *testing.T) {
 		w.broker(2).set(frozen, true)
 		time.Sleep(10 * time.Second)
 		w.broker(2).set(frozen, false)
-		time.Sleep(5 * time.Minute)
+		time.Sleep(90 * time.Second)
 
 		h, _ := w.present().History(2)
 		if len(h.Heartbeats) != 64 || h.Last != h.Heartbeats[63] || time.Since(h.Last.Time) > time.Second {
