@@ -17,15 +17,15 @@ var ErrArgument = errors.New("bad argument")
 
 // flagKeys are the flags that stand for one key.
 var flagKeys = []struct{ flag, key, usage string }{
-	{"data-dir", keyDataDir, "keep topics in `DIR`; without it everything stays in memory"},
-	{"log-dirs", keyVolumes, "keep topics on further volumes, too: `LIST` is NAME=PATH,..."},
-	{"cluster-dir", keyClusterDir, "keep what belongs to no topic in `DIR` (default: __cluster in the data directory)"},
-	{"node-id", keyNodeID, "be broker `N` of all that share the data directory, which are a cluster"},
+	{"data-dir", keyDataDir, "store topics in `DIR`; without it everything stays in memory"},
+	{"log-dirs", keyVolumes, "store topics on further volumes: `LIST` is NAME=PATH,..."},
+	{"cluster-dir", keyClusterDir, "store cluster metadata, offsets and transactions in `DIR` (default: __cluster in the data directory)"},
+	{"node-id", keyNodeID, "join the cluster of brokers that share the data directory, with node id `N`"},
 	{"listeners", "listeners", "accept clients on `LIST`, as NAME://HOST:PORT,..."},
 	{"advertised-listeners", "advertised.listeners", "tell clients to connect to `LIST`, where it differs from --listeners"},
 	{"peer-listener", keyPeerListener, "let the other brokers reach this one on `ADDRESS`, as HOST:PORT or PORT (default port 9094)"},
-	{"health-addr", keyHealthAddr, "serve /healthz and /readyz on `ADDRESS`, as HOST:PORT or PORT; off for neither"},
-	{"log-level", keyLogLevel, "least important `LEVEL` to log: trace, debug, info, warn or error"},
+	{"health-addr", keyHealthAddr, "serve health checks, metrics and the status page on `ADDRESS`, as HOST:PORT or PORT, or off"},
+	{"log-level", keyLogLevel, "lowest `LEVEL` to log: trace, debug, info, warn or error"},
 	{"log-format", keyLogFormat, "`FORMAT` of log lines: text, json, or auto for text on a terminal"},
 }
 
@@ -71,7 +71,7 @@ func newFlagSet() *pflag.FlagSet {
 		flags.String(f.flag, "", f.usage)
 	}
 	flags.String("config", "", "read Kafka properties from `FILE`, such as a server.properties")
-	flags.StringArray("override", nil, "set any property by `KEY=VALUE`, stronger than the file and variables; may be repeated")
+	flags.StringArray("override", nil, "set any property as `KEY=VALUE`, overriding the file and variables; may be repeated")
 	flags.Bool("version", false, "print the version")
 	flags.BoolP("help", "h", false, "print this text")
 	return flags

@@ -65,7 +65,7 @@ var ownKeys = append([]Key{
 	served(keyPeerListener, configdef.TypeString, null, static, nil,
 		"Address on which the other brokers reach this one, as HOST:PORT or PORT. The default is port 9094 on the host of the first listener."),
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
-		"Address of /healthz, /readyz and /metrics, as HOST:PORT or PORT. The value off disables them."),
+		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
 		"Serves a read-only status page at / on the health address. Like /metrics, it shows the names of topics and groups without authentication."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,

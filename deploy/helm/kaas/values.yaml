@@ -355,7 +355,7 @@ serviceAccount:
 rbac:
   # Whether the chart creates them. With false, bind equal ones to their ServiceAccounts.
   create: true
-  # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. Whoever may edit a
+  # Adds kaas's resources to Kubernetes' roles view, edit and admin, in all namespaces. A user who may edit a
   # namespace can then write its KafkaTopics and KafkaUsers.
   createAggregateRoles: false
 

@@ -1,6 +1,6 @@
-// kaas-log looks into the logs of kaas, and tries whether a volume can carry them.
+// kaas-log inspects the log files of kaas, and tests whether a volume is safe for them.
 //
-//	kaas-log substrate DIR         does a deposed owner notice, on this very volume, and how long does a takeover take?
+//	kaas-log substrate DIR         tests that this volume fences a replaced leader
 //	kaas-log dump DIR/PARTITION    shows manifest, chain, segments and batches
 //	kaas-log dump DIR/JOURNAL      shows the entries of a journal
 //	kaas-log verify DIR            checks checksums, chain, indexes and journals, read-only
@@ -36,9 +36,9 @@ var errBad = errors.New("not as it should be")
 // errUsage was explained already.
 var errUsage = errors.New("usage")
 
-const usage = `kaas-log looks into the logs of kaas, and tries whether a volume can carry them.
+const usage = `kaas-log inspects the log files of kaas, and tests whether a volume is safe for them.
 
-  kaas-log substrate DIR         does a deposed owner notice, on this very volume?
+  kaas-log substrate DIR         tests that this volume fences a replaced leader
   kaas-log dump DIR/PARTITION    shows manifest, chain, segments and batches
   kaas-log dump DIR/JOURNAL      shows the entries of a journal
   kaas-log verify DIR            checks checksums, chain, indexes and journals, read-only

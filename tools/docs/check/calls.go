@@ -78,9 +78,28 @@ func (c *checker) checkProgram(at place, name string, args []string) {
 			return
 		}
 	}
+	c.checkSettingArguments(at, name, args)
 	for _, flag := range flags {
 		if !c.product.commands[name].knows(flag) {
 			c.reportf(at, "%s has no flag %s", name, flag)
+		}
+	}
+}
+
+// checkSettingArguments checks the KEY=VALUE arguments of the commands that change settings.
+func (c *checker) checkSettingArguments(at place, command string, args []string) {
+	ofTopic := strings.HasPrefix(command, "kaas topics ")
+	if !ofTopic && command != "kaas config set" {
+		return
+	}
+	for _, arg := range args {
+		match := assignedKey.FindStringSubmatch(arg)
+		switch {
+		case match == nil:
+		case ofTopic || len(flagValues(args, "-t", "--topic")) > 0:
+			c.checkTopicKey(at, match[1])
+		default:
+			c.checkBrokerKey(at, match[1])
 		}
 	}
 }
@@ -114,10 +133,16 @@ func (c *checker) checkKafkaTool(at place, args []string) {
 			switch key := match[1]; {
 			case slices.Contains(entities, "brokers"):
 				c.checkBrokerKey(at, key)
-			case (slices.Contains(entities, "topics") || slices.Contains(args, "--topic")) && !c.product.topicKeys[key]:
-				c.reportf(at, "there is no topic setting %s", key)
+			case slices.Contains(entities, "topics") || slices.Contains(args, "--topic"):
+				c.checkTopicKey(at, key)
 			}
 		}
+	}
+}
+
+func (c *checker) checkTopicKey(at place, key string) {
+	if !c.product.topicKeys[key] {
+		c.reportf(at, "there is no topic setting %s", key)
 	}
 }
 

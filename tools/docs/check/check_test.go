@@ -14,7 +14,8 @@ var repository = map[string]string{
 	"Makefile":  "ARGS ?=\nrun: build\n",
 	summary:     "- [Page](page.md)\n- [Index](adr/README.md)\n- Reference\n    - [Commands](reference/commands.md)\n    - [Settings](reference/settings.md)\n",
 	commandsPage: generatedMark + " -->\n## kaas\n| ~--data-dir DIR~ | |\n| ~--override KEY=VALUE~ | |\n" +
-		"### kaas users\n### kaas users add\n| ~-o, --output FORMAT~ | |\n| ~--dry-run~ | |\n",
+		"### kaas users\n| ~-o, --output FORMAT~ | |\n#### kaas users add\n| ~--dry-run~ | |\n" +
+		"### kaas config\n| ~-t, --topic TOPIC~ | |\n#### kaas config set\n",
 	settingsPage: generatedMark + " -->\n## Broker settings\n| ~num.partitions~ | |\n| ~kaas.data.dir~ | ~KAAS_DATA_DIR~ |\n" +
 		"## Topic settings\n| ~retention.ms~ | |\n## Ignored\n- ~zookeeper.*~\n",
 	chartSchema: `{"additionalProperties": false, "properties": {
@@ -90,6 +91,8 @@ func TestMistakes(t *testing.T) {
 		{page, fenced("sh", "make run FLAGS=1"), "no variable FLAGS"},
 		{page, fenced("sh", "make run ARGS='--override retention.ms=1'"), "no broker setting retention.ms"},
 		{page, fenced("sh", "kafka-topics.sh --topic a --config num.partitions=1"), "no topic setting num.partitions"},
+		{page, fenced("sh", "kaas config set -t a num.partitions=1"), "no topic setting num.partitions"},
+		{page, fenced("sh", "kaas config set retention.ms=1"), "no broker setting retention.ms"},
 		{page, fenced("sh", "export KAAS_DATADIR=d"), "kaas has no KAAS_DATADIR"},
 		{page, fenced("sh", "scripts/gone.sh"), "scripts/gone.sh does not exist"},
 		{page, fenced("sh", "echo 'open"), "invalid shell"},

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"strings"
@@ -104,7 +105,11 @@ func readCommands(page string) map[string]command {
 			flags = map[string]bool{"--help": false, "-h": false}
 			commands[name] = command{flags: flags}
 			if at := strings.LastIndex(name, " "); at > 0 {
-				commands[name[:at]] = command{flags: commands[name[:at]].flags, group: true}
+				parent := commands[name[:at]].flags
+				commands[name[:at]] = command{flags: parent, group: true}
+				if strings.Contains(name[:at], " ") || name == "kaas repair-volumes" { // which takes a broker's flags
+					maps.Copy(flags, parent)
+				}
 			}
 		}
 		if match := flagRow.FindStringSubmatch(line); match != nil {

@@ -98,6 +98,9 @@ func writeCommand(p *page, c command) {
 		}
 		p.paragraph("Usage: " + code(strings.TrimSpace(c.Name+" "+c.Arguments)+" [flags]"))
 	}
+	if depth > 1 {
+		p.paragraph("It also takes the flags of " + command{Name: c.Name[:strings.LastIndex(c.Name, " ")]}.link() + ".")
+	}
 	var rows [][]string
 	for _, f := range c.Flags {
 		rows = append(rows, f.row(p, c.Name))
@@ -108,6 +111,7 @@ func writeCommand(p *page, c command) {
 	}
 	p.paragraphs(notes)
 	for _, verb := range c.Commands {
+		verb.Long = strings.TrimSuffix(verb.Long, "\n\n"+notes) // the group has said it
 		writeCommand(p, verb)
 	}
 }

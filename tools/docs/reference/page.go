@@ -122,9 +122,13 @@ func prose(text string) string {
 	})
 }
 
-// paragraphs writes plain text whose paragraphs may contain a list with dashes.
+// paragraphs writes plain text whose paragraphs may be indented code, or contain a list with dashes.
 func (p *page) paragraphs(text string) {
 	for paragraph := range strings.SplitSeq(text, "\n\n") {
+		if strings.HasPrefix(paragraph, "    ") {
+			p.block("text", strings.ReplaceAll("\n"+paragraph, "\n    ", "\n"))
+			continue
+		}
 		items := listItem.Split(paragraph, -1)
 		for i := range items {
 			items[i] = prose(items[i])
