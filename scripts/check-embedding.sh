@@ -2,8 +2,8 @@
 # check-embedding.sh: fails when
 #   - kaas without the build tag kubernetes, or brokertest, compiles in a Kubernetes package
 #   - kaas-broker requires a Kubernetes module, or kaas-k8s requires kaas-broker
-#   - a module whose tests use brokertest would get Kubernetes, or the exporters of metrics and
-#     traces, into its go.mod
+#   - a module whose tests use brokertest would get Kubernetes, the exporters of metrics and traces,
+#     cobra or kadm into its go.mod
 set -euo pipefail
 cd "$(dirname "$0")/.."
 root=$PWD
@@ -49,4 +49,5 @@ go mod tidy 2>tidy.log || {
 }
 go vet ./...
 programs='(sigs\.)?k8s\.io/|github\.com/kaas-rs/kaas/kaas-(k8s|telemetry)|go\.opentelemetry\.io/otel/(sdk|exporters)|google\.golang\.org/grpc|github\.com/prometheus/'
+programs+='|github\.com/spf13/cobra|github\.com/twmb/franz-go/pkg/kadm'
 forbid "^\s*($programs)[^=]* v[^=]*$" "these come with brokertest; only programs may need them (go mod why -m MODULE tells who does)" "$(<go.mod)"

@@ -113,6 +113,8 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	ada.Await("topics describe orders secret", 1, "Topic: orders", "secret: TOPIC_AUTHORIZATION_FAILED")
 	ada.Await("status", 0, "Warning: the volumes were not checked")
 	ada.Expect("produce -t orders hello", 0)
+	with("KAAS_CLIENT_SECURITY_PROTOCL=SSL").Expect("topics", 1, "is unknown")
+	with("KAAS_CLIENT_SECURITY_PROTOCOL=PLAINTEXT", "KAAS_CLIENT_SSL_TRUSTSTORE_TYPE=PEM").Expect("topics", 1, "would ignore")
 	with("KAAS_CLIENT_USERNAME=ada").Expect("topics", 1, "set both")
 	with("KAAS_CLIENT_USERNAME=ada", "KAAS_CLIENT_PASSWORD=wrong").Expect("topics", 1, "SASL_AUTHENTICATION_FAILED")
 

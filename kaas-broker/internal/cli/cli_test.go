@@ -1,6 +1,7 @@
 package cli_test
 
 import (
+	"net"
 	"strings"
 	"testing"
 
@@ -14,8 +15,21 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
-// nowhere is an address at which nothing listens.
-const nowhere = "127.0.0.1:1"
+// nowhere returns the address of a server that closes every connection.
+func nowhere(t *testing.T) string {
+	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { listener.Close() })
+	go func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			conn.Close()
+		}
+	}()
+	return listener.Addr().String()
+}
 
 func TestScenarios(t *testing.T) {
 	t.Parallel()
@@ -27,7 +41,7 @@ func TestScenarios(t *testing.T) {
 }
 
 func TestWrongUsage(t *testing.T) {
-	sh := clitest.NewShell(t, nowhere)
+	sh := clitest.NewShell(t, nowhere(t))
 	for line, want := range map[string]string{
 		"produse":                         "did you mean kaas produce?",
 		"produse --topic a --help":        "did you mean kaas produce?",
@@ -56,14 +70,14 @@ func TestWrongUsage(t *testing.T) {
 		"config describe -t a --broker 1": "exclude each other",
 		"status -o yaml":                  "want text or json",
 		"completion csh":                  "want bash",
-		"-b " + nowhere:                   "needs a command",
+		"-o json":                         "needs a command",
 	} {
 		sh.Expect(line, 2, want, "--help")
 	}
 }
 
 func TestOfflineCommands(t *testing.T) {
-	sh := clitest.NewShell(t, nowhere)
+	sh := clitest.NewShell(t, nowhere(t))
 	sh.Expect("version", 0, "kaas v1.2.3")
 	sh.Expect("version -o json", 0, `"version": "v1.2.3"`)
 	for _, shell := range []string{"bash", "zsh", "fish", "powershell"} {
@@ -82,7 +96,7 @@ func TestTree(t *testing.T) {
 	shorthands := map[string]string{"b": "bootstrap-server", "t": "topic", "o": "output", "g": "group"}
 	readOnly := " list describe produce consume status version completion check-storage "
 	offline := " move-cluster-dir repair-volumes "
-	sh := clitest.NewShell(t, nowhere)
+	sh := clitest.NewShell(t, nowhere(t))
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		sh.Expect(strings.TrimPrefix(cmd.CommandPath(), "kaas ")+" --help", 0, "Usage: "+cmd.CommandPath())
@@ -114,10 +128,10 @@ func TestFlagBeforeTheCommandWinsOverTheEnvironment(t *testing.T) {
 	if !cli.Handles([]string{"-b", broker.Addr(), "topics"}) || cli.Handles([]string{"--data-dir", "topics"}) {
 		t.Error("Handles confuses the flags of a client and of a broker")
 	}
-	sh := clitest.NewShell(t, nowhere)
+	sh := clitest.NewShell(t, nowhere(t))
 	sh.Await("-b "+broker.Addr()+" topics list", 0, "orders")
 	sh.Await("__complete consume -b "+broker.Addr()+" -t ''", 0, "orders :4")
-	sh.Expect("status", 1, "cannot ask the Kafka at "+nowhere)
+	sh.Expect("status", 1, "cannot ask the Kafka at")
 }
 
 func TestNamesStayText(t *testing.T) {
@@ -134,7 +148,7 @@ func TestNamesStayText(t *testing.T) {
 			t.Errorf("%q prints %q", line, r.Stdout)
 		}
 	}
-	if r := sh.Expect("__complete groups describe ''", 0); r.Stdout != "plain\n:4\n" {
+	if r := sh.Await("__complete groups describe ''", 0, "plain"); r.Stdout != "plain\n:4\n" {
 		t.Errorf("the completions are %q", r.Stdout)
 	}
 }
@@ -145,6 +159,6 @@ func TestStatusFailsWithAProblem(t *testing.T) {
 	sh := clitest.NewShell(t, broker.Addr())
 	sh.Await("status", 0, "default 0 0 B", "No problems.")
 	broker.Intercept(int16(kmsg.DescribeLogDirs), -1, brokertest.Fail(kerr.KafkaStorageError.Code))
-	sh.Expect("status", 1, "Problem:", "KAFKA_STORAGE_ERROR", "!No problems")
+	sh.Await("status", 1, "Problem:", "KAFKA_STORAGE_ERROR", "!No problems")
 	sh.Expect("status -o json", 1, `"healthy": false`)
 }

@@ -7,6 +7,6 @@
 // Results go to standard output, as text or as JSON. Errors and progress go to standard error. Text
 // that comes from a cluster is escaped with package printable before it reaches a terminal.
 //
-// Only package command may import this package and package admin: programs that embed a broker
-// must not depend on cobra or kadm.
+// The broker must not import this package or package admin: programs that embed it must not depend
+// on cobra or kadm.
 package cli

@@ -27,12 +27,17 @@ type Cluster struct {
 	DataDir string
 }
 
+// metadataAge is how long cached metadata is used. With the default, a retry would find the same
+// former leader or controller for five seconds.
+const metadataAge = 100 * time.Millisecond
+
 // Connect returns a client that a broker has answered. The error says what to do.
 func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 	options, err := c.options(ctx)
 	if err != nil {
 		return nil, err
 	}
+	options = append(options, kgo.MetadataMinAge(metadataAge))
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.Servers...), kgo.ClientID("kaas"), kgo.DisableClientMetrics())...)
 	if err != nil {
 		return nil, fmt.Errorf("--bootstrap-server: %w", err)

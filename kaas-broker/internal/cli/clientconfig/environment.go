@@ -35,6 +35,8 @@ func fromEnvironment(environ []string) (settings, error) {
 			username = value
 		case name == passwordVariable:
 			password = value
+		case strings.HasPrefix(key, "security.") && key != keyProtocol: // a typo must not turn TLS off
+			return nil, fmt.Errorf("%s is unknown: want %sSECURITY_PROTOCOL", name, variablePrefix)
 		case aboutSecurity(key):
 			found[key] = strings.TrimSpace(value)
 		}
@@ -56,6 +58,10 @@ func (c *content) complete(environ []string) error {
 	variables, err := fromEnvironment(environ)
 	if err != nil || len(variables) == 0 {
 		return err
+	}
+	if protocol := variables.protocol(); protocol != "" &&
+		(variables.has("sasl.") && !strings.HasPrefix(protocol, "SASL") || variables.has("ssl.") && !strings.HasSuffix(protocol, "SSL")) {
+		return fmt.Errorf("%sSECURITY_PROTOCOL=%.100s would ignore the credentials or TLS settings of other variables", variablePrefix, protocol)
 	}
 	for key, value := range variables {
 		if _, set := c.resolved[key]; !set {

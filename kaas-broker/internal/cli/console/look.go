@@ -115,7 +115,7 @@ func refuses(err error) bool {
 }
 
 // allowing says who can help a user without rights.
-const allowing = "an administrator can allow it with kaas apply or kafka-acls.sh (TOPIC_AUTHORIZATION_FAILED)"
+const allowing = "an administrator can allow it with kaas acls, kaas apply or kafka-acls.sh (TOPIC_AUTHORIZATION_FAILED)"
 
 // unusable says what to do about a topic for which brokers answer an error.
 func unusable(topic string, create bool, err error) *obstacle {

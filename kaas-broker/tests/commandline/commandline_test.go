@@ -1,0 +1,63 @@
+package commandline
+
+import (
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+func TestApacheKafka(t *testing.T) {
+	if !harness.Apache() {
+		harness.Long(t)
+	}
+	address := harness.StartApache(t, harness.Options{Overrides: clitest.BrokerSettings()}).Bootstrap()
+	clitest.RunScenarios(t, address)
+	clitest.NewShell(t, address).Expect("topics restore orders", 1, "a feature of kaas")
+}
+
+func TestStatusOfAClusterThatLosesABroker(t *testing.T) {
+	harness.NeedKaas(t)
+	harness.Long(t)
+	cluster := harness.StartCluster(t, 3, harness.Options{})
+	follower := cluster.Follower(t)
+	sh := clitest.NewShell(t, cluster.Bootstrap())
+	sh.Expect("topics create orders -p 3", 0)
+	sh.Await("status", 0, "default 3 ", "No problems.")
+	sh.Await("topics list --deleted -b "+follower.Bootstrap(), 0, "TIME-LEFT")
+	follower.Kill(t)
+	sh.Await("status", 1, " fenced ", "Problem: broker")
+	follower.Resume(t)
+	sh.Await("status", 0, "No problems.")
+}
+
+// step matches a command of a console block, and the lines that it prints.
+var step = regexp.MustCompile("(?m)^\\$ kaas (.*)\n((?:[^$`\n].*\n|\n)*)")
+
+func TestManualPage(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "operate", "command-line.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	steps := step.FindAllStringSubmatch(string(page), -1)
+	if len(steps) == 0 {
+		t.Fatal("the page has no commands")
+	}
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	for _, s := range steps {
+		var texts []string
+		for part := range strings.SplitSeq(s[2], "…") {
+			texts = append(texts, strings.Join(strings.Fields(part), " "))
+		}
+		if s[1] == "status" {
+			sh.Await(s[1], 0, texts...)
+		} else {
+			sh.Expect(s[1], 0, texts...)
+		}
+	}
+}
