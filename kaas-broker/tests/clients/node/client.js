@@ -114,13 +114,15 @@ async function stayInGroup(kafka, { topic, group, session }) {
   await consumer.connect()
   await consumer.subscribe({ topic, fromBeginning: true })
   const terminated = new Promise(resolve => process.once('SIGTERM', resolve))
-  await consumer.run({
+  const running = consumer.run({
     autoCommitThreshold: 20,
     autoCommitInterval: 100,
     eachMessage: async ({ partition, message }) => console.log(`${partition} ${message.offset} .`),
   })
-  await terminated
-  await consumer.disconnect()
+  // After a broker was killed, kafkajs can take more than 30 s to stop. Such a member exits without
+  // leaving the group, and its session expires.
+  const overdue = terminated.then(() => new Promise(resolve => setTimeout(resolve, 10_000)))
+  await Promise.race([running.then(() => terminated).then(() => consumer.disconnect()), overdue])
 }
 
 async function connect(kafka, topic) {
