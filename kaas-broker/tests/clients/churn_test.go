@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // crew is how members of one group come and go. Each one tells the witness what it does.
@@ -56,8 +58,7 @@ const churnSession = 1500 * time.Millisecond
 func newChurn(t *testing.T, broker mortal) *churn {
 	t.Helper()
 	c := &churn{t: t, broker: broker, topic: uniqueName(t), group: uniqueName(t), witness: newWitness(t, churnPartitions)}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := harness.Seed(t)
 	c.judge = c.witness.finish
 	c.random = rand.New(rand.NewPCG(seed, 0))
 	createTopic(t, broker.Bootstrap(), c.topic, churnPartitions)

@@ -26,8 +26,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 	load.produceSarama(running)
 	load.consume(running, "consumer")
 
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := harness.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for kill := range harness.Rounds(50, 500) {
 		load.settle(20)

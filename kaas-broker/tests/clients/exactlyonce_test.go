@@ -40,8 +40,7 @@ func streamsExactlyOnce(t *testing.T, broker mortal) {
 	})
 	t.Run("windowed join", func(t *testing.T) {
 		w := newWindowedJoin(t, broker, exactlyOnceV2()...)
-		seed := uint64(time.Now().UnixNano())
-		t.Logf("seed %d", seed)
+		seed := harness.Seed(t)
 		w.survive(w, rand.New(rand.NewPCG(seed, 0)))
 	})
 }

@@ -22,8 +22,7 @@ func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
 	topic := uniqueName(t)
 	createTopic(t, first.Bootstrap(), topic, partitions)
 	ledger := newLedger(t, partitions)
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := harness.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	clients := attend(t, first, topic, ledger, 0)
 	for round := range harness.Rounds(30, 300) {

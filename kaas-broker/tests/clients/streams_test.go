@@ -119,8 +119,7 @@ type wordCount struct {
 
 func newWordCount(t *testing.T, broker mortal, settings ...string) *wordCount {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := harness.Seed(t)
 	w := &wordCount{streams: newStreams(t, broker, "count", settings...), random: rand.New(rand.NewPCG(seed, 0)), counts: map[string]int{}}
 	createTopic(t, broker.Bootstrap(), w.topic, streamsPartitions)
 	return w

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"net"
 	"os"
-	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -181,15 +180,7 @@ func (l *lap) strike(f fault) {
 // seeded is what decides by chance: the same with the same KAAS_SEED.
 func seeded(t *testing.T) *rand.Rand {
 	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if text := os.Getenv("KAAS_SEED"); text != "" {
-		var err error
-		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
-			t.Fatalf("KAAS_SEED: %v", err)
-		}
-	}
-	t.Logf("KAAS_SEED=%d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
+	return rand.New(rand.NewPCG(harness.Seed(t), 0))
 }
 
 // TestClusterOutlivesItsBrokers plays one lap, or laps for as long as KAAS_CLUSTER_TIME says.

@@ -107,11 +107,12 @@ func playProcesses(t *testing.T, asked int, begin func(t *testing.T, seed uint64
 		usually = asked
 	}
 	seeds := make([]uint64, harness.Rounds(usually, 30))
+	first := harness.Seed(t)
 	for i := range seeds {
-		seeds[i] = uint64(time.Now().UnixNano()) + uint64(i)
+		seeds[i] = first + uint64(i)
 	}
 	if os.Getenv("KAAS_SEED") != "" {
-		seeds = []uint64{number(t, "KAAS_SEED", 0)}
+		seeds = seeds[:1]
 	}
 	for i, seed := range seeds {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {

@@ -3,7 +3,6 @@ package hostile
 import (
 	"fmt"
 	"os"
-	"strconv"
 	"testing"
 	"time"
 
@@ -26,12 +25,7 @@ func pick(short, long int) int {
 // seed is what random choices begin from.
 func seed(t *testing.T) uint64 {
 	t.Helper()
-	value, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64)
-	if err != nil {
-		value = uint64(time.Now().UnixNano())
-	}
-	t.Logf("KAAS_SEED=%d", value)
-	return value
+	return harness.Seed(t)
 }
 
 // start runs a broker that can be measured. What it goes through must not keep it from an orderly
