@@ -18,7 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
 )
 
-// openDataPlane creates the manager of the partitions, and the coordinator of groups and transactions.
+// openDataPlane creates the partition manager, and the coordinator of groups and transactions.
 func (b *Broker) openDataPlane(context.Context) error {
 	b.partitions = ownership.New(b.ownershipOptions())
 	b.producerIDs = producerids.New(b.stores)

@@ -80,4 +80,3 @@ func (b *Broker) handlerDeps() api.Deps {
 		Logger:        b.log,
 	}
 }
-

@@ -66,11 +66,11 @@ func (m *Member) enter(ctx context.Context) error {
 		return o.Stores.ClusterDirError(errors.Join(err, context.Cause(ctx)))
 	}
 	m.peers.open(certificates)
-	m.tasks.start("trust", func(ctx context.Context) error { certificates.Run(ctx); return nil })
+	m.tasks.start("trust", infallible(certificates.Run))
 	m.tasks.start("peers", m.servePeers)
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
-	m.tasks.start("upkeep", m.upkeep)
+	m.tasks.start("upkeep", infallible(m.upkeep))
 	// A new controller publishes its assignment before it has read the policy.
 	err = m.placement.Await(ctx, func(a *assignment.Assignment) bool { return len(a.Slots) > 0 && o.Policies.Known() })
 	if err != nil {
@@ -80,7 +80,7 @@ func (m *Member) enter(ctx context.Context) error {
 }
 
 // upkeep does a member's periodic work until ctx ends.
-func (m *Member) upkeep(ctx context.Context) error {
+func (m *Member) upkeep(ctx context.Context) {
 	tick := time.NewTicker(upkeepInterval)
 	defer tick.Stop()
 	renewed := time.Now()
@@ -88,7 +88,7 @@ func (m *Member) upkeep(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
-			return nil
+			return
 		case <-tick.C:
 		}
 		m.reporter.reached.Store(false)
@@ -100,7 +100,8 @@ func (m *Member) upkeep(ctx context.Context) error {
 	}
 }
 
-// listenForPeers binds the port for other brokers. If the default port is in use, it takes a free one.
+// listenForPeers binds the port for other brokers. If the default port is in use, it takes a
+// free one.
 func listenForPeers(ctx context.Context, o *Options) (net.Listener, string, error) {
 	p := o.Config.Peers
 	listener, err := o.Listen.Listen(ctx, net.JoinHostPort(bindHost(p), strconv.Itoa(p.Port)))

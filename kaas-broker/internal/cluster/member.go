@@ -69,14 +69,13 @@ func (m *Member) Route(table api.Table) api.Table {
 
 // Tasks implements Lifecycle.
 func (m *Member) Tasks() map[string]func(context.Context) error {
-	return map[string]func(context.Context) error{"cluster": m.tasks.awaitFailure, "storage trials": m.runTrials}
+	return map[string]func(context.Context) error{"cluster": m.tasks.awaitFailure, "storage trials": infallible(m.runTrials)}
 }
 
-func (m *Member) runTrials(ctx context.Context) error {
+func (m *Member) runTrials(ctx context.Context) {
 	controllerChanged := make(chan struct{}, 1)
 	defer m.election.Watch(controllerChanged)()
 	m.trials.Run(ctx, controllerChanged)
-	return nil
 }
 
 // Advertise implements Lifecycle.

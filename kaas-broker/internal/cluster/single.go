@@ -81,13 +81,10 @@ func (*Single) Route(table api.Table) api.Table { return table }
 
 // Tasks implements Lifecycle.
 func (s *Single) Tasks() map[string]func(context.Context) error {
-	tasks := map[string]func(context.Context) error{"topics": s.governor.run}
+	tasks := map[string]func(context.Context) error{"topics": infallible(s.governor.run)}
 	if !s.inMemory() {
 		tasks["cluster directory"] = s.watchClaim
-		tasks["storage trials"] = func(ctx context.Context) error {
-			s.trials.Run(ctx, nil)
-			return nil
-		}
+		tasks["storage trials"] = infallible(func(ctx context.Context) { s.trials.Run(ctx, nil) })
 	}
 	return tasks
 }

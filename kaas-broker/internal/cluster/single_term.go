@@ -55,24 +55,24 @@ func (g *governor) begin(ctx context.Context) {
 
 // run runs terms until ctx ends, or until another process has taken the directory over. In that
 // case Single.watchClaim ends the broker.
-func (g *governor) run(ctx context.Context) error {
+func (g *governor) run(ctx context.Context) {
 	backoff := retry.Backoff{Initial: firstTermBackoff, Max: maxTermBackoff}
 	for {
 		if g.term != nil {
 			if g.failure = g.term.Run(ctx); ctx.Err() != nil {
-				return nil
+				return
 			}
 			g.term.End()
 			g.term = nil
 			backoff.Reset()
 		}
 		if errors.Is(g.failure, clusterdir.ErrFenced) {
-			return nil
+			return
 		}
 		delay := backoff.Next()
 		g.options.Logger.Warn().Err(g.failure).Dur("pause", delay).Msg("topics could not be written; they are read again")
 		if retry.Sleep(ctx, delay) != nil {
-			return nil //nolint:nilerr // the broker is stopping
+			return
 		}
 		if g.failure = g.options.Stores.Claim.Renew(ctx); g.failure == nil {
 			g.begin(ctx)

@@ -72,3 +72,11 @@ func (g *taskGroup) untilFailure(ctx context.Context) (context.Context, context.
 	go func() { cancel(g.awaitFailure(ctx)) }()
 	return ctx, func() { cancel(nil) }
 }
+
+// infallible makes a task of a function that cannot fail.
+func infallible(run func(context.Context)) func(context.Context) error {
+	return func(ctx context.Context) error {
+		run(ctx)
+		return nil
+	}
+}

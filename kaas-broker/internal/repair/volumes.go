@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Volumes opens and claims the directories of a stopped cluster, and repairs them. report gets a
@@ -59,7 +60,7 @@ func awaitVolumes(ctx context.Context, pool *volumes.Pool) (map[string]*storage.
 				return nil, err
 			}
 			if opened[m.Name] = v; err != nil {
-				time.Sleep(10 * time.Millisecond)
+				_ = retry.Sleep(ctx, 10*time.Millisecond) // the next round sees that ctx has ended
 			}
 		}
 	}

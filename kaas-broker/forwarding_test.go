@@ -1,0 +1,26 @@
+package broker
+
+import (
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// A broker's own requests need no ACL on the controller, and a client's forwarded requests do.
+func TestForwardedRequestsAreAuthorized(t *testing.T) {
+	enableACLs := func(f *faulty) {
+		f.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
+	}
+	playFaulty(t, 2, enableACLs, func(f *faulty) {
+		_, others := f.roles()
+		succeed(f.t, others[0].CreateTopic(f.t.Context(), "own", 1, nil))
+
+		response := f.request(others[0], &kmsg.CreateTopicsRequest{Version: 7, TimeoutMillis: 5000, Topics: []kmsg.CreateTopicsRequestTopic{
+			{Topic: "forwarded", NumPartitions: 1, ReplicationFactor: 1},
+		}})
+		if code := response.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != kerr.TopicAuthorizationFailed.Code {
+			f.t.Errorf("a client without an ACL gets %v", kerr.ErrorForCode(code))
+		}
+	})
+}
