@@ -21,9 +21,9 @@ func (f *forwarder) receive(ctx context.Context, r peer.Request) ([]byte, error)
 	if f.handlers.Load() == nil {
 		return nil, errors.Join(peer.ErrNotHere, dataplane.ErrStarting)
 	}
-	if !f.cluster.IsController() {
+	if !f.incumbent.holds(ctx) {
 		controller, known := f.cluster.activeController()
-		if !known {
+		if !known || controller.Node == f.node {
 			controller.Node = assignment.NoBroker
 		}
 		return nil, &peer.NotHereError{Leader: controller.Node, Epoch: controller.Epoch}

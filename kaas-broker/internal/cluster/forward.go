@@ -44,11 +44,12 @@ type locator interface {
 // forwarder sends requests to the active controller, as their api.Route says, and executes those
 // that it receives as the controller. It is safe for concurrent use.
 type forwarder struct {
-	node     int32
-	listener string // that the broker's own requests name
-	cluster  locator
-	peers    *peerClient
-	log      zerolog.Logger
+	node      int32
+	listener  string // that the broker's own requests name
+	cluster   locator
+	incumbent incumbency
+	peers     *peerClient
+	log       zerolog.Logger
 
 	handlers atomic.Pointer[api.Table] // without forwarding; nil before route
 }
@@ -105,7 +106,7 @@ func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope pee
 	ctx, cancel := context.WithDeadline(ctx, received.Add(envelope.Timeout))
 	defer cancel()
 	var uncertain error
-	for !f.cluster.IsController() {
+	for !f.incumbent.holds(ctx) {
 		body, err := f.attempt(ctx, envelope)
 		if err == nil {
 			return decodeResponse(request, body)

@@ -36,6 +36,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 	m.connect()
 	m.forwarder = &forwarder{
 		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
+		incumbent: newIncumbency(m.IsController, o.Stores.Claim.Check),
 	}
 	m.tasks = newTaskGroup(ctx)
 	m.tasks.start("election", m.election.Run)
