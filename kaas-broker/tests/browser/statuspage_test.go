@@ -33,7 +33,7 @@ const (
 func TestStatusPageOfACluster(t *testing.T) {
 	t.Parallel()
 	b := openTab(t)
-	cluster := harness.StartCluster(t, 3, harness.Options{Mode: harness.Single, Overrides: map[string]string{
+	cluster := harness.StartCluster(t, 3, harness.Options{Overrides: map[string]string{
 		"num.partitions": "6", "auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0",
 	}})
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
@@ -224,7 +224,7 @@ func TestStatusPageWithTenThousandPartitions(t *testing.T) {
 
 	// An update keeps the keyboard focus.
 	b.await(element("#topics .link")+".focus()", "undefined")
-	b.await(`window.before = performance.getEntriesByType("resource").length`, `\d`)
-	b.await(`performance.getEntriesByType("resource").length >= before + 4`, `^true$`)
+	b.await(`performance.clearResourceTimings()`, "undefined")
+	b.await(`performance.getEntriesByType("resource").length > 4`, `^true$`)
 	b.await(`document.activeElement.innerText`, `^topic-1230$`)
 }
