@@ -38,8 +38,7 @@ type tab struct {
 func openTab(t *testing.T) *tab {
 	t.Helper()
 	program := harness.Find(t, "chromium")
-	// Not t.TempDir: it fails the test if a dying child process still writes there.
-	home, err := os.MkdirTemp("", "chromium")
+	home, err := os.MkdirTemp("", "chromium") //nolint:usetesting // t.TempDir fails while a dying child process writes
 	must(t, err)
 	command := exec.Command(program, "--headless", "--remote-debugging-pipe", "--user-data-dir="+home,
 		"--disable-gpu", "--disable-dev-shm-usage", "--no-first-run", "--disable-extensions", "--disable-breakpad",
