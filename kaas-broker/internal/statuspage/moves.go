@@ -3,6 +3,7 @@ package statuspage
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -87,6 +88,8 @@ func groupMoves(all []partitionMove) []Move {
 			if len(moves) == maxMoves {
 				break
 			}
+			// Moves to a broker before and after it lost its partitions are different events.
+			maps.DeleteFunc(events, func(_ cause, later event) bool { return slices.Contains(moves[later.index].To, m.From) })
 			e.index = len(moves)
 			moves = append(moves, Move{Time: m.Time, From: m.From, Reason: m.Reason})
 		}

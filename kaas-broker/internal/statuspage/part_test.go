@@ -65,6 +65,16 @@ func TestMovesAreGroupedByCause(t *testing.T) {
 	})
 }
 
+func TestFailureSeparatesTwoRebalances(t *testing.T) {
+	rebalance := partitionMove{Move: office.Move{From: 1, To: 2, Reason: "uneven"}}
+	failure := partitionMove{Move: office.Move{From: 2, To: 1, Reason: "fenced"}}
+	var got []int
+	for _, m := range groupMoves([]partitionMove{rebalance, rebalance, failure, failure, rebalance}) {
+		got = append(got, m.Slots)
+	}
+	equal(t, "sizes of the events", got, []int{2, 2, 1})
+}
+
 func TestBrokerProblems(t *testing.T) {
 	failed := slices.Repeat([]health.FailedPartition{{Partition: "t-0", Reason: "broken\n"}}, 10_000)
 	problems := brokerProblems(&health.Report{
