@@ -42,7 +42,7 @@ const applyHelp = `kaas apply makes topics and users what their manifests say, o
 
 - spec.config is the whole configuration: a key that the topic has and its manifest lacks returns to the broker's default.
 - Partitions can only grow. The replicas of an existing topic stay as they are.
-- A user's rules and quotas are what the manifest says: others that the user has are removed.
+- A user's ACLs and quotas are what the manifest says: others that the user has are removed.
 - Nothing else is deleted: a topic without a manifest stays (kaas topics delete deletes), and so does a user.
 - Nothing is changed unless all manifests are valid and the broker accepts all changes.
 
@@ -66,10 +66,10 @@ See what would change, then change it:
 All manifests of a folder, on another broker:
   kaas apply -f topics/ --bootstrap-server broker.example.com:9092
 
-A broker that wants TLS or a login, as Kafka's own tools are told of it:
+A broker that requires TLS or authentication, with Kafka's client properties:
   kaas apply -f topics/ --bootstrap-server broker.example.com:9093 --command-config client.properties
 
-What a user may do, in ada.yaml; the password is set with kaas users add ada:
+A user's ACLs, in ada.yaml; the password is set with kaas users add ada:
   apiVersion: kaas.rs/v1alpha1
   kind: KafkaUser
   metadata:

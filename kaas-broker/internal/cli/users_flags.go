@@ -43,11 +43,11 @@ type usersFlags struct {
 }
 
 func (f *usersFlags) add(flags *pflag.FlagSet, p *Process) {
-	flags.StringArrayVar(&f.grants, "allow", nil, "let a new user do `WHAT`, such as 'read,write topic orders-*'; may be repeated")
+	flags.StringArrayVar(&f.grants, "allow", nil, "give a new user an `ACL`, such as 'read,write topic orders-*'; may be repeated")
 	flags.StringVar(&f.passwordFile, "password-file", "", "take the password from `FILE`, or from standard input for -; without it you are asked, or get a random one")
 	addDryRun(flags, &f.dryRun)
 	addAdministered(flags, p, &f.cluster)
-	flags.StringVarP(&f.output, "output", "o", formatText, "print `FORMAT`: text, json, or properties for the file with which a new user's clients log in")
+	flags.StringVarP(&f.output, "output", "o", formatText, "print `FORMAT`: text, json, or properties for a new user's client configuration")
 	flags.DurationVar(&f.timeout, "timeout", defaultTimeout, "give up after `TIME`")
 }
 
@@ -105,23 +105,23 @@ func (f *usersFlags) takeUser(cmd *cobra.Command, names []string) error {
 	return nil
 }
 
-const usersHelp = `kaas users says who may log in with a password, on any Kafka from version 2.7 on.
+const usersHelp = `kaas users manages the users that authenticate with a password, on any Kafka from version 2.7 on.
 
 - --allow takes OPERATIONS TYPE NAME. Operations: read, write, create, delete, alter, describe, describe-configs,
   alter-configs, idempotent-write, cluster-action, all. Types: topic, group, transactional-id, and cluster without a name.
-  A star ends the beginning of names: orders-*. Consumers need to read their topics and their group.
+  A trailing star makes a prefix: orders-*. Consumers need to read their topics and their group.
 - Passwords work for SCRAM-SHA-256 and SCRAM-SHA-512, and with kaas for PLAIN.
-- Who is connected stays connected when a password is changed or removed.
-- Rights in a file, to keep and to review: kaas apply, with manifests of kind KafkaUser.
+- Open connections stay open when a password is changed or removed.
+- To keep ACLs in files, use kaas apply with manifests of kind KafkaUser.
 
 Exit codes: 0 it is done; 1 it is not, and the message says why; 2 wrong usage.`
 
-const usersExamples = `Make the first user of a kaas where everybody has to log in, on a machine that has its data. You are asked for a password:
+const usersExamples = `Make the first user of a kaas that requires authentication, on a machine that has its data. You are asked for a password:
   kaas users add ada --data-dir /var/lib/kaas
 
-Say what a user may do, and log in as an administrator:
+Create a user with ACLs, authenticated as an administrator:
   kaas users add bob --allow 'read,write topic orders-*' --allow 'read group billing' --command-config admin.properties
 
-Make one for an application, with what its clients need in a file that nobody else can read:
+Create a user for an application, and write its client properties to a private file:
   (umask 077; kaas users add shop --allow 'write topic orders' -o properties > shop.properties)
   kaas produce --topic orders --command-config shop.properties hello`

@@ -37,7 +37,7 @@ type volumesFlags struct {
 
 func (f *volumesFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVarP(&f.topic, "topic", "t", "", "move `TOPIC[:PARTITIONS]`, instead of naming it as an argument")
-	flags.StringSliceVar(&f.to, "to", nil, "drain to `VOLUME`,... instead of where topics may lie")
+	flags.StringSliceVar(&f.to, "to", nil, "drain to `VOLUME`,... instead of the volumes that each topic allows")
 	addDryRun(flags, &f.dryRun)
 	addAdministered(flags, p, &f.cluster)
 	addOutput(flags, &f.output)
@@ -114,16 +114,16 @@ func parsePartitions(text string) (topic string, partitions map[int32]bool, err 
 	return topic, partitions, nil
 }
 
-const volumesHelp = `kaas volumes shows the volumes on which topics lie, and moves partitions between them while clients go on.
+const volumesHelp = `kaas volumes shows the volumes that store topics, and moves partitions between them while they are served.
 
 - The brokers do the work. Ctrl-C ends only the display; the same command shows it again, and goes on with what is left.
-- drain sends a partition where its topic may lie (kaas.volumes, kaas.volume.selector), to the volume with the most room.
+- drain picks the volume with the most free space that the topic allows (kaas.volumes, kaas.volume.selector).
 - A move that is not finished ends when you move the partition back to where it is.
 - Directories of other Kafkas: kafka-log-dirs.sh and kafka-reassign-partitions.sh, which work with kaas, too.
 
 Exit codes: 0 it is done; 1 it is not, and the message says why; 2 wrong usage.`
 
-const volumesExamples = `Free a volume that shall go. Let it take no new partitions first: write :cordoned behind its path in --log-dirs of every broker.
+const volumesExamples = `Empty a volume before removing it. Cordon it first: add :cordoned to its path in --log-dirs of every broker.
   kaas volumes drain old
 
 Move a topic, and two of the partitions of another:
