@@ -31,24 +31,37 @@ func (g guard) checkGo(ctx context.Context, releases []release) ([]string, error
 	}
 	var changes []string
 	for _, r := range releases {
-		files, err := run(ctx, g.root, "git", "ls-tree", "-r", "--name-only", string(r))
+		found, err := g.compareRelease(ctx, r)
 		if err != nil {
 			return nil, err
 		}
-		for _, file := range strings.Split(files, "\n") {
-			if path.Base(file) != "go.mod" || notLibrary.MatchString(file) {
-				continue
-			}
-			found, err := g.compareModule(ctx, r, path.Dir(file))
-			if err != nil {
-				return nil, err
-			}
-			for _, change := range found {
-				changes = append(changes, fmt.Sprintf("%s %s: %s", r, path.Dir(file), change))
-			}
-		}
+		changes = append(changes, found...)
 	}
 	return judgeChanges(changes, exceptions), nil
+}
+
+// compareRelease returns the incompatible changes of all libraries since a release.
+func (g guard) compareRelease(ctx context.Context, r release) ([]string, error) {
+	files, err := run(ctx, g.root, "git", "ls-tree", "-r", "--name-only", string(r))
+	if err != nil {
+		return nil, err
+	}
+	var changes []string
+	var moved []movedType // of all modules, because one module names the types of another
+	for _, file := range strings.Split(files, "\n") {
+		if path.Base(file) != "go.mod" || notLibrary.MatchString(file) {
+			continue
+		}
+		found, movedHere, err := g.compareModule(ctx, r, path.Dir(file))
+		if err != nil {
+			return nil, err
+		}
+		moved = append(moved, movedHere...)
+		for _, change := range found {
+			changes = append(changes, fmt.Sprintf("%s %s: %s", r, path.Dir(file), change))
+		}
+	}
+	return slices.DeleteFunc(changes, func(change string) bool { return isOnlyMoved(change, moved) }), nil
 }
 
 // cacheOfTools is the part of the cache for this apidiff, because the format of export data depends
@@ -62,28 +75,32 @@ func (g guard) cacheOfTools() (string, error) {
 	return filepath.Join(g.cache, hex.EncodeToString(sum[:6])), nil
 }
 
-// compareModule returns apidiff's incompatible changes of one module since a release.
-func (g guard) compareModule(ctx context.Context, r release, module string) ([]string, error) {
+// compareModule returns apidiff's incompatible changes of one module since a release, and the
+// types that have moved out of their packages.
+func (g guard) compareModule(ctx context.Context, r release, module string) ([]string, []movedType, error) {
 	if !exists(filepath.Join(g.root, module, "go.mod")) {
-		return []string{"module removed"}, nil
+		return []string{"module removed"}, nil, nil
 	}
 	released := filepath.Join(g.cache, string(r), module+".export")
 	if !exists(released) {
 		tree, err := g.checkout(ctx, r)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		if err := g.export(ctx, filepath.Join(tree, module), released); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	current := filepath.Join(g.scratch, "current", module+".export")
 	if !exists(current) {
 		if err := g.export(ctx, filepath.Join(g.root, module), current); err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 	}
 	report, err := run(ctx, g.scratch, g.apidiff, "-m", "-incompatible", released, current)
+	if err != nil {
+		return nil, nil, err
+	}
 	var changes []string
 	for line := range strings.Lines(report) {
 		if change := strings.TrimSpace(strings.TrimPrefix(line, "- ")); !programRemoved.MatchString(change) {
@@ -91,7 +108,8 @@ func (g guard) compareModule(ctx context.Context, r release, module string) ([]s
 		}
 	}
 	slices.Sort(changes)
-	return slices.Compact(changes), err
+	moved, err := findMovedTypes(released, current)
+	return slices.Compact(changes), moved, err
 }
 
 // export writes the export data of the module in dir. An interrupted run leaves no file at to.
