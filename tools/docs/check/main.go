@@ -5,6 +5,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -78,10 +79,13 @@ func check(tree fs.FS, names []string) ([]string, error) {
 
 func (c *checker) read(tree fs.FS, names []string) error {
 	for _, name := range names {
-		if info, err := fs.Stat(tree, name); err != nil || info.IsDir() { // deleted, or a link
+		if info, err := fs.Stat(tree, name); err == nil && !info.Mode().IsRegular() {
 			continue
 		}
 		data, err := fs.ReadFile(tree, name)
+		if errors.Is(err, fs.ErrNotExist) { // deleted, but still in git's index
+			continue
+		}
 		if err != nil {
 			return err
 		}
