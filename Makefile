@@ -126,6 +126,13 @@ test-clients-long: client-suites build ## MirrorMaker, killed applications and w
 	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
 		go test -count 1 -timeout 30m -run 'Mirror|Streams|Connect|Churn' -v $(CLIENTS) ./clients
 
+.PHONY: test-recipes
+test-recipes: build ## Runs the pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
+	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven curl=curl python3=python3
+	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
+	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) recipes \
+		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
+
 # Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
 .PHONY: test-chart
 test-chart: ## Renders the Helm chart with good and wrong values, and tries its alert rules; needs helm

@@ -1,0 +1,172 @@
+package readme
+
+import (
+	"errors"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// Groups of the migration. A sink of Connect has a group that MirrorMaker skips by default.
+const (
+	drainedGroup = "billing"
+	laggingGroup = "connect-archive"
+)
+
+var migratedSettings = map[string]map[string]string{
+	"orders": {"retention.ms": "-1", "max.message.bytes": "4000000", "min.insync.replicas": "1"},
+	"payments": {
+		"cleanup.policy": "compact", "message.timestamp.type": "LogAppendTime",
+		"message.timestamp.before.max.ms": "1000",
+	},
+}
+
+func TestRecipeMigration(t *testing.T) {
+	needJVMs(t)
+	settings := authorizing()
+	settings["group.initial.rebalance.delay.ms"] = "0"
+	kaas := startSecuredKaas(t, settings)
+	ofKafka := maps.Clone(settings)
+	ofKafka["log.retention.hours"] = "720"
+	old := connect(t, harness.StartApache(t, harness.Options{Overrides: ofKafka}).Bootstrap())
+	moved := connect(t, kaas.Bootstrap())
+	r := openRecipe(t, "from-kafka.md", "localhost:9092", kaas.sasl, "localhost:19092", old.address)
+	r.write("old.properties", "bootstrap.servers="+old.address+"\n")
+	r.write("new.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
+	r.write("shop.password", "as-before\n")
+	populate(old)
+	r.run("users add")
+
+	// The check notices a default of Kafka that kaas lacks.
+	mirror := startMirror(r)
+	awaitProblems(r, "topic payments: retention.ms is 604800000, not 2592000000")
+
+	// It also notices records that MirrorMaker has not copied.
+	mirror.Terminate(t, recipeTimeout)
+	kaas.Stop(t)
+	settings["log.retention.hours"] = ofKafka["log.retention.hours"]
+	kaas.Resume(t)
+	old.produce("orders", "during", 20)
+	awaitProblems(r, "partition orders-0: records are missing", "partition orders-1: records are missing")
+	mirror = startMirror(r)
+	old.consume(drainedGroup, "orders", 20)
+	cutOver(r, mirror, old, moved)
+
+	if got, want := moved.log("orders")[0].Offset, int64(0); got != want || old.log("orders")[0].Offset == want {
+		t.Errorf("the first offset is %d on kaas, want %d and another one on Kafka", got, want)
+	}
+	shop := connect(t, kaas.sasl, kgo.SASL(scram.Auth{User: "shop", Pass: "as-before"}.AsSha512Mechanism()))
+	continues(t, old, moved, shop.produce("orders", "on-kaas", 10))
+	denied := shop.ProduceSync(t.Context(), &kgo.Record{Topic: "payments", Key: []byte("k")}).FirstErr()
+	if !errors.Is(denied, kerr.TopicAuthorizationFailed) {
+		t.Errorf("a write against a DENY ACL: %v", denied)
+	}
+
+	// The way back.
+	moved.consume(laggingGroup, "orders", len(moved.unread(laggingGroup, "orders")))
+	r.run("--delete", "mv old.properties")
+	mirror = startMirror(r)
+	r.repeat("Cutover.java check")
+	moved.produce("orders", "late", 4)
+	moved.consume(drainedGroup, "orders", 4)
+	cutOver(r, mirror, moved, old)
+	continues(t, moved, old, old.produce("orders", "back", 10))
+}
+
+// populate gives Kafka what a migration can get wrong: deleted, aborted and large records, settings
+// that MirrorMaker excludes, and ACLs that it drops or changes.
+func populate(c *client) {
+	c.t.Helper()
+	orders := maps.Clone(migratedSettings["orders"])
+	orders["flush.messages"] = "10000" // must stay behind
+	c.createTopic("orders", orders)
+	c.createTopic("payments", migratedSettings["payments"])
+	c.produce("orders", "deleted", 10)
+	c.deleteRecords("orders", 5)
+	c.produce("orders", "before", 40)
+	c.transact("orders", "aborted", kgo.TryAbort)
+	c.produce("orders", strings.Repeat("large", 400_000), 1)
+	c.transact("orders", "committed", kgo.TryCommit)
+	c.transact("payments", "paid", kgo.TryCommit)
+	c.consume(drainedGroup, "orders", len(c.log("orders")))
+	c.consume(drainedGroup, "payments", 2)
+	// This group starts to lag once MirrorMaker runs: an older position may have no translation.
+	c.consume(laggingGroup, "orders", len(c.log("orders")))
+	c.createACLs(
+		"User:shop * ALLOW WRITE TOPIC LITERAL orders",
+		"User:shop * ALLOW ALL TOPIC PREFIXED pay",
+		"User:shop * DENY WRITE TOPIC LITERAL payments",
+		"User:shop * ALLOW WRITE TRANSACTIONAL_ID PREFIXED shop-",
+		"User:billing 127.0.0.1 ALLOW READ GROUP LITERAL billing",
+		"User:CN=reports,O=example * ALLOW READ TOPIC LITERAL *",
+		"User:* * ALLOW DESCRIBE CLUSTER LITERAL kafka-cluster",
+		"User:ops * ALLOW DESCRIBE DELEGATION_TOKEN LITERAL *",
+	)
+	c.setQuota("shop", "producer_byte_rate", 1e7)
+}
+
+func startMirror(r *recipe) *harness.Process {
+	r.t.Helper()
+	r.run("s/^/old./", "s/^/new./")
+	return r.start("connect-mirror-maker.sh")
+}
+
+// awaitProblems repeats the page's check until it fails with exactly these lines.
+func awaitProblems(r *recipe, lines ...string) {
+	r.t.Helper()
+	eventually(r.t, func() error {
+		result := r.shell(r.find("Cutover.java check").command).Try(r.t)
+		if result.Status != 1 || result.Output != strings.Join(lines, "\n")+"\n" {
+			return errors.New("the check printed\n" + result.Output + result.Errors)
+		}
+		return nil
+	})
+}
+
+// cutOver follows the page, and compares the clusters.
+func cutOver(r *recipe, mirror *harness.Process, from, to *client) {
+	t := r.t
+	t.Helper()
+	r.repeat("Cutover.java check")
+	mirror.Terminate(t, recipeTimeout)
+	r.run("Cutover.java copy")
+	for topic, want := range migratedSettings {
+		if got, want := contents(to.log(topic)), contents(from.log(topic)); !slices.Equal(got, want) {
+			t.Errorf("%s has\n%s\nwant\n%s", topic, strings.Join(got, "\n"), strings.Join(want, "\n"))
+		}
+		// Apache Kafka applies a change after it has answered.
+		eventually(t, func() error { return equal("settings of "+topic, to.settings(topic), want) })
+	}
+	eventually(t, func() error {
+		return errors.Join(equal("ACLs", to.acls(), from.acls()), equal("quotas", to.quotas(), from.quotas()))
+	})
+	if len(to.acls()) != 8 || len(to.quotas()) != 1 {
+		t.Errorf("ACLs %v and quotas %v, want 8 and 1", to.acls(), to.quotas())
+	}
+}
+
+// continues checks both groups after a cutover and the production of fresh records.
+func continues(t *testing.T, from, to *client, fresh []*kgo.Record) {
+	t.Helper()
+	got := contents(to.consume(drainedGroup, "orders", len(fresh)))
+	if want := contents(fresh); !slices.Equal(got, want) {
+		t.Errorf("%s continued with %q, want %q", drainedGroup, got, want)
+	}
+	unread, offered := contents(from.unread(laggingGroup, "orders")), contents(to.unread(laggingGroup, "orders"))
+	if len(unread) == 0 {
+		t.Errorf("%s has no lag", laggingGroup)
+	}
+	for _, record := range unread {
+		if !slices.Contains(offered, record) {
+			t.Errorf("%s skips %s", laggingGroup, record)
+		}
+	}
+	t.Logf("%s reads %d records again", laggingGroup, len(offered)-len(unread)-len(fresh))
+}
