@@ -30,7 +30,7 @@ var (
 	// fileBlock is a code block whose first line names its file.
 	fileBlock = regexp.MustCompile("(?s)```(?:properties|python)\n(# (\\S+)\n.*?)```")
 	// listIndent precedes the lines of a block inside a numbered list.
-	listIndent = regexp.MustCompile("(?m)^   ")
+	listIndent = regexp.MustCompile("(?m)^ {4}")
 )
 
 // needJVMs skips a recipe unless long tests are wanted, and makes JVMs start faster.
