@@ -72,6 +72,7 @@ func TestRecipeMigration(t *testing.T) {
 	// The way back.
 	moved.consume(laggingGroup, "orders", len(moved.unread(laggingGroup, "orders")))
 	r.run("--delete", "mv old.properties")
+	old = connect(t, old.address) // the first client remembers the IDs of the deleted topics
 	mirror = startMirror(r)
 	r.repeat("Cutover.java check")
 	moved.produce("orders", "late", 4)
