@@ -49,7 +49,7 @@ func (p *peerClient) at(address string) peer.Service { return p.client.Load().At
 
 // release asks a leader to hand a partition over.
 func (p *peerClient) release(ctx context.Context, address string, k office.Key, epoch int32) error {
-	return p.at(address).Release(ctx, peer.Key(k), epoch)
+	return p.at(address).Release(ctx, k, epoch)
 }
 
 // askIfController returns nil if the broker at an address says that it is the active controller.

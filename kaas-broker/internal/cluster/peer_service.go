@@ -11,7 +11,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -58,7 +57,7 @@ func (s peerService) Release(ctx context.Context, k peer.Key, epoch int32) error
 	if err != nil {
 		return err
 	}
-	err = plane.Partitions.Release(ctx, office.Key(k), storage.Epoch(epoch))
+	err = plane.Partitions.Release(ctx, k, storage.Epoch(epoch))
 	if errors.Is(err, ownership.ErrElsewhere) {
 		return errors.Join(peer.ErrOtherEpoch, err)
 	}

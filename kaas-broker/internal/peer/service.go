@@ -4,9 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
@@ -34,10 +33,7 @@ type Service interface {
 }
 
 // Key names a partition, or the slot of the coordinator with that number where Topic is uuid.Nil.
-type Key struct {
-	Topic     uuid.UUID
-	Partition int32
-}
+type Key = assignment.Key
 
 // Request is a client's request that another broker has taken.
 type Request struct {
