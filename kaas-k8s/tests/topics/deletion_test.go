@@ -61,6 +61,23 @@ func TestDeletedResourceKeepsData(t *testing.T) {
 	})
 }
 
+// kaas topics restore sends this request.
+func TestTopicThatAClientRestoresGetsAResource(t *testing.T) {
+	inCluster(t, newAPIServer(), topics.Options{KeepDeleted: topics.DefaultKeepDeleted}, func(c *cluster) {
+		c.apply("orders", v1alpha1.KafkaTopicSpec{Partitions: 2})
+		c.settle()
+		id := c.topic("orders").ID
+		c.delete("orders")
+		c.settle()
+		c.create("orders", -1, map[string]string{"kaas.restore.topic.id": id.String()})
+		c.settle()
+		o := c.api.Find("orders")
+		if c.state(id) != assignment.Live || o == nil || o.Spec.Partitions != 2 || o.Status.TopicID != id.String() {
+			t.Errorf("the restored topic is %s, with the resource %+v", c.state(id), o)
+		}
+	})
+}
+
 func TestDeletionAtOnce(t *testing.T) {
 	inCluster(t, newAPIServer(), topics.Options{}, func(c *cluster) {
 		c.apply("orders", v1alpha1.KafkaTopicSpec{})

@@ -177,6 +177,9 @@ func (c *cluster) create(name string, partitions int32, config map[string]string
 	c.t.Helper()
 	asked := kmsg.NewCreateTopicsRequestTopic()
 	asked.Topic, asked.NumPartitions, asked.ReplicationFactor = name, partitions, 1
+	if partitions == -1 {
+		asked.ReplicationFactor = -1
+	}
 	for key, value := range config {
 		asked.Configs = append(asked.Configs, kmsg.CreateTopicsRequestTopicConfig{Name: key, Value: &value})
 	}
