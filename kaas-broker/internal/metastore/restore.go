@@ -72,7 +72,7 @@ func (a *Access) RestoreTopic(ctx context.Context, name string, id uuid.UUID, va
 	return s.RestoreTopic(ctx, name, id, validateOnly)
 }
 
-// SoftDeleted lists the topics that can be restored, by name. known is false without a store.
+// SoftDeleted is that of the store. known is false without one.
 func (a *Access) SoftDeleted() (topics []softdelete.Topic, known bool) {
 	a.mutex.Lock()
 	s := a.store
@@ -80,6 +80,11 @@ func (a *Access) SoftDeleted() (topics []softdelete.Topic, known bool) {
 	if s == nil {
 		return nil, false
 	}
+	return s.SoftDeleted()
+}
+
+// SoftDeleted lists the topics that can be restored, by name. known is always true.
+func (s *Store) SoftDeleted() (topics []softdelete.Topic, known bool) {
 	topics = []softdelete.Topic{}
 	for _, t := range s.options.Ledger.Current().Topics() {
 		if t.State == assignment.Kept {
