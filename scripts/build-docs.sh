@@ -20,4 +20,6 @@ if [[ $(cat "$cache/.complete" 2>/dev/null) != "$versions" ]]; then
   tar -xzOf "$archive" package/dist/mermaid.min.js >"$cache/mermaid.min.js"
   echo "$versions" >"$cache/.complete"
 fi
+# MkDocs is pinned to 1.x, so the warning about version 2 does not apply.
+export DISABLE_MKDOCS_2_WARNING=true
 PYTHONPYCACHEPREFIX=$cache/bytecode exec "$cache/python/bin/mkdocs" build --config-file tools/docs/site/mkdocs.yml
