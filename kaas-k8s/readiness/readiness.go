@@ -11,6 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Condition is the type of the pod's condition.
@@ -68,8 +70,8 @@ type reporter struct {
 	told    state // empty before the first time
 	toldAt  time.Time
 
-	retryAt time.Time     // no call before it
-	retry   time.Duration // 0: the last call has succeeded
+	retryAt  time.Time // no call before it
+	failures int       // in a row
 }
 
 // look tells what has changed.
@@ -84,18 +86,18 @@ func (r *reporter) look(ctx context.Context) {
 	err := r.patch(ctx, now)
 	switch {
 	case err == nil:
-		if r.retry > 0 {
+		if r.failures > 0 {
 			r.options.Logger.Info().Msg("the pod's condition is kept again")
 		}
-		r.told, r.toldAt, r.retry = now, time.Now(), 0
+		r.told, r.toldAt, r.failures = now, time.Now(), 0
 		return
 	case ctx.Err() != nil:
 		return
-	case r.retry == 0:
+	case r.failures == 0:
 		r.options.Logger.Warn().Err(err).Str("condition", string(Condition)).Msg("the pod does not say whether it is ready; this is tried again")
 	}
-	r.retry = min(max(2*r.retry, firstRetry), lastRetry)
-	r.retryAt = time.Now().Add(r.retry)
+	r.failures++
+	r.retryAt = time.Now().Add(retry.Delay(firstRetry, lastRetry, r.failures))
 }
 
 // patch changes this condition alone: conditions are merged by their type.

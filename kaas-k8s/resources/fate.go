@@ -9,6 +9,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // A deletion is checked again and again for a while. An API server may learn only after its first
@@ -68,7 +70,9 @@ func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struc
 
 // fate asks until there is an answer, or ctx ends.
 func (s *Source) fate(ctx context.Context) fate {
-	for pause := time.Second; ; pause = min(2*pause, lastCheckPause) {
+	backoff := retry.Backoff{Initial: time.Second, Max: lastCheckPause}
+	for {
+		pause := backoff.Next()
 		probe := s.options.New()
 		probe.SetGenerateName("kaas-check-")
 		probe.SetNamespace(s.options.Namespace)

@@ -10,6 +10,8 @@ import (
 	"github.com/rs/zerolog"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // ApplyCRDs is the command that installs or upgrades the CRDs.
@@ -25,10 +27,10 @@ type outage struct {
 	kind     string
 	unharmed string
 
-	mu    sync.Mutex
-	since time.Time // zero: there is none
-	pause time.Duration
-	until time.Time // nobody tries before
+	mu       sync.Mutex
+	since    time.Time // zero: there is none
+	failures int
+	until    time.Time // nobody tries before
 }
 
 // left is how long to wait before the next call.
@@ -44,7 +46,7 @@ func (o *outage) over() {
 	defer o.mu.Unlock()
 	if !o.since.IsZero() {
 		o.logger.Info().Dur("away", time.Since(o.since)).Msgf("%s resources can be read and written again", o.kind)
-		o.since, o.pause, o.until = time.Time{}, 0, time.Time{}
+		o.since, o.failures, o.until = time.Time{}, 0, time.Time{}
 	}
 }
 
@@ -58,8 +60,8 @@ func (o *outage) failed(err error) {
 		o.logger.Warn().Err(err).Msg(o.advice(err))
 	}
 	if !now.Before(o.until) { // calls side by side fail together, and count once
-		o.pause = min(max(2*o.pause, time.Second), lastOutagePause)
-		o.until = now.Add(o.pause)
+		o.failures++
+		o.until = now.Add(retry.Delay(time.Second, lastOutagePause, o.failures))
 	}
 }
 

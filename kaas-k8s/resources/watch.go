@@ -12,6 +12,8 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Store is what is known of the resources. It is that of a client-go reflector, which calls Delete
@@ -80,13 +82,14 @@ func (s *Source) Follow(ctx context.Context, store Store) {
 	}}
 	reflector := cache.NewReflectorWithOptions(from, s.options.New(), store, cache.ReflectorOptions{Name: s.options.Kind, Logger: &klog.Logger{}})
 	quiet := klog.NewContext(ctx, klog.Logger{})
-	for pause := firstWatchPause; ; pause = min(2*pause, lastWatchPause) {
+	backoff := retry.Backoff{Initial: firstWatchPause, Max: lastWatchPause}
+	for {
 		began := time.Now()
 		_ = reflector.ListAndWatchWithContext(quiet) // noteRead has seen the error
 		if time.Since(began) > steadyWatch {
-			pause = firstWatchPause
+			backoff.Reset()
 		}
-		if !Sleep(ctx, pause) {
+		if !Sleep(ctx, backoff.Next()) {
 			return
 		}
 	}
