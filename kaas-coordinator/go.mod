@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032835-eb1d490f70d7
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226061402-57986600d531
 	github.com/rs/zerolog v1.35.1
 )
 

@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-broker/cmd/kaas
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20261226032835-eb1d490f70d7
+	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-telemetry v0.0.0-20261226061402-57986600d531
 	go.opentelemetry.io/otel v1.47.0
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
@@ -14,6 +14,7 @@ require (
 )
 
 require (
+	connectrpc.com/grpcreflect v1.3.1 // indirect
 	github.com/davecgh/go-spew v1.1.2-0.20180830191138-d8f796af33cc // indirect
 	github.com/emicklei/go-restful/v3 v3.13.0 // indirect
 	github.com/evanphx/json-patch/v5 v5.9.11 // indirect
@@ -33,13 +34,17 @@ require (
 	github.com/go-openapi/swag/typeutils v0.28.0 // indirect
 	github.com/go-openapi/swag/yamlutils v0.28.0 // indirect
 	github.com/google/gnostic-models v0.7.0 // indirect
+	github.com/inconshreveable/mousetrap v1.1.0 // indirect
 	github.com/json-iterator/go v1.1.12 // indirect
 	github.com/modern-go/concurrent v0.0.0-20180306012644-bacd9c7ef1dd // indirect
 	github.com/modern-go/reflect2 v1.0.3-0.20250322232337-35a7c28c31ee // indirect
 	github.com/pmezard/go-difflib v1.0.1-0.20181226105442-5d4384ee4fb2 // indirect
+	github.com/spf13/cobra v1.10.2 // indirect
+	github.com/twmb/franz-go/pkg/kadm v1.20.0 // indirect
 	github.com/x448/float16 v0.8.4 // indirect
 	go.yaml.in/yaml/v2 v2.4.4 // indirect
 	golang.org/x/oauth2 v0.37.0 // indirect
+	golang.org/x/sync v0.23.0 // indirect
 	gopkg.in/evanphx/json-patch.v4 v4.13.0 // indirect
 	gopkg.in/inf.v0 v0.9.1 // indirect
 	k8s.io/kube-openapi v0.0.0-20260721132016-d427ff9ee9ad // indirect
@@ -60,14 +65,14 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.30.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261226032835-eb1d490f70d7 // indirect
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032835-eb1d490f70d7 // indirect
-	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261226032835-eb1d490f70d7 // indirect
-	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261226032835-eb1d490f70d7 // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032835-eb1d490f70d7 // indirect
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261226061402-57986600d531 // indirect
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226061402-57986600d531 // indirect
+	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261226061402-57986600d531 // indirect
+	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261226061402-57986600d531 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226061402-57986600d531 // indirect
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

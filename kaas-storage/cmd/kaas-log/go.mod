@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226032835-eb1d490f70d7
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226032835-eb1d490f70d7
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226061402-57986600d531
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226061402-57986600d531
 )
 
 require (
@@ -17,5 +17,6 @@ require (
 	github.com/rs/zerolog v1.35.1 // indirect
 	go.opentelemetry.io/otel v1.47.0 // indirect
 	go.opentelemetry.io/otel/metric v1.47.0 // indirect
+	golang.org/x/sync v0.23.0 // indirect
 	golang.org/x/sys v0.50.0 // indirect
 )
