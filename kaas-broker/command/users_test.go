@@ -59,7 +59,7 @@ func TestUsers(t *testing.T) {
 	mention(t, "list", said, []string{"ada  SCRAM-SHA-256, SCRAM-SHA-512", "  allow read group g", "shop  SCRAM-SHA-256, SCRAM-SHA-512"})
 
 	said, _ = call(t, server, exitOK, "", "users", "remove", "ada")
-	mention(t, "removal", said, []string{"ada is removed, and so are its rules:", "  allow read group g"})
+	mention(t, "removal", said, []string{"ada is removed, and so are its ACLs:", "  allow read group g"})
 	_, said = call(t, server, exitFailed, "", "users", "remove", "ada")
 	mention(t, "standard error", said, []string{"there is no user ada"})
 	if said, _ = call(t, server, exitOK, "", "users", "list", "-o", "json"); strings.Contains(said, "ada") {

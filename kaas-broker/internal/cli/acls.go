@@ -124,6 +124,9 @@ func createACLs(c *connection) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			if kind, name, _ := strings.Cut(principal, ":"); kind+":" != userPrincipal && strings.EqualFold(kind+":", userPrincipal) {
+				return usagef("%s would match no user, because the type is case-sensitive: write %s%s", principal, userPrincipal, name)
+			}
 			for _, warning := range users.Warnings(rules) {
 				c.process.notice(cmd)("warning: " + warning)
 			}

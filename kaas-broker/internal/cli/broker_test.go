@@ -113,6 +113,14 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	ada.Await("topics describe orders secret", 1, "Topic: orders", "secret: TOPIC_AUTHORIZATION_FAILED")
 	ada.Await("status", 0, "Warning: the volumes were not checked")
 	ada.Expect("produce -t orders hello", 0)
+	ada.Expect("topics delete orders --dry-run", 0, "would be deleted")
+	admin.Expect("acls create ada --allow 'read topic secret' --allow 'read group billing'", 0)
+	admin.Await("groups reset-offsets billing -t orders --to 0", 0)
+	ada.Await("topics delete secret --dry-run", 1, "do not allow Delete on the topic", "!would be")
+	ada.Await("groups delete billing --dry-run", 1, "do not allow Delete on the group", "!would be")
+	for _, line := range []string{"topics", "produce -t orders hello"} {
+		ada.Expect(line+" -b "+b.Addr("PLAINTEXT").String(), 1, "does not use SASL")
+	}
 	with("KAAS_CLIENT_SECURITY_PROTOCL=SSL").Expect("topics", 1, "is unknown")
 	with("KAAS_CLIENT_SECURITY_PROTOCOL=PLAINTEXT", "KAAS_CLIENT_SSL_TRUSTSTORE_TYPE=PEM").Expect("topics", 1, "would ignore")
 	with("KAAS_CLIENT_USERNAME=ada").Expect("topics", 1, "set both")

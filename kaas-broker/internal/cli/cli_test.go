@@ -60,7 +60,15 @@ func TestWrongUsage(t *testing.T) {
 		"topics alter a -p 4294967299":    "--partitions",
 		"topics create a -c retention.ms": "want KEY=VALUE",
 		"topics restore a --id 7":         "--id 7",
-		"groups reset-offsets a":          "want earliest",
+		"groups reset-offsets a":          "--to is missing",
+		"groups reset-offsets a --to 1dd": "want earliest",
+		"config set -t a -t b x=1":        "--topic is repeated",
+		"config -t a unset -t b x":        "--topic is repeated",
+		"config -t a -t b":                "--topic is repeated",
+		"config --broker 1 --broker 2":    "--broker is repeated",
+		"groups describe g -t a -t b":     "--topic is repeated",
+		"acls list -g a -g b":             "--group is repeated",
+		"quotas delete --user a --user b": "--user is repeated",
 		"groups reset-offsets a --to=-1h": "want earliest",
 		"acls delete ada":                 "which ACLs?",
 		"quotas delete":                   "whose quota?",
@@ -74,6 +82,7 @@ func TestWrongUsage(t *testing.T) {
 	} {
 		sh.Expect(line, 2, want, "--help")
 	}
+	sh.Expect("acls create user:bob --allow 'read topic a'", 2, "write User:bob")
 }
 
 func TestOfflineCommands(t *testing.T) {

@@ -86,12 +86,16 @@ func resetOffsets(c *connection) *cobra.Command {
 		Long: `kaas groups reset-offsets commits new offsets for a group whose consumers have stopped.
 
 POSITION is earliest, latest, an offset, +N or -N from the committed offset, a time such as 2030-01-31T12:00:00Z,
-or an age such as 90m. An offset outside of a partition becomes the partition's start or end.`,
+a date such as 2030-01-31 (midnight UTC), or an age such as 90m or 1d. An offset outside of a partition becomes the
+partition's start or end. With --topic, a group that does not exist is created.`,
 		Example: `Read everything again, or skip one record of one partition:
   kaas groups reset-offsets billing --to earliest
   kaas groups reset-offsets billing -t orders:3 --to +1`,
 		Args: oneName("group"), ValidArgsFunction: firstArgument(c.complete((*admin.Client).GroupNames)),
 		RunE: func(cmd *cobra.Command, args []string) error {
+			if !cmd.Flags().Changed("to") {
+				return usagef("--to is missing: write --to earliest, latest, an offset, a time or an age")
+			}
 			position, err := admin.ParsePosition(to, time.Now())
 			if err != nil {
 				return usagef("--to %q: %w", to, err)

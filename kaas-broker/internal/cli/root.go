@@ -86,6 +86,7 @@ func Run(args []string, p Process) int {
 	root.SetOut(p.Stdout)
 	root.SetErr(p.Stderr)
 	cmd, _, _ := root.Find(args) // ExecuteC reports the error
+	p.guardSelectors(cmd)
 	err := checkDashes(cmd, args)
 	if err == nil {
 		cmd, err = root.ExecuteC()

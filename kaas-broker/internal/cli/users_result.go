@@ -16,7 +16,7 @@ type usersResult struct {
 	DryRun bool         `json:"dryRun,omitempty"`
 
 	password auth.Secret // of a user who can log in now
-	unruled  bool        // the brokers go by no rules
+	unruled  bool        // the brokers have no authorizer
 	// unconfirmed says that the change is stored, and which brokers may not have it yet.
 	unconfirmed error
 }
@@ -63,7 +63,7 @@ func (r *usersResult) sentence(f *usersFlags) string {
 	case f.verb == verbRemove:
 		text = name + " is removed"
 		if len(user.Rules) > 0 {
-			text += ", and so are its rules:"
+			text += ", and so are its ACLs:"
 		}
 		text += "\n"
 	case user.Password != "":
@@ -93,7 +93,7 @@ func (r *usersResult) table(out io.Writer) error {
 		text.WriteString("there are no users; kaas users add NAME makes one\n")
 	}
 	if r.unruled {
-		text.WriteString("everybody may do everything: the brokers go by no rules\n")
+		text.WriteString("ACLs are not enforced: the brokers have no authorizer\n")
 	}
 	_, err := io.WriteString(out, text.String())
 	return err

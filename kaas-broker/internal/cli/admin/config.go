@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -155,6 +156,9 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	}
 	before, err := c.settings(ctx, r)
 	if err == nil {
+		err = c.checkKnown(ctx, r, before, edit.Unset)
+	}
+	if err == nil {
 		// The request is sent even if nothing seems to change: a broker's view may be behind.
 		err = c.alterConfig(ctx, r, edit, dryRun)
 	}
@@ -163,6 +167,34 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	}
 	o.finish(dryRun, err)
 	return o
+}
+
+// checkKnown refuses keys that the resource does not have. A broker accepts their removal.
+func (c *Client) checkKnown(ctx context.Context, r Resource, settings []Setting, keys []string) error {
+	if len(keys) > 0 && r == BrokerResource("") { // which describes only the keys that are set
+		broker, err := c.FirstBroker(ctx)
+		if err != nil {
+			return err
+		}
+		all, err := c.settings(ctx, broker)
+		if err != nil {
+			return err
+		}
+		settings = slices.Concat(settings, all)
+	}
+	known := make([]string, len(settings))
+	for i, s := range settings {
+		known[i] = s.Key
+	}
+	for _, key := range keys {
+		// A broker describes a listener's key only while it is set.
+		ofListener := r.kind == kmsg.ConfigResourceTypeBroker && strings.HasPrefix(key, "listener.name.") &&
+			slices.ContainsFunc(known, func(base string) bool { return strings.HasSuffix(key, "."+base) })
+		if !ofListener && !slices.Contains(known, key) {
+			return fmt.Errorf("no setting %s%s", key, didYouMean(key, known))
+		}
+	}
+	return nil
 }
 
 // alterConfig does not use kadm, whose methods differ by the kind of resource.

@@ -102,6 +102,9 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 	if described.State == stateDead {
 		return c.noSuchGroup(ctx, g.Name)
 	}
+	if err := c.checkTopic(ctx, topic); err != nil {
+		return err
+	}
 	g.GroupSummary = GroupSummary{g.Name, described.State, described.ProtocolType, described.Coordinator.NodeID}
 	g.Assignor = described.Protocol
 	for i := range described.Members {
@@ -128,6 +131,18 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 		})
 	}
 	return nil
+}
+
+// checkTopic fails if a topic is named and does not exist.
+func (c *Client) checkTopic(ctx context.Context, topic string) error {
+	if topic == "" {
+		return nil
+	}
+	found, err := c.lookUp(ctx, []string{topic})
+	if len(found) == 1 && found[0].err != nil && !isTransient(found[0].err) {
+		return fmt.Errorf("topic %s: %w", topic, found[0].err)
+	}
+	return err
 }
 
 func memberOf(m *kadm.DescribedGroupMember) *Member {
@@ -191,6 +206,9 @@ func (c *Client) DeleteGroups(ctx context.Context, names []string, dryRun bool) 
 		described, committed, err := c.group(ctx, name)
 		if err == nil && described.State == stateDead {
 			err = c.noSuchGroup(ctx, name)
+		}
+		if err == nil && dryRun {
+			err = c.mayDeleteGroup(ctx, name)
 		}
 		if err = cmp.Or(err, checkInactive(&described)); err == nil && !dryRun {
 			var response kadm.DeleteGroupResponse

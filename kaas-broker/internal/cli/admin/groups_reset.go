@@ -23,7 +23,7 @@ type Position struct {
 }
 
 // ParsePosition reads earliest, latest, an offset, +N or -N from the committed offset, a time in
-// RFC 3339, or a duration before now.
+// RFC 3339, a date in UTC, or a duration before now.
 func ParsePosition(text string, now time.Time) (Position, error) {
 	signed := strings.HasPrefix(text, "+") || strings.HasPrefix(text, "-")
 	if number, err := strconv.ParseInt(text, 10, 64); err == nil && signed {
@@ -34,7 +34,10 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	if at, err := time.Parse(time.RFC3339, text); err == nil {
 		return Position{time: &at}, nil
 	}
-	if ago, err := time.ParseDuration(text); err == nil && !signed {
+	if at, err := time.Parse(time.DateOnly, text); err == nil {
+		return Position{time: &at}, nil
+	}
+	if ago, err := parseAge(text); err == nil && !signed {
 		return Position{time: new(now.Add(-ago))}, nil
 	}
 	switch text {
@@ -43,7 +46,20 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	case "latest":
 		return Position{offset: new(int64(math.MaxInt64))}, nil
 	}
-	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31T12:00:00Z, or an age such as 90m")
+	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or an age such as 90m or 1d")
+}
+
+// parseAge is time.ParseDuration with leading days of 24 hours, as in 1d12h.
+func parseAge(text string) (time.Duration, error) {
+	number, rest, hasDays := strings.Cut(text, "d")
+	if !hasDays {
+		return time.ParseDuration(text)
+	}
+	days, err := strconv.ParseFloat(number, 64)
+	if err != nil {
+		return 0, err
+	}
+	return time.ParseDuration(strconv.FormatFloat(24*days, 'f', -1, 64) + "h" + rest)
 }
 
 // Selection maps topics to some of their partitions, or to nil for all.
@@ -83,6 +99,9 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 		}
 	}
 	o := Outcome{Name: group, Action: Altered}
+	if described.State == stateDead {
+		o.Action = Created
+	}
 	for _, offset := range offsets.Sorted() {
 		change := Change{Key: partitionName(offset.Topic, offset.Partition), To: text(offset.At)}
 		if old, found := committed.Lookup(offset.Topic, offset.Partition); found && old.At >= 0 {

@@ -88,6 +88,8 @@ func (c *Client) SetQuota(ctx context.Context, entity Entity, limits map[string]
 	return []Outcome{o}, nil
 }
 
+var quotaKeys = []string{"producer_byte_rate", "consumer_byte_rate", "request_percentage", "controller_mutation_rate", "connection_creation_rate"}
+
 // DeleteQuota removes these limits of an entity, or all if there are no keys.
 func (c *Client) DeleteQuota(ctx context.Context, entity Entity, keys []string, dryRun bool) ([]Outcome, error) {
 	before, err := c.limits(ctx, entity)
@@ -102,6 +104,9 @@ func (c *Client) DeleteQuota(ctx context.Context, entity Entity, keys []string, 
 	var ops []kadm.AlterClientQuotaOp
 	o := Outcome{Name: entity.String(), Action: Unchanged}
 	for _, key := range unique(keys) {
+		if _, set := before[key]; !set && !slices.Contains(quotaKeys, key) {
+			return nil, fmt.Errorf("no quota key %s%s", key, cmp.Or(didYouMean(key, quotaKeys), ": want "+strings.Join(quotaKeys, ", ")))
+		}
 		ops = append(ops, kadm.AlterClientQuotaOp{Key: key, Remove: true})
 		if old := limitText(before, key); old != nil {
 			o.Action, o.Changes = Altered, append(o.Changes, Change{Key: key, From: old})

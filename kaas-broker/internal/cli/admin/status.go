@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
@@ -60,11 +60,19 @@ func (s *Status) warnf(format string, args ...any) {
 
 // Status checks the cluster. It fails only if no broker returns metadata.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	cluster, err := c.adm.Metadata(ctx)
+	// kgo would send the requests that any broker can serve to a random one, which may be frozen.
+	live, versions, err := c.responsiveBroker(ctx)
 	if err != nil {
 		return Status{}, fmt.Errorf("describe the cluster: %w", err)
 	}
-	s := Status{ClusterID: cluster.Cluster, Controller: cluster.Controller, Volumes: []VolumeStatus{}, Problems: []string{}, Warnings: []string{}}
+	cluster, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, live)
+	if err != nil {
+		return Status{}, fmt.Errorf("describe the cluster: %w", err)
+	}
+	s := Status{
+		ClusterID: *cmp.Or(cluster.ClusterID, new("")), Controller: cluster.ControllerID,
+		Volumes: []VolumeStatus{}, Problems: []string{}, Warnings: []string{},
+	}
 	// The checks run at the same time, so that a frozen broker costs one timeout.
 	ctx, cancel := context.WithTimeout(ctx, checkTimeout)
 	defer cancel()
@@ -73,23 +81,58 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		quorum               kmsg.DescribeQuorumResponseTopicPartition
 		fenced               []BrokerStatus
 		volumes              []VolumeStatus
+		software             implementation
 		quorumErr, volumeErr error
 	)
-	pings := make([]error, len(cluster.Brokers))
+	pings, ids := make([]error, len(cluster.Brokers)), make([]int32, len(cluster.Brokers))
 	for i, b := range cluster.Brokers {
+		ids[i] = b.NodeID
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
 		checks.Go(func() { _, pings[i] = c.raw.Broker(int(b.NodeID)).Request(ctx, kmsg.NewPtrApiVersionsRequest()) })
 	}
-	checks.Go(func() { quorum, quorumErr = c.quorum(ctx) })
-	checks.Go(func() { fenced = c.fencedBrokers(ctx) })
-	checks.Go(func() { volumes, volumeErr = c.volumes(ctx, cluster.Brokers) })
+	checks.Go(func() {
+		quorumErr = retry(ctx, func() (err error) {
+			quorum, err = describeQuorum(ctx, live, versions)
+			return err
+		})
+	})
+	checks.Go(func() { fenced = fencedBrokers(ctx, live) })
+	checks.Go(func() {
+		software = c.identify(ctx, ids)
+		volumes, volumeErr = c.volumes(ctx, ids, software)
+	})
 	checks.Wait()
 	s.addBrokers(pings, fenced)
 	s.addController(&quorum, quorumErr)
-	s.addPartitions(cluster.Topics)
+	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
+	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
 	s.addVolumes(volumes, volumeErr)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
+}
+
+// responsiveBroker asks all known brokers at once, and returns the first that answers.
+func (c *Client) responsiveBroker(ctx context.Context) (*kgo.Broker, *kmsg.ApiVersionsResponse, error) {
+	type answer struct {
+		broker   *kgo.Broker
+		versions *kmsg.ApiVersionsResponse
+		err      error
+	}
+	brokers := slices.Concat(c.raw.SeedBrokers(), c.raw.DiscoveredBrokers())
+	answers := make(chan answer, len(brokers))
+	for _, b := range brokers {
+		go func() { // ends with ctx
+			versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, b)
+			answers <- answer{b, versions, err}
+		}()
+	}
+	var last answer
+	for range brokers {
+		if last = <-answers; last.err == nil {
+			break
+		}
+	}
+	return last.broker, last.versions, last.err
 }
 
 // checkTimeout is how long a broker may take to answer before that is a problem.
@@ -98,10 +141,10 @@ const checkTimeout = 10 * time.Second
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 
 // fencedBrokers returns none if the cluster cannot list them, as Kafka before 4.0.
-func (c *Client) fencedBrokers(ctx context.Context) (fenced []BrokerStatus) {
+func fencedBrokers(ctx context.Context, broker kmsg.Requestor) (fenced []BrokerStatus) {
 	request := kmsg.NewPtrDescribeClusterRequest()
 	request.IncludeFencedBrokers = true
-	response, err := request.RequestWith(ctx, c.raw)
+	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return nil
 	}
@@ -130,18 +173,17 @@ func (s *Status) addBrokers(pings []error, fenced []BrokerStatus) {
 // errNoQuorum means that the cluster does not serve DescribeQuorum, as Kafka with ZooKeeper.
 var errNoQuorum = errors.New("no metadata quorum")
 
-// quorum asks the active controller itself. In KRaft mode, Metadata names a random broker instead.
-func (c *Client) quorum(ctx context.Context) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
+// describeQuorum reaches the active controller through a broker. In KRaft mode, Metadata names a
+// random broker as the controller.
+func describeQuorum(
+	ctx context.Context, broker kmsg.Requestor, versions *kmsg.ApiVersionsResponse,
+) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
-	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c.raw)
-	if err != nil {
-		return quorum, err
-	}
 	if !slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == request.Key() }) {
 		return quorum, errNoQuorum
 	}
-	response, err := request.RequestWith(ctx, c.raw)
+	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return quorum, err
 	}
@@ -178,23 +220,25 @@ func (s *Status) broker(id int32) *BrokerStatus {
 	return nil
 }
 
-func (s *Status) addPartitions(topics kadm.TopicDetails) {
+func (s *Status) addPartitions(topics []kmsg.MetadataResponseTopic, replicated bool) {
 	var leaderless, underReplicated []string
-	for _, t := range topics.Sorted() {
+	topics = slices.DeleteFunc(topics, func(t kmsg.MetadataResponseTopic) bool { return t.Topic == nil })
+	slices.SortFunc(topics, func(a, b kmsg.MetadataResponseTopic) int { return cmp.Compare(*a.Topic, *b.Topic) })
+	for _, t := range topics {
 		s.Topics++
-		if t.Err != nil {
-			s.problemf("topic %s: %v", t.Topic, t.Err)
+		if err := kerr.ErrorForCode(t.ErrorCode); err != nil {
+			s.problemf("topic %s: %v", *t.Topic, err)
 		}
-		for _, p := range t.Partitions.Sorted() {
+		for _, p := range topicOf(t).Partitions {
 			s.Partitions++
 			leader := s.broker(p.Leader)
 			if leader == nil {
-				leaderless = append(leaderless, partitionName(p.Topic, p.Partition))
+				leaderless = append(leaderless, partitionName(*t.Topic, p.Partition))
 				continue
 			}
 			leader.Leads++
-			if len(p.ISR) < len(p.Replicas) {
-				underReplicated = append(underReplicated, partitionName(p.Topic, p.Partition))
+			if replicated && len(p.ISR) < len(p.Replicas) {
+				underReplicated = append(underReplicated, partitionName(*t.Topic, p.Partition))
 			}
 		}
 	}

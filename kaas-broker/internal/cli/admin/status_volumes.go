@@ -8,7 +8,6 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -39,7 +38,7 @@ func (s *Status) addVolumes(volumes []VolumeStatus, err error) {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		s.warnf("the volumes were not checked: that needs Describe and DescribeConfigs on the cluster")
-	case err != nil:
+	case err != nil && !s.explains(err):
 		s.problemf("the volumes could not all be checked: %v", err)
 	}
 	s.Volumes = append(s.Volumes, volumes...)
@@ -64,39 +63,85 @@ func (v *VolumeStatus) UsedPercent() int64 {
 	return int64(100 * float64(v.TotalBytes-v.FreeBytes) / float64(v.TotalBytes))
 }
 
+// brokersError is the failure of a check on some brokers.
+type brokersError struct {
+	brokers []int32
+	err     error
+}
+
+func (e *brokersError) Error() string { return e.err.Error() }
+
+func (e *brokersError) Unwrap() error { return e.err }
+
+// explains reports whether err concerns only brokers that are already reported as down.
+func (s *Status) explains(err error) bool {
+	var failed *brokersError
+	return errors.As(err, &failed) && !slices.ContainsFunc(failed.brokers, func(id int32) bool {
+		b := s.broker(id)
+		return b == nil || b.State == brokerUp
+	})
+}
+
 // volumes may return both some volumes and an error.
-func (c *Client) volumes(ctx context.Context, brokers kadm.BrokerDetails) ([]VolumeStatus, error) {
-	if c.isKaas(ctx, brokers) {
-		return c.sharedVolumes(ctx)
+func (c *Client) volumes(ctx context.Context, brokers []int32, software implementation) ([]VolumeStatus, error) {
+	if software == kaas {
+		return c.sharedVolumes(ctx, brokers)
 	}
 	volumes, errs := make([][]VolumeStatus, len(brokers)), make([]error, len(brokers))
 	var requests sync.WaitGroup
-	for i, b := range brokers {
-		requests.Go(func() { volumes[i], errs[i] = c.logDirs(ctx, b.NodeID) })
+	for i, id := range brokers {
+		requests.Go(func() { volumes[i], errs[i] = c.logDirs(ctx, id) })
 	}
 	requests.Wait()
-	return slices.Concat(volumes...), cmp.Or(errs...)
+	var failed brokersError
+	for i, err := range errs {
+		if err == nil {
+			continue
+		}
+		failed.brokers = append(failed.brokers, brokers[i])
+		if failed.err == nil || errors.Is(err, kerr.ClusterAuthorizationFailed) {
+			failed.err = err
+		}
+	}
+	if failed.err != nil {
+		return slices.Concat(volumes...), &failed
+	}
+	return slices.Concat(volumes...), nil
 }
 
-// isKaas believes the first broker that answers, so that a frozen one does not delay the check.
-func (c *Client) isKaas(ctx context.Context, brokers kadm.BrokerDetails) bool {
+// implementation is the software that a cluster runs.
+type implementation int
+
+const (
+	unidentified implementation = iota
+	kaas
+	apacheKafka
+)
+
+// identify believes the first broker that answers, so that a frozen one does not delay the check.
+func (c *Client) identify(ctx context.Context, brokers []int32) implementation {
 	answers := make(chan error, len(brokers))
-	for _, b := range brokers {
+	for _, id := range brokers {
 		go func() { // ends with ctx
-			_, err := c.deletedTopicsOf(ctx, b.NodeID)
+			_, err := c.deletedTopicsOf(ctx, id)
 			answers <- err
 		}()
 	}
 	for range brokers {
-		if err := <-answers; err == nil || errors.Is(err, ErrNoSoftDeletion) {
-			return err == nil
+		switch err := <-answers; {
+		case err == nil:
+			return kaas
+		case errors.Is(err, ErrNoSoftDeletion):
+			return apacheKafka
+		case errors.Is(err, kerr.ClusterAuthorizationFailed):
+			return unidentified
 		}
 	}
-	return false
+	return unidentified
 }
 
-func (c *Client) sharedVolumes(ctx context.Context) ([]VolumeStatus, error) {
-	view, err := logdirs.Look(ctx, c.raw)
+func (c *Client) sharedVolumes(ctx context.Context, brokers []int32) ([]VolumeStatus, error) {
+	view, err := logdirs.LookAt(ctx, c.raw, brokers)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +154,7 @@ func (c *Client) sharedVolumes(ctx context.Context) ([]VolumeStatus, error) {
 		}
 	}
 	if len(view.Silent) > 0 {
-		return volumes, fmt.Errorf("no answer from brokers %v", view.Silent)
+		return volumes, &brokersError{view.Silent, fmt.Errorf("no answer from brokers %v", view.Silent)}
 	}
 	return volumes, nil
 }

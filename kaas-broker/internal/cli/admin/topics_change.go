@@ -119,7 +119,7 @@ func (c *Client) setPartitions(ctx context.Context, topic string, total int, val
 }
 
 // DeleteTopics deletes topics with their records. Kafka cannot validate a deletion, so a dry run
-// only finds the topics and counts their offsets.
+// finds the topics, checks their ACLs and counts their records.
 func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dryRun bool) ([]Outcome, error) {
 	topics, err := c.lookUp(ctx, names)
 	if err != nil {
@@ -137,7 +137,7 @@ func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dry
 		case ifExists && errors.Is(t.err, kerr.UnknownTopicOrPartition):
 			o.Action, t.err = Unchanged, nil
 		case dryRun && t.err == nil:
-			o.Changes = c.contents(ctx, &t.Topic)
+			o.Changes, t.err = c.contents(ctx, &t.Topic), c.mayDeleteTopic(ctx, t.Name)
 		}
 		o.finish(dryRun, t.err)
 		outcomes[i] = o
@@ -168,7 +168,8 @@ func (c *Client) deleteTopics(ctx context.Context, topics []lookedUp) error {
 	return nil
 }
 
-// contents says what the deletion of a topic removes.
+// contents says what the deletion of a topic removes. Records are counted by their offsets, which
+// is too high after compaction and with transaction markers.
 func (c *Client) contents(ctx context.Context, t *Topic) []Change {
 	changes := []Change{{Key: keyPartitions, From: text(len(t.Partitions))}}
 	c.addOffsets(ctx, t)
@@ -179,5 +180,5 @@ func (c *Client) contents(ctx context.Context, t *Topic) []Change {
 		}
 		offsets += p.EndOffset - p.StartOffset
 	}
-	return append(changes, Change{Key: "offsets", From: text(offsets)})
+	return append(changes, Change{Key: "records", From: text(offsets)})
 }

@@ -7,6 +7,7 @@ import (
 	"net"
 	"strings"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -29,6 +30,9 @@ func Advice(err error) string {
 		return "name the broker in --bootstrap-server as its certificate does"
 	case errors.As(err, &alert) && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate"):
 		return "the broker wants a client's certificate that it trusts: in the file for --command-config, ssl.keystore.location names it, with its key"
+	case errors.Is(err, kerr.IllegalSaslState):
+		return "this listener does not use SASL: unset KAAS_CLIENT_USERNAME and KAAS_CLIENT_PASSWORD, " +
+			"change security.protocol in the file for --command-config, or name a SASL listener in --bootstrap-server"
 	default:
 		return ""
 	}

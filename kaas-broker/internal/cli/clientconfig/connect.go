@@ -37,19 +37,64 @@ func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	options = append(options, kgo.MetadataMinAge(metadataAge))
-	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(c.Servers...), kgo.ClientID("kaas"), kgo.DisableClientMetrics())...)
+	options = append(options, kgo.MetadataMinAge(metadataAge), kgo.ClientID("kaas"), kgo.DisableClientMetrics())
+	clients, err := c.clients(options)
 	if err != nil {
 		return nil, fmt.Errorf("--bootstrap-server: %w", err)
 	}
-	if err := client.Ping(ctx); err != nil {
-		client.Close()
+	client, err := firstToAnswer(ctx, clients)
+	if err != nil {
 		if c.DataDir != "" && errors.Is(err, kerr.IllegalSaslState) {
 			return nil, fmt.Errorf("the listener at %s takes no logins: leave out --data-dir, or name another one with --bootstrap-server", strings.Join(c.Servers, ", "))
 		}
 		return nil, fmt.Errorf("cannot ask the Kafka at %s: %w (%s)", strings.Join(c.Servers, ", "), err, c.advice(err))
 	}
 	return client, nil
+}
+
+// clients returns a client for each bootstrap server. A single client would try them in turn, and
+// wait for one that is frozen.
+func (c Cluster) clients(options []kgo.Opt) (clients []*kgo.Client, err error) {
+	if len(c.Servers) == 0 {
+		return nil, errors.New("no broker is named")
+	}
+	for i := range c.Servers {
+		seeds := slices.Concat(c.Servers[i:], c.Servers[:i])
+		client, err := kgo.NewClient(append(slices.Clip(options), kgo.SeedBrokers(seeds...))...)
+		if err != nil {
+			for _, made := range clients {
+				made.Close()
+			}
+			return nil, err
+		}
+		clients = append(clients, client)
+	}
+	return clients, nil
+}
+
+// firstToAnswer returns the client whose ping succeeds first, and closes the others.
+func firstToAnswer(ctx context.Context, clients []*kgo.Client) (winner *kgo.Client, err error) {
+	errs, done := make([]error, len(clients)), make(chan int, len(clients))
+	for i, client := range clients {
+		go func() { // ends with ctx, or when its client is closed
+			errs[i] = client.Ping(ctx)
+			done <- i
+		}()
+	}
+	for range clients {
+		i := <-done
+		if errs[i] == nil {
+			winner, err = clients[i], nil
+			break
+		}
+		err = cmp.Or(err, errs[i])
+	}
+	for _, client := range clients {
+		if client != winner {
+			client.Close()
+		}
+	}
+	return winner, err
 }
 
 func (c Cluster) advice(err error) string {

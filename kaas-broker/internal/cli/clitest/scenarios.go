@@ -50,7 +50,7 @@ func topics(sh *Shell) {
 	sh.Expect("topics alter orders -p 3 --delete-config retention.ms", 0, "orders: altered retention.ms: 60000000, removed partitions: 2 -> 3")
 	sh.Await("topics describe -t orders -o json", 0, `"partition": 2`, `!"partition": 3`, "!retention.ms")
 
-	sh.Await("topics delete sales --dry-run", 0, "would be deleted", "offsets: 2")
+	sh.Await("topics delete sales --dry-run", 0, "would be deleted", "records: 2")
 	sh.Expect("topics delete sales absent", 1, "sales: deleted", "absent: UNKNOWN_TOPIC_OR_PARTITION")
 	sh.Await("topics list", 0, "orders", "!sales")
 	sh.Expect("topics delete sales --if-exists", 0, "sales: unchanged")
@@ -61,7 +61,7 @@ func topics(sh *Shell) {
 
 func groups(sh *Shell) {
 	sh.Expect("topics create invoices", 0)
-	sh.Expect("produce -t invoices a b c d e", 0)
+	sh.Expect("produce -t other -t invoices a b c d e", 0, "warning: --topic is repeated", "written to invoices")
 	sh.Expect("consume -t invoices -g billing --from-beginning --max-messages 2", 0, "a b")
 	sh.Await("groups", 0, "billing Empty")
 	sh.Expect("groups describe billing", 0, "Lag: 3", "invoices 0 2 5 3")
@@ -74,7 +74,10 @@ func groups(sh *Shell) {
 	}
 	sh.Expect("groups reset-offsets billing -t invoices:0,7 --to latest", 1, "no partition 7", "nothing was changed")
 	sh.Expect("groups describe billing -t invoices -o json", 0, `"committedOffset": 1, "endOffset": 5, "lag": 4`)
-	sh.Expect("groups reset-offsets fresh -t invoices --to 4", 0, "invoices-0: 4")
+	sh.Expect("groups describe billing -t invoces", 1, "did you mean invoices?", "!Lag")
+	sh.Expect("groups reset-offsets billing --to 1d12h --dry-run", 0, "1 -> 0")
+	sh.Expect("groups reset-offsets billing --to 2999-01-01 --dry-run", 0, "1 -> 5")
+	sh.Expect("groups reset-offsets fresh -t invoices --to 4", 0, "fresh: created invoices-0: 4")
 	sh.Await("__complete groups delete bi", 0, "billing :4")
 	sh.Expect("groups delete billing --dry-run", 0, "would be deleted")
 	sh.Expect("groups delete billing nobody", 1, "billing: deleted", "nobody: GROUP_ID_NOT_FOUND")
@@ -151,6 +154,8 @@ func quotas(sh *Shell) {
 	sh.Expect("quotas set --user ada speed=1", 1, "INVALID_REQUEST")
 	sh.Await("quotas", 0, "user=ada producer_byte_rate 10485760", "user=ada, default client-id request_percentage 12.5", "!eve")
 	sh.Expect("quotas delete --user ada --dry-run", 0, "consumer_byte_rate: 2048, removed", "!request_percentage")
+	sh.Expect("quotas delete --user ada prodcer", 1, "no quota key prodcer")
+	sh.Expect("quotas delete --user ada controller_mutation_rate", 0, "unchanged")
 	sh.Expect("quotas delete --user ada producer_byte_rate", 0, "10485760, removed")
 	sh.Await("quotas list --user ada -o json", 0, `"consumer_byte_rate": 2048`, `"client-id": null`, "!producer_byte_rate")
 }
@@ -161,6 +166,11 @@ func config(sh *Shell) {
 	sh.Expect("config set -t audit cleanup.policy=compact,delete", 0, "topic audit: altered cleanup.policy: delete -> compact,delete")
 	sh.Await("config -t audit", 0, "cleanup.policy topic compact,delete", "!retention.ms")
 	sh.Expect("config describe -t audit retention.sm", 1, "did you mean retention.ms?")
+	sh.Expect("topics alter audit --delete-config retention.mz", 1, "did you mean retention.ms?")
+	sh.Expect("config unset -t audit bogus", 1, "no setting bogus")
+	sh.Expect("config unset bogus", 1, "no setting bogus")
+	sh.Expect("config unset -t audit retention.ms", 0, "unchanged")
+	sh.Expect("config unset message.max.bytes", 0, "unchanged")
 	sh.Expect("config set message.max.bytes=2000000", 0, "all brokers: altered")
 	sh.Await("config", 0, "message.max.bytes cluster 2000000")
 	sh.Await("config describe -t audit max.message.bytes -o json", 0, `"value": "2000000", "source": "cluster"`)

@@ -41,9 +41,9 @@ func (s *Shell) Run(line string) Result {
 	return Result{code, stdout.String(), stderr.String()}
 }
 
-// matches looks for each text in the output, where any white space counts as one space. A text that
+// Matches looks for each text in the output, where any white space counts as one space. A text that
 // begins with "!" must be absent.
-func (r Result) matches(code int, texts []string) bool {
+func (r Result) Matches(code int, texts []string) bool {
 	output := strings.Join(strings.Fields(r.Stdout+r.Stderr), " ")
 	for _, text := range texts {
 		if text, absent := strings.CutPrefix(text, "!"); strings.Contains(output, text) == absent {
@@ -69,7 +69,7 @@ func (s *Shell) until(deadline time.Time, line string, code int, texts []string)
 	s.t.Helper()
 	for {
 		r := s.Run(line)
-		if r.matches(code, texts) {
+		if r.Matches(code, texts) {
 			s.t.Logf("$ kaas %s\n%s%s", line, r.Stdout, r.Stderr)
 			return r
 		}

@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
-	// firstPause is the time between the first two looks at a topic. It doubles up to lastPause.
-	firstPause = 100 * time.Millisecond
-	lastPause  = time.Second
+	// initialBackoff is the time between the first two looks at a topic. It doubles up to maxBackoff.
+	initialBackoff = 100 * time.Millisecond
+	maxBackoff     = time.Second
 	// quietLooks fail without a notice: a new topic has no leader for a moment.
 	quietLooks = 4
 )
@@ -21,7 +23,7 @@ func (c *connection) await(ctx context.Context, topic string, create bool) (part
 	waiting, cancel := context.WithTimeout(ctx, c.cluster.Patience)
 	defer cancel()
 	var last *obstacle
-	told, pause := "", firstPause
+	told, backoff := "", retry.Backoff{Initial: initialBackoff, Max: maxBackoff}
 	for looks := 1; ; looks++ {
 		partitions, found := c.look(waiting, topic, create)
 		switch {
@@ -36,10 +38,7 @@ func (c *connection) await(ctx context.Context, topic string, create bool) (part
 			told = last.text
 			c.cluster.Notice("waiting: " + told)
 		}
-		select {
-		case <-time.After(pause):
-			pause = min(2*pause, lastPause)
-		case <-waiting.Done():
+		if retry.Sleep(waiting, backoff.Next()) != nil {
 			if ctx.Err() != nil {
 				return 0, ErrInterrupted
 			}

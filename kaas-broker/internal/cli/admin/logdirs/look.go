@@ -86,10 +86,19 @@ func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ask for the brokers: %w", err)
 	}
-	tales := make([]tale, len(metadata.Brokers))
-	var asking sync.WaitGroup
+	brokers := make([]int32, len(metadata.Brokers))
 	for i, broker := range metadata.Brokers {
-		asking.Go(func() { tales[i] = ask(ctx, cluster.Broker(int(broker.NodeID)), broker.NodeID) })
+		brokers[i] = broker.NodeID
+	}
+	return LookAt(ctx, cluster, brokers)
+}
+
+// LookAt is Look for a caller that knows the brokers.
+func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View, err error) {
+	tales := make([]tale, len(brokers))
+	var asking sync.WaitGroup
+	for i, id := range brokers {
+		asking.Go(func() { tales[i] = ask(ctx, cluster.Broker(int(id)), id) })
 	}
 	asking.Wait()
 	slices.SortFunc(tales, func(a, b tale) int { return cmp.Compare(a.broker, b.broker) })

@@ -7,15 +7,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
-// errNoAuthorizer says what SECURITY_DISABLED means for who sets rules.
-var errNoAuthorizer = fmt.Errorf("the brokers go by no rules, so that everybody may do everything: "+
+// errNoAuthorizer says what SECURITY_DISABLED means for ACLs.
+var errNoAuthorizer = fmt.Errorf("the brokers have no authorizer, so ACLs are not enforced: "+
 	"set authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer and super.users=User:NAME on each of them first: %w", kerr.SecurityDisabled)
 
-// errNoAdministrator says who may look at users, passwords, rules and quotas, and change them.
-var errNoAdministrator = fmt.Errorf("only administrators may do this: log in as a super user or as somebody with the right to alter the cluster, "+
+// errNoAdministrator says who may read and change users, passwords, ACLs and quotas.
+var errNoAdministrator = fmt.Errorf("only administrators may do this: authenticate as a super user or as a user with Alter on the cluster, "+
 	"or with --data-dir where the data of kaas is: %w", kerr.ClusterAuthorizationFailed)
 
-// Unruled reports whether an error means that the brokers go by no rules.
+// Unruled reports whether an error means that the brokers have no authorizer.
 func Unruled(err error) bool { return errors.Is(err, kerr.SecurityDisabled) }
 
 // errUnanswered: the response lacks a row of the request.

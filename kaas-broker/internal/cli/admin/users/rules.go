@@ -22,7 +22,7 @@ func Rules(ctx context.Context, cluster kmsg.Requestor, principal string) ([]aut
 		err = refusal(response.ErrorCode, response.ErrorMessage)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look at rules: %w", err)
+		return nil, fmt.Errorf("describe ACLs: %w", err)
 	}
 	var rules []auth.Rule
 	for _, resource := range response.Resources {
@@ -51,14 +51,14 @@ func AddRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule) er
 	}
 	response, err := request.RequestWith(ctx, cluster)
 	if err != nil {
-		return fmt.Errorf("make rules: %w", err)
+		return fmt.Errorf("create ACLs: %w", err)
 	}
 	if len(response.Results) != len(rules) {
-		return fmt.Errorf("make rules: %w", errUnanswered)
+		return fmt.Errorf("create ACLs: %w", errUnanswered)
 	}
 	for i, row := range response.Results {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return fmt.Errorf("make the rule «%s»: %w", Text(rules[i]), err)
+			return fmt.Errorf("create the ACL %q: %w", Text(rules[i]), err)
 		}
 	}
 	return nil
@@ -78,14 +78,14 @@ func RemoveRules(ctx context.Context, cluster kmsg.Requestor, rules []auth.Rule)
 	}
 	response, err := request.RequestWith(ctx, cluster)
 	if err != nil {
-		return fmt.Errorf("delete rules: %w", err)
+		return fmt.Errorf("delete ACLs: %w", err)
 	}
 	if len(response.Results) != len(rules) {
-		return fmt.Errorf("delete rules: %w", errUnanswered)
+		return fmt.Errorf("delete ACLs: %w", errUnanswered)
 	}
 	for i, row := range response.Results {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return fmt.Errorf("delete the rule «%s»: %w", Text(rules[i]), err)
+			return fmt.Errorf("delete the ACL %q: %w", Text(rules[i]), err)
 		}
 	}
 	return nil

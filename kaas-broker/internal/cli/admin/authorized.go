@@ -1,0 +1,43 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"math"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// Kafka cannot validate a deletion, so a dry run asks for the client's authorized operations.
+
+// deniesDelete reads a set of authorized operations. A broker that omits it denies nothing.
+func deniesDelete(operations int32) bool {
+	return operations != math.MinInt32 && operations&(1<<kmsg.ACLOperationDelete) == 0
+}
+
+func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil || len(response.Topics) != 1 {
+		return cmp.Or(err, errNoAnswer)
+	}
+	if t := response.Topics[0]; t.ErrorCode == 0 && deniesDelete(t.AuthorizedOperations) {
+		return withMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic (a dry run cannot see Delete on the cluster)")
+	}
+	return nil
+}
+
+func (c *Client) mayDeleteGroup(ctx context.Context, name string) error {
+	request := kmsg.NewPtrDescribeGroupsRequest()
+	request.Groups, request.IncludeAuthorizedOperations = []string{name}, true
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil || len(response.Groups) != 1 {
+		return cmp.Or(err, errNoAnswer)
+	}
+	if g := response.Groups[0]; g.ErrorCode == 0 && deniesDelete(g.AuthorizedOperations) {
+		return withMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
+	}
+	return nil
+}
