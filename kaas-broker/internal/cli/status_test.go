@@ -22,7 +22,7 @@ func TestStatusBlamesOnlyTheBrokerThatIsDown(t *testing.T) {
 	sh.Await("status", 0, "Partitions: 2")
 
 	var delays []*brokertest.Interception
-	for _, key := range []kmsg.Key{kmsg.ApiVersions, kmsg.Metadata, kmsg.DescribeQuorum, kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeLogDirs} {
+	for _, key := range []kmsg.Key{kmsg.Metadata, kmsg.DescribeQuorum, kmsg.DescribeCluster, kmsg.DescribeConfigs, kmsg.DescribeLogDirs} {
 		delays = append(delays, frozen.Intercept(int16(key), -1, brokertest.Delay(time.Hour)))
 	}
 	// A slow machine needs a longer timeout to hear from the healthy broker.
@@ -39,7 +39,7 @@ func TestStatusBlamesOnlyTheBrokerThatIsDown(t *testing.T) {
 	}
 
 	frozen.Stop()
-	sh.Await("status", 1, "is fenced", "!under-replicated")
+	sh.Await("status --timeout 2s", 1, "is fenced", "!under-replicated")
 }
 
 func TestACLsWithoutAnAuthorizer(t *testing.T) {

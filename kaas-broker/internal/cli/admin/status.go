@@ -61,7 +61,7 @@ func (s *Status) warnf(format string, args ...any) {
 // Status checks the cluster. It fails only if no broker returns metadata.
 func (c *Client) Status(ctx context.Context) (Status, error) {
 	// kgo would send the requests that any broker can serve to a random one, which may be frozen.
-	live, versions, err := c.responsiveBroker(ctx)
+	live, err := c.responsiveBroker(ctx)
 	if err != nil {
 		return Status{}, fmt.Errorf("describe the cluster: %w", err)
 	}
@@ -88,11 +88,11 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	for i, b := range cluster.Brokers {
 		ids[i] = b.NodeID
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
-		checks.Go(func() { _, pings[i] = c.raw.Broker(int(b.NodeID)).Request(ctx, kmsg.NewPtrApiVersionsRequest()) })
+		checks.Go(func() { pings[i] = ping(ctx, c.raw.Broker(int(b.NodeID))) })
 	}
 	checks.Go(func() {
 		quorumErr = retry(ctx, func() (err error) {
-			quorum, err = describeQuorum(ctx, live, versions)
+			quorum, err = describeQuorum(ctx, live)
 			return err
 		})
 	})
@@ -111,20 +111,25 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
+// ping asks for metadata without topics. A broker whose handlers are stuck may still answer
+// ApiVersions.
+func ping(ctx context.Context, broker *kgo.Broker) error {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
+	_, err := broker.Request(ctx, request)
+	return err
+}
+
 // responsiveBroker asks all known brokers at once, and returns the first that answers.
-func (c *Client) responsiveBroker(ctx context.Context) (*kgo.Broker, *kmsg.ApiVersionsResponse, error) {
+func (c *Client) responsiveBroker(ctx context.Context) (*kgo.Broker, error) {
 	type answer struct {
-		broker   *kgo.Broker
-		versions *kmsg.ApiVersionsResponse
-		err      error
+		broker *kgo.Broker
+		err    error
 	}
 	brokers := slices.Concat(c.raw.SeedBrokers(), c.raw.DiscoveredBrokers())
 	answers := make(chan answer, len(brokers))
 	for _, b := range brokers {
-		go func() { // ends with ctx
-			versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, b)
-			answers <- answer{b, versions, err}
-		}()
+		go func() { answers <- answer{b, ping(ctx, b)} }() // ends with ctx
 	}
 	var last answer
 	for range brokers {
@@ -132,7 +137,7 @@ func (c *Client) responsiveBroker(ctx context.Context) (*kgo.Broker, *kmsg.ApiVe
 			break
 		}
 	}
-	return last.broker, last.versions, last.err
+	return last.broker, last.err
 }
 
 // checkTimeout is how long a broker may take to answer before that is a problem.
@@ -175,11 +180,13 @@ var errNoQuorum = errors.New("no metadata quorum")
 
 // describeQuorum reaches the active controller through a broker. In KRaft mode, Metadata names a
 // random broker as the controller.
-func describeQuorum(
-	ctx context.Context, broker kmsg.Requestor, versions *kmsg.ApiVersionsResponse,
-) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
+func describeQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
 	request := kmsg.NewPtrDescribeQuorumRequest()
 	request.Topics = []kmsg.DescribeQuorumRequestTopic{{Topic: "__cluster_metadata", Partitions: []kmsg.DescribeQuorumRequestTopicPartition{{}}}}
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, broker)
+	if err != nil {
+		return quorum, err
+	}
 	if !slices.ContainsFunc(versions.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == request.Key() }) {
 		return quorum, errNoQuorum
 	}
