@@ -65,6 +65,9 @@ def on_files(files: Files, config: MkDocsConfig) -> None:
 
 def on_page_markdown(markdown: str, page: Page, **_: object) -> None:
     LINKS.page = page.file.src_uri
+    if page.file.src_uri == "SUMMARY.md":
+        # It has every page's title, so it would match most searches.
+        page.meta["search"] = {"exclude": True}
 
 
 def on_post_page(output: str, page: Page, **_: object) -> str:
