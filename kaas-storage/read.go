@@ -93,6 +93,7 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.read(offset, o)
 		if !isGone(err) || segments == p.segments.Load() {
+			p.syncAfterFailedRead(err)
 			return section, p.readError(offset, err)
 		}
 	}
@@ -135,6 +136,7 @@ func (p *Partition) unlessReplaced(look func() error) error {
 	for {
 		segments := p.segments.Load()
 		if err := look(); !isGone(err) || segments == p.segments.Load() {
+			p.syncAfterFailedRead(err)
 			return err
 		}
 	}
