@@ -62,7 +62,7 @@ linters:
         - unusedwrite
     misspell:
       locale: US
-      ignore-rules: [exportfs] # a program
+      ignore-rules: [exportfs, produse, protocl] # a program, and typos that tests make on purpose
     nolintlint:
       require-explanation: true
       require-specific: true

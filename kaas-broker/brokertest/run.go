@@ -143,5 +143,5 @@ func (r *run) reap(member bool) {
 	} else {
 		r.stop()
 	}
-	<-r.ended
+	_ = <-r.ended // a killed broker always reports an error
 }

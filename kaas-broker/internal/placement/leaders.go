@@ -22,8 +22,7 @@ type Leaders struct {
 var _ delivery.Leaders = Leaders{}
 
 // Leader implements delivery.Leaders.
-func (l Leaders) Leader(k peer.Key) (delivery.Leader, bool) {
-	key := office.Key{Topic: k.Topic, Partition: k.Partition}
+func (l Leaders) Leader(key peer.Key) (delivery.Leader, bool) {
 	a := l.Current()
 	if _, known := Row(a, key); !known {
 		return delivery.Leader{}, false

@@ -10,8 +10,8 @@ const (
 	// with DescribeConfigs v4 or later. Its value is a JSON array of Topic on the active controller,
 	// and null on other brokers.
 	ListKey = "kaas.deleted.topics"
-	// RestoreKey, as the only setting of a topic in CreateTopics, restores the soft-deleted topic
-	// whose id is the value, as a UUID.
+	// RestoreKey restores a soft-deleted topic if it is the only setting of a topic in CreateTopics.
+	// The value is the id of the deleted topic, as a UUID.
 	RestoreKey = "kaas.restore.topic.id"
 )
 
