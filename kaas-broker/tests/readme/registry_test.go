@@ -14,7 +14,7 @@ func TestRecipeSchemaRegistry(t *testing.T) {
 	harness.Find(t, "python3")
 	kaas := harness.Start(t, harness.Options{})
 	_, port, _ := strings.Cut(harness.FreeAddress(t), ":")
-	r := openRecipe(t, "schema-registry.md", "localhost:9092", kaas.Bootstrap(), "8080", port)
+	r := openRecipe(t, "schema-registry.md", "localhost:9092", kaas.Bootstrap(), "8081", port)
 	r.run("mvn")
 	registry := r.start("runner.jar")
 	r.run("pip install")
