@@ -34,7 +34,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.StringVar(&f.out, "out", "", "folder for the report (default .cache/bench in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
 	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+everybody()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
-	set.StringVar(&f.works, "works", "", "part of the names of the works to run; with -filer whole names, with commas (default all)")
+	set.StringVar(&f.works, "works", "", "parts of the names of the works to run, with | between them; with -filer whole names, with commas (default all)")
 	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 5; 1 with -quick); on a cluster, how many brokers are struck down for each line (default 2)")
 	set.BoolVar(&f.quick, "quick", false, "one short round, to see that everything works")
 	set.BoolVar(&f.idle, "idle", false, "measure 10,000 idle partitions of kaas, which may open 20,000 files, too")

@@ -107,9 +107,12 @@ func (l *lap) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// chosen is the works whose name holds the text, those that they read from, and the warm up.
+// chosen is the works whose name holds the text, or one of several texts with | between them, those
+// that they read from, and the warm up.
 func chosen(all []work, text string) []work {
-	named := func(w work) bool { return strings.Contains(w.name, text) }
+	named := func(w work) bool {
+		return slices.ContainsFunc(strings.Split(text, "|"), func(part string) bool { return strings.Contains(w.name, part) })
+	}
 	return slices.DeleteFunc(slices.Clone(all), func(w work) bool {
 		needed := w.name == nameWarmUp || slices.ContainsFunc(all, func(other work) bool { return named(other) && other.reads == w.name })
 		return !named(w) && !needed
