@@ -141,7 +141,7 @@ func (r *reconciler) warning(o *v1alpha1.KafkaUser) string {
 		texts = append(texts, "spec.authentication has no effect: set operator.enabled in the chart, or "+instead+".")
 	}
 	if o.Spec.Authorization != nil && !r.term.HasRules() {
-		texts = append(texts, "spec.authorization has no effect: the brokers go by no rules, so that everybody may do everything. "+
+		texts = append(texts, "spec.authorization has no effect: the brokers have no authorizer, so every client may do everything. "+
 			"Set authorization.type=simple in the chart.")
 	}
 	if v1alpha1.IsUnmanaged(o) {
