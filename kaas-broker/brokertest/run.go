@@ -143,5 +143,5 @@ func (r *run) reap(member bool) {
 	} else {
 		r.stop()
 	}
-	_ = <-r.ended // a killed broker always reports an error
+	<-r.ended //nolint:errcheck // how a killed broker ends is of no interest
 }

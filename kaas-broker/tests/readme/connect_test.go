@@ -28,9 +28,10 @@ func TestRecipeConnect(t *testing.T) {
 	r.shell("echo again >> in.txt").Run(t)
 	r.start("connect-distributed.sh")
 	eventually(t, func() error {
-		if text, err := os.ReadFile(filepath.Join(r.dir, "out.txt")); string(text) != "hello\nagain\n" {
-			return fmt.Errorf("out.txt has %q, error %v", text, err)
+		text, err := os.ReadFile(filepath.Join(r.dir, "out.txt"))
+		if err == nil && string(text) != "hello\nagain\n" {
+			return fmt.Errorf("out.txt has %q", text)
 		}
-		return nil
+		return err
 	})
 }
