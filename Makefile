@@ -114,10 +114,13 @@ kafka-tools: $(KAFKA)/.complete build ## Has each of Apache Kafka's shell tools 
 RACED := TestKaas|TestExactlyOnce|Outlive|TestFrozen|GroupsUnderChurn|OddGroups|TestFranz|TestSaramaReads|TestSaramaIdem|TestSaramaAdmin|TestKafkaGo|TestRoundTrip|TestSecondProcess|TestDamagedRequests|TestDirectories|TestManyProcesses|TestProducersThat|TestHalfOpen|TestOneByte|TestThousandsOfPipelined|TestClientsThat|TestFileSystem|TestOddClient
 
 .PHONY: test-clients-race
-test-clients-race: client-suites ## Runs a part of every suite of clients with the race detector, in the broker and in the tests
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
+test-clients-race: client-suites test-cluster-race ## Runs a part of every suite of clients with the race detector, in the broker and in the tests
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
 		go test -count 1 -vet off -race -timeout 20m -run '$(RACED)' -skip OutliveBrokersOfACluster $(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
+
+.PHONY: test-cluster-race
+test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector in the brokers and in the tests
+	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
 		go test -count 1 -vet off -race -timeout 10m $(CLIENTS) ./cluster
 
