@@ -60,7 +60,8 @@ const (
 	lower  direction = -1
 )
 
-// comparison is a table of the page. A figure of Kafka is bold where it beats that of kaas.
+// comparison is a table of the page. A figure of Kafka is bold where it beats that of kaas by a
+// third or more. Smaller differences are within the noise of one run.
 type comparison struct{ *table }
 
 func newComparison() comparison {
@@ -74,7 +75,7 @@ func (c comparison) compare(title string, better direction, figure func(server s
 		switch value, ok := figure(server); {
 		case !ok:
 			cells = append(cells, absent)
-		case measured && (value-own)*float64(better) > 0:
+		case measured && (value-own)*float64(better) > min(value, own)/3:
 			cells = append(cells, "**"+number(value)+"**")
 		default:
 			cells = append(cells, number(value))
