@@ -59,6 +59,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
 		Transactions: transactionOptions(initialTransactions(b.config)),
+		Features:     b.format.CoordinatorFeatures,
 		ProducerIDs:  b.producerIDs,
 		Logger:       b.log,
 		Tripwires:    b.tripwires,

@@ -47,6 +47,10 @@ type Options struct {
 	// too early a one makes them old for whoever leads the slot next. nil: Clock.Wall.
 	Stamp func() time.Time
 
+	// Features returns the optional protocols that may be used now. It is called under a slot's
+	// lock and must not block. nil: none.
+	Features func() Features
+
 	Transactions TransactionOptions
 	ProducerIDs  ProducerIDs // nil: nobody can register a transactional producer
 	Delivery     Delivery    // nil: transactions with partitions stay prepared
@@ -113,6 +117,9 @@ func (o Options) withDefaults() Options {
 	}
 	o.Offsets.MaxMetadata = max(cmp.Or(o.Offsets.MaxMetadata, 4096), 0)
 	o.Transactions = o.Transactions.withDefaults()
+	if o.Features == nil {
+		o.Features = func() Features { return Features{} }
+	}
 	if o.Clock == nil {
 		o.Clock = clock.New(time.Now)
 	}

@@ -20,8 +20,11 @@ const (
 	BaseLevel Level = 1
 	// JournalLevel adds journals, and manifests that name them.
 	JournalLevel Level = 2
+	// CoordinatorLevel adds the coordinator records of the consumer group protocol (KIP-848) and of
+	// the second transaction protocol (KIP-890), and group settings.
+	CoordinatorLevel Level = 3
 	// HighestLevel is the highest level that this release supports.
-	HighestLevel = JournalLevel
+	HighestLevel = CoordinatorLevel
 )
 
 // Format is a cluster's format level, and the progress of a change to it. All three levels are equal

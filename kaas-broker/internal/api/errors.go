@@ -37,6 +37,7 @@ var codes = [...]struct {
 	{ownership.ErrUnavailable, kerr.KafkaStorageError},
 	{ownership.ErrUnknownPartition, kerr.UnknownTopicOrPartition},
 	// groups, whose errors wrap what happened to the slot's partition
+	{coordinator.ErrFeatureDisabled, kerr.UnsupportedVersion},
 	{coordinator.ErrMetadataTooLarge, kerr.OffsetMetadataTooLarge},
 	{coordinator.ErrCommitTooLarge, kerr.InvalidCommitOffsetSize},
 	{group.ErrNotAvailable, kerr.CoordinatorNotAvailable}, // may wrap what another coordinator has said

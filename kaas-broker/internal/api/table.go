@@ -25,48 +25,29 @@ const changeGrace = 2 * time.Second
 
 // Table lists the APIs that this broker serves. Only these are advertised.
 func (h *Handlers) Table() Table {
-	table := slices.Concat(h.localRoutes(), h.controllerRoutes())
+	table := slices.Concat(h.localRoutes(), h.groupRoutes(), h.transactionRoutes(), h.controllerRoutes())
 	slices.SortFunc(table, func(a, b Route) int { return cmp.Compare(a.Key, b.Key) })
 	return table
 }
 
-// localRoutes are the APIs that each broker handles itself.
+// localRoutes are the APIs for records and metadata that each broker handles itself.
 func (h *Handlers) localRoutes() Table {
 	return Table{
 		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce)},
 		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch)},
 		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets)},
 		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata)},
-		{Key: kmsg.OffsetCommit, Start: inTurn(h.offsetCommit)},
-		{Key: kmsg.OffsetFetch, Start: inTurn(h.offsetFetch)},
 		{Key: kmsg.FindCoordinator, Start: inTurn(h.findCoordinator)},
-		{Key: kmsg.JoinGroup, Start: inTurn(h.joinGroup)},
-		{Key: kmsg.Heartbeat, Start: inTurn(h.heartbeat)},
-		{Key: kmsg.LeaveGroup, Start: inTurn(h.leaveGroup)},
-		{Key: kmsg.SyncGroup, Start: inTurn(h.syncGroup)},
-		{Key: kmsg.DescribeGroups, Start: inTurn(h.describeGroups)},
-		{Key: kmsg.ListGroups, Start: inTurn(h.listGroups)},
 		{Key: kmsg.DeleteRecords, Grace: changeGrace, Start: inTurn(h.deleteRecords)},
-		{Key: kmsg.InitProducerID, Start: inTurn(h.initProducerID)},
 		{Key: kmsg.OffsetForLeaderEpoch, Start: inTurn(h.offsetForLeaderEpoch)},
-		{Key: kmsg.AddPartitionsToTxn, Start: inTurn(h.addPartitionsToTxn)},
-		{Key: kmsg.AddOffsetsToTxn, Start: inTurn(h.addOffsetsToTxn)},
-		{Key: kmsg.EndTxn, Start: inTurn(h.endTxn)},
-		{Key: kmsg.WriteTxnMarkers, Start: inTurn(h.writeTxnMarkers)},
-		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit)},
 		{Key: kmsg.DescribeACLs, Start: inTurn(h.describeACLs)},
 		{Key: kmsg.DescribeConfigs, Start: inTurn(h.describeConfigs)},
 		{Key: kmsg.DescribeLogDirs, Start: inTurn(h.describeLogDirs)},
-		{Key: kmsg.DeleteGroups, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
 		{Key: kmsg.ElectLeaders, Start: inTurn(h.electLeaders)},
 		{Key: kmsg.ListPartitionReassignments, Start: inTurn(h.listPartitionReassignments)},
-		{Key: kmsg.OffsetDelete, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
 		{Key: kmsg.DescribeClientQuotas, Start: inTurn(h.describeClientQuotas)},
 		{Key: kmsg.DescribeUserSCRAMCredentials, Start: inTurn(h.describeUserScramCredentials)},
 		{Key: kmsg.DescribeCluster, Start: inTurn(h.describeCluster)},
-		{Key: kmsg.DescribeProducers, Start: inTurn(h.describeProducers)},
-		{Key: kmsg.DescribeTransactions, Start: inTurn(h.describeTransactions)},
-		{Key: kmsg.ListTransactions, Start: inTurn(h.listTransactions)},
 		{Key: kmsg.ListConfigResources, Start: inTurn(h.listClientMetricsResources)},
 		{Key: kmsg.DescribeTopicPartitions, Start: inTurn(h.describeTopicPartitions)},
 	}

@@ -36,6 +36,7 @@ const (
 // Format is the cluster's format level; *formatlevel.Broker has it.
 type Format interface {
 	Finalized() (level clusterdir.Level, epoch int64)
+	Writable() clusterdir.Level
 	Update(ctx context.Context, change formatlevel.Change) error
 }
 

@@ -123,7 +123,7 @@ func there(is bool) string {
 	return absent
 }
 
-// String is the difference as deviations.txt has it, without a reason.
+// String is the difference as testdata/deviations has it, without a reason.
 func (d Difference) String() string {
 	return strings.Join([]string{d.Exchange, "  " + d.Field, "  kafka: " + d.Kafka, "  kaas: " + d.Kaas, ""}, "\n")
 }

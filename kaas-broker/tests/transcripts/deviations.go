@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -14,6 +15,7 @@ type Deviation struct {
 	exchanges []*place
 	fields    []*allowance
 	reason    string
+	file      string
 	line      int // where it begins
 }
 
@@ -30,6 +32,23 @@ type allowance struct {
 	used               bool
 }
 
+// readAllDeviations reads each file of a directory.
+func readAllDeviations(dir string) ([]*Deviation, error) {
+	files, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var all []*Deviation
+	for _, file := range files {
+		deviations, err := readDeviations(filepath.Join(dir, file.Name()))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, deviations...)
+	}
+	return all, nil
+}
+
 // readDeviations reads blocks of exchanges, what differs in them, and the reason:
 //
 //	script: exchange · API v3-v5
@@ -43,10 +62,10 @@ func readDeviations(path string) ([]*Deviation, error) {
 		return nil, err
 	}
 	var deviations []*Deviation
-	deviation := &Deviation{}
+	deviation := &Deviation{file: path}
 	for number, line := range strings.Split(string(text)+"\n", "\n") {
 		if line == "" && len(deviation.exchanges) > 0 {
-			deviations, deviation = append(deviations, deviation), &Deviation{}
+			deviations, deviation = append(deviations, deviation), &Deviation{file: path}
 		}
 		if line == "" || strings.HasPrefix(line, "#") {
 			continue

@@ -3,7 +3,7 @@
 // A script talks to one broker over a plain socket: good requests, bad ones, frames that are no
 // requests at all. What Apache Kafka 3.7.2 answered is kept in testdata, one file for each script;
 // `make oracle` records it anew. The tests send the same to kaas, in memory and with a data
-// directory, and every difference must be one of testdata/deviations.txt.
+// directory, and every difference must be listed in testdata/deviations.
 //
 // To add an exchange, add a line to a script and run `make oracle`. To add a script, write a file
 // for its API and a row in scripts.go.

@@ -27,7 +27,10 @@ const (
 
 // scripts lists all conversations.
 func scripts() []Script {
-	return slices.Concat(topicScripts(), coordinatorScripts(), administratorScripts())
+	return slices.Concat(
+		topicScripts(), coordinatorScripts(), administratorScripts(),
+		versionScripts(), consumerScripts(), transactionV2Scripts(), configScripts(), featureScripts(),
+	)
 }
 
 // topicScripts are about topics, their records, and the cluster that has them.

@@ -20,7 +20,7 @@ func settings() map[string]string {
 // TestKaas sends every script to kaas and compares with the recordings.
 func TestKaas(t *testing.T) {
 	harness.NeedKaas(t)
-	deviations, err := readDeviations(filepath.Join("testdata", "deviations.txt"))
+	deviations, err := readAllDeviations(filepath.Join("testdata", "deviations"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -108,12 +108,12 @@ func judge(t *testing.T, script Script, differences []Difference, title string, 
 	}
 	for _, deviation := range deviations {
 		if !used[deviation] && deviation.covers(script.Name, title) {
-			t.Errorf("deviations.txt:%d: %q no longer differs", deviation.line, title)
+			t.Errorf("%s:%d: %q no longer differs", deviation.file, deviation.line, title)
 		}
 	}
 }
 
-// checkUse fails the test for what deviations.txt lists in vain. A run of some of the tests only
+// checkUse fails the test for what testdata/deviations lists in vain. A run of some of the tests only
 // cannot tell.
 func checkUse(t *testing.T, deviations []*Deviation) {
 	t.Helper()
@@ -122,7 +122,7 @@ func checkUse(t *testing.T, deviations []*Deviation) {
 	}
 	for _, deviation := range deviations {
 		for _, vain := range deviation.unused() {
-			t.Errorf("deviations.txt:%d: nothing differs as in %q", deviation.line, vain)
+			t.Errorf("%s:%d: nothing differs as in %q", deviation.file, deviation.line, vain)
 		}
 	}
 }

@@ -1,0 +1,6 @@
+package transcripts
+
+// configScripts are about the settings that are newer than Kafka 3.7.
+func configScripts() []Script {
+	return nil
+}
