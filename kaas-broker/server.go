@@ -19,7 +19,8 @@ func (b *Broker) openServer(context.Context) (err error) {
 	handlers := api.New(b.handlerDeps())
 	b.apis = b.servedAPIs(handlers.Table())
 	c := protocol.Config{
-		APIs: b.apis, CurrentFeatures: handlers.Features, Limits: listeners.Limits(b.config.Network), Quotas: b.throttle,
+		APIs: b.apis, CurrentFeatures: handlers.Features, APIVersionsV4: true,
+		Limits: listeners.Limits(b.config.Network), Quotas: b.throttle,
 		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: observe.ErrorName,
 	}
 	for _, l := range b.config.Listeners {

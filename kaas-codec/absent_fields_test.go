@@ -14,7 +14,7 @@ func decoded[R kmsg.Request](t *testing.T, request R, version int16) R {
 	t.Helper()
 	request.SetVersion(version)
 	body := request.AppendTo(nil)
-	again, err := codec.DecodeRequest(codec.RequestHeader{Key: request.Key(), Version: version}, body)
+	again, err := latest.DecodeRequest(codec.RequestHeader{Key: request.Key(), Version: version}, body)
 	if err != nil {
 		t.Fatalf("key %d version %d: %v", request.Key(), version, err)
 	}

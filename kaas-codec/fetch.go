@@ -17,7 +17,7 @@ type FetchCut struct {
 }
 
 // AppendFetchResponse appends a Fetch response without its records to dst, at
-// the version that resp has (0 to 16), and returns where the records belong, in
+// the version that resp has (0 to 18), and returns where the records belong, in
 // order. recordBytes says how many bytes they have; they are counted in the size
 // prefix and in the records' own length. 0 is an empty record set, which is what
 // Kafka sends with an error too, and a negative number is null; neither has a

@@ -47,8 +47,8 @@ type field struct {
 	// tagged fields stand in the tag buffer of a flexible version, under tag.
 	tagged bool
 	tag    uint32
-	// later marks a tagged field that came after the served versions: kmsg
-	// reads it in any version, and to Kafka it is unknown.
+	// later marks a tagged field that Kafka 3.7 does not know. kmsg reads it in
+	// any version; in those before since it is skipped as an unknown tag.
 	later bool
 	// of holds the fields of a list's or an object's structure, or the one
 	// field of values.

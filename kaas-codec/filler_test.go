@@ -10,6 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
+var latest = codec.Latest()
+
 // unknownTag is above every tag that Kafka defines.
 const unknownTag = 1000
 
@@ -51,7 +53,7 @@ func fillValue(random *rand.Rand, v reflect.Value) {
 		v.SetBool(random.IntN(2) == 0)
 	case reflect.Float64:
 		v.SetFloat(random.Float64())
-	case reflect.Uint8:
+	case reflect.Uint8, reflect.Uint16:
 		v.SetUint(random.Uint64N(256))
 	default:
 		v.SetInt(int64(random.Uint64()) >> (64 - v.Type().Bits()))
@@ -90,8 +92,12 @@ func resetLaterTags(message any) {
 		partitions := fetch.Topics[t].Partitions
 		for p := range partitions {
 			fresh := kmsg.NewFetchRequestTopicPartition()
-			partitions[p].ReplicaDirectoryID = fresh.ReplicaDirectoryID
-			partitions[p].HighWatermark = fresh.HighWatermark
+			if fetch.Version < 17 {
+				partitions[p].ReplicaDirectoryID = fresh.ReplicaDirectoryID
+			}
+			if fetch.Version < 18 {
+				partitions[p].HighWatermark = fresh.HighWatermark
+			}
 		}
 	}
 }
@@ -99,7 +105,7 @@ func resetLaterTags(message any) {
 // decodableKeys are the keys whose requests can be decoded: all that are served.
 func decodableKeys() []int16 {
 	var keys []int16
-	for _, spec := range codec.Specs() {
+	for _, spec := range latest.Specs() {
 		keys = append(keys, spec.Key)
 	}
 	return keys

@@ -17,14 +17,14 @@ func FuzzRequest(f *testing.F) {
 		}
 	}
 	f.Fuzz(func(t *testing.T, frame []byte) {
-		h, body, err := codec.ParseRequestHeader(frame)
+		h, body, err := latest.ParseRequestHeader(frame)
 		if err != nil {
 			if !errors.Is(err, codec.ErrMalformed) && !errors.Is(err, codec.ErrUnknownKey) {
 				t.Fatalf("undocumented error %v", err)
 			}
 			return
 		}
-		request, err := codec.DecodeRequest(h, body)
+		request, err := latest.DecodeRequest(h, body)
 		if err != nil {
 			if !errors.Is(err, codec.ErrMalformed) && !errors.Is(err, codec.ErrUnsupportedVersion) && !errors.Is(err, codec.ErrNoSchema) {
 				t.Fatalf("undocumented error %v", err)
@@ -32,7 +32,7 @@ func FuzzRequest(f *testing.F) {
 			return
 		}
 		encoded := request.AppendTo(nil)
-		again, err := codec.DecodeRequest(h, encoded)
+		again, err := latest.DecodeRequest(h, encoded)
 		if err != nil {
 			t.Fatalf("%x was accepted, its encoding %x is not: %v", body, encoded, err)
 		}

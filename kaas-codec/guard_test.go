@@ -100,7 +100,7 @@ func TestGuardLengthsAndTags(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			_, err := codec.DecodeRequest(codec.RequestHeader{Key: c.key, Version: c.version}, []byte(c.body))
+			_, err := latest.DecodeRequest(codec.RequestHeader{Key: c.key, Version: c.version}, []byte(c.body))
 			switch {
 			case c.refused == "" && err != nil:
 				t.Errorf("refused: %v", err)
@@ -137,7 +137,7 @@ func TestGuardHugeClaimsAllocateLittle(t *testing.T) {
 			for _, claim := range claims {
 				hostile := append(bytes.Clone(body[:at]), claim...)
 				hostile = append(hostile, body[min(len(body), at+len(claim)):]...)
-				spent := allocated(func() { _, _ = codec.DecodeRequest(h, hostile) })
+				spent := allocated(func() { _, _ = latest.DecodeRequest(h, hostile) })
 				if limit := uint64(300 << 10); spent > limit {
 					t.Fatalf("%x: %d bytes allocated", hostile, spent)
 				}
@@ -154,7 +154,7 @@ func TestGuardBoundsDensestRequests(t *testing.T) {
 	}
 	const size = 128 << 10
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
-		spec, _ := codec.Lookup(h.Key)
+		spec, _ := latest.Lookup(h.Key)
 		if h.Version != spec.MinVersion && h.Version != spec.FlexibleFrom && h.Version != spec.MaxVersion {
 			return
 		}
@@ -168,7 +168,7 @@ func TestGuardBoundsDensestRequests(t *testing.T) {
 				} {
 					hostile := append(bytes.Clone(body[:at]), count...)
 					hostile = append(hostile, bytes.Repeat([]byte{filler}, size)...)
-					spent := allocated(func() { _, _ = codec.DecodeRequest(h, hostile) })
+					spent := allocated(func() { _, _ = latest.DecodeRequest(h, hostile) })
 					if limit := uint64(20*len(hostile) + 300<<10); spent > limit {
 						t.Fatalf("count %x at %d, filled with %x: %d bytes allocated for %d", count, at, filler, spent, len(hostile))
 					}
@@ -202,7 +202,7 @@ func TestGuardManyTopics(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			body := topics(c.element)
 			var err error
-			spent := allocated(func() { _, err = codec.DecodeRequest(codec.RequestHeader{Key: 3, Version: 9}, body) })
+			spent := allocated(func() { _, err = latest.DecodeRequest(codec.RequestHeader{Key: 3, Version: 9}, body) })
 			if refused := errors.Is(err, codec.ErrMalformed); refused != c.refused || refused && spent > 10_000 {
 				t.Errorf("%d bytes allocated for %d: %v", spent, len(body), err)
 			}
@@ -219,7 +219,7 @@ func TestGuardBoundsUnknownTags(t *testing.T) {
 		body = append(body, 0)
 	}
 	var err error
-	spent := allocated(func() { _, err = codec.DecodeRequest(codec.RequestHeader{Key: 60}, body) })
+	spent := allocated(func() { _, err = latest.DecodeRequest(codec.RequestHeader{Key: 60}, body) })
 	if !errors.Is(err, codec.ErrMalformed) || spent > 1<<20 {
 		t.Errorf("%d bytes allocated for %d: %v", spent, len(body), err)
 	}

@@ -29,6 +29,11 @@ type RequestHeader struct {
 // the registry does not have is ErrUnknownKey; the header then has key, version
 // and correlation id. Everything else that is wrong is a MalformedError.
 func ParseRequestHeader(frame []byte) (RequestHeader, []byte, error) {
+	return baseline.ParseRequestHeader(frame)
+}
+
+// ParseRequestHeader is the function of the same name for the keys of this registry.
+func (r Registry) ParseRequestHeader(frame []byte) (RequestHeader, []byte, error) {
 	if len(frame) < fixedHeader {
 		return RequestHeader{}, nil, &MalformedError{Reason: "ends within the header"}
 	}
@@ -37,7 +42,7 @@ func ParseRequestHeader(frame []byte) (RequestHeader, []byte, error) {
 		Version:       int16(binary.BigEndian.Uint16(frame[2:])),
 		CorrelationID: int32(binary.BigEndian.Uint32(frame[4:])),
 	}
-	spec, known := Lookup(h.Key)
+	spec, known := r.Lookup(h.Key)
 	if !known {
 		return h, nil, fmt.Errorf("key %d version %d: %w", h.Key, h.Version, ErrUnknownKey)
 	}

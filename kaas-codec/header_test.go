@@ -40,7 +40,7 @@ func TestParseRequestHeader(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			h, body, err := codec.ParseRequestHeader([]byte(c.frame))
+			h, body, err := latest.ParseRequestHeader([]byte(c.frame))
 			if !errors.Is(err, c.err) || string(body) != c.body {
 				t.Fatalf("body %q, error %v; want %q, %v", body, err, c.body, c.err)
 			}
@@ -64,12 +64,12 @@ func equalText(a, b *string) bool {
 // What a client writes, for every key and version.
 func TestParseRequestHeaderOfEveryVersion(t *testing.T) {
 	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID("some client"))
-	for _, spec := range codec.Specs() {
+	for _, spec := range latest.Specs() {
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			request := kmsg.RequestForKey(spec.Key)
 			request.SetVersion(version)
 			frame := formatter.AppendRequest(nil, request, 77)[4:]
-			h, body, err := codec.ParseRequestHeader(frame)
+			h, body, err := latest.ParseRequestHeader(frame)
 			if err != nil || h.Key != spec.Key || h.Version != version || h.CorrelationID != 77 || *h.ClientID != "some client" {
 				t.Errorf("%s v%d: %+v, %v", spec.Name, version, h, err)
 			}

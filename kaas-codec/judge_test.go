@@ -67,8 +67,8 @@ func stricter(err error) bool {
 func damagedRequests() ([]codec.RequestHeader, [][]byte) {
 	var headers []codec.RequestHeader
 	var bodies [][]byte
-	for _, key := range decodableKeys() {
-		spec, _ := codec.Lookup(key)
+	for _, spec := range codec.Specs() {
+		key := spec.Key
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			h := codec.RequestHeader{Key: key, Version: version}
 			if key == 75 || key == 60 && version == 2 {

@@ -23,7 +23,12 @@ import (
 // Errors: ErrUnknownKey, ErrUnsupportedVersion, ErrNoSchema for a registered key
 // without a schema (there is none at present), and MalformedError.
 func DecodeRequest(h RequestHeader, body []byte) (kmsg.Request, error) {
-	spec, known := Lookup(h.Key)
+	return baseline.DecodeRequest(h, body)
+}
+
+// DecodeRequest is the function of the same name for the keys and versions of this registry.
+func (r Registry) DecodeRequest(h RequestHeader, body []byte) (kmsg.Request, error) {
+	spec, known := r.Lookup(h.Key)
 	if !known {
 		return nil, fmt.Errorf("key %d version %d: %w", h.Key, h.Version, ErrUnknownKey)
 	}

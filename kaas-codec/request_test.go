@@ -19,7 +19,7 @@ const samplesPerVersion = 30
 func eachVersion(t *testing.T, run func(t *testing.T, h codec.RequestHeader, random *rand.Rand)) {
 	t.Helper()
 	for _, key := range decodableKeys() {
-		spec, known := codec.Lookup(key)
+		spec, known := latest.Lookup(key)
 		if !known {
 			t.Fatalf("key %d is not registered", key)
 		}
@@ -45,7 +45,7 @@ func TestDecodeRequestAcceptsEveryValidRequest(t *testing.T) {
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		for range samplesPerVersion {
 			body := sample(random, h)
-			request, err := codec.DecodeRequest(h, body)
+			request, err := latest.DecodeRequest(h, body)
 			if err != nil {
 				t.Fatalf("%x: %v", body, err)
 			}
@@ -63,7 +63,7 @@ func TestDecodeRequestIgnoresBytesAfterTheMessage(t *testing.T) {
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		body := sample(random, h)
 		longer := append(bytes.Clone(body), 0xff, 0x00, 0x7f)
-		request, err := codec.DecodeRequest(h, longer)
+		request, err := latest.DecodeRequest(h, longer)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +80,7 @@ func TestDecodeRequestRefusesEveryTruncation(t *testing.T) {
 		for range 5 {
 			body := sample(random, h)
 			for end := range body {
-				request, err := codec.DecodeRequest(h, body[:end:end])
+				request, err := latest.DecodeRequest(h, body[:end:end])
 				var malformed *codec.MalformedError
 				if !errors.As(err, &malformed) || malformed.Reason == byKmsg || request != nil {
 					t.Fatalf("%d of %d bytes of %x: %v", end, len(body), body, err)
@@ -99,7 +99,7 @@ func TestDecodeRequestSurvivesDamage(t *testing.T) {
 			for range min(len(body), 20) {
 				damaged := bytes.Clone(body)
 				damaged[random.IntN(len(damaged))] = byte(random.Uint32())
-				_, err := codec.DecodeRequest(h, damaged)
+				_, err := latest.DecodeRequest(h, damaged)
 				if err != nil && !errors.Is(err, codec.ErrMalformed) {
 					t.Fatalf("%x: %v", damaged, err)
 				}
@@ -127,7 +127,7 @@ func TestDecodeRequestRefusals(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			request, err := codec.DecodeRequest(c.header, nil)
+			request, err := latest.DecodeRequest(c.header, nil)
 			if !errors.Is(err, c.want) || request != nil {
 				t.Errorf("got %v, %v; want %v", request, err, c.want)
 			}
@@ -142,7 +142,7 @@ func TestMalformedErrorNamesTheField(t *testing.T) {
 	topic.Partitions = append(topic.Partitions, kmsg.NewProduceRequestTopicPartition())
 	request.Topics = append(request.Topics, topic)
 	body := request.AppendTo(nil)
-	_, err := codec.DecodeRequest(codec.RequestHeader{Version: 7}, body[:len(body)-1])
+	_, err := latest.DecodeRequest(codec.RequestHeader{Version: 7}, body[:len(body)-1])
 	var malformed *codec.MalformedError
 	if !errors.As(err, &malformed) {
 		t.Fatalf("got %v", err)
@@ -156,7 +156,7 @@ func TestMalformedErrorNamesTheField(t *testing.T) {
 func TestDecodeRequestDoesNotCopyRecords(t *testing.T) {
 	for _, version := range []int16{0, 3, 10} {
 		body := produceBody(version, 1, 1<<20)
-		request, err := codec.DecodeRequest(codec.RequestHeader{Version: version}, body)
+		request, err := latest.DecodeRequest(codec.RequestHeader{Version: version}, body)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -206,7 +206,7 @@ func TestMetadataReadsAsKafkaDoes(t *testing.T) {
 	}
 	for _, c := range cases {
 		t.Run(c.name, func(t *testing.T) {
-			request, err := codec.DecodeRequest(codec.RequestHeader{Key: 3, Version: c.version}, []byte(c.body))
+			request, err := latest.DecodeRequest(codec.RequestHeader{Key: 3, Version: c.version}, []byte(c.body))
 			if err != nil {
 				t.Fatal(err)
 			}

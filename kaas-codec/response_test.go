@@ -13,7 +13,7 @@ import (
 
 func TestAppendResponse(t *testing.T) {
 	random := rand.New(rand.NewPCG(18, 1))
-	for _, spec := range codec.Specs() {
+	for _, spec := range latest.Specs() {
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			request := kmsg.RequestForKey(spec.Key)
 			request.SetVersion(version)

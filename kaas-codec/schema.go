@@ -1,7 +1,7 @@
 package codec
 
 // schemas describes the request bodies that can be decoded, by key: all keys of
-// the registry. Field names and version bounds are those of Kafka's message
+// Latest. Field names and version bounds are those of Kafka's message
 // definitions. Versions above the registry's are not described.
 var schemas = map[int16][]field{
 	0:  produceSchema,
@@ -55,6 +55,8 @@ var schemas = map[int16][]field{
 	64: unregisterBrokerSchema,
 	65: describeTransactionsSchema,
 	66: listTransactionsSchema,
+	68: consumerGroupHeartbeatSchema,
+	69: consumerGroupDescribeSchema,
 	74: listClientMetricsResourcesSchema,
 	75: describeTopicPartitionsSchema,
 }

@@ -91,6 +91,7 @@ var electLeadersSchema = []field{
 
 var alterPartitionReassignmentsSchema = []field{
 	{name: "TimeoutMs", kind: int32Field},
+	{name: "AllowReplicationFactorChange", kind: int8Field, since: 1},
 	{name: "Topics", kind: list, of: []field{
 		{name: "Name", kind: text},
 		{name: "Partitions", kind: list, of: []field{
@@ -182,4 +183,6 @@ var unregisterBrokerSchema = []field{
 	{name: "BrokerId", kind: int32Field},
 }
 
-var listClientMetricsResourcesSchema = []field{}
+var listClientMetricsResourcesSchema = []field{
+	{name: "ResourceTypes", kind: values, since: 1, of: []field{{kind: int8Field}}},
+}

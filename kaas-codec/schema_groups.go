@@ -9,7 +9,8 @@ var offsetCommitSchema = []field{
 	{name: "GroupInstanceId", kind: text, null: true, since: 7},
 	{name: "RetentionTimeMs", kind: int64Field, since: 2, before: 5},
 	{name: "Topics", kind: list, of: []field{
-		{name: "Name", kind: text},
+		{name: "Name", kind: text, before: 10},
+		{name: "TopicId", kind: uuidField, since: 10},
 		{name: "Partitions", kind: list, of: []field{
 			{name: "PartitionIndex", kind: int32Field},
 			{name: "CommittedOffset", kind: int64Field},
@@ -31,7 +32,8 @@ var offsetFetchSchema = []field{
 		{name: "MemberId", kind: text, null: true, since: 9},
 		{name: "MemberEpoch", kind: int32Field, since: 9},
 		{name: "Topics", kind: list, null: true, of: []field{
-			{name: "Name", kind: text},
+			{name: "Name", kind: text, before: 10},
+			{name: "TopicId", kind: uuidField, since: 10},
 			{name: "PartitionIndexes", kind: values, of: []field{{kind: int32Field}}},
 		}},
 	}},
@@ -95,6 +97,7 @@ var describeGroupsSchema = []field{
 
 var listGroupsSchema = []field{
 	{name: "StatesFilter", kind: values, since: 4, of: []field{{kind: text}}},
+	{name: "TypesFilter", kind: values, since: 5, of: []field{{kind: text}}},
 }
 
 var deleteGroupsSchema = []field{
@@ -109,4 +112,25 @@ var offsetDeleteSchema = []field{
 			{name: "PartitionIndex", kind: int32Field},
 		}},
 	}},
+}
+
+var consumerGroupHeartbeatSchema = []field{
+	{name: "GroupId", kind: text},
+	{name: "MemberId", kind: text},
+	{name: "MemberEpoch", kind: int32Field},
+	{name: "InstanceId", kind: text, null: true},
+	{name: "RackId", kind: text, null: true},
+	{name: "RebalanceTimeoutMs", kind: int32Field},
+	{name: "SubscribedTopicNames", kind: values, null: true, of: []field{{kind: text}}},
+	{name: "SubscribedTopicRegex", kind: text, null: true, since: 1},
+	{name: "ServerAssignor", kind: text, null: true},
+	{name: "TopicPartitions", kind: list, null: true, of: []field{
+		{name: "TopicId", kind: uuidField},
+		{name: "Partitions", kind: values, of: []field{{kind: int32Field}}},
+	}},
+}
+
+var consumerGroupDescribeSchema = []field{
+	{name: "GroupIds", kind: values, of: []field{{kind: text}}},
+	{name: "IncludeAuthorizedOperations", kind: int8Field},
 }

@@ -7,7 +7,8 @@ var produceSchema = []field{
 	{name: "Acks", kind: int16Field},
 	{name: "TimeoutMs", kind: int32Field},
 	{name: "TopicData", kind: list, of: []field{
-		{name: "Name", kind: text},
+		{name: "Name", kind: text, before: 13},
+		{name: "TopicId", kind: uuidField, since: 13},
 		{name: "PartitionData", kind: list, of: []field{
 			{name: "Index", kind: int32Field},
 			{name: "Records", kind: data, null: true},
@@ -33,8 +34,8 @@ var fetchSchema = []field{
 			{name: "LastFetchedEpoch", kind: int32Field, since: 12},
 			{name: "LogStartOffset", kind: int64Field, since: 5},
 			{name: "PartitionMaxBytes", kind: int32Field},
-			{name: "ReplicaDirectoryId", kind: uuidField, tagged: true, tag: 0, later: true},
-			{name: "HighWatermark", kind: int64Field, tagged: true, tag: 1, later: true},
+			{name: "ReplicaDirectoryId", kind: uuidField, since: 17, tagged: true, tag: 0, later: true},
+			{name: "HighWatermark", kind: int64Field, since: 18, tagged: true, tag: 1, later: true},
 		}},
 	}},
 	{name: "ForgottenTopicsData", kind: list, since: 7, of: []field{
@@ -62,6 +63,7 @@ var listOffsetsSchema = []field{
 			{name: "MaxNumOffsets", kind: int32Field, before: 1},
 		}},
 	}},
+	{name: "TimeoutMs", kind: int32Field, since: 10},
 }
 
 var deleteRecordsSchema = []field{

@@ -53,6 +53,7 @@ var writeTxnMarkersSchema = []field{
 			{name: "PartitionIndexes", kind: values, of: []field{{kind: int32Field}}},
 		}},
 		{name: "CoordinatorEpoch", kind: int32Field},
+		{name: "TransactionVersion", kind: int8Field, since: 2},
 	}},
 }
 
@@ -89,4 +90,6 @@ var describeTransactionsSchema = []field{
 var listTransactionsSchema = []field{
 	{name: "StateFilters", kind: values, of: []field{{kind: text}}},
 	{name: "ProducerIdFilters", kind: values, of: []field{{kind: int64Field}}},
+	{name: "DurationFilter", kind: int64Field, since: 1},
+	{name: "TransactionalIdPattern", kind: text, null: true, since: 2},
 }

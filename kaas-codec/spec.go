@@ -1,9 +1,6 @@
 package codec
 
-import "slices"
-
-// ApiSpec is one row of the registry: a request key and the versions that kaas
-// serves, which are those of Apache Kafka 3.7.2 and a few additions.
+// ApiSpec is one row of a Registry: a request key and its versions.
 type ApiSpec struct {
 	// Key is the number in the request header (Kafka's ApiKeys.id).
 	Key int16
@@ -18,7 +15,8 @@ type ApiSpec struct {
 
 const neverFlexible = -1
 
-// specs is ascending by key.
+// specs is the baseline, ascending by key: the versions of Apache Kafka 3.7.2 and a few additions.
+// Programs advertise these rows, so they must not change.
 var specs = []ApiSpec{
 	{0, "Produce", 0, 10, 9},
 	{1, "Fetch", 0, 16, 12},
@@ -75,22 +73,12 @@ var specs = []ApiSpec{
 	{75, "DescribeTopicPartitions", 0, 0, 0},
 }
 
-// Specs returns every row of the registry, ascending by key. The slice is the
-// caller's.
-func Specs() []ApiSpec {
-	return slices.Clone(specs)
-}
+// Specs returns every row of the baseline registry, ascending by key. The slice is the caller's.
+// Latest has newer keys and versions.
+func Specs() []ApiSpec { return baseline.Specs() }
 
-// Lookup returns the row of a key, and whether the registry has one.
-func Lookup(key int16) (ApiSpec, bool) {
-	at, found := slices.BinarySearchFunc(specs, key, func(s ApiSpec, k int16) int {
-		return int(s.Key) - int(k)
-	})
-	if !found {
-		return ApiSpec{}, false
-	}
-	return specs[at], true
-}
+// Lookup returns the row of a key, and whether the baseline registry has one.
+func Lookup(key int16) (ApiSpec, bool) { return baseline.Lookup(key) }
 
 // Supports reports whether a version of the key is served.
 func (s ApiSpec) Supports(version int16) bool {

@@ -18,7 +18,7 @@ const longestText = 32767
 // schema that takes one for the other is noticed here.
 func TestGuardBoundsEveryText(t *testing.T) {
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
-		spec, _ := codec.Lookup(h.Key)
+		spec, _ := latest.Lookup(h.Key)
 		if h.Version != spec.MaxVersion || !spec.Flexible(h.Version) {
 			return
 		}
@@ -29,10 +29,10 @@ func TestGuardBoundsEveryText(t *testing.T) {
 		eachText(reflect.ValueOf(request).Elem(), "", func(path string, resize func(length int)) {
 			resize(longestText)
 			withLongest := request.AppendTo(nil)
-			_, longestErr := codec.DecodeRequest(h, withLongest)
+			_, longestErr := latest.DecodeRequest(h, withLongest)
 			resize(longestText + 1)
 			withLonger := request.AppendTo(nil)
-			_, longerErr := codec.DecodeRequest(h, withLonger)
+			_, longerErr := latest.DecodeRequest(h, withLonger)
 			resize(3)
 			isText := !strings.HasSuffix(path, "[]byte")
 			inVersion := len(withLonger) > longestText

@@ -15,7 +15,7 @@ import (
 // (KIP-482). The lowest numbers are the ones that kmsg may know from later versions.
 func TestDecodeRequestSkipsUnknownTags(t *testing.T) {
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
-		if spec, _ := codec.Lookup(h.Key); !spec.Flexible(h.Version) {
+		if spec, _ := latest.Lookup(h.Key); !spec.Flexible(h.Version) {
 			return
 		}
 		for range samplesPerVersion {
@@ -30,6 +30,8 @@ func TestDecodeRequestSkipsUnknownTags(t *testing.T) {
 				switch owner.(type) {
 				case *kmsg.FetchRequest:
 					first = 2 // Kafka knows the ones before
+				case *kmsg.FetchRequestTopicPartition:
+					first = uint32(max(0, h.Version-16)) // v17 and v18 each define one
 				case *kmsg.FetchRequestReplicaState:
 					if h.Version < 15 {
 						return // must be absent
@@ -40,7 +42,7 @@ func TestDecodeRequestSkipsUnknownTags(t *testing.T) {
 				}
 			})
 			body := request.AppendTo(nil)
-			got, err := codec.DecodeRequest(h, body)
+			got, err := latest.DecodeRequest(h, body)
 			if err != nil {
 				t.Fatalf("%x: %v", body, err)
 			}

@@ -175,7 +175,7 @@ func (w *walker) tags(fields []field) {
 			return
 		}
 		known := taggedField(fields, tag)
-		if known != nil && known.later {
+		if known != nil && known.later && !known.in(w.version) {
 			number[0] |= anonymous
 			known = nil
 		}

@@ -10,9 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// API is one row of the dispatch table: the handler of one Kafka request key, for every version of
-// its codec.ApiSpec. Only keys with a row are advertised, and those that belong to this package and
-// need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
+// API is one row of the dispatch table: the handler of one Kafka request key, for every version that
+// is offered (see MaxVersion). Only keys with a row are advertised, and those that belong to this
+// package and need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
 type API struct {
 	// Key is the Kafka API key.
 	Key int16
@@ -32,6 +32,14 @@ type API struct {
 	Grace time.Duration
 	// Start begins the request.
 	Start StartFunc
+	// MaxVersion returns the highest version that is offered now, or a negative number while the API
+	// is not offered. Versions above those of codec.Latest are never offered. nil offers the versions
+	// of codec.Lookup, and is an error for a key that only codec.Latest has.
+	//
+	// It is called concurrently, for every request of the API and for ApiVersions, and must not block.
+	// A request above the result closes its connection, even if the version was offered when the
+	// connection was opened; clients then reconnect and negotiate again.
+	MaxVersion func() int16
 }
 
 // StartFunc begins a request on the connection's reader goroutine: while it runs nothing more is

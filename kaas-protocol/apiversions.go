@@ -1,6 +1,6 @@
 package protocol
 
-// ApiVersions, key 18, v0-v3 (KIP-511: client software from v3, KIP-584: features).
+// ApiVersions, key 18, v0-v4 (KIP-511: client software from v3, KIP-584: features).
 //
 // Clients may send it any number of times, also before authentication. A later version gets
 // UNSUPPORTED_VERSION in a v0 response, with the range of versions to retry with.
@@ -25,7 +25,7 @@ const (
 // dots and hyphens, beginning and ending with a letter or digit.
 var softwareNamed = regexp.MustCompile(`^[a-zA-Z0-9](?:[a-zA-Z0-9.-]*[a-zA-Z0-9])?$`)
 
-// startAPIVersions answers ApiVersions v0 to v3 with the keys that have a handler. It may be asked
+// startAPIVersions answers ApiVersions with the APIs that are offered now. It may be asked
 // any number of times, before authentication too.
 func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 	request := r.Message.(*kmsg.ApiVersionsRequest)
@@ -39,22 +39,33 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 		r.Conn.SetClientSoftware(request.ClientSoftwareName, request.ClientSoftwareVersion)
 		g.meters.introduced(ctx, request.ClientSoftwareName, request.ClientSoftwareVersion)
 	}
+	g.listFeatures(response)
+	for _, spec := range g.advertised() {
+		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
+	}
+	return answer(response)
+}
+
+// listFeatures adds the supported and the finalized features. Older Java clients fail on a range
+// that begins at level 0, so such a feature is listed as supported only from v4.
+func (g *gate) listFeatures(response *kmsg.ApiVersionsResponse) {
 	features, epoch := g.features, int64(0)
 	if g.currentFeatures != nil {
 		features, epoch = g.currentFeatures()
 	}
 	for _, feature := range features {
-		supported, finalized := kmsg.NewApiVersionsResponseSupportedFeature(), kmsg.NewApiVersionsResponseFinalizedFeature()
-		supported.Name, supported.MinVersion, supported.MaxVersion = feature.Name, feature.Lowest, feature.Highest
-		finalized.Name, finalized.MinVersionLevel, finalized.MaxVersionLevel = feature.Name, feature.Level, feature.Level
-		response.SupportedFeatures = append(response.SupportedFeatures, supported)
-		response.FinalizedFeatures = append(response.FinalizedFeatures, finalized)
 		response.FinalizedFeaturesEpoch = epoch
+		if !g.zeroIsDisabled || feature.Lowest > 0 || response.Version >= 4 {
+			supported := kmsg.NewApiVersionsResponseSupportedFeature()
+			supported.Name, supported.MinVersion, supported.MaxVersion = feature.Name, feature.Lowest, feature.Highest
+			response.SupportedFeatures = append(response.SupportedFeatures, supported)
+		}
+		if !g.zeroIsDisabled || feature.Level > 0 {
+			finalized := kmsg.NewApiVersionsResponseFinalizedFeature()
+			finalized.Name, finalized.MinVersionLevel, finalized.MaxVersionLevel = feature.Name, feature.Level, feature.Level
+			response.FinalizedFeatures = append(response.FinalizedFeatures, finalized)
+		}
 	}
-	for _, spec := range g.advertised {
-		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
-	}
-	return answer(response)
 }
 
 // startRefusedVersion answers ApiVersions at a version that is not served: error 35 in the layout
@@ -63,7 +74,7 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 func (g *gate) startRefusedVersion(context.Context, *Request) FinishFunc {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.ErrorCode = unsupportedVersion
-	spec := g.refusedVersion.spec
+	spec := g.refusedVersion.offered()
 	response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
 	return answer(response)
 }

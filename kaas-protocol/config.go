@@ -32,6 +32,10 @@ type Config struct {
 	// TracerProvider receives a span of each request, in whose context the handler works; nil:
 	// there are none.
 	TracerProvider trace.TracerProvider
+	// APIVersionsV4 offers ApiVersions v4, and treats level 0 of a feature as disabled, as Kafka 4
+	// does: a feature at Level 0 is not listed as finalized, and one with Lowest 0 is listed as
+	// supported only from v4.
+	APIVersionsV4 bool
 	// Logger receives what an operator should know; the zero value logs nothing.
 	Logger zerolog.Logger
 	// MeterProvider receives metrics; nil records none.

@@ -18,9 +18,13 @@ func FuzzGate(f *testing.F) {
 		f.Fatal(err)
 	}
 	start := func(context.Context, *Request) FinishFunc { return nil }
-	g := newGate([]API{{Key: 0, Start: start, Pipelined: true}, {Key: 1, Start: start, Pipelined: true}, {Key: 3, Start: start}}, m)
+	g := newGate(Config{APIVersionsV4: true, APIs: []API{
+		{Key: 0, Start: start, Pipelined: true, MaxVersion: func() int16 { return 13 }},
+		{Key: 1, Start: start, Pipelined: true},
+		{Key: 3, Start: start},
+	}}, m)
 	for _, key := range []int16{0, 1, 2, 3, 18} {
-		spec, _ := codec.Lookup(key)
+		spec, _ := codec.Latest().Lookup(key)
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			request := kmsg.RequestForKey(key)
 			request.SetVersion(version)
@@ -34,7 +38,7 @@ func FuzzGate(f *testing.F) {
 		if err != nil {
 			return
 		}
-		if chosen != g.refusedVersion && !chosen.spec.Supports(header.Version) {
+		if chosen != g.refusedVersion && !chosen.offered().Supports(header.Version) {
 			t.Fatalf("%s version %d passed", chosen.spec.Name, header.Version)
 		}
 		if chosen.beforeLogin() && header.Key != keyAPIVersions && header.Key != keySaslHandshake && header.Key != keySaslAuthenticate {

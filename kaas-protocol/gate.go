@@ -26,9 +26,9 @@ var (
 // closed.
 type gate struct {
 	rows            map[int16]*row
-	advertised      []codec.ApiSpec
 	features        []Feature
 	currentFeatures func() (features []Feature, epoch int64) // replaces features; may be nil
+	zeroIsDisabled  bool                                     // see Config.APIVersionsV4
 	meters          *meters
 	// refusedVersion answers ApiVersions at a version that is not served.
 	refusedVersion *row
@@ -37,39 +37,42 @@ type gate struct {
 // row is an API with what the registry says about its key.
 type row struct {
 	API
-	spec  codec.ApiSpec
-	meter *apiMeter
+	spec    codec.ApiSpec // with every version that can be decoded
+	highest func() int16  // the highest version that is offered now
+	meter   *apiMeter
 }
 
 // newGate builds the table. Rows must have been checked by Config.validate.
-func newGate(apis []API, m *meters) *gate {
-	g := &gate{rows: make(map[int16]*row, len(apis)+3), meters: m}
-	g.add(API{Key: keyAPIVersions, BeforeAuth: true, Start: g.startAPIVersions}, m)
+func newGate(c Config, m *meters) *gate {
+	g := &gate{
+		rows: make(map[int16]*row, len(c.APIs)+3), meters: m,
+		features: c.Features, currentFeatures: c.CurrentFeatures, zeroIsDisabled: c.APIVersionsV4,
+	}
+	versions := API{Key: keyAPIVersions, BeforeAuth: true, Start: g.startAPIVersions}
+	if c.APIVersionsV4 {
+		versions.MaxVersion = func() int16 { return 4 }
+	}
+	g.add(versions, m)
 	g.add(API{Key: keySaslHandshake, BeforeAuth: true, Start: startSASLHandshake}, m)
 	g.add(API{Key: keySaslAuthenticate, BeforeAuth: true, Start: startSASLAuthenticate}, m)
-	for _, api := range apis { // last, because a program may bring its own SASL handlers
+	for _, api := range c.APIs { // last, because a program may bring its own SASL handlers
 		g.add(api, m)
 	}
 	answer := *g.rows[keyAPIVersions]
 	answer.Start = g.startRefusedVersion
 	g.refusedVersion = &answer
-	for _, spec := range codec.Specs() {
-		if _, handled := g.rows[spec.Key]; handled {
-			g.advertised = append(g.advertised, spec)
-		}
-	}
 	return g
 }
 
 func (g *gate) add(api API, m *meters) {
-	spec, _ := codec.Lookup(api.Key)
-	g.rows[api.Key] = &row{API: api, spec: spec, meter: m.forAPI(spec)}
+	spec, _ := codec.Latest().Lookup(api.Key)
+	g.rows[api.Key] = &row{API: api, spec: spec, highest: offeredVersions(api, spec), meter: m.forAPI(spec)}
 }
 
 // find reads the header of a frame and chooses its row. Every error closes the connection, as Kafka
 // does for keys it does not have and versions it does not serve.
 func (g *gate) find(frame []byte) (*row, codec.RequestHeader, []byte, error) {
-	header, body, err := codec.ParseRequestHeader(frame)
+	header, body, err := codec.Latest().ParseRequestHeader(frame)
 	if err != nil {
 		return nil, header, nil, err
 	}
@@ -77,7 +80,7 @@ func (g *gate) find(frame []byte) (*row, codec.RequestHeader, []byte, error) {
 	switch {
 	case found == nil:
 		return nil, header, nil, fmt.Errorf("key %d version %d: %w", header.Key, header.Version, errNoHandler)
-	case found.spec.Supports(header.Version):
+	case found.offered().Supports(header.Version):
 		return found, header, body, nil
 	case header.Key == keyAPIVersions:
 		return g.refusedVersion, header, nil, nil
@@ -91,7 +94,7 @@ func (g *gate) decode(chosen *row, header codec.RequestHeader, body []byte) (kms
 	if chosen == g.refusedVersion {
 		return nil, nil
 	}
-	return codec.DecodeRequest(header, body)
+	return codec.Latest().DecodeRequest(header, body)
 }
 
 // beforeLogin reports whether clients may ask for this before anybody knows who they are.

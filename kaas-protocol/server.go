@@ -98,8 +98,7 @@ func New(config Config) (*Server, error) {
 	if err := errors.Join(problems...); err != nil {
 		return nil, err
 	}
-	s.gate = newGate(config.APIs, s.meters)
-	s.gate.features, s.gate.currentFeatures = config.Features, config.CurrentFeatures
+	s.gate = newGate(config, s.meters)
 	return s, nil
 }
 
@@ -147,9 +146,9 @@ func (s *Server) BoundListener(name string, maxConnections int, perSecond float6
 	}
 }
 
-// Advertised lists the keys that have a handler, ApiVersions included, ascending, with the versions
-// that ApiVersions announces.
-func (s *Server) Advertised() []codec.ApiSpec { return slices.Clone(s.gate.advertised) }
+// Advertised lists the keys that are offered, ApiVersions included, ascending, with the versions
+// that ApiVersions announces now.
+func (s *Server) Advertised() []codec.ApiSpec { return s.gate.advertised() }
 
 // unbindLocked closes what has been bound.
 func (s *Server) unbindLocked() {

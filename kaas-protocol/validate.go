@@ -75,10 +75,13 @@ func (c Config) mayReplaceSASL(a API) bool {
 }
 
 func (a API) validate(c Config) error {
-	spec, known := codec.Lookup(a.Key)
+	spec, known := codec.Latest().Lookup(a.Key)
+	_, inBaseline := codec.Lookup(a.Key)
 	switch {
 	case !known:
 		return fmt.Errorf("API key %d is not in the registry", a.Key)
+	case !inBaseline && a.MaxVersion == nil:
+		return fmt.Errorf("API key %d is not in the registry unless MaxVersion is set", a.Key)
 	case a.Key == keyAPIVersions, a.aboutLogin() && !c.mayReplaceSASL(a):
 		return fmt.Errorf("%s is answered by the server itself", spec.Name)
 	case a.Start == nil:

@@ -46,7 +46,7 @@ func (f *forwarder) execute(ctx context.Context, r peer.Request) ([]byte, error)
 		return nil, fmt.Errorf("requests of key %d are not forwarded", r.Key)
 	}
 	header := codec.RequestHeader{Key: r.Key, Version: r.Version, ClientID: &r.ClientID}
-	message, err := codec.DecodeRequest(header, r.Body)
+	message, err := codec.Latest().DecodeRequest(header, r.Body)
 	if err != nil {
 		return nil, fmt.Errorf("decode a forwarded request: %w", err)
 	}
