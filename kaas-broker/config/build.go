@@ -214,6 +214,7 @@ func (b *builder) groups() Groups {
 		OffsetRetention:       time.Duration(b.integer("offsets.retention.minutes")) * time.Minute,
 		OffsetCheckInterval:   b.milliseconds("offsets.retention.check.interval.ms"),
 		MaxOffsetMetadata:     b.integer("offset.metadata.max.bytes"),
+		Consumer:              b.consumerGroups(),
 	}
 }
 

@@ -25,7 +25,7 @@ func TestChartKnowsEveryKey(t *testing.T) {
 		t.Skip("the chart is not part of this module")
 	}
 	var keys []string
-	for _, key := range slices.Concat(Keys(), ownKeys) {
+	for _, key := range slices.Concat(Keys(), NewerKeys(), ownKeys) {
 		keys = append(keys, key.Name)
 	}
 	list := func(name string, values []string) string {

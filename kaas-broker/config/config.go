@@ -150,6 +150,9 @@ type Groups struct {
 	OffsetCheckInterval time.Duration
 	// MaxOffsetMetadata is how many letters of metadata an offset may have; 0 or less: none.
 	MaxOffsetMetadata int
+	// Consumer is about groups that use the consumer group protocol (KIP-848). Of the fields above,
+	// only those about offsets apply to its members.
+	Consumer ConsumerGroups
 }
 
 // Transactions is about transactional producers and their ids.

@@ -92,7 +92,7 @@ func compoundKey(name string) (string, bool) {
 // variableKeys maps every variable to its key.
 func variableKeys() map[string]string {
 	keyOf := map[string]string{}
-	for _, key := range slices.Concat(Keys(), ownKeys) {
+	for _, key := range slices.Concat(Keys(), NewerKeys(), ownKeys) {
 		keyOf[Variable(key.Name)] = key.Name
 	}
 	for alias, key := range variableAliases {

@@ -56,11 +56,22 @@ func row(name string, t configdef.Type, fallback string, isDynamic bool) Key {
 
 // tables are Kafka's keys, by subject.
 var tables = [][]Key{
-	logKeys, networkKeys, brokerKeys, coordinatorKeys, replicationKeys, securityKeys, saslKeys, remoteKeys, zookeeperKeys,
+	logKeys, networkKeys, brokerKeys, coordinatorKeys, consumerKeys, replicationKeys, securityKeys, saslKeys, remoteKeys, zookeeperKeys,
 }
 
+// newerTables are the keys that Kafka has added between 3.7.2 and 4.3.1.
+var newerTables = [][]Key{newerConsumerKeys}
+
+var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
+
 // Keys returns Kafka 3.7.2's broker keys in alphabetical order, a fresh copy.
-func Keys() []Key {
+func Keys() []Key { return sorted(tables) }
+
+// NewerKeys returns the broker keys that Kafka 4.3.1 has and 3.7.2 lacks, in alphabetical order, a
+// fresh copy.
+func NewerKeys() []Key { return sorted(newerTables) }
+
+func sorted(tables [][]Key) []Key {
 	keys := slices.Concat(tables...)
 	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
 	return keys
@@ -68,7 +79,7 @@ func Keys() []Key {
 
 // find returns one of Kafka's keys or of kaas's own.
 func find(name string) (Key, bool) {
-	for _, table := range append(tables[:len(tables):len(tables)], ownKeys) {
+	for _, table := range allTables {
 		for _, key := range table {
 			if key.Name == name {
 				return key, true

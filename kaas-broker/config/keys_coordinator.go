@@ -4,15 +4,6 @@ import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 
 // coordinatorKeys are the keys about groups, offsets and transactions.
 var coordinatorKeys = []Key{
-	ignored("group.consumer.assignors", configdef.TypeList, "org.apache.kafka.coordinator.group.assignor.UniformAssignor,org.apache.kafka.coordinator.group.assignor.RangeAssignor", static),
-	ignored("group.consumer.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
-	ignored("group.consumer.max.heartbeat.interval.ms", configdef.TypeInt, "15000", static),
-	ignored("group.consumer.max.session.timeout.ms", configdef.TypeInt, "60000", static),
-	ignored("group.consumer.max.size", configdef.TypeInt, "2147483647", static),
-	ignored("group.consumer.min.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
-	ignored("group.consumer.min.session.timeout.ms", configdef.TypeInt, "45000", static),
-	ignored("group.consumer.session.timeout.ms", configdef.TypeInt, "45000", static),
-	ignored("group.coordinator.rebalance.protocols", configdef.TypeList, "classic", static),
 	ignored("group.coordinator.threads", configdef.TypeInt, "1", static),
 	served("group.initial.rebalance.delay.ms", configdef.TypeInt, "3000", static, configdef.AtLeast(0),
 		"How long the first rebalance of an empty group waits for more members after each join."),

@@ -13,14 +13,16 @@ import (
 
 // deviations are the defaults that kaas chooses otherwise; nil is null.
 var deviations = map[string]*string{
-	"log.flush.interval.messages":    text("1"),
-	"log.cleaner.dedupe.buffer.size": text("16777216"),
-	"listeners":                      text("PLAINTEXT://127.0.0.1:9092"),
-	"log.dir":                        nil,
-	"broker.id":                      text("0"),
-	"node.id":                        text("0"),
-	"socket.send.buffer.bytes":       text("262144"),
-	"sasl.enabled.mechanisms":        text("SCRAM-SHA-512,SCRAM-SHA-256"),
+	"log.flush.interval.messages":           text("1"),
+	"log.cleaner.dedupe.buffer.size":        text("16777216"),
+	"listeners":                             text("PLAINTEXT://127.0.0.1:9092"),
+	"log.dir":                               nil,
+	"broker.id":                             text("0"),
+	"node.id":                               text("0"),
+	"socket.send.buffer.bytes":              text("262144"),
+	"group.consumer.assignors":              text("uniform,range"),
+	"group.coordinator.rebalance.protocols": text("classic,consumer"),
+	"sasl.enabled.mechanisms":               text("SCRAM-SHA-512,SCRAM-SHA-256"),
 }
 
 func text(s string) *string { return &s }

@@ -142,7 +142,7 @@ func unknown(name string) error {
 
 func nearestKey(name string) string {
 	var names []string
-	for _, key := range slices.Concat(Keys(), ownKeys) {
+	for _, key := range slices.Concat(Keys(), NewerKeys(), ownKeys) {
 		names = append(names, key.Name)
 	}
 	return configdef.Nearest(name, names)
@@ -155,11 +155,14 @@ func (s *settings) parse() map[string]configdef.Value {
 		winner := s.winners[name]
 		key, _ := lookup(name)
 		value, err := key.Parse(winner.raw)
-		if err != nil {
+		switch {
+		case err == nil:
+			given[name] = value
+		case formerlyUnchecked(name):
+			s.tolerate(name, err, "the default applies")
+		default:
 			s.reject(winner.origin, err)
-			continue
 		}
-		given[name] = value
 	}
 	return given
 }

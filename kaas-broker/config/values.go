@@ -48,6 +48,15 @@ func (v Values) Set(name string) bool {
 	return ok
 }
 
+// setAnywhere reports whether the key was set at the start or while the broker runs.
+func (v Values) setAnywhere(name string) bool {
+	places := v.places()
+	return slices.ContainsFunc(places[:], func(p place) bool {
+		_, set := p.values[name]
+		return set
+	})
+}
+
 // value returns what holds for a key that has a default.
 func (v Values) value(name string) configdef.Value {
 	value, _ := v.Lookup(name)
@@ -90,9 +99,16 @@ func synonym(key Key, text string, source configdef.Source) configdef.Synonym {
 
 // Describe answers DescribeConfigs for this broker: Kafka's keys in alphabetical order and behind
 // them its volumes, if it has names for some, and what else was set while it runs; all when names
-// is empty, names that do not exist left out.
+// is empty, names that do not exist left out. NewerKeys are shown only where they are set or asked
+// for.
 func (v Values) Describe(names []string) []configdef.Entry {
 	keys := Keys()
+	for _, key := range NewerKeys() {
+		if v.setAnywhere(key.Name) || slices.Contains(names, key.Name) {
+			keys = append(keys, key)
+		}
+	}
+	keys = sorted([][]Key{keys})
 	if volumes, _ := find(keyVolumes); v.Set(keyVolumes) {
 		keys = append(keys, volumes)
 	}

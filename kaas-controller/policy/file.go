@@ -11,8 +11,11 @@ import (
 )
 
 const (
-	files         = epochfile.Kind("users")
-	formatVersion = 1
+	files = epochfile.Kind("users")
+	// A policy has groupsVersion only while it has group settings, which older releases would drop.
+	firstVersion  = 1
+	groupsVersion = 2
+	formatVersion = groupsVersion
 	// MaxSize bounds an encoded policy, in bytes: about 400,000 rules. Each broker gets all of it in
 	// one message after each change, and has it in memory.
 	MaxSize = 64 << 20
@@ -48,7 +51,11 @@ func Read(dir vfs.Dir) (*Policy, error) {
 // Encode writes a policy as it is in the file and on its way to brokers. The error is ErrTooLarge,
 // or that a value has no place in JSON.
 func (p *Policy) Encode() ([]byte, error) {
-	data, err := json.Marshal(content{formatVersion, *p})
+	version := firstVersion
+	if len(p.Groups) > 0 {
+		version = groupsVersion
+	}
+	data, err := json.Marshal(content{version, *p})
 	if err != nil {
 		return nil, fmt.Errorf("encode the policy: %w", err)
 	}

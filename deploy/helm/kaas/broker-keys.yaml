@@ -50,13 +50,18 @@ keys:
   - eligible.leader.replicas.enable
   - fetch.max.bytes
   - fetch.purgatory.purge.interval.requests
+  - group.consumer.assignment.interval.ms
   - group.consumer.assignors
   - group.consumer.heartbeat.interval.ms
+  - group.consumer.max.assignment.interval.ms
   - group.consumer.max.heartbeat.interval.ms
   - group.consumer.max.session.timeout.ms
   - group.consumer.max.size
+  - group.consumer.migration.policy
+  - group.consumer.min.assignment.interval.ms
   - group.consumer.min.heartbeat.interval.ms
   - group.consumer.min.session.timeout.ms
+  - group.consumer.regex.refresh.interval.ms
   - group.consumer.session.timeout.ms
   - group.coordinator.rebalance.protocols
   - group.coordinator.threads
