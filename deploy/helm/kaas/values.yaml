@@ -107,8 +107,9 @@ broker:
   retentionCheckIntervalSeconds: 300
   # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
-  # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 2 allows the journal,
-  # 1 a rollback. With 0 a new cluster gets the highest, and an existing one keeps its own.
+  # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 1 allows a rollback,
+  # 2 the journal, and 3 also Kafka 4's consumer group and transaction protocols.
+  # With 0 a new cluster gets the highest, and an existing one keeps its own.
   formatLevel: 0
 
   # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.

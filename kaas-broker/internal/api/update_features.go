@@ -25,33 +25,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// Kafka's feature, and its levels.
-const (
-	metadataVersion         = "metadata.version"
-	presentMetadataVersion  = 19 // 3.7-IV4
-	losslessMetadataVersion = 17 // the lowest that stores metadata as the present one does
-	lowestMetadataVersion   = 1  // 3.0-IV1
-)
-
-// Format is the cluster's format level; *formatlevel.Broker has it.
-type Format interface {
-	Finalized() (level clusterdir.Level, epoch int64)
-	Writable() clusterdir.Level
-	Update(ctx context.Context, change formatlevel.Change) error
-}
-
-// Features are those that ApiVersions lists.
-func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
-	features = []protocol.Feature{{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}}
-	if h.Format == nil {
-		return features, 0
-	}
-	level, epoch := h.Format.Finalized()
-	return append(features, protocol.Feature{
-		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.HighestLevel), Level: int16(level),
-	}), epoch
-}
-
 // The kinds of change of KIP-778.
 const (
 	upgrade         int8 = 1

@@ -95,7 +95,7 @@ func (b *Broker) Announce(epoch int64) {
 // Run applies announced levels until ctx ends.
 func (b *Broker) Run(ctx context.Context) error {
 	if format := b.Format(); format.Target < clusterdir.HighestLevel && b.options.Configured == 0 {
-		b.options.Logger.Info().Int16("format_level", int16(format.Level)).Msg(raiseAdvice())
+		b.options.Logger.Info().Int16("format_level", int16(format.Level)).Msg(raiseAdvice(format.Level))
 	}
 	backoff := retry.Backoff{Initial: firstBackoff, Max: maxBackoff}
 	for {
@@ -233,14 +233,18 @@ func (b *Broker) Note() string {
 	case configured != 0 && configured != format.Level:
 		return fmt.Sprintf("%s is %d here, which takes effect when the active controller has that setting too", Feature, configured)
 	case configured == 0 && format.Level < clusterdir.HighestLevel:
-		return raiseAdvice()
+		return raiseAdvice(format.Level)
 	}
 	return ""
 }
 
-func raiseAdvice() string {
-	return fmt.Sprintf("the format level allows a rollback, and keeps the journal off; when all brokers are upgraded, raise it with "+
-		"kafka-features.sh upgrade --feature %[1]s=%[2]d or with the setting %[1]s=%[2]d", Feature, clusterdir.HighestLevel)
+func raiseAdvice(level clusterdir.Level) string {
+	disabled := "the consumer group protocol and the second transaction protocol"
+	if level < clusterdir.JournalLevel {
+		disabled = "the journal, " + disabled
+	}
+	return fmt.Sprintf("format level %d disables %s; when all brokers are upgraded and no rollback is planned, raise it with "+
+		"kafka-features.sh upgrade --feature %[3]s=%[4]d or with the setting %[3]s=%[4]d", level, disabled, Feature, clusterdir.HighestLevel)
 }
 
 func signal(wake chan<- struct{}) {

@@ -49,7 +49,7 @@ func (l *lap) upgrade(binary string) {
 	left := len(l.cluster.Brokers)
 	l.cluster.RollTo(l.t, binary, func() {
 		if left--; left > 0 {
-			if err := l.setLevel(featureUpgrade, 2); !errors.Is(err, kerr.InvalidUpdateVersion) {
+			if err := l.setLevel(featureUpgrade, 3); !errors.Is(err, kerr.InvalidUpdateVersion) {
 				l.t.Fatalf("raising the format level with %d old brokers: %v", left, err)
 			}
 		}
@@ -58,7 +58,7 @@ func (l *lap) upgrade(binary string) {
 }
 
 func (l *lap) raise(released string) {
-	l.mustSetLevel(featureUpgrade, 2)
+	l.mustSetLevel(featureUpgrade, 3)
 	l.eventually("topics and slots use journals", func() bool { return l.journals(".") > 0 && l.journals("__cluster") > 0 })
 	for _, mode := range [][]string{{"--node-id", "9", "--peer-listener", "0"}, nil} {
 		start := harness.Command{Program: released, Arguments: append(mode,

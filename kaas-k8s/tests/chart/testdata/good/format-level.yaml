@@ -1,3 +1,3 @@
 # A format level that the brokers bring the cluster to.
-# expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_FORMAT_LEVEL" }}{{ .value }}{{ end }}{{ end }} = 2
-broker: {formatLevel: 2}
+# expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_FORMAT_LEVEL" }}{{ .value }}{{ end }}{{ end }} = 3
+broker: {formatLevel: 3}
