@@ -34,8 +34,8 @@ func goldenLines(t testing.TB, name string, run func(line string)) {
 	}
 }
 
-// versionsFile holds no messages: the header versions of every key.
-const versionsFile = "versions-3.7.2.txt"
+// versionsPrefix begins the names of files without messages: the header versions of every key.
+const versionsPrefix = "versions-"
 
 // goldenMessage is one line of a file of messages: a frame without its size.
 type goldenMessage struct {
@@ -55,7 +55,7 @@ func goldenMessages(t testing.TB) []goldenMessage {
 	}
 	for _, file := range files {
 		name := filepath.Base(file)
-		if name == versionsFile {
+		if strings.HasPrefix(name, versionsPrefix) {
 			continue
 		}
 		goldenLines(t, name, func(line string) {
@@ -79,7 +79,7 @@ func goldenMessages(t testing.TB) []goldenMessage {
 func TestGoldenMessages(t *testing.T) {
 	for _, message := range goldenMessages(t) {
 		h := message.header
-		if spec, _ := codec.Lookup(h.Key); !spec.Supports(h.Version) {
+		if spec, _ := latest.Lookup(h.Key); !spec.Supports(h.Version) {
 			t.Fatalf("key %d version %d is not registered", h.Key, h.Version)
 		}
 		if message.request {
@@ -99,7 +99,7 @@ func TestGoldenMessagesAreComplete(t *testing.T) {
 	for _, message := range goldenMessages(t) {
 		seen[name(message.request, message.header.Key, message.header.Version, message.content)] = true
 	}
-	for _, spec := range codec.Specs() {
+	for _, spec := range latest.Specs() {
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			for _, content := range []string{"empty", "typical", "full"} {
 				for _, request := range []bool{true, false} {
@@ -114,11 +114,11 @@ func TestGoldenMessagesAreComplete(t *testing.T) {
 
 func checkGoldenRequest(t *testing.T, want codec.RequestHeader, frame []byte) {
 	t.Helper()
-	h, body, err := codec.ParseRequestHeader(frame)
+	h, body, err := latest.ParseRequestHeader(frame)
 	if err != nil || h.Key != want.Key || h.Version != want.Version {
 		t.Fatalf("key %d version %d: header %+v, %v", want.Key, want.Version, h, err)
 	}
-	request, err := codec.DecodeRequest(h, body)
+	request, err := latest.DecodeRequest(h, body)
 	if err != nil {
 		t.Fatalf("key %d version %d: %v\n%x", h.Key, h.Version, err, body)
 	}
@@ -132,7 +132,7 @@ func checkGoldenResponse(t *testing.T, h codec.RequestHeader, frame []byte) {
 	request := kmsg.RequestForKey(h.Key)
 	request.SetVersion(h.Version)
 	response := request.ResponseKind()
-	spec, _ := codec.Lookup(h.Key)
+	spec, _ := latest.Lookup(h.Key)
 	bodyAt := 4
 	if spec.Flexible(h.Version) && h.Key != 18 {
 		bodyAt = 5
@@ -152,10 +152,11 @@ func checkGoldenResponse(t *testing.T, h codec.RequestHeader, frame []byte) {
 	}
 }
 
-// The registry has the versions of Kafka 3.7.2, and their headers.
-func TestGoldenVersions(t *testing.T) {
+// kafkaVersions returns the header versions of a release of Kafka, by key and version.
+func kafkaVersions(t *testing.T, release string) map[int16]map[int16]string {
+	t.Helper()
 	kafka := map[int16]map[int16]string{}
-	goldenLines(t, versionsFile, func(line string) {
+	goldenLines(t, versionsPrefix+release+".txt", func(line string) {
 		var key, version int16
 		var request, response string
 		if _, err := fmt.Sscan(line, &key, &version, &request, &response); err != nil {
@@ -166,6 +167,27 @@ func TestGoldenVersions(t *testing.T) {
 		}
 		kafka[key][version] = request + response
 	})
+	return kafka
+}
+
+// The latest registry ends at the versions of Kafka 4.3.1, and has their headers.
+func TestGoldenLatestVersions(t *testing.T) {
+	kafka := kafkaVersions(t, "4.3.1")
+	for _, spec := range latest.Specs() {
+		if _, has := kafka[spec.Key][spec.MaxVersion]; !has {
+			t.Errorf("Kafka has no %s v%d", spec.Name, spec.MaxVersion)
+		}
+		for version, want := range kafka[spec.Key] {
+			if got := headerVersions(spec, version); !spec.Supports(version) || got != want {
+				t.Errorf("%s v%d: supported %t, header versions %s, Kafka's %s", spec.Name, version, spec.Supports(version), got, want)
+			}
+		}
+	}
+}
+
+// The baseline registry has the versions of Kafka 3.7.2, and their headers.
+func TestGoldenVersions(t *testing.T) {
+	kafka := kafkaVersions(t, "3.7.2")
 	additions := map[string]bool{"DescribeCluster v2": true, "DescribeTopicPartitions v0": true}
 	for _, spec := range codec.Specs() {
 		served := int(spec.MaxVersion) - int(spec.MinVersion) + 1
@@ -191,7 +213,7 @@ func headerVersions(spec codec.ApiSpec, version int16) string {
 	frame := binary.BigEndian.AppendUint16(nil, uint16(spec.Key))
 	frame = binary.BigEndian.AppendUint16(frame, uint16(version))
 	frame = append(frame, 0, 0, 0, 1, 0xff, 0xff, 0, 'b')
-	h, body, _ := codec.ParseRequestHeader(frame)
+	h, body, _ := latest.ParseRequestHeader(frame)
 	fmt.Fprint(&versions, 3-len(body))
 	request := kmsg.RequestForKey(spec.Key)
 	request.SetVersion(version)

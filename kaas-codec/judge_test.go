@@ -25,13 +25,14 @@ const (
 func TestGuardAgreesWithKafka(t *testing.T) {
 	home := os.Getenv("KAFKA_HOME")
 	if home == "" {
-		t.Skip("KAFKA_HOME is not set: it names a directory with the jars of Apache Kafka 3.7.2 in libs")
+		t.Skip("KAFKA_HOME is not set: it names a directory with the jars of Apache Kafka 3.7.2 or 4.3.1 in libs")
 	}
-	headers, bodies := damagedRequests()
+	jars, _ := filepath.Glob(filepath.Join(home, "libs", "kafka-clients-4.*.jar")) // the pattern is valid
+	headers, bodies := damagedRequests(len(jars) > 0)
 	verdicts := askKafka(t, home, headers, bodies)
 	accepted := 0
 	for i, verdict := range verdicts {
-		request, err := codec.DecodeRequest(headers[i], bodies[i])
+		request, err := latest.DecodeRequest(headers[i], bodies[i])
 		again, kafkaAccepts := strings.CutPrefix(verdict, "ok ")
 		name := fmt.Sprintf("key %d version %d body %x", headers[i].Key, headers[i].Version, bodies[i])
 		switch {
@@ -55,7 +56,8 @@ func TestGuardAgreesWithKafka(t *testing.T) {
 // stricter reports whether the guard refuses by a rule that Kafka does not have.
 func stricter(err error) bool {
 	for _, reason := range []string{
-		"tagged field ClusterId: ", "tagged field ReplicaState: ", "absent structure", "above 32 bits", "above 31 bits", "in memory",
+		"tagged field ClusterId: ", "tagged field ReplicaState: ", "tagged field ReplicaDirectoryId: ", "tagged field HighWatermark: ",
+		"absent structure", "above 32 bits", "above 31 bits", "in memory",
 	} {
 		if strings.Contains(err.Error(), reason) {
 			return true
@@ -64,15 +66,17 @@ func stricter(err error) bool {
 	return false
 }
 
-func damagedRequests() ([]codec.RequestHeader, [][]byte) {
+// damagedRequests has the versions of Kafka 3.7.2, or else only the newer ones.
+func damagedRequests(newer bool) ([]codec.RequestHeader, [][]byte) {
 	var headers []codec.RequestHeader
 	var bodies [][]byte
-	for _, spec := range codec.Specs() {
+	for _, spec := range latest.Specs() {
 		key := spec.Key
 		for version := spec.MinVersion; version <= spec.MaxVersion; version++ {
 			h := codec.RequestHeader{Key: key, Version: version}
-			if key == 75 || key == 60 && version == 2 {
-				continue // not in 3.7.2
+			baseline, known := codec.Lookup(key)
+			if isNewer := !known || !baseline.Supports(version) || key == 75 || key == 60 && version == 2; isNewer != newer {
+				continue
 			}
 			random := rand.New(rand.NewPCG(uint64(key), uint64(version)))
 			for range damagedPerVersion {

@@ -31,5 +31,9 @@ write transactions 3.7.2 write 24 25 26 27 28 61 65 66
 write volumes 3.7.2 write 34 35
 write admin 3.7.2 write 17 29 30 31 33 36 43 45 46 48 49 50 51 55 57 64 74
 write versions 3.7.2 versions
-write core 4.3.1 write 60 75
+write core 4.3.1 write 60 75 0:11 1:17 2:9 3:13 18:4 22:5
+write groups 4.3.1 write 8:10 9:10 10:5 15:6 16:5 68 69
+write transactions 4.3.1 write 24:5 25:4 26:4 27:2 28:4 66:1
+write admin 4.3.1 write 35:5 45:1 55:2 57:2 74:1
+write versions 4.3.1 versions
 run 3.7.2 GoldenBatches "$here/../../batch/testdata/golden"

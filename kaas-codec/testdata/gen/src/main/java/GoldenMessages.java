@@ -32,7 +32,8 @@ public class GoldenMessages {
     static final Random RANDOM = new Random();
     static Case wanted;
 
-    // write KEY ...: "request|response KEY VERSION CASE FRAME" for each key, version, case
+    // write KEY[:FIRST-VERSION] ...: "request|response KEY VERSION CASE FRAME" for each key,
+    // stable version and case
     // versions: "KEY VERSION REQUEST-HEADER RESPONSE-HEADER" for each key and version
     // judge: reads "KEY VERSION BODY" lines, answers "ok BODY", "ok unwritable" or "refused WHY"
     public static void main(String[] args) throws Exception {
@@ -45,8 +46,10 @@ public class GoldenMessages {
             return;
         }
         for (int i = 1; i < args.length; i++) {
-            ApiKeys key = ApiKeys.forId(Integer.parseInt(args[i]));
-            for (short version = 0; version <= key.latestVersion(); version++) {
+            String[] parts = args[i].split(":");
+            ApiKeys key = ApiKeys.forId(Integer.parseInt(parts[0]));
+            short first = parts.length > 1 ? Short.parseShort(parts[1]) : 0;
+            for (short version = first; version <= key.latestVersion(false); version++) {
                 for (Case each : Case.values()) {
                     wanted = each;
                     // A message does not depend on which others are written.
@@ -69,7 +72,7 @@ public class GoldenMessages {
 
     static void versions() {
         for (ApiKeys key : ApiKeys.values()) {
-            for (short version = key.oldestVersion(); version <= key.latestVersion(); version++) {
+            for (short version = key.oldestVersion(); version <= key.latestVersion(false); version++) {
                 System.out.println(key.id + " " + version + " "
                     + key.requestHeaderVersion(version) + " " + key.responseHeaderVersion(version));
             }
