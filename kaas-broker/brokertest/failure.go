@@ -22,6 +22,9 @@ func failure(request kmsg.Request, code int16) kmsg.Response {
 	for _, depth := range depths {
 		response := request.ResponseKind()
 		fail(reflect.ValueOf(response).Elem(), reflect.ValueOf(request).Elem(), code, depth)
+		if metadata, is := response.(*kmsg.MetadataResponse); is && code != kerr.RebootstrapRequired.Code {
+			metadata.ErrorCode = 0 // clients look for no other code there (KIP-1102)
+		}
 		if carries(response, code) {
 			return response
 		}
@@ -29,12 +32,14 @@ func failure(request kmsg.Request, code int16) kmsg.Response {
 	return nil
 }
 
-// concernsWhole reports whether a code is about a group, its coordinator or a fetch session, and
-// not about a topic or partition. Clients look for it in the outermost place that a response has.
+// concernsWhole reports whether a code is about a group, its coordinator, a fetch session or the
+// cluster, and not about a topic or partition. Clients look for it in the outermost place that a
+// response has.
 func concernsWhole(code int16) bool {
 	return slices.Contains([]int16{
 		kerr.CoordinatorLoadInProgress.Code, kerr.CoordinatorNotAvailable.Code, kerr.NotCoordinator.Code, kerr.GroupAuthorizationFailed.Code,
 		kerr.FetchSessionIDNotFound.Code, kerr.InvalidFetchSessionEpoch.Code, kerr.FetchSessionTopicIDError.Code,
+		kerr.RebootstrapRequired.Code,
 	}, code)
 }
 

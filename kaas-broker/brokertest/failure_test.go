@@ -141,6 +141,13 @@ func TestFailureOfTheWhole(t *testing.T) {
 	if r := failure(&kmsg.MetadataRequest{Version: 12}, code); r != nil {
 		t.Errorf("metadata of all topics: %+v", r)
 	}
+	if r := failure(&kmsg.MetadataRequest{Version: 13}, code); r != nil {
+		t.Errorf("metadata v13 of all topics: %+v", r)
+	}
+	named := &kmsg.MetadataRequest{Version: 13, Topics: []kmsg.MetadataRequestTopic{{Topic: new("orders")}}}
+	if r := failure(named, kerr.RebootstrapRequired.Code).(*kmsg.MetadataResponse); r.ErrorCode != kerr.RebootstrapRequired.Code {
+		t.Errorf("REBOOTSTRAP_REQUIRED is not the top-level error: %+v", r)
+	}
 }
 
 // Every version of every API that the broker serves carries the code to the client.

@@ -46,10 +46,12 @@ func accessToRecords(t *testing.T, stranger *writer, id [16]byte) []access {
 	producers.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "orders", Partitions: []int32{0}}}
 	return []access{
 		{"", produceRequest(10, -1, "orders", 0, records(t, "a")), needs(orElse(29, "WRITE TOPIC orders"))},
+		{"by id", produceByID(-1, id, 0, records(t, "a")), needs(orElse(29, "WRITE TOPIC orders"))},
 		{"in a transaction", stranger.produceRequest("orders", "a"), needs(orElse(53, "WRITE TRANSACTIONAL_ID payments"), orElse(29, "WRITE TOPIC orders"))},
 		{"by name", fetchRequest(12, orders, 0, 0), needs(orElse(29, "READ TOPIC orders"))},
 		{"by id", fetchRequest(16, orders, 0, 0), needs(orElse(29, "READ TOPIC orders"))},
 		{"", listRequest(8, "orders", 0, -1), needs(orElse(29, "DESCRIBE TOPIC orders"))},
+		{"of the tiered offset", listRequest(11, "orders", 0, -5), needs(orElse(29, "DESCRIBE TOPIC orders"))},
 		{"", epochRequest(4, "orders", -1, 0), needs(orElse(29, "CLUSTER_ACTION"+onCluster, "DESCRIBE TOPIC orders"))},
 		{"", deleteRequest("orders", 0, 0), needs(orElse(29, "DELETE TOPIC orders"))},
 		{"", producers, needs(orElse(29, "READ TOPIC orders"))},

@@ -1,10 +1,13 @@
 package api
 
-// AlterPartitionReassignments, key 45, v0 (KIP-455).
+// AlterPartitionReassignments, key 45, v0-v1 (KIP-455, KIP-860).
 //
 // The first broker of the replica list becomes the leader, and keeps the partition until it stops
 // or fails. The other brokers are only listed as replicas. A null list cancels a reassignment in
 // progress, and the partition stays where it is.
+//
+// v1 is offered from format level 3. If it forbids a change of the replication factor, a list with
+// another length than the one in Metadata gets INVALID_REPLICATION_FACTOR.
 //
 // Deviations:
 //   - No records are copied, and the leader changes without an election.
@@ -42,6 +45,8 @@ func (h *Handlers) alterPartitionReassignments(
 	if !h.mayCluster(r.Conn, auth.Alter) {
 		refused = kerr.ClusterAuthorizationFailed
 		response.ErrorCode, response.ErrorMessage = plainly(refused)
+	} else {
+		response.AllowReplicationFactorChange = request.AllowReplicationFactorChange
 	}
 	snapshot := h.Catalog.Snapshot()
 	var all []*reassignment
@@ -49,7 +54,7 @@ func (h *Handlers) alterPartitionReassignments(
 		for i := range asked.Partitions {
 			one := &reassignment{replicas: asked.Partitions[i].Replicas, err: refused}
 			if refused == nil {
-				one.key, one.to, one.err = h.checkReassignment(snapshot, asked.Topic, &asked.Partitions[i])
+				one.key, one.to, one.err = h.checkReassignment(snapshot, asked.Topic, &asked.Partitions[i], request.AllowReplicationFactorChange)
 			}
 			all = append(all, one)
 		}
@@ -72,7 +77,7 @@ func (h *Handlers) alterPartitionReassignments(
 
 // checkReassignment finds the partition, and the broker that shall lead it.
 func (h *Handlers) checkReassignment(
-	snapshot *catalog.Snapshot, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition,
+	snapshot *catalog.Snapshot, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition, allowFactorChange bool,
 ) (key office.Key, to int32, err error) {
 	topic, err := findPartition(snapshot, name, wanted.Partition)
 	if err != nil {
@@ -88,6 +93,9 @@ func (h *Handlers) checkReassignment(
 	}
 	if err := h.checkReplicas(wanted.Replicas); err != nil {
 		return key, NoBroker, err
+	}
+	if factor := replicaCount(topic, wanted.Partition, len(h.Cluster.Brokers())); !allowFactorChange && len(wanted.Replicas) != factor {
+		return key, NoBroker, refuse(kerr.InvalidReplicationFactor, "The replication factor is changed from %d to %d", factor, len(wanted.Replicas))
 	}
 	return key, wanted.Replicas[0], nil
 }

@@ -1,10 +1,10 @@
 package api
 
-// DescribeLogDirs, key 35, v0-v4 (KIP-113, KIP-827).
+// DescribeLogDirs, key 35, v0-v5 (KIP-113, KIP-827, KIP-1066).
 //
 // Each volume is a log directory, with its absolute path on this broker and the capacity of its
 // file system. An offline volume has KAFKA_STORAGE_ERROR and no partitions. Unknown partitions are
-// left out.
+// left out. From v5, IsCordoned is set for a volume that is configured with :cordoned.
 //
 // All brokers share the volumes, and tools either add up all brokers (kafka-ui) or count the leader
 // (AKHQ, kafka-reassign-partitions.sh). So only one broker reports each partition: its leader, with

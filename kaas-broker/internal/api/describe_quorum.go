@@ -1,13 +1,15 @@
 package api
 
-// DescribeQuorum, key 55, v0-v1 (KIP-595, KIP-836).
+// DescribeQuorum, key 55, v0-v2 (KIP-595, KIP-836, KIP-853).
 //
 // kaas has no metadata log. One active controller decides, and any broker can succeed it. So the
 // voters are the live brokers, the epoch is the controller epoch, and offsets are generations of
-// the partition assignment.
+// the partition assignment. v2 is offered from format level 3.
 //
 // Deviations:
 //   - A lagging broker has no last-caught-up time.
+//   - Voters have no directory IDs, and their endpoints are those of the client's listener (Kafka:
+//     the controller listener).
 
 import (
 	"context"
@@ -27,29 +29,31 @@ const metadataTopic = "__cluster_metadata"
 func (h *Handlers) describeQuorum(_ context.Context, r *protocol.Request, request *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeQuorumResponse](request)
 	if !h.mayCluster(r.Conn, auth.Describe) {
-		response.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+		response.ErrorCode, response.ErrorMessage = plainly(kerr.ClusterAuthorizationFailed)
 		return response, nil
 	}
+	response.ErrorMessage = new(string)
 	asksOnlyForIt := len(request.Topics) == 1 && request.Topics[0].Topic == metadataTopic &&
 		len(request.Topics[0].Partitions) == 1 && request.Topics[0].Partitions[0].Partition == 0
 	var quorum office.Quorum
 	if asksOnlyForIt {
 		var err error
 		if quorum, err = h.Office.Quorum(); err != nil {
-			response.ErrorCode = codeOf(err)
+			response.ErrorCode, response.ErrorMessage = plainly(err)
 			return response, nil
 		}
+		response.Nodes = h.quorumNodes(quorum, r.Conn.Listener())
 	}
 	for _, asked := range request.Topics {
 		topic := kmsg.NewDescribeQuorumResponseTopic()
 		topic.Topic = asked.Topic
 		for _, partition := range asked.Partitions {
 			row := kmsg.NewDescribeQuorumResponseTopicPartition()
-			row.Partition = partition.Partition
+			row.Partition, row.ErrorMessage = partition.Partition, new(string)
 			if asksOnlyForIt {
 				describeFollowers(&row, quorum)
 			} else {
-				row.ErrorCode = kerr.UnknownTopicOrPartition.Code
+				row.ErrorCode, row.ErrorMessage = plainly(kerr.UnknownTopicOrPartition)
 			}
 			topic.Partitions = append(topic.Partitions, row)
 		}
@@ -72,6 +76,20 @@ func describeFollowers(row *kmsg.DescribeQuorumResponseTopicPartition, quorum of
 		}
 		row.CurrentVoters = append(row.CurrentVoters, voter)
 	}
+}
+
+// quorumNodes lists the endpoints of the voters that have the listener.
+func (h *Handlers) quorumNodes(quorum office.Quorum, listener string) []kmsg.DescribeQuorumResponseNode {
+	var nodes []kmsg.DescribeQuorumResponseNode
+	for _, follower := range quorum.Followers {
+		if at, reached := h.endpointOf(follower.Node, listener); reached {
+			nodes = append(nodes, kmsg.DescribeQuorumResponseNode{
+				NodeID:    follower.Node,
+				Listeners: []kmsg.DescribeQuorumResponseNodeListener{{Name: listener, Host: at.Host, Port: uint16(at.Port)}},
+			})
+		}
+	}
+	return nodes
 }
 
 // unknownTime stands for a moment that nobody knows.

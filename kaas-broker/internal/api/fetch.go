@@ -1,6 +1,6 @@
 package api
 
-// Fetch, key 1, v0-v16.
+// Fetch, key 1, v0-v18.
 //
 // Requests are pipelined, but each one runs when its response is due, so sessions and long polls
 // keep request order. A response carries sections of files, not copies. Records are decoded only
@@ -18,8 +18,8 @@ package api
 //   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
 //     waits).
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
-//   - Replica ids and racks are ignored. There are no followers, so clients always read from the
-//     leader.
+//   - Replica ids and racks are ignored, as are a follower's directory id (v17) and high watermark
+//     (v18). There are no followers, so clients always read from the leader.
 //   - A topic that is deleted and recreated during a session gets UNKNOWN_TOPIC_ID (Kafka 3.7 may
 //     return INCONSISTENT_TOPIC_ID).
 

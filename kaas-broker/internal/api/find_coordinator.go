@@ -1,6 +1,6 @@
 package api
 
-// FindCoordinator, key 10, v0-v4 (KIP-699: several keys from v4).
+// FindCoordinator, key 10, v0-v6 (KIP-699: several keys from v4).
 //
 // Returns the coordinator's address on the client's listener, as Metadata does. The error is
 // COORDINATOR_NOT_AVAILABLE while the key's coordinator partition has neither a leader nor a broker
@@ -9,6 +9,7 @@ package api
 // Deviations:
 //   - The first call creates no __consumer_offsets or __transaction_state topic: these do not
 //     exist.
+//   - Share groups (KIP-932) are not supported: their key type gets INVALID_REQUEST in v6 too.
 
 import (
 	"context"
@@ -24,6 +25,7 @@ import (
 const (
 	coordinatorOfGroup       int8 = 0
 	coordinatorOfTransaction int8 = 1
+	coordinatorOfShareGroup  int8 = 2
 )
 
 // noError is what Kafka says where there is no error, before v4.
@@ -32,11 +34,18 @@ const noError = "NONE"
 // findSeveral is the first version with more than one key.
 const findSeveral = 4
 
+// findShareGroups is the first version with coordinatorOfShareGroup.
+const findShareGroups = 6
+
 func (h *Handlers) findCoordinator(ctx context.Context, r *protocol.Request, request *kmsg.FindCoordinatorRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.FindCoordinatorResponse](request)
 	if request.Version >= findSeveral {
 		for _, key := range request.CoordinatorKeys {
-			response.Coordinators = append(response.Coordinators, h.coordinatorOf(r.Conn, request.CoordinatorType, key))
+			found := h.coordinatorOf(r.Conn, request.CoordinatorType, key)
+			if request.CoordinatorType == coordinatorOfShareGroup && request.Version >= findShareGroups {
+				found.ErrorMessage = new("This broker does not support share groups.")
+			}
+			response.Coordinators = append(response.Coordinators, found)
 		}
 		return response, ctx.Err()
 	}

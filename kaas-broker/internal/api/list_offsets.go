@@ -1,13 +1,19 @@
 package api
 
-// ListOffsets, key 2, v0-v8.
+// ListOffsets, key 2, v0-v11.
 //
 // Timestamp -1 is the end of the log (the last stable offset for read_committed), -2 and -4 are the
 // log start, and -3 is the first record with the largest timestamp. Any other value finds the first
-// record at or after that time. As in Kafka, all versions accept these. Each response waits for a
-// fence check that began after the request arrived.
+// record at or after that time. As in Kafka 3.7, all versions accept these. Each response waits for
+// a fence check that began after the request arrived.
+//
+// There is no tiered storage, so -5 (last tiered offset, from v9) and -6 (earliest pending upload,
+// from v11) return offset -1. From v9, any other negative timestamp gets UNSUPPORTED_VERSION.
 //
 // Deviations:
+//   - A partition that is named twice gets INVALID_REQUEST twice, as in Kafka 3.7 (Kafka 4.3: once).
+//   - From v10, a lookup that outlasts a positive timeout_ms, and at least one second, gets
+//     REQUEST_TIMED_OUT. Kafka applies the timeout only to tiered storage.
 //   - -3 returns the record itself, as Kafka does from 3.8. Kafka 3.7 returns the last record of
 //     its batch, and no committed record while the newest record is uncommitted.
 //   - v0 asks for the base offsets of segments. It gets the end of the log, the first record at or
@@ -17,6 +23,8 @@ package api
 
 import (
 	"context"
+	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,10 +37,19 @@ import (
 
 // The times with a meaning of their own.
 const (
-	timeLatest        int64 = -1
-	timeEarliest      int64 = -2
-	timeMaxTimestamp  int64 = -3
-	timeEarliestLocal int64 = -4
+	timeLatest                int64 = -1
+	timeEarliest              int64 = -2
+	timeMaxTimestamp          int64 = -3
+	timeEarliestLocal         int64 = -4
+	timeLatestTiered          int64 = -5
+	timeEarliestPendingUpload int64 = -6
+)
+
+// Versions from which ListOffsets is different.
+const (
+	listOffsetsWithTiered        int16 = 9  // timeLatestTiered (KIP-1005); other negative times are refused
+	listOffsetsWithTimeout       int16 = 10 // KIP-1075
+	listOffsetsWithPendingUpload int16 = 11 // timeEarliestPendingUpload (KIP-1023)
 )
 
 // The isolation levels of Fetch and ListOffsets.
@@ -45,6 +62,8 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 	response := responseTo[*kmsg.ListOffsetsResponse](request)
 	snapshot := h.Catalog.Snapshot()
 	h.beginListOffsets(ctx, r, snapshot, request)
+	lookups, cancel := withListOffsetsTimeout(ctx, r, request)
+	defer cancel()
 	twice := namedTwice(request)
 	response.Topics = make([]kmsg.ListOffsetsResponseTopic, 0, len(request.Topics))
 	for _, wanted := range request.Topics {
@@ -55,15 +74,18 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 		for _, partition := range wanted.Partitions {
 			row := kmsg.NewListOffsetsResponseTopicPartition()
 			row.Partition = partition.Partition
+			name := partitionName{wanted.Topic, partition.Partition}
 			found := err
 			switch {
+			case !errors.Is(err, kerr.TopicAuthorizationFailed) && !twice[name] && !supportsTime(request.Version, partition.Timestamp):
+				found = kerr.UnsupportedVersion
 			case found != nil:
-			case twice[partitionName{wanted.Topic, partition.Partition}]:
+			case twice[name]:
 				found = kerr.InvalidRequest
 			case request.IsolationLevel != readUncommitted && request.IsolationLevel != readCommitted:
 				found = kerr.UnknownServerError
 			default:
-				found = h.offsetsOf(ctx, r, request, topic, &partition, &row)
+				found = h.offsetsOf(lookups, r, request, topic, &partition, &row)
 			}
 			row.ErrorCode = codeOf(found)
 			answer.Partitions = append(answer.Partitions, row)
@@ -71,6 +93,26 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 		response.Topics = append(response.Topics, answer)
 	}
 	return response, ctx.Err()
+}
+
+// withListOffsetsTimeout bounds the lookups, which read from a shared volume. Kafka answers from a
+// local log whatever the timeout, so a very short one must not fail them.
+func withListOffsetsTimeout(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest) (context.Context, context.CancelFunc) {
+	if request.Version < listOffsetsWithTimeout || request.TimeoutMillis <= 0 {
+		return ctx, func() {}
+	}
+	timeout := max(time.Duration(request.TimeoutMillis)*time.Millisecond, leastTimeout)
+	return context.WithDeadline(ctx, r.Received.Add(timeout))
+}
+
+// supportsTime reports whether a version may ask for a timestamp. The versions of Kafka 3.7 treat
+// an unknown negative one as an ordinary time.
+func supportsTime(version int16, timestamp int64) bool {
+	lowest := timeLatestTiered
+	if version >= listOffsetsWithPendingUpload {
+		lowest = timeEarliestPendingUpload
+	}
+	return version < listOffsetsWithTiered || timestamp >= lowest
 }
 
 // namedTwice finds the partitions that a request names more than once: each mention is refused, but
@@ -114,9 +156,12 @@ func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *
 		return err
 	}
 	found := *row
-	if request.Version == 0 {
+	switch {
+	case request.Version == 0:
 		found.OldStyleOffsets, err = h.boundaries(ctx, p, wanted.Timestamp, int(wanted.MaxNumOffsets))
-	} else {
+	case request.Version >= listOffsetsWithTiered && wanted.Timestamp <= timeLatestTiered:
+		found.Offset, found.Timestamp, found.LeaderEpoch = -1, -1, -1 // nothing is tiered
+	default:
 		err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, &found)
 	}
 	if err != nil {
@@ -130,7 +175,7 @@ func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *
 }
 
 // offsetAt fills in what the partition has at a time.
-func (h *Handlers) offsetAt(ctx context.Context, p *storage.Partition, time int64, isolation int8, row *kmsg.ListOffsetsResponseTopicPartition) error {
+func (h *Handlers) offsetAt(ctx context.Context, p *storage.Partition, timestamp int64, isolation int8, row *kmsg.ListOffsetsResponseTopicPartition) error {
 	bounds := p.Offsets()
 	limit := bounds.HighWatermark
 	if isolation == readCommitted {
@@ -138,7 +183,7 @@ func (h *Handlers) offsetAt(ctx context.Context, p *storage.Partition, time int6
 	}
 	var found storage.TimestampOffset
 	var err error
-	switch time {
+	switch timestamp {
 	case timeLatest:
 		row.Offset, row.LeaderEpoch = limit, int32(p.Epoch())
 		return nil
@@ -151,7 +196,7 @@ func (h *Handlers) offsetAt(ctx context.Context, p *storage.Partition, time int6
 	case timeMaxTimestamp:
 		found, err = p.MaxTimestampOffset(ctx, limit)
 	default:
-		found, err = p.OffsetForTimestamp(ctx, time, limit)
+		found, err = p.OffsetForTimestamp(ctx, timestamp, limit)
 	}
 	row.Offset, row.Timestamp, row.LeaderEpoch = found.Offset, found.Timestamp, int32(found.LeaderEpoch)
 	return err
@@ -159,15 +204,15 @@ func (h *Handlers) offsetAt(ctx context.Context, p *storage.Partition, time int6
 
 // boundaries is the answer of v0: offsets at or before which there are only records older than the
 // time, newest first, at most limit of them.
-func (h *Handlers) boundaries(ctx context.Context, p *storage.Partition, time int64, limit int) ([]int64, error) {
+func (h *Handlers) boundaries(ctx context.Context, p *storage.Partition, timestamp int64, limit int) ([]int64, error) {
 	bounds := p.Offsets()
 	offsets := []int64{bounds.LogStart}
-	switch time {
+	switch timestamp {
 	case timeEarliest, timeEarliestLocal:
 	case timeLatest:
 		offsets = []int64{bounds.HighWatermark, bounds.LogStart}
 	default:
-		found, err := p.OffsetForTimestamp(ctx, time, bounds.HighWatermark)
+		found, err := p.OffsetForTimestamp(ctx, timestamp, bounds.HighWatermark)
 		if err != nil {
 			return nil, err
 		}

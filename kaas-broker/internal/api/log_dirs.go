@@ -61,6 +61,7 @@ func (h *Handlers) logDirs() *logDirs {
 		}
 		usage := volume.Usage()
 		row.TotalBytes, row.UsableBytes = usage.Total, usage.Free
+		row.IsCordoned = member.Cordoned
 		dirs.open[member.Name] = row
 	}
 	return dirs

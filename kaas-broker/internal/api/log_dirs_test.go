@@ -26,12 +26,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// cordonedVolume is the name of the volume that poolOf cordons.
+const cordonedVolume = "cordoned"
+
 // poolOf has the bench's volume at a path, and others at /vols/NAME.
 func poolOf(path string, data *storage.Volume, others map[string]*storage.Volume) *volumes.Pool {
 	members := []config.Volume{{Name: assignment.DefaultVolume, Path: path}}
 	open := map[string]*storage.Volume{assignment.DefaultVolume: data}
 	for _, name := range slices.Sorted(maps.Keys(others)) {
-		members = append(members, config.Volume{Name: name, Path: "/vols/" + name, Reserved: true})
+		members = append(members, config.Volume{Name: name, Path: "/vols/" + name, Reserved: true, Cordoned: name == cordonedVolume})
 		open[name] = others[name]
 	}
 	return volumes.Fixed(members, open)

@@ -39,7 +39,14 @@ func once[E comparable](elements []E) []E {
 
 // mentions knows, of a request that names partitions more than once, which mention of each counts:
 // the last, as in Kafka.
-type mentions map[partitionName]*kmsg.ProduceRequestTopicPartition
+type mentions map[mention]*kmsg.ProduceRequestTopicPartition
+
+// mention has the topic ID too, because topics with unknown IDs have no names to tell them apart.
+type mention struct {
+	topic string
+	id    [16]byte
+	index int32
+}
 
 // lastMentions is nil for a request of one partition.
 func lastMentions(request *kmsg.ProduceRequest, partitions int) mentions {
@@ -50,13 +57,13 @@ func lastMentions(request *kmsg.ProduceRequest, partitions int) mentions {
 	for t := range request.Topics {
 		topic := &request.Topics[t]
 		for p := range topic.Partitions {
-			last[partitionName{topic.Topic, topic.Partitions[p].Partition}] = &topic.Partitions[p]
+			last[mention{topic.Topic, topic.TopicID, topic.Partitions[p].Partition}] = &topic.Partitions[p]
 		}
 	}
 	return last
 }
 
 // repeated reports whether a later mention of the same partition counts instead.
-func (m mentions) repeated(topic string, partition *kmsg.ProduceRequestTopicPartition) bool {
-	return m != nil && m[partitionName{topic, partition.Partition}] != partition
+func (m mentions) repeated(topic *kmsg.ProduceRequestTopic, partition *kmsg.ProduceRequestTopicPartition) bool {
+	return m != nil && m[mention{topic.Topic, topic.TopicID, partition.Partition}] != partition
 }

@@ -1,12 +1,12 @@
 package api
 
-// Metadata, key 3, v0-v12.
+// Metadata, key 3, v0-v13.
 //
 // Brokers are listed with their address on the client's listener, and include the controller and
 // every leader. A partition without a leader has LEADER_NOT_AVAILABLE and the last leader epoch, so
 // that clients discard older metadata. Leader epochs only grow, even when a topic is deleted and
 // recreated. A leader without the client's listener gives LISTENER_NOT_FOUND from v6, and
-// LEADER_NOT_AVAILABLE before.
+// LEADER_NOT_AVAILABLE before. The top-level error code of v13 (KIP-1102) is always 0, as in Kafka.
 //
 // Deviations:
 //   - An auto-created topic is returned once its partitions are served (Kafka:

@@ -45,6 +45,7 @@ const (
 const (
 	produceWithRecordErrors int16 = 8  // bad records, and why (KIP-467)
 	produceWithLeader       int16 = 10 // current leader and node endpoints (KIP-951)
+	produceByID             int16 = 13 // topics have IDs instead of names (KIP-516)
 )
 
 // leastTimeout is what a timeout of 0 or less is taken for.
@@ -115,15 +116,16 @@ func (c *produceCall) find() {
 	}
 	c.response.Topics = make([]kmsg.ProduceResponseTopic, 0, len(c.request.Topics))
 	snapshot := c.handlers.Catalog.Snapshot()
+	c.nameTopics(snapshot)
 	last := lastMentions(c.request, count)
 	for t := range c.request.Topics {
 		wanted := &c.request.Topics[t]
-		topic, err := c.handlers.topicFor(c.conn, snapshot, auth.Write, wanted.Topic)
+		topic, err := c.topic(snapshot, wanted)
 		first := len(rows)
 		for i := range wanted.Partitions {
 			sent := &wanted.Partitions[i]
 			c.transactional = c.transactional || isTransactional(sent.Records)
-			if last.repeated(wanted.Topic, sent) {
+			if last.repeated(wanted, sent) {
 				continue
 			}
 			rows = append(rows, newProduceRow(sent.Partition))
@@ -134,9 +136,33 @@ func (c *produceCall) find() {
 			c.appends = append(c.appends, pending)
 		}
 		if len(rows) > first {
-			c.response.Topics = append(c.response.Topics, kmsg.ProduceResponseTopic{Topic: wanted.Topic, Partitions: rows[first:len(rows):len(rows)]})
+			c.response.Topics = append(c.response.Topics, kmsg.ProduceResponseTopic{
+				Topic: wanted.Topic, TopicID: wanted.TopicID, Partitions: rows[first:len(rows):len(rows)],
+			})
 		}
 	}
+}
+
+// nameTopics fills in the names of the topics that the request gives by ID, because ACLs and traces
+// use names. The name of an unknown ID stays empty.
+func (c *produceCall) nameTopics(snapshot *catalog.Snapshot) {
+	if c.request.Version < produceByID {
+		return
+	}
+	for t := range c.request.Topics {
+		wanted := &c.request.Topics[t]
+		if topic, known := snapshot.ByID(wanted.TopicID); known {
+			wanted.Topic = topic.Name
+		}
+	}
+}
+
+// topic finds a topic that the client may write to, in the snapshot that nameTopics was given.
+func (c *produceCall) topic(snapshot *catalog.Snapshot, wanted *kmsg.ProduceRequestTopic) (*catalog.Topic, error) {
+	if c.request.Version >= produceByID && wanted.Topic == "" {
+		return nil, kerr.UnknownTopicID
+	}
+	return c.handlers.topicFor(c.conn, snapshot, auth.Write, wanted.Topic)
 }
 
 func newProduceRow(partition int32) kmsg.ProduceResponseTopicPartition {

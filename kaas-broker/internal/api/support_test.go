@@ -266,7 +266,7 @@ func (b *bench) writeElsewhere(topic *catalog.Topic, index int32, records batch.
 func (b *bench) start(ctx context.Context, request kmsg.Request) (codec.RequestHeader, protocol.FinishFunc) {
 	b.t.Helper()
 	header := codec.RequestHeader{Key: request.Key(), Version: request.GetVersion(), CorrelationID: 99}
-	decoded, err := codec.DecodeRequest(header, request.AppendTo(nil))
+	decoded, err := codec.Latest().DecodeRequest(header, request.AppendTo(nil))
 	must(b.t, err)
 	row, known := b.rows[header.Key]
 	if !known {

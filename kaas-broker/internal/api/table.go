@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // The keys that code other than the table refers to.
@@ -34,15 +35,15 @@ func (h *Handlers) Table() Table {
 func (h *Handlers) localRoutes() Table {
 	return Table{
 		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce)},
-		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch)},
-		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets)},
-		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata)},
-		{Key: kmsg.FindCoordinator, Start: inTurn(h.findCoordinator)},
+		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch), MaxVersion: upTo(18)},
+		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets), MaxVersion: upTo(11)},
+		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata), MaxVersion: upTo(13)},
+		{Key: kmsg.FindCoordinator, Start: inTurn(h.findCoordinator), MaxVersion: upTo(6)},
 		{Key: kmsg.DeleteRecords, Grace: changeGrace, Start: inTurn(h.deleteRecords)},
 		{Key: kmsg.OffsetForLeaderEpoch, Start: inTurn(h.offsetForLeaderEpoch)},
 		{Key: kmsg.DescribeACLs, Start: inTurn(h.describeACLs)},
 		{Key: kmsg.DescribeConfigs, Start: inTurn(h.describeConfigs)},
-		{Key: kmsg.DescribeLogDirs, Start: inTurn(h.describeLogDirs)},
+		{Key: kmsg.DescribeLogDirs, Start: inTurn(h.describeLogDirs), MaxVersion: upTo(5)},
 		{Key: kmsg.ElectLeaders, Start: inTurn(h.electLeaders)},
 		{Key: kmsg.ListPartitionReassignments, Start: inTurn(h.listPartitionReassignments)},
 		{Key: kmsg.DescribeClientQuotas, Start: inTurn(h.describeClientQuotas)},
@@ -94,6 +95,7 @@ func (h *Handlers) controllerRoutes() Table {
 		{
 			Key: kmsg.AlterPartitionAssignments, Grace: changeGrace, Start: inTurn(h.alterPartitionReassignments),
 			OnController: always, Uncertain: uncertain(failAlterReassignments),
+			MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 0, 1),
 		},
 		{
 			Key: kmsg.AlterClientQuotas, Grace: changeGrace, Start: inTurn(h.alterClientQuotas),
@@ -106,6 +108,7 @@ func (h *Handlers) controllerRoutes() Table {
 		{
 			Key: kmsg.DescribeQuorum, Start: inTurn(h.describeQuorum),
 			OnController: always, Uncertain: uncertain(failDescribeQuorum),
+			MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 1, 2),
 		},
 		{
 			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures),

@@ -103,8 +103,8 @@ func failAlterReassignments(_ *kmsg.AlterPartitionAssignmentsRequest, response *
 	response.ErrorCode, response.ErrorMessage = code, message
 }
 
-func failDescribeQuorum(_ *kmsg.DescribeQuorumRequest, response *kmsg.DescribeQuorumResponse, code int16, _ *string) {
-	response.ErrorCode = code
+func failDescribeQuorum(_ *kmsg.DescribeQuorumRequest, response *kmsg.DescribeQuorumResponse, code int16, message *string) {
+	response.ErrorCode, response.ErrorMessage = code, message
 }
 
 func failUpdateFeatures(_ *kmsg.UpdateFeaturesRequest, response *kmsg.UpdateFeaturesResponse, code int16, message *string) {

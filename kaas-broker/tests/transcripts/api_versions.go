@@ -12,7 +12,7 @@ func otherKeys() []string {
 	const largest = 120
 	var masks []string
 	for key := range int16(largest) {
-		if !slices.Contains([]int16{0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, keyAPIVersions, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 32, 33, 34, 35, 37, 42, 43, 44, 45, 46, 47, 55, 57, 60, 61, 64, 65, 66, 74, 75}, key) {
+		if !slices.Contains([]int16{0, 1, 2, 3, 8, 9, 10, 11, 12, 13, 14, 15, 16, keyAPIVersions, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 32, 33, 34, 35, 37, 42, 43, 44, 45, 46, 47, 55, 57, 60, 61, 64, 65, 66, 68, 69, 74, 75}, key) {
 			masks = append(masks, "-ApiKeys["+strconv.Itoa(int(key))+"]")
 		}
 	}
@@ -31,10 +31,10 @@ func apiVersionsScript(t *Talk) {
 		request.ClientSoftwareName, request.ClientSoftwareVersion = software.name, software.version
 		t.Ask("software "+software.name+"/"+software.version, 3, request, otherKeys...)
 	}
-	for _, version := range []int16{4, 5, 99, -1, -32768} {
+	for _, version := range []int16{5, 99, -1, -32768} {
 		frame := requestHeader(keyAPIVersions, version, 1, new(clientID), true)
 		t.frame("a version that does not exist", keyAPIVersions, version, 0, sized(append(frame, "whatever"...)), otherKeys)
 	}
-	frame := requestHeader(keyAPIVersions, 4, 1, new(clientID), false)
-	t.frame("a version that does not exist, without tags", keyAPIVersions, 4, 0, sized(frame), otherKeys)
+	frame := requestHeader(keyAPIVersions, 5, 1, new(clientID), false)
+	t.frame("a version that does not exist, without tags", keyAPIVersions, 5, 0, sized(frame), otherKeys)
 }

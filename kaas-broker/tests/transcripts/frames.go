@@ -38,7 +38,7 @@ func framesOfUnknownKeys(t *Talk) {
 }
 
 func framesOfUnknownVersions(t *Talk) {
-	for _, c := range []struct{ key, largest int16 }{{0, 10}, {1, 16}, {2, 8}, {3, 12}, {19, 7}, {20, 6}, {21, 2}, {22, 4}, {23, 4}, {32, 4}, {37, 3}, {44, 1}} {
+	for _, c := range []struct{ key, largest int16 }{{0, 13}, {1, 18}, {2, 11}, {3, 13}, {19, 7}, {20, 6}, {21, 2}, {22, 5}, {23, 4}, {32, 4}, {37, 3}, {44, 1}} {
 		request := kmsg.RequestForKey(c.key)
 		for _, version := range []int16{c.largest + 1, -1, math.MaxInt16} {
 			frame := requestHeader(c.key, version, 1, new(clientID), version >= 0)
