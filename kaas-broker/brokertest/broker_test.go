@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -88,7 +89,7 @@ func TestNothingIsDecodedOnTheWay(t *testing.T) {
 func TestFullDisk(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
-	client := newClient(t, broker, kgo.DefaultProduceTopic("orders"))
+	client := newClient(t, broker, byName(), kgo.DefaultProduceTopic("orders"))
 	produce(t, client, "orders", "before")
 	broker.HookFiles(brokertest.FullDisk())
 	if code := produceOnce(t, client, "orders"); code != kerr.KafkaStorageError.Code {
@@ -108,7 +109,7 @@ func TestFullDisk(t *testing.T) {
 func TestFileHookBreaksSyncs(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
-	client := newClient(t, broker)
+	client := newClient(t, broker, byName())
 	broker.HookFiles(func(op vfs.Op) error {
 		if op.Kind == vfs.OpSync && !op.After {
 			return syscall.EIO
@@ -121,6 +122,9 @@ func TestFileHookBreaksSyncs(t *testing.T) {
 	broker.HookFiles(nil)
 	produce(t, client, "orders", "after")
 }
+
+// byName keeps a client at the versions that name topics in Produce, for requests built by hand.
+func byName() kgo.Opt { return kgo.MaxVersions(kversion.V3_7_0()) }
 
 // produceOnce sends one batch without trying again and returns the answer's error code.
 func produceOnce(t *testing.T, client *kgo.Client, topic string) int16 {

@@ -18,7 +18,7 @@ const (
 func TestFailEndsAfterItsRequests(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
-	client := newClient(t, broker)
+	client := newClient(t, broker, byName())
 	refused := broker.Intercept(keyProduce, 2, brokertest.Fail(kerr.NotEnoughReplicas.Code))
 	for i, want := range []int16{kerr.NotEnoughReplicas.Code, kerr.NotEnoughReplicas.Code, 0} {
 		if code := produceOnce(t, client, "orders"); code != want {
@@ -36,7 +36,7 @@ func TestFailEndsAfterItsRequests(t *testing.T) {
 func TestInterceptionCanBeStopped(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
-	client := newClient(t, broker)
+	client := newClient(t, broker, byName())
 	always := broker.Intercept(keyProduce, -1, brokertest.Fail(kerr.RequestTimedOut.Code))
 	for range 3 {
 		if code := produceOnce(t, client, "orders"); code != kerr.RequestTimedOut.Code {
@@ -101,7 +101,7 @@ func TestDelayEndsWithTheBroker(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
 	delayed := broker.Intercept(keyProduce, 1, brokertest.Delay(time.Hour))
-	client := newClient(t, broker)
+	client := newClient(t, broker, byName())
 	seed := client.SeedBrokers()[0]
 	answered := make(chan error, 1)
 	ctx, request := within(t), produceRequest(t, "orders", "x")

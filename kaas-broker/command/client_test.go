@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -99,6 +100,9 @@ func offset(t *testing.T, client *kgo.Client, topic string, timestamp int64) int
 		return response.Topics[0].Partitions[0].Offset
 	}
 }
+
+// byName keeps a client at the versions that name topics in Produce, for requests built by hand.
+func byName() kgo.Opt { return kgo.MaxVersions(kversion.V3_7_0()) }
 
 // produceOnce sends one batch without any second attempt. The error is that of the connection.
 func produceOnce(t *testing.T, client *kgo.Client, topic, value string) (code int16, err error) {

@@ -44,7 +44,7 @@ func TestThawedProcessAcknowledgesNothing(t *testing.T) {
 			t.Parallel()
 			dir := t.TempDir()
 			first := start(t, "--data-dir", dir)
-			zombie := newClient(t, first.address)
+			zombie := newClient(t, first.address, byName())
 			produce(t, zombie, "orders", numbers(0, 50)...)
 			first.signal(t, syscall.SIGSTOP)
 			second := start(t, "--data-dir", dir)

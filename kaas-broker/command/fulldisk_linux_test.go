@@ -68,7 +68,7 @@ func TestFullDisk(t *testing.T) {
 			dir := smallVolume(t)
 			arguments := append([]string{"--data-dir", dir}, reserve...)
 			p := start(t, arguments...)
-			client := newClient(t, p.address)
+			client := newClient(t, p.address, byName())
 			produce(t, client, "orders", numbers(0, 100)...)
 			giveBack := fill(t, dir)
 			refusedAsFull(t, client, "orders")
@@ -80,7 +80,7 @@ func TestFullDisk(t *testing.T) {
 
 			end(p, t)
 			p = start(t, arguments...)
-			client = newClient(t, p.address)
+			client = newClient(t, p.address, byName())
 			if got := contents(t, p.address, "orders"); !slices.Equal(got, written) {
 				t.Errorf("read %q from a full disk after a restart, before it %q", got, written)
 			}
@@ -102,7 +102,7 @@ func TestClusterDirectoryBesideAFullDisk(t *testing.T) {
 	dir, cluster := smallVolume(t), t.TempDir()
 	arguments := append([]string{"--data-dir", dir, "--cluster-dir", cluster}, reserve...)
 	p := start(t, arguments...)
-	client := newClient(t, p.address)
+	client := newClient(t, p.address, byName())
 	produce(t, client, "orders", numbers(0, 10)...)
 	before := newProducerID(t, client)
 	fill(t, dir)
@@ -136,7 +136,7 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 		t.Parallel()
 		dir, cluster := smallVolume(t), t.TempDir()
 		p := start(t, append([]string{"--data-dir", dir, "--cluster-dir", cluster}, reserve...)...)
-		client := newClient(t, p.address)
+		client := newClient(t, p.address, byName())
 		produce(t, client, "orders", "a")
 		fill(t, dir)
 		refusedAsFull(t, client, "orders")

@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -105,7 +107,7 @@ func produceRaw(t *testing.T, address, topic string, records []byte) int16 {
 	asked.Topic = topic
 	asked.Partitions = append(asked.Partitions, partition)
 	request.Topics = append(request.Topics, asked)
-	client := newFranz(t, address)
+	client := newFranz(t, address, kgo.MaxVersions(kversion.V3_7_0())) // later versions need the topic ID
 	response, err := client.Broker(0).Request(t.Context(), request)
 	if err != nil {
 		t.Fatal(err)

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -112,7 +113,7 @@ func (g *transactionTool) hang(topic string) {
 // Apache Kafka. Producer ids, times and epochs of coordinators differ from run to run.
 func TestTransactionsTool(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Overrides: map[string]string{"transaction.partition.verification.enable": "false"}, Decodes: []string{"timestamp-lookup"}})
-	g := &transactionTool{t: t, broker: broker, client: newFranz(t, broker.Bootstrap())}
+	g := &transactionTool{t: t, broker: broker, client: newFranz(t, broker.Bootstrap(), kgo.MaxVersions(kversion.V3_7_0()))}
 	newToolbox(t, broker, "org.apache.kafka.tools.TransactionsCommand",
 		masked(`^(\S+) 0 \d+ ([A-Z]\w+)$`, "$1 0 NUMBER $2"),
 		masked(`^0 (\S+) \d+ (\d+) (\w+) (\d+) \d+ \d+`, "0 $1 NUMBER $2 $3 $4 NUMBER NUMBER"),

@@ -77,11 +77,15 @@ func TestSpansOfClients(t *testing.T) {
 			t.Fatal(err)
 		}
 		client.PollFetches(t.Context())
+		metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(t.Context(), client)
+		if err != nil {
+			t.Fatal(err)
+		}
 		lost := kmsg.NewPtrProduceRequest()
 		lost.Acks, lost.TimeoutMillis = -1, 1000
 		partition := kmsg.NewProduceRequestTopicPartition()
 		partition.Partition = 7
-		lost.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{partition}}}
+		lost.Topics = []kmsg.ProduceRequestTopic{{Topic: "orders", TopicID: metadata.Topics[0].TopicID, Partitions: []kmsg.ProduceRequestTopicPartition{partition}}}
 		if _, err := lost.RequestWith(t.Context(), client); err != nil {
 			t.Fatal(err)
 		}
