@@ -11,5 +11,8 @@
 // starts no goroutine. Every function is safe for concurrent use on different
 // arguments; the tables are never changed after the package is loaded.
 //
+// The package's functions know the versions of Apache Kafka 3.7. Latest has the
+// same functions for those of Kafka 4.3.1.
+//
 // Records stay opaque here. Package batch views, checks and converts them.
 package codec

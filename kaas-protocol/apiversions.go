@@ -3,10 +3,17 @@ package protocol
 // ApiVersions, key 18, v0-v4 (KIP-511: client software from v3, KIP-584: features).
 //
 // Clients may send it any number of times, also before authentication. A later version gets
-// UNSUPPORTED_VERSION in a v0 response, with the range of versions to retry with.
+// UNSUPPORTED_VERSION in a v0 response, with the range of versions to retry with. Features
+// whose range begins at level 0 are listed as supported only from v4, and those at level 0 are not
+// listed as finalized.
+//
+// The advertised versions follow the format level. A request at a version that is no longer offered
+// closes its connection, and the client negotiates again.
 //
 // Deviations:
-//   - There is a second feature, kaas.format.level.
+//   - The features are metadata.version (fixed at the level of Kafka 3.7), group.version,
+//     transaction.version and kaas.format.level.
+//   - The old versions that Kafka 4.0 removed (KIP-896) are still served.
 
 import (
 	"context"
