@@ -2,6 +2,7 @@ package storage
 
 import (
 	"fmt"
+	"math"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -12,6 +13,9 @@ type MarkerAppend struct {
 	ProducerID int64
 	Epoch      int16
 	Marker     batch.Marker
+	// RaisesEpoch says that the marker follows the second protocol of KIP-890: it may end only a
+	// transaction of a lower epoch, since one of its own epoch began after it (KIP-1228).
+	RaisesEpoch bool
 }
 
 // AppendMarker ends the transaction that the producer has open here, if any, with a control batch.
@@ -24,7 +28,8 @@ type MarkerAppend struct {
 // (ProducerAppendInfo.checkCoordinatorEpoch).
 //
 // Errors: ErrInvalidTransaction for a negative producer id or epoch, ErrProducerEpoch for an epoch
-// below the producer's, ErrCoordinatorEpoch, ErrStorageFull, or why the leadership ended.
+// below the producer's or against RaisesEpoch, ErrCoordinatorEpoch, ErrStorageFull, or why the
+// leadership ended.
 func (p *Partition) AppendMarker(m MarkerAppend) (Ticket, error) {
 	if m.ProducerID < 0 || m.Epoch < 0 {
 		return Ticket{}, fmt.Errorf("marker of producer %d, epoch %d: %w", m.ProducerID, m.Epoch, ErrInvalidTransaction)
@@ -45,7 +50,8 @@ func (p *Partition) AppendMarker(m MarkerAppend) (Ticket, error) {
 		if m.Marker.HasIdentity && m.Marker.Identity <= last.Identity {
 			return p.duplicateLocked(batchMark{BaseOffset: last.Marker, LastOffset: last.Marker, Timestamp: batch.NoTimestamp}), nil
 		}
-		if m.Epoch < known.Epoch {
+		late := m.RaisesEpoch && m.Epoch < math.MaxInt16 && p.producers.inTransaction(m.ProducerID, m.Epoch)
+		if m.Epoch < known.Epoch || late {
 			return Ticket{}, fmt.Errorf("marker of producer %d has epoch %d, the partition knows %d: %w", m.ProducerID, m.Epoch, known.Epoch, ErrProducerEpoch)
 		}
 		if !m.Marker.HasIdentity && m.Marker.CoordinatorEpoch < last.CoordinatorEpoch {

@@ -16,6 +16,19 @@ type Verification struct {
 	producerID int64
 	epoch      int16
 	began      int64 // log end when it began: a marker at or behind it may have ended the transaction that was asked about
+	added      bool  // the coordinator added the partition, see Added
+	openAt     int64 // with added: markers of a lower identity ended earlier transactions
+}
+
+// Added returns the verification for a partition that the coordinator has added to the transaction
+// on behalf of the batch (the second protocol of KIP-890). The coordinator first waits for the
+// markers of the previous transaction, so markers with an identity below openAt do not make it void.
+//
+// The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
+// unknown producer, because each transaction has its own epoch.
+func (v Verification) Added(openAt int64) Verification {
+	v.added, v.openAt = true, openAt
+	return v
 }
 
 // Verify begins a verification: ask the coordinator after it, and append with the result if the
@@ -70,7 +83,7 @@ func (p *Partition) verifiedLocked(v Verification, b batch.Batch) bool {
 		return false
 	}
 	known := p.producers[v.producerID]
-	return known == nil || known.transaction().Marker < v.began
+	return known == nil || known.transaction().Marker < v.began || v.added && known.transaction().Identity < v.openAt
 }
 
 // mayJoinLocked holds a new batch of a producer against its transaction. sequence is what its epoch
@@ -81,8 +94,11 @@ func (p *Partition) mayJoinLocked(b batch.Batch, v Verification, config *Config,
 	case b.ProducerID() < 0 || b.Control() || errors.Is(sequence, ErrProducerEpoch):
 		return sequence
 	case b.Transactional():
-		if config.VerifyTransactions && !p.producers.inTransaction(b.ProducerID(), b.ProducerEpoch()) && !p.verifiedLocked(v, b) {
+		if (config.VerifyTransactions || v.added) && !p.producers.inTransaction(b.ProducerID(), b.ProducerEpoch()) && !p.verifiedLocked(v, b) {
 			return fmt.Errorf("producer %d has no transaction here that is verified: %w", b.ProducerID(), ErrInvalidTransaction)
+		}
+		if v.added && p.producers[b.ProducerID()] == nil && b.BaseSequence() != 0 {
+			return fmt.Errorf("producer %d begins its transaction at sequence %d: %w", b.ProducerID(), b.BaseSequence(), ErrOutOfOrderSequence)
 		}
 		if sequence == nil && p.skipsLocked(b) {
 			return fmt.Errorf("an earlier batch of producer %d could not be verified: %w", b.ProducerID(), ErrOutOfOrderSequence)
