@@ -17,7 +17,7 @@ import (
 type Marker struct {
 	TransactionalID  string
 	ProducerID       int64
-	ProducerEpoch    int16 // above that of the producer when it was fenced
+	ProducerEpoch    int16 // above that of the producer when it was fenced, and in the second protocol
 	Commit           bool
 	CoordinatorEpoch int32
 	// Identity orders the markers of a producer: a participant ignores one that is not above the

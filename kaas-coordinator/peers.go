@@ -25,11 +25,20 @@ type Peers interface {
 	ForgetTopic(ctx context.Context, numbers []int, topic string, id uuid.UUID) error
 }
 
+// PeersV2 are Peers that serve the second transaction protocol (KIP-890). [Options].Peers must
+// implement it if [Features].TransactionsV2 is enabled.
+type PeersV2 interface {
+	Peers
+	// AddToTransaction adds partitions and a group in the slot of the transactional id. A peer that
+	// does not know the call must fail: a verification is no substitute for it.
+	AddToTransaction(ctx context.Context, v Verification) (openAt int64, err error)
+}
+
 // A Coordinator is a peer to those of other processes.
-var _ Peers = (*Coordinator)(nil)
+var _ PeersV2 = (*Coordinator)(nil)
 
 // Verification asks whether a producer may write to partitions, and stage offsets of a group: both
-// must be part of its open transaction.
+// must be part of its open transaction. AddToTransaction takes it as a list of what to add.
 type Verification struct {
 	TransactionalID string
 	Producer        Producer
@@ -67,23 +76,47 @@ func (c *Coordinator) verify(ctx context.Context, v Verification) ([]error, erro
 	asking, cancel := context.WithTimeout(ctx, verifyPatience)
 	defer cancel()
 	results, err = c.options.Peers.VerifyTransaction(asking, v)
-	switch {
-	case err == nil && len(results) == len(v.Partitions):
-		return results, nil
-	case err == nil:
+	if err == nil && len(results) != len(v.Partitions) {
 		err = errNoAnswer
-	case isVerdict(err):
-		return nil, err
-	case ctx.Err() != nil:
-		return nil, context.Cause(ctx)
 	}
-	return nil, fmt.Errorf("%w: transaction is coordinated elsewhere: %w", ErrNotCoordinator, err)
+	if err != nil {
+		return nil, peerError(ctx, err)
+	}
+	return results, nil
+}
+
+// add is verify for AddToTransaction.
+func (c *Coordinator) add(ctx context.Context, v Verification) (openAt int64, err error) {
+	v.TransactionalID = normal(v.TransactionalID)
+	openAt, err = c.AddToTransaction(ctx, v)
+	peers, canAdd := c.options.Peers.(PeersV2)
+	if !canAdd || !c.isElsewhere(err) {
+		return openAt, err
+	}
+	asking, cancel := context.WithTimeout(ctx, verifyPatience)
+	defer cancel()
+	if openAt, err = peers.AddToTransaction(asking, v); err != nil {
+		return -1, peerError(ctx, err)
+	}
+	return openAt, nil
+}
+
+// peerError passes on what a peer says about a transaction. Any other failure is ErrNotCoordinator.
+func peerError(ctx context.Context, err error) error {
+	switch {
+	case isVerdict(err):
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	}
+	return fmt.Errorf("%w: transaction is coordinated elsewhere: %w", ErrNotCoordinator, err)
 }
 
 // isVerdict tells what a coordinator says of a transaction from a failure to ask it.
 func isVerdict(err error) bool {
 	for _, verdict := range []error{
 		ErrInvalidTransactionRequest, ErrInvalidTransactionState, ErrInvalidProducerIDMapping, ErrProducerFenced, ErrConcurrentTransactions, ErrLoading,
+		ErrFeatureDisabled,
 	} {
 		if errors.Is(err, verdict) {
 			return true

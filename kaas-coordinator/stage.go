@@ -17,35 +17,43 @@ type StageRequest struct {
 	Producer        Producer
 	Identity        group.Identity // of the consumer (KIP-447); generation -1 without a member id: nobody in particular
 	Offsets         []CommitOffset
+	// AddGroup adds the group to the transaction, as the second protocol of KIP-890 does (v5),
+	// whatever SkipVerification says.
+	AddGroup bool
+	// AlwaysVerify overrides SkipVerification for this request.
+	AlwaysVerify bool
 }
 
 // StageOffsets is a TxnOffsetCommit request: the offsets become the group's when the transaction
 // commits, save for partitions that a plain commit came to later. It returns when that is durable.
 // The first offsets of a producer are taken only if its transaction, as its coordinator knows it,
-// is open and has the group. The results are as for Commit.
+// is open and has the group, or once the group is durably added. The results are as for Commit.
 //
 // Errors: ErrInvalidGroupID, ErrLoading, ErrNotCoordinator, those of package group for commits,
 // ErrInvalidProducerEpoch, ErrInvalidTransactionState, ErrInvalidProducerIDMapping,
 // ErrInvalidTransactionRequest, group.ErrNotAvailable when the transaction's coordinator cannot say
-// or there is no room, and ctx's.
+// or there is no room, and ctx's. With AddGroup also ErrConcurrentTransactions and
+// ErrFeatureDisabled.
 func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageRequest) ([]error, error) {
 	arrived := time.Now()
 	id, led, err := c.enterGroup(id)
 	if err != nil {
 		return nil, err
 	}
-	if !c.transactions.Load().SkipVerification && !led.isStaging(id, r.Producer) {
+	asks := r.AddGroup || r.AlwaysVerify || !c.transactions.Load().SkipVerification
+	if asks && !led.isStaging(id, r.Producer) {
 		last := led.lastMarker(r.Producer.ID)
 		led.Unlock()
-		if err := c.verifyGroup(ctx, id, r); err != nil {
+		openAt, err := c.admitGroup(ctx, id, r)
+		if err != nil {
 			return nil, err
 		}
 		if err := led.enter(); err != nil {
 			return nil, err
 		}
 		// The marker ended the transaction that was asked about, or a later one: what would be
-		// staged now, nobody would ever end.
-		if led.lastMarker(r.Producer.ID) != last {
+		// staged now, nobody would ever end. A marker below openAt ended an earlier one.
+		if marker := led.lastMarker(r.Producer.ID); marker != last && marker >= openAt {
 			led.Unlock()
 			return nil, ErrInvalidTransactionState
 		}
@@ -69,17 +77,25 @@ func (l *leadership) isStaging(id string, p Producer) bool {
 	return found && epoch == p.Epoch
 }
 
-// verifyGroup asks the transaction's coordinator. Its answers become those that a consumer knows,
-// as in Kafka.
-func (c *Coordinator) verifyGroup(ctx context.Context, id string, r StageRequest) error {
-	_, err := c.verify(ctx, Verification{TransactionalID: r.TransactionalID, Producer: r.Producer, Group: id})
+// admitGroup asks the transaction's coordinator to verify or add the group. openAt is -1 for a
+// verification. Errors become those that a consumer knows, as in Kafka.
+func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest) (openAt int64, err error) {
+	v := Verification{TransactionalID: r.TransactionalID, Producer: r.Producer, Group: id}
+	openAt = -1
+	if r.AddGroup {
+		openAt, err = c.add(ctx, v)
+	} else {
+		_, err = c.verify(ctx, v)
+	}
 	switch {
 	case errors.Is(err, ErrProducerFenced):
-		return fmt.Errorf("%w: %w", ErrInvalidProducerEpoch, err)
+		return -1, fmt.Errorf("%w: %w", ErrInvalidProducerEpoch, err)
+	case errors.Is(err, ErrConcurrentTransactions) && r.AddGroup:
+		return -1, err
 	case errors.Is(err, ErrConcurrentTransactions), errors.Is(err, ErrLoading), errors.Is(err, ErrNotCoordinator):
-		return fmt.Errorf("%w: transaction: %w", group.ErrNotAvailable, err)
+		return -1, fmt.Errorf("%w: transaction: %w", group.ErrNotAvailable, err)
 	}
-	return err
+	return openAt, err
 }
 
 // stage appends what can be taken. The caller holds the lock.

@@ -45,6 +45,9 @@ func (c *Coordinator) DescribeTransaction(ctx context.Context, id string) (Trans
 type TransactionFilter struct {
 	States      []string // Kafka's names, as they are written; empty: any
 	ProducerIDs []int64  // empty: any
+	// LongerThan selects ids whose last transaction began more than this long ago (KIP-994). As in
+	// Kafka, that includes ended transactions, and ids that have had none. nil: any.
+	LongerThan *time.Duration
 }
 
 // TransactionList answers with the ids sorted.
@@ -70,11 +73,11 @@ func (c *Coordinator) ListTransactions(ctx context.Context, f TransactionFilter)
 	if c.isLoading() {
 		return TransactionList{}, ErrLoading
 	}
-	served := c.all()
+	served, now := c.all(), c.options.Stamp()
 	lists, errs := make([][]ListedTransaction, len(served)), make([]error, len(served))
 	var work sync.WaitGroup
 	for i, led := range served {
-		work.Go(func() { lists[i], errs[i] = led.listTransactions(ctx, f, arrived) })
+		work.Go(func() { lists[i], errs[i] = led.listTransactions(ctx, f, now, arrived) })
 	}
 	work.Wait()
 	if err := context.Cause(ctx); err != nil {
@@ -103,11 +106,11 @@ func (c *Coordinator) isLoading() bool {
 	return false
 }
 
-func (l *leadership) listTransactions(ctx context.Context, f TransactionFilter, arrived time.Time) ([]ListedTransaction, error) {
+func (l *leadership) listTransactions(ctx context.Context, f TransactionFilter, now, arrived time.Time) ([]ListedTransaction, error) {
 	var list []ListedTransaction
 	err := l.settled(ctx, arrived, func() {
 		for id, t := range l.transactions {
-			if f.wants(t.Transaction) {
+			if f.wants(t.Transaction, now) {
 				list = append(list, ListedTransaction{ID: id, ProducerID: t.Producer.ID, State: t.State})
 			}
 		}
@@ -115,11 +118,13 @@ func (l *leadership) listTransactions(ctx context.Context, f TransactionFilter, 
 	return list, err
 }
 
-func (f TransactionFilter) wants(t txn.Transaction) bool {
+func (f TransactionFilter) wants(t txn.Transaction, now time.Time) bool {
 	switch {
 	case len(f.States) > 0 && !slices.Contains(f.States, t.State.String()):
 		return false
 	case len(f.ProducerIDs) > 0 && !slices.Contains(f.ProducerIDs, t.Producer.ID):
+		return false
+	case f.LongerThan != nil && now.UnixMilli()-t.Start <= f.LongerThan.Milliseconds():
 		return false
 	}
 	return true

@@ -38,16 +38,23 @@ func (c *Coordinator) InitProducerID(ctx context.Context, id string, r InitProdu
 	case r.Timeout <= 0 || r.Timeout > c.transactions.Load().MaxTimeout:
 		return txn.NoProducer(), ErrInvalidTransactionTimeout
 	}
+	return c.stepProducer(ctx, id, func(t txn.Transaction, _ bool, fresh int64, at txn.Moment) txn.Step {
+		return t.Register(txn.Registration{Timeout: r.Timeout, Expected: r.Producer}, fresh, at)
+	})
+}
+
+// stepProducer waits for outstanding markers, makes a step that may need a new producer id, and
+// returns the producer that results from it.
+func (c *Coordinator) stepProducer(
+	ctx context.Context, id string, decide func(t txn.Transaction, known bool, fresh int64, at txn.Moment) txn.Step,
+) (Producer, error) {
 	if err := c.awaitMarkers(ctx, id); err != nil {
 		return txn.NoProducer(), err
 	}
 	fresh := int64(-1)
 	for {
 		t, err := c.step(ctx, id, func(t txn.Transaction, known bool, at txn.Moment) txn.Step {
-			if !known {
-				t = txn.New()
-			}
-			return t.Register(txn.Registration{Timeout: r.Timeout, Expected: r.Producer}, fresh, at)
+			return decide(t, known, fresh, at)
 		})
 		switch {
 		case err == nil:
@@ -107,7 +114,13 @@ func (c *Coordinator) AddOffsets(ctx context.Context, id string, p Producer, gro
 // ErrProducerFenced, ErrConcurrentTransactions, ErrInvalidTransactionState, group.ErrNotAvailable
 // when there is no room, and ctx's.
 func (c *Coordinator) EndTransaction(ctx context.Context, id string, p Producer, commit bool) error {
-	return c.change(ctx, id, func(t txn.Transaction, at txn.Moment) txn.Step { return t.End(p, commit, at) })
+	_, err := c.end(ctx, id, func(t txn.Transaction, fresh int64, at txn.Moment) txn.Step {
+		if c.options.Features().TransactionsV2 {
+			return t.End(p, commit, at)
+		}
+		return t.EndDowngraded(p, commit, fresh, at)
+	})
+	return err
 }
 
 // VerifyPartitions is an AddPartitionsToTxn request that only asks (v4, KIP-890): the results are

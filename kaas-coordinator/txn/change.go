@@ -19,7 +19,7 @@ func (t Transaction) Add(p Producer, partitions []Partition, groups []string, at
 	}
 	next := t
 	if t.State != Ongoing {
-		next.State, next.Start = Ongoing, at.Now.UnixMilli()
+		next.State, next.Start, next.V2 = Ongoing, at.Now.UnixMilli(), false
 	}
 	next.Partitions = sortedPartitions(slices.Concat(t.Partitions, partitions))
 	next.Groups = sortedGroups(slices.Concat(t.Groups, groups))
@@ -44,7 +44,9 @@ func (t Transaction) End(p Producer, commit bool, at Moment) Step {
 	}
 	switch t.State {
 	case Ongoing:
-		return t.decide(commit, at)
+		next := t
+		next.V2 = false
+		return next.decide(commit, at)
 	case prepared(commit):
 		return t.refuse(ErrConcurrentTransactions)
 	case completed(commit):
@@ -66,13 +68,27 @@ func (t Transaction) Fence(at Moment) Step {
 	if t.State != Ongoing {
 		return t.refuse(ErrInvalidState)
 	}
+	return t.raiseEpoch().decide(false, at)
+}
+
+// raiseEpoch fences the requests of the current epoch. A producer of the second protocol may ask
+// for the new one.
+func (t Transaction) raiseEpoch() Transaction {
 	next := t
-	if t.Producer.Epoch < math.MaxInt16 { // no producer ever got the highest
+	if !t.isExhausted() {
 		next.Producer.Epoch++
 	}
 	next.LastEpoch = -1
-	return next.decide(false, at)
+	// Register returns the current epoch to a producer that names LastEpoch, also in earlier
+	// releases, and no producer may get the highest.
+	if t.V2 && !next.isExhausted() {
+		next.LastProducerID, next.LastEpoch = t.Producer.ID, t.Producer.Epoch
+	}
+	return next
 }
+
+// isExhausted reports whether the epoch is the highest, which only markers carry.
+func (t Transaction) isExhausted() bool { return t.Producer.Epoch == math.MaxInt16 }
 
 // Complete ends a decided transaction whose markers are all placed.
 func (t Transaction) Complete(at Moment) Step {

@@ -26,7 +26,13 @@ type record struct {
 	Identity       *int64        `json:"identity,omitempty"` // of a decided one
 	Partitions     []recordTopic `json:"partitions,omitempty"`
 	Groups         []string      `json:"groups,omitempty"`
+	// Protocol is protocolV2 or absent. It needs no new version: a release that ignores it treats the
+	// transaction as one of the first protocol, which only refuses more requests.
+	Protocol int `json:"protocol,omitempty"`
 }
+
+// protocolV2 is how a record stores Transaction.V2.
+const protocolV2 = 2
 
 // recordTopic are the partitions of one incarnation of a topic.
 type recordTopic struct {
@@ -43,6 +49,9 @@ func (t Transaction) Encode() ([]byte, error) {
 	}
 	if t.State.IsDecided() {
 		r.Identity = &t.Identity
+	}
+	if t.V2 {
+		r.Protocol = protocolV2
 	}
 	for i, at := range t.Partitions {
 		if i == 0 || at.Topic != t.Partitions[i-1].Topic || at.TopicID != t.Partitions[i-1].TopicID {
@@ -96,7 +105,7 @@ func (r record) transaction() (Transaction, error) {
 	t := Transaction{
 		Producer: Producer{ID: r.ProducerID, Epoch: r.Epoch}, LastProducerID: r.LastProducerID, LastEpoch: r.LastEpoch,
 		Timeout: time.Duration(r.TimeoutMs) * time.Millisecond, State: state, Start: r.Start, Updated: r.Updated, Identity: -1,
-		Groups: sortedGroups(r.Groups),
+		Groups: sortedGroups(r.Groups), V2: r.Protocol == protocolV2,
 	}
 	if state.IsDecided() {
 		t.Identity = *r.Identity

@@ -50,16 +50,18 @@ func (t Transaction) mayBe(p Producer) bool {
 func (t Transaction) begin(r Registration, fresh int64, at Moment) Step {
 	next := t
 	next.State, next.Start, next.Timeout, next.Identity = Empty, -1, r.Timeout, -1
+	next.V2 = false
 	isNew := t.Producer.Epoch < 0
 	switch {
-	case isNew, t.Producer.Epoch >= lastEpoch && (r.isAnonymous() || r.Expected == t.Producer):
+	case isNew, t.Producer.Epoch >= lastEpoch && (r.isAnonymous() || r.Expected == t.Producer),
+		t.isExhausted() && t.endedEpochOf(r.Expected):
 		if fresh < 0 {
 			return t.refuse(ErrProducerIDNeeded)
 		}
 		next.Producer = Producer{ID: fresh}
 		next.LastProducerID, next.LastEpoch = t.Producer.ID, -1
 		if !isNew && !r.isAnonymous() {
-			next.LastEpoch = t.Producer.Epoch
+			next.LastEpoch = r.Expected.Epoch
 		}
 	case r.isAnonymous():
 		next.Producer.Epoch++

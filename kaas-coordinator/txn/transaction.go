@@ -48,6 +48,9 @@ type Transaction struct {
 	// Identity is where the decision was first appended in the slot's log; -1 unless decided. It
 	// orders the markers of a producer.
 	Identity int64
+	// V2 says that the producer's last request followed the second protocol of KIP-890. Unless the
+	// state is Ongoing, the last decision has then raised the epoch.
+	V2 bool
 }
 
 // New is a transactional id that nobody has registered under yet. It is not worth storing before
