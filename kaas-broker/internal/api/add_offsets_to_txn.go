@@ -1,6 +1,6 @@
 package api
 
-// AddOffsetsToTxn, key 25, v0-v3.
+// AddOffsetsToTxn, key 25, v0-v4.
 //
 // Lets the producer commit offsets for the group in its transaction. The response is sent once that
 // is durable.

@@ -1,13 +1,15 @@
 package api
 
-// AddPartitionsToTxn, key 24, v0-v4 (KIP-890: several transactions and verify-only requests from
-// v4).
+// AddPartitionsToTxn, key 24, v0-v5 (KIP-890: several transactions and verify-only requests from
+// v4, TRANSACTION_ABORTABLE from v5).
 //
-// Producers send v0-v3. Brokers send v4, which needs CLUSTER_ACTION and no other ACL. If one
+// Producers send v0-v3. Brokers send v4-v5, which need CLUSTER_ACTION and no other ACL. If one
 // partition is refused, none is added, and the others get OPERATION_NOT_ATTEMPTED. The response is
 // sent once the partitions are durably part of the transaction.
 //
-// Deviations: none.
+// Deviations:
+//   - A partition that fails verification gets INVALID_TXN_STATE in v4, as in Kafka 3.7 (Kafka 4:
+//     TRANSACTION_ABORTABLE).
 
 import (
 	"context"
@@ -23,6 +25,9 @@ import (
 
 // addBetweenBrokers is the first version of AddPartitionsToTxn that brokers send to each other.
 const addBetweenBrokers = 4
+
+// addKnowsAbortable is the first version of AddPartitionsToTxn that knows TRANSACTION_ABORTABLE.
+const addKnowsAbortable = 5
 
 // addedPartition is one partition of a request.
 type addedPartition struct {
@@ -110,6 +115,9 @@ func (h *Handlers) addOrVerify(ctx context.Context, wanted *kmsg.AddPartitionsTo
 	results, err := h.Transactions.VerifyPartitions(ctx, wanted.TransactionalID, producer, names)
 	for i := range partitions {
 		partitions[i].err = errorAt(results, i, err)
+		if version >= addKnowsAbortable {
+			partitions[i].err = admitAbortable.abortable(partitions[i].err)
+		}
 	}
 }
 

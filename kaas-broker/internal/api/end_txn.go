@@ -1,12 +1,20 @@
 package api
 
-// EndTxn, key 26, v0-v3.
+// EndTxn, key 26, v0-v5 (KIP-890: v5 raises the epoch, and is offered from format level 3).
 //
 // The response is sent once the decision is durable. The markers follow at once, and make committed
 // records visible to read_committed consumers. Until then, the producer's next transaction gets
 // CONCURRENT_TRANSACTIONS.
 //
-// Deviations: none.
+// v5 returns the producer id and epoch of the next transaction, and may abort when no transaction is
+// open.
+//
+// Deviations:
+//   - When the epochs are exhausted, the response with the new producer id follows the markers.
+//   - A v5 request with the previous epoch counts as a retry only if the second protocol raised
+//     that epoch, and otherwise gets PRODUCER_FENCED.
+//   - Below format level 3, an abort by a producer that still follows the second protocol raises
+//     the epoch in any version.
 
 import (
 	"context"
@@ -15,16 +23,23 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 func (h *Handlers) endTxn(ctx context.Context, r *protocol.Request, request *kmsg.EndTxnRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.EndTxnResponse](request)
+	producer := coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch}
+	next := txn.NoProducer()
 	err := h.mayTransact(r.Conn, auth.Write, request.TransactionalID)
-	if err == nil {
-		producer := coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch}
+	switch {
+	case err != nil:
+	case request.Version >= endTxnV2:
+		next, err = h.Transactions.EndTransactionV2(ctx, request.TransactionalID, producer, request.Commit)
+	default:
 		err = h.Transactions.EndTransaction(ctx, request.TransactionalID, producer, request.Commit)
 	}
-	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, err))
+	response.ProducerID, response.ProducerEpoch = next.ID, next.Epoch
+	response.ErrorCode = codeOf(fencedFrom(knowsFenced, request.Version, retryIfDisabled(err)))
 	return response, ctx.Err()
 }

@@ -1,6 +1,6 @@
 package api
 
-// InitProducerId, key 22, v0-v4 (KIP-360: the producer's previous id and epoch from v3).
+// InitProducerId, key 22, v0-v5 (KIP-360: the producer's previous id and epoch from v3).
 //
 // Without a transactional id, the client gets a new producer id with epoch 0. Ids are unique across
 // processes and crashes, because each block of ids is reserved by a durable, exclusive file

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
 // magicAt is where every record format has its version.
@@ -31,9 +32,10 @@ func (c *produceCall) verify(ctx context.Context) error {
 	if err := c.handlers.mayTransact(c.conn, auth.Write, *id); err != nil {
 		return err
 	}
-	producer, unknown, err := c.unverified()
+	how := c.handlers.admissionOf(c.request.Version, produceV2)
+	producer, unknown, err := c.unverified(how)
 	if err == nil && len(unknown) > 0 {
-		c.ask(ctx, *id, producer, unknown)
+		c.admit(ctx, how, *id, producer, unknown)
 	}
 	return err
 }
@@ -41,12 +43,12 @@ func (c *produceCall) verify(ctx context.Context) error {
 // unverified lists the batches of the request's producer for partitions in which it has no
 // transaction open. That is once for each partition and transaction: with what is appended then the
 // transaction is open. The error is about the request as a whole.
-func (c *produceCall) unverified() (coordinator.Producer, []*pendingAppend, error) {
+func (c *produceCall) unverified(how admission) (coordinator.Producer, []*pendingAppend, error) {
 	producer := coordinator.Producer{ID: batch.NoProducerID}
 	var unknown []*pendingAppend
 	for i := range c.appends {
 		pending := &c.appends[i]
-		b, is := pending.inTransaction()
+		b, is := pending.inTransaction(how)
 		if !is {
 			continue
 		}
@@ -68,23 +70,42 @@ func (c *produceCall) unverified() (coordinator.Producer, []*pendingAppend, erro
 
 // inTransaction returns the batch if its transaction has to be open. Without a producer id it
 // belongs to none, whatever it claims.
-func (p *pendingAppend) inTransaction() (batch.Batch, bool) {
-	if p.topic == nil || !p.topic.Effective.VerifyTransactions || !isTransactional(p.sent.Records) {
+func (p *pendingAppend) inTransaction(how admission) (batch.Batch, bool) {
+	if p.topic == nil || !isTransactional(p.sent.Records) || !p.topic.Effective.VerifyTransactions && !how.isMandatory() {
 		return nil, false
 	}
 	b := batch.Batch(p.sent.Records)
 	return b, b.ProducerID() >= 0
 }
 
-// ask asks the coordinator of the transaction about all partitions at once.
-func (c *produceCall) ask(ctx context.Context, id string, producer coordinator.Producer, unknown []*pendingAppend) {
+// admit has the transaction's coordinator verify or add all partitions at once, and leaves its
+// answers in the appends.
+func (c *produceCall) admit(ctx context.Context, how admission, id string, producer coordinator.Producer, unknown []*pendingAppend) {
 	names := make([]coordinator.TransactionPartition, len(unknown))
 	for i, pending := range unknown {
 		names[i] = coordinator.TransactionPartition{Topic: pending.topic.Name, TopicID: pending.topic.ID, Partition: pending.sent.Partition}
 	}
-	results, err := c.handlers.Transactions.VerifyPartitions(ctx, id, producer, names)
+	add := func() error {
+		openAt, err := c.handlers.Transactions.AddPartitionsV2(ctx, id, producer, names)
+		if err == nil {
+			for _, pending := range unknown {
+				*pending.verification = pending.verification.Added(openAt)
+			}
+		}
+		return err
+	}
+	var results []error
+	var err error
+	if how == admitAdded {
+		results, err = make([]error, len(names)), add()
+	} else {
+		results, err = c.handlers.Transactions.VerifyPartitions(ctx, id, producer, names)
+	}
+	if how == admitDowngraded && errors.Join(results...) != nil && add() == nil {
+		clear(results)
+	}
 	for i, pending := range unknown {
-		pending.err = verificationError(errorAt(results, i, err))
+		pending.err = verificationError(how, errorAt(results, i, err))
 		c.noteVerification(ctx, pending)
 	}
 }
@@ -94,7 +115,7 @@ func (c *produceCall) noteVerification(ctx context.Context, pending *pendingAppe
 	switch {
 	case pending.err == nil:
 		result = "granted"
-	case errors.Is(pending.err, kerr.NotEnoughReplicas):
+	case errors.Is(pending.err, kerr.NotEnoughReplicas), errors.Is(pending.err, coordinator.ErrConcurrentTransactions):
 		result = "later"
 		pending.partition.NotVerified(batch.Batch(pending.sent.Records))
 	}
@@ -102,12 +123,15 @@ func (c *produceCall) noteVerification(ctx context.Context, pending *pendingAppe
 }
 
 // verificationError makes of an answer of the coordinator one that producers know, as Kafka does.
-func verificationError(err error) error {
+func verificationError(how admission, err error) error {
 	switch {
 	case errors.Is(err, coordinator.ErrProducerFenced):
 		return fmt.Errorf("%w: %w", kerr.InvalidProducerEpoch, err)
-	case errors.Is(err, coordinator.ErrConcurrentTransactions), errors.Is(err, coordinator.ErrLoading), errors.Is(err, coordinator.ErrNotCoordinator):
+	case errors.Is(err, coordinator.ErrConcurrentTransactions) && how == admitAdded:
+		return err
+	case errors.Is(err, coordinator.ErrConcurrentTransactions), errors.Is(err, coordinator.ErrLoading), errors.Is(err, coordinator.ErrNotCoordinator),
+		errors.Is(err, coordinator.ErrFeatureDisabled), errors.Is(err, group.ErrNotAvailable):
 		return fmt.Errorf("%w: the transaction could not be verified: %w", kerr.NotEnoughReplicas, err)
 	}
-	return err
+	return how.abortable(err)
 }

@@ -1,18 +1,22 @@
 package api
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
 
 // transactionRoutes are the APIs of producers and their transactions.
 func (h *Handlers) transactionRoutes() Table {
 	return Table{
-		{Key: kmsg.InitProducerID, Start: inTurn(h.initProducerID)},
-		{Key: kmsg.AddPartitionsToTxn, Start: inTurn(h.addPartitionsToTxn)},
-		{Key: kmsg.AddOffsetsToTxn, Start: inTurn(h.addOffsetsToTxn)},
-		{Key: kmsg.EndTxn, Start: inTurn(h.endTxn)},
-		{Key: kmsg.WriteTxnMarkers, Start: inTurn(h.writeTxnMarkers)},
-		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit)},
+		{Key: kmsg.InitProducerID, Start: inTurn(h.initProducerID), MaxVersion: upTo(5)},
+		{Key: kmsg.AddPartitionsToTxn, Start: inTurn(h.addPartitionsToTxn), MaxVersion: upTo(5)},
+		{Key: kmsg.AddOffsetsToTxn, Start: inTurn(h.addOffsetsToTxn), MaxVersion: upTo(4)},
+		{Key: kmsg.EndTxn, Start: inTurn(h.endTxn), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 4, 5)},
+		{Key: kmsg.WriteTxnMarkers, Start: inTurn(h.writeTxnMarkers), MaxVersion: upTo(2)},
+		{Key: kmsg.TxnOffsetCommit, Start: inTurn(h.txnOffsetCommit), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 4, 5)},
 		{Key: kmsg.DescribeProducers, Start: inTurn(h.describeProducers)},
 		{Key: kmsg.DescribeTransactions, Start: inTurn(h.describeTransactions)},
-		{Key: kmsg.ListTransactions, Start: inTurn(h.listTransactions)},
+		{Key: kmsg.ListTransactions, Start: inTurn(h.listTransactions), MaxVersion: upTo(2)},
 	}
 }

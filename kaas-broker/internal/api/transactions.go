@@ -16,10 +16,12 @@ import (
 type Transactions interface {
 	InitProducerID(ctx context.Context, id string, r coordinator.InitProducer) (coordinator.Producer, error)
 	AddPartitions(ctx context.Context, id string, p coordinator.Producer, partitions []coordinator.TransactionPartition) error
+	AddPartitionsV2(ctx context.Context, id string, p coordinator.Producer, partitions []coordinator.TransactionPartition) (openAt int64, err error)
 	VerifyPartitions(ctx context.Context, id string, p coordinator.Producer, partitions []coordinator.TransactionPartition) ([]error, error)
 	AddOffsets(ctx context.Context, id string, p coordinator.Producer, group string) error
 	StageOffsets(ctx context.Context, group string, r coordinator.StageRequest) ([]error, error)
 	EndTransaction(ctx context.Context, id string, p coordinator.Producer, commit bool) error
+	EndTransactionV2(ctx context.Context, id string, p coordinator.Producer, commit bool) (coordinator.Producer, error)
 	DescribeTransaction(ctx context.Context, id string) (coordinator.TransactionDescription, error)
 	ListTransactions(ctx context.Context, f coordinator.TransactionFilter) (coordinator.TransactionList, error)
 }

@@ -1,16 +1,21 @@
 package api
 
-// TxnOffsetCommit, key 28, v0-v3 (KIP-447: the consumer's membership is checked from v3).
+// TxnOffsetCommit, key 28, v0-v5 (KIP-447: the consumer's membership is checked from v3; KIP-890:
+// TRANSACTION_ABORTABLE from v4; v5 adds the group, and is offered from format level 3).
 //
 // The offsets take effect when the transaction commits. A producer's first offsets are accepted
-// only if the transaction coordinator confirms that the transaction is open and includes the group.
-// The response is sent once they are durably staged.
+// only if the transaction coordinator confirms that the transaction is open and includes the group,
+// or in v5 once it has durably added the group. The response is sent once the offsets are durably
+// staged.
 //
 // Deviations:
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
 //     each time.
 //   - The group itself must be part of the transaction (Kafka: any group in the same partition of
 //     __consumer_offsets).
+//   - Below format level 3, v4 is verified even with
+//     transaction.partition.verification.enable=false, and adds the group for a producer that
+//     still follows the second protocol.
 
 import (
 	"context"
@@ -42,7 +47,7 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 	if len(offsets) == 0 {
 		return response, ctx.Err()
 	}
-	results, err := h.Transactions.StageOffsets(ctx, request.Group, coordinator.StageRequest{
+	results, err := h.stage(ctx, request.Group, h.admissionOf(request.Version, stageV2), coordinator.StageRequest{
 		TransactionalID: request.TransactionalID,
 		Producer:        coordinator.Producer{ID: request.ProducerID, Epoch: request.ProducerEpoch},
 		Identity:        stagingMember(request),
@@ -59,6 +64,19 @@ func (h *Handlers) txnOffsetCommit(ctx context.Context, r *protocol.Request, req
 		row.ErrorCode = codeOf(one)
 	}
 	return response, nil
+}
+
+// stage stages offsets once their group is part of the transaction.
+func (h *Handlers) stage(ctx context.Context, groupID string, how admission, r coordinator.StageRequest) ([]error, error) {
+	r.AddGroup, r.AlwaysVerify = how == admitAdded, how.isMandatory()
+	results, err := h.Transactions.StageOffsets(ctx, groupID, r)
+	if how == admitDowngraded && errors.Is(err, coordinator.ErrInvalidTransactionState) {
+		r.AddGroup = true
+		if added, failed := h.Transactions.StageOffsets(ctx, groupID, r); failed == nil {
+			return added, nil
+		}
+	}
+	return results, how.abortable(retryIfDisabled(err))
 }
 
 func stagingMember(request *kmsg.TxnOffsetCommitRequest) group.Identity {

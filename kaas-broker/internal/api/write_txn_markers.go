@@ -1,11 +1,12 @@
 package api
 
-// WriteTxnMarkers, key 27, v0-v1.
+// WriteTxnMarkers, key 27, v0-v2 (KIP-1228: the transaction version of a marker from v2).
 //
 // Ends a producer's transaction in the given partitions. The coordinator of kaas does not use this
 // API. It serves an administrator's abort of a hanging transaction (kafka-transactions.sh abort,
-// KIP-664), and needs CLUSTER_ACTION. As in Kafka, a marker is written even without an open
-// transaction. The response is sent once the markers are durable.
+// KIP-664), and needs CLUSTER_ACTION, or in v2 ALTER on the cluster. As in Kafka, a marker is written
+// even without an open transaction. A marker of transaction version 2 ends only a transaction of a
+// lower epoch. The response is sent once the markers are durable.
 //
 // Deviations:
 //   - There is no __consumer_offsets topic, where Kafka keeps the offsets of transactions.
@@ -24,9 +25,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
+// markersWithVersion is the first version of WriteTxnMarkers that Kafka 3.7 does not have.
+const markersWithVersion = 2
+
 func (h *Handlers) writeTxnMarkers(ctx context.Context, r *protocol.Request, request *kmsg.WriteTxnMarkersRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.WriteTxnMarkersResponse](request)
-	allowed := h.mayCluster(r.Conn, auth.ClusterAction)
+	allowed := h.mayCluster(r.Conn, auth.ClusterAction) || request.Version >= markersWithVersion && h.mayCluster(r.Conn, auth.Alter)
 	snapshot := h.Catalog.Snapshot()
 	response.Markers = make([]kmsg.WriteTxnMarkersResponseMarker, len(request.Markers))
 	for m := range request.Markers {
@@ -75,7 +79,7 @@ func (h *Handlers) writeMarker(ctx context.Context, marker *kmsg.WriteTxnMarkers
 		return err
 	}
 	ticket, err := p.AppendMarker(storage.MarkerAppend{
-		ProducerID: marker.ProducerID, Epoch: marker.ProducerEpoch,
+		ProducerID: marker.ProducerID, Epoch: marker.ProducerEpoch, RaisesEpoch: marker.TransactionVersion >= 2,
 		Marker: batch.Marker{Commit: marker.Committed, CoordinatorEpoch: marker.CoordinatorEpoch},
 	})
 	if err != nil {

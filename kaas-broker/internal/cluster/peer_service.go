@@ -87,6 +87,14 @@ func (s peerService) VerifyTransaction(ctx context.Context, v coordinator.Verifi
 	return plane.Groups.VerifyTransaction(ctx, v)
 }
 
+func (s peerService) AddToTransaction(ctx context.Context, v coordinator.Verification) (int64, error) {
+	plane, err := s.options.DataPlane.Get()
+	if err != nil {
+		return -1, err
+	}
+	return plane.Groups.AddToTransaction(ctx, v)
+}
+
 func (s peerService) ForgetTopic(ctx context.Context, numbers []int, topic string, id uuid.UUID) error {
 	plane, err := s.options.DataPlane.Get()
 	if err != nil {

@@ -21,7 +21,7 @@ type Slots struct {
 	Remote  Remote
 }
 
-var _ coordinator.Peers = Slots{}
+var _ coordinator.PeersV2 = Slots{}
 
 // address is where a slot's leader is reached. This broker is not asked: its own coordinator has
 // already said that it does not serve the slot.
@@ -54,6 +54,15 @@ func (s Slots) VerifyTransaction(ctx context.Context, v coordinator.Verification
 		return nil, err
 	}
 	return s.Remote(address).VerifyTransaction(ctx, v)
+}
+
+// AddToTransaction implements coordinator.PeersV2.
+func (s Slots) AddToTransaction(ctx context.Context, v coordinator.Verification) (int64, error) {
+	address, err := s.address(slot.Of(v.TransactionalID, s.Count))
+	if err != nil {
+		return -1, err
+	}
+	return s.Remote(address).AddToTransaction(ctx, v)
 }
 
 // ForgetTopic implements coordinator.Peers. Each leader is asked for all of its slots at once.

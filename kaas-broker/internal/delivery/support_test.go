@@ -111,6 +111,10 @@ func (b *broker) VerifyTransaction(ctx context.Context, v coordinator.Verificati
 	return nil, b.note(ctx, "verify %s", v.TransactionalID)
 }
 
+func (b *broker) AddToTransaction(ctx context.Context, v coordinator.Verification) (int64, error) {
+	return 0, b.note(ctx, "add %s", v.TransactionalID)
+}
+
 func (b *broker) ForgetTopic(ctx context.Context, numbers []int, topic string, _ uuid.UUID) error {
 	return b.note(ctx, "forget %s in %d", topic, numbers)
 }

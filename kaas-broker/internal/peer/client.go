@@ -103,6 +103,13 @@ func (r remote) VerifyTransaction(ctx context.Context, v coordinator.Verificatio
 	return resultsFrom(response.GetResults(), len(v.Partitions))
 }
 
+func (r remote) AddToTransaction(ctx context.Context, v coordinator.Verification) (int64, error) {
+	response, err := r.service.AddToTransaction(ctx, &peerv1.AddToTransactionRequest{
+		TransactionalId: v.TransactionalID, Producer: producerTo(v.Producer), Partitions: partitionsTo(v.Partitions), Group: v.Group,
+	})
+	return response.GetOpenAt(), r.explain(ctx, err)
+}
+
 func (r remote) ForgetTopic(ctx context.Context, numbers []int, topic string, id uuid.UUID) error {
 	slots := make([]int32, len(numbers))
 	for i, number := range numbers {

@@ -93,6 +93,22 @@ func partitionsFrom(partitions []*peerv1.Partition) ([]coordinator.TransactionPa
 	return from, nil
 }
 
+// transactionRequest is a request to verify or add partitions and a group.
+type transactionRequest interface {
+	GetTransactionalId() string
+	GetProducer() *peerv1.Producer
+	GetPartitions() []*peerv1.Partition
+	GetGroup() string
+}
+
+func verificationFrom(r transactionRequest) (coordinator.Verification, error) {
+	producer, invalidProducer := producerFrom(r.GetProducer())
+	partitions, invalidPartitions := partitionsFrom(r.GetPartitions())
+	return coordinator.Verification{
+		TransactionalID: r.GetTransactionalId(), Producer: producer, Partitions: partitions, Group: r.GetGroup(),
+	}, errors.Join(invalidProducer, invalidPartitions)
+}
+
 func resultsTo(errs []error) []*peerv1.Result {
 	results := make([]*peerv1.Result, len(errs))
 	for i, err := range errs {

@@ -50,6 +50,7 @@ var reasons = [...]struct {
 	{peerv1.Reason_REASON_COORDINATOR_LOAD_IN_PROGRESS, coordinator.ErrLoading},
 	{peerv1.Reason_REASON_COORDINATOR_NOT_AVAILABLE, group.ErrNotAvailable},
 	{peerv1.Reason_REASON_NOT_COORDINATOR, coordinator.ErrNotCoordinator},
+	{peerv1.Reason_REASON_UNSUPPORTED_VERSION, coordinator.ErrFeatureDisabled},
 	{peerv1.Reason_REASON_INVALID_REQUEST, coordinator.ErrInvalidTransactionRequest},
 	{peerv1.Reason_REASON_INVALID_PRODUCER_EPOCH, coordinator.ErrInvalidProducerEpoch},
 	{peerv1.Reason_REASON_INVALID_TXN_STATE, coordinator.ErrInvalidTransactionState},

@@ -56,6 +56,10 @@ func (b *broker) VerifyTransaction(ctx context.Context, v coordinator.Verificati
 	return b.results, b.note(ctx, "verify", v)
 }
 
+func (b *broker) AddToTransaction(ctx context.Context, v coordinator.Verification) (int64, error) {
+	return 1 << 45, b.note(ctx, "add", v)
+}
+
 func (b *broker) ForgetTopic(ctx context.Context, numbers []int, topic string, id uuid.UUID) error {
 	return b.note(ctx, "forget", numbers, topic, id)
 }
@@ -109,6 +113,13 @@ func TestEverythingArrives(t *testing.T) {
 			results, err := s.VerifyTransaction(ctx, verification)
 			return errors.Join(append(results, err)...)
 		}, []any{"verify", verification}},
+		"add": {func(s peer.Service) error {
+			openAt, err := s.AddToTransaction(ctx, verification)
+			if openAt != 1<<45 {
+				t.Errorf("open at %d", openAt)
+			}
+			return err
+		}, []any{"add", verification}},
 		"forget": {func(s peer.Service) error { return s.ForgetTopic(ctx, []int{0, 3}, "a", id) }, []any{"forget", []int{0, 3}, "a", id}},
 		"reach": {func(s peer.Service) error {
 			problem, err := s.Reach(ctx, 2, "host2:9094")
@@ -260,5 +271,20 @@ func TestPlainJSON(t *testing.T) {
 		if response.StatusCode != c.status {
 			t.Errorf("%s %s: %s %s", c.method, c.body, response.Status, answer)
 		}
+	}
+}
+
+// An older broker has no route for the method, and must not be asked anything else in its place.
+func TestAnOlderPeerFailsAnAdd(t *testing.T) {
+	b := &broker{}
+	mux := http.NewServeMux()
+	path, handler := peer.NewHandler(b)
+	mux.Handle(path, handler)
+	mux.Handle(path+"AddToTransaction", http.NotFoundHandler())
+	server := httptest.NewServer(mux)
+	defer server.Close()
+	_, err := at(server.Client(), server.Listener.Addr().String()).AddToTransaction(t.Context(), coordinator.Verification{TransactionalID: "tx"})
+	if err == nil || b.asked != nil {
+		t.Errorf("error %v, and the peer was asked %v", err, b.asked)
 	}
 }

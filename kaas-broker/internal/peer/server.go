@@ -10,7 +10,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1"
-	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
 // maxMessage bounds a message, in bytes: a forwarded request may be as large as Kafka allows
@@ -75,18 +74,29 @@ func (s server) MarkOffsets(
 func (s server) VerifyTransaction(
 	ctx context.Context, r *peerv1.VerifyTransactionRequest,
 ) (*peerv1.VerifyTransactionResponse, error) {
-	producer, invalidProducer := producerFrom(r.GetProducer())
-	partitions, invalidPartitions := partitionsFrom(r.GetPartitions())
-	if err := errors.Join(invalidProducer, invalidPartitions); err != nil {
+	v, err := verificationFrom(r)
+	if err != nil {
 		return nil, malformed(err)
 	}
-	errs, err := s.service.VerifyTransaction(ctx, coordinator.Verification{
-		TransactionalID: r.GetTransactionalId(), Producer: producer, Partitions: partitions, Group: r.GetGroup(),
-	})
+	errs, err := s.service.VerifyTransaction(ctx, v)
 	if err != nil {
 		return nil, refusal(err)
 	}
 	return &peerv1.VerifyTransactionResponse{Results: resultsTo(errs)}, nil
+}
+
+func (s server) AddToTransaction(
+	ctx context.Context, r *peerv1.AddToTransactionRequest,
+) (*peerv1.AddToTransactionResponse, error) {
+	v, err := verificationFrom(r)
+	if err != nil {
+		return nil, malformed(err)
+	}
+	openAt, err := s.service.AddToTransaction(ctx, v)
+	if err != nil {
+		return nil, refusal(err)
+	}
+	return &peerv1.AddToTransactionResponse{OpenAt: openAt}, nil
 }
 
 func (s server) ForgetTopic(

@@ -22,8 +22,8 @@ type Service interface {
 	// WriteMarkers ends a transaction in partitions that are led here, with one error for each: as
 	// coordinator.Delivery.
 	WriteMarkers(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error
-	// Peers are for the coordinator's slots. A *coordinator.Coordinator has these methods.
-	coordinator.Peers
+	// PeersV2 are for the coordinator's slots. A *coordinator.Coordinator has these methods.
+	coordinator.PeersV2
 	// Forward carries out a client's request on the controller and returns the body of the
 	// response.
 	Forward(ctx context.Context, r Request) ([]byte, error)

@@ -44,6 +44,9 @@ const (
 	// PeerServiceVerifyTransactionProcedure is the fully-qualified name of the PeerService's
 	// VerifyTransaction RPC.
 	PeerServiceVerifyTransactionProcedure = "/kaas.peer.v1.PeerService/VerifyTransaction"
+	// PeerServiceAddToTransactionProcedure is the fully-qualified name of the PeerService's
+	// AddToTransaction RPC.
+	PeerServiceAddToTransactionProcedure = "/kaas.peer.v1.PeerService/AddToTransaction"
 	// PeerServiceForgetTopicProcedure is the fully-qualified name of the PeerService's ForgetTopic RPC.
 	PeerServiceForgetTopicProcedure = "/kaas.peer.v1.PeerService/ForgetTopic"
 	// PeerServiceForwardProcedure is the fully-qualified name of the PeerService's Forward RPC.
@@ -65,6 +68,10 @@ type PeerServiceClient interface {
 	MarkOffsets(context.Context, *MarkOffsetsRequest) (*MarkOffsetsResponse, error)
 	// VerifyTransaction asks what is part of a producer's open transaction. It changes nothing.
 	VerifyTransaction(context.Context, *VerifyTransactionRequest) (*VerifyTransactionResponse, error)
+	// AddToTransaction adds partitions and a group to a producer's transaction (KIP-890). A repeat
+	// adds nothing new, and a late request has a fenced epoch. It is a method of its own so that an
+	// older broker fails it, where it would ignore a new field of VerifyTransaction.
+	AddToTransaction(context.Context, *AddToTransactionRequest) (*AddToTransactionResponse, error)
 	// ForgetTopic removes the offsets of a deleted topic from slots.
 	ForgetTopic(context.Context, *ForgetTopicRequest) (*ForgetTopicResponse, error)
 	// Forward passes a client's request on to the controller. Its id tells a repeat.
@@ -109,6 +116,12 @@ func NewPeerServiceClient(httpClient connect.HTTPClient, baseURL string, opts ..
 			connect.WithSchema(peerServiceMethods.ByName("VerifyTransaction")),
 			connect.WithClientOptions(opts...),
 		),
+		addToTransaction: connect.NewClient[AddToTransactionRequest, AddToTransactionResponse](
+			httpClient,
+			baseURL+PeerServiceAddToTransactionProcedure,
+			connect.WithSchema(peerServiceMethods.ByName("AddToTransaction")),
+			connect.WithClientOptions(opts...),
+		),
 		forgetTopic: connect.NewClient[ForgetTopicRequest, ForgetTopicResponse](
 			httpClient,
 			baseURL+PeerServiceForgetTopicProcedure,
@@ -136,6 +149,7 @@ type peerServiceClient struct {
 	writeMarkers      *connect.Client[WriteMarkersRequest, WriteMarkersResponse]
 	markOffsets       *connect.Client[MarkOffsetsRequest, MarkOffsetsResponse]
 	verifyTransaction *connect.Client[VerifyTransactionRequest, VerifyTransactionResponse]
+	addToTransaction  *connect.Client[AddToTransactionRequest, AddToTransactionResponse]
 	forgetTopic       *connect.Client[ForgetTopicRequest, ForgetTopicResponse]
 	forward           *connect.Client[ForwardRequest, ForwardResponse]
 	reach             *connect.Client[ReachRequest, ReachResponse]
@@ -171,6 +185,15 @@ func (c *peerServiceClient) MarkOffsets(ctx context.Context, req *MarkOffsetsReq
 // VerifyTransaction calls kaas.peer.v1.PeerService.VerifyTransaction.
 func (c *peerServiceClient) VerifyTransaction(ctx context.Context, req *VerifyTransactionRequest) (*VerifyTransactionResponse, error) {
 	response, err := c.verifyTransaction.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// AddToTransaction calls kaas.peer.v1.PeerService.AddToTransaction.
+func (c *peerServiceClient) AddToTransaction(ctx context.Context, req *AddToTransactionRequest) (*AddToTransactionResponse, error) {
+	response, err := c.addToTransaction.CallUnary(ctx, connect.NewRequest(req))
 	if response != nil {
 		return response.Msg, err
 	}
@@ -217,6 +240,10 @@ type PeerServiceHandler interface {
 	MarkOffsets(context.Context, *MarkOffsetsRequest) (*MarkOffsetsResponse, error)
 	// VerifyTransaction asks what is part of a producer's open transaction. It changes nothing.
 	VerifyTransaction(context.Context, *VerifyTransactionRequest) (*VerifyTransactionResponse, error)
+	// AddToTransaction adds partitions and a group to a producer's transaction (KIP-890). A repeat
+	// adds nothing new, and a late request has a fenced epoch. It is a method of its own so that an
+	// older broker fails it, where it would ignore a new field of VerifyTransaction.
+	AddToTransaction(context.Context, *AddToTransactionRequest) (*AddToTransactionResponse, error)
 	// ForgetTopic removes the offsets of a deleted topic from slots.
 	ForgetTopic(context.Context, *ForgetTopicRequest) (*ForgetTopicResponse, error)
 	// Forward passes a client's request on to the controller. Its id tells a repeat.
@@ -257,6 +284,12 @@ func NewPeerServiceHandler(svc PeerServiceHandler, opts ...connect.HandlerOption
 		connect.WithSchema(peerServiceMethods.ByName("VerifyTransaction")),
 		connect.WithHandlerOptions(opts...),
 	)
+	peerServiceAddToTransactionHandler := connect.NewUnaryHandlerSimple(
+		PeerServiceAddToTransactionProcedure,
+		svc.AddToTransaction,
+		connect.WithSchema(peerServiceMethods.ByName("AddToTransaction")),
+		connect.WithHandlerOptions(opts...),
+	)
 	peerServiceForgetTopicHandler := connect.NewUnaryHandlerSimple(
 		PeerServiceForgetTopicProcedure,
 		svc.ForgetTopic,
@@ -285,6 +318,8 @@ func NewPeerServiceHandler(svc PeerServiceHandler, opts ...connect.HandlerOption
 			peerServiceMarkOffsetsHandler.ServeHTTP(w, r)
 		case PeerServiceVerifyTransactionProcedure:
 			peerServiceVerifyTransactionHandler.ServeHTTP(w, r)
+		case PeerServiceAddToTransactionProcedure:
+			peerServiceAddToTransactionHandler.ServeHTTP(w, r)
 		case PeerServiceForgetTopicProcedure:
 			peerServiceForgetTopicHandler.ServeHTTP(w, r)
 		case PeerServiceForwardProcedure:
@@ -314,6 +349,10 @@ func (UnimplementedPeerServiceHandler) MarkOffsets(context.Context, *MarkOffsets
 
 func (UnimplementedPeerServiceHandler) VerifyTransaction(context.Context, *VerifyTransactionRequest) (*VerifyTransactionResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.PeerService.VerifyTransaction is not implemented"))
+}
+
+func (UnimplementedPeerServiceHandler) AddToTransaction(context.Context, *AddToTransactionRequest) (*AddToTransactionResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.PeerService.AddToTransaction is not implemented"))
 }
 
 func (UnimplementedPeerServiceHandler) ForgetTopic(context.Context, *ForgetTopicRequest) (*ForgetTopicResponse, error) {

@@ -33,6 +33,7 @@ const (
 	Reason_REASON_COORDINATOR_LOAD_IN_PROGRESS Reason = 14
 	Reason_REASON_COORDINATOR_NOT_AVAILABLE    Reason = 15
 	Reason_REASON_NOT_COORDINATOR              Reason = 16
+	Reason_REASON_UNSUPPORTED_VERSION          Reason = 35
 	Reason_REASON_INVALID_REQUEST              Reason = 42
 	Reason_REASON_INVALID_PRODUCER_EPOCH       Reason = 47
 	Reason_REASON_INVALID_TXN_STATE            Reason = 48
@@ -50,6 +51,7 @@ var (
 		14: "REASON_COORDINATOR_LOAD_IN_PROGRESS",
 		15: "REASON_COORDINATOR_NOT_AVAILABLE",
 		16: "REASON_NOT_COORDINATOR",
+		35: "REASON_UNSUPPORTED_VERSION",
 		42: "REASON_INVALID_REQUEST",
 		47: "REASON_INVALID_PRODUCER_EPOCH",
 		48: "REASON_INVALID_TXN_STATE",
@@ -64,6 +66,7 @@ var (
 		"REASON_COORDINATOR_LOAD_IN_PROGRESS": 14,
 		"REASON_COORDINATOR_NOT_AVAILABLE":    15,
 		"REASON_NOT_COORDINATOR":              16,
+		"REASON_UNSUPPORTED_VERSION":          35,
 		"REASON_INVALID_REQUEST":              42,
 		"REASON_INVALID_PRODUCER_EPOCH":       47,
 		"REASON_INVALID_TXN_STATE":            48,
@@ -798,6 +801,118 @@ func (x *VerifyTransactionResponse) GetResults() []*Result {
 	return nil
 }
 
+type AddToTransactionRequest struct {
+	state           protoimpl.MessageState `protogen:"open.v1"`
+	TransactionalId string                 `protobuf:"bytes,1,opt,name=transactional_id,json=transactionalId,proto3" json:"transactional_id,omitempty"`
+	Producer        *Producer              `protobuf:"bytes,2,opt,name=producer,proto3" json:"producer,omitempty"`
+	Partitions      []*Partition           `protobuf:"bytes,3,rep,name=partitions,proto3" json:"partitions,omitempty"`
+	Group           string                 `protobuf:"bytes,4,opt,name=group,proto3" json:"group,omitempty"` // empty: none is added
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
+}
+
+func (x *AddToTransactionRequest) Reset() {
+	*x = AddToTransactionRequest{}
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddToTransactionRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddToTransactionRequest) ProtoMessage() {}
+
+func (x *AddToTransactionRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddToTransactionRequest.ProtoReflect.Descriptor instead.
+func (*AddToTransactionRequest) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+}
+
+func (x *AddToTransactionRequest) GetTransactionalId() string {
+	if x != nil {
+		return x.TransactionalId
+	}
+	return ""
+}
+
+func (x *AddToTransactionRequest) GetProducer() *Producer {
+	if x != nil {
+		return x.Producer
+	}
+	return nil
+}
+
+func (x *AddToTransactionRequest) GetPartitions() []*Partition {
+	if x != nil {
+		return x.Partitions
+	}
+	return nil
+}
+
+func (x *AddToTransactionRequest) GetGroup() string {
+	if x != nil {
+		return x.Group
+	}
+	return ""
+}
+
+type AddToTransactionResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	OpenAt        int64                  `protobuf:"varint,1,opt,name=open_at,json=openAt,proto3" json:"open_at,omitempty"` // markers of a lower identity belong to earlier transactions
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AddToTransactionResponse) Reset() {
+	*x = AddToTransactionResponse{}
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AddToTransactionResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AddToTransactionResponse) ProtoMessage() {}
+
+func (x *AddToTransactionResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AddToTransactionResponse.ProtoReflect.Descriptor instead.
+func (*AddToTransactionResponse) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *AddToTransactionResponse) GetOpenAt() int64 {
+	if x != nil {
+		return x.OpenAt
+	}
+	return 0
+}
+
 type ForgetTopicRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Slots         []int32                `protobuf:"varint,1,rep,packed,name=slots,proto3" json:"slots,omitempty"`
@@ -809,7 +924,7 @@ type ForgetTopicRequest struct {
 
 func (x *ForgetTopicRequest) Reset() {
 	*x = ForgetTopicRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -821,7 +936,7 @@ func (x *ForgetTopicRequest) String() string {
 func (*ForgetTopicRequest) ProtoMessage() {}
 
 func (x *ForgetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[13]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -834,7 +949,7 @@ func (x *ForgetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetTopicRequest.ProtoReflect.Descriptor instead.
 func (*ForgetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{13}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ForgetTopicRequest) GetSlots() []int32 {
@@ -866,7 +981,7 @@ type ForgetTopicResponse struct {
 
 func (x *ForgetTopicResponse) Reset() {
 	*x = ForgetTopicResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -878,7 +993,7 @@ func (x *ForgetTopicResponse) String() string {
 func (*ForgetTopicResponse) ProtoMessage() {}
 
 func (x *ForgetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[14]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -891,7 +1006,7 @@ func (x *ForgetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetTopicResponse.ProtoReflect.Descriptor instead.
 func (*ForgetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{14}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{16}
 }
 
 type ForwardRequest struct {
@@ -919,7 +1034,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +1046,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[15]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1059,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{15}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ForwardRequest) GetApiKey() int32 {
@@ -1054,7 +1169,7 @@ type ForwardResponse struct {
 
 func (x *ForwardResponse) Reset() {
 	*x = ForwardResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1181,7 @@ func (x *ForwardResponse) String() string {
 func (*ForwardResponse) ProtoMessage() {}
 
 func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[16]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1194,7 @@ func (x *ForwardResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResponse.ProtoReflect.Descriptor instead.
 func (*ForwardResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{16}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ForwardResponse) GetBody() []byte {
@@ -1099,7 +1214,7 @@ type ReachRequest struct {
 
 func (x *ReachRequest) Reset() {
 	*x = ReachRequest{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1226,7 @@ func (x *ReachRequest) String() string {
 func (*ReachRequest) ProtoMessage() {}
 
 func (x *ReachRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[17]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1239,7 @@ func (x *ReachRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachRequest.ProtoReflect.Descriptor instead.
 func (*ReachRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{17}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ReachRequest) GetNode() int32 {
@@ -1150,7 +1265,7 @@ type ReachResponse struct {
 
 func (x *ReachResponse) Reset() {
 	*x = ReachResponse{}
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1162,7 +1277,7 @@ func (x *ReachResponse) String() string {
 func (*ReachResponse) ProtoMessage() {}
 
 func (x *ReachResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_peer_v1_peer_proto_msgTypes[18]
+	mi := &file_kaas_peer_v1_peer_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1175,7 +1290,7 @@ func (x *ReachResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReachResponse.ProtoReflect.Descriptor instead.
 func (*ReachResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{18}
+	return file_kaas_peer_v1_peer_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *ReachResponse) GetProblem() string {
@@ -1235,7 +1350,16 @@ const file_kaas_peer_v1_peer_proto_rawDesc = "" +
 	"partitions\x12\x14\n" +
 	"\x05group\x18\x04 \x01(\tR\x05group\"K\n" +
 	"\x19VerifyTransactionResponse\x12.\n" +
-	"\aresults\x18\x01 \x03(\v2\x14.kaas.peer.v1.ResultR\aresults\"[\n" +
+	"\aresults\x18\x01 \x03(\v2\x14.kaas.peer.v1.ResultR\aresults\"\xc7\x01\n" +
+	"\x17AddToTransactionRequest\x12)\n" +
+	"\x10transactional_id\x18\x01 \x01(\tR\x0ftransactionalId\x122\n" +
+	"\bproducer\x18\x02 \x01(\v2\x16.kaas.peer.v1.ProducerR\bproducer\x127\n" +
+	"\n" +
+	"partitions\x18\x03 \x03(\v2\x17.kaas.peer.v1.PartitionR\n" +
+	"partitions\x12\x14\n" +
+	"\x05group\x18\x04 \x01(\tR\x05group\"3\n" +
+	"\x18AddToTransactionResponse\x12\x17\n" +
+	"\aopen_at\x18\x01 \x01(\x03R\x06openAt\"[\n" +
 	"\x12ForgetTopicRequest\x12\x14\n" +
 	"\x05slots\x18\x01 \x03(\x05R\x05slots\x12\x14\n" +
 	"\x05topic\x18\x02 \x01(\tR\x05topic\x12\x19\n" +
@@ -1267,25 +1391,27 @@ const file_kaas_peer_v1_peer_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\")\n" +
 	"\rReachResponse\x12\x18\n" +
-	"\aproblem\x18\x01 \x01(\tR\aproblem*\xfd\x02\n" +
+	"\aproblem\x18\x01 \x01(\tR\aproblem*\x9d\x03\n" +
 	"\x06Reason\x12\x16\n" +
 	"\x12REASON_UNSPECIFIED\x10\x00\x12\x13\n" +
 	"\x0fREASON_NOT_HERE\x10\x01\x12\x16\n" +
 	"\x12REASON_OTHER_EPOCH\x10\x02\x12'\n" +
 	"#REASON_COORDINATOR_LOAD_IN_PROGRESS\x10\x0e\x12$\n" +
 	" REASON_COORDINATOR_NOT_AVAILABLE\x10\x0f\x12\x1a\n" +
-	"\x16REASON_NOT_COORDINATOR\x10\x10\x12\x1a\n" +
+	"\x16REASON_NOT_COORDINATOR\x10\x10\x12\x1e\n" +
+	"\x1aREASON_UNSUPPORTED_VERSION\x10#\x12\x1a\n" +
 	"\x16REASON_INVALID_REQUEST\x10*\x12!\n" +
 	"\x1dREASON_INVALID_PRODUCER_EPOCH\x10/\x12\x1c\n" +
 	"\x18REASON_INVALID_TXN_STATE\x100\x12&\n" +
 	"\"REASON_INVALID_PRODUCER_ID_MAPPING\x101\x12\"\n" +
 	"\x1eREASON_CONCURRENT_TRANSACTIONS\x103\x12\x1a\n" +
-	"\x16REASON_PRODUCER_FENCED\x10Z2\xc4\x04\n" +
+	"\x16REASON_PRODUCER_FENCED\x10Z2\xa7\x05\n" +
 	"\vPeerService\x12F\n" +
 	"\aRelease\x12\x1c.kaas.peer.v1.ReleaseRequest\x1a\x1d.kaas.peer.v1.ReleaseResponse\x12U\n" +
 	"\fWriteMarkers\x12!.kaas.peer.v1.WriteMarkersRequest\x1a\".kaas.peer.v1.WriteMarkersResponse\x12R\n" +
 	"\vMarkOffsets\x12 .kaas.peer.v1.MarkOffsetsRequest\x1a!.kaas.peer.v1.MarkOffsetsResponse\x12d\n" +
-	"\x11VerifyTransaction\x12&.kaas.peer.v1.VerifyTransactionRequest\x1a'.kaas.peer.v1.VerifyTransactionResponse\x12R\n" +
+	"\x11VerifyTransaction\x12&.kaas.peer.v1.VerifyTransactionRequest\x1a'.kaas.peer.v1.VerifyTransactionResponse\x12a\n" +
+	"\x10AddToTransaction\x12%.kaas.peer.v1.AddToTransactionRequest\x1a&.kaas.peer.v1.AddToTransactionResponse\x12R\n" +
 	"\vForgetTopic\x12 .kaas.peer.v1.ForgetTopicRequest\x1a!.kaas.peer.v1.ForgetTopicResponse\x12F\n" +
 	"\aForward\x12\x1c.kaas.peer.v1.ForwardRequest\x1a\x1d.kaas.peer.v1.ForwardResponse\x12@\n" +
 	"\x05Reach\x12\x1a.kaas.peer.v1.ReachRequest\x1a\x1b.kaas.peer.v1.ReachResponseBHZFgithub.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1;peerv1b\x06proto3"
@@ -1303,7 +1429,7 @@ func file_kaas_peer_v1_peer_proto_rawDescGZIP() []byte {
 }
 
 var file_kaas_peer_v1_peer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_kaas_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_kaas_peer_v1_peer_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_kaas_peer_v1_peer_proto_goTypes = []any{
 	(Reason)(0),                       // 0: kaas.peer.v1.Reason
 	(*Failure)(nil),                   // 1: kaas.peer.v1.Failure
@@ -1319,13 +1445,15 @@ var file_kaas_peer_v1_peer_proto_goTypes = []any{
 	(*MarkOffsetsResponse)(nil),       // 11: kaas.peer.v1.MarkOffsetsResponse
 	(*VerifyTransactionRequest)(nil),  // 12: kaas.peer.v1.VerifyTransactionRequest
 	(*VerifyTransactionResponse)(nil), // 13: kaas.peer.v1.VerifyTransactionResponse
-	(*ForgetTopicRequest)(nil),        // 14: kaas.peer.v1.ForgetTopicRequest
-	(*ForgetTopicResponse)(nil),       // 15: kaas.peer.v1.ForgetTopicResponse
-	(*ForwardRequest)(nil),            // 16: kaas.peer.v1.ForwardRequest
-	(*ForwardResponse)(nil),           // 17: kaas.peer.v1.ForwardResponse
-	(*ReachRequest)(nil),              // 18: kaas.peer.v1.ReachRequest
-	(*ReachResponse)(nil),             // 19: kaas.peer.v1.ReachResponse
-	(*durationpb.Duration)(nil),       // 20: google.protobuf.Duration
+	(*AddToTransactionRequest)(nil),   // 14: kaas.peer.v1.AddToTransactionRequest
+	(*AddToTransactionResponse)(nil),  // 15: kaas.peer.v1.AddToTransactionResponse
+	(*ForgetTopicRequest)(nil),        // 16: kaas.peer.v1.ForgetTopicRequest
+	(*ForgetTopicResponse)(nil),       // 17: kaas.peer.v1.ForgetTopicResponse
+	(*ForwardRequest)(nil),            // 18: kaas.peer.v1.ForwardRequest
+	(*ForwardResponse)(nil),           // 19: kaas.peer.v1.ForwardResponse
+	(*ReachRequest)(nil),              // 20: kaas.peer.v1.ReachRequest
+	(*ReachResponse)(nil),             // 21: kaas.peer.v1.ReachResponse
+	(*durationpb.Duration)(nil),       // 22: google.protobuf.Duration
 }
 var file_kaas_peer_v1_peer_proto_depIdxs = []int32{
 	0,  // 0: kaas.peer.v1.Failure.reasons:type_name -> kaas.peer.v1.Reason
@@ -1338,26 +1466,30 @@ var file_kaas_peer_v1_peer_proto_depIdxs = []int32{
 	5,  // 7: kaas.peer.v1.VerifyTransactionRequest.producer:type_name -> kaas.peer.v1.Producer
 	4,  // 8: kaas.peer.v1.VerifyTransactionRequest.partitions:type_name -> kaas.peer.v1.Partition
 	9,  // 9: kaas.peer.v1.VerifyTransactionResponse.results:type_name -> kaas.peer.v1.Result
-	20, // 10: kaas.peer.v1.ForwardRequest.timeout:type_name -> google.protobuf.Duration
-	2,  // 11: kaas.peer.v1.PeerService.Release:input_type -> kaas.peer.v1.ReleaseRequest
-	7,  // 12: kaas.peer.v1.PeerService.WriteMarkers:input_type -> kaas.peer.v1.WriteMarkersRequest
-	10, // 13: kaas.peer.v1.PeerService.MarkOffsets:input_type -> kaas.peer.v1.MarkOffsetsRequest
-	12, // 14: kaas.peer.v1.PeerService.VerifyTransaction:input_type -> kaas.peer.v1.VerifyTransactionRequest
-	14, // 15: kaas.peer.v1.PeerService.ForgetTopic:input_type -> kaas.peer.v1.ForgetTopicRequest
-	16, // 16: kaas.peer.v1.PeerService.Forward:input_type -> kaas.peer.v1.ForwardRequest
-	18, // 17: kaas.peer.v1.PeerService.Reach:input_type -> kaas.peer.v1.ReachRequest
-	3,  // 18: kaas.peer.v1.PeerService.Release:output_type -> kaas.peer.v1.ReleaseResponse
-	8,  // 19: kaas.peer.v1.PeerService.WriteMarkers:output_type -> kaas.peer.v1.WriteMarkersResponse
-	11, // 20: kaas.peer.v1.PeerService.MarkOffsets:output_type -> kaas.peer.v1.MarkOffsetsResponse
-	13, // 21: kaas.peer.v1.PeerService.VerifyTransaction:output_type -> kaas.peer.v1.VerifyTransactionResponse
-	15, // 22: kaas.peer.v1.PeerService.ForgetTopic:output_type -> kaas.peer.v1.ForgetTopicResponse
-	17, // 23: kaas.peer.v1.PeerService.Forward:output_type -> kaas.peer.v1.ForwardResponse
-	19, // 24: kaas.peer.v1.PeerService.Reach:output_type -> kaas.peer.v1.ReachResponse
-	18, // [18:25] is the sub-list for method output_type
-	11, // [11:18] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	5,  // 10: kaas.peer.v1.AddToTransactionRequest.producer:type_name -> kaas.peer.v1.Producer
+	4,  // 11: kaas.peer.v1.AddToTransactionRequest.partitions:type_name -> kaas.peer.v1.Partition
+	22, // 12: kaas.peer.v1.ForwardRequest.timeout:type_name -> google.protobuf.Duration
+	2,  // 13: kaas.peer.v1.PeerService.Release:input_type -> kaas.peer.v1.ReleaseRequest
+	7,  // 14: kaas.peer.v1.PeerService.WriteMarkers:input_type -> kaas.peer.v1.WriteMarkersRequest
+	10, // 15: kaas.peer.v1.PeerService.MarkOffsets:input_type -> kaas.peer.v1.MarkOffsetsRequest
+	12, // 16: kaas.peer.v1.PeerService.VerifyTransaction:input_type -> kaas.peer.v1.VerifyTransactionRequest
+	14, // 17: kaas.peer.v1.PeerService.AddToTransaction:input_type -> kaas.peer.v1.AddToTransactionRequest
+	16, // 18: kaas.peer.v1.PeerService.ForgetTopic:input_type -> kaas.peer.v1.ForgetTopicRequest
+	18, // 19: kaas.peer.v1.PeerService.Forward:input_type -> kaas.peer.v1.ForwardRequest
+	20, // 20: kaas.peer.v1.PeerService.Reach:input_type -> kaas.peer.v1.ReachRequest
+	3,  // 21: kaas.peer.v1.PeerService.Release:output_type -> kaas.peer.v1.ReleaseResponse
+	8,  // 22: kaas.peer.v1.PeerService.WriteMarkers:output_type -> kaas.peer.v1.WriteMarkersResponse
+	11, // 23: kaas.peer.v1.PeerService.MarkOffsets:output_type -> kaas.peer.v1.MarkOffsetsResponse
+	13, // 24: kaas.peer.v1.PeerService.VerifyTransaction:output_type -> kaas.peer.v1.VerifyTransactionResponse
+	15, // 25: kaas.peer.v1.PeerService.AddToTransaction:output_type -> kaas.peer.v1.AddToTransactionResponse
+	17, // 26: kaas.peer.v1.PeerService.ForgetTopic:output_type -> kaas.peer.v1.ForgetTopicResponse
+	19, // 27: kaas.peer.v1.PeerService.Forward:output_type -> kaas.peer.v1.ForwardResponse
+	21, // 28: kaas.peer.v1.PeerService.Reach:output_type -> kaas.peer.v1.ReachResponse
+	21, // [21:29] is the sub-list for method output_type
+	13, // [13:21] is the sub-list for method input_type
+	13, // [13:13] is the sub-list for extension type_name
+	13, // [13:13] is the sub-list for extension extendee
+	0,  // [0:13] is the sub-list for field type_name
 }
 
 func init() { file_kaas_peer_v1_peer_proto_init() }
@@ -1372,7 +1504,7 @@ func file_kaas_peer_v1_peer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_peer_v1_peer_proto_rawDesc), len(file_kaas_peer_v1_peer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   19,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
