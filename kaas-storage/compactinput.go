@@ -134,7 +134,7 @@ func (r *compactionRun) prepare() error {
 	scope := compaction.Scope{
 		FirstDirty: r.firstDirty, End: end, Now: p.now().UnixMilli(), DeleteRetention: p.Config().DeleteRetention,
 		MapBytes: int(p.engine.compaction.memory.Load()), Limit: batch.DefaultLimit, Tripwires: p.engine.options.Tripwires,
-		Producers: make(map[int64]compaction.Producer),
+		Producers: make(map[int64]compaction.Producer), Levels: p.Config().CompressionLevels,
 	}
 	for _, a := range overlapping {
 		scope.Aborted = append(scope.Aborted, compaction.Aborted(a))

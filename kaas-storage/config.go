@@ -1,6 +1,10 @@
 package storage
 
-import "time"
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+)
 
 // Config is what an operator may change about one partition while it is open. The zero value is of
 // no use: start from DefaultConfig. Names in brackets are Kafka's topic configurations.
@@ -21,6 +25,10 @@ type Config struct {
 	MinCompactionLag       time.Duration // segments with a newer record are not compacted; 0 or negative = none [min.compaction.lag.ms]
 	MaxCompactionLag       time.Duration // a record is compacted at the latest then; 0 or negative = whenever it is worth it [max.compaction.lag.ms]
 	DeleteRetention        time.Duration // how long what deletes a key stays readable [delete.retention.ms]
+
+	// CompressionLevels are those with which compaction compresses what it keeps of a batch
+	// [compression.gzip.level, compression.lz4.level, compression.zstd.level].
+	CompressionLevels batch.Levels
 
 	// VerifyTransactions demands a Verification with the first batch of a transaction [broker:
 	// transaction.partition.verification.enable].

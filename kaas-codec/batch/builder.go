@@ -24,6 +24,7 @@ type Builder struct {
 	ProducerEpoch int16
 	BaseSequence  int32
 
+	levels        Levels
 	control       bool
 	records       []byte
 	count         int32
@@ -103,7 +104,7 @@ func (b *Builder) Build() (Batch, error) {
 		return nil, fmt.Errorf("build batch without records: %w", ErrMalformed)
 	}
 	out := make(Batch, HeaderSize, HeaderSize+len(b.records))
-	out, err := appendCompressed(out, b.records, b.Compression)
+	out, err := appendCompressed(out, b.records, b.Compression, b.levels)
 	if err != nil {
 		return nil, fmt.Errorf("build batch: %w", err)
 	}

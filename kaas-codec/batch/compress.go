@@ -5,35 +5,48 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy/xerial"
+	"github.com/klauspost/compress/zstd"
+	"github.com/pierrec/lz4/v4"
 )
 
 // xerialBlock is the block size of the xerial stream, and of snappy-java's default.
 const xerialBlock = 32 << 10
 
 // appendCompressed appends records to dst in the codec, framed as Kafka's Java client does.
-func appendCompressed(dst, records []byte, codec Compression) ([]byte, error) {
+func appendCompressed(dst, records []byte, codec Compression, levels Levels) ([]byte, error) {
 	switch codec {
 	case None:
 		return append(dst, records...), nil
 	case Gzip:
-		writer := take(&pools.gzipWriters, newGzipWriter)
-		defer pools.gzipWriters.Put(writer)
+		level := levels.gzip()
+		writer := take(&pools.gzipWriters[level], func() *gzip.Writer { return newGzipWriter(level) })
+		defer pools.gzipWriters[level].Put(writer)
 		return appendStream(dst, records, writer)
 	case Snappy:
 		return append(dst, xerial.Encode(make([]byte, 0, xerialBound(len(records))), records)...), nil
 	case Lz4:
-		writer := take(&pools.lz4Writers, newLz4Writer)
-		defer pools.lz4Writers.Put(writer)
+		level := levels.lz4()
+		writer := take(&pools.lz4Writers[level], func() *lz4.Writer { return newLz4Writer(level) })
+		defer pools.lz4Writers[level].Put(writer)
 		return appendStream(dst, records, writer)
 	case Zstd:
-		encoder := take(&pools.zstdWriters, newZstdWriter)
-		defer pools.zstdWriters.Put(encoder)
-		return encoder.EncodeAll(records, dst), nil
+		return appendZstd(dst, records, levels.zstd()), nil
 	default:
 		return nil, fmt.Errorf("compress as %v: %w", codec, ErrUnsupportedCompression)
 	}
+}
+
+func appendZstd(dst, records []byte, level zstd.EncoderLevel) []byte {
+	if level == zstd.SpeedBestCompression {
+		bestZstdSlots <- struct{}{}
+		defer func() { <-bestZstdSlots }()
+	}
+	encoder := take(&pools.zstdWriters[level], func() *zstd.Encoder { return newZstdWriter(level) })
+	defer pools.zstdWriters[level].Put(encoder)
+	return encoder.EncodeAll(records, dst)
 }
 
 // resetWriter is what the stream compressors have in common.

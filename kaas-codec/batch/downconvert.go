@@ -20,6 +20,11 @@ func DownConvert(batches []byte, magic int8, t *Tripwires) ([]byte, error) {
 // the records below. Old formats do not batch those, so a client expects none of them (some
 // versions of librdkafka rely on it); wrappers stay whole.
 func DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]byte, error) {
+	return Levels{}.DownConvertFrom(batches, magic, from, t)
+}
+
+// DownConvertFrom is the function [DownConvertFrom] with these compression levels.
+func (l Levels) DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]byte, error) {
 	if magic != 0 && magic != 1 {
 		return nil, fmt.Errorf("convert to magic %d: %w", magic, ErrUnsupportedFormat)
 	}
@@ -33,14 +38,14 @@ func DownConvertFrom(batches []byte, magic int8, from int64, t *Tripwires) ([]by
 		if batch.Control() || batch.Count() == 0 {
 			continue
 		}
-		if out, err = appendDownConverted(out, batch, magic, from, t); err != nil {
+		if out, err = l.appendDownConverted(out, batch, magic, from, t); err != nil {
 			return nil, fmt.Errorf("convert batch at offset %d to magic %d: %w", batch.BaseOffset(), magic, err)
 		}
 	}
 	return out, nil
 }
 
-func appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *Tripwires) ([]byte, error) {
+func (l Levels) appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *Tripwires) ([]byte, error) {
 	codec := batch.Compression()
 	if codec > Lz4 {
 		return nil, fmt.Errorf("compression %v: %w", codec, ErrUnsupportedCompression)
@@ -54,7 +59,7 @@ func appendDownConverted(dst []byte, batch Batch, magic int8, from int64, t *Tri
 	if codec == None {
 		return appendPlainMessages(dst, batch, &walker, magic, from)
 	}
-	return appendWrapper(dst, batch, &walker, magic)
+	return l.appendWrapper(dst, batch, &walker, magic)
 }
 
 func appendPlainMessages(dst []byte, batch Batch, walker *recordWalker, magic int8, from int64) ([]byte, error) {
@@ -69,7 +74,7 @@ func appendPlainMessages(dst []byte, batch Batch, walker *recordWalker, magic in
 
 // appendWrapper appends one compressed message. Inner offsets are absolute in magic 0 and relative
 // to the first record in magic 1; the wrapper has the last record's offset.
-func appendWrapper(dst []byte, batch Batch, walker *recordWalker, magic int8) ([]byte, error) {
+func (l Levels) appendWrapper(dst []byte, batch Batch, walker *recordWalker, magic int8) ([]byte, error) {
 	wrapper := message{magic: magic, timestamp: NoTimestamp, attributes: int8(batch.Compression())}
 	inner := make([]byte, 0, len(walker.all)+int(min(walker.left, 1<<16))*minMessageSize)
 	base := NoTimestamp
@@ -89,7 +94,7 @@ func appendWrapper(dst []byte, batch Batch, walker *recordWalker, magic int8) ([
 	if walker.err != nil {
 		return nil, walker.err
 	}
-	value, err := appendCompressed(nil, inner, batch.Compression())
+	value, err := appendCompressed(nil, inner, batch.Compression(), l)
 	if err != nil {
 		return nil, err
 	}

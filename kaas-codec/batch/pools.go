@@ -1,7 +1,9 @@
 package batch
 
 import (
+	"cmp"
 	"io"
+	"runtime"
 	"sync"
 
 	"github.com/klauspost/compress/gzip"
@@ -19,8 +21,16 @@ const maxWindow = 128 << 20
 // along the produce path that almost never needs one. What a pool holds has no identity and no data
 // of a former user; the garbage collector empties it.
 var pools struct {
-	gzipReaders, gzipWriters, lz4Readers, lz4Writers, zstdReaders, zstdWriters sync.Pool
+	gzipReaders, lz4Readers, zstdReaders sync.Pool
+	// Compressors are made for one level: see Levels.
+	gzipWriters [gzip.BestCompression + 1]sync.Pool
+	lz4Writers  [len(lz4Levels)]sync.Pool
+	zstdWriters [zstd.SpeedBestCompression + 1]sync.Pool
 }
+
+// bestZstdSlots bounds the pool of the strongest zstd encoders, which take over 32 MiB each. More of
+// them than there are processors would not compress faster.
+var bestZstdSlots = make(chan struct{}, runtime.GOMAXPROCS(0))
 
 // take returns what the pool holds or makes one.
 func take[T any](pool *sync.Pool, fresh func() T) T {
@@ -32,16 +42,21 @@ func take[T any](pool *sync.Pool, fresh func() T) T {
 
 func newGzipReader() *gzip.Reader { return new(gzip.Reader) }
 
-func newGzipWriter() *gzip.Writer { return gzip.NewWriter(io.Discard) }
+// newGzipWriter takes a result of Levels.gzip.
+func newGzipWriter(level int) *gzip.Writer {
+	writer, _ := gzip.NewWriterLevel(io.Discard, cmp.Or(level, gzip.DefaultCompression)) // fails for invalid levels only
+	return writer
+}
 
 func newLz4Reader() *lz4.Reader { return lz4.NewReader(nil) }
 
 // newLz4Writer writes frames that Kafka's Java reader accepts: independent blocks of 64 KiB, no
 // content size, no checksum of the content.
-func newLz4Writer() *lz4.Writer {
+func newLz4Writer(level int) *lz4.Writer {
 	writer := lz4.NewWriter(io.Discard)
 	// Options apply to a writer that has not begun a frame; these values are valid by construction.
-	_ = writer.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false), lz4.ConcurrencyOption(1))
+	_ = writer.Apply(lz4.BlockSizeOption(lz4.Block64Kb), lz4.ChecksumOption(false), lz4.ConcurrencyOption(1),
+		lz4.CompressionLevelOption(lz4Levels[level]))
 	return writer
 }
 
@@ -52,8 +67,8 @@ func newZstdReader() *zstd.Decoder {
 	return decoder
 }
 
-func newZstdWriter() *zstd.Encoder {
+func newZstdWriter(level zstd.EncoderLevel) *zstd.Encoder {
 	encoder, _ := zstd.NewWriter(nil, // fails for invalid options only
-		zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true))
+		zstd.WithEncoderLevel(level), zstd.WithEncoderConcurrency(1), zstd.WithWindowSize(1<<20), zstd.WithLowerEncoderMem(true))
 	return encoder
 }

@@ -7,8 +7,8 @@ import (
 )
 
 // withRecords returns a batch with the header of b and other records, compressed with the codec.
-func withRecords(b Batch, records []byte, codec Compression) (Batch, error) {
-	out, err := appendWithRecords(make(Batch, 0, HeaderSize+len(records)), b, records, codec)
+func withRecords(b Batch, records []byte, codec Compression, levels Levels) (Batch, error) {
+	out, err := appendWithRecords(make(Batch, 0, HeaderSize+len(records)), b, records, codec, levels)
 	if err != nil {
 		return nil, err
 	}
@@ -17,8 +17,8 @@ func withRecords(b Batch, records []byte, codec Compression) (Batch, error) {
 }
 
 // appendWithRecords writes such a batch at the start of dst's memory, without its CRC.
-func appendWithRecords(dst []byte, b Batch, records []byte, codec Compression) (Batch, error) {
-	appended, err := appendCompressed(append(dst[:0], b[:HeaderSize]...), records, codec)
+func appendWithRecords(dst []byte, b Batch, records []byte, codec Compression, levels Levels) (Batch, error) {
+	appended, err := appendCompressed(append(dst[:0], b[:HeaderSize]...), records, codec, levels)
 	if err != nil {
 		return nil, err
 	}
@@ -44,6 +44,8 @@ type Remainder struct {
 	DeleteHorizon bool
 	// MaxTimestamp is the largest of their timestamps.
 	MaxTimestamp int64
+	// Levels are those with which the records are compressed again.
+	Levels Levels
 }
 
 // WithRemainder returns a batch of the remainder, made in dst's memory if that is large enough.
@@ -52,7 +54,7 @@ type Remainder struct {
 // and for an unknown codec ([ErrUnsupportedCompression]).
 func (b Batch) WithRemainder(dst []byte, r Remainder, t *Tripwires, site Site) (Batch, error) {
 	t.Reencoded(site)
-	out, err := appendWithRecords(dst, b, r.Records, b.Compression())
+	out, err := appendWithRecords(dst, b, r.Records, b.Compression(), r.Levels)
 	if err != nil {
 		return nil, err
 	}

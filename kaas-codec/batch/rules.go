@@ -18,6 +18,8 @@ type Rules struct {
 	AppendTime bool
 	// Compression is the topic's codec, [KeepCompression] for `producer`.
 	Compression Compression
+	// Levels are those with which records are compressed if they must be encoded again.
+	Levels Levels
 	// Now is the wall clock in milliseconds since the Unix epoch.
 	Now int64
 	// MaxBefore and MaxAfter are `message.timestamp.before.max.ms` and `….after.max.ms`:

@@ -21,7 +21,7 @@ func upConvert(set []byte, r Rules, t *Tripwires) (Batch, error) {
 	}
 	checker := recordChecker{rules: r}
 	builder := NewBuilder()
-	builder.Compression = r.codec(codec)
+	builder.Compression, builder.levels = r.codec(codec), r.Levels
 	for index, m := range messages {
 		checker.check(int32(index), m.key, m.timestamp, m.appendTime())
 		builder.Add(m.timestamp, m.key, m.value)

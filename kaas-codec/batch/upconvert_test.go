@@ -23,7 +23,7 @@ func setOf(messages ...message) []byte {
 
 func wrap(t testing.TB, magic int8, codec Compression, inner []byte) message {
 	t.Helper()
-	value, err := appendCompressed(nil, inner, codec)
+	value, err := appendCompressed(nil, inner, codec, Levels{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -50,7 +50,7 @@ func correct(batch Batch, records []byte, r Rules, t *Tripwires, c correction) (
 		return batch, nil
 	}
 	t.Reencoded(c.site)
-	encoded, err := withRecords(batch, records, codec)
+	encoded, err := withRecords(batch, records, codec, r.Levels)
 	if err != nil {
 		return nil, rejectUnreadable(err)
 	}

@@ -79,7 +79,7 @@ func timestamp(b batch.Batch, record batch.Record) int64 {
 // the delete horizon, if there is one, else the first of them, as in Kafka. A batch that cannot be
 // encoded stays as it is.
 func (p *Plan) rebuild(b batch.Batch, dst []byte, v verdict) Result {
-	remainder := batch.Remainder{Count: v.stay, BaseTimestamp: v.first, MaxTimestamp: v.largest}
+	remainder := batch.Remainder{Count: v.stay, BaseTimestamp: v.first, MaxTimestamp: v.largest, Levels: p.scope.Levels}
 	if horizon, has := b.DeleteHorizon(); has {
 		remainder.BaseTimestamp, remainder.DeleteHorizon = horizon, true
 	} else if v.undated {
