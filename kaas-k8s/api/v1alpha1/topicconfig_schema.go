@@ -63,6 +63,13 @@ type TopicConfig struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^ *((compact|delete) *(, *(compact|delete) *)*)?$')",message="write delete, compact, or compact,delete"
 	CleanupPolicy string `json:"cleanup.policy,omitempty"`
+	// Level at which the broker compresses with gzip: 1 to 9, or -1 for the default.
+	CompressionGzipLevel wholeNumber `json:"compression.gzip.level,omitempty"`
+	// Level at which the broker compresses with lz4: 1 to 17. The default, 9, is
+	// the fastest.
+	CompressionLz4Level wholeNumber `json:"compression.lz4.level,omitempty"`
+	// Level at which the broker compresses with zstd: -131072 to 22.
+	CompressionZstdLevel wholeNumber `json:"compression.zstd.level,omitempty"`
 	// Codec in which records are stored. The value producer keeps the producer's
 	// codec.
 	// +kubebuilder:validation:Enum=uncompressed;zstd;lz4;snappy;gzip;producer
@@ -132,6 +139,16 @@ type TopicConfig struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
 	Preallocate any `json:"preallocate,omitempty"`
+	// No effect: kaas has no tiered storage.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
+	RemoteLogCopyDisable any `json:"remote.log.copy.disable,omitempty"`
+	// No effect: kaas has no tiered storage.
+	// +kubebuilder:validation:Schemaless
+	// +kubebuilder:pruning:PreserveUnknownFields
+	// +kubebuilder:validation:Enum={true,false,"true","false","True","False","TRUE","FALSE"}
+	RemoteLogDeleteOnDisable any `json:"remote.log.delete.on.disable,omitempty"`
 	// Only false is accepted: kaas has no tiered storage.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields

@@ -26,6 +26,10 @@ func TestReadTopic(t *testing.T) {
 				Config: map[string]string{"retention.ms": "604800000", "cleanup.policy": "compact,delete", "kaas.volumes": "fast,slow"},
 			},
 		},
+		"Strimzi's version": {
+			"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: orders, labels: {strimzi.io/cluster: c}}\nspec: {replicas: 3, config: {compression.zstd.level: -5}}",
+			manifest.Topic{Name: "orders", Replicas: 3, Config: map[string]string{"compression.zstd.level": "-5"}},
+		},
 		"labels of volumes": {
 			head + "spec: {storage: {volumeSelector: {tier: fast, class: a}}}",
 			manifest.Topic{Name: "orders", Config: map[string]string{"kaas.volume.selector": "class=a,tier=fast"}},

@@ -14,6 +14,9 @@ const (
 	KindUser   = "KafkaUser"
 )
 
+// strimziVersion is read like APIVersion, which has every field of Strimzi's topics and users.
+const strimziVersion = "kafka.strimzi.io/v1"
+
 // Topic is a manifest of kind KafkaTopic.
 type Topic struct {
 	Place Place

@@ -20,7 +20,7 @@ var resourceTypes = []struct {
 	operations []string
 }{
 	{"topic", auth.Topic, []string{"Read", "Write", "Create", "Delete", "Alter", "Describe", "AlterConfigs", "DescribeConfigs", "All"}},
-	{"group", auth.Group, []string{"Read", "Describe", "Delete", "All"}},
+	{"group", auth.Group, []string{"Read", "Describe", "Delete", "AlterConfigs", "DescribeConfigs", "All"}},
 	{"cluster", auth.Cluster, []string{"Create", "Alter", "Describe", "AlterConfigs", "DescribeConfigs", "ClusterAction", "IdempotentWrite", "All"}},
 	{"transactionalId", auth.TransactionalID, []string{"Write", "Describe", "All"}},
 }

@@ -62,7 +62,7 @@ func TestReadWrongUsers(t *testing.T) {
 		"no operations":          {rule("resource: {type: topic, name: a}"), "spec.authorization.acls[0].operations: they are missing"},
 		"operation of Strimzi":   {rule(topic + "operation: Read, operations: [Read]"), "acls[0].operation: operation and operations exclude each other"},
 		"one wrong operation":    {rule("resource: {type: group, name: a}, operation: Write"), `acls[0].operation: "Write" is not possible`},
-		"operation on a group":   {rule("resource: {type: group, name: a}, operations: [Read, Write]"), `acls[0].operations[1]: "Write" is not possible for this type of resource; write Read, Describe, Delete, All`},
+		"operation on a group":   {rule("resource: {type: group, name: a}, operations: [Read, Write]"), `acls[0].operations[1]: "Write" is not possible for this type of resource; write Read, Describe, Delete, AlterConfigs, DescribeConfigs, All`},
 		"no resource's name":     {rule("resource: {type: topic}, operations: [Read]"), `acls[0].resource.name: which topic? Write its name; "*" stands for all`},
 		"another type":           {rule("resource: {type: user, name: a}, operations: [Read]"), `acls[0].resource.type: "user" is not possible; write topic or group or`},
 		"a host's name":          {rule(topic + "operations: [Read], host: example.com"), `acls[0].host: "example.com" is no address`},

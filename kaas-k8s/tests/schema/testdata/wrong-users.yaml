@@ -52,7 +52,7 @@ kind: KafkaUser
 metadata: {name: wrong}
 spec: {authorization: {type: opa}}
 ---
-# refused: a rule for a group takes the operations Read, Describe, Delete and All
+# refused: a rule for a group takes the operations Read, Describe, Delete, AlterConfigs, DescribeConfigs and All
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaUser
 metadata: {name: wrong}
