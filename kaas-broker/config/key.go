@@ -60,7 +60,7 @@ var tables = [][]Key{
 }
 
 // newerTables are the keys that Kafka has added between 3.7.2 and 4.3.1.
-var newerTables = [][]Key{newerConsumerKeys}
+var newerTables = [][]Key{newerKeys, newerConsumerKeys}
 
 var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
 
@@ -68,7 +68,7 @@ var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
 func Keys() []Key { return sorted(tables) }
 
 // NewerKeys returns the broker keys that Kafka 4.3.1 has and 3.7.2 lacks, in alphabetical order, a
-// fresh copy.
+// fresh copy. Those about SASL and config providers, and Kafka's internal ones, are left out.
 func NewerKeys() []Key { return sorted(newerTables) }
 
 func sorted(tables [][]Key) []Key {

@@ -13,7 +13,7 @@ var remoteKeys = []Key{
 	ignored("remote.log.metadata.manager.impl.prefix", configdef.TypeString, "rlmm.config.", static),
 	ignored("remote.log.metadata.manager.listener.name", configdef.TypeString, null, static),
 	ignored("remote.log.reader.max.pending.tasks", configdef.TypeInt, "100", static),
-	ignored("remote.log.reader.threads", configdef.TypeInt, "10", static),
+	ignored("remote.log.reader.threads", configdef.TypeInt, "10", dynamic), // static in Kafka 3.7
 	ignored("remote.log.storage.manager.class.name", configdef.TypeString, null, static),
 	ignored("remote.log.storage.manager.class.path", configdef.TypeString, null, static),
 	ignored("remote.log.storage.manager.impl.prefix", configdef.TypeString, "rsm.config.", static),

@@ -68,6 +68,7 @@ func TestKeysAreKafkas(t *testing.T) {
 		if ours, ok := deviations[row.Name]; ok {
 			want = ours
 		}
+		row.Dynamic = row.Dynamic || row.Name == "remote.log.reader.threads" // as in Kafka 4.3.1
 		if key.Name != row.Name || key.Type.String() != row.Type || key.Dynamic != row.Dynamic || key.Sensitive() != row.Sensitive || !same(defaultOf(key), want) {
 			t.Errorf("key %+v, recorded %+v", key, row)
 		}

@@ -87,6 +87,11 @@ func (v Values) CheckChange(name, text string, oneBroker bool) (kept string, kee
 	if err != nil {
 		return "", false, err
 	}
+	if name == assignmentIntervalKeys.value {
+		if err := assignmentIntervalKeys.check(v.Under(map[string]string{name: text}, nil)); err != nil {
+			return "", false, err
+		}
+	}
 	if readAtStart(name) || v.replacesStorePassword(name, value.Text()) {
 		if started, set := v.given[name]; !set || started.Text() != value.Text() {
 			return "", false, notRunning("kaas reads these configs only when it starts", name, startAdvice)

@@ -12,7 +12,7 @@ import (
 // today, because they ignored it.
 func formerlyUnchecked(name string) bool {
 	named := func(key Key) bool { return key.Name == name }
-	return foreign(name) && (slices.ContainsFunc(consumerKeys, named) || slices.ContainsFunc(NewerKeys(), named))
+	return slices.ContainsFunc(consumerKeys, named) || slices.ContainsFunc(NewerKeys(), named)
 }
 
 // tolerate reports an invalid value that earlier releases started with. It is a warning, so that an

@@ -102,13 +102,13 @@ func synonym(key Key, text string, source configdef.Source) configdef.Synonym {
 // is empty, names that do not exist left out. NewerKeys are shown only where they are set or asked
 // for.
 func (v Values) Describe(names []string) []configdef.Entry {
-	keys := Keys()
-	for _, key := range NewerKeys() {
-		if v.setAnywhere(key.Name) || slices.Contains(names, key.Name) {
-			keys = append(keys, key)
-		}
+	names = slices.Sorted(slices.Values(names)) // a client may send very many
+	asked := func(name string) bool {
+		_, found := slices.BinarySearch(names, name)
+		return found
 	}
-	keys = sorted([][]Key{keys})
+	newer := slices.DeleteFunc(NewerKeys(), func(key Key) bool { return !v.setAnywhere(key.Name) && !asked(key.Name) })
+	keys := sorted([][]Key{Keys(), newer})
 	if volumes, _ := find(keyVolumes); v.Set(keyVolumes) {
 		keys = append(keys, volumes)
 	}
@@ -120,7 +120,7 @@ func (v Values) Describe(names []string) []configdef.Entry {
 	}
 	var entries []configdef.Entry
 	for _, key := range keys {
-		if len(names) == 0 || slices.Contains(names, key.Name) {
+		if len(names) == 0 || asked(key.Name) {
 			entries = append(entries, v.entry(key))
 		}
 	}

@@ -1,6 +1,8 @@
 # The keys that broker.config accepts. Generated in kaas-broker by:
 #   go test ./config -run TestChartKnowsEveryKey -update-chart
 keys:
+  - add.partitions.to.txn.retry.backoff.max.ms
+  - add.partitions.to.txn.retry.backoff.ms
   - advertised.listeners
   - allow.everyone.if.no.acl.found
   - alter.config.policy.class.name
@@ -17,7 +19,10 @@ keys:
   - broker.rack
   - broker.session.timeout.ms
   - client.quota.callback.class
+  - compression.gzip.level
+  - compression.lz4.level
   - compression.type
+  - compression.zstd.level
   - config.providers
   - connection.failed.authentication.delay.ms
   - connections.max.idle.ms
@@ -28,8 +33,12 @@ keys:
   - controlled.shutdown.retry.backoff.ms
   - controller.listener.names
   - controller.quorum.append.linger.ms
+  - controller.quorum.auto.join.enable
+  - controller.quorum.bootstrap.servers
   - controller.quorum.election.backoff.max.ms
   - controller.quorum.election.timeout.ms
+  - controller.quorum.fetch.max.bytes
+  - controller.quorum.fetch.snapshot.max.bytes
   - controller.quorum.fetch.timeout.ms
   - controller.quorum.request.timeout.ms
   - controller.quorum.retry.backoff.ms
@@ -37,6 +46,7 @@ keys:
   - controller.quota.window.num
   - controller.quota.window.size.seconds
   - controller.socket.timeout.ms
+  - cordoned.log.dirs
   - create.topic.policy.class.name
   - default.replication.factor
   - delegation.token.expiry.check.interval.ms
@@ -50,6 +60,7 @@ keys:
   - eligible.leader.replicas.enable
   - fetch.max.bytes
   - fetch.purgatory.purge.interval.requests
+  - follower.fetch.last.tiered.offset.enable
   - group.consumer.assignment.interval.ms
   - group.consumer.assignors
   - group.consumer.heartbeat.interval.ms
@@ -63,12 +74,49 @@ keys:
   - group.consumer.min.session.timeout.ms
   - group.consumer.regex.refresh.interval.ms
   - group.consumer.session.timeout.ms
+  - group.coordinator.append.linger.ms
+  - group.coordinator.background.threads
+  - group.coordinator.cached.buffer.max.bytes
   - group.coordinator.rebalance.protocols
   - group.coordinator.threads
   - group.initial.rebalance.delay.ms
   - group.max.session.timeout.ms
   - group.max.size
   - group.min.session.timeout.ms
+  - group.share.assignment.interval.ms
+  - group.share.assignors
+  - group.share.delivery.count.limit
+  - group.share.heartbeat.interval.ms
+  - group.share.max.assignment.interval.ms
+  - group.share.max.delivery.count.limit
+  - group.share.max.heartbeat.interval.ms
+  - group.share.max.partition.max.record.locks
+  - group.share.max.record.lock.duration.ms
+  - group.share.max.session.timeout.ms
+  - group.share.max.share.sessions
+  - group.share.max.size
+  - group.share.min.assignment.interval.ms
+  - group.share.min.delivery.count.limit
+  - group.share.min.heartbeat.interval.ms
+  - group.share.min.partition.max.record.locks
+  - group.share.min.record.lock.duration.ms
+  - group.share.min.session.timeout.ms
+  - group.share.partition.max.record.locks
+  - group.share.record.lock.duration.ms
+  - group.share.session.timeout.ms
+  - group.streams.assignment.interval.ms
+  - group.streams.heartbeat.interval.ms
+  - group.streams.initial.rebalance.delay.ms
+  - group.streams.max.assignment.interval.ms
+  - group.streams.max.heartbeat.interval.ms
+  - group.streams.max.session.timeout.ms
+  - group.streams.max.size
+  - group.streams.max.standby.replicas
+  - group.streams.min.assignment.interval.ms
+  - group.streams.min.heartbeat.interval.ms
+  - group.streams.min.session.timeout.ms
+  - group.streams.num.standby.replicas
+  - group.streams.session.timeout.ms
   - initial.broker.registration.timeout.ms
   - inter.broker.listener.name
   - inter.broker.protocol.version
@@ -126,6 +174,7 @@ keys:
   - log.cleaner.threads
   - log.cleanup.policy
   - log.dir
+  - log.dir.failure.timeout.ms
   - log.dirs
   - log.flush.interval.messages
   - log.flush.interval.ms
@@ -159,6 +208,7 @@ keys:
   - max.connections.per.ip
   - max.connections.per.ip.overrides
   - max.incremental.fetch.session.cache.slots
+  - max.request.partition.size.limit
   - message.max.bytes
   - metadata.log.dir
   - metadata.log.max.record.bytes.between.snapshots
@@ -204,7 +254,18 @@ keys:
   - queued.max.requests
   - quota.window.num
   - quota.window.size.seconds
+  - remote.fetch.max.wait.ms
+  - remote.list.offsets.request.timeout.ms
   - remote.log.index.file.cache.total.size.bytes
+  - remote.log.manager.copier.thread.pool.size
+  - remote.log.manager.copy.max.bytes.per.second
+  - remote.log.manager.copy.quota.window.num
+  - remote.log.manager.copy.quota.window.size.seconds
+  - remote.log.manager.expiration.thread.pool.size
+  - remote.log.manager.fetch.max.bytes.per.second
+  - remote.log.manager.fetch.quota.window.num
+  - remote.log.manager.fetch.quota.window.size.seconds
+  - remote.log.manager.follower.thread.pool.size
   - remote.log.manager.task.interval.ms
   - remote.log.manager.thread.pool.size
   - remote.log.metadata.custom.metadata.max.bytes
@@ -284,6 +345,18 @@ keys:
   - sasl.server.max.receive.size
   - security.inter.broker.protocol
   - security.providers
+  - share.coordinator.append.linger.ms
+  - share.coordinator.cached.buffer.max.bytes
+  - share.coordinator.load.buffer.size
+  - share.coordinator.snapshot.update.records.per.snapshot
+  - share.coordinator.state.topic.compression.codec
+  - share.coordinator.state.topic.min.isr
+  - share.coordinator.state.topic.num.partitions
+  - share.coordinator.state.topic.replication.factor
+  - share.coordinator.state.topic.segment.bytes
+  - share.coordinator.threads
+  - share.coordinator.write.timeout.ms
+  - share.fetch.purgatory.purge.interval.requests
   - socket.connection.setup.timeout.max.ms
   - socket.connection.setup.timeout.ms
   - socket.listen.backlog.size
@@ -324,6 +397,7 @@ keys:
   - transaction.state.log.num.partitions
   - transaction.state.log.replication.factor
   - transaction.state.log.segment.bytes
+  - transaction.two.phase.commit.enable
   - transactional.id.expiration.ms
   - unclean.leader.election.enable
   - zookeeper.clientCnxnSocket
@@ -347,28 +421,16 @@ keys:
   - zookeeper.ssl.truststore.password
   - zookeeper.ssl.truststore.type
 ignored:
-  - add.partitions.to.txn.retry.backoff.max.ms
-  - add.partitions.to.txn.retry.backoff.ms
   - advertised.host.name
   - advertised.port
-  - compression.gzip.level
-  - compression.lz4.level
-  - compression.zstd.level
-  - cordoned.log.dirs
-  - follower.fetch.last.tiered.offset.enable
-  - group.consumer.migration.policy
   - host.name
   - internal.metadata.delete.delay.millis
   - internal.metadata.log.segment.bytes
   - internal.metadata.max.batch.size.in.bytes
-  - log.dir.failure.timeout.ms
   - log.initial.task.delay.ms
-  - max.request.partition.size.limit
   - port
   - producer.id.expiration.check.interval.ms
   - server.max.startup.time.ms
-  - share.fetch.purgatory.purge.interval.requests
-  - transaction.two.phase.commit.enable
   - unclean.leader.election.interval.ms
   - unstable.api.versions.enable
   - unstable.feature.versions.enable

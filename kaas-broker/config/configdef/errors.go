@@ -31,7 +31,7 @@ func (e *ValueError) Unwrap() error { return ErrInvalidValue }
 
 // UnknownKeyError is a key that does not exist.
 type UnknownKeyError struct {
-	// Kind is what the key would configure, for the message: "topic" or "broker".
+	// Kind is what the key would configure, for the message: "topic", "group" or "broker".
 	Kind string
 	// Name is the key as given.
 	Name string

@@ -40,6 +40,7 @@ const (
 	SourceDefault              Source = 5
 	SourceBrokerLogger         Source = 6
 	SourceClientMetrics        Source = 7
+	SourceDynamicGroup         Source = 8
 )
 
 // String returns the name that Kafka's tools print for the source.
@@ -47,6 +48,7 @@ func (s Source) String() string {
 	names := [...]string{
 		"UNKNOWN", "DYNAMIC_TOPIC_CONFIG", "DYNAMIC_BROKER_CONFIG",
 		"DYNAMIC_DEFAULT_BROKER_CONFIG", "STATIC_BROKER_CONFIG", "DEFAULT_CONFIG", "DYNAMIC_BROKER_LOGGER_CONFIG", "CLIENT_METRICS_CONFIG",
+		"DYNAMIC_GROUP_CONFIG",
 	}
 	if s < 0 || int(s) >= len(names) {
 		return names[0]

@@ -134,6 +134,8 @@ func accessToTopics() []access {
 		{"", grow, needs(orElse(29, "ALTER TOPIC orders"))},
 		{"of a topic", describeRequest(4, describeResource(ofTopic, "orders")), needs(orElse(29, "DESCRIBE_CONFIGS TOPIC orders"))},
 		{"of a broker", describeRequest(4, describeResource(ofBroker, "7")), needs(orElse(31, "DESCRIBE_CONFIGS"+onCluster))},
+		{"of a group", describeRequest(4, describeResource(ofGroupConfig, "g")), needs(orElse(30, "DESCRIBE_CONFIGS GROUP g"))},
+		{"of a group", alterRequest(1, alterResource(ofGroupConfig, "g")), needs(orElse(30, "ALTER_CONFIGS GROUP g"))},
 		{"of a topic", alterRequest(1, alterTopic("orders")), needs(orElse(29, "ALTER_CONFIGS TOPIC orders"))},
 		{"of a broker", alterRequest(1, alterResource(ofBroker, "7")), needs(orElse(31, "ALTER_CONFIGS"+onCluster))},
 	}

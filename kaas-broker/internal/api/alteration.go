@@ -113,12 +113,12 @@ func (h *Handlers) unknownTopic(a *alteration) error {
 // errNothingNew keeps a policy from being written that says what the one before it says.
 var errNothingNew = errors.New("nothing has changed")
 
-// alterSettings configures all brokers and subscriptions that nothing speaks against, as one change
-// of the policy.
+// alterSettings configures all brokers, subscriptions and groups that nothing speaks against, as one
+// change of the policy.
 func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validateOnly bool) {
 	var planned []*alteration
 	for _, a := range all {
-		if a.err == nil && (a.resource.kind == kmsg.ConfigResourceTypeBroker || a.resource.kind == kmsg.ConfigResourceTypeClientMetrics) {
+		if a.err == nil && a.resource.kind != kmsg.ConfigResourceTypeTopic && a.resource.kind != kmsg.ConfigResourceTypeBrokerLogger {
 			planned = append(planned, a)
 		}
 	}
@@ -156,6 +156,9 @@ const maxSubscriptions = 100
 
 // alterPolicy makes one alteration in a policy.
 func (h *Handlers) alterPolicy(next *policy.Policy, a *alteration) (changed bool, err error) {
+	if a.resource.kind == kmsg.ConfigResourceTypeGroupConfig {
+		return h.alterGroup(next, a)
+	}
 	if a.resource.kind == kmsg.ConfigResourceTypeClientMetrics {
 		settings, err := brokerconfig.ApplySubscription(a.before(next.Subscriptions[a.resource.name]), a.changes)
 		if err != nil {

@@ -21,9 +21,11 @@ type configResource struct {
 }
 
 // mayConfig returns the error for a client that may not do operation on the resource's
-// configuration. Everything but topics belongs to the cluster.
+// configuration. Everything but topics and groups belongs to the cluster.
 func (h *Handlers) mayConfig(conn *protocol.Conn, operation auth.Operation, resource configResource) error {
 	switch {
+	case resource.kind == kmsg.ConfigResourceTypeGroupConfig:
+		return h.mayGroup(conn, operation, resource.name)
 	case resource.kind == kmsg.ConfigResourceTypeTopic && !h.mayTopic(conn, operation, resource.name):
 		return kerr.TopicAuthorizationFailed
 	case resource.kind != kmsg.ConfigResourceTypeTopic && !h.mayCluster(conn, operation):
@@ -55,6 +57,11 @@ func (h *Handlers) checkResource(resource configResource) error {
 	case kmsg.ConfigResourceTypeClientMetrics:
 		if resource.name == "" {
 			return refuse(kerr.InvalidRequest, "a client metrics subscription needs a name")
+		}
+		return nil
+	case kmsg.ConfigResourceTypeGroupConfig:
+		if resource.name == "" {
+			return refuse(kerr.InvalidRequest, "the group id must not be empty: the defaults of groups are broker settings")
 		}
 		return nil
 	default:

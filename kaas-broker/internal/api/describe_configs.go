@@ -4,11 +4,14 @@ package api
 // documentation from v3).
 //
 // A topic returns Kafka's 31 topic keys. A broker returns Kafka's 285 broker keys and any other
-// dynamic settings. A null or empty list of names means all, and unknown names are left out. The
-// broker "" means the cluster-wide dynamic defaults. As in Kafka, v0 never marks a value as the
-// default.
+// dynamic settings. A group returns Kafka 4.3.1's 17 group keys, whether it exists or not. A null or
+// empty list of names means all, and unknown names are left out. The broker "" means the
+// cluster-wide dynamic defaults. As in Kafka, v0 never marks a value as the default.
 //
 // Deviations:
+//   - Topic and broker keys that came after Kafka 3.7 are returned only if they are set or named.
+//   - A group's assignment interval defaults to the broker's value (Kafka shows 1000, whatever
+//     applies).
 //   - An unknown resource type fails alone (Kafka fails the whole request).
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
 //   - The loggers are those of kaas (package loglevel).
@@ -27,6 +30,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -90,6 +94,8 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 			for _, value := range topic.Overrides {
 				size += 2 * len(value) // as the value and as a synonym
 			}
+		} else if resource.kind == kmsg.ConfigResourceTypeGroupConfig {
+			keys = len(groupconfig.Keys())
 		} else if resource.kind == kmsg.ConfigResourceTypeBroker {
 			keys = len(config.Keys())
 			for _, value := range h.Policies.Current().Settings[settingsKey(resource.name)] {
@@ -123,24 +129,26 @@ func (h *Handlers) configEntries(conn *protocol.Conn, view configView, resource 
 		if err != nil {
 			return nil, err
 		}
-		return only(topicconfig.Describe(view.values, topic.Overrides, nil), names), nil
+		return topicconfig.Describe(view.values, topic.Overrides, names), nil
+	case kmsg.ConfigResourceTypeGroupConfig:
+		return only(groupconfig.Describe(view.values, h.Policies.Current().Groups[resource.name]), names), nil
 	case kmsg.ConfigResourceTypeBrokerLogger:
 		return only(h.levelEntries(), names), nil
 	case kmsg.ConfigResourceTypeClientMetrics:
 		return only(brokerconfig.DescribeSubscription(h.Policies.Current().Subscriptions[resource.name]), names), nil
 	default:
-		return only(h.brokerEntries(view.values, resource.name), names), nil
+		return only(h.brokerEntries(view.values, resource.name, names), names), nil
 	}
 }
 
-func (h *Handlers) brokerEntries(values config.Values, name string) []configdef.Entry {
+func (h *Handlers) brokerEntries(values config.Values, name string, names []string) []configdef.Entry {
 	if name == policy.AllBrokers {
 		return values.DescribeCommon()
 	}
 	if id, _ := brokerID(name); id != h.Broker.NodeID {
 		return valuesUnder(config.Values{}, h.Policies.Current(), id).DescribeChanged()
 	}
-	return values.Describe(nil)
+	return values.Describe(names)
 }
 
 // only leaves the entries of these names, or all where there are none. The names may be many more.

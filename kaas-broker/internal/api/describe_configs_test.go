@@ -147,7 +147,7 @@ func TestDescribeConfigsJudges(t *testing.T) {
 		{"unknown type", describeResource(0, "t"), 42, 0, "type 0"},
 		{"no such type", describeResource(99, "t"), 42, 0, "type 99"},
 		{"negative type", describeResource(-1, "t"), 42, 0, "type -1"},
-		{"type of a later Kafka", describeResource(32, "group"), 42, 0, "type 32"},
+		{"type of a later Kafka", describeResource(64, "group"), 42, 0, "type 64"},
 	}
 	b := newBench(t)
 	b.topic("t", 1)

@@ -20,9 +20,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// maxDescribedPartitions is Kafka's max.request.partition.size.limit.
-const maxDescribedPartitions = 2000
-
 func (h *Handlers) describeTopicPartitions(ctx context.Context, r *protocol.Request, request *kmsg.DescribeTopicPartitionsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeTopicPartitionsResponse](request)
 	if !cursorFits(request) {
@@ -30,7 +27,8 @@ func (h *Handlers) describeTopicPartitions(ctx context.Context, r *protocol.Requ
 		return response, ctx.Err()
 	}
 	snapshot, brokers := h.Catalog.Snapshot(), h.viewFor(r.Conn.Listener(), true)
-	room := max(min(request.ResponsePartitionLimit, maxDescribedPartitions), 1)
+	limit, _ := h.Config.Values.Lookup("max.request.partition.size.limit")
+	room := max(min(request.ResponsePartitionLimit, int32(limit.Int64())), 1)
 	for _, name := range describedNames(snapshot, request) {
 		first := int32(0)
 		if request.Cursor != nil && request.Cursor.Topic == name {

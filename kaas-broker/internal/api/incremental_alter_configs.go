@@ -5,9 +5,14 @@ package api
 // The changes of one resource are atomic, and are durable and in effect when the response is sent.
 // Deleting a key that is unset or unknown succeeds. Brokers take only dynamic settings (KIP-226);
 // package brokerconfig decides which are refused. Log levels (KIP-412) apply only to the process
-// that receives the request.
+// that receives the request. A group's settings (KIP-848) may be set before the group exists, and
+// stay when it is deleted.
 //
 // Deviations:
+//   - Group settings, and topic keys that came after Kafka 3.7, need format level 3. They can be
+//     deleted at any level.
+//   - At most 10,000 groups have settings, with ids of at most 512 bytes (POLICY_VIOLATION).
+//   - The group keys share.* and streams.* are checked and stored, and have no effect.
 //   - An unknown operation gets INVALID_REQUEST for its resource (Kafka: UNKNOWN_SERVER_ERROR for
 //     the whole request).
 //   - An unknown key is refused for brokers, too (Kafka stores it).

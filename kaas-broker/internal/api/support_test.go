@@ -105,6 +105,7 @@ type setup struct {
 	// volumes are beside the default one, by their names; nil: it is away.
 	volumes map[string]*storage.Volume
 	dataDir string // the path of the default one
+	format api.Format // nil: below every level
 	moves   api.Moves
 	targets api.Targets // nil: those of the bench
 
@@ -187,7 +188,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	}
 	handlers := api.New(api.Deps{
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
-		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires,
+		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires, Format: s.format,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 	})

@@ -49,7 +49,7 @@ func (h *Handlers) localRoutes() Table {
 		{Key: kmsg.DescribeClientQuotas, Start: inTurn(h.describeClientQuotas)},
 		{Key: kmsg.DescribeUserSCRAMCredentials, Start: inTurn(h.describeUserScramCredentials)},
 		{Key: kmsg.DescribeCluster, Start: inTurn(h.describeCluster)},
-		{Key: kmsg.ListConfigResources, Start: inTurn(h.listClientMetricsResources)},
+		{Key: kmsg.ListConfigResources, MaxVersion: upTo(1), Start: inTurn(h.listConfigResources)},
 		{Key: kmsg.DescribeTopicPartitions, Start: inTurn(h.describeTopicPartitions)},
 	}
 }

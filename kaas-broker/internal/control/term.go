@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -82,7 +84,7 @@ func (t *Term) storeOptions() metastore.Options {
 		Floor:       t.Stores.Cluster,
 		Volumes:     t.Stores.Volumes,
 		VolumeKnown: t.Stores.Cluster.VolumeKnown,
-		Resolve:     t.Settings.Resolve,
+		Resolve:     t.resolveTopic,
 		RoomFor:     t.Files.Check,
 		Abandon:     t.DataPlane.CloseTopic,
 		Forget:      t.DataPlane.DeleteOffsets,
@@ -92,6 +94,13 @@ func (t *Term) storeOptions() metastore.Options {
 	}
 	t.brokers.ConfigureStore(&o)
 	return o
+}
+
+// resolveTopic also refuses keys that the format level does not allow. Every change of a topic's
+// configuration passes here, whether a client or a KafkaTopic makes it.
+func (t *Term) resolveTopic(overrides map[string]string) (topicconfig.Effective, error) {
+	effective, err := t.Settings.Resolve(overrides)
+	return effective, cmp.Or(err, topicconfig.CheckLevel(overrides, t.Format.Writable()))
 }
 
 // Run does the controller's work until ctx ends, a ledger fails or the brokers end the term. It

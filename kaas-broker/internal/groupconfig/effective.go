@@ -9,12 +9,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
-const (
-	keySessionTimeout     = "consumer.session.timeout.ms"
-	keyHeartbeatInterval  = "consumer.heartbeat.interval.ms"
-	keyAssignmentInterval = "consumer.assignment.interval.ms"
-)
-
 // Effective is what applies to one group: its own settings over the broker's.
 type Effective struct {
 	SessionTimeout, HeartbeatInterval, AssignmentInterval time.Duration

@@ -1,6 +1,7 @@
 package topicconfig
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -32,6 +33,7 @@ type Effective struct {
 	FlushInterval        time.Duration
 	MaxMessageBytes      int
 	Compression          batch.Compression // batch.KeepCompression for producer
+	CompressionLevels    batch.Levels
 	AppendTime           bool
 	TimestampBeforeMaxMs int64 // math.MaxInt64 is no bound
 	TimestampAfterMaxMs  int64 // math.MaxInt64 is no bound
@@ -110,7 +112,7 @@ type resolver struct {
 func (r resolver) effective() Effective {
 	policy := r.value("cleanup.policy").List()
 	return Effective{
-		SegmentBytes:         r.value("segment.bytes").Int64(),
+		SegmentBytes:         cmp.Or(r.own[internalSegmentBytes].Int64(), r.value("segment.bytes").Int64()),
 		SegmentAge:           r.duration("segment.ms"),
 		IndexIntervalBytes:   int(r.value("index.interval.bytes").Int64()),
 		RetentionAge:         r.duration("retention.ms"),
@@ -125,6 +127,7 @@ func (r resolver) effective() Effective {
 		FlushInterval:        r.duration("flush.ms"),
 		MaxMessageBytes:      int(r.value("max.message.bytes").Int64()),
 		Compression:          compression(r.value("compression.type").Text()),
+		CompressionLevels:    r.compressionLevels(),
 		AppendTime:           r.value("message.timestamp.type").Text() == "LogAppendTime",
 		TimestampBeforeMaxMs: r.timestampBound("message.timestamp.before.max.ms"),
 		TimestampAfterMaxMs:  r.timestampBound("message.timestamp.after.max.ms"),

@@ -27,6 +27,7 @@ func (e Effective) Storage() storage.Config {
 		MaxCompactionLag:       e.MaxCompactionLag,
 		DeleteRetention:        e.DeleteRetention,
 
+		CompressionLevels:  e.CompressionLevels,
 		VerifyTransactions: e.VerifyTransactions,
 	}
 }
@@ -50,6 +51,7 @@ func (e Effective) Rules(version int16, now time.Time) batch.Rules {
 		Compacted:    e.Compact,
 		AppendTime:   e.AppendTime,
 		Compression:  e.Compression,
+		Levels:       e.CompressionLevels,
 		Now:          now.UnixMilli(),
 		MaxBefore:    e.TimestampBeforeMaxMs,
 		MaxAfter:     e.TimestampAfterMaxMs,

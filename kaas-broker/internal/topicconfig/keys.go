@@ -2,6 +2,7 @@ package topicconfig
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -101,19 +102,22 @@ var keys = []Key{
 		"No effect: every new leader has all acknowledged records."),
 }
 
+// allKeys are keys and newerKeys in alphabetical order.
+var allKeys = slices.SortedFunc(slices.Values(slices.Concat(keys, newerKeys)), func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
+
 // Keys returns the topic keys in alphabetical order, a fresh copy.
-func Keys() []Key { return slices.Clone(keys) }
+func Keys() []Key { return slices.Clone(allKeys) }
 
 // Lookup returns the key of that name. The error is a *configdef.UnknownKeyError that names the
 // nearest key.
 func Lookup(name string) (Key, error) {
-	for _, key := range keys {
+	for _, key := range allKeys {
 		if key.Name == name {
 			return key, nil
 		}
 	}
-	names := make([]string, len(keys))
-	for i, key := range keys {
+	names := make([]string, len(allKeys))
+	for i, key := range allKeys {
 		names[i] = key.Name
 	}
 	return Key{}, &configdef.UnknownKeyError{Kind: "topic", Name: name, Nearest: configdef.Nearest(name, names)}

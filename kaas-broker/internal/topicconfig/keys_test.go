@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 func recorded(t *testing.T, name string, into any) {
@@ -27,8 +28,10 @@ func recorded(t *testing.T, name string, into any) {
 // deviations are the defaults that kaas chooses otherwise.
 var deviations = map[string]string{"flush.messages": "1"}
 
-// isOwn reports whether Kafka does not have a key.
-func isOwn(name string) bool { return strings.HasPrefix(name, "kaas.") }
+// isOwn reports whether Kafka 3.7 does not have a key.
+func isOwn(name string) bool {
+	return strings.HasPrefix(name, "kaas.") || topicconfig.CheckLevel(map[string]string{name: ""}, clusterdir.BaseLevel) != nil
+}
 
 func TestKeysAreKafkas(t *testing.T) {
 	var rows []struct {

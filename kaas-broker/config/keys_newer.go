@@ -1,0 +1,102 @@
+package config
+
+import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+
+// newerKeys are the keys that came after Kafka 3.7, except those about consumer groups and SASL.
+var newerKeys = []Key{
+	served("compression.gzip.level", configdef.TypeInt, "-1", dynamic, gzipLevel,
+		"Default of compression.gzip.level for topics: from 1 (fastest) to 9 (smallest), or -1 for the library's default."),
+	served("compression.lz4.level", configdef.TypeInt, "9", dynamic, configdef.Between(1, 17),
+		"Default of compression.lz4.level for topics: from 1 to 17. As in Kafka, 9 selects the fast compressor."),
+	served("compression.zstd.level", configdef.TypeInt, "3", dynamic, configdef.Between(-131072, 22),
+		"Default of compression.zstd.level for topics: from -131072 (fastest) to 22 (smallest)."),
+	served("cordoned.log.dirs", configdef.TypeList, "", dynamic, notCordoned,
+		"Only the empty list is accepted: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
+	served("max.request.partition.size.limit", configdef.TypeInt, "2000", static, configdef.AtLeast(1),
+		"Maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest with a cursor."),
+
+	ignored("add.partitions.to.txn.retry.backoff.max.ms", configdef.TypeInt, "100", static),
+	ignored("add.partitions.to.txn.retry.backoff.ms", configdef.TypeInt, "20", static),
+	ignored("controller.quorum.auto.join.enable", configdef.TypeBoolean, "false", static),
+	ignored("controller.quorum.bootstrap.servers", configdef.TypeList, "", static),
+	ignored("controller.quorum.fetch.max.bytes", configdef.TypeInt, "1048576", static),
+	ignored("controller.quorum.fetch.snapshot.max.bytes", configdef.TypeInt, "1048576", static),
+	ignored("follower.fetch.last.tiered.offset.enable", configdef.TypeBoolean, "false", dynamic),
+	ignored("group.coordinator.append.linger.ms", configdef.TypeInt, "-1", static),
+	ignored("group.coordinator.background.threads", configdef.TypeInt, "2", static),
+	ignored("group.coordinator.cached.buffer.max.bytes", configdef.TypeInt, "1048588", dynamic),
+	ignored("group.share.assignment.interval.ms", configdef.TypeInt, "1000", dynamic),
+	ignored("group.share.assignors", configdef.TypeList, "simple", static),
+	ignored("group.share.delivery.count.limit", configdef.TypeInt, "5", static),
+	ignored("group.share.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
+	ignored("group.share.max.assignment.interval.ms", configdef.TypeInt, "15000", static),
+	ignored("group.share.max.delivery.count.limit", configdef.TypeInt, "10", static),
+	ignored("group.share.max.heartbeat.interval.ms", configdef.TypeInt, "15000", static),
+	ignored("group.share.max.partition.max.record.locks", configdef.TypeInt, "4000", static),
+	ignored("group.share.max.record.lock.duration.ms", configdef.TypeInt, "60000", static),
+	ignored("group.share.max.session.timeout.ms", configdef.TypeInt, "60000", static),
+	ignored("group.share.max.share.sessions", configdef.TypeInt, "2000", static),
+	ignored("group.share.max.size", configdef.TypeInt, "200", static),
+	ignored("group.share.min.assignment.interval.ms", configdef.TypeInt, "0", static),
+	ignored("group.share.min.delivery.count.limit", configdef.TypeInt, "2", static),
+	ignored("group.share.min.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
+	ignored("group.share.min.partition.max.record.locks", configdef.TypeInt, "100", static),
+	ignored("group.share.min.record.lock.duration.ms", configdef.TypeInt, "15000", static),
+	ignored("group.share.min.session.timeout.ms", configdef.TypeInt, "45000", static),
+	ignored("group.share.partition.max.record.locks", configdef.TypeInt, "2000", static),
+	ignored("group.share.record.lock.duration.ms", configdef.TypeInt, "30000", static),
+	ignored("group.share.session.timeout.ms", configdef.TypeInt, "45000", static),
+	ignored("group.streams.assignment.interval.ms", configdef.TypeInt, "1000", dynamic),
+	ignored("group.streams.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
+	ignored("group.streams.initial.rebalance.delay.ms", configdef.TypeInt, "3000", static),
+	ignored("group.streams.max.assignment.interval.ms", configdef.TypeInt, "15000", static),
+	ignored("group.streams.max.heartbeat.interval.ms", configdef.TypeInt, "15000", static),
+	ignored("group.streams.max.session.timeout.ms", configdef.TypeInt, "60000", static),
+	ignored("group.streams.max.size", configdef.TypeInt, "2147483647", static),
+	ignored("group.streams.max.standby.replicas", configdef.TypeInt, "2", static),
+	ignored("group.streams.min.assignment.interval.ms", configdef.TypeInt, "0", static),
+	ignored("group.streams.min.heartbeat.interval.ms", configdef.TypeInt, "5000", static),
+	ignored("group.streams.min.session.timeout.ms", configdef.TypeInt, "45000", static),
+	ignored("group.streams.num.standby.replicas", configdef.TypeInt, "0", static),
+	ignored("group.streams.session.timeout.ms", configdef.TypeInt, "45000", static),
+	ignored("log.dir.failure.timeout.ms", configdef.TypeLong, "30000", static),
+	ignored("remote.fetch.max.wait.ms", configdef.TypeInt, "500", dynamic),
+	ignored("remote.list.offsets.request.timeout.ms", configdef.TypeLong, "30000", dynamic),
+	ignored("remote.log.manager.copier.thread.pool.size", configdef.TypeInt, "10", dynamic),
+	ignored("remote.log.manager.copy.max.bytes.per.second", configdef.TypeLong, "9223372036854775807", dynamic),
+	ignored("remote.log.manager.copy.quota.window.num", configdef.TypeInt, "11", static),
+	ignored("remote.log.manager.copy.quota.window.size.seconds", configdef.TypeInt, "1", static),
+	ignored("remote.log.manager.expiration.thread.pool.size", configdef.TypeInt, "10", dynamic),
+	ignored("remote.log.manager.fetch.max.bytes.per.second", configdef.TypeLong, "9223372036854775807", dynamic),
+	ignored("remote.log.manager.fetch.quota.window.num", configdef.TypeInt, "11", static),
+	ignored("remote.log.manager.fetch.quota.window.size.seconds", configdef.TypeInt, "1", static),
+	ignored("remote.log.manager.follower.thread.pool.size", configdef.TypeInt, "2", dynamic),
+	ignored("share.coordinator.append.linger.ms", configdef.TypeInt, "-1", static),
+	ignored("share.coordinator.cached.buffer.max.bytes", configdef.TypeInt, "1048588", dynamic),
+	ignored("share.coordinator.load.buffer.size", configdef.TypeInt, "5242880", static),
+	ignored("share.coordinator.snapshot.update.records.per.snapshot", configdef.TypeInt, "500", static),
+	ignored("share.coordinator.state.topic.compression.codec", configdef.TypeInt, "0", static),
+	ignored("share.coordinator.state.topic.min.isr", configdef.TypeShort, "2", static),
+	ignored("share.coordinator.state.topic.num.partitions", configdef.TypeInt, "50", static),
+	ignored("share.coordinator.state.topic.replication.factor", configdef.TypeShort, "3", static),
+	ignored("share.coordinator.state.topic.segment.bytes", configdef.TypeInt, "104857600", static),
+	ignored("share.coordinator.threads", configdef.TypeInt, "1", static),
+	ignored("share.coordinator.write.timeout.ms", configdef.TypeInt, "5000", static),
+	ignored("share.fetch.purgatory.purge.interval.requests", configdef.TypeInt, "1000", static),
+	ignored("transaction.two.phase.commit.enable", configdef.TypeBoolean, "false", static),
+}
+
+func gzipLevel(_ string, v configdef.Value) (string, string) {
+	if level := v.Int64(); level == -1 || level >= 1 && level <= 9 {
+		return "", ""
+	}
+	return v.Text(), "Value must be between 1 and 9 or equal to -1"
+}
+
+// notCordoned refuses to ignore a cordon: its author would take the directory for drained.
+func notCordoned(_ string, v configdef.Value) (string, string) {
+	if v.Text() == "" {
+		return "", ""
+	}
+	return v.Text(), "Brokers share their volumes; mark a volume with :cordoned in " + keyVolumes + " on all brokers"
+}

@@ -1,0 +1,86 @@
+package config_test
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+)
+
+func TestNewerKeysAreKafkas(t *testing.T) {
+	data, err := os.ReadFile("testdata/kafka-4.3.1-broker.json")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var rows []struct {
+		recordedKey
+		Internal bool
+	}
+	if err := json.Unmarshal(data, &rows); err != nil {
+		t.Fatal(err)
+	}
+	keys, matched := config.NewerKeys(), 0
+	for _, row := range rows {
+		if key, known := config.FindRunning(row.Name); !known || row.Sensitive && !key.Sensitive() {
+			t.Errorf("%s: known %v, %+v", row.Name, known, key)
+		}
+		at := slices.IndexFunc(keys, func(key config.Key) bool { return key.Name == row.Name })
+		if at < 0 {
+			if !row.Internal && !strings.HasPrefix(row.Name, "sasl.") && row.Name != "config.providers" {
+				t.Errorf("%s is missing", row.Name)
+			}
+			continue
+		}
+		matched++
+		key := keys[at]
+		if key.Type.String() != row.Type || key.Dynamic != row.Dynamic || !same(defaultOf(key), row.Default) {
+			t.Errorf("key %+v, recorded %+v", key, row)
+		}
+		if _, _, err := (config.Values{}).CheckChange(key.Name, key.Default, true); (err == nil) != row.Dynamic {
+			t.Errorf("changing %s while the broker runs: %v", key.Name, err)
+		}
+		c := load(t, nil, []string{config.Variable(key.Name) + "=" + key.Default}, "")
+		if warned := len(c.Warnings) > 0; warned == key.Served && key.Default != "" {
+			t.Errorf("%s: warnings %v", key.Name, c.Warnings)
+		}
+	}
+	if matched != len(keys) {
+		t.Errorf("Kafka has %d of the %d keys", matched, len(keys))
+	}
+}
+
+func TestNewerKeysAreDescribedWhereSetOrNamed(t *testing.T) {
+	values := load(t, nil, nil, "compression.gzip.level=9").Values.Under(nil, map[string]string{"compression.zstd.level": "7"})
+	var got []string
+	for _, entry := range append(values.Describe(nil), values.Describe([]string{"compression.lz4.level"})...) {
+		if strings.HasPrefix(entry.Name, "compression.") && entry.Name != "compression.type" {
+			got = append(got, entry.Name+"="+*entry.Value+" "+entry.Source.String())
+		}
+	}
+	want := []string{
+		"compression.gzip.level=9 STATIC_BROKER_CONFIG", "compression.zstd.level=7 DYNAMIC_DEFAULT_BROKER_CONFIG", "compression.lz4.level=9 DEFAULT_CONFIG",
+	}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %q", got)
+	}
+}
+
+// At the start these values are only a warning, because earlier releases ignored them.
+func TestInvalidValuesOfNewerKeys(t *testing.T) {
+	for name, text := range map[string]string{
+		"compression.gzip.level": "0", "compression.lz4.level": "18", "compression.zstd.level": "23",
+		"cordoned.log.dirs": "*", "group.consumer.assignment.interval.ms": "15001",
+	} {
+		if _, _, err := (config.Values{}).CheckChange(name, text, true); !errors.Is(err, configdef.ErrInvalidValue) {
+			t.Errorf("changing %s to %s: %v", name, text, err)
+		}
+		if c := load(t, nil, nil, name+"="+text); len(c.Warnings) != 1 || c.Values.Set(name) {
+			t.Errorf("starting with %s=%s: warnings %v", name, text, c.Warnings)
+		}
+	}
+}

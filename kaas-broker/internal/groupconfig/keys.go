@@ -1,0 +1,95 @@
+package groupconfig
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+)
+
+const (
+	keySessionTimeout     = "consumer.session.timeout.ms"
+	keyHeartbeatInterval  = "consumer.heartbeat.interval.ms"
+	keyAssignmentInterval = "consumer.assignment.interval.ms"
+
+	noShare   = "No effect: kaas has no share groups."
+	noStreams = "No effect: kaas does not have the Streams group protocol."
+)
+
+// Key is one group key.
+type Key struct {
+	configdef.Definition
+	// Broker is the broker key that has the default, and Min and Max are those that have the bounds.
+	// Each may be empty.
+	Broker, Min, Max string
+}
+
+var keys = []Key{
+	bounded(keyAssignmentInterval, 0,
+		"Minimum time between two computations of the group's assignment. With 0, each change is assigned at once."),
+	bounded(keyHeartbeatInterval, 1,
+		"Heartbeat interval that the coordinator gives to the group's members. It must be less than the session timeout."),
+	bounded(keySessionTimeout, 1,
+		"Time without a heartbeat after which a member is removed from the group. Members that use the classic protocol keep their own."),
+	bounded("share.assignment.interval.ms", 0, noShare),
+	standalone("share.auto.offset.reset", configdef.TypeString, "latest", offsetReset),
+	bounded("share.delivery.count.limit", 2, noShare),
+	bounded("share.heartbeat.interval.ms", 1, noShare),
+	standalone("share.isolation.level", configdef.TypeString, "read_uncommitted", configdef.OneOf("read_committed", "read_uncommitted")),
+	bounded("share.partition.max.record.locks", 100, noShare),
+	bounded("share.record.lock.duration.ms", 1000, noShare),
+	standalone("share.renew.acknowledge.enable", configdef.TypeBoolean, "true", nil),
+	bounded("share.session.timeout.ms", 1, noShare),
+	bounded("streams.assignment.interval.ms", 0, noStreams),
+	bounded("streams.heartbeat.interval.ms", 1, noStreams),
+	number("streams.initial.rebalance.delay.ms", 0, "", "", noStreams),
+	number("streams.num.standby.replicas", 0, "", "group.streams.max.standby.replicas", noStreams),
+	bounded("streams.session.timeout.ms", 1, noStreams),
+}
+
+// Keys returns the group keys in alphabetical order, a fresh copy.
+func Keys() []Key { return slices.Clone(keys) }
+
+// lookup fails with a *configdef.UnknownKeyError.
+func lookup(name string) (Key, error) {
+	names := make([]string, 0, len(keys))
+	for _, key := range keys {
+		if key.Name == name {
+			return key, nil
+		}
+		names = append(names, key.Name)
+	}
+	return Key{}, &configdef.UnknownKeyError{Kind: "group", Name: name, Nearest: configdef.Nearest(name, names)}
+}
+
+// bounded is a row for PROTOCOL.NAME, between group.PROTOCOL.min.NAME and group.PROTOCOL.max.NAME.
+func bounded(name string, atLeast int64, doc string) Key {
+	protocol, rest, _ := strings.Cut(name, ".")
+	return number(name, atLeast, "group."+protocol+".min."+rest, "group."+protocol+".max."+rest, doc)
+}
+
+// number is a row whose default is the broker key group.NAME.
+func number(name string, atLeast int64, lower, upper, doc string) Key {
+	return Key{
+		Definition: configdef.Definition{Name: name, Type: configdef.TypeInt, Check: configdef.AtLeast(atLeast), Doc: doc},
+		Broker:     "group." + name, Min: lower, Max: upper,
+	}
+}
+
+// standalone is a row for a key of share groups that has no broker key.
+func standalone(name string, t configdef.Type, fallback string, check configdef.Check) Key {
+	return Key{Definition: configdef.Definition{Name: name, Type: t, Default: fallback, Check: check, Doc: noShare}}
+}
+
+// offsetResets has durations as in ISO 8601, with bounded numbers so that stored values stay short.
+var offsetResets = regexp.MustCompile(
+	`^(earliest|latest|by_duration:(?i:P(\d{1,14}D)?(T(\d{1,15}H)?(\d{1,17}M)?(\d{1,18}([.,]\d{0,9})?S)?)?))$`)
+
+func offsetReset(_ string, v configdef.Value) (string, string) {
+	text := v.Text()
+	if offsetResets.MatchString(text) && (text == "earliest" || text == "latest" || !strings.ContainsAny(text[len(text)-1:], "PpTt")) {
+		return "", ""
+	}
+	return text, "Value must be earliest, latest or by_duration:PnDTnHnMn.nS"
+}

@@ -1,0 +1,77 @@
+package topicconfig
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
+
+const (
+	gzipLevel            = "compression.gzip.level"
+	lz4Level             = "compression.lz4.level"
+	zstdLevel            = "compression.zstd.level"
+	internalSegmentBytes = "internal.segment.bytes"
+)
+
+// newerKeys are the keys that Kafka has added between 3.7 and 4.3.1.
+var newerKeys = []Key{
+	likeBrokers(gzipLevel,
+		"Level at which the broker compresses with gzip: from 1 (fastest) to 9 (smallest), or -1 for the library's default. A batch that is stored as the producer sent it keeps the producer's level."),
+	likeBrokers(lz4Level,
+		"Level at which the broker compresses with lz4, from 1 to 17. As in Kafka, 9 selects the fast compressor and any other level the high-compression one. Levels 1 to 8 and 10 give the same result."),
+	likeBrokers(zstdLevel,
+		"Level at which the broker compresses with zstd, from -131072 to 22. kaas has four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (smallest). 0 means 3."),
+	{Definition: configdef.Definition{
+		Name: internalSegmentBytes, Type: configdef.TypeInt, NoDefault: true, Check: configdef.AtLeast(14),
+		Doc: "Replaces segment.bytes. Tests for Kafka 4 use it for segments below 1 MiB, which segment.bytes allows in kaas.",
+	}},
+	key("remote.log.copy.disable", configdef.TypeBoolean, "false", "", nil, "No effect: kaas has no tiered storage."),
+	key("remote.log.delete.on.disable", configdef.TypeBoolean, "false", "", nil, "No effect: kaas has no tiered storage."),
+}
+
+// likeBrokers is a row with the type, the default and the check of the broker key of the same name.
+func likeBrokers(name, doc string) Key {
+	broker, _ := config.FindRunning(name)
+	return key(name, broker.Type, broker.Default, name, broker.Check, doc)
+}
+
+func isNewer(name string) bool {
+	return slices.ContainsFunc(newerKeys, func(key Key) bool { return key.Name == name })
+}
+
+// CheckLevel refuses a topic's own values if the format level does not allow one of their keys.
+// Releases without clusterdir.CoordinatorLevel serve a topic with a key that is newer than Kafka 3.7,
+// but refuse every change of its configuration that keeps the key. The error is a
+// *configdef.ValueError.
+func CheckLevel(overrides map[string]string, level clusterdir.Level) error {
+	if level >= clusterdir.CoordinatorLevel {
+		return nil
+	}
+	for _, key := range newerKeys {
+		if text, set := overrides[key.Name]; set {
+			return &configdef.ValueError{Name: key.Name, Value: text, Reason: "This key needs " + LevelAdvice(level)}
+		}
+	}
+	return nil
+}
+
+// LevelAdvice names the format level that newer settings need, and says how to raise this one to it.
+func LevelAdvice(level clusterdir.Level) string {
+	return fmt.Sprintf("format level %[1]d, and the cluster has level %[2]d; when all brokers run this release, "+
+		"raise it with kafka-features.sh upgrade --feature kaas.format.level=%[1]d", clusterdir.CoordinatorLevel, level)
+}
+
+func (r resolver) compressionLevels() batch.Levels {
+	level := func(name string) int {
+		key, _ := Lookup(name)
+		if value := r.value(name); value.Text() != key.Default {
+			return int(value.Int64())
+		}
+		return 0
+	}
+	return batch.Levels{Gzip: level(gzipLevel), Lz4: level(lz4Level), Zstd: level(zstdLevel)}
+}
