@@ -12,11 +12,11 @@ import (
 
 // facts are what testdata/probe prints about the broker.
 type facts struct {
-	BrokerKeys, TopicKeys []setting
-	ForeignKeys           []string
-	Command               command
-	APIs                  []api
-	Metrics               []instrument
+	BrokerKeys, TopicKeys, GroupKeys []setting
+	ForeignKeys                      []string
+	Command                          command
+	APIs                             []api
+	Metrics                          []instrument
 }
 
 // probe compiles testdata/probe into the kaas-broker module and runs it. The overlay gives it

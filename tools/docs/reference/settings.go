@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// setting is a broker key or a topic key.
+// setting is a key of brokers, topics or groups.
 type setting struct {
 	Name, Type, Default, Doc string
 	Reasons                  []string // why its check refuses extreme values
@@ -15,7 +15,7 @@ type setting struct {
 	Flag                     string
 	Variables                []string
 	Refusal                  string // the advice for an ignored key that stops the start
-	Broker                   string // the broker key with the default of a topic key
+	Broker                   string // the broker key with the default of a topic or group key
 }
 
 // subjects group the broker keys. The first match wins, and the page has them in reverse order.
@@ -55,6 +55,7 @@ func writeSettings(p *page, f facts) {
 		p.table(rows[at], "Key, variable, flag", "Meaning", "Default", "Values", "Dynamic")
 	}
 	writeTopicSettings(p, f)
+	writeGroupSettings(p, f)
 	writeIgnoredSettings(p, f)
 }
 
@@ -66,6 +67,17 @@ func writeTopicSettings(p *page, f facts) {
 		rows = append(rows, []string{code(s.Name), p.describe("topic setting "+s.Name, s.Doc), s.fallback(), s.values(), code(s.Broker)})
 	}
 	p.table(rows, "Key", "Meaning", "Default", "Values", "Broker setting")
+}
+
+func writeGroupSettings(p *page, f facts) {
+	p.paragraph("## Group settings")
+	p.paragraph("Set these with `kafka-configs.sh --entity-type groups`. They need format level 3, and they stay when the group is deleted. " +
+		"A group without its own value follows the broker setting.")
+	var rows [][]string
+	for _, s := range f.GroupKeys {
+		rows = append(rows, []string{code(s.Name), p.describe("group setting "+s.Name, s.Doc), s.values(), code(s.Broker)})
+	}
+	p.table(rows, "Key", "Meaning", "Values", "Broker setting")
 }
 
 func writeIgnoredSettings(p *page, f facts) {

@@ -16,12 +16,13 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
 func main() {
 	candidates := os.Args[1:]
-	for _, key := range config.Keys() {
+	for _, key := range append(config.Keys(), config.NewerKeys()...) {
 		candidates = append(candidates, key.Name)
 		if key.Served {
 			fmt.Println("setting broker", key.Name, "(has an effect)")
@@ -42,6 +43,9 @@ func main() {
 	}
 	for _, key := range topicconfig.Keys() {
 		fmt.Println("setting topic", key.Name)
+	}
+	for _, key := range groupconfig.Keys() {
+		fmt.Println("setting group", key.Name)
 	}
 	if err := printMetrics(); err != nil {
 		fmt.Fprintln(os.Stderr, err)

@@ -11,7 +11,7 @@ type Described struct {
 
 // DescribeAll returns all keys, and the names and prefixes of other Kafka versions.
 func DescribeAll() (keys []Described, foreign []string) {
-	for _, key := range append(append(Keys(), ownKeys...), throttleKeys...) {
+	for _, key := range append(append(append(Keys(), NewerKeys()...), ownKeys...), throttleKeys...) {
 		d := Described{Key: key, Variables: []string{Variable(key.Name)}}
 		d.Running = key.Dynamic && !readAtStart(key.Name) && !belongsToOneBroker(key.Name)
 		for alias, name := range variableAliases {

@@ -21,13 +21,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
 type object = map[string]any
 
 func main() {
-	var brokerKeys, topicKeys []object
+	var brokerKeys, topicKeys, groupKeys []object
 	keys, foreign := config.DescribeAll()
 	for _, key := range keys {
 		o := setting(key.Definition)
@@ -39,6 +40,11 @@ func main() {
 		o["Broker"] = key.Broker
 		topicKeys = append(topicKeys, o)
 	}
+	for _, key := range groupconfig.Keys() {
+		o := setting(key.Definition)
+		o["Broker"] = key.Broker
+		groupKeys = append(groupKeys, o)
+	}
 	root := command(cli.NewCommand())
 	root["Flags"] = flags(config.BrokerFlags())
 	apis, err := askBroker()
@@ -46,7 +52,8 @@ func main() {
 		log.Fatal(err)
 	}
 	err = json.NewEncoder(os.Stdout).Encode(object{
-		"BrokerKeys": brokerKeys, "TopicKeys": topicKeys, "ForeignKeys": foreign, "Command": root, "APIs": apis, "Metrics": instruments,
+		"BrokerKeys": brokerKeys, "TopicKeys": topicKeys, "GroupKeys": groupKeys, "ForeignKeys": foreign,
+		"Command": root, "APIs": apis, "Metrics": instruments,
 	})
 	if err != nil {
 		log.Fatal(err)
