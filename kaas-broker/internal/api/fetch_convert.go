@@ -32,7 +32,7 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 		if err != nil {
 			return err
 		}
-		converted, next, err := c.convertDown(ctx, data, magic, wanted.Offset)
+		converted, next, err := c.convertDown(ctx, row.topic.Effective.CompressionLevels, data, magic, wanted.Offset)
 		if err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 // them. Of a first batch that is cut the cut bytes are returned as they are: its first fields are
 // laid out alike in all formats, so the client sees a message that does not fit its limit, and
 // raises it.
-func (c *fetchCall) convertDown(ctx context.Context, data []byte, magic int8, from int64) (converted []byte, next int64, err error) {
+func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data []byte, magic int8, from int64) (converted []byte, next int64, err error) {
 	whole, compressed := 0, false
 	for rest := data; len(rest) > 0; {
 		b, after, err := batch.Next(rest)
@@ -75,7 +75,7 @@ func (c *fetchCall) convertDown(ctx context.Context, data []byte, magic int8, fr
 		}
 		defer release()
 	}
-	converted, err = batch.DownConvertFrom(data[:whole], magic, from, c.handlers.Tripwires)
+	converted, err = levels.DownConvertFrom(data[:whole], magic, from, c.handlers.Tripwires)
 	return converted, next, err
 }
 

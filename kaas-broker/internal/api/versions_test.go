@@ -1,8 +1,10 @@
 package api_test
 
 import (
+	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -194,5 +196,18 @@ func TestQuorumListsEndpoints(t *testing.T) {
 	}
 	if want := []string{"8 CLIENTS://broker-8:9092", "9 CLIENTS://broker-9:9092"}; !slices.Equal(got, want) {
 		t.Errorf("endpoints %q, want %q", got, want)
+	}
+}
+
+func TestDownConversionUsesTheCompressionLevel(t *testing.T) {
+	b := newBench(t)
+	var sets [][]byte
+	for _, level := range []string{"1", "9"} {
+		topic := b.topic("level-"+level, 1, "compression.type", "gzip", "compression.gzip.level", level)
+		b.write(topic.Name, 0, strings.Repeat("compressible ", 100))
+		sets = append(sets, b.fetch(fetchRequest(2, topic, 0, 0)).Topics[0].Partitions[0].RecordBatches)
+	}
+	if len(sets[0]) == 0 || bytes.Equal(sets[0], sets[1]) {
+		t.Errorf("both levels give %x", sets[0])
 	}
 }
