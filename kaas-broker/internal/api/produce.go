@@ -1,6 +1,6 @@
 package api
 
-// Produce, key 0, v0-v10.
+// Produce, key 0, v0-v13.
 //
 // Requests are pipelined: batches are appended when the request is read, and awaited when its
 // response is due. Each partition succeeds or fails by itself.
@@ -11,6 +11,10 @@ package api
 // time may still be in the log. The first batch of a transaction in a partition is accepted once
 // the coordinator confirms that the partition is part of it (KIP-890).
 //
+// v12 and v13 are offered from format level 3. They add the partition to the transaction themselves,
+// whatever transaction.partition.verification.enable says. v13 names topics by ID (KIP-516): an
+// unknown ID, or that of a topic that was deleted and recreated, gets UNKNOWN_TOPIC_ID.
+//
 // Deviations:
 //   - Null records, an unknown codec or undecodable records get INVALID_RECORD or CORRUPT_MESSAGE
 //     (Kafka 3.7: UNKNOWN_SERVER_ERROR).
@@ -18,6 +22,8 @@ package api
 //     requests too.
 //   - A batch with another epoch than the producer's open transaction is verified as well (Kafka
 //     accepts it).
+//   - Below format level 3, a transactional v11 request is always verified, and adds its partition
+//     if the producer still follows the second transaction protocol.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD).
 //   - Records must fill their batch exactly, but their contents are not validated.
 

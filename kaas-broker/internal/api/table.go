@@ -34,7 +34,7 @@ func (h *Handlers) Table() Table {
 // localRoutes are the APIs for records and metadata that each broker handles itself.
 func (h *Handlers) localRoutes() Table {
 	return Table{
-		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce)},
+		{Key: kmsg.Produce, Pipelined: true, Start: atOnce(h.produce), MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 11, 13)},
 		{Key: kmsg.Fetch, Pipelined: true, Start: atOnce(h.fetch), MaxVersion: upTo(18)},
 		{Key: kmsg.ListOffsets, Start: inTurn(h.listOffsets), MaxVersion: upTo(11)},
 		{Key: kmsg.Metadata, Grace: changeGrace, Start: inTurn(h.metadata), MaxVersion: upTo(13)},
