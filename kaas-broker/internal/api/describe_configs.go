@@ -10,8 +10,6 @@ package api
 //
 // Deviations:
 //   - Topic and broker keys that came after Kafka 3.7 are returned only if they are set or named.
-//   - A group's assignment interval defaults to the broker's value (Kafka shows 1000, whatever
-//     applies).
 //   - An unknown resource type fails alone (Kafka fails the whole request).
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
 //   - The loggers are those of kaas (package loglevel).
