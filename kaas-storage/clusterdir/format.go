@@ -20,8 +20,8 @@ const (
 	BaseLevel Level = 1
 	// JournalLevel adds journals, and manifests that name them.
 	JournalLevel Level = 2
-	// CoordinatorLevel adds the coordinator records of the consumer group protocol (KIP-848) and of
-	// the second transaction protocol (KIP-890), and group settings.
+	// CoordinatorLevel adds the coordinator records of the consumer group protocol (KIP-848), group
+	// settings, and the second transaction protocol (KIP-890).
 	CoordinatorLevel Level = 3
 	// HighestLevel is the highest level that this release supports.
 	HighestLevel = CoordinatorLevel
@@ -36,6 +36,10 @@ type Format struct {
 	Target Level `json:"target"`
 	// Ceiling is the highest level whose formats may be stored. Only releases that support it start.
 	Ceiling Level `json:"ceiling"`
+	// From is the level before a raise, until every broker has applied the new Level; otherwise 0.
+	From Level `json:"from,omitzero"`
+	// Unsafe allows the lowering that is under way to delete settings that Target cannot store.
+	Unsafe bool `json:"unsafe,omitzero"`
 	// Epoch counts the changes of this value.
 	Epoch int64 `json:"epoch"`
 }
@@ -44,10 +48,11 @@ type Format struct {
 func FormatAt(level Level) Format { return Format{Level: level, Target: level, Ceiling: level} }
 
 // Changing reports whether the level is being raised or lowered.
-func (f Format) Changing() bool { return f.Level != f.Ceiling }
+func (f Format) Changing() bool { return f.Level != f.Ceiling || f.From != 0 }
 
 func (f Format) valid() bool {
-	return BaseLevel <= f.Level && f.Level <= f.Target && f.Target <= f.Ceiling && f.Epoch >= 0
+	ordered := BaseLevel <= f.Level && f.Level <= f.Target && f.Target <= f.Ceiling
+	return ordered && 0 <= f.From && f.From < f.Level && f.Epoch >= 0
 }
 
 // ErrFormatChanged means that SetFormat was given the successor of an outdated format.

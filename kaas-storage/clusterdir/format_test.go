@@ -44,8 +44,9 @@ func TestVersionFollowsTheCeiling(t *testing.T) {
 	}{
 		{raising, "3"},
 		{clusterdir.Format{Level: 2, Target: 2, Ceiling: 2, Epoch: 2}, "3"},
-		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 2, Epoch: 3}, "3"},
-		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 4}, "1"},
+		{clusterdir.Format{Level: 3, Target: 3, Ceiling: 3, From: 2, Epoch: 3}, "3"},
+		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 3, Unsafe: true, Epoch: 4}, "3"},
+		{clusterdir.Format{Level: 1, Target: 1, Ceiling: 1, Epoch: 5}, "1"},
 	} {
 		must(t, d.SetFormat(step.format, d.CheckClaim))
 		expectFormat(t, fs.PowerCut(vfs.SurviveNone), step.format, step.version)
@@ -60,6 +61,7 @@ func TestFormatsThatAreRefused(t *testing.T) {
 		`"version":3,"format":{"level":1,"target":99,"ceiling":99}`:           storage.ErrFutureVersion,
 		`"version":4,"format":{"level":2,"target":2,"ceiling":2}`:             storage.ErrFutureVersion,
 		`"version":3,"state":"x","format":{"level":2,"target":2,"ceiling":2}`: storage.ErrFutureVersion,
+		`"version":3,"format":{"level":2,"target":2,"ceiling":2,"from":2}`:    clusterdir.ErrFormat,
 		`"version":3`: clusterdir.ErrFormat,
 		`"version":1,"format":{"level":2,"target":2,"ceiling":2}`: clusterdir.ErrFormat,
 		`"version":3,"format":{"level":2,"target":1,"ceiling":2}`: clusterdir.ErrFormat,
