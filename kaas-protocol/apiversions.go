@@ -47,6 +47,7 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 		g.meters.introduced(ctx, request.ClientSoftwareName, request.ClientSoftwareVersion)
 	}
 	g.listFeatures(response)
+	r.Conn.featuresEpoch.Store(new(response.FinalizedFeaturesEpoch))
 	for _, spec := range g.advertised() {
 		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
 	}

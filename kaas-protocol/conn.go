@@ -38,9 +38,10 @@ type ConnInfo struct {
 
 // Conn is a connection as handlers see it. It is safe for concurrent use.
 type Conn struct {
-	info    transportInfo
-	login   *login // nil without SASL
-	subject atomic.Pointer[auth.Subject]
+	info          transportInfo
+	login         *login // nil without SASL
+	subject       atomic.Pointer[auth.Subject]
+	featuresEpoch atomic.Pointer[int64]
 
 	mutex    sync.Mutex
 	expires  time.Time
@@ -141,4 +142,13 @@ func (c *Conn) SetClientSoftware(name, version string) {
 	c.mutex.Lock()
 	defer c.mutex.Unlock()
 	c.software.name, c.software.version = name, version
+}
+
+// FeaturesEpoch is the epoch of the features when the client last negotiated its API versions on this
+// connection; see Config.CurrentFeatures. It returns false if the client has not sent ApiVersions.
+func (c *Conn) FeaturesEpoch() (epoch int64, negotiated bool) {
+	if told := c.featuresEpoch.Load(); told != nil {
+		return *told, true
+	}
+	return 0, false
 }
