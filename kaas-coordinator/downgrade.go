@@ -1,0 +1,53 @@
+package coordinator
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+)
+
+// ErrFeatureInUse means that the records of a disabled protocol cannot be removed yet, because a
+// group still has members of it.
+var ErrFeatureInUse = errors.New("the protocol is still in use")
+
+// ConsumerGroupsInUse returns the sorted ids of a slot's groups that have members of the consumer
+// group protocol. Disabling [Features.ConsumerGroups] would lock those out.
+//
+// Errors: ErrNotCoordinator, ErrLoading.
+func (c *Coordinator) ConsumerGroupsInUse(ctx context.Context, number int) ([]string, error) {
+	led, err := c.findSlot(number)
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	if err := led.settled(ctx, time.Now(), func() {}); err != nil {
+		return nil, err
+	}
+	slices.Sort(ids)
+	return ids, nil
+}
+
+// RetireDisabledFeatures removes the records of the protocols that [Options.Features] disables from a
+// slot's log, including superseded records and tombstones, so that a release without those protocols
+// can open it. Committed offsets and the outcomes of transactions are kept. After nil, this process
+// appends no such record while the protocol stays disabled, and no earlier leader can.
+//
+// Atomic? No: the live records are rewritten first, and one step then moves the log start past the old
+// ones. Repeatable? Yes, also by the next leader. Other writers? They are fenced by this leader's claim,
+// which is checked last. The caller must keep later leaders from enabling the protocol. No name is used.
+//
+// Errors: ErrFeatureInUse, ErrNotCoordinator, ErrLoading, and those of the log.
+func (c *Coordinator) RetireDisabledFeatures(ctx context.Context, number int) error {
+	led, err := c.enterSlot(number)
+	if err != nil {
+		return err
+	}
+	led.Unlock()
+	retired := time.Now()
+	// Also if nothing was retired now: the log may hold records that were superseded earlier.
+	if err := led.slot.Trim(ctx); err != nil {
+		return waitError(ctx, err)
+	}
+	return waitError(ctx, led.slot.Confirm(ctx, retired))
+}
