@@ -7,7 +7,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
-	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // openCluster returns when the broker knows its place in the cluster, and follows the format level.
@@ -26,7 +25,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	b.policies.Follow(func(p *policy.Policy) { b.format.Announce(p.FormatEpoch) })
+	b.policies.Follow(b.format.Announce)
 	if err := b.format.Start(ctx, b.cluster.JournalOwner()); err != nil {
 		return b.stores.ClusterDirError(err)
 	}

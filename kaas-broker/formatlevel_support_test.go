@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -25,8 +26,9 @@ import (
 
 // The upgrade types of UpdateFeatures.
 const (
-	upgrade   int8 = 1
-	downgrade int8 = 2
+	upgrade         int8 = 1
+	downgrade       int8 = 2
+	unsafeDowngrade int8 = 3
 )
 
 func succeed(t *testing.T, err error) {
@@ -62,10 +64,12 @@ func (f *faulty) updateLevel(at *node, kind int8, level int16, dryRun bool) erro
 	}
 	response := answer.(*kmsg.UpdateFeaturesResponse)
 	if response.ErrorCode != 0 {
-		return kerr.ErrorForCode(response.ErrorCode)
+		return fmt.Errorf("%w: %s", kerr.ErrorForCode(response.ErrorCode), *cmp.Or(response.ErrorMessage, new(string)))
 	}
-	if result := response.Results[0]; result.ErrorCode != 0 {
-		return fmt.Errorf("%w: %s", kerr.ErrorForCode(result.ErrorCode), *result.ErrorMessage)
+	for _, result := range response.Results { // v2 has none
+		if result.ErrorCode != 0 {
+			return fmt.Errorf("%w: %s", kerr.ErrorForCode(result.ErrorCode), *result.ErrorMessage)
+		}
 	}
 	return nil
 }
@@ -206,7 +210,7 @@ func versionOf(t *testing.T, dir vfs.Dir, name string) int {
 func (f *faulty) expectRaised() {
 	f.t.Helper()
 	if s := f.stored(); s.identity != 3 || s.stamp != 2 || s.bound != s.logs || s.logs == 0 {
-		f.t.Errorf("at level 2 the volume has %+v", s)
+		f.t.Errorf("above level 1 the volume has %+v", s)
 	}
 }
 
@@ -219,10 +223,14 @@ func (f *faulty) expectLowered() {
 }
 
 // atBaseLevel makes the cluster directory as an earlier release does.
-func atBaseLevel(f *faulty) {
-	dir, err := clusterdir.Open(f.t.Context(), f.server.Client("earlier").Process("earlier"), clusterdir.Options{Path: config.ClusterName})
-	succeed(f.t, err)
-	succeed(f.t, dir.Close())
+func atBaseLevel(f *faulty) { startingAt(clusterdir.BaseLevel)(f) }
+
+func startingAt(level clusterdir.Level) func(*faulty) {
+	return func(f *faulty) {
+		dir, err := clusterdir.Open(f.t.Context(), f.server.Client("earlier").Process("earlier"), clusterdir.Options{Path: config.ClusterName, Level: level})
+		succeed(f.t, err)
+		succeed(f.t, dir.Close())
+	}
 }
 
 func asSingleBroker(f *faulty) { f.single, f.overrides = true, []string{} }

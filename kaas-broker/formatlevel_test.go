@@ -170,7 +170,7 @@ func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 		controller, others := f.roles()
 		f.network.Cut(controller.host, others[0].host)
 		var failure error
-		f.blocked.Go(func() { failure = f.updateLevel(controller, downgrade, 1, false) })
+		f.blocked.Go(func() { failure = f.updateLevel(controller, unsafeDowngrade, 1, false) })
 		for range 30 {
 			time.Sleep(time.Second)
 			if s := f.stored(); s.identity == 1 && s.bound+len(s.journals) > 0 {
@@ -292,23 +292,27 @@ func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
 // stallLowering begins a lowering that waits for a broker, which cannot read the new level.
 func (f *faulty) stallLowering(controller, late *node) {
 	f.t.Helper()
-	f.disturb(func(op vfs.Op) error {
-		if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
-			return syscall.EIO
-		}
-		return nil
-	}, late)
+	f.hideLevelFrom(late)
 	f.expectError(f.updateLevel(controller, downgrade, 1, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
 	if note := controller.Report().FormatLevelNote; !strings.Contains(note, "broker 1 has not applied") {
 		f.t.Errorf("the controller's status says %q", note)
 	}
 }
 
+func (f *faulty) hideLevelFrom(late *node) {
+	f.disturb(func(op vfs.Op) error {
+		if op.Kind == vfs.OpReadAt && op.Name == clusterdir.IdentityName {
+			return syscall.EIO
+		}
+		return nil
+	}, late)
+}
+
 func TestLoweringCanBeCalledOff(t *testing.T) {
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.stallLowering(controller, others[0])
-		succeed(f.t, f.updateLevel(controller, upgrade, 3, false))
+		f.expectError(f.updateLevel(controller, upgrade, 3, false), kerr.RequestTimedOut, "broker 1 has not applied the level")
 		f.faults[others[0].config.BrokerID].Store(nil)
 		time.Sleep(20 * time.Second)
 		f.expectRaised()

@@ -29,20 +29,26 @@ type Format interface {
 	Update(ctx context.Context, change formatlevel.Change) error
 }
 
-// Features are those that ApiVersions lists.
+// Features are those that ApiVersions lists. Clients believe the broker with the highest epoch, so
+// the features depend on nothing but the stored format, whose epoch rises with every change.
 func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
-	features = []protocol.Feature{{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}}
 	if h.Format == nil {
-		return features, 0
+		return kafkaFeatures(clusterdir.BaseLevel)[:1], 0
 	}
 	level, epoch := h.Format.Finalized()
+	// The finalized level rises when every broker has applied a raise, and the writable one drops when a
+	// lowering begins.
+	return append(kafkaFeatures(min(level, h.Format.Writable())), protocol.Feature{
+		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.HighestLevel), Level: int16(level),
+	}), epoch
+}
+
+// kafkaFeatures are Kafka's features at a format level, metadata.version first.
+func kafkaFeatures(level clusterdir.Level) []protocol.Feature {
+	metadata := protocol.Feature{Name: metadataVersion, Lowest: lowestMetadataVersion, Highest: presentMetadataVersion, Level: presentMetadataVersion}
 	groups, transactions := protocol.Feature{Name: groupVersion, Highest: 1}, protocol.Feature{Name: transactionVersion, Highest: 2}
-	// The finalized level rises at the end of a raise, and the writable one drops at the start of a lowering.
-	if min(level, h.Format.Writable()) >= clusterdir.CoordinatorLevel {
+	if level >= clusterdir.CoordinatorLevel {
 		groups.Level, transactions.Level = groups.Highest, transactions.Highest
 	}
-	format := protocol.Feature{
-		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.HighestLevel), Level: int16(level),
-	}
-	return append(features, format, groups, transactions), epoch
+	return []protocol.Feature{metadata, groups, transactions}
 }

@@ -88,6 +88,7 @@ func (p *policies) Change(_ context.Context, edit func(*policy.Policy) error) (*
 
 // setup is what a test may choose.
 type setup struct {
+	format api.Format
 	config config.Config
 	fs     vfs.FS
 	wrap   func(*setup, api.Partitions) api.Partitions
@@ -187,6 +188,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		s.targets = b.topics
 	}
 	handlers := api.New(api.Deps{
+		Format:  s.format,
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires, Format: s.format,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},

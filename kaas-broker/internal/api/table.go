@@ -28,6 +28,7 @@ const changeGrace = 2 * time.Second
 func (h *Handlers) Table() Table {
 	table := slices.Concat(h.localRoutes(), h.groupRoutes(), h.transactionRoutes(), h.controllerRoutes())
 	slices.SortFunc(table, func(a, b Route) int { return cmp.Compare(a.Key, b.Key) })
+	h.renegotiateAfterRaise(table)
 	return table
 }
 
@@ -111,7 +112,7 @@ func (h *Handlers) controllerRoutes() Table {
 			MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 1, 2),
 		},
 		{
-			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures),
+			Key: kmsg.UpdateFeatures, Start: inTurn(h.updateFeatures), MaxVersion: h.fromLevel(clusterdir.JournalLevel, 1, 2),
 			OnController: always, Uncertain: uncertain(failUpdateFeatures),
 		},
 		{

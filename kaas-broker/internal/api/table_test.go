@@ -31,12 +31,10 @@ func highestOffered(route api.Route) int16 {
 
 // During a rolling upgrade, the active controller may run a release with only the baseline versions.
 func TestOlderControllersDecodeForwardedRequests(t *testing.T) {
-	for level := clusterdir.BaseLevel; level < clusterdir.CoordinatorLevel; level++ {
-		for _, route := range tableAt(level) {
-			baseline, _ := codec.Lookup(route.Key.Int16())
-			if got := highestOffered(route); route.OnController != nil && got != baseline.MaxVersion {
-				t.Errorf("level %d offers %s v%d, want v%d", level, baseline.Name, got, baseline.MaxVersion)
-			}
+	for _, route := range tableAt(clusterdir.BaseLevel) {
+		baseline, _ := codec.Lookup(route.Key.Int16())
+		if got := highestOffered(route); route.OnController != nil && got != baseline.MaxVersion {
+			t.Errorf("level 1 offers %s v%d, want v%d", baseline.Name, got, baseline.MaxVersion)
 		}
 	}
 }

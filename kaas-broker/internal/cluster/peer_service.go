@@ -25,7 +25,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	m.sessions.Mount(mux)
 	mux.Handle(onlyBrokers(peer.NewHandler(service)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
-	mux.Handle(onlyBrokers(m.options.Format.Handler(service.awaitTopicClosed)))
+	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))
 	return session.Serve(ctx, m.listener, mux, m.peers.trust.Load().ServerTLS(), m.options.Logger)
 }

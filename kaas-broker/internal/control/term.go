@@ -132,7 +132,9 @@ func (t *Term) controlFormat(ctx context.Context) {
 	if _, err := t.DataPlane.Await(ctx); err != nil { // the slots are open from then on
 		return
 	}
-	term := formatlevel.Term{Ledger: t.assignments, Policies: t.policies, Check: t.Stores.Claim.Check, Slots: t.Stores.Slots.Count()}
+	term := formatlevel.Term{
+		Ledger: t.assignments, Policies: t.policies, Check: t.Stores.Claim.Check, Slots: t.Stores.Slots.Count(), Plane: t.DataPlane,
+	}
 	t.brokers.ConfigureFormat(&term)
 	t.Format.Control(ctx, term)
 }
@@ -140,7 +142,7 @@ func (t *Term) controlFormat(ctx context.Context) {
 // changePolicy makes an edit durable, and waits for the brokers to apply it. With
 // office.ErrUnconfirmed the edit is durable all the same.
 func (t *Term) changePolicy(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error) {
-	changed, err := t.policies.Change(ctx, edit)
+	changed, err := t.policies.Change(ctx, t.Format.GuardPolicy(edit))
 	if err != nil {
 		return changed, err
 	}

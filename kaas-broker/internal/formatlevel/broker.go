@@ -1,15 +1,18 @@
 package formatlevel
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -20,9 +23,11 @@ const Feature = "kaas.format.level"
 const (
 	firstBackoff = 100 * time.Millisecond
 	maxBackoff   = 5 * time.Second
+	// admitTimeout is how long Admit waits for an announced level to be applied.
+	admitTimeout = time.Second
 )
 
-// ErrOutdated refuses a takeover for a moment, while the broker applies a new format level.
+// ErrOutdated refuses a takeover or group settings for a moment, while the broker applies a new format level.
 var ErrOutdated = errors.New("the format level is being changed")
 
 // Options configure a Broker.
@@ -46,14 +51,21 @@ type Broker struct {
 	owner     string        // of this process's journals; empty before Start and after Stop
 	enabled   bool          // partitions may be bound
 
+	format atomic.Pointer[clusterdir.Format] // as last read; stored with switching held
+
 	mu        sync.Mutex
-	format    clusterdir.Format // as last read
-	applied   int64             // epoch of the last format that the engine fully follows
-	announced int64             // the epoch in the newest policy
-	followed  int64             // announced, when the last applied format was read
-	binding   bool              // takeovers may bind
-	active    *controller       // nil unless this broker is the active controller
-	activated chan struct{}     // closed and replaced when active changes
+	applied   int64         // epoch of the last format that the engine fully follows
+	announced announcement  // by the newest policy
+	followed  announcement  // announced, when the format that takeovers follow was read
+	refreshed chan struct{} // closed and replaced when followed is set
+	active    *controller   // nil unless this broker is the active controller
+	activated chan struct{} // closed and replaced when active changes
+}
+
+// announcement changes whenever cluster.json may have changed.
+type announcement struct {
+	format     int64 // the format's epoch
+	controller int32 // the controller's epoch, where that of the format proves nothing
 }
 
 // Open reads the level.
@@ -62,10 +74,12 @@ func Open(o Options) (*Broker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Broker{
-		options: o, switching: make(chan struct{}, 1), wake: make(chan struct{}, 1), activated: make(chan struct{}),
-		format: format, applied: -1, announced: format.Epoch, followed: format.Epoch,
-	}, nil
+	b := &Broker{
+		options: o, switching: make(chan struct{}, 1), wake: make(chan struct{}, 1),
+		applied: -1, refreshed: make(chan struct{}), activated: make(chan struct{}),
+	}
+	b.format.Store(&format)
+	return b, nil
 }
 
 // Start applies the level. Call it before Run and the first takeover, with the owner name of this
@@ -82,12 +96,18 @@ func (b *Broker) Start(ctx context.Context, owner string) error {
 	return nil
 }
 
-// Announce passes on the format epoch of a new policy. It does not block.
-func (b *Broker) Announce(epoch int64) {
+// Announce passes on a new policy. It does not block.
+func (b *Broker) Announce(p *policy.Policy) {
+	next := announcement{format: p.FormatEpoch}
+	if p.FormatEpoch == 0 && b.Writable() > clusterdir.BaseLevel {
+		// Either the level has never changed, or this broker has missed a lowering and a rollback: a
+		// controller without format levels drops the epoch.
+		next.controller = p.Epoch
+	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.announced != epoch {
-		b.announced = epoch
+	if b.announced != next {
+		b.announced = next
 		signal(b.wake)
 	}
 }
@@ -132,12 +152,8 @@ func (b *Broker) refresh(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	bind := b.options.Journal && format.Level >= clusterdir.JournalLevel
-	b.mu.Lock()
-	b.format, b.binding = format, b.binding || bind
-	b.mu.Unlock()
-
-	if bind {
+	b.format.Store(&format)
+	if b.options.Journal && format.Level >= clusterdir.JournalLevel {
 		b.options.Store.Engine.EnableJournal(b.owner)
 		b.enabled = true
 	} else {
@@ -146,11 +162,13 @@ func (b *Broker) refresh(ctx context.Context) error {
 
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.binding = bind // after an error too: that concerns partitions which are bound already
+	b.followed = announced // after an error too: that concerns partitions which are bound already
+	close(b.refreshed)
+	b.refreshed = make(chan struct{})
 	if err != nil {
 		return fmt.Errorf("stop using the journal: %w", err)
 	}
-	b.applied, b.followed = format.Epoch, announced
+	b.applied = format.Epoch
 	return nil
 }
 
@@ -184,23 +202,36 @@ func (b *Broker) disable(ctx context.Context) (err error) {
 	return err
 }
 
-// Admit returns ErrOutdated if a takeover could bind by a level that may have been lowered. Call it
-// after the takeover has made its claim and has applied the newest assignment.
+// Admit returns ErrOutdated unless this broker follows the announced level, and waits briefly for
+// that. A takeover calls it after it has made its claim and has applied the newest assignment.
 func (b *Broker) Admit() error {
+	var timeout <-chan time.Time
+	for {
+		current, refreshed := b.following()
+		if current {
+			return nil
+		}
+		if timeout == nil {
+			timeout = time.After(admitTimeout)
+		}
+		select {
+		case <-refreshed:
+		case <-timeout:
+			return ErrOutdated
+		}
+	}
+}
+
+// following reports whether this broker follows the announced level. The channel is closed when it
+// has read the level again.
+func (b *Broker) following() (current bool, refreshed <-chan struct{}) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.binding && b.followed != b.announced {
-		return ErrOutdated
-	}
-	return nil
+	return b.followed == b.announced, b.refreshed
 }
 
 // Format is the format as this broker last read it.
-func (b *Broker) Format() clusterdir.Format {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.format
-}
+func (b *Broker) Format() clusterdir.Format { return *b.format.Load() }
 
 // Finalized is the level that clients are shown, and its epoch.
 func (b *Broker) Finalized() (clusterdir.Level, int64) {
@@ -213,14 +244,14 @@ func finalized(f clusterdir.Format) clusterdir.Level {
 	if f.Ceiling > f.Target {
 		return f.Ceiling
 	}
-	return f.Level
+	return cmp.Or(f.From, f.Level)
 }
 
 // Note tells operators what a change of the level waits for, or how to raise it. It is empty if
 // there is nothing to do.
 func (b *Broker) Note() string {
 	b.mu.Lock()
-	format, active := b.format, b.active
+	format, active := b.Format(), b.active
 	b.mu.Unlock()
 	if active != nil {
 		if err := active.status().failure; err != nil {

@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -31,6 +32,8 @@ type Term struct {
 	Check func() error
 	// Slots is the number of coordinator slots.
 	Slots int
+	// Plane has the slots that this broker leads.
+	Plane *dataplane.Ref
 	// Peers returns the client for other brokers; nil for a single broker.
 	Peers func() *http.Client
 	// Dead reports whether the owner of a journal has ended.
@@ -47,6 +50,7 @@ type controller struct {
 
 	format   clusterdir.Format  // zero while cluster.json has to be read
 	unbinder *journals.Unbinder // of the lowering that is under way
+	retiring *retirement        // likewise
 
 	mu     sync.Mutex
 	result result
@@ -158,7 +162,7 @@ func (c *controller) pass(ctx context.Context) error {
 		if err := c.lower(ctx); err != nil {
 			return fmt.Errorf("lower the format level to %d: %w", target, err)
 		}
-	case c.format.Level < target:
+	case c.format.Changing():
 		if err := c.raise(ctx); err != nil {
 			return fmt.Errorf("raise the format level to %d: %w", target, err)
 		}
@@ -185,7 +189,7 @@ func (c *controller) load() error {
 // write stores the next format. After a failure either one may be stored, so the file is read again.
 func (c *controller) write(next clusterdir.Format) error {
 	next.Epoch = c.format.Epoch + 1
-	c.format, c.unbinder = clusterdir.Format{}, nil
+	c.format, c.unbinder, c.retiring = clusterdir.Format{}, nil, nil
 	if err := c.store.Cluster.SetFormat(next, c.term.Check); err != nil {
 		return err
 	}
@@ -219,32 +223,63 @@ func (c *controller) stamp(ctx context.Context) error {
 }
 
 func (c *controller) raise(ctx context.Context) error {
+	if c.format.Level < c.format.Target {
+		if err := c.enable(ctx); err != nil || !c.format.Changing() {
+			return err
+		}
+	}
+	if _, err := c.confirm(ctx); err != nil {
+		return err
+	}
+	return c.finish(ctx, clusterdir.FormatAt(c.format.Target))
+}
+
+// enable lets the brokers write the target level.
+func (c *controller) enable(ctx context.Context) error {
 	if err := c.survey(ctx).support(c.format.Target); err != nil {
 		return err
 	}
 	if err := c.stamp(ctx); err != nil {
 		return err
 	}
-	return c.finish(ctx, clusterdir.FormatAt(c.format.Target))
+	next := clusterdir.FormatAt(c.format.Target)
+	if next.Level >= clusterdir.CoordinatorLevel {
+		// A producer that sees transaction.version=2 on one broker uses that protocol with all.
+		next.From = c.format.Level
+	}
+	return c.finish(ctx, next)
+}
+
+// confirm fails unless every broker that is not fenced follows the format. The others take nothing
+// over before they do.
+func (c *controller) confirm(ctx context.Context) (survey, error) {
+	// Writes the assignment that names the announcement: brokers without a session read the file.
+	if _, err := c.term.Ledger.Change(ctx, func(*assignment.Draft) error { return nil }); err != nil {
+		return nil, err
+	}
+	brokers := c.survey(ctx)
+	return brokers, brokers.applied(c.format.Epoch)
 }
 
 func (c *controller) lower(ctx context.Context) error {
-	// Writes the assignment that names the announcement: brokers without a session read the file.
-	if _, err := c.term.Ledger.Change(ctx, func(*assignment.Draft) error { return nil }); err != nil {
+	brokers, err := c.confirm(ctx)
+	if err != nil {
 		return err
 	}
-	brokers := c.survey(ctx)
-	if err := brokers.applied(c.format.Epoch); err != nil {
-		return err
+	if c.format.Ceiling >= clusterdir.CoordinatorLevel && c.format.Target < clusterdir.CoordinatorLevel {
+		if err := c.removeGroupSettings(ctx); err != nil {
+			return err
+		}
+		if err := c.retireSlots(ctx, brokers); err != nil {
+			return err
+		}
 	}
 	if c.format.Target < clusterdir.JournalLevel {
 		if err := c.removeJournals(ctx, brokers); err != nil {
 			return err
 		}
 	}
-	next := c.format
-	next.Ceiling = next.Target
-	return c.finish(ctx, next)
+	return c.finish(ctx, clusterdir.Format{Level: c.format.Level, Target: c.format.Target, Ceiling: c.format.Target})
 }
 
 func (c *controller) removeJournals(ctx context.Context, brokers survey) error {
@@ -269,7 +304,7 @@ func (c *controller) removeJournals(ctx context.Context, brokers survey) error {
 	return c.store.Allow(ctx, roots, false)
 }
 
-// finish ends a change, and waits briefly until every broker shows that to its clients.
+// finish stores and announces a format, and waits briefly until every broker shows it to its clients.
 func (c *controller) finish(ctx context.Context, next clusterdir.Format) error {
 	if err := c.write(next); err != nil {
 		return err

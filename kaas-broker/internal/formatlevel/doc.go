@@ -5,27 +5,48 @@
 // then puts the file's epoch into the policy, and a broker that sees it change reads the file again.
 // Every step is repeatable and derived from that file, so the next controller finishes a change.
 //
-// Raising the level:
+// # Raising the level
 //
 //  1. Every registered broker reports that it supports the level.
 //  2. cluster.json gets the new target and ceiling. Earlier releases do not start from here on.
 //  3. Every broker is asked again, since one may have started between the first two steps.
 //  4. The volume stamps allow journals. An unavailable volume gets its stamp when it is back, and the
 //     engine creates no journal there before.
-//  5. cluster.json gets the new level, and brokers begin to use it.
+//  5. cluster.json gets the new level, and brokers begin to use it. This ends a raise to level 2.
+//  6. Every broker that is not fenced confirms that it has applied level 3.
+//  7. cluster.json loses Format.From, which finalizes group.version and transaction.version. A producer
+//     that sees them on one broker can now use the second transaction protocol with all.
 //
-// Lowering it:
+// # Lowering the level
 //
-//  1. cluster.json gets the new level and target, and keeps its ceiling.
-//  2. The policy and the assignment that announce this are durable. Every takeover reads the newest
-//     assignment after making its claim, so none binds from here on (Broker.Admit).
-//  3. Every broker that is not fenced confirms that it has unbound its partitions.
-//  4. The controller takes over each partition that is still bound, or that has a claim which may be
+//  1. A safe downgrade from level 3 is refused if there are group settings, or if a slot's leader
+//     reports members of the consumer group protocol.
+//  2. cluster.json gets the new level and target, and keeps its ceiling. A broker that reads it stops
+//     offering the higher level's protocols, and stops writing its formats.
+//  3. The policy and the assignment that announce this are durable. Every takeover reads the newest
+//     assignment after making its claim, so none begins at the old level from here on (Broker.Admit).
+//  4. Every broker that is not fenced confirms that it has applied the level.
+//
+// From level 3:
+//
+//  5. An unsafe downgrade deletes the group settings. A safe one waits until those that were added
+//     since the first step are deleted. Broker.GuardPolicy keeps a late controller from adding more.
+//  6. The controller takes over each slot whose highest claim may be a frozen broker's, and hands it
+//     back (journals.Unbinder.FenceSlots). Only brokers at the new level can append to slots now.
+//  7. Each slot's leader waits until the members of the consumer group protocol have expired, removes
+//     their groups' records, moves the log start past them, and checks its claim
+//     (coordinator.Coordinator.RetireDisabledFeatures). Offsets and transactions stay as they are.
+//
+// To level 1:
+//
+//  8. The controller takes over each partition that is still bound, or that has a claim which may be
 //     a frozen broker's (journals.Unbinder.All).
-//  5. All journals are fenced and removed. This needs every volume.
-//  6. The volume stamps forbid journals.
-//  7. cluster.json gets the new ceiling. Earlier releases start again.
+//  9. All journals are fenced and removed. This needs every volume.
+//  10. The volume stamps forbid journals.
 //
-// A further level needs a constant in clusterdir, a test of Format.Level where its formats are
+// Last, cluster.json gets the new ceiling. Earlier releases start again, and clients are shown the
+// lower level.
+//
+// A further level needs a constant in clusterdir, a test of Broker.Writable where its formats are
 // written, and a step in controller.lower that removes them.
 package formatlevel

@@ -11,6 +11,7 @@ import (
 	"connectrpc.com/connect"
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -18,19 +19,20 @@ import (
 
 const (
 	// maxMessage bounds requests and responses, in bytes.
-	maxMessage = 4 << 10
+	maxMessage = 16 << 10
 	// closeTimeout is how long the deletion of a topic waits for other brokers to unbind it.
 	closeTimeout = 5 * time.Second
 )
 
 // Handler serves the active controller below the path that it returns. Only brokers of the cluster
 // may reach it. awaitClosed returns when this broker has closed its partitions of a deleted topic.
-func (b *Broker) Handler(awaitClosed func(context.Context, uuid.UUID) error) (path string, handler http.Handler) {
-	return peerv1.NewFormatServiceHandler(service{b, awaitClosed}, connect.WithReadMaxBytes(maxMessage), connect.WithCompressMinBytes(maxMessage))
+func (b *Broker) Handler(plane *dataplane.Ref, awaitClosed func(context.Context, uuid.UUID) error) (path string, handler http.Handler) {
+	return peerv1.NewFormatServiceHandler(service{slotLeader{b, plane}, awaitClosed},
+		connect.WithReadMaxBytes(maxMessage), connect.WithCompressMinBytes(maxMessage))
 }
 
 type service struct {
-	broker      *Broker
+	slotLeader
 	awaitClosed func(context.Context, uuid.UUID) error
 }
 

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Errors of Update.
@@ -24,8 +25,11 @@ const electionTimeout = 5 * time.Second
 
 // Change is an administrator's request for a level.
 type Change struct {
-	Level        clusterdir.Level
-	Downgrade    bool // must be set to lower the level, and unset to raise it
+	Level     clusterdir.Level
+	Downgrade bool // must be set to lower the level, and unset to raise it
+	// Unsafe makes a downgrade delete the group settings and disconnect the members of consumer groups,
+	// where a safe one is refused.
+	Unsafe       bool
 	ValidateOnly bool
 }
 
@@ -35,8 +39,9 @@ type request struct {
 }
 
 type acceptance struct {
-	epoch int64 // of the format that has the new target
-	err   error
+	epoch     int64 // of the format that has the new target
+	err       error
+	transient bool // the change was refused because a slot did not answer
 }
 
 // Update changes the level, and returns when the change is complete or ctx ends.
@@ -45,21 +50,39 @@ func (b *Broker) Update(ctx context.Context, change Change) error {
 	if c == nil {
 		return ErrNotController
 	}
-	r := request{change, make(chan acceptance, 1)}
-	for requests := c.requests; ; {
-		select {
-		case requests <- r:
-			requests = nil
-		case accepted := <-r.answer:
-			if accepted.err != nil || change.ValidateOnly {
-				return accepted.err
-			}
-			return c.await(ctx, change.Level, accepted.epoch)
-		case <-c.ended:
-			return fmt.Errorf("%w: the active controller has changed; repeat the request", ErrUnfinished)
-		case <-ctx.Done():
-			return fmt.Errorf("%w: the active controller is busy; repeat the request", ErrUnfinished)
+	accepted := c.submit(ctx, change)
+	// A slot's coordinator that has just died is replaced within seconds.
+	backoff := retry.Backoff{Initial: firstBackoff, Max: time.Second}
+	for accepted.transient && retry.Sleep(ctx, backoff.Next()) == nil {
+		next := c.submit(ctx, change)
+		if errors.Is(next.err, errNotSubmitted) {
+			break
 		}
+		accepted = next
+	}
+	if accepted.err != nil || change.ValidateOnly {
+		return accepted.err
+	}
+	return c.await(ctx, change.Level, accepted.epoch)
+}
+
+var errNotSubmitted = fmt.Errorf("%w: the active controller is busy or has changed; repeat the request", ErrUnfinished)
+
+// submit hands a change to the controller's goroutine.
+func (c *controller) submit(ctx context.Context, change Change) acceptance {
+	r := request{change, make(chan acceptance, 1)}
+	select {
+	case c.requests <- r:
+	case <-c.ended:
+		return acceptance{err: errNotSubmitted}
+	case <-ctx.Done():
+		return acceptance{err: errNotSubmitted}
+	}
+	select {
+	case accepted := <-r.answer:
+		return accepted
+	case <-ctx.Done():
+		return acceptance{err: fmt.Errorf("%w: the active controller is still checking it; repeat the request", ErrUnfinished)}
 	}
 }
 
@@ -111,13 +134,13 @@ func (c *controller) accept(ctx context.Context, r request) acceptance {
 		return acceptance{err: err}
 	}
 	if err := c.validate(ctx, r.Change); err != nil {
-		return acceptance{err: fmt.Errorf("%w: %s", ErrRefused, err.Error())}
+		return acceptance{err: fmt.Errorf("%w: %s", ErrRefused, err.Error()), transient: errors.Is(err, errSlotUnavailable)}
 	}
 	if r.ValidateOnly {
 		return acceptance{}
 	}
-	err := c.retarget(r.Level)
-	return acceptance{c.format.Epoch, err}
+	err := c.retarget(r.Change)
+	return acceptance{epoch: c.format.Epoch, err: err}
 }
 
 func (c *controller) validate(ctx context.Context, change Change) error {
@@ -129,11 +152,12 @@ func (c *controller) validate(ctx context.Context, change Change) error {
 	case change.Level > present && change.Downgrade:
 		return fmt.Errorf("it is %d, and only an upgrade raises it", present)
 	}
-	return c.feasible(ctx, change.Level)
+	return c.feasible(ctx, change)
 }
 
 // feasible checks what can be known before a change begins.
-func (c *controller) feasible(ctx context.Context, level clusterdir.Level) error {
+func (c *controller) feasible(ctx context.Context, change Change) error {
+	level := change.Level
 	if level == c.format.Target {
 		return nil
 	}
@@ -147,16 +171,25 @@ func (c *controller) feasible(ctx context.Context, level clusterdir.Level) error
 	if c.format.Level <= level {
 		return nil // a raise that is stuck can always be called off
 	}
-	_, err := c.store.All()
-	return err
+	if level < clusterdir.JournalLevel {
+		if _, err := c.store.All(); err != nil {
+			return err
+		}
+	}
+	if c.format.Level >= clusterdir.CoordinatorLevel && !change.Unsafe {
+		return c.checkUnused(ctx)
+	}
+	return nil
 }
 
-// retarget begins a change, or turns the one under way around.
-func (c *controller) retarget(level clusterdir.Level) error {
-	if level == c.format.Target {
+// retarget begins a change, turns the one under way around, or makes it unsafe.
+func (c *controller) retarget(change Change) error {
+	level := change.Level
+	unsafe := change.Unsafe && level < c.format.Ceiling
+	if level == c.format.Target && (c.format.Unsafe || !unsafe) {
 		return nil
 	}
-	return c.write(clusterdir.Format{Level: min(c.format.Level, level), Target: level, Ceiling: max(c.format.Ceiling, level)})
+	return c.write(clusterdir.Format{Level: min(c.format.Level, level), Target: level, Ceiling: max(c.format.Ceiling, level), Unsafe: unsafe})
 }
 
 // followSetting begins the change that this broker's settings ask for.
@@ -165,8 +198,8 @@ func (c *controller) followSetting(ctx context.Context) error {
 	if level == 0 {
 		return nil
 	}
-	if err := c.feasible(ctx, level); err != nil {
+	if err := c.feasible(ctx, Change{Level: level}); err != nil {
 		return fmt.Errorf("the setting %s=%d is not applied yet: %w", Feature, level, err)
 	}
-	return c.retarget(level)
+	return c.retarget(Change{Level: level})
 }

@@ -62,14 +62,7 @@ func (p partition) String() string {
 // highest epoch is that of a leader that has confirmed.
 func (u *Unbinder) All(ctx context.Context, disabled func(node int32) bool) error {
 	a := u.Current()
-	var all []partition
-	for slot := range u.Slots {
-		p := partition{key: office.Slot(int32(slot)), row: assignment.Partition{Leader: assignment.NoBroker}}
-		if slot < len(a.Slots) {
-			p.row = a.Slots[slot]
-		}
-		all = append(all, p)
-	}
+	all := u.slotsIn(a)
 	// The journals of a deleted topic remain until its directories are gone, so the sweep covers it.
 	all = append(all, partitionsIn(a, assignment.Live)...)
 	all = append(all, partitionsIn(a, assignment.Kept)...)
@@ -85,9 +78,39 @@ func (u *Unbinder) All(ctx context.Context, disabled func(node int32) bool) erro
 		case u.Single:
 			return false, nil
 		}
-		highest, err := storage.HighestEpoch(dir)
-		return journal != "" || !disabled(p.row.Leader) || int32(highest) > p.row.Epoch, err
+		unconfirmed, err := hasUnconfirmedClaim(p, dir, disabled)
+		return journal != "" || unconfirmed, err
 	})
+}
+
+// FenceSlots returns nil when no takeover of a coordinator slot that is under way can succeed, unless
+// its broker has confirmed. A leader's own claim check cannot show that, because it does not notice a
+// higher claim whose broker froze before fencing it. Do not call All on the same Unbinder.
+func (u *Unbinder) FenceSlots(ctx context.Context, confirmed func(node int32) bool) error {
+	if u.Single {
+		return nil
+	}
+	return u.each(ctx, u.slotsIn(u.Current()), func(p partition, dir vfs.Dir) (bool, error) {
+		return hasUnconfirmedClaim(p, dir, confirmed)
+	})
+}
+
+// hasUnconfirmedClaim reports whether the highest epoch may not be that of a leader that has confirmed.
+func hasUnconfirmedClaim(p partition, dir vfs.Dir, confirmed func(node int32) bool) (bool, error) {
+	highest, err := storage.HighestEpoch(dir)
+	return !confirmed(p.row.Leader) || int32(highest) > p.row.Epoch, err
+}
+
+func (u *Unbinder) slotsIn(a *assignment.Assignment) []partition {
+	var all []partition
+	for slot := range u.Slots {
+		p := partition{key: office.Slot(int32(slot)), row: assignment.Partition{Leader: assignment.NoBroker}}
+		if slot < len(a.Slots) {
+			p.row = a.Slots[slot]
+		}
+		all = append(all, p)
+	}
+	return all
 }
 
 // Kept unbinds the partitions of kept topics that a dead leader has left bound. They would keep its

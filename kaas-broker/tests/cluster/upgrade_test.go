@@ -111,12 +111,15 @@ func (l *lap) setLevel(kind int8, level int16) (refusal error) {
 		ctx, cancel := context.WithTimeout(l.t.Context(), patience)
 		defer cancel()
 		response, err := request.RequestWith(ctx, client)
-		if err != nil || len(response.Results) != 1 {
+		if err != nil {
 			return false
 		}
-		result := response.Results[0]
-		if refusal = kerr.ErrorForCode(result.ErrorCode); refusal != nil && result.ErrorMessage != nil {
-			refusal = fmt.Errorf("%w: %s", refusal, *result.ErrorMessage)
+		code, message := response.ErrorCode, response.ErrorMessage
+		if len(response.Results) > 0 { // below v2
+			code, message = response.Results[0].ErrorCode, response.Results[0].ErrorMessage
+		}
+		if refusal = kerr.ErrorForCode(code); refusal != nil && message != nil {
+			refusal = fmt.Errorf("%w: %s", refusal, *message)
 		}
 		return !kerr.IsRetriable(refusal)
 	})

@@ -32,9 +32,10 @@ type client struct {
 func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *client {
 	t.Helper()
 	// With fixed versions, a newer broker or client library does not change the requests.
-	kafka, err := kgo.NewClient(append(more,
+	kafka, err := kgo.NewClient(append([]kgo.Opt{
 		kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.MaxVersions(kversion.V3_7_0()),
-		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.MetadataMinAge(backoff))...)
+		kgo.RetryBackoffFn(func(int) time.Duration { return backoff }), kgo.MetadataMinAge(backoff),
+	}, more...)...)
 	must(t, err)
 	t.Cleanup(kafka.Close)
 	return &client{t: t, kafka: kafka}
