@@ -88,7 +88,6 @@ func (p *policies) Change(_ context.Context, edit func(*policy.Policy) error) (*
 
 // setup is what a test may choose.
 type setup struct {
-	format api.Format
 	config config.Config
 	fs     vfs.FS
 	wrap   func(*setup, api.Partitions) api.Partitions
@@ -105,8 +104,8 @@ type setup struct {
 	policies func(api.Policies) api.Policies
 	// volumes are beside the default one, by their names; nil: it is away.
 	volumes map[string]*storage.Volume
-	dataDir string // the path of the default one
-	format api.Format // nil: below every level
+	dataDir string     // the path of the default one
+	format  api.Format // nil: below every level
 	moves   api.Moves
 	targets api.Targets // nil: those of the bench
 
@@ -188,7 +187,6 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		s.targets = b.topics
 	}
 	handlers := api.New(api.Deps{
-		Format:  s.format,
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires, Format: s.format,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
