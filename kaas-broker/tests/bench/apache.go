@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -13,11 +14,15 @@ import (
 // kafkaVersion is the Apache Kafka that is raced.
 const kafkaVersion = "3.7.2"
 
+// kafka4Version takes its place in the works that need the protocols of Kafka 4.
+const kafka4Version = "4.3.1"
+
 // apacheLauncher runs Apache Kafka by the scripts in rigs/kafka, with the memory and garbage
 // collector of Apache's own launcher.
 type apacheLauncher struct {
 	scripts   string   // folder with start.sh
 	overrides []string // broker properties as key=value
+	version   string   // empty for kafkaVersion
 }
 
 // findScripts returns the folder of start.sh in the repository at root.
@@ -39,7 +44,7 @@ func (a apacheLauncher) launch(dir, address string) (process, error) {
 	}
 	arguments := append([]string{dir, port}, a.overrides...)
 	command := exec.Command(filepath.Join(a.scripts, "start.sh"), arguments...) //nolint:noctx // outlives the function; server ends the broker
-	command.Env = append(os.Environ(), "KAFKA_VERSION="+kafkaVersion)
+	command.Env = append(os.Environ(), "KAFKA_VERSION="+cmp.Or(a.version, kafkaVersion))
 	logged := filepath.Join(dir, "start.log")
 	log, err := os.Create(logged)
 	if err != nil {

@@ -46,7 +46,7 @@ func (f *flags) clusterOf(name, dir string) (*cluster, error) {
 	for i, address := range addresses {
 		by := launcher(kaasLauncher{binary: f.binary, node: i + 1, shared: filepath.Join(dir, "shared")})
 		if name == nameKafkaCluster {
-			by = apacheLauncher{scripts, clusterProperties(i+1, addresses)}
+			by = apacheLauncher{scripts: scripts, overrides: clusterProperties(i+1, addresses)}
 		}
 		c.brokers = append(c.brokers, &server{launcher: by, dir: filepath.Join(dir, strconv.Itoa(i+1)), address: address, patience: startTimeout})
 	}

@@ -134,8 +134,8 @@ func (f *flags) choose() ([]contestant, error) {
 			return nil, err
 		}
 		for _, c := range []contestant{
-			{nameKafkaFsync, "Apache Kafka, honest fsync", apacheLauncher{scripts, []string{"log.flush.interval.messages=1"}}},
-			{nameKafkaCache, "Apache Kafka, page cache", apacheLauncher{scripts, nil}},
+			{nameKafkaFsync, "Apache Kafka, honest fsync", apacheLauncher{scripts: scripts, overrides: []string{"log.flush.interval.messages=1"}}},
+			{nameKafkaCache, "Apache Kafka, page cache", apacheLauncher{scripts: scripts}},
 		} {
 			if slices.Contains(wanted, c.name) {
 				chosen = append(chosen, c)

@@ -27,6 +27,8 @@ type work struct {
 	profiled bool
 	// alone works start brokers of their own, and nothing else may run beside them.
 	alone bool
+	// kafka4 works run alone, on a broker from freshKafka4, and warm it up themselves.
+	kafka4 bool
 	// reads is the work whose records this one reads; empty when it needs none.
 	reads string
 	// memory is how much the work needs for the files that it writes; nil for littleMemory.
@@ -61,6 +63,8 @@ func works() []work {
 		{name: "10,000 rules", run: runRules, alone: true, wanted: func(l *lap) bool { return l.contestant.name == nameKaas }},
 		{name: "recovery", run: runRecovery, alone: true},
 		{name: "replay of 10,000 groups", run: runReplay, alone: true},
+		{name: "consumer protocol", run: runSettling, alone: true, kafka4: true},
+		{name: "second transaction protocol", run: runTransactionProtocols, alone: true, kafka4: true},
 		{name: "recovery of 2 GB", run: runLargeRecovery, alone: true, wanted: func(l *lap) bool { return l.settings.Large && l.contestant.name == nameKaas }},
 		{name: "10,000 idle partitions", run: runIdle, alone: true, wanted: func(l *lap) bool { return l.settings.Idle && l.contestant.name == nameKaas }},
 	}
@@ -77,14 +81,17 @@ const littleMemory = 1 << 30
 
 func (l *lap) run(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, l.close(ctx)) }()
-	if l.server, err = l.fresh(ctx, "shared"); err != nil {
-		return err
+	todo := chosen(works(), l.settings.Works)
+	if todo[0].name == nameWarmUp {
+		if l.server, err = l.fresh(ctx, "shared"); err != nil {
+			return err
+		}
 	}
-	for _, w := range chosen(works(), l.settings.Works) {
+	for _, w := range todo {
 		if w.wanted != nil && !w.wanted(l) {
 			continue
 		}
-		if w.alone {
+		if w.alone && l.server != nil {
 			if err := l.server.kill(ctx); err != nil {
 				return err
 			}
@@ -108,13 +115,14 @@ func (l *lap) run(ctx context.Context) (err error) {
 }
 
 // chosen is the works whose name holds the text, or one of several texts with | between them, those
-// that they read from, and the warm up.
+// that they read from, and the warm up, unless all of them have their own.
 func chosen(all []work, text string) []work {
 	named := func(w work) bool {
 		return slices.ContainsFunc(strings.Split(text, "|"), func(part string) bool { return strings.Contains(w.name, part) })
 	}
+	warm := !slices.ContainsFunc(all, named) || slices.ContainsFunc(all, func(w work) bool { return named(w) && !w.kafka4 })
 	return slices.DeleteFunc(slices.Clone(all), func(w work) bool {
-		needed := w.name == nameWarmUp || slices.ContainsFunc(all, func(other work) bool { return named(other) && other.reads == w.name })
+		needed := w.name == nameWarmUp && warm || slices.ContainsFunc(all, func(other work) bool { return named(other) && other.reads == w.name })
 		return !named(w) && !needed
 	})
 }
@@ -141,6 +149,25 @@ func (l *lap) freshBy(ctx context.Context, by launcher, name string) (*server, e
 	return s, s.start(ctx)
 }
 
+// freshKafka4 is fresh with further broker settings, and with kafka4Version for Apache Kafka. The
+// broker does not count towards the lap's peak memory. The caller kills it.
+func (l *lap) freshKafka4(ctx context.Context, name string, settings ...string) (*server, error) {
+	by := l.contestant.launcher
+	switch launcher := by.(type) {
+	case kaasLauncher:
+		launcher.overrides = slices.Concat(launcher.overrides, settings)
+		by = launcher
+	case apacheLauncher:
+		launcher.overrides, launcher.version = slices.Concat(launcher.overrides, settings), kafka4Version
+		by = launcher
+	}
+	s, err := l.freshBy(ctx, by, name)
+	if s != nil {
+		s.optional = true
+	}
+	return s, err
+}
+
 // close ends every broker of the lap and notes the most memory that any of its processes took,
 // those of the optional works left out.
 func (l *lap) close(ctx context.Context) error {
@@ -152,7 +179,9 @@ func (l *lap) close(ctx context.Context) error {
 			peak = max(peak, s.peak)
 		}
 	}
-	l.note(peakMemory, float64(peak)/1e6)
+	if peak > 0 {
+		l.note(peakMemory, float64(peak)/1e6)
+	}
 	return errors.Join(errs...)
 }
 

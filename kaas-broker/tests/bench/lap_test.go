@@ -16,6 +16,7 @@ func TestChosenWorks(t *testing.T) {
 			nameWarmUp, "produce, 1 producer", nameProduceEight, "produce, 8 producers, idempotent", "produce, bare requests",
 		}},
 		{"none", "no such work", []string{nameWarmUp}},
+		{"no shared broker", "protocol", []string{"consumer protocol", "second transaction protocol"}},
 		{"several", "transactions|offered", []string{nameWarmUp, "offered load", "transactions"}},
 	} {
 		t.Run(c.name, func(t *testing.T) {

@@ -46,6 +46,18 @@ const (
 	rulesFetch       metric = "fetch_delay_by_10000_rules_percent"
 )
 
+// Measurements of a contestant with the protocols of Kafka 4.
+const (
+	settleJoin     metric = "consumer_group_settles_after_join_ms"
+	settleLeave    metric = "consumer_group_settles_after_leave_ms"
+	heartbeatP50   metric = "consumer_group_heartbeat_p50_ms"
+	heartbeatP99   metric = "consumer_group_heartbeat_p99_ms"
+	heartbeatCPU   metric = "consumer_group_broker_cpu_percent"
+	firstProtocol  metric = "transaction_first_protocol_ms"
+	secondProtocol metric = "transaction_second_protocol_ms"
+	protocolRatio  metric = "transaction_second_to_first_protocol"
+)
+
 // Measurements of the machine.
 const (
 	diskSmallP50 metric = "append_fdatasync_4_kib_p50_ms"
@@ -94,6 +106,14 @@ func rows() []row {
 		{transactionRate, "transactions of 100 records, 1 producer", "1/s", "", nil},
 		{transactionP50, "the same, p50", "ms", "", below(transactionP50, 6, "< 6 ms")},
 		{transactionP99, "the same, p99", "ms", "", nil},
+		{firstProtocol, "transaction, first protocol (Kafka " + kafka4Version + ")", "ms", "", nil},
+		{secondProtocol, "the same, second protocol", "ms", "", nil},
+		{protocolRatio, "the same, second : first", "", "", atMost(protocolRatio, 1, "≤ 1")},
+		{settleJoin, "consumer group settles after a join (Kafka " + kafka4Version + ")", "ms", "", targetSettling(settleJoin)},
+		{settleLeave, "the same, after a leave", "ms", "", targetSettling(settleLeave)},
+		{heartbeatP50, "its heartbeats, p50", "ms", "", nil},
+		{heartbeatP99, "its heartbeats, p99", "ms", "", nil},
+		{heartbeatCPU, "broker's CPU meanwhile", "% of a core", "", nil},
 		{produceCPU, "broker's CPU per GB produced (8 producers)", "s", diskCPU, atMost(produceCPU, 0.5, "≤ 0.5 s")},
 		{fetchCPU, "broker's CPU per GB fetched (bare requests)", "s", loopbackCPU, atMost(fetchCPU, 0.3, "≤ 0.3 s")},
 		{recovery, "kill -9 to serving the last record of 0.4 GB", "s", "", below(recovery, 0.15, "< 0.15 s")},

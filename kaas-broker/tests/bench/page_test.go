@@ -2,6 +2,8 @@ package main
 
 import (
 	"encoding/json"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -23,6 +25,7 @@ func TestPerformancePage(t *testing.T) {
 	for file, want := range map[string]string{
 		"local-disk.json": brokerTable(t, "local-disk.json"),
 		"filer.json":      fileServerTable(t, "filer.json"),
+		"kafka4.json":     protocolTable(t, "kafka4.json"),
 		"glusterfs.json":  brokerTable(t, "glusterfs.json"),
 	} {
 		marker := "<!-- generated from benchmarks/" + file + " -->\n\n"
@@ -56,8 +59,9 @@ func readRun(t *testing.T, file string, into any) {
 type direction float64
 
 const (
-	higher direction = 1
-	lower  direction = -1
+	higher  direction = 1
+	lower   direction = -1
+	neither direction = 0
 )
 
 // comparison is a table of the page. A figure of Kafka is bold where it beats that of kaas by a
@@ -84,16 +88,26 @@ func (c comparison) compare(title string, better direction, figure func(server s
 	c.add(cells...)
 }
 
+// pageRow is a line of a table of single brokers.
+type pageRow struct {
+	title  string
+	metric metric
+	better direction
+}
+
+func medianTable(run report, rows []pageRow) string {
+	c := newComparison()
+	for _, line := range rows {
+		c.compare(line.title, line.better, func(server string) (float64, bool) { return run.Results.median(server, line.metric) })
+	}
+	return c.String()
+}
+
 func brokerTable(t *testing.T, file string) string {
 	t.Helper()
 	var run report
 	readRun(t, file, &run)
-	c := newComparison()
-	for _, line := range []struct {
-		title  string
-		metric metric
-		better direction
-	}{
+	return medianTable(run, []pageRow{
 		{"produce, 1 partition, MB/s", produceOne, higher},
 		{"produce, 8 partitions, MB/s", produceEight, higher},
 		{"consume, MB/s", fetchClient, higher},
@@ -108,10 +122,26 @@ func brokerTable(t *testing.T, file string) string {
 		{"create 5,000 partitions, s", changesWide, lower},
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
-	} {
-		c.compare(line.title, line.better, func(server string) (float64, bool) { return run.Results.median(server, line.metric) })
+	})
+}
+
+// protocolTable has only dashes as long as no run is published.
+func protocolTable(t *testing.T, file string) string {
+	t.Helper()
+	var run report
+	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
+		readRun(t, file, &run)
 	}
-	return c.String()
+	return medianTable(run, []pageRow{
+		{"group settles after a join, ms", settleJoin, lower},
+		{"group settles after a leave, ms", settleLeave, lower},
+		{"heartbeat, p50 ms", heartbeatP50, lower},
+		{"heartbeat, p99 ms", heartbeatP99, lower},
+		{"broker CPU, % of a core", heartbeatCPU, lower},
+		{"transaction, first protocol, ms", firstProtocol, lower},
+		{"transaction, second protocol, ms", secondProtocol, lower},
+		{"second : first protocol", protocolRatio, neither},
+	})
 }
 
 func fileServerTable(t *testing.T, file string) string {

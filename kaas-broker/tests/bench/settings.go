@@ -14,6 +14,8 @@ type settings struct {
 	LargeBytes   int64         `json:"large_recovery_bytes"`
 	CommitTime   time.Duration `json:"commits_ns"`
 	Transactions int           `json:"transactions"`
+	GroupMembers int           `json:"group_members,omitempty"`
+	GroupChanges int           `json:"group_leaves_and_joins,omitempty"` // of each kind
 	ProbeAppends int           `json:"probe_appends"`
 	ProbeBytes   int64         `json:"probe_bytes"`
 	// BesideBytes and BesideAppends are for the probes of the disk right before and after a work.
@@ -31,6 +33,7 @@ func fullSettings() settings {
 	return settings{
 		Rounds: 5, WarmBytes: 512e6, OneBytes: 2e9, EightBytes: 4e9, Singles: 3000, OfferedTime: 10 * time.Second, CommitTime: 5 * time.Second, Transactions: 200,
 		CrashBytes: 0.4e9, LargeBytes: 2e9, ProbeAppends: 1000, ProbeBytes: 1 << 30, BesideBytes: 256 << 20, BesideAppends: 300, Rest: 2 * time.Second,
+		GroupMembers: 1000, GroupChanges: 7,
 	}
 }
 
@@ -39,5 +42,6 @@ func quickSettings() settings {
 	return settings{
 		Rounds: 1, WarmBytes: 64e6, OneBytes: 256e6, EightBytes: 512e6, Singles: 200, OfferedTime: 2 * time.Second, CommitTime: time.Second, Transactions: 20,
 		CrashBytes: 0.1e9, LargeBytes: 0.2e9, ProbeAppends: 100, ProbeBytes: 128 << 20, BesideBytes: 32 << 20, BesideAppends: 50, Rest: 200 * time.Millisecond,
+		GroupMembers: 30, GroupChanges: 2,
 	}
 }

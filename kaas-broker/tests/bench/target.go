@@ -150,6 +150,15 @@ func targetFetchClient() *target {
 	}}
 }
 
+// targetSettling allows for noise: two brokers that lose no time both take one heartbeat interval.
+func targetSettling(m metric) *target {
+	return &target{"≤ 1.02 x each Kafka", func(of medians) (met, known bool) {
+		honest, one := ratio(of, m, nameKafkaFsync, m)
+		cached, two := ratio(of, m, nameKafkaCache, m)
+		return max(honest, cached) <= 1.02, one || two
+	}}
+}
+
 // targetIdleFiles wants the claim's handle of each partition and nothing else beside what an empty
 // broker has open.
 func targetIdleFiles() *target {

@@ -96,10 +96,10 @@ func (b *testbed) launcher(node int, addresses []string) (launcher, error) {
 	}
 	scripts, err := findScripts(b.flags.root)
 	if err != nil || b.filer == nil {
-		return apacheLauncher{scripts, b.kind.settings}, err
+		return apacheLauncher{scripts: scripts, overrides: b.kind.settings}, err
 	}
 	// One replica, as kaas has: durability is the file server's job.
-	return apacheLauncher{scripts, slices.Concat(clusterProperties(node, addresses), b.kind.settings, []string{
+	return apacheLauncher{scripts: scripts, overrides: slices.Concat(clusterProperties(node, addresses), b.kind.settings, []string{
 		"default.replication.factor=1", "min.insync.replicas=1", "log.dirs=" + filepath.Join(b.filer.mounts[node-1], "kafka"+strconv.Itoa(node)),
 	})}, nil
 }

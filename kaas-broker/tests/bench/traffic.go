@@ -67,7 +67,7 @@ func (b *testbed) useTopic(ctx context.Context, partitions int) (*traffic, error
 	t := b.traffic
 	if t.consumer == nil {
 		var err error
-		t.consumer, err = kgo.NewClient(kgo.SeedBrokers(b.cluster.addresses()...), kgo.DisableClientMetrics(),
+		t.consumer, err = kgo.NewClient(kgo.SeedBrokers(b.cluster.addresses()...), commonVersions(), kgo.DisableClientMetrics(),
 			kgo.ConsumeTopics(t.topic), kgo.FetchMaxWait(500*time.Millisecond)) // the Java client's default
 		if err != nil {
 			return nil, err

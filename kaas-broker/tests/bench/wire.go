@@ -30,6 +30,9 @@ const (
 	offsetFetchVersion     = 5
 )
 
+// heartbeatVersion is that of ConsumerGroupHeartbeat, which always has tagged fields.
+const heartbeatVersion = 1
+
 // readBuffer is what one system call reads at most, here and in the probe of the loopback.
 const readBuffer = 256 << 10
 
