@@ -113,6 +113,31 @@ spec:
                     - message: write delete, compact, or compact,delete
                       rule: self.matches('^ *((compact|delete) *(, *(compact|delete)
                         *)*)?$')
+                  compression.gzip.level:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: 'Level at which the broker compresses with gzip:
+                      1 to 9, or -1 for the default.'
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'write a whole number without a unit: bytes, milliseconds
+                        or a count'
+                      rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
+                  compression.lz4.level:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      Level at which the broker compresses with lz4: 1 to 17. The default, 9, is
+                      the fastest.
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'write a whole number without a unit: bytes, milliseconds
+                        or a count'
+                      rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   compression.type:
                     description: |-
                       Codec in which records are stored. The value producer keeps the producer's
@@ -125,6 +150,18 @@ spec:
                     - gzip
                     - producer
                     type: string
+                  compression.zstd.level:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: 'Level at which the broker compresses with zstd:
+                      -131072 to 22.'
+                    maxLength: 32
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: 'write a whole number without a unit: bytes, milliseconds
+                        or a count'
+                      rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   delete.retention.ms:
                     anyOf:
                     - type: integer
@@ -372,6 +409,30 @@ spec:
                         *$'')'
                   preallocate:
                     description: 'No effect: kaas does not preallocate segments.'
+                    enum:
+                    - true
+                    - false
+                    - "true"
+                    - "false"
+                    - "True"
+                    - "False"
+                    - "TRUE"
+                    - "FALSE"
+                    x-kubernetes-preserve-unknown-fields: true
+                  remote.log.copy.disable:
+                    description: 'No effect: kaas has no tiered storage.'
+                    enum:
+                    - true
+                    - false
+                    - "true"
+                    - "false"
+                    - "True"
+                    - "False"
+                    - "TRUE"
+                    - "FALSE"
+                    x-kubernetes-preserve-unknown-fields: true
+                  remote.log.delete.on.disable:
+                    description: 'No effect: kaas has no tiered storage.'
                     enum:
                     - true
                     - false

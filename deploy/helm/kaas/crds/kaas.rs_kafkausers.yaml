@@ -329,11 +329,12 @@ spec:
                           in [''All'', ''Alter'', ''AlterConfigs'', ''Create'', ''Delete'',
                           ''Describe'', ''DescribeConfigs'', ''Read'', ''Write''])'
                       - message: a rule for a group takes the operations Read, Describe,
-                          Delete and All
+                          Delete, AlterConfigs, DescribeConfigs and All
                         rule: 'self.resource.type != ''group'' || (has(self.operations)
-                          ? self.operations.all(o, o in [''All'', ''Delete'', ''Describe'',
-                          ''Read'']) : !has(self.operation) || self.operation in [''All'',
-                          ''Delete'', ''Describe'', ''Read''])'
+                          ? self.operations.all(o, o in [''All'', ''AlterConfigs'',
+                          ''Delete'', ''Describe'', ''DescribeConfigs'', ''Read''])
+                          : !has(self.operation) || self.operation in [''All'', ''AlterConfigs'',
+                          ''Delete'', ''Describe'', ''DescribeConfigs'', ''Read''])'
                       - message: a rule for a transactionalId takes the operations
                           Write, Describe and All
                         rule: 'self.resource.type != ''transactionalId'' || (has(self.operations)
