@@ -41,9 +41,11 @@ func (g *transactionTool) steps() map[string]func() {
 	}
 }
 
-// begin writes one record to each partition in a transaction.
+// begin writes one record to each partition in a transaction. It uses the first transaction protocol,
+// whose epochs the recording of Kafka 3.7 shows.
 func (g *transactionTool) begin(id string) *kgo.Client {
-	producer := newFranz(g.t, g.broker.Bootstrap(), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	producer := newFranz(g.t, g.broker.Bootstrap(), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()),
+		kgo.MaxVersions(kversion.V3_7_0()))
 	if err := producer.BeginTransaction(); err != nil {
 		g.t.Fatal(err)
 	}
