@@ -41,6 +41,9 @@ func (l *lap) copyUntilError(ctx context.Context, w *worker, from, to, id string
 		return
 	}
 	defer program.Close()
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	l.copiers.Store(id, end)
 	for ctx.Err() == nil {
 		fetches := program.PollRecords(ctx, 200)
 		if fetches.NumRecords() == 0 {
@@ -54,6 +57,13 @@ func (l *lap) copyUntilError(ctx context.Context, w *worker, from, to, id string
 		if committed {
 			w.progress.Add(int64(fetches.NumRecords()))
 		}
+	}
+}
+
+// restartCopiers ends the processes of transform after their present transactions.
+func (l *lap) restartCopiers() {
+	for _, end := range l.copiers.Range {
+		end.(context.CancelFunc)()
 	}
 }
 

@@ -37,6 +37,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 				{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }},
 				{name: "format level raised", planned: true, happen: func() { l.raise(released) }},
 				{name: "format level lowered", planned: true, happen: l.lower},
+				// A running producer keeps the second transaction protocol, which the release lacks.
+				{name: "transactional producers restarted", planned: true, happen: l.restartCopiers},
 				{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
 			}
 			l.play(0)
