@@ -13,6 +13,8 @@ import (
 // Census counts what the slots that are served here hold, for metrics.
 type Census struct {
 	Groups map[group.State]int
+	// ConsumerGroups are those among Groups that are of the consumer protocol.
+	ConsumerGroups map[group.State]int
 	// Transactions are those that are open, or whose markers are not all placed.
 	Transactions map[txn.State]int
 	// OldestTransaction is for how long the oldest of them has been open; 0 without one.
@@ -33,8 +35,11 @@ type GroupOffset struct {
 // offsets at most: those of whole groups, in order of their ids.
 func (c *Coordinator) Census(maxOffsets int) Census {
 	census := Census{
-		Groups:       map[group.State]int{group.Empty: 0, group.PreparingRebalance: 0, group.CompletingRebalance: 0, group.Stable: 0},
-		Transactions: map[txn.State]int{txn.Ongoing: 0, txn.PrepareCommit: 0, txn.PrepareAbort: 0},
+		Groups: map[group.State]int{
+			group.Empty: 0, group.PreparingRebalance: 0, group.CompletingRebalance: 0, group.Stable: 0, group.Assigning: 0, group.Reconciling: 0,
+		},
+		ConsumerGroups: map[group.State]int{group.Empty: 0, group.Assigning: 0, group.Reconciling: 0, group.Stable: 0},
+		Transactions:   map[txn.State]int{txn.Ongoing: 0, txn.PrepareCommit: 0, txn.PrepareAbort: 0},
 	}
 	now := c.options.Clock.Now()
 	for _, led := range c.all() {
@@ -63,7 +68,11 @@ func (c *Census) addTransactions(led *leadership, now time.Time) {
 func (c *Coordinator) addGroups(census *Census, led *leadership, maxOffsets int) {
 	for _, id := range slices.Sorted(maps.Keys(led.groups)) {
 		e := led.groups[id]
-		census.Groups[e.live.Machine().State()]++
+		state := e.state()
+		census.Groups[state]++
+		if e.groupType() == group.Consumer {
+			census.ConsumerGroups[state]++
+		}
 		partitions := e.offsets.Partitions()
 		if len(census.Offsets)+len(partitions) > maxOffsets {
 			census.OmittedOffsets += len(partitions)

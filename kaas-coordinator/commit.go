@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -21,6 +22,11 @@ type CommitRequest struct {
 	// Retention is how long the offsets are kept (v2 to v4 of OffsetCommit); negative for the
 	// broker's retention.
 	Retention time.Duration
+	// ClassicOnly is set below v9, which members of the consumer protocol may not use.
+	ClassicOnly bool
+	// RequireGroup is set from v10: a member of a group that does not exist gets ErrGroupNotFound in
+	// place of group.ErrIllegalGeneration.
+	RequireGroup bool
 }
 
 // CommitOffset is the offset of one partition. Negative offsets are taken, as in Kafka.
@@ -38,7 +44,7 @@ type CommitOffset struct {
 // ErrCommitTooLarge, which all the others get. With an error nothing was committed,
 // ErrNotCoordinator and ctx's excepted, where it is not known.
 //
-// Errors: ErrLoading, ErrNotCoordinator, those of package group for commits, and ctx's.
+// Errors: ErrLoading, ErrNotCoordinator, those of packages group and consumer for commits, and ctx's.
 func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([]error, error) {
 	id = normal(id)
 	arrived := time.Now()
@@ -79,8 +85,8 @@ func (a committed) settle(ctx context.Context, led *leadership, arrived time.Tim
 
 // commit appends what can be taken. The caller holds the lock.
 func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now time.Time) (committed, error) {
-	if led.groups[id] == nil && r.Generation >= 0 {
-		return committed{refusal: group.ErrIllegalGeneration, rests: led.Barrier()}, nil
+	if refusal := led.checkCommitter(id, r); refusal != nil {
+		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
 	answer, accepted := c.judge(led, id, r.Identity, false, r.Offsets)
 	if len(accepted) == 0 {
@@ -91,16 +97,28 @@ func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now ti
 	return answer, err
 }
 
+// checkCommitter refuses a commit that does not fit the type of the group, or its absence.
+func (l *leadership) checkCommitter(id string, r CommitRequest) error {
+	if l.groups[id] == nil && r.Generation >= 0 {
+		if r.RequireGroup {
+			return ErrGroupNotFound
+		}
+		return group.ErrIllegalGeneration
+	}
+	if g := l.consumerGroup(id); g != nil && r.ClassicOnly && g.machine.UsesEpochs(r.MemberID) {
+		return consumer.ErrCommitVersion
+	}
+	return nil
+}
+
 // judge says whether the member of the group may commit, and which of its offsets are taken. The
 // caller holds the lock.
 func (c *Coordinator) judge(led *leadership, id string, who group.Identity, transactional bool, offsets []CommitOffset) (committed, []CommitOffset) {
-	answer := committed{refusal: led.group(id).live.CheckCommit(who, transactional), rests: led.Barrier()}
-	if answer.refusal != nil {
-		return answer, nil
+	results, accepted := c.checkOffsets(id, offsets)
+	if refusal := led.group(id).checkCommit(who, transactional, accepted); refusal != nil {
+		return committed{refusal: refusal, rests: led.Barrier()}, nil
 	}
-	var accepted []CommitOffset
-	answer.results, accepted = c.checkOffsets(id, offsets)
-	return answer, accepted
+	return committed{results: results, rests: led.Barrier()}, accepted
 }
 
 // maxCommitBytes bounds what one request stores. The group's id, of 32 KiB at most, goes with each

@@ -17,10 +17,11 @@ import (
 
 // Coordinator serves the slots that this process leads.
 type Coordinator struct {
-	options Options
-	log     zerolog.Logger
-	seats   []atomic.Pointer[seat] // one for each slot of the cluster
-	reaping trouble                // of reap
+	options   Options
+	log       zerolog.Logger
+	seats     []atomic.Pointer[seat] // one for each slot of the cluster
+	consumers *consumers
+	reaping   trouble // of reap
 	// transactions are the options about them that hold now, but for the intervals.
 	transactions atomic.Pointer[TransactionOptions]
 }
@@ -34,7 +35,7 @@ type seat struct {
 // New returns a coordinator that leads no slot before Run.
 func New(o Options) *Coordinator {
 	o = o.withDefaults()
-	c := &Coordinator{options: o, log: o.Logger, seats: make([]atomic.Pointer[seat], o.Slots)}
+	c := &Coordinator{options: o, log: o.Logger, seats: make([]atomic.Pointer[seat], o.Slots), consumers: newConsumers(o)}
 	c.transactions.Store(&o.Transactions)
 	return c
 }

@@ -31,7 +31,7 @@ func (l *leadership) delete(id string) error {
 	switch {
 	case e == nil:
 		return ErrGroupNotFound
-	case e.live.Machine().State() != group.Empty:
+	case e.state() != group.Empty:
 		return ErrNonEmptyGroup
 	}
 	// Ids that were handed out to members that did not join are no members.
@@ -40,14 +40,10 @@ func (l *leadership) delete(id string) error {
 
 // removeAll removes a group with its offsets.
 func (l *leadership) removeAll(id string, e *entry) error {
-	var itself []slot.Record
-	if e.stored {
-		itself = append(itself, slot.Record{Key: slot.GroupKey(id)})
-	}
-	if err := l.removeOffsets(id, e, e.offsets.All(), itself...); err != nil {
+	if err := l.removeOffsets(id, e, e.offsets.All(), e.tombstones()...); err != nil {
 		return err
 	}
-	e.live.Close(group.ErrNotAvailable)
+	e.close(group.ErrNotAvailable)
 	delete(l.groups, id)
 	return nil
 }
@@ -112,20 +108,6 @@ func (l *leadership) deleteOffsets(id string, partitions []offset.Partition) ([]
 		seen[at] = true
 	}
 	return results, l.remove(id, e, known)
-}
-
-// mayDelete says whether offsets of a topic may be deleted while the group is as it is.
-func (e *entry) mayDelete(topic string) error {
-	m := e.live.Machine()
-	switch {
-	case m.State() == group.Empty:
-		return nil
-	case !m.IsConsumer():
-		return ErrNonEmptyGroup
-	case m.Subscribes(topic):
-		return ErrSubscribed
-	}
-	return nil
 }
 
 // DeleteTopic removes the offsets of a topic that was deleted from all groups of all slots,
@@ -193,10 +175,4 @@ func (l *leadership) remove(id string, e *entry, partitions []offset.Partition) 
 		return l.removeAll(id, e)
 	}
 	return l.removeOffsets(id, e, partitions)
-}
-
-// isVacant reports whether nobody is in the group, or about to be.
-func (e *entry) isVacant() bool {
-	m := e.live.Machine()
-	return m.State() == group.Empty && !m.HasPending()
 }

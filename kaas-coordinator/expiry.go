@@ -1,11 +1,6 @@
 package coordinator
 
-import (
-	"time"
-
-	"github.com/kaas-rs/kaas/kaas-coordinator/group"
-	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
-)
+import "time"
 
 // sweep looks for expired offsets and abandoned groups.
 func (c *Coordinator) sweep() {
@@ -40,20 +35,4 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 		removed += len(expired)
 	}
 	return removed, nil
-}
-
-// use says how the group uses its offsets, as expiry sees it (KIP-211,
-// GroupMetadata.removeExpiredOffsets).
-func (e *entry) use() offset.Use {
-	m := e.live.Machine()
-	_, known := m.Topics()
-	switch {
-	case m.State() == group.Empty && m.ProtocolType() == "":
-		return offset.Use{}
-	case m.State() == group.Empty:
-		return offset.Use{EmptySince: e.live.Since()}
-	case m.State() == group.Stable && m.IsConsumer() && known:
-		return offset.Use{Subscribed: m.Subscribes}
-	}
-	return offset.Use{Keeps: true}
 }

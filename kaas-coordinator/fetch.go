@@ -1,12 +1,14 @@
 package coordinator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
@@ -15,6 +17,9 @@ type FetchRequest struct {
 	Partitions []offset.Partition // nil: all that have one
 	// RequireStable refuses offsets that an open transaction may change (KIP-447).
 	RequireStable bool
+	// Member is the member that asks, with its epoch as the generation (v9). Only groups of the
+	// consumer protocol check it. nil: an administrator.
+	Member *group.Identity
 }
 
 // FetchedOffset is the committed offset of a partition; Offset is -1 when there is none.
@@ -30,12 +35,21 @@ type FetchedOffset struct {
 // are asked for. A group that is not there has no offsets. Offsets that were committed to an
 // earlier topic of the same name are none.
 //
-// Errors: ErrLoading, also when nobody could say whether a topic is gone, ErrNotCoordinator, and
-// ctx's.
+// Errors: ErrLoading, also when nobody could say whether a topic is gone, ErrNotCoordinator,
+// group.ErrUnknownMember, group.ErrIllegalGeneration, consumer.ErrStaleEpoch, and ctx's.
 func (c *Coordinator) Fetch(ctx context.Context, id string, r FetchRequest) ([]FetchedOffset, error) {
 	id = normal(id)
 	var stored []found
-	if err := c.settled(ctx, id, time.Now(), func(led *leadership) { stored = c.fetch(led, id, r) }); err != nil {
+	var refusal error
+	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
+		if g := led.consumerGroup(id); g != nil && r.Member != nil {
+			refusal = g.machine.CheckFetch(*r.Member)
+		}
+		if refusal == nil {
+			stored = c.fetch(led, id, r)
+		}
+	})
+	if err = cmp.Or(err, refusal); err != nil {
 		return nil, err
 	}
 	return c.withoutGone(ctx, stored, r.Partitions == nil)

@@ -10,7 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
-// Describe is a DescribeGroups request for one group. One that is not there is Dead.
+// Describe is a DescribeGroups request for one group. One that is not there is Dead, and so is
+// one of the consumer protocol: see DescribeConsumers.
 //
 // Errors: ErrLoading, ErrNotCoordinator, and ctx's.
 func (c *Coordinator) Describe(ctx context.Context, id string) (group.Description, error) {
@@ -18,7 +19,7 @@ func (c *Coordinator) Describe(ctx context.Context, id string) (group.Descriptio
 	d := group.Description{State: group.Dead}
 	err := c.settled(ctx, id, time.Now(), func(led *leadership) {
 		if e := led.groups[id]; e != nil {
-			d = e.live.Machine().Describe()
+			d = e.describe()
 		}
 	})
 	if err != nil {
@@ -32,6 +33,7 @@ type Listed struct {
 	ID           string
 	ProtocolType string // empty for a group that only commits
 	State        group.State
+	Type         group.Type
 }
 
 // List is a ListGroups request: all groups of the slots that are served here, sorted by id. Slots
@@ -59,8 +61,7 @@ func (l *leadership) list(ctx context.Context, arrived time.Time) []Listed {
 	var list []Listed
 	err := l.settled(ctx, arrived, func() {
 		for id, e := range l.groups {
-			m := e.live.Machine()
-			list = append(list, Listed{ID: id, ProtocolType: m.ProtocolType(), State: m.State()})
+			list = append(list, Listed{ID: id, ProtocolType: e.protocolType(), State: e.state(), Type: e.groupType()})
 		}
 	})
 	if err != nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
-// leadership is one slot while it is led here: the replay of its records, kept up to date. It is
-// the group.Host of its groups. Everything but slot is used under the slot's lock.
+// leadership is one slot while it is led here: the replay of its records, kept up to date.
+// Everything but slot is used under the slot's lock.
 type leadership struct {
 	slot   *slot.Slot
 	epoch  int32 // of the partition, which markers tell
@@ -24,26 +24,24 @@ type leadership struct {
 	timers sync.WaitGroup // of all groups
 	ended  bool
 
+	consumers *consumers
+	lookups   sync.WaitGroup // of consumer groups
+
 	transactions map[string]*transaction
 	marks        map[int64]placed // by producer id
 
-	ctx        context.Context // ends the deliveries; set by load, ended by close
+	ctx        context.Context // ends deliveries and lookups; set by load, ended by close
 	cancel     context.CancelFunc
 	deliveries sync.WaitGroup
 }
 
 // entry is one group.
 type entry struct {
-	live    *group.Live
+	membership
 	offsets *offset.Offsets
-	stored  bool // a group record is in the slot
 	// staging holds the epochs of producers that were verified since their last marker, by producer
 	// id.
 	staging map[int64]int16
-}
-
-func (l *leadership) liveOptions(id string) group.LiveOptions {
-	return group.LiveOptions{ID: id, Config: l.config, Host: l, Logger: l.log, Work: &l.timers, Wall: l.wall}
 }
 
 // enter takes the lock while the slot is led here. The caller leaves it by Unlock.
@@ -64,26 +62,11 @@ func (l *leadership) Unlock() { l.slot.Unlock() }
 // Barrier is the slot's.
 func (l *leadership) Barrier() slot.Pending { return l.slot.Barrier() }
 
-// Store appends a group's snapshot.
-func (l *leadership) Store(id string, s group.Snapshot) error {
-	value, err := s.Encode()
-	if err != nil {
-		return err
-	}
-	if _, err := l.slot.Append(slot.Record{Key: slot.GroupKey(id), Value: value}); err != nil {
-		return err
-	}
-	if e := l.groups[id]; e != nil {
-		e.stored = true
-	}
-	return nil
-}
-
 // group returns a group, making it if need be. The caller holds the lock.
 func (l *leadership) group(id string) *entry {
 	e := l.groups[id]
 	if e == nil {
-		e = &entry{live: group.NewLive(l.liveOptions(id)), offsets: offset.New()}
+		e = &entry{membership: l.newClassic(id), offsets: offset.New()}
 		l.groups[id] = e
 	}
 	return e
@@ -101,10 +84,11 @@ func (l *leadership) close() {
 	l.ended = true
 	l.cancel()
 	for _, e := range l.groups {
-		e.live.Close(ErrNotCoordinator)
+		e.close(ErrNotCoordinator)
 	}
 	l.Unlock()
 	l.timers.Wait()
+	l.lookups.Wait()
 	l.deliveries.Wait()
 	l.slot.Close()
 }

@@ -2,9 +2,11 @@ package coordinator
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -13,14 +15,19 @@ import (
 
 // load replays a slot.
 func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadership, error) {
-	led := &leadership{config: c.options.Groups, wall: c.options.Stamp, log: c.log, groups: make(map[string]*entry)}
+	led := &leadership{config: c.options.Groups, wall: c.options.Stamp, log: c.log, groups: make(map[string]*entry), consumers: c.consumers}
 	loaded := replayed{
 		offsets: make(map[string]*offset.Offsets), groups: make(map[string]group.Snapshot),
 		transactions: make(map[string]*transaction), marks: make(map[int64]placed),
+		consumers: make(map[string]*consumergroup.Stored),
 	}
 	opened, err := slot.Open(ctx, p, loaded.apply, slot.Options{Logger: c.log, Tripwires: c.options.Tripwires})
 	if err != nil {
 		return nil, err
+	}
+	if err := loaded.check(); err != nil {
+		opened.Close()
+		return nil, fmt.Errorf("replay %s: %w", p.Label(), err)
 	}
 	led.slot, led.epoch = opened, int32(p.Epoch())
 	led.ctx, led.cancel = context.WithCancel(context.Background())
@@ -32,8 +39,9 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 
 // replayed is what a replay found.
 type replayed struct {
-	offsets map[string]*offset.Offsets
-	groups  map[string]group.Snapshot
+	offsets   map[string]*offset.Offsets
+	groups    map[string]group.Snapshot
+	consumers map[string]*consumergroup.Stored
 
 	transactions map[string]*transaction
 	marks        map[int64]placed
@@ -64,6 +72,34 @@ func (r *replayed) apply(record slot.Record, _ int64) error {
 		return r.applyTransaction(id, record.Value)
 	case slot.KindMarker:
 		return r.applyMark(record.Key.ProducerID, record.Value)
+	default:
+		return r.applyConsumers(record)
+	}
+	return nil
+}
+
+// applyConsumers takes a record of a group of the consumer protocol.
+func (r *replayed) applyConsumers(record slot.Record) error {
+	id := record.Key.ID
+	if r.consumers[id] == nil {
+		r.consumers[id] = new(consumergroup.Stored)
+	}
+	err := r.consumers[id].Apply(record)
+	if r.consumers[id].IsEmpty() {
+		delete(r.consumers, id)
+	}
+	return err
+}
+
+// check refuses records that contradict each other.
+func (r *replayed) check() error {
+	for id, stored := range r.consumers {
+		if _, classic := r.groups[id]; classic {
+			return fmt.Errorf("group %q has records of both protocols: %w", id, slot.ErrCorrupt)
+		}
+		if err := stored.Check(); err != nil {
+			return fmt.Errorf("group %q: %w", id, err)
+		}
 	}
 	return nil
 }
@@ -103,13 +139,16 @@ func (l *leadership) fill(loaded replayed, today time.Time) {
 		t.reopen(today)
 	}
 	for id, snapshot := range loaded.groups {
-		l.groups[id] = &entry{live: group.RestoreLive(l.liveOptions(id), snapshot), offsets: offset.New(), stored: true}
+		l.groups[id] = &entry{membership: l.restoreClassic(id, snapshot), offsets: offset.New()}
+	}
+	for id, stored := range loaded.consumers {
+		l.groups[id] = &entry{membership: l.restoreConsumers(id, stored), offsets: offset.New()}
 	}
 	for id, offsets := range loaded.offsets {
 		if e := l.groups[id]; e != nil {
 			e.offsets = offsets
 		} else if !offsets.IsEmpty() {
-			l.groups[id] = &entry{live: group.NewLive(l.liveOptions(id)), offsets: offsets}
+			l.groups[id] = &entry{membership: l.newClassic(id), offsets: offsets}
 		}
 	}
 }

@@ -31,7 +31,7 @@ func (c *Coordinator) Join(ctx context.Context, id string, r group.JoinRequest) 
 }
 
 // await gives the request back and waits until its answer is made and certain.
-func await[T any](ctx context.Context, led *leadership, parked *group.Parked[T], kept func()) (T, error) {
+func await[T any](ctx context.Context, led *leadership, parked pending[T], kept func()) (T, error) {
 	if kept != nil {
 		kept()
 	}
@@ -42,7 +42,7 @@ func await[T any](ctx context.Context, led *leadership, parked *group.Parked[T],
 	return answer.Result, err
 }
 
-func (c *Coordinator) join(id string, r group.JoinRequest) (*leadership, *group.Parked[group.JoinResult], error) {
+func (c *Coordinator) join(id string, r group.JoinRequest) (*leadership, pending[group.JoinResult], error) {
 	id, led, err := c.enterGroup(id)
 	if err != nil {
 		return nil, nil, err
@@ -55,7 +55,7 @@ func (c *Coordinator) join(id string, r group.JoinRequest) (*leadership, *group.
 	if led.groups[id] == nil && r.MemberID != "" {
 		return nil, nil, group.ErrUnknownMember
 	}
-	return led, led.group(id).live.Join(r), nil
+	return led, led.group(id).join(r), nil
 }
 
 // Sync is a SyncGroup request. It returns when the leader has assigned, with an error that is also
@@ -78,7 +78,7 @@ func (c *Coordinator) Sync(ctx context.Context, id string, r group.SyncRequest) 
 	return result, result.Err
 }
 
-func (c *Coordinator) sync(id string, r group.SyncRequest) (*leadership, *group.Parked[group.SyncResult], error) {
+func (c *Coordinator) sync(id string, r group.SyncRequest) (*leadership, pending[group.SyncResult], error) {
 	if err := r.CheckProtocol(); err != nil {
 		return nil, nil, err
 	}
@@ -91,7 +91,7 @@ func (c *Coordinator) sync(id string, r group.SyncRequest) (*leadership, *group.
 	if e == nil {
 		return nil, nil, group.ErrUnknownMember
 	}
-	return led, e.live.Sync(r), nil
+	return led, e.sync(r), nil
 }
 
 // Heartbeat is a Heartbeat request. While the slot loads it is taken: the members' sessions begin
@@ -106,7 +106,7 @@ func (c *Coordinator) Heartbeat(ctx context.Context, id string, member group.Ide
 	answer := group.ErrUnknownMember
 	err = c.settled(ctx, id, time.Now().Add(-heartbeatGrace), func(led *leadership) {
 		if e := led.groups[id]; e != nil {
-			answer = e.live.Heartbeat(member)
+			answer = e.heartbeat(member)
 		}
 	})
 	switch {
@@ -136,7 +136,7 @@ func (c *Coordinator) Leave(ctx context.Context, id string, members []group.Leav
 
 func (l *leadership) leave(id string, members []group.LeaveRequest) []error {
 	if e := l.groups[id]; e != nil {
-		return e.live.Leave(members)
+		return e.leave(members)
 	}
 	return slices.Repeat([]error{group.ErrUnknownMember}, len(members))
 }

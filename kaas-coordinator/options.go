@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -39,6 +40,7 @@ type Options struct {
 	// gone.
 	TopicGone func(ctx context.Context, id uuid.UUID) (bool, error)
 	Groups    group.Config
+	Consumers consumer.Config // for groups of the consumer protocol, see Features
 	Offsets   OffsetConfig
 	Logger    zerolog.Logger
 	Tripwires *batch.Tripwires

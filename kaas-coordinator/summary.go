@@ -10,6 +10,7 @@ import (
 // GroupSummary describes a group for monitoring.
 type GroupSummary struct {
 	ID      string
+	Type    group.Type
 	State   group.State
 	Members int
 	Offsets []GroupOffset
@@ -34,8 +35,7 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 				omitted++
 				continue
 			}
-			machine := e.live.Machine()
-			summary := GroupSummary{ID: id, State: machine.State(), Members: machine.MemberCount()}
+			summary := GroupSummary{ID: id, Type: e.groupType(), State: e.state(), Members: e.size()}
 			for _, at := range partitions {
 				topic, known := c.topicID(at.Topic)
 				if committed, found := e.offsets.Get(at, topic); known && found {

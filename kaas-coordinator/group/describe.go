@@ -6,6 +6,8 @@ type Description struct {
 	ProtocolType string
 	Protocol     string // only while Stable
 	Members      []MemberDescription
+	// Type is Consumer for a group that DescribeGroups cannot show. Its state is given as Dead.
+	Type Type
 }
 
 // MemberDescription is one member of a Description. Metadata and assignment are there only while

@@ -70,7 +70,7 @@ func (m *Machine) hasRoomBeside(r JoinRequest) bool {
 	if before := m.before(r); before != nil {
 		size -= before.counted
 	}
-	return m.config.Room.has(size)
+	return m.config.Room.Has(size)
 }
 
 // before is the member that a join is of; nil for a new one.

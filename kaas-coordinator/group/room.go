@@ -27,12 +27,13 @@ func (r *Room) Used() int64 {
 	return r.used.Load()
 }
 
-// has reports whether there is room for more, which nobody refuses to give back.
-func (r *Room) has(more int64) bool {
+// Has reports whether so many more bytes fit. A negative number always does.
+func (r *Room) Has(more int64) bool {
 	return r == nil || more <= 0 || r.used.Load()+more <= r.limit
 }
 
-func (r *Room) take(more int64) {
+// Take counts so many more bytes, whether they fit or not. A negative number gives bytes back.
+func (r *Room) Take(more int64) {
 	if r != nil {
 		r.used.Add(more)
 	}
@@ -49,12 +50,12 @@ func countedSize(size int) int64 {
 // recount brings what a member counts in the room up to date.
 func (r *roster) recount(m *member) {
 	size := countedSize(sizeOf(m.protocols) + len(m.assignment))
-	r.room.take(size - m.counted)
+	r.room.Take(size - m.counted)
 	m.counted = size
 }
 
 // vacate gives back what a member has in the room.
 func (r *roster) vacate(m *member) {
-	r.room.take(-m.counted)
+	r.room.Take(-m.counted)
 	m.counted = 0
 }

@@ -68,7 +68,7 @@ func (m *Machine) hasRoomToAssign(assignments []Assignment) bool {
 			more += countedSize(sizeOf(member.protocols)+len(a.Data)) - member.counted
 		}
 	}
-	return m.config.Room.has(more)
+	return m.config.Room.Has(more)
 }
 
 // assign gives everybody what the leader says. Members whom it left out get nothing, and members

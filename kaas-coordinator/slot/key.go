@@ -38,11 +38,24 @@ const (
 	KindGroup                       // a group's members and their assignment
 	KindTransaction                 // a transactional id
 	KindMarker                      // the last marker of a producer
+
+	// The keys of a group of the consumer protocol (KIP-848). Releases without it refuse them.
+	KindConsumerGroup      // the group's epochs
+	KindConsumerMember     // a member's subscription
+	KindConsumerAssignment // a member's epoch and the partitions that it holds
+	KindConsumerTarget     // the partitions that a member is to hold
+	KindConsumerTopic      // the id and partition count of a subscribed topic
+	KindConsumerRegex      // the topics that a regular expression matches
 )
+
+// IsConsumer reports whether the kind is one of a group of the consumer protocol.
+func (k Kind) IsConsumer() bool { return k >= KindConsumerGroup && k <= KindConsumerRegex }
 
 // kindNames are the kinds as they are written.
 var kindNames = [...]string{
 	KindOffset: "offset", KindPending: "pending", KindGroup: "group", KindTransaction: "transaction", KindMarker: "marker",
+	KindConsumerGroup: "consumer_group", KindConsumerMember: "consumer_member", KindConsumerAssignment: "consumer_assignment",
+	KindConsumerTarget: "consumer_target", KindConsumerTopic: "consumer_topic", KindConsumerRegex: "consumer_regex",
 }
 
 // String returns the kind as it is written in records.
@@ -66,10 +79,11 @@ func parseKind(name string) (Kind, bool) {
 // others are zero. Keys are comparable.
 type Key struct {
 	Kind       Kind
-	ID         string // group id (KindOffset, KindPending, KindGroup) or transactional id (KindTransaction)
+	ID         string // transactional id (KindTransaction) or group id (all others but KindMarker)
 	Topic      string // KindOffset, KindPending
 	Partition  int32  // KindOffset, KindPending
 	ProducerID int64  // KindPending, KindMarker
+	Name       string // of the member, topic or regular expression in a group of the consumer protocol
 }
 
 // OffsetKey is the key of a group's committed offset.
@@ -92,6 +106,7 @@ func TransactionKey(id string) Key { return Key{Kind: KindTransaction, ID: id} }
 func MarkerKey(producerID int64) Key { return Key{Kind: KindMarker, ProducerID: producerID} }
 
 func (k Key) hasID() bool        { return k.Kind != KindMarker }
+func (k Key) hasName() bool      { return k.Kind.IsConsumer() && k.Kind != KindConsumerGroup }
 func (k Key) hasPartition() bool { return k.Kind == KindOffset || k.Kind == KindPending }
 func (k Key) hasProducer() bool  { return k.Kind == KindPending || k.Kind == KindMarker }
 
@@ -102,6 +117,9 @@ func (k Key) appendJSON(b []byte) []byte {
 	b = append(b, '"')
 	if k.hasID() {
 		b = AppendString(append(b, `,"id":`...), k.ID)
+	}
+	if k.hasName() {
+		b = AppendString(append(b, `,"name":`...), k.Name)
 	}
 	if k.hasProducer() {
 		b = strconv.AppendInt(append(b, `,"producer_id":`...), k.ProducerID, 10)
@@ -133,6 +151,7 @@ type jsonKey struct {
 	ProducerID int64  `json:"producer_id"`
 	Topic      string `json:"topic"`
 	Partition  int32  `json:"partition"`
+	Name       string `json:"name"`
 }
 
 func parseKey(b []byte) (Key, error) {
@@ -149,7 +168,11 @@ func parseKey(b []byte) (Key, error) {
 	if !known {
 		return Key{}, &VersionError{What: fmt.Sprintf("record of kind %q", read.Kind)}
 	}
-	return Key{Kind: kind, ID: read.ID, ProducerID: read.ProducerID, Topic: read.Topic, Partition: read.Partition}, nil
+	key := Key{Kind: kind, ID: read.ID, ProducerID: read.ProducerID, Topic: read.Topic, Partition: read.Partition, Name: read.Name}
+	if key.Name != "" && !key.hasName() {
+		return Key{}, fmt.Errorf("key of kind %s has a name", kind)
+	}
+	return key, nil
 }
 
 // AppendString appends a JSON string. Bytes that are not UTF-8 become the replacement character, as

@@ -15,7 +15,7 @@ type place struct {
 
 // recordBytes is about what a record takes beside its value: frame and key.
 func recordBytes(r Record) int32 {
-	return int32(48 + len(r.Key.ID) + len(r.Key.Topic) + len(r.Value))
+	return int32(48 + len(r.Key.ID) + len(r.Key.Topic) + len(r.Key.Name) + len(r.Value))
 }
 
 func newLedger() ledger { return ledger{keys: make(map[Key]place)} }

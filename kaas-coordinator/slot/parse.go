@@ -16,6 +16,9 @@ func parseWritten(b []byte) (Key, bool) {
 	if key.hasID() {
 		key.ID = s.text(`,"id":"`)
 	}
+	if key.hasName() {
+		key.Name = s.text(`,"name":"`)
+	}
 	if key.hasProducer() {
 		key.ProducerID = s.number(`,"producer_id":`, 64)
 	}

@@ -1,0 +1,52 @@
+package coordinator
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"math"
+	"runtime"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
+)
+
+// consumers is what the consumer groups of all slots share.
+type consumers struct {
+	config    consumergroup.Config
+	features  func() Features
+	topicGone func(context.Context, uuid.UUID) (bool, error)
+	turns     chan struct{} // bounds the CPUs that match regular expressions
+}
+
+func newConsumers(o Options) *consumers {
+	c := o.Consumers
+	c.MaxSize = cmp.Or(c.MaxSize, math.MaxInt32)
+	c.RegexRefreshInterval = cmp.Or(c.RegexRefreshInterval, 10*time.Minute)
+	if len(c.Assignors) == 0 {
+		c.Assignors = []string{"uniform", "range"}
+	}
+	if c.Settings == nil {
+		c.Settings = func(string) consumer.Settings {
+			return consumer.Settings{SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second, AssignmentInterval: time.Second}
+		}
+	}
+	if c.Topics == nil {
+		c.Topics = func() consumer.Topics { return noTopics{} }
+	}
+	return &consumers{
+		config:   consumergroup.Config{Config: c, MaxClassicSize: o.Groups.MaxSize},
+		features: o.Features, topicGone: o.TopicGone, turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
+	}
+}
+
+func (c *consumers) enabled() bool { return c.features().ConsumerGroups }
+
+type noTopics struct{}
+
+func (noTopics) Lookup(string) (uuid.UUID, int32, bool) { return uuid.Nil, 0, false }
+func (noTopics) Name(uuid.UUID) (string, bool)          { return "", false }
+func (noTopics) Names() iter.Seq[string]                { return func(func(string) bool) {} }

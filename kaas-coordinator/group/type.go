@@ -1,0 +1,18 @@
+package group
+
+// Type is the protocol that a group as a whole follows.
+type Type uint8
+
+// The types of groups.
+const (
+	Classic  Type = iota // JoinGroup and SyncGroup, or offsets only
+	Consumer             // ConsumerGroupHeartbeat (KIP-848); may have classic members, too
+)
+
+// String returns Kafka's name of the type, as it is on the wire.
+func (t Type) String() string {
+	if t == Consumer {
+		return "consumer"
+	}
+	return "classic"
+}

@@ -1,0 +1,114 @@
+package consumergroup
+
+import "github.com/google/uuid"
+
+// index is derived from the tables. It counts wherever it can, so that the order in which rows are
+// restored or undone does not matter.
+type index struct {
+	holders        counts[partition] // above 1 only if a classic leader assigned a partition twice
+	subscribed     counts[string]    // topic names, of members and of matches
+	regexes        counts[string]
+	patterns       counts[string]
+	assignors      counts[string]
+	protocols      counts[string] // that classic members offer
+	classicMembers int
+	instances      map[string]string    // member id by instance id
+	topicNames     map[uuid.UUID]string // of Machine.topics
+
+	keyBytes   int // of the group id, which each record repeats
+	bytes      int // of all members and matches
+	largeBytes int // of those above usualBytes
+}
+
+func newIndex(groupID string) index {
+	return index{
+		holders: counts[partition]{}, subscribed: counts[string]{}, regexes: counts[string]{}, patterns: counts[string]{},
+		assignors: counts[string]{}, protocols: counts[string]{},
+		instances: map[string]string{}, topicNames: map[uuid.UUID]string{}, keyBytes: len(groupID),
+	}
+}
+
+func (x *index) indexMember(id string, old, row *member) {
+	before, after := old.orZero(), row.orZero()
+	if before.profile != after.profile {
+		x.countProfile(id, before.profile, -1)
+		x.countProfile(id, after.profile, 1)
+	}
+	if before.progress != after.progress {
+		x.countProgress(before.progress, -1)
+		x.countProgress(after.progress, 1)
+	}
+}
+
+func (x *index) countProfile(id string, p *profile, by int) {
+	if p == nil {
+		return
+	}
+	x.countBytes(recordsPerMember*(x.keyBytes+len(id))+p.size(), by)
+	for _, name := range p.Topics {
+		x.subscribed.add(name, by)
+	}
+	if p.Regex != "" {
+		x.regexes.add(p.Regex, by)
+		x.patterns.add(p.pattern, by)
+	}
+	if p.Assignor != "" {
+		x.assignors.add(p.Assignor, by)
+	}
+	if p.Classic != nil {
+		x.classicMembers += by
+		for _, protocol := range p.Classic.Protocols {
+			x.protocols.add(protocol.Name, by)
+		}
+	}
+	switch {
+	case p.InstanceID == nil:
+	case by > 0:
+		x.instances[*p.InstanceID] = id
+	case x.instances[*p.InstanceID] == id:
+		delete(x.instances, *p.InstanceID)
+	}
+}
+
+func (x *index) countProgress(p *progress, by int) {
+	if p == nil {
+		return
+	}
+	for _, g := range p.Assigned {
+		x.holders.add(g.partition, by)
+	}
+	for _, g := range p.Revoking {
+		x.holders.add(g.partition, by)
+	}
+}
+
+func (x *index) indexTopic(name string, old, row *topic) {
+	if old != nil {
+		delete(x.topicNames, old.ID)
+	}
+	if row != nil {
+		x.topicNames[row.ID] = name
+	}
+}
+
+func (x *index) indexMatch(pattern string, old, row *match) {
+	x.countMatch(pattern, old, -1)
+	x.countMatch(pattern, row, 1)
+}
+
+func (x *index) countMatch(pattern string, matched *match, by int) {
+	if matched == nil {
+		return
+	}
+	x.countBytes(x.keyBytes+len(pattern)+sizeOfNames(matched.Topics), by)
+	for _, name := range matched.Topics {
+		x.subscribed.add(name, by)
+	}
+}
+
+func (x *index) countBytes(size, by int) {
+	x.bytes += by * size
+	if size > usualBytes {
+		x.largeBytes += by * size
+	}
+}

@@ -1,0 +1,52 @@
+package consumergroup
+
+import "github.com/kaas-rs/kaas/kaas-coordinator/group"
+
+// Limits that Kafka does not have, or has only through the size of a record batch.
+const (
+	maxGroupIDBytes = 1<<15 - 1 // the longest that the classic protocol can carry
+	maxIDBytes      = 1024      // of a member id, instance id or rack
+	maxTopics       = 100_000   // that a member names
+	maxRegexBytes   = 8 << 10
+	maxRegexSize    = 10_000 // about the instructions of the compiled expression
+	maxRegexes      = 100    // distinct ones in a group
+	// maxGroupBytes bounds the ids and subscriptions of a group, and with them its largest batch.
+	maxGroupBytes = 64 << 20
+	// maxClassicBytes bounds the subscription of a classic member, which is parsed under the lock.
+	maxClassicBytes = 4 << 20
+	// usualBytes is what a member or match may take without counting in the group.Room.
+	usualBytes = 64 << 10
+)
+
+// About what things take in memory beside their texts, in bytes.
+const (
+	memberOverhead = 512
+	nameOverhead   = 16
+)
+
+// LargeBytes returns what the group counts in the group.Room.
+func (m *Machine) LargeBytes() int64 { return int64(m.largeBytes) }
+
+// checkCapacity refuses a new member of a full group.
+func (m *Machine) checkCapacity(memberID string) error {
+	if m.Size() >= m.config.MaxSize && m.members.rows[memberID] == nil {
+		return Refuse(group.ErrGroupMaxSize, "The consumer group has reached its maximum capacity of %d members.", m.config.MaxSize)
+	}
+	return nil
+}
+
+// checkBytes refuses an event that has grown the group past its limit.
+func (m *Machine) checkBytes() error {
+	if m.bytes > maxGroupBytes && m.bytes > m.saved.bytes {
+		return Refuse(group.ErrGroupMaxSize, "The members and subscriptions of the group would take more than %d MiB.", maxGroupBytes>>20)
+	}
+	return nil
+}
+
+func sizeOfNames(names []string) int {
+	size := 0
+	for _, name := range names {
+		size += nameOverhead + len(name)
+	}
+	return size
+}

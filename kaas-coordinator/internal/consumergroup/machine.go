@@ -1,0 +1,151 @@
+package consumergroup
+
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+)
+
+// firstEpoch is the epoch of a new group. It is above 0, with which members join.
+const firstEpoch = 1
+
+// Config is what a group needs to know of the broker's settings.
+type Config struct {
+	consumer.Config // with defaults filled in
+	// MaxClassicSize bounds the members of a group that is converted to the classic protocol.
+	MaxClassicSize int
+}
+
+// Env is the world outside the group at the time of an event.
+type Env struct {
+	Now      time.Time // for timeouts
+	Wall     time.Time // for what is stored
+	Topics   consumer.Topics
+	Settings consumer.Settings
+}
+
+// Machine is one group.
+type Machine struct {
+	id     string
+	config Config
+
+	header  header
+	members table[member]
+	topics  table[topic] // the subscribed topics that exist, by name
+	matches table[match] // by profile.pattern
+	index
+
+	// The rest is not stored.
+	assignedAt time.Time            // when the target assignment was computed
+	deadline   time.Time            // no timeout is earlier; zero without members
+	snapshot   consumer.Topics      // that topics was last compared with
+	freshness  map[string]freshness // of matches
+	event      event
+	saved      checkpoint
+}
+
+// header is the group's own record.
+type header struct {
+	Epoch           int32 `json:"epoch"`
+	AssignmentEpoch int32 `json:"assignment_epoch"`
+	EmptySince      int64 `json:"empty_since,omitempty"` // ms since 1970 when the last member left
+}
+
+// event is what the current event has decided so far.
+type event struct {
+	reason    string // why the group epoch rises; empty if it does not
+	downgrade bool
+}
+
+// checkpoint is what Rollback restores beside the tables. It is zero until the group is stored.
+type checkpoint struct {
+	header     header
+	assignedAt time.Time
+	deadline   time.Time
+	bytes      int
+}
+
+// New returns an empty group that is not stored yet.
+func New(id string, c Config) *Machine {
+	m := &Machine{
+		id: id, config: c, header: header{Epoch: firstEpoch, AssignmentEpoch: firstEpoch},
+		index: newIndex(id), freshness: map[string]freshness{},
+	}
+	m.members, m.topics, m.matches = newTable(m.indexMember), newTable(m.indexTopic), newTable(m.indexMatch)
+	return m
+}
+
+// Commit ends an event whose changes were appended.
+func (m *Machine) Commit() {
+	m.members.commit()
+	m.topics.commit()
+	m.matches.commit()
+	m.event = event{}
+	if m.Size() == 0 {
+		m.deadline, m.snapshot = time.Time{}, nil // an idle group must not pin an old snapshot
+	}
+	m.saved = checkpoint{header: m.header, assignedAt: m.assignedAt, deadline: m.deadline, bytes: m.bytes}
+}
+
+// Rollback undoes an event. Sessions that it has extended stay extended: the member is alive.
+func (m *Machine) Rollback() {
+	m.members.rollback()
+	m.topics.rollback()
+	m.matches.rollback()
+	m.header, m.assignedAt, m.snapshot, m.event = m.saved.header, m.saved.assignedAt, nil, event{}
+	m.watch(m.saved.deadline)
+}
+
+// Size returns the number of members.
+func (m *Machine) Size() int { return len(m.members.rows) }
+
+// ClassicSize returns the number of members that use the classic protocol.
+func (m *Machine) ClassicSize() int { return m.classicMembers }
+
+// Epoch returns the group epoch.
+func (m *Machine) Epoch() int32 { return m.header.Epoch }
+
+// Reason says why the current event raises the group epoch; empty if it does not.
+func (m *Machine) Reason() string { return m.event.reason }
+
+// EmptySince returns when the last member left. It means nothing while there are members.
+func (m *Machine) EmptySince() time.Time { return time.UnixMilli(m.header.EmptySince) }
+
+// Subscribes reports whether a member subscribes to the topic, by name or by regular expression.
+func (m *Machine) Subscribes(topic string) bool { return m.subscribed[topic] > 0 }
+
+// State returns the group's state. It visits every member.
+func (m *Machine) State() group.State {
+	switch {
+	case m.Size() == 0:
+		return group.Empty
+	case m.header.Epoch > m.header.AssignmentEpoch:
+		return group.Assigning
+	}
+	for _, member := range m.members.rows {
+		if !member.isReconciled(m.header.AssignmentEpoch) {
+			return group.Reconciling
+		}
+	}
+	return group.Stable
+}
+
+// invalidate notes that the target assignment is out of date. The first reason counts.
+func (m *Machine) invalidate(reason string) {
+	if m.event.reason == "" {
+		m.event.reason = reason
+	}
+}
+
+// advance raises the group epoch if the event or a change of topics has invalidated the target
+// assignment. An event calls it once.
+func (m *Machine) advance(env Env) {
+	m.dropUnusedMatches()
+	if m.event.reason != "" || env.Topics != m.snapshot {
+		m.refreshTopics(env.Topics)
+	}
+	if m.event.reason != "" {
+		m.header.Epoch++
+	}
+}

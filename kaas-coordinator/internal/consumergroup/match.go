@@ -1,0 +1,156 @@
+package consumergroup
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+)
+
+// match is the topics that a regular expression matches and one principal may describe.
+type match struct {
+	Topics []string `json:"topics"` // sorted
+}
+
+// freshness says what a match was resolved against.
+type freshness struct {
+	snapshot consumer.Topics
+	acls     any
+	at       time.Time
+	refusal  error // the match was too large to keep
+}
+
+// minRefreshInterval keeps a burst of new topics from resolving an expression for each of them.
+const minRefreshInterval = time.Second
+
+// Resolution is the work of matching one regular expression against all topics. Run does it without
+// the group, and Machine.Resolved takes the result.
+type Resolution struct {
+	regex, pattern string
+	principal      consumer.Principal
+	freshness      freshness
+	unconfirmed    []string // matched before, and possibly newer than the snapshot
+	topics         []string
+}
+
+// DueResolution returns the resolution that a member's regular expression needs, or nil.
+func (m *Machine) DueResolution(env Env, memberID string, principal consumer.Principal) *Resolution {
+	member := m.members.rows[memberID]
+	if member == nil || member.pattern == "" {
+		return nil
+	}
+	now := freshness{snapshot: env.Topics, at: env.Now}
+	if principal != nil {
+		now.acls = principal.ACLVersion()
+	}
+	if last, resolved := m.freshness[member.pattern]; resolved {
+		age, changed := now.at.Sub(last.at), now.snapshot != last.snapshot || now.acls != last.acls
+		if age < minRefreshInterval || (!changed && age < m.config.RegexRefreshInterval) {
+			return nil
+		}
+	}
+	r := &Resolution{regex: member.Regex, pattern: member.pattern, principal: principal, freshness: now}
+	for _, name := range m.matched(member.profile) {
+		if t := m.topics.rows[name]; t != nil && !t.trusted {
+			r.unconfirmed = append(r.unconfirmed, name)
+		}
+	}
+	return r
+}
+
+// namesPerTurn is how many names a resolution matches before it lets another one run.
+const namesPerTurn = 64
+
+// Run matches the topics. The capacity of turns bounds how many resolutions use a CPU at once.
+func (r *Resolution) Run(ctx context.Context, turns chan struct{}) error {
+	matches, err := wholeNameMatcher(r.regex)
+	if err != nil {
+		return err
+	}
+	for names := range slices.Chunk(slices.AppendSeq(r.unconfirmed, r.freshness.snapshot.Names()), namesPerTurn) {
+		select {
+		case turns <- struct{}{}:
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		for _, name := range names {
+			if matches(name) && (r.principal == nil || r.principal.MayDescribe(name)) {
+				r.topics = append(r.topics, name)
+			}
+		}
+		<-turns
+	}
+	r.topics = validNames(r.topics)
+	return nil
+}
+
+// Resolved is the event that a resolution has run. If the group would become too large, the members
+// with that expression get the error from their heartbeats.
+func (m *Machine) Resolved(env Env, r *Resolution) error {
+	if m.patterns[r.pattern] == 0 {
+		return nil
+	}
+	if old := m.matches.rows[r.pattern]; old == nil || !slices.Equal(old.Topics, r.topics) {
+		m.matches.put(r.pattern, &match{Topics: r.topics})
+		if m.changesTarget(r, old) {
+			m.invalidate("a regular expression matches other topics")
+		}
+	}
+	r.freshness.refusal = m.checkBytes()
+	m.freshness[r.pattern] = r.freshness
+	if r.freshness.refusal == nil {
+		m.advance(env)
+	}
+	return r.freshness.refusal
+}
+
+// Unresolve makes a resolution due again whose result could not be stored.
+func (m *Machine) Unresolve(r *Resolution) {
+	if r.freshness.refusal == nil {
+		delete(m.freshness, r.pattern)
+	}
+}
+
+// changesTarget reports whether a new match needs a new target assignment.
+func (m *Machine) changesTarget(r *Resolution, old *match) bool {
+	if old != nil {
+		// The deletion of a topic has raised the epoch already.
+		existing := slices.DeleteFunc(slices.Clone(old.Topics), func(name string) bool { return m.topics.rows[name] == nil })
+		return !slices.Equal(existing, r.topics)
+	}
+	for _, member := range m.members.rows {
+		// The target may be from the member's previous expression.
+		if member.pattern == r.pattern && len(member.target) > 0 {
+			return true
+		}
+	}
+	return len(r.topics) > 0
+}
+
+// checkPattern refuses a member's regular expression that is invalid or matches too much.
+func (m *Machine) checkPattern(before, after *profile, invalid error) error {
+	if invalid != nil && before.Regex != after.Regex {
+		return invalid
+	}
+	return m.freshness[after.pattern].refusal
+}
+
+// matched returns the topics of a member's regular expression; none while it is unresolved.
+func (m *Machine) matched(p *profile) []string {
+	if matched := m.matches.rows[p.pattern]; matched != nil {
+		return matched.Topics
+	}
+	return nil
+}
+
+// dropUnusedMatches removes the matches whose last member the event has changed or removed.
+func (m *Machine) dropUnusedMatches() {
+	for _, old := range m.members.before {
+		if old == nil || old.pattern == "" || m.patterns[old.pattern] > 0 {
+			continue
+		}
+		delete(m.freshness, old.pattern)
+		m.matches.put(old.pattern, nil)
+	}
+}

@@ -1,0 +1,74 @@
+package consumergroup
+
+import (
+	"iter"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+)
+
+// CheckCommit says whether a client may commit offsets of these partitions, given by topic id. An
+// older member epoch is accepted for partitions that the member has held since then, so a commit
+// does not fail just because it raced with a heartbeat (KIP-1251).
+func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions iter.Seq2[uuid.UUID, int32]) error {
+	anonymous := who.Generation == -1 && who.MemberID == "" && who.InstanceID == nil
+	if (who.Generation < 0 && m.Size() == 0) || (anonymous && transactional) {
+		return nil
+	}
+	member, err := m.identify(who.MemberID, nil)
+	if err != nil || who.Generation == member.Epoch {
+		return err
+	}
+	if who.Generation < member.Epoch && member.holdsSince(who.Generation, partitions) {
+		return nil
+	}
+	if transactional { // producers do not know STALE_MEMBER_EPOCH
+		return group.ErrIllegalGeneration
+	}
+	return member.staleEpoch()
+}
+
+// CheckFetch says whether a member may fetch offsets.
+func (m *Machine) CheckFetch(who group.Identity) error {
+	member, err := m.identify(who.MemberID, nil)
+	if err != nil || who.Generation == member.Epoch {
+		return err
+	}
+	return member.staleEpoch()
+}
+
+// UsesEpochs reports whether the id is that of a member of the consumer protocol.
+func (m *Machine) UsesEpochs(memberID string) bool {
+	member := m.members.rows[validText(memberID)]
+	return member != nil && member.Classic == nil
+}
+
+// TopicID returns the id of a subscribed topic, or uuid.Nil.
+func (m *Machine) TopicID(name string) uuid.UUID {
+	if t := m.topics.rows[name]; t != nil {
+		return t.ID
+	}
+	return uuid.Nil
+}
+
+func (p *progress) holdsSince(epoch int32, partitions iter.Seq2[uuid.UUID, int32]) bool {
+	for id, index := range partitions {
+		held, found := p.Assigned.find(partition{id, index})
+		if !found {
+			held, found = p.Revoking.find(partition{id, index})
+		}
+		if !found || held.epoch > epoch {
+			return false
+		}
+	}
+	return true
+}
+
+func (p *profile) staleEpoch() error {
+	if p.Classic != nil {
+		return group.ErrIllegalGeneration
+	}
+	return consumer.ErrStaleEpoch
+}

@@ -1,0 +1,58 @@
+package consumergroup
+
+import "time"
+
+// timeouts are the deadlines of a member; zero for those that do not run. They are not stored: a new
+// coordinator starts them again.
+type timeouts struct {
+	session time.Time
+	join    time.Time // of a classic member that was told to rejoin
+	sync    time.Time // of a classic member that has joined
+}
+
+// Deadline returns when Expire is due; zero if never. A heartbeat only moves the member's own
+// deadline, so Expire may find that nothing has expired.
+func (m *Machine) Deadline() time.Time { return m.deadline }
+
+// Expire removes the members whose session or rebalance timeout has passed.
+func (m *Machine) Expire(env Env) {
+	var expired []string
+	why := "missed its rebalance timeout"
+	m.deadline = time.Time{}
+	for _, id := range m.members.names() {
+		member := m.members.rows[id]
+		t := member.timeouts
+		first := earlier(earlier(t.session, member.revokeBy), earlier(t.join, t.sync))
+		if first.After(env.Now) {
+			m.watch(first)
+			continue
+		}
+		if len(expired) == 0 && first.Equal(t.session) {
+			why = "missed its session timeout"
+		}
+		expired = append(expired, id)
+	}
+	m.remove(env, expired, why)
+}
+
+func (m *Machine) extendSession(env Env, member *member) {
+	timeout := env.Settings.SessionTimeout
+	if member.Classic != nil {
+		timeout = time.Duration(member.Classic.SessionTimeout) * time.Millisecond
+	}
+	member.timeouts.session = m.watch(env.Now.Add(timeout))
+}
+
+// watch makes Expire due no later than at, which it returns.
+func (m *Machine) watch(at time.Time) time.Time {
+	m.deadline = earlier(m.deadline, at)
+	return at
+}
+
+// earlier treats the zero time as never.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || (!b.IsZero() && b.Before(a)) {
+		return b
+	}
+	return a
+}

@@ -1,0 +1,60 @@
+package coordinator
+
+import (
+	"context"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+)
+
+// membership is the part of a group that depends on its protocol: a *classicGroup or a
+// *consumerGroup. Migration replaces it, and the group's offsets stay. All methods are called under
+// the slot's lock.
+type membership interface {
+	groupType() group.Type
+	protocolType() string
+	state() group.State
+	size() int
+	// isVacant reports whether the group has no member and expects none.
+	isVacant() bool
+
+	// The requests of the classic protocol, which both types of group serve.
+	join(r group.JoinRequest) pending[group.JoinResult]
+	sync(r group.SyncRequest) pending[group.SyncResult]
+	heartbeat(who group.Identity) error
+	leave(members []group.LeaveRequest) []error
+	describe() group.Description
+
+	checkCommit(who group.Identity, transactional bool, offsets []CommitOffset) error
+	// mayDelete says whether the offsets of a topic may be deleted now.
+	mayDelete(topic string) error
+	// use says how the group uses its offsets, for their expiry.
+	use() offset.Use
+
+	// tombstones returns the records that remove the membership from the slot.
+	tombstones() []slot.Record
+	// close stops the timers and answers waiting requests with err. It stores nothing.
+	close(err error)
+}
+
+// pending is the answer to a JoinGroup or SyncGroup request, which may not be made yet.
+type pending[T any] interface {
+	Wait(ctx context.Context) (group.Answer[T], error)
+}
+
+// answered is a pending answer that was made at once.
+type answered[T any] group.Answer[T]
+
+// Wait returns the answer.
+func (a answered[T]) Wait(context.Context) (group.Answer[T], error) { return group.Answer[T](a), nil }
+
+// consumerGroup returns the group with this id if it is of the consumer protocol, or nil. The caller
+// holds the lock.
+func (l *leadership) consumerGroup(id string) *consumerGroup {
+	if e := l.groups[id]; e != nil {
+		g, _ := e.membership.(*consumerGroup)
+		return g
+	}
+	return nil
+}

@@ -1,0 +1,108 @@
+package coordinator
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+)
+
+// A conversion removes the records of one protocol and writes those of the other in one batch, so a
+// replay finds exactly one of them. Everything here needs the slot's lock.
+
+// createConsumers makes a consumer group for a member that joins, in place of a classic group if
+// there is one. Nothing changes unless the member is accepted and stored.
+func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consumergroup.Request) (*consumerGroup, consumer.HeartbeatResult, error) {
+	g := &consumerGroup{led: l, id: id, machine: consumergroup.New(id, l.consumers.config)}
+	var replaced []slot.Record
+	e := l.groups[id]
+	if e != nil {
+		replaced = e.tombstones()
+		if classic, is := e.membership.(*classicGroup); is && classic.size() > 0 {
+			var err error
+			snapshot := classic.live.Machine().Snapshot(env.Wall)
+			if g.machine, err = consumergroup.Upgrade(id, l.consumers.config, snapshot, classic.state(), env); err != nil {
+				return nil, consumer.HeartbeatResult{},
+					consumergroup.Refuse(ErrGroupNotFound, "Cannot upgrade classic group %s to consumer group because %v.", id, err)
+			}
+		}
+	}
+	result, err := g.machine.Heartbeat(env, r)
+	if _, err := g.finish(env, err, replaced...); err != nil {
+		return nil, consumer.HeartbeatResult{}, err
+	}
+	if e == nil {
+		l.groups[id] = &entry{membership: g, offsets: offset.New()}
+	} else {
+		l.convert(id, g)
+	}
+	return g, result, nil
+}
+
+// convert replaces the membership of a group. Members that wait in JoinGroup or SyncGroup join again.
+func (l *leadership) convert(id string, next membership) {
+	e := l.groups[id]
+	e.close(group.ErrRebalancing)
+	e.membership = next
+	l.log.Info().Str("group", id).Stringer("type", next.groupType()).Int("members", next.size()).Msg("group converted")
+}
+
+// downgrade turns the group into a classic one, as the current event has left it.
+func (g *consumerGroup) downgrade(env consumergroup.Env) error {
+	snapshot, rebalance := g.machine.Downgrade(env)
+	g.machine.Rollback() // the tombstones are for the keys that are stored
+	if err := g.led.storeSnapshot(g.id, snapshot, g.tombstones()...); err != nil {
+		return appendError(err)
+	}
+	classic := g.led.restoreClassic(g.id, snapshot)
+	if rebalance {
+		classic.leave([]group.LeaveRequest{{MemberID: consumergroup.Departed, Reason: "the group returned to the classic protocol"}})
+	}
+	g.led.convert(g.id, classic)
+	return nil
+}
+
+// joinEmpty gives an empty group to a member of the classic protocol, whatever the migration policy.
+func (g *consumerGroup) joinEmpty(env consumergroup.Env, r group.JoinRequest) pending[group.JoinResult] {
+	err := group.ErrUnknownMember
+	if r.MemberID == "" {
+		err = g.downgrade(env)
+	}
+	if err != nil {
+		refused := group.JoinResult{Err: err, MemberID: r.MemberID, Generation: -1}
+		return answered[group.JoinResult]{Result: refused, Rests: g.led.Barrier(), At: env.Now}
+	}
+	return g.led.groups[g.id].join(r)
+}
+
+// consumerGroupsInUse returns the ids of the groups with members of the consumer protocol, sorted.
+func (l *leadership) consumerGroupsInUse() []string {
+	var ids []string
+	for id := range l.groups {
+		if g := l.consumerGroup(id); g != nil && g.isInUse() {
+			ids = append(ids, id)
+		}
+	}
+	slices.Sort(ids)
+	return ids
+}
+
+func (g *consumerGroup) isInUse() bool { return g.size() > g.machine.ClassicSize() }
+
+// retireConsumerGroups turns every consumer group that is not in use into a classic one, whatever
+// the migration policy, and returns the others. Offsets stay. If it returns none, the slot has no
+// live key of a consumer group.
+func (l *leadership) retireConsumerGroups() (inUse []string, err error) {
+	for _, id := range slices.Sorted(maps.Keys(l.groups)) {
+		if g := l.consumerGroup(id); g != nil && !g.isInUse() {
+			if err := g.downgrade(l.env(id)); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return l.consumerGroupsInUse(), nil
+}
