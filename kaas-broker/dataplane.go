@@ -53,6 +53,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 			MaxSize:               c.MaxSize,
 			InitialRebalanceDelay: c.InitialRebalanceDelay,
 		},
+		Consumers: b.consumerConfig(),
 		Offsets: coordinator.OffsetConfig{
 			Retention:     c.OffsetRetention,
 			CheckInterval: c.OffsetCheckInterval,

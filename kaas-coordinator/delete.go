@@ -71,7 +71,7 @@ func (l *leadership) removeOffsets(id string, e *entry, partitions []offset.Part
 
 // DeleteOffsets is an OffsetDelete request. The results are one error for each partition: nil, also
 // where there was no offset, or ErrSubscribed where members may consume the topic. When the last
-// offset of a group without members goes, the group goes too.
+// offset of a classic group without members goes, the group goes too.
 //
 // Errors: ErrInvalidGroupID, ErrLoading, ErrNotCoordinator, ErrGroupNotFound, ErrNonEmptyGroup for
 // groups of other types than consumer, and ctx's.
@@ -168,10 +168,10 @@ func (l *leadership) deleteTopic(topic string, topicID uuid.UUID) error {
 	return nil
 }
 
-// remove removes offsets, and the group itself where nothing is left of it. The caller holds the
-// lock.
+// remove removes offsets, and a classic group itself where nothing is left of it. A consumer group
+// stays until the next sweep, as in Kafka. The caller holds the lock.
 func (l *leadership) remove(id string, e *entry, partitions []offset.Partition) error {
-	if e.isVacant() && e.offsets.AreWithin(partitions) {
+	if e.groupType() == group.Classic && e.isVacant() && e.offsets.AreWithin(partitions) {
 		return l.removeAll(id, e)
 	}
 	return l.removeOffsets(id, e, partitions)

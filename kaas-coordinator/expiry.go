@@ -26,10 +26,15 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 	removed := 0
 	for id, e := range l.groups {
 		expired := e.offsets.Expired(now, retention, e.use())
-		if len(expired) == 0 && !(e.offsets.IsEmpty() && e.isVacant()) {
-			continue
+		var err error
+		switch {
+		case len(expired) == 0 && !e.offsets.IsEmpty():
+		case e.isVacant() && e.offsets.AreWithin(expired):
+			err = l.removeAll(id, e)
+		default:
+			err = l.removeOffsets(id, e, expired)
 		}
-		if err := l.remove(id, e, expired); err != nil {
+		if err != nil {
 			return removed, err
 		}
 		removed += len(expired)

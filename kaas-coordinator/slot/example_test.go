@@ -16,7 +16,7 @@ func Example() {
 	}
 	// Output:
 	// durable
-	// {group billing  0 0} {"version":1}
+	// {group billing  0 0 } {"version":1}
 }
 
 func example(ctx context.Context) error {

@@ -57,3 +57,6 @@ func (a *ACLs) Authorize(s *auth.Subject, op auth.Operation, on auth.Resource) b
 func (a *ACLs) AuthorizeAny(s *auth.Subject, op auth.Operation, t auth.ResourceType) bool {
 	return a.index.Load().AuthorizeAny(s, op, t)
 }
+
+// Version returns a comparable value that changes when other ACLs come into force.
+func (a *ACLs) Version() any { return a.index.Load() }

@@ -90,6 +90,11 @@ func accessToGroups() []access {
 		{"of some topics", someOffsets, needs(orElse(30, "DESCRIBE GROUP readers"), orElse(29, "DESCRIBE TOPIC orders"))},
 		{"of all topics", allOffsets, needs(orElse(30, "DESCRIBE GROUP readers"), orHide("orders", "DESCRIBE TOPIC orders"))},
 		{"", &kmsg.DescribeGroupsRequest{Version: 5, Groups: []string{"readers"}}, needs(orElse(30, "DESCRIBE GROUP readers"))},
+		{"", &kmsg.ConsumerGroupDescribeRequest{Version: 1, Groups: []string{"readers"}}, needs(orElse(30, "DESCRIBE GROUP readers"))},
+		{
+			"", &kmsg.ConsumerGroupHeartbeatRequest{Version: 1, Group: "joiners", MemberID: "m", MemberEpoch: 1, SubscribedTopicNames: []string{"orders"}},
+			needs(orElse(30, "READ GROUP joiners"), orElse(29, "DESCRIBE TOPIC orders")),
+		},
 		{"", list, needs(orHide("readers", "DESCRIBE"+onCluster, "DESCRIBE GROUP readers"))},
 		{"", &kmsg.DeleteGroupsRequest{Version: 2, Groups: []string{"nobody"}}, needs(orElse(30, "DELETE GROUP nobody"))},
 		{"", deleted, needs(orElse(30, "DELETE GROUP readers"), orElse(29, "READ TOPIC orders"))},

@@ -1,9 +1,10 @@
 package api
 
-// DescribeGroups, key 15, v0-v5 (KIP-430: authorized operations from v3, KIP-345: instance ids from
-// v4).
+// DescribeGroups, key 15, v0-v6 (KIP-430: authorized operations from v3, KIP-345: instance ids from
+// v4, KIP-1043: errors for missing groups from v6).
 //
-// A group that does not exist is reported as Dead, without an error.
+// A group that does not exist or is of the consumer protocol is reported as Dead: without an error
+// before v6, and with GROUP_ID_NOT_FOUND from then on.
 //
 // Deviations:
 //   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.
@@ -11,6 +12,7 @@ package api
 import (
 	"context"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -18,23 +20,30 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
+// describeWithNotFound is the first version with an error for a group that is Dead.
+const describeWithNotFound = 6
+
 func (h *Handlers) describeGroups(ctx context.Context, r *protocol.Request, request *kmsg.DescribeGroupsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeGroupsResponse](request)
 	room := roomFor(r)
 	defer room.fit()
 	response.Groups = make([]kmsg.DescribeGroupsResponseGroup, len(request.Groups))
 	inParallel(len(request.Groups), func(i int) {
-		response.Groups[i] = h.describeGroup(ctx, r.Conn, room, request.Groups[i])
+		response.Groups[i] = h.describeGroup(ctx, r.Conn, room, request.Version, request.Groups[i])
 	})
 	for i := range response.Groups {
-		if row := &response.Groups[i]; request.IncludeAuthorizedOperations && row.ErrorCode == 0 {
+		switch row := &response.Groups[i]; {
+		case !request.IncludeAuthorizedOperations || row.ErrorCode != 0:
+		case request.Version >= describeWithNotFound:
+			row.AuthorizedOperations = h.groupOperationsWithConfigs(r.Conn, row.Group)
+		default:
 			row.AuthorizedOperations = h.authorizedOperations(r.Conn, auth.Group, row.Group)
 		}
 	}
 	return response, ctx.Err()
 }
 
-func (h *Handlers) describeGroup(ctx context.Context, conn *protocol.Conn, room *answerRoom, id string) kmsg.DescribeGroupsResponseGroup {
+func (h *Handlers) describeGroup(ctx context.Context, conn *protocol.Conn, room *answerRoom, version int16, id string) kmsg.DescribeGroupsResponseGroup {
 	row := kmsg.NewDescribeGroupsResponseGroup()
 	row.Group, row.AuthorizedOperations, row.Members = id, notAsked, []kmsg.DescribeGroupsResponseGroupMember{}
 	described := group.Description{}
@@ -53,6 +62,9 @@ func (h *Handlers) describeGroup(ctx context.Context, conn *protocol.Conn, room 
 		return row
 	}
 	row.State, row.ProtocolType, row.Protocol = described.State.String(), described.ProtocolType, described.Protocol
+	if described.State == group.Dead && version >= describeWithNotFound {
+		row.ErrorCode, row.ErrorMessage = kerr.GroupIDNotFound.Code, notClassic(id, described.Type)
+	}
 	for _, m := range described.Members {
 		member := kmsg.NewDescribeGroupsResponseGroupMember()
 		member.MemberID, member.InstanceID, member.ClientID, member.ClientHost = m.MemberID, m.InstanceID, m.ClientID, m.ClientHost
@@ -60,6 +72,13 @@ func (h *Handlers) describeGroup(ctx context.Context, conn *protocol.Conn, room 
 		row.Members = append(row.Members, member)
 	}
 	return row
+}
+
+func notClassic(id string, found group.Type) *string {
+	if found == group.Consumer {
+		return shortened("Group " + id + " is not a classic group.")
+	}
+	return shortened("Group " + id + " not found.")
 }
 
 // sizeOfGroup is about what a group takes in the answer.

@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -56,6 +57,13 @@ var codes = [...]struct {
 	{group.ErrMemberIDRequired, kerr.MemberIDRequired},
 	{group.ErrGroupMaxSize, kerr.GroupMaxSizeReached},
 	{group.ErrFencedInstance, kerr.FencedInstanceID},
+	{consumer.ErrCommitVersion, kerr.UnsupportedVersion},
+	{consumer.ErrInvalidRequest, kerr.InvalidRequest},
+	{consumer.ErrFencedEpoch, kerr.FencedMemberEpoch},
+	{consumer.ErrUnreleasedInstance, kerr.UnreleasedInstanceID},
+	{consumer.ErrUnsupportedAssignor, kerr.UnsupportedAssignor},
+	{consumer.ErrStaleEpoch, kerr.StaleMemberEpoch},
+	{consumer.ErrInvalidRegex, kerr.InvalidRegularExpression},
 	// transactions
 	{coordinator.ErrInvalidProducerEpoch, kerr.InvalidProducerEpoch}, // wraps that the producer was fenced
 	{coordinator.ErrProducerFenced, kerr.ProducerFenced},

@@ -4,10 +4,13 @@ import (
 	"context"
 	"net"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -25,6 +28,8 @@ type Groups interface {
 	Describe(ctx context.Context, id string) (group.Description, error)
 	List(ctx context.Context) ([]coordinator.Listed, error)
 	Delete(ctx context.Context, id string) error
+	ConsumerHeartbeat(ctx context.Context, id string, h consumer.Heartbeat) (consumer.HeartbeatResult, error)
+	DescribeConsumers(ctx context.Context, id string) (consumer.Description, error)
 	DeleteOffsets(ctx context.Context, id string, partitions []offset.Partition) ([]error, error)
 }
 
@@ -70,4 +75,37 @@ func textOf(text *string) string {
 		return ""
 	}
 	return *text
+}
+
+// groupOperationsWithConfigs is authorizedOperations for the request versions that came with group
+// settings. Older versions keep the operations of Kafka 3.7.
+func (h *Handlers) groupOperationsWithConfigs(conn *protocol.Conn, id string) int32 {
+	bits := h.authorizedOperations(conn, auth.Group, id)
+	for _, operation := range [...]auth.Operation{auth.DescribeConfigs, auth.AlterConfigs} {
+		if h.may(conn, operation, auth.Group, id) {
+			bits |= 1 << operation
+		}
+	}
+	return bits
+}
+
+// offsetsWithTopicIDs is the version from which OffsetCommit and OffsetFetch name topics by id.
+const offsetsWithTopicIDs = 10
+
+// offsetTopic returns the name of a topic in a request for offsets. The error is UNKNOWN_TOPIC_ID or
+// TOPIC_AUTHORIZATION_FAILED.
+func (h *Handlers) offsetTopic(
+	conn *protocol.Conn, snapshot *catalog.Snapshot, operation auth.Operation, version int16, name string, id uuid.UUID,
+) (string, error) {
+	if version >= offsetsWithTopicIDs {
+		topic, known := snapshot.ByID(id)
+		if !known {
+			return "", kerr.UnknownTopicID
+		}
+		name = topic.Name
+	}
+	if !h.mayTopic(conn, operation, name) {
+		return "", kerr.TopicAuthorizationFailed
+	}
+	return name, nil
 }

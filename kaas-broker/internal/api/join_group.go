@@ -5,7 +5,8 @@ package api
 //
 // The response is sent once the members of the group have joined. As in Kafka, the request blocks
 // its connection until then, and a client that disconnects stays a member until its session times
-// out.
+// out. In a group of the consumer protocol the response is immediate, has no leader, and its
+// generation is the member epoch.
 //
 // Deviations:
 //   - The metadata of a group's members is limited to 16 MiB in total (GROUP_MAX_SIZE_REACHED).

@@ -1,23 +1,27 @@
 package api
 
-// ListGroups, key 16, v0-v4 (KIP-518: states from v4).
+// ListGroups, key 16, v0-v5 (KIP-518: states from v4, KIP-848: types from v5).
 //
 // A client that may describe the cluster sees all groups. Other clients see the groups that they
-// may describe. The state filter is case-sensitive, and an unknown state matches nothing.
+// may describe. An unknown state or type matches nothing. Filters ignore case from v5.
 //
 // Deviations:
+//   - In v4 the state filter is case-sensitive, as in Kafka 3.7.
 //   - Coordinator partitions that are loading are left out without an error (Kafka adds
 //     COORDINATOR_LOAD_IN_PROGRESS), because tools ask every broker and fail on any error.
 
 import (
 	"context"
-	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
+
+// listWithTypes is the first version with group types.
+const listWithTypes = 5
 
 func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request *kmsg.ListGroupsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListGroupsResponse](request)
@@ -26,16 +30,36 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 	if err != nil {
 		return nil, err
 	}
+	states, types := filterOf(request.StatesFilter, strings.Clone), filterOf(request.TypesFilter, strings.ToLower)
+	if request.Version >= listWithTypes {
+		states = filterOf(request.StatesFilter, func(state string) string { return strings.ToLower(strings.TrimSpace(state)) })
+	}
 	mayAll := h.mayCluster(r.Conn, auth.Describe)
 	for _, g := range all {
 		switch {
-		case len(request.StatesFilter) > 0 && !slices.Contains(request.StatesFilter, g.State.String()):
+		case !states.allows(g.State.String()) || !types.allows(g.Type.String()):
 		case !mayAll && h.mayGroup(r.Conn, auth.Describe, g.ID) != nil:
 		default:
 			row := kmsg.NewListGroupsResponseGroup()
-			row.Group, row.ProtocolType, row.GroupState = g.ID, g.ProtocolType, g.State.String()
+			row.Group, row.ProtocolType, row.GroupState, row.GroupType = g.ID, g.ProtocolType, g.State.String(), g.Type.String()
 			response.Groups = append(response.Groups, row)
 		}
 	}
 	return response, nil
 }
+
+// nameFilter is a set of names in a canonical form. An empty one allows all.
+type nameFilter struct {
+	names     map[string]bool
+	canonical func(string) string
+}
+
+func filterOf(names []string, canonical func(string) string) nameFilter {
+	f := nameFilter{names: map[string]bool{}, canonical: canonical}
+	for _, name := range names {
+		f.names[canonical(name)] = true
+	}
+	return f
+}
+
+func (f nameFilter) allows(name string) bool { return len(f.names) == 0 || f.names[f.canonical(name)] }

@@ -1,12 +1,17 @@
 package api
 
-// OffsetCommit, key 8, v0-v9.
+// OffsetCommit, key 8, v0-v10 (KIP-848: member epochs from v9, topic ids from v10).
 //
 // The response is sent once the commit is durable and this broker is confirmed as the group's
 // coordinator. An offset is stored with its topic id, so a recreated topic starts without offsets.
 // v0 means offsets in ZooKeeper and gets UNSUPPORTED_VERSION, as in Kafka with KRaft.
 //
+// A member of the consumer protocol may commit with an older epoch for partitions that it has held
+// since then (KIP-1251).
+//
 // Deviations:
+//   - In v9, a member of a group that does not exist gets ILLEGAL_GENERATION, as in Kafka 3.7 (Kafka
+//     4: GROUP_ID_NOT_FOUND).
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
 //     each time.
 //   - A commit of more than 8 MiB gets INVALID_COMMIT_OFFSET_SIZE (Kafka: more than the largest
@@ -27,6 +32,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
+// commitWithEpochs is the first version for members of the consumer protocol.
+const commitWithEpochs = 9
+
 // commitCall is one OffsetCommit request at work.
 type commitCall struct {
 	request  *kmsg.OffsetCommitRequest
@@ -41,12 +49,12 @@ func (h *Handlers) offsetCommit(ctx context.Context, r *protocol.Request, reques
 	if refused == nil {
 		h.sortOut(r.Conn, call)
 	} else {
-		call.answer(func(string, int32) error { return refused })
+		call.answer(func(int) error { return refused })
 	}
 	switch {
 	case len(call.offsets) == 0:
 	case request.Version == 0:
-		call.answer(func(string, int32) error { return kerr.UnsupportedVersion })
+		call.answer(func(int) error { return kerr.UnsupportedVersion })
 	default:
 		if err := h.commit(ctx, call); err != nil {
 			return nil, err
@@ -55,16 +63,16 @@ func (h *Handlers) offsetCommit(ctx context.Context, r *protocol.Request, reques
 	return call.response, nil
 }
 
-// answer fills the response with what the function says of each partition.
-func (c *commitCall) answer(of func(topic string, partition int32) error) {
+// answer fills the response with what the function says of each topic, by its place.
+func (c *commitCall) answer(of func(topic int) error) {
 	c.response.Topics = make([]kmsg.OffsetCommitResponseTopic, len(c.request.Topics))
 	for t, topic := range c.request.Topics {
 		answer := &c.response.Topics[t]
-		answer.Topic = topic.Topic
+		answer.Topic, answer.TopicID = topic.Topic, topic.TopicID
 		answer.Partitions = make([]kmsg.OffsetCommitResponseTopicPartition, len(topic.Partitions))
 		for i, partition := range topic.Partitions {
 			answer.Partitions[i].Partition = partition.Partition
-			answer.Partitions[i].ErrorCode = codeOf(of(topic.Topic, partition.Partition))
+			answer.Partitions[i].ErrorCode = codeOf(of(t))
 		}
 	}
 }
@@ -73,11 +81,14 @@ func (c *commitCall) answer(of func(topic string, partition int32) error) {
 func (h *Handlers) sortOut(conn *protocol.Conn, c *commitCall) {
 	snapshot := h.Catalog.Snapshot()
 	found := make([]*catalog.Topic, len(c.request.Topics))
-	errs := make(map[string]error, len(c.request.Topics))
+	errs := make([]error, len(c.request.Topics))
 	for t, topic := range c.request.Topics {
-		found[t], errs[topic.Topic] = h.topicFor(conn, snapshot, auth.Read, topic.Topic)
+		var name string
+		if name, errs[t] = h.offsetTopic(conn, snapshot, auth.Read, c.request.Version, topic.Topic, topic.TopicID); errs[t] == nil {
+			found[t], errs[t] = findTopic(snapshot, name)
+		}
 	}
-	c.answer(func(topic string, _ int32) error { return errs[topic] })
+	c.answer(func(t int) error { return errs[t] })
 	for t, topic := range found {
 		if topic == nil {
 			continue
@@ -103,9 +114,11 @@ func commitOffset(topic *catalog.Topic, p *kmsg.OffsetCommitRequestTopicPartitio
 
 func (h *Handlers) commit(ctx context.Context, c *commitCall) error {
 	results, err := h.Groups.Commit(ctx, c.request.Group, coordinator.CommitRequest{
-		Identity:  group.Identity{MemberID: c.request.MemberID, InstanceID: c.request.InstanceID, Generation: c.request.Generation},
-		Offsets:   c.offsets,
-		Retention: retention(c.request.RetentionTimeMillis),
+		Identity:     group.Identity{MemberID: c.request.MemberID, InstanceID: c.request.InstanceID, Generation: c.request.Generation},
+		Offsets:      c.offsets,
+		Retention:    retention(c.request.RetentionTimeMillis),
+		ClassicOnly:  c.request.Version < commitWithEpochs,
+		RequireGroup: c.request.Version >= offsetsWithTopicIDs,
 	})
 	if ctx.Err() != nil {
 		return context.Cause(ctx)

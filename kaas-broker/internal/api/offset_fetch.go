@@ -1,10 +1,11 @@
 package api
 
-// OffsetFetch, key 9, v0-v9 (KIP-447: require_stable from v7, KIP-709: several groups from v8).
+// OffsetFetch, key 9, v0-v10 (KIP-447: require_stable from v7, KIP-709: several groups from v8,
+// KIP-848: member epochs from v9, topic ids from v10).
 //
 // A partition without a committed offset gets offset -1 and no error, even if its topic does not
 // exist. A null topic list means all offsets of the group. v0 means offsets in ZooKeeper and gets
-// UNSUPPORTED_VERSION, as in Kafka with KRaft.
+// UNSUPPORTED_VERSION, as in Kafka with KRaft. In v10 an unknown topic id gets UNKNOWN_TOPIC_ID.
 //
 // Deviations:
 //   - A repeated partition gets a result each time, and a topic without partitions gets one too.
@@ -19,6 +20,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -27,6 +29,7 @@ import (
 const (
 	fetchOffsetsWithGroupError = 2
 	fetchOffsetsOfSeveral      = 8
+	fetchOffsetsWithEpochs     = 9
 )
 
 func (h *Handlers) offsetFetch(ctx context.Context, r *protocol.Request, request *kmsg.OffsetFetchRequest) (kmsg.Response, error) {
@@ -66,7 +69,7 @@ func flatten(request *kmsg.OffsetFetchRequest, response *kmsg.OffsetFetchRespons
 ) {
 	response.ErrorCode = fetched.ErrorCode
 	if fetched.ErrorCode != 0 && request.Version < fetchOffsetsWithGroupError {
-		fetched.Topics = rowsOf(wanted, func(string) error { return kerr.ErrorForCode(fetched.ErrorCode) })
+		fetched.Topics = rowsOf(wanted, func(int) error { return kerr.ErrorForCode(fetched.ErrorCode) })
 	}
 	response.Topics = make([]kmsg.OffsetFetchResponseTopic, len(fetched.Topics))
 	for t, topic := range fetched.Topics {
@@ -80,11 +83,11 @@ func flatten(request *kmsg.OffsetFetchRequest, response *kmsg.OffsetFetchRespons
 }
 
 // rowsOf are rows without offsets for all partitions that are asked for.
-func rowsOf(wanted *kmsg.OffsetFetchRequestGroup, errorOf func(topic string) error) []kmsg.OffsetFetchResponseGroupTopic {
+func rowsOf(wanted *kmsg.OffsetFetchRequestGroup, errorOf func(topic int) error) []kmsg.OffsetFetchResponseGroupTopic {
 	topics := make([]kmsg.OffsetFetchResponseGroupTopic, len(wanted.Topics))
 	for t, topic := range wanted.Topics {
-		code := codeOf(errorOf(topic.Topic))
-		topics[t].Topic = topic.Topic
+		code := codeOf(errorOf(t))
+		topics[t].Topic, topics[t].TopicID = topic.Topic, topic.TopicID
 		topics[t].Partitions = make([]kmsg.OffsetFetchResponseGroupTopicPartition, len(topic.Partitions))
 		for i, partition := range topic.Partitions {
 			topics[t].Partitions[i] = kmsg.OffsetFetchResponseGroupTopicPartition{
@@ -117,7 +120,8 @@ func (h *Handlers) committedOf(
 func (h *Handlers) allOffsets(
 	ctx context.Context, conn *protocol.Conn, room *answerRoom, request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup,
 ) ([]kmsg.OffsetFetchResponseGroupTopic, error) {
-	fetched, err := h.fetchOffsets(ctx, room, wanted.Group, coordinator.FetchRequest{RequireStable: request.RequireStable})
+	fetched, err := h.fetchOffsets(ctx, room, wanted.Group, offsetsRequest(request, wanted, nil))
+	snapshot := h.Catalog.Snapshot()
 	topics := []kmsg.OffsetFetchResponseGroupTopic{}
 	for _, f := range fetched {
 		if last := len(topics) - 1; last >= 0 && topics[last].Topic == f.Topic {
@@ -125,6 +129,12 @@ func (h *Handlers) allOffsets(
 		} else if h.mayTopic(conn, auth.Describe, f.Topic) {
 			row := kmsg.NewOffsetFetchResponseGroupTopic()
 			row.Topic, row.Partitions = f.Topic, []kmsg.OffsetFetchResponseGroupTopicPartition{offsetRow(f)}
+			if topic, known := snapshot.ByName(f.Topic); known {
+				row.TopicID = topic.ID
+			} else if request.Version >= offsetsWithTopicIDs {
+				// The topic is newer than this broker's catalog. Leaving it out would say "no offset".
+				return []kmsg.OffsetFetchResponseGroupTopic{}, coordinator.ErrLoading
+			}
 			topics = append(topics, row)
 		}
 	}
@@ -135,23 +145,22 @@ func (h *Handlers) allOffsets(
 func (h *Handlers) someOffsets(
 	ctx context.Context, conn *protocol.Conn, room *answerRoom, request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup,
 ) ([]kmsg.OffsetFetchResponseGroupTopic, error) {
-	topics := rowsOf(wanted, func(topic string) error {
-		if !h.mayTopic(conn, auth.Describe, topic) {
-			return kerr.TopicAuthorizationFailed
-		}
-		return nil
+	snapshot, names := h.Catalog.Snapshot(), make([]string, len(wanted.Topics))
+	topics := rowsOf(wanted, func(t int) (err error) {
+		names[t], err = h.offsetTopic(conn, snapshot, auth.Describe, request.Version, wanted.Topics[t].Topic, wanted.Topics[t].TopicID)
+		return err
 	})
 	partitions := []offset.Partition{} // never nil, which would mean all
 	var rows []*kmsg.OffsetFetchResponseGroupTopicPartition
 	for t := range topics {
 		for i := range topics[t].Partitions {
 			if row := &topics[t].Partitions[i]; row.ErrorCode == 0 {
-				partitions = append(partitions, offset.Partition{Topic: topics[t].Topic, Partition: row.Partition})
+				partitions = append(partitions, offset.Partition{Topic: names[t], Partition: row.Partition})
 				rows = append(rows, row)
 			}
 		}
 	}
-	fetched, err := h.fetchOffsets(ctx, room, wanted.Group, coordinator.FetchRequest{Partitions: partitions, RequireStable: request.RequireStable})
+	fetched, err := h.fetchOffsets(ctx, room, wanted.Group, offsetsRequest(request, wanted, partitions))
 	if err != nil {
 		return []kmsg.OffsetFetchResponseGroupTopic{}, err
 	}
@@ -159,6 +168,14 @@ func (h *Handlers) someOffsets(
 		*rows[i] = offsetRow(f)
 	}
 	return topics, nil
+}
+
+func offsetsRequest(request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup, partitions []offset.Partition) coordinator.FetchRequest {
+	r := coordinator.FetchRequest{Partitions: partitions, RequireStable: request.RequireStable}
+	if request.Version >= fetchOffsetsWithEpochs && (wanted.MemberID != nil || wanted.MemberEpoch >= 0) {
+		r.Member = &group.Identity{MemberID: textOf(wanted.MemberID), Generation: wanted.MemberEpoch}
+	}
+	return r
 }
 
 // fetchOffsets asks the group's coordinator, while the answer has room.

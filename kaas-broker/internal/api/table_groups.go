@@ -1,19 +1,40 @@
 package api
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+)
 
 // groupRoutes are the APIs of consumer groups and their offsets.
 func (h *Handlers) groupRoutes() Table {
 	return Table{
-		{Key: kmsg.OffsetCommit, Start: inTurn(h.offsetCommit)},
-		{Key: kmsg.OffsetFetch, Start: inTurn(h.offsetFetch)},
+		{Key: kmsg.OffsetCommit, MaxVersion: upTo(10), Start: inTurn(h.offsetCommit)},
+		{Key: kmsg.OffsetFetch, MaxVersion: upTo(10), Start: inTurn(h.offsetFetch)},
 		{Key: kmsg.JoinGroup, Start: inTurn(h.joinGroup)},
 		{Key: kmsg.Heartbeat, Start: inTurn(h.heartbeat)},
 		{Key: kmsg.LeaveGroup, Start: inTurn(h.leaveGroup)},
 		{Key: kmsg.SyncGroup, Start: inTurn(h.syncGroup)},
-		{Key: kmsg.DescribeGroups, Start: inTurn(h.describeGroups)},
-		{Key: kmsg.ListGroups, Start: inTurn(h.listGroups)},
+		{Key: kmsg.DescribeGroups, MaxVersion: upTo(6), Start: inTurn(h.describeGroups)},
+		{Key: kmsg.ListGroups, MaxVersion: upTo(5), Start: inTurn(h.listGroups)},
 		{Key: kmsg.DeleteGroups, Grace: changeGrace, Start: inTurn(h.deleteGroups)},
 		{Key: kmsg.OffsetDelete, Grace: changeGrace, Start: inTurn(h.offsetDelete)},
+		{Key: kmsg.ConsumerGroupHeartbeat, MaxVersion: h.withConsumerProtocol(1), Start: inTurn(h.consumerGroupHeartbeat)},
+		{Key: kmsg.ConsumerGroupDescribe, MaxVersion: h.withConsumerProtocol(1), Start: inTurn(h.consumerGroupDescribe)},
+	}
+}
+
+// withConsumerProtocol offers an API up to a version if the settings and the format level allow the
+// consumer group protocol.
+func (h *Handlers) withConsumerProtocol(version int16) func() int16 {
+	byLevel := h.fromLevel(clusterdir.CoordinatorLevel, notOffered, version)
+	enabled := sync.OnceValue(func() bool { return h.Config.Values.ConsumerGroups().Enabled })
+	return func() int16 {
+		if !enabled() {
+			return notOffered
+		}
+		return byLevel()
 	}
 }

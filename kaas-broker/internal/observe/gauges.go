@@ -28,6 +28,7 @@ type Gauges struct {
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
+	consumerGroups                                    metric.Int64Observable
 	oldestTransaction, throttled, aclsAge             metric.Float64Observable
 }
 
@@ -74,6 +75,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "High watermark of each partition that this broker leads."},
 		{&g.size, "kaas.partition.size", "By", "Size of each partition that this broker leads."},
 		{&g.groups, "kaas.groups", "{group}", "Groups that this broker coordinates, by state."},
+		{&g.consumerGroups, "kaas.consumer.protocol.groups", "{group}", "Groups of the consumer protocol (KIP-848) that this broker coordinates, by state."},
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
@@ -198,6 +200,9 @@ func (g *Gauges) observeCoordinator(o metric.Observer) {
 	census := g.broker.Groups.Census(maxGroupOffsets)
 	for state, count := range census.Groups {
 		o.ObserveInt64(g.groups, int64(count), attributes(attribute.String("state", state.String())))
+	}
+	for state, count := range census.ConsumerGroups {
+		o.ObserveInt64(g.consumerGroups, int64(count), attributes(attribute.String("state", state.String())))
 	}
 	for state, count := range census.Transactions {
 		o.ObserveInt64(g.transactions, int64(count), attributes(attribute.String("state", state.String())))

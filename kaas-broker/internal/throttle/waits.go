@@ -6,6 +6,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/worktime"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
@@ -28,6 +29,11 @@ func (g waitingGroups) Sync(ctx context.Context, id string, r group.SyncRequest)
 func (g waitingGroups) Leave(ctx context.Context, id string, members []group.LeaveRequest) ([]error, error) {
 	defer worktime.Pause(ctx)()
 	return g.Groups.Leave(ctx, id, members)
+}
+
+func (g waitingGroups) ConsumerHeartbeat(ctx context.Context, id string, h consumer.Heartbeat) (consumer.HeartbeatResult, error) {
+	defer worktime.Pause(ctx)()
+	return g.Groups.ConsumerHeartbeat(ctx, id, h)
 }
 
 func (g waitingGroups) Commit(ctx context.Context, id string, r coordinator.CommitRequest) ([]error, error) {

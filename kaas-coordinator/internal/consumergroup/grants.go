@@ -75,25 +75,26 @@ func (g grants) split(keep func(partition) bool) (kept, others grants) {
 	return kept, others
 }
 
-// count returns how many of the listed partitions are among the grants, and how many are not.
-func (g grants) count(listed []consumer.TopicPartitions) (among, others int) {
-	for _, t := range listed {
-		for _, index := range t.Partitions {
-			if g.has(partition{t.TopicID, index}) {
-				among++
-			} else {
-				others++
-			}
-		}
-	}
-	return among, others
-}
-
 // mayBeOwned reports whether a member may still consume one of the partitions. A member that does
 // not say what it owns may consume all.
 func (g grants) mayBeOwned(owned []consumer.TopicPartitions) bool {
-	among, _ := g.count(owned)
-	return owned == nil || among > 0
+	for _, t := range owned {
+		if slices.ContainsFunc(t.Partitions, func(index int32) bool { return g.has(partition{t.TopicID, index}) }) {
+			return true
+		}
+	}
+	return owned == nil
+}
+
+// cover reports whether a member says what it owns, and names only these topics and partitions.
+func (g grants) cover(owned []consumer.TopicPartitions) bool {
+	for _, t := range owned {
+		_, hasTopic := slices.BinarySearchFunc(g, t.TopicID, func(one grant, id uuid.UUID) int { return compareIDs(one.topic, id) })
+		if !hasTopic || slices.ContainsFunc(t.Partitions, func(index int32) bool { return !g.has(partition{t.TopicID, index}) }) {
+			return false
+		}
+	}
+	return owned != nil
 }
 
 // byTopic is never nil.

@@ -108,7 +108,7 @@ func (p *progress) checkEpoch(epoch int32, owned []consumer.TopicPartitions) err
 	}
 	relation := "greater"
 	if epoch < p.Epoch {
-		if _, foreign := p.Assigned.count(owned); epoch == p.PreviousEpoch && owned != nil && foreign == 0 {
+		if epoch == p.PreviousEpoch && p.Assigned.cover(owned) {
 			return nil
 		}
 		relation = "smaller"

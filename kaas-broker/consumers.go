@@ -1,0 +1,56 @@
+package broker
+
+import (
+	"iter"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/groupconfig"
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+)
+
+// consumerConfig configures the groups of the consumer protocol.
+func (b *Broker) consumerConfig() consumer.Config {
+	c := b.config.Values.ConsumerGroups()
+	settings := groupconfig.NewResolver(b.config.Values, b.config.BrokerID, b.policies.Current)
+	return consumer.Config{
+		MaxSize:              c.MaxSize,
+		Assignors:            c.Assignors(),
+		DisableUpgrade:       !c.Upgrade,
+		DisableDowngrade:     !c.Downgrade,
+		RegexRefreshInterval: c.RegexRefreshInterval,
+		Settings:             func(group string) consumer.Settings { return consumer.Settings(settings.Of(group)) },
+		Topics:               func() consumer.Topics { return consumerTopics{b.catalog.Snapshot()} },
+	}
+}
+
+// consumerTopics is a snapshot of the catalog as consumer.Topics.
+type consumerTopics struct{ snapshot *catalog.Snapshot }
+
+// Lookup implements consumer.Topics.
+func (t consumerTopics) Lookup(name string) (uuid.UUID, int32, bool) {
+	if topic, found := t.snapshot.ByName(name); found {
+		return topic.ID, topic.Partitions, true
+	}
+	return uuid.Nil, 0, false
+}
+
+// Name implements consumer.Topics.
+func (t consumerTopics) Name(id uuid.UUID) (string, bool) {
+	if topic, found := t.snapshot.ByID(id); found {
+		return topic.Name, true
+	}
+	return "", false
+}
+
+// Names implements consumer.Topics.
+func (t consumerTopics) Names() iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for _, topic := range t.snapshot.Topics() {
+			if !yield(topic.Name) {
+				return
+			}
+		}
+	}
+}
