@@ -1,7 +1,10 @@
 package api_test
 
 import (
+	"slices"
 	"testing"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
@@ -35,6 +38,32 @@ func TestOlderControllersDecodeForwardedRequests(t *testing.T) {
 		baseline, _ := codec.Lookup(route.Key.Int16())
 		if got := highestOffered(route); route.OnController != nil && got != baseline.MaxVersion {
 			t.Errorf("level 1 offers %s v%d, want v%d", baseline.Name, got, baseline.MaxVersion)
+		}
+	}
+}
+
+// codec.Latest is checked against the versions of Apache Kafka 4.3.1.
+func TestHighestLevelOffersTheLatestVersions(t *testing.T) {
+	table := tableAt(clusterdir.HighestLevel)
+	for _, spec := range codec.Latest().Specs() {
+		switch route := table.Find(spec.Key); {
+		case slices.Contains([]kmsg.Key{kmsg.SASLHandshake, kmsg.ApiVersions, kmsg.SASLAuthenticate}, kmsg.Key(spec.Key)):
+			// The protocol server answers these itself.
+		case route.Start == nil:
+			t.Errorf("%s has no route", spec.Name)
+		case highestOffered(route) != spec.MaxVersion:
+			t.Errorf("%s is offered up to v%d, want v%d", spec.Name, highestOffered(route), spec.MaxVersion)
+		}
+	}
+}
+
+func TestLowerLevelsHideTheNewCoordinatorProtocols(t *testing.T) {
+	table := tableAt(clusterdir.CoordinatorLevel - 1)
+	for key, want := range map[kmsg.Key]int16{
+		kmsg.Produce: 11, kmsg.EndTxn: 4, kmsg.TxnOffsetCommit: 4, kmsg.ConsumerGroupHeartbeat: -1, kmsg.ConsumerGroupDescribe: -1,
+	} {
+		if got := highestOffered(table.Find(key.Int16())); got != want {
+			t.Errorf("%s is offered up to v%d, want v%d", key.Name(), got, want)
 		}
 	}
 }
