@@ -73,13 +73,19 @@ func (f *faulty) consume(at *node) int32 {
 	return epoch
 }
 
-func (f *faulty) alterGroupSetting(at *node, op kmsg.IncrementalAlterConfigOp) {
+// alterSettings sets or deletes a group setting and a topic setting that need level 3.
+func (f *faulty) alterSettings(at *node, op kmsg.IncrementalAlterConfigOp) {
 	f.t.Helper()
-	response := f.route(at, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "tuned",
-		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: "consumer.session.timeout.ms", Op: op, Value: new("50000")}},
-	}}}).(*kmsg.IncrementalAlterConfigsResponse)
-	succeed(f.t, kerr.ErrorForCode(response.Resources[0].ErrorCode))
+	type configs = []kmsg.IncrementalAlterConfigsRequestResourceConfig
+	response := f.route(at, &kmsg.IncrementalAlterConfigsRequest{Resources: []kmsg.IncrementalAlterConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeGroupConfig, ResourceName: "tuned", Configs: configs{{Name: "consumer.session.timeout.ms", Op: op, Value: new("50000")}}},
+		{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders", Configs: configs{
+			{Name: "compression.zstd.level", Op: op, Value: new("9")},
+		}},
+	}}).(*kmsg.IncrementalAlterConfigsResponse)
+	for _, resource := range response.Resources {
+		succeed(f.t, kerr.ErrorForCode(resource.ErrorCode))
+	}
 }
 
 func (f *faulty) coordinatorOf(group string) *node {
@@ -140,6 +146,12 @@ func (f *faulty) expectRetired(level int16, nodes ...*node) {
 	}
 	if settings := nodes[0].policies.Current().Groups; len(settings) > 0 {
 		f.t.Errorf("at level %d there are the group settings %v", level, settings)
+	}
+	described := f.route(nodes[0], &kmsg.DescribeConfigsRequest{Resources: []kmsg.DescribeConfigsRequestResource{
+		{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders", ConfigNames: []string{"compression.zstd.level"}},
+	}}).(*kmsg.DescribeConfigsResponse)
+	if zstd := described.Resources[0].Configs[0]; zstd.Source == kmsg.ConfigSourceDynamicTopicConfig {
+		f.t.Errorf("at level %d the topic has %s=%s", level, zstd.Name, *zstd.Value)
 	}
 	if level == 1 {
 		f.expectLowered()

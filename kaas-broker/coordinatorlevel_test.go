@@ -3,9 +3,11 @@ package broker
 import (
 	"encoding/binary"
 	"errors"
+	"fmt"
 	"io"
 	"net"
 	"path"
+	"strings"
 	"testing"
 	"time"
 
@@ -15,7 +17,174 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
+
+const leaveEpoch = -1
+
+func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
+	for _, level := range []int16{1, 2} {
+		t.Run(fmt.Sprint("from ", level), func(t *testing.T) {
+			inBothModes(t, startingAt(clusterdir.Level(level)), func(f *faulty) {
+				at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
+				before := f.expectProtocols(false, f.nodes...)
+				succeed(f.t, f.updateLevel(at, upgrade, 3, false))
+				f.expectShown(3, f.nodes...)
+				raised := f.expectProtocols(true, f.nodes...)
+
+				f.consume(at)
+				f.alterSettings(at, kmsg.IncrementalAlterConfigOpSet)
+				for _, dryRun := range []bool{true, false} {
+					err := f.updateLevel(at, downgrade, level, dryRun)
+					f.expectError(err, kerr.InvalidUpdateVersion, `consumer group protocol ("billing")`)
+					f.expectError(err, kerr.InvalidUpdateVersion, `settings ("tuned")`)
+					f.expectError(err, kerr.InvalidUpdateVersion, `("orders"): delete compression.zstd.level`)
+				}
+				succeed(f.t, f.updateLevel(at, unsafeDowngrade, level, true))
+				f.heartbeat(at, leaveEpoch)
+				f.expectError(f.updateLevel(at, downgrade, level, false), kerr.InvalidUpdateVersion, `settings ("tuned")`)
+				if epoch := f.expectProtocols(true, f.nodes...); epoch != raised {
+					f.t.Errorf("refused changes took the epoch from %d to %d", raised, epoch)
+				}
+
+				f.alterSettings(at, kmsg.IncrementalAlterConfigOpDelete)
+				succeed(f.t, f.updateLevel(at, downgrade, level, false))
+				f.expectRetired(level, f.nodes...)
+				if lowered := f.expectProtocols(false, f.nodes...); before >= raised || raised >= lowered {
+					f.t.Errorf("the epochs of the features were %d, %d and %d", before, raised, lowered)
+				}
+
+				succeed(f.t, f.updateLevel(at, upgrade, 3, false))
+				f.consume(at)
+			})
+		})
+	}
+}
+
+// beginUnsafeDowngrade begins a lowering that waits for a member to expire.
+func (f *faulty) beginUnsafeDowngrade(at *node, level int16) {
+	f.t.Helper()
+	f.consume(at)
+	f.alterSettings(at, kmsg.IncrementalAlterConfigOpSet)
+	f.expectError(f.updateLevel(at, unsafeDowngrade, level, false), kerr.RequestTimedOut, `to expire ("billing")`)
+	f.expectShown(3, at)
+	f.expectProtocols(false, at)
+}
+
+func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
+	inBothModes(t, asNew, func(f *faulty) {
+		f.beginUnsafeDowngrade(f.nodes[0], 1)
+		if response, err := f.ask(f.coordinatorOf(billing), heartbeatOf(0)); err == nil {
+			f.t.Errorf("a heartbeat during the lowering got %+v", response)
+		}
+		time.Sleep(sessionTimeout)
+		f.expectRetired(1, f.nodes...)
+	})
+}
+
+func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
+	playFaulty(t, 2, nil, func(f *faulty) {
+		f.beginUnsafeDowngrade(f.nodes[1], 1)
+		succeed(f.t, f.updateLevel(f.nodes[1], upgrade, 3, false))
+		f.expectProtocols(true, f.nodes...)
+		f.consume(f.nodes[1])
+	})
+}
+
+func TestNextControllerFinishesAnUnsafeDowngrade(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		controller, others := f.roles()
+		f.consume(controller)
+		f.alterSettings(controller, kmsg.IncrementalAlterConfigOpSet)
+		f.disturb(func(op vfs.Op) error {
+			if op.After && op.Kind == vfs.OpRename && strings.Contains(op.Name, ".format.") {
+				f.kill(controller)
+			}
+			return nil
+		}, controller)
+		f.expectError(f.updateLevel(others[0], unsafeDowngrade, 1, false), kerr.RequestTimedOut, "")
+		time.Sleep(2 * sessionTimeout)
+		f.expectRetired(1, others...)
+	})
+}
+
+func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
+	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+		epoch := f.consume(f.nodes[0])
+		f.alterSettings(f.nodes[0], kmsg.IncrementalAlterConfigOpSet)
+		f.kill(f.nodes[0])
+		f.overrides = []string{"kaas.format.level=1"}
+		at := f.start()
+		waitsFor := func(reason string) {
+			f.t.Helper()
+			time.Sleep(20 * time.Second)
+			if r := at.Report(); r.FormatLevel != 3 || !strings.Contains(r.FormatLevelNote, reason) {
+				f.t.Errorf("level %d: %q, want %q", r.FormatLevel, r.FormatLevelNote, reason)
+			}
+		}
+		waitsFor(`consumer group protocol ("billing")`)
+		f.heartbeat(at, epoch)
+		f.heartbeat(at, leaveEpoch)
+		waitsFor(`settings ("tuned")`)
+		f.alterSettings(at, kmsg.IncrementalAlterConfigOpDelete)
+		time.Sleep(20 * time.Second)
+		f.expectRetired(1, at)
+	})
+}
+
+// The slot's leader freezes before it hears of the lowering, and wakes up after it, still at level 3.
+func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		f.consume(f.nodes[0])
+		f.heartbeat(f.nodes[0], leaveEpoch)
+		frozen := f.coordinatorOf(billing)
+		others := without(f.nodes, frozen)
+		thaw := f.freeze(frozen)
+		defer thaw()
+		var joined kmsg.Response
+		f.blocked.Go(func() { joined, _ = f.ask(frozen, heartbeatOf(0)) })
+		time.Sleep(20 * time.Second)
+		succeed(f.t, f.updateLevel(others[0], downgrade, 2, false))
+		if level := frozen.format.Writable(); level != 3 {
+			f.t.Errorf("the frozen broker is at level %d", level)
+		}
+		thaw()
+		f.blocked.Wait()
+		if response, answered := joined.(*kmsg.ConsumerGroupHeartbeatResponse); answered && response.ErrorCode == 0 {
+			f.t.Errorf("the frozen broker has let a member join: %+v", response)
+		}
+		f.kill(frozen)
+		time.Sleep(20 * time.Second)
+		f.expectRetired(2, others...)
+	})
+}
+
+func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		if leader := f.coordinatorOf(billing); leader.cluster.IsController() {
+			leader.stop() // it gets the slot back, and another broker stays the controller
+			leader.killed.Store(true)
+			time.Sleep(20 * time.Second)
+			f.startAs(int(leader.config.BrokerID))
+			time.Sleep(time.Minute)
+		}
+		frozen := f.coordinatorOf(billing)
+		if frozen.cluster.IsController() {
+			f.t.Fatal("the controller leads the slot")
+		}
+		others := without(f.nodes[len(f.nodes)-3:], frozen)
+		f.beginUnsafeDowngrade(others[0], 2)
+		thaw := f.freeze(frozen)
+		defer thaw()
+		time.Sleep(2 * sessionTimeout)
+		f.expectShown(2, others...)
+		thaw() // its member expires only now
+		time.Sleep(sessionTimeout)
+		f.kill(frozen)
+		f.expectRetired(2, others...)
+	})
+}
 
 // A takeover was admitted at level 3, and freezes before it has fenced the slot's leader.
 func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {

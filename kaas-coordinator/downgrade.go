@@ -3,7 +3,7 @@ package coordinator
 import (
 	"context"
 	"errors"
-	"slices"
+	"fmt"
 	"time"
 )
 
@@ -21,10 +21,9 @@ func (c *Coordinator) ConsumerGroupsInUse(ctx context.Context, number int) ([]st
 		return nil, err
 	}
 	var ids []string
-	if err := led.settled(ctx, time.Now(), func() {}); err != nil {
+	if err := led.settled(ctx, time.Now(), func() { ids = led.consumerGroupsInUse() }); err != nil {
 		return nil, err
 	}
-	slices.Sort(ids)
 	return ids, nil
 }
 
@@ -43,11 +42,31 @@ func (c *Coordinator) RetireDisabledFeatures(ctx context.Context, number int) er
 	if err != nil {
 		return err
 	}
+	err = led.retire(c.options.Features())
 	led.Unlock()
+	if err != nil {
+		return err
+	}
 	retired := time.Now()
 	// Also if nothing was retired now: the log may hold records that were superseded earlier.
 	if err := led.slot.Trim(ctx); err != nil {
 		return waitError(ctx, err)
 	}
 	return waitError(ctx, led.slot.Confirm(ctx, retired))
+}
+
+// retire removes the live records of the protocols that are not enabled. The caller holds the lock.
+// The second transaction protocol has none that an earlier release misreads.
+func (l *leadership) retire(enabled Features) error {
+	if enabled.ConsumerGroups {
+		return nil
+	}
+	inUse, err := l.retireConsumerGroups()
+	if err != nil {
+		return fmt.Errorf("retire consumer groups: %w", err)
+	}
+	if len(inUse) > 0 {
+		return fmt.Errorf("%d consumer groups have members: %w", len(inUse), ErrFeatureInUse)
+	}
+	return nil
 }

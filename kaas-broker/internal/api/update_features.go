@@ -12,6 +12,7 @@ package api
 //   - v2 is offered from format level 2.
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,8 +99,9 @@ func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeat
 		features = kafkaFeatures(clusterdir.Level(updates[format].MaxVersionLevel))
 	}
 	for i, update := range updates {
-		if i != format && err == nil {
-			err = judgeFeature(update, features, request.ValidateOnly)
+		// kafka-features.sh --release-version names many features, and metadata.version explains the most.
+		if i != format && (err == nil || update.Feature == metadataVersion) {
+			err = cmp.Or(judgeFeature(update, features, request.ValidateOnly), err)
 		}
 	}
 	if format >= 0 && err == nil {
@@ -153,6 +155,8 @@ func judgeFeature(update featureUpdate, present []protocol.Feature, validateOnly
 		return invalid("The controller does not support the given upgrade type.")
 	case level < 0:
 		return invalid("A feature version cannot be less than 0.")
+	case level > feature.Highest && feature.Name == metadataVersion:
+		return invalid("This cluster does not support it. In kaas, the feature " + formatlevel.Feature + " enables the protocols of later releases.")
 	case level < feature.Lowest || level > feature.Highest:
 		return invalid("This cluster does not support it.")
 	case level == feature.Level:

@@ -58,8 +58,12 @@ func TestUpdateFeaturesV2(t *testing.T) {
 			changes: []formatlevel.Change{{Level: 1, Downgrade: true, Unsafe: true}},
 		},
 		"one error fails all": {
-			level: 2, updates: updates{update(formatlevel.Feature, 3, upgrade), update("metadata.version", 30, upgrade)},
-			refusal: "feature metadata.version",
+			level: 2, updates: updates{update(formatlevel.Feature, 3, upgrade), update("share.version", 1, upgrade)},
+			refusal: "feature share.version",
+		},
+		"a release version": {
+			level: 2, updates: updates{update("kraft.version", 1, upgrade), update("metadata.version", 30, upgrade)},
+			refusal: "the feature kaas.format.level enables",
 		},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -77,9 +77,9 @@ func TestLateBrokerWritesNothingOfLevel3(t *testing.T) {
 	}
 }
 
-func TestGroupListIsBounded(t *testing.T) {
-	list := listGroups(strings.Split("b c d e f g h i j k l", " "))
-	list.merge(listGroups([]string{"a\n" + strings.Repeat("é", 20_000)}))
+func TestNameListIsBounded(t *testing.T) {
+	list := listNames(strings.Split("b c d e f g h i j k l", " "))
+	list.merge(listNames([]string{"a\n" + strings.Repeat("é", 20_000)}))
 	want := `"a\n` + strings.Repeat("é", maxListedRunes-2) + `…", "b", "c", "d", "e", "f", "g", "h", "i", "j" and 2 more`
 	if got := list.String(); got != want {
 		t.Errorf("got %s, want %s", got, want)

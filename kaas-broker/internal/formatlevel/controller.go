@@ -267,7 +267,7 @@ func (c *controller) lower(ctx context.Context) error {
 		return err
 	}
 	if c.format.Ceiling >= clusterdir.CoordinatorLevel && c.format.Target < clusterdir.CoordinatorLevel {
-		if err := c.removeGroupSettings(ctx); err != nil {
+		if err := c.removeSettings(ctx); err != nil {
 			return err
 		}
 		if err := c.retireSlots(ctx, brokers); err != nil {

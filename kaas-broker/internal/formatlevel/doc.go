@@ -19,8 +19,8 @@
 //
 // # Lowering the level
 //
-//  1. A safe downgrade from level 3 is refused if there are group settings, or if a slot's leader
-//     reports members of the consumer group protocol.
+//  1. A safe downgrade from level 3 is refused if groups have settings, topics have settings newer
+//     than Kafka 3.7, or a slot's leader reports members of the consumer group protocol.
 //  2. cluster.json gets the new level and target, and keeps its ceiling. A broker that reads it stops
 //     offering the higher level's protocols, and stops writing its formats.
 //  3. The policy and the assignment that announce this are durable. Every takeover reads the newest
@@ -29,8 +29,8 @@
 //
 // From level 3:
 //
-//  5. An unsafe downgrade deletes the group settings. A safe one waits until those that were added
-//     since the first step are deleted. Broker.GuardPolicy keeps a late controller from adding more.
+//  5. An unsafe downgrade deletes those settings. A safe one waits until any that were added since
+//     the first step are deleted. Broker.GuardPolicy keeps a late controller from adding group settings.
 //  6. The controller takes over each slot whose highest claim may be a frozen broker's, and hands it
 //     back (journals.Unbinder.FenceSlots). Only brokers at the new level can append to slots now.
 //  7. Each slot's leader waits until the members of the consumer group protocol have expired, removes

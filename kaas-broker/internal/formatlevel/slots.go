@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -35,28 +36,27 @@ type retirement struct {
 	timeout time.Duration
 }
 
-// checkUnused fails if lowering the level below 3 would delete group settings or disconnect
-// consumers.
+// checkUnused fails if lowering the level below 3 would delete settings or lock consumers out.
 func (c *controller) checkUnused(ctx context.Context) error {
-	settings := checkNoGroupSettings(c.term.Policies.Current())
-	switch inUse, err := c.groupsInUse(ctx); {
-	case inUse.count > 0:
-		members := fmt.Errorf("groups have members that use the consumer group protocol (%s); "+
-			"restart those with group.protocol=classic, or downgrade with --unsafe", inUse)
-		if settings != nil {
-			return fmt.Errorf("%w; also, %w", members, settings)
-		}
-		return members
-	case settings != nil:
-		return settings
-	default:
-		return err
+	var uses []string
+	inUse, unanswered := c.groupsInUse(ctx)
+	if inUse.count > 0 {
+		uses = append(uses, fmt.Sprintf("groups have members that use the consumer group protocol (%s): restart them with group.protocol=classic", inUse))
 	}
+	for _, err := range []error{checkNoGroupSettings(c.term.Policies.Current()), checkNoTopicSettings(c.term.Ledger.Current().Topics())} {
+		if err != nil {
+			uses = append(uses, err.Error())
+		}
+	}
+	if len(uses) == 0 {
+		return unanswered
+	}
+	return fmt.Errorf("%s; or run kafka-features.sh downgrade --unsafe", strings.Join(uses, "; "))
 }
 
 // groupsInUse lists the groups with members of the consumer group protocol. After an error the list
 // is incomplete.
-func (c *controller) groupsInUse(ctx context.Context) (inUse groupList, err error) {
+func (c *controller) groupsInUse(ctx context.Context) (inUse nameList, err error) {
 	ctx, cancel := context.WithTimeout(ctx, surveyTimeout)
 	defer cancel()
 	var mu sync.Mutex
@@ -64,7 +64,7 @@ func (c *controller) groupsInUse(ctx context.Context) (inUse groupList, err erro
 		response, err := leader.InspectSlot(ctx, &peerv1.InspectSlotRequest{Slot: slot})
 		mu.Lock()
 		defer mu.Unlock()
-		inUse.merge(groupList{response.GetGroups(), int(response.GetGroupCount())})
+		inUse.merge(nameList{response.GetGroups(), int(response.GetGroupCount())})
 		return err
 	})
 	if err != nil {
@@ -163,7 +163,7 @@ func (l slotLeader) InspectSlot(ctx context.Context, r *peerv1.InspectSlotReques
 	if err != nil {
 		return nil, err
 	}
-	list := listGroups(ids)
+	list := listNames(ids)
 	return &peerv1.InspectSlotResponse{Groups: list.first, GroupCount: int32(list.count)}, nil
 }
 

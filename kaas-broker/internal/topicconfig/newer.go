@@ -48,15 +48,21 @@ func isNewer(name string) bool {
 // but refuse every change of its configuration that keeps the key. The error is a
 // *configdef.ValueError.
 func CheckLevel(overrides map[string]string, level clusterdir.Level) error {
-	if level >= clusterdir.CoordinatorLevel {
+	keys := NewerKeysOf(overrides)
+	if level >= clusterdir.CoordinatorLevel || len(keys) == 0 {
 		return nil
 	}
+	return &configdef.ValueError{Name: keys[0], Value: overrides[keys[0]], Reason: "This key needs " + LevelAdvice(level)}
+}
+
+// NewerKeysOf lists the keys among a topic's own values that need clusterdir.CoordinatorLevel.
+func NewerKeysOf(overrides map[string]string) (keys []string) {
 	for _, key := range newerKeys {
-		if text, set := overrides[key.Name]; set {
-			return &configdef.ValueError{Name: key.Name, Value: text, Reason: "This key needs " + LevelAdvice(level)}
+		if _, set := overrides[key.Name]; set {
+			keys = append(keys, key.Name)
 		}
 	}
-	return nil
+	return keys
 }
 
 // LevelAdvice names the format level that newer settings need, and says how to raise this one to it.
