@@ -158,6 +158,20 @@ func transactionScripts() map[string][]transactionStep {
 			producer(storage.ProducerState{ID: 1, Epoch: 1, LastSequence: 0, LastOffset: 3, CoordinatorEpoch: 3, TransactionStart: 3, MarkerIdentity: -1}),
 			ends(1, 1, true), stable(5), aborted(0, 5, [3]int64{1, 0, 2}),
 		},
+		"an epoch for each transaction": {
+			data(1, 0, 0, 2), decided(1, 1, true, 5, false), refused(old, transactional(1, 0, 2)), data(1, 1, 0, 1), decided(1, 1, true, 5, true), stable(3),
+			decided(1, 2, false, 9, false), refused(old, transactional(1, 1, 0)), refused(gap, sequenced(1, 2, 1)), stable(5), aborted(0, 5, [3]int64{1, 3, 4}),
+			producer(storage.ProducerState{ID: 1, Epoch: 2, LastSequence: -1, LastOffset: -1, CoordinatorEpoch: 3, TransactionStart: -1, MarkerIdentity: 9}),
+		},
+		"a marker that must raise the epoch": {
+			data(1, 4, 0, 1),
+			func(s *scene, p *storage.Partition) {
+				_, err := p.AppendMarker(storage.MarkerAppend{ProducerID: 1, Epoch: 4, RaisesEpoch: true})
+				s.want(err, old)
+			},
+			marks(storage.MarkerAppend{ProducerID: 1, Epoch: 5, RaisesEpoch: true}, false),
+			marks(storage.MarkerAppend{ProducerID: 1, Epoch: 5, RaisesEpoch: true}, false), stable(3),
+		},
 		"a raised epoch in an open transaction": {data(1, 0, 0, 1), data(1, 1, 0, 1), stable(0), ends(1, 1, false), aborted(0, 3, [3]int64{1, 0, 2}), stable(3)},
 		"a marker of an unknown producer": {
 			ends(1, 4, true), stable(1), aborted(0, 1), refused(old, sequenced(1, 3, 0)), refused(gap, sequenced(1, 4, 7)), plain(-1, 0, 1),

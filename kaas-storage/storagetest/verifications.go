@@ -75,6 +75,20 @@ func verificationTests() []test {
 			verified, _ = p.Verify(2, 1)
 			s.ok(s.tryVerified(p, verified, 2, 1, 0))
 		}},
+		{name: "an add stands after an earlier marker only", run: func(s *scene) {
+			s.config.VerifyTransactions = false
+			p := s.take()
+			verified, _ := p.Verify(1, 1)
+			decided(1, 1, true, 10, false)(s, p)
+			s.want(s.tryVerified(p, verified.Added(10), 1, 1, 0), storage.ErrInvalidTransaction)
+			s.ok(s.tryVerified(p, verified.Added(11), 1, 1, 0))
+		}},
+		{name: "an added partition begins at sequence 0", run: func(s *scene) {
+			p := s.take()
+			verified, _ := p.Verify(1, 3)
+			s.want(s.tryVerified(p, verified.Added(0), 1, 3, 1), storage.ErrOutOfOrderSequence)
+			s.ok(s.tryVerified(p, verified.Added(0), 1, 3, 0))
+		}},
 		{name: "open means this epoch", run: func(s *scene) {
 			p := s.take()
 			data(1, 3, 0, 1)(s, p)

@@ -38,6 +38,18 @@ func TestTransactions(t *testing.T) {
 			entries{aborts(7, 1, 3)},
 		},
 		{
+			"markers of a higher epoch end the transactions before them",
+			[]entry{
+				{records: "a=1", producer: 7, txn: true},
+				{commit: 7, epoch: 1},
+				{records: "a=2", producer: 7, txn: true, epoch: 1},
+				{abort: 7, epoch: 2},
+			},
+			scope{Aborted: entries{aborts(7, 2, 3)}, Producers: producers{7: {LastOffset: -1, Epoch: 2}}},
+			[]string{"0-0 0:a=1", "1-1 control", "3-3 control"},
+			entries{aborts(7, 2, 3)},
+		},
+		{
 			"committed records count, their marker stays with them",
 			[]entry{{records: "a=1"}, {records: "a=2", producer: 7, txn: true}, {commit: 7}},
 			scope{},
