@@ -32,9 +32,34 @@ func own(n int) coordinator.TransactionPartition { return partitionOf("own", int
 // bulk is metadata that lets the log grow past what is worth trimming.
 var bulk = strings.Repeat("m", 1200<<10)
 
+// populate adds the partitions and the offset of the nth transaction, and reports whether it could.
+func populate(p *process, producer coordinator.Producer, n int, v2 bool) bool {
+	if v2 {
+		return p.addV2(producer, shared) == nil && p.addV2(producer, own(n)) == nil && p.stageV2(producer, int64(n)) == nil
+	}
+	ctx := context.Background()
+	return p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{shared}) == nil &&
+		p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{own(n)}) == nil &&
+		p.AddOffsets(ctx, "tx", producer, "g") == nil &&
+		p.stageAs("tx", "g", producer, commitOf("in", 0, int64(n))) == nil
+}
+
+// decide ends a transaction, updates the producer, and reports whether it could.
+func decide(p *process, producer *coordinator.Producer, commit, v2 bool) bool {
+	if !v2 {
+		return p.EndTransaction(context.Background(), "tx", *producer, commit) == nil
+	}
+	next, err := p.EndTransactionV2(context.Background(), "tx", *producer, commit)
+	if err == nil {
+		*producer = next
+	}
+	return err == nil
+}
+
 // transact runs transactions until one fails: commits and aborts in turn, each with an offset of
-// group "g", the third with a trim of both slots between its decision and its markers.
-func transact(p *process, parts *participants) (done attempts) {
+// group "g", the third with a trim of both slots between its decision and its markers. Each
+// character of protocols is the protocol of one transaction, 1 or 2.
+func transact(p *process, parts *participants, protocols string) (done attempts) {
 	ctx := context.Background()
 	defer parts.setBefore(nil)
 	producer, err := p.InitProducerID(ctx, "tx", nobodyYet())
@@ -43,12 +68,9 @@ func transact(p *process, parts *participants) (done attempts) {
 	}
 	done.producer = &producer
 	note := func(outcome string) { done.outcomes = done.outcomes[:len(done.outcomes)-1] + outcome }
-	for n := range 5 {
+	for n, protocol := range protocols {
 		done.outcomes += "-"
-		if p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{shared}) != nil ||
-			p.AddPartitions(ctx, "tx", producer, []coordinator.TransactionPartition{own(n)}) != nil ||
-			p.AddOffsets(ctx, "tx", producer, "g") != nil ||
-			p.stageAs("tx", "g", producer, commitOf("in", 0, int64(n))) != nil {
+		if !populate(p, producer, n, protocol == '2') {
 			return done
 		}
 		if n == 2 {
@@ -56,7 +78,7 @@ func transact(p *process, parts *participants) (done attempts) {
 		}
 		commit := n%2 == 0
 		note("?")
-		if p.EndTransaction(ctx, "tx", producer, commit) != nil {
+		if !decide(p, &producer, commit, protocol == '2') {
 			return done
 		}
 		note(map[bool]string{true: "C", false: "A"}[commit])
@@ -146,32 +168,35 @@ func TestTransactionsCrashAtEveryCall(t *testing.T) {
 			t.Parallel()
 			prepared := vfs.NewCrash(64 << 20)
 			prepare(t, prepared)
-			step, stride := int64(1), int64(5)
+			stride := int64(10)
 			switch {
 			case os.Getenv("KAAS_LONG") == "1":
 				stride = 1
 			case testing.Short():
-				stride = 17
+				stride = 34
 			}
-			for !crashTransactions(t, prepared, step, survive) && !t.Failed() {
-				step += stride
+			for i, protocols := range []string{"11111", "22212"} {
+				step := 1 + int64(i)*(stride/2)
+				for !crashTransactions(t, prepared, step, protocols, survive) && !t.Failed() {
+					step += stride
+				}
+				t.Logf("protocols %s: fewer than %d calls", protocols, step)
 			}
-			t.Logf("fewer than %d calls", step)
 		})
 	}
 }
 
 // crashTransactions ends the power at one call, and reports that there are fewer.
-func crashTransactions(t *testing.T, prepared *vfs.Crash, step int64, survive func(crash *vfs.Crash, step int64) vfs.Choice) (ended bool) {
+func crashTransactions(t *testing.T, prepared *vfs.Crash, step int64, protocols string, survive func(crash *vfs.Crash, step int64) vfs.Choice) (ended bool) {
 	ids := []string{"tx", "g"}
 	synctest.Test(t, func(t *testing.T) {
 		crash := prepared.PowerCut(vfs.SurviveAll)
 		fuse := newFuse(step, errors.New("power cut"))
 		options, parts := transactional()
-		options.Offsets.MaxMetadata = len(bulk)
+		options.Offsets.MaxMetadata, options.Features = len(bulk), withTransactionsV2
 		p := begin(t, vfs.NewFault(crash, fuse.hook), options, ids...)
 		synctest.Wait()
-		done := transact(p, parts)
+		done := transact(p, parts, protocols)
 		after := crash.PowerCut(survive(crash, step))
 		p.stop()
 		second := start(t, after, options, ids...)

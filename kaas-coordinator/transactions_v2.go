@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
@@ -27,7 +28,8 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 		groups = []string{normal(v.Group)}
 	}
 	err = c.change(ctx, v.TransactionalID, func(t txn.Transaction, at txn.Moment) txn.Step {
-		if !c.allowsV2(t) {
+		// A producer that already follows the protocol may continue: clients switch late or never.
+		if !t.V2 && !c.options.Features().TransactionsV2 {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
 		openAt = at.Next
@@ -46,18 +48,31 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 // Errors: those of EndTransaction, and ErrFeatureDisabled.
 func (c *Coordinator) EndTransactionV2(ctx context.Context, id string, p Producer, commit bool) (Producer, error) {
 	return c.end(ctx, id, func(t txn.Transaction, fresh int64, at txn.Moment) txn.Step {
-		if !c.allowsV2(t) {
+		step := t.EndV2(p, commit, fresh, at)
+		if !c.options.Features().TransactionsV2 && (!t.V2 || step.Changed && commitsV2(step.Next)) {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
-		return t.EndV2(p, commit, fresh, at)
+		return step
 	})
 }
 
-// allowsV2 lets a producer that already follows the second protocol continue after the feature was
-// disabled, because clients switch only between transactions. Earlier releases can read the records
-// either way. The caller holds the lock.
-func (c *Coordinator) allowsV2(t txn.Transaction) bool {
-	return t.V2 || c.options.Features().TransactionsV2
+// commitsV2 reports whether a commit with a raised epoch still owes its markers. Of all records of
+// the second protocol, earlier releases misread only this one: they complete it correctly, but their
+// repair of restored volumes does not match it with its records, and aborts them.
+func commitsV2(t txn.Transaction) bool { return t.Commits() && t.RaisedEpoch() }
+
+var errCommitPending = errors.New("a commit of the second transaction protocol still waits for its markers")
+
+// retireTransactionsV2 fails while the slot has a transaction that earlier releases would misread.
+// That passes with its markers, and none is added once the feature is disabled. The caller holds the
+// lock.
+func (l *leadership) retireTransactionsV2() error {
+	for id, t := range l.transactions {
+		if commitsV2(t.Transaction) {
+			return fmt.Errorf("transactional id %q: %w", id, errCommitPending)
+		}
+	}
+	return nil
 }
 
 // end runs the decision of an EndTxn request and returns the producer that results from it.

@@ -19,8 +19,10 @@ func (t Transaction) Add(p Producer, partitions []Partition, groups []string, at
 	}
 	next := t
 	if t.State != Ongoing {
-		next.State, next.Start, next.V2 = Ongoing, at.Now.UnixMilli(), false
+		next.State, next.Start = Ongoing, at.Now.UnixMilli()
 	}
+	// A group proves nothing: franz-go adds it explicitly if TxnOffsetCommit v5 is not offered.
+	next.V2 = t.V2 && len(partitions) == 0
 	next.Partitions = sortedPartitions(slices.Concat(t.Partitions, partitions))
 	next.Groups = sortedGroups(slices.Concat(t.Groups, groups))
 	return change(next, at)

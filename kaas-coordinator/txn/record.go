@@ -27,7 +27,8 @@ type record struct {
 	Partitions     []recordTopic `json:"partitions,omitempty"`
 	Groups         []string      `json:"groups,omitempty"`
 	// Protocol is protocolV2 or absent. It needs no new version: a release that ignores it treats the
-	// transaction as one of the first protocol, which only refuses more requests.
+	// transaction as one of the first protocol, which only refuses more requests. The coordinator
+	// keeps the exception, a pending commit with a raised epoch, from such releases.
 	Protocol int `json:"protocol,omitempty"`
 }
 

@@ -50,7 +50,7 @@ func (t Transaction) mayBe(p Producer) bool {
 func (t Transaction) begin(r Registration, fresh int64, at Moment) Step {
 	next := t
 	next.State, next.Start, next.Timeout, next.Identity = Empty, -1, r.Timeout, -1
-	next.V2 = false
+	next.V2 = t.V2 && !r.isAnonymous()
 	isNew := t.Producer.Epoch < 0
 	switch {
 	case isNew, t.Producer.Epoch >= lastEpoch && (r.isAnonymous() || r.Expected == t.Producer),

@@ -31,8 +31,10 @@ func (t Transaction) EndV2(p Producer, commit bool, fresh int64, at Moment) Step
 		return t.refuse(err)
 	}
 	switch {
-	case t.State.IsDecided(), t.isExhausted():
-		return t.refuse(ErrProducerFenced) // no producer was given this epoch for a transaction yet
+	case t.isExhausted():
+		return t.refuse(ErrProducerFenced) // no producer was given this epoch
+	case t.State.IsDecided():
+		return t.refuse(ErrConcurrentTransactions)
 	case t.State != Ongoing && commit:
 		return t.refuse(ErrInvalidState)
 	}
@@ -51,16 +53,22 @@ func (t Transaction) EndV2(p Producer, commit bool, fresh int64, at Moment) Step
 	return step
 }
 
+// RaisedEpoch reports whether the last transaction ended in the second protocol, with an epoch one
+// above that of its records. It is false once the next transaction has begun.
+func (t Transaction) RaisedEpoch() bool {
+	return t.endedEpochOf(Producer{ID: t.Producer.ID, Epoch: t.Producer.Epoch - 1})
+}
+
 // endedEpochOf reports whether the last decision raised the epoch of p, and nothing has begun
 // since.
 func (t Transaction) endedEpochOf(p Producer) bool {
 	switch {
-	case !t.V2 || t.State == Ongoing || p.Epoch < 0:
+	case !t.V2 || t.State == Ongoing || t.State == Empty:
 		return false
-	case p.ID == t.Producer.ID:
-		return p.Epoch == t.Producer.Epoch-1
+	case t.isExhausted():
+		return p == Producer{ID: t.Producer.ID, Epoch: lastEpoch}
 	}
-	return p == Producer{ID: t.LastProducerID, Epoch: lastEpoch} && t.Producer.Epoch == 0
+	return t.LastEpoch >= 0 && p == Producer{ID: t.LastProducerID, Epoch: t.LastEpoch}
 }
 
 // endAgain answers a producer whose transaction is already decided: by its own request, or by a
@@ -83,12 +91,16 @@ func (t Transaction) endAgain(commit bool, fresh int64, at Moment) Step {
 }
 
 // EndDowngraded is End while the second protocol is disabled. A producer that still follows it can
-// then only send the old request, and does not ask for a new epoch after an abort. So an abort
-// raises the epoch as EndV2 does: otherwise a late batch could join the next transaction. A commit
-// need not, because all its batches were acknowledged.
+// then only send the old request, whose response has no epoch. So a commit keeps the epoch, which is
+// safe because all its batches were acknowledged. An abort raises it and so fences the producer:
+// otherwise a late batch could add itself to the next transaction.
 func (t Transaction) EndDowngraded(p Producer, commit bool, fresh int64, at Moment) Step {
-	if !t.V2 || commit && t.State == Ongoing {
-		return t.End(p, commit, at)
+	if t.endedEpochOf(p) || t.V2 && !commit && (t.State == Ongoing || t.State == CompleteAbort) {
+		return t.EndV2(p, commit, fresh, at)
 	}
-	return t.EndV2(p, commit, fresh, at)
+	step := t.End(p, commit, at)
+	if t.V2 && step.Changed {
+		step.Next.V2, step.Next.LastEpoch = true, -1
+	}
+	return step
 }

@@ -88,7 +88,11 @@ func (s *slotState) write(ctx context.Context, batches [][]slot.Record) error {
 // decided. If the partition has that decision's marker already, the open transaction is a later one.
 func (c *coordinatorState) commitsIn(producer storage.ProducerState, id partitionID) bool {
 	t, decided := c.committing[producer.ID]
-	return decided && t.Producer.Epoch == producer.Epoch && t.Identity > producer.MarkerIdentity &&
+	written := t.Producer.Epoch
+	if t.RaisedEpoch() {
+		written--
+	}
+	return decided && written == producer.Epoch && t.Identity > producer.MarkerIdentity &&
 		slices.ContainsFunc(t.Partitions, func(p txn.Partition) bool { return p.TopicID == id.topic && p.Partition == id.index })
 }
 
