@@ -73,6 +73,16 @@ func TestMistakesOverBrokersAreFound(t *testing.T) {
 			Old:  "if found && m.Identity <= last.Identity {",
 			New:  "if found && false {",
 		},
+		"a batch does not add its partition": {
+			File: "../../../kaas-coordinator/txn/v2.go",
+			Old:  "t.Add(p, partitions, groups, at)",
+			New:  "t.Add(p, nil, groups, at)",
+		},
+		"offsets do not add their group": {
+			File: "../../../kaas-coordinator/txn/v2.go",
+			Old:  "t.Add(p, partitions, groups, at)",
+			New:  "t.Add(p, partitions, nil, at)",
+		},
 	}, playOverBrokers)
 }
 

@@ -8,6 +8,10 @@
 // they end a transaction; markers are lost and late, and those of a replaced coordinator arrive at
 // its successor (memory_test.go, node_test.go).
 //
+// Both transaction protocols of KIP-890 are in every run: one producer follows the first, one the
+// second, and one changes with each of its processes, as does one member of the group. Aborted
+// transactions of the second protocol are followed by a late batch (protocol_test.go).
+//
 // When all is quiet (run_test.go, judge_test.go):
 //
 //   - What read_committed shows is exactly the committed input, whole transactions in the order of
@@ -16,7 +20,8 @@
 //   - Readers of committed records that watched all the time have seen the same.
 //   - The output has each committed record of the input once, in its order for each key.
 //   - The group's committed offsets never went back, nor below what a member was told.
-//   - A marker ends one transaction; the identities of a producer's markers rise.
+//   - A marker ends one transaction; the identities of a producer's markers rise. In the second
+//     protocol a marker has a higher epoch than the records that it ends.
 //   - Nothing is open longer than the transaction timeout, and no client waited in vain.
 //
 // The same clients live in three worlds. TestExactlyOnce plays seeds in one bubble of virtual time

@@ -249,10 +249,11 @@ func (j *judge) byMarkers(where string, log []*kgo.Record, isInput bool, decisio
 			j.complain("%s: offset %d: a marker of identity %d after one of %d", where, r.Offset, identity, p.identity)
 		}
 		ended := j.stamps(where, p.open)
-		p.identity, p.open = identity, nil
 		if isInput {
+			j.raisedEpoch(where, r, p.open)
 			j.decided(where, r.Offset, commits, ended, decisions)
 		}
+		p.identity, p.open = identity, nil
 		if commits {
 			maps.Copy(result, ended)
 		}

@@ -46,16 +46,17 @@ type ledger struct {
 	mu      sync.Mutex
 	fates   map[transaction]fate
 	records map[transaction]int
+	v2      map[transaction]bool // of the second protocol
 }
 
 func newLedger() *ledger {
-	return &ledger{fates: map[transaction]fate{}, records: map[transaction]int{}}
+	return &ledger{fates: map[transaction]fate{}, records: map[transaction]int{}, v2: map[transaction]bool{}}
 }
 
-func (l *ledger) begins(t transaction, records int) {
+func (l *ledger) begins(t transaction, records int, v2 bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.fates[t], l.records[t] = open, records
+	l.fates[t], l.records[t], l.v2[t] = open, records, v2
 }
 
 func (l *ledger) is(t transaction, f fate) {
@@ -79,4 +80,10 @@ func (l *ledger) recordsOf(t transaction) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.records[t]
+}
+
+func (l *ledger) isV2(t transaction) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.v2[t]
 }

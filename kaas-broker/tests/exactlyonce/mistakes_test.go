@@ -3,11 +3,13 @@ package exactlyonce
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -113,6 +115,34 @@ func mistakes() map[string]mistake {
 	}
 }
 
+// mistakesV2 are those of the second protocol of KIP-890.
+func mistakesV2() map[string]mistake {
+	return map[string]mistake{
+		"EndTxn v5 keeps the epoch": finish(endTxnKey, func(ctx context.Context, r *kmsg.EndTxnRequest, finish protocol.FinishFunc) (protocol.Reply, error) {
+			version := r.Version
+			r.Version = min(version, 4)
+			reply, err := finish(ctx)
+			if response, is := reply.Message.(*kmsg.EndTxnResponse); is {
+				response.Version = version
+			}
+			return reply, err
+		}),
+		"a commit after a timeout passes for a retry": finish(endTxnKey, func(ctx context.Context, r *kmsg.EndTxnRequest, finish protocol.FinishFunc) (protocol.Reply, error) {
+			reply, err := finish(ctx)
+			if response, is := reply.Message.(*kmsg.EndTxnResponse); is && r.Version >= 5 && response.ErrorCode == kerr.InvalidTxnState.Code {
+				response.ErrorCode, response.ProducerID, response.ProducerEpoch = 0, r.ProducerID, r.ProducerEpoch+1
+			}
+			return reply, err
+		}),
+		"markers keep the epoch": deliveries(func(ctx context.Context, d coordinator.Delivery, m coordinator.Marker, to []coordinator.TransactionPartition) []error {
+			if m.TransactionalID == "producer-1" {
+				m.ProducerEpoch--
+			}
+			return d.Deliver(ctx, m, to)
+		}),
+	}
+}
+
 // renumbered lets every marker look new where it arrives.
 type renumbered struct {
 	right coordinator.Delivery
@@ -165,7 +195,9 @@ func TestMistakesAreFound(t *testing.T) {
 		runInBubble(t)
 		return
 	}
-	for name, m := range mistakes() {
+	all := mistakes()
+	maps.Copy(all, mistakesV2())
+	for name, m := range all {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			for seed := uint64(1); seed <= 40; seed++ {

@@ -17,11 +17,17 @@ type producer struct {
 	random *rand.Rand
 	kafka  *kgo.Client
 	inside atomic.Pointer[client]
+	opened int  // processes so far
+	v2     bool // the present one follows the second protocol
 }
+
+func (p *producer) transactionalID() string { return fmt.Sprintf("producer-%d", p.number) }
 
 func (p *producer) open() {
 	inside := newUnlucky(p.run.world, p.random.Uint64(), &p.run.healed)
-	kafka, err := kgo.NewClient(inside.options(kgo.DefaultProduceTopic(input), kgo.TransactionalID(fmt.Sprintf("producer-%d", p.number)))...)
+	p.opened++
+	p.v2 = usesV2(p.number, p.opened)
+	kafka, err := kgo.NewClient(inside.options(speaking(p.v2, kgo.DefaultProduceTopic(input), kgo.TransactionalID(p.transactionalID()))...)...)
 	if err != nil {
 		p.run.t.Error(err)
 		return
@@ -49,7 +55,7 @@ func (p *producer) produce(transactions int) {
 		}
 		t := transaction{p.number, n}
 		records := 1 + p.random.IntN(6)
-		p.run.ledger.begins(t, records)
+		p.run.ledger.begins(t, records, p.v2)
 		if err := p.transact(t, records); err != nil {
 			p.run.failed("producer", p.number, err)
 			p.leave()
@@ -76,7 +82,24 @@ func (p *producer) transact(t transaction, records int) error {
 	case p.random.IntN(12) == 0:
 		p.haunt(t)
 		return nil
-	case p.random.IntN(5) == 0:
+	}
+	id, epoch, err := p.kafka.ProducerID(ctx)
+	if err != nil {
+		return fmt.Errorf("producer id: %w", err)
+	}
+	abort := p.random.IntN(5) == 0
+	if err := p.end(ctx, t, abort); err != nil {
+		return err
+	}
+	// Until a commit's marker has arrived, a late batch still joins the transaction, as in Kafka.
+	if p.v2 && abort {
+		p.straggle(t, id, epoch)
+	}
+	return nil
+}
+
+func (p *producer) end(ctx context.Context, t transaction, abort bool) error {
+	if abort {
 		if err := p.kafka.EndTransaction(ctx, kgo.TryAbort); err != nil {
 			return fmt.Errorf("abort: %w", err)
 		}

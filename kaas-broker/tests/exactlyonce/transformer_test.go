@@ -23,15 +23,17 @@ type transformer struct {
 	random  *rand.Rand
 	session *kgo.GroupTransactSession
 	inside  atomic.Pointer[client]
+	opened  int // processes so far
 }
 
 func (m *transformer) open() {
 	inside := newUnlucky(m.run.world, m.random.Uint64(), &m.run.healed)
-	session, err := kgo.NewGroupTransactSession(inside.options(
+	m.opened++
+	session, err := kgo.NewGroupTransactSession(inside.options(speaking(usesV2(m.number+1, m.opened),
 		kgo.DefaultProduceTopic(output), kgo.TransactionalID(fmt.Sprintf("transformer-%d", m.number)),
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(input),
 		kgo.SessionTimeout(3*time.Second), kgo.HeartbeatInterval(500*time.Millisecond), kgo.RebalanceTimeout(3*time.Second),
-	)...)
+	)...)...)
 	if err != nil {
 		m.run.t.Error(err)
 		return
