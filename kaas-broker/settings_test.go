@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -93,7 +94,7 @@ func TestConnectionsAreBoundedByARunningBrokersSettings(t *testing.T) {
 func TestVerificationEndsWhileTheBrokerRuns(t *testing.T) {
 	b := open(t, broker.Options{})
 	serve(t, b)
-	client := newClient(t, b)
+	client := newClient(t, b, kgo.MaxVersions(kversion.V3_7_0())) // newer requests add the group in any case
 	if err := b.CreateTopic(within(t), "t", 1, nil); err != nil {
 		t.Fatal(err)
 	}

@@ -60,12 +60,23 @@ func (c *produceCall) unverified(how admission) (coordinator.Producer, []*pendin
 			continue
 		}
 		verification, open := pending.partition.Verify(producer.ID, producer.Epoch)
-		if !open {
+		switch {
+		case open:
+		case how != admitVerified && pending.isFenced(producer):
+			pending.err = fmt.Errorf("epoch %d has ended: %w", producer.Epoch, kerr.InvalidProducerEpoch)
+		default:
 			pending.verification = &verification
 			unknown = append(unknown, pending)
 		}
 	}
 	return producer, unknown, nil
+}
+
+// isFenced reports whether the partition knows a higher epoch of the producer. Then the coordinator
+// need not be asked, which may have replaced the producer id and would give a fatal error.
+func (p *pendingAppend) isFenced(producer coordinator.Producer) bool {
+	state, known := p.partition.Producer(producer.ID)
+	return known && state.Epoch > producer.Epoch
 }
 
 // inTransaction returns the batch if its transaction has to be open. Without a producer id it
