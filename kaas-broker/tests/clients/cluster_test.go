@@ -45,7 +45,7 @@ func pairs(t *testing.T) []pair {
 		return pair{
 			name: "java-" + version,
 			write: func(t *testing.T, address, topic string) sender {
-				return newProgramSender(t, javaProgramOf(t, version, "Writer", "bootstrap.servers="+address, "topic="+topic), tabbed)
+				return newProgramSender(t, harness.Java(t, version, "Writer", "bootstrap.servers="+address, "topic="+topic), tabbed)
 			},
 			read: func(c *churn) crew {
 				return newJavaCrewOf(c.t, version, c.broker.Bootstrap(), c.topic, c.group, "range", c.witness)

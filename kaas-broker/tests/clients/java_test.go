@@ -1,7 +1,6 @@
 package clients
 
 import (
-	"path/filepath"
 	"strconv"
 	"testing"
 	"time"
@@ -12,31 +11,15 @@ import (
 // The versions of Kafka's own clients that the programs run with: the one that they are compiled
 // with, and the newest.
 const (
-	java37 = "3.7.2"
-	java43 = "4.3.1"
+	java37 = harness.Java37
+	java43 = harness.Java43
 )
 
 // javaProgram is one of the programs in ../java, which use Kafka's own clients as an application
 // does.
 func javaProgram(t *testing.T, class string, settings ...string) harness.Command {
 	t.Helper()
-	return javaProgramOf(t, java37, class, settings...)
-}
-
-func javaProgramOf(t *testing.T, version, class string, settings ...string) harness.Command {
-	t.Helper()
-	folder := harness.Suite(t, "java")
-	libraries := filepath.Join(folder, "libraries", "*")
-	if version != java37 {
-		libraries = filepath.Join(filepath.Dir(harness.ShellTools(t, version)), "libs", "*")
-	}
-	return harness.Command{
-		Program: harness.Find(t, "java"),
-		Arguments: append([]string{
-			"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
-			"-cp", filepath.Join(folder, "classes") + ":" + libraries, "rs.kaas.tests." + class,
-		}, settings...),
-	}
+	return harness.Java(t, java37, class, settings...)
 }
 
 // javaCrew is members in one Java process.
@@ -62,7 +45,7 @@ func newJavaCrew(t *testing.T, address, topic, group, assignor string, witness *
 
 func newJavaCrewOf(t *testing.T, version, address, topic, group, assignor string, witness *witness, settings ...string) *javaCrew {
 	t.Helper()
-	command := javaProgramOf(t, version, "Members", append([]string{
+	command := harness.Java(t, version, "Members", append([]string{
 		"bootstrap.servers=" + address, "topic=" + topic, "group.id=" + group, "partition.assignment.strategy=" + assignors[assignor],
 		"heartbeat.interval.ms=300", "max.poll.records=30", "reconnect.backoff.max.ms=200", "fetch.max.wait.ms=100",
 	}, settings...)...)

@@ -143,7 +143,7 @@ func (w *witness) hears(line string) {
 		w.refuses()
 	case "failed":
 		w.fails(member, line)
-	case "rebalanced":
+	case "rebalanced", "committing":
 	default:
 		w.t.Error(line)
 	}

@@ -93,26 +93,39 @@ func (g *group) ask(ctx context.Context, client *kgo.Client) {
 	g.mu.Lock()
 	floor := slices.Clone(g.committed)
 	g.mu.Unlock()
-	request := kmsg.NewPtrOffsetFetchRequest()
-	asked := kmsg.NewOffsetFetchRequestGroup()
-	asked.Group = g.name
-	request.Groups = append(request.Groups, asked)
-	response, err := request.RequestWith(ctx, client)
-	if err != nil || kerr.ErrorForCode(response.Groups[0].ErrorCode) != nil {
+	offsets, ok := committedOffsets(ctx, client, g.name)
+	if !ok {
 		return
 	}
 	answered := make([]int64, partitions)
-	for _, topic := range response.Groups[0].Topics {
-		for _, p := range topic.Partitions {
-			if p.ErrorCode != 0 {
-				return
-			}
-			answered[p.Partition] = p.Offset
-		}
+	for p, offset := range offsets {
+		answered[p.partition] = offset
 	}
 	for partition, offset := range answered {
 		g.told(int32(partition), floor[partition], offset)
 	}
+}
+
+// committedOffsets fetches all offsets of a group. It returns false after any error.
+func committedOffsets(ctx context.Context, client *kgo.Client, group string) (map[topicPartition]int64, bool) {
+	request := kmsg.NewPtrOffsetFetchRequest()
+	asked := kmsg.NewOffsetFetchRequestGroup()
+	asked.Group = group
+	request.Groups = append(request.Groups, asked)
+	response, err := request.RequestWith(ctx, client)
+	if err != nil || kerr.ErrorForCode(response.Groups[0].ErrorCode) != nil {
+		return nil, false
+	}
+	offsets := map[topicPartition]int64{}
+	for _, topic := range response.Groups[0].Topics {
+		for _, p := range topic.Partitions {
+			if p.ErrorCode != 0 {
+				return nil, false
+			}
+			offsets[topicPartition{topic.Topic, p.Partition}] = p.Offset
+		}
+	}
+	return offsets, true
 }
 
 // finish waits until everything is committed, and fails the test for records that nobody has read.

@@ -17,6 +17,9 @@ type Command struct {
 	Input     string
 	Env       []string
 	Dir       string
+	// Output receives the standard output of a program that [Launch] starts. Programs that share a
+	// pipe have their lines in the order of writing.
+	Output *os.File
 	// Timeout ends the program; 0 means two minutes.
 	Timeout time.Duration
 }

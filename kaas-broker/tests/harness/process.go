@@ -35,8 +35,10 @@ func Launch(t testing.TB, c Command, hear func(line string)) *Process {
 		t.Fatal(err)
 	}
 	p.input = input
-	lines, err := p.command.StdoutPipe()
-	if err != nil {
+	var lines io.Reader = strings.NewReader("")
+	if c.Output != nil {
+		p.command.Stdout = c.Output
+	} else if lines, err = p.command.StdoutPipe(); err != nil {
 		t.Fatal(err)
 	}
 	if err := p.command.Start(); err != nil {

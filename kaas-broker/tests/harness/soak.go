@@ -14,10 +14,13 @@ func Rounds(usually, soak int) int {
 	return usually
 }
 
+// IsLong reports whether the long forms of tests run: KAAS_LONG=1 or KAAS_SOAK=1.
+func IsLong() bool { return os.Getenv("KAAS_LONG") == "1" || os.Getenv("KAAS_SOAK") == "1" }
+
 // Long skips a test that takes too long for every change: it runs with KAAS_LONG=1 or KAAS_SOAK=1.
 func Long(t testing.TB) {
 	t.Helper()
-	if os.Getenv("KAAS_LONG") != "1" && os.Getenv("KAAS_SOAK") != "1" {
+	if !IsLong() {
 		t.Skip("is long: make test-clients-long")
 	}
 }

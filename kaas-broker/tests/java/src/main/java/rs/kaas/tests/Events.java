@@ -10,7 +10,7 @@ final class Events {
             line.append(line.isEmpty() ? "" : " ").append(word);
         }
         synchronized (Events.class) {
-            System.out.println(line);
+            System.out.print(line.append('\n')); // one write: other processes may share the pipe
             System.out.flush();
         }
     }

@@ -48,20 +48,31 @@ final class Member implements Runnable, ConsumerRebalanceListener {
     public void run() {
         try (KafkaConsumer<String, String> made = new KafkaConsumer<>(properties)) {
             consumer = made;
-            consumer.subscribe(List.of(topic), this);
+            subscribe();
             while (running) {
                 handle(consumer.poll(Duration.ofMillis(100)));
             }
-        } catch (RuntimeException error) {
+        } catch (RuntimeException | ReflectiveOperationException error) {
             Events.tell("failed", name, Events.oneLine(error));
         }
         Events.tell("closed", name);
     }
 
+    /** A topic that starts with ^ is a regular expression for the broker. Reflection, because the class is compiled with Kafka 3.7, which has none. */
+    private void subscribe() throws ReflectiveOperationException {
+        if (!topic.startsWith("^")) {
+            consumer.subscribe(List.of(topic), this);
+            return;
+        }
+        Class<?> pattern = Class.forName("org.apache.kafka.clients.consumer.SubscriptionPattern");
+        KafkaConsumer.class.getMethod("subscribe", pattern, ConsumerRebalanceListener.class)
+            .invoke(consumer, pattern.getConstructor(String.class).newInstance(topic), this);
+    }
+
     private void handle(ConsumerRecords<String, String> records) {
         tellGeneration();
         for (ConsumerRecord<String, String> record : records) {
-            Events.tell("record", name, record.partition(), record.offset());
+            Events.tell("record", name, record.partition(), record.offset(), record.topic());
             open.put(new TopicPartition(record.topic(), record.partition()), new OffsetAndMetadata(record.offset() + 1));
         }
         commit();
@@ -74,14 +85,19 @@ final class Member implements Runnable, ConsumerRebalanceListener {
         }
         try {
             Thread.sleep(stall.getAndSet(0));
+            tellOpen("committing");
             consumer.commitSync(open);
-            open.forEach((partition, offset) -> Events.tell("committed", name, partition.partition(), offset.offset()));
+            tellOpen("committed");
             open.clear();
         } catch (CommitFailedException | RebalanceInProgressException | RetriableException error) {
             Events.tell("refused", name, Events.oneLine(error));
         } catch (InterruptedException error) {
             throw new IllegalStateException(error);
         }
+    }
+
+    private void tellOpen(String event) {
+        open.forEach((partition, offset) -> Events.tell(event, name, partition.partition(), offset.offset(), partition.topic()));
     }
 
     private void tellGeneration() {
@@ -96,7 +112,7 @@ final class Member implements Runnable, ConsumerRebalanceListener {
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
         tellGeneration();
         for (TopicPartition partition : partitions) {
-            Events.tell("assigned", name, partition.partition(), consumer.position(partition));
+            Events.tell("assigned", name, partition.partition(), consumer.position(partition), partition.topic());
         }
         Events.tell("rebalanced", name, partitions.size());
     }
@@ -113,7 +129,7 @@ final class Member implements Runnable, ConsumerRebalanceListener {
     }
 
     private void gone(String event, Collection<TopicPartition> partitions) {
-        partitions.forEach(partition -> Events.tell(event, name, partition.partition()));
+        partitions.forEach(partition -> Events.tell(event, name, partition.partition(), partition.topic()));
         open.keySet().removeAll(partitions);
     }
 }

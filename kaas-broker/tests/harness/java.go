@@ -1,0 +1,33 @@
+package harness
+
+import (
+	"path/filepath"
+	"testing"
+)
+
+// The versions of Apache Kafka's clients that the Java programs run with. They are compiled with
+// Java37.
+const (
+	Java37 = "3.7.2"
+	Java43 = "4.3.1"
+)
+
+// Java returns the command that runs a class of ../java with that version of Kafka's clients.
+func Java(t testing.TB, version, class string, arguments ...string) Command {
+	t.Helper()
+	folder := Suite(t, "java")
+	libraries := filepath.Join(folder, "libraries", "*")
+	if version != Java37 {
+		libraries = filepath.Join(filepath.Dir(ShellTools(t, version)), "libs", "*")
+	}
+	return Command{
+		Program: Find(t, "java"),
+		Arguments: append([]string{
+			// These programs run for seconds, so the JVM's start is most of their cost.
+			"-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", "-XX:-UsePerfData",
+			"-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote",
+			"-Dorg.slf4j.simpleLogger.defaultLogLevel=error",
+			"-cp", filepath.Join(folder, "classes") + ":" + libraries, "rs.kaas.tests." + class,
+		}, arguments...),
+	}
+}
