@@ -75,7 +75,7 @@ func (g *consumerGroup) finish(env consumergroup.Env, refusal error, others ...s
 }
 
 func (g *consumerGroup) store(others []slot.Record) (appended bool, err error) {
-	if !g.led.config.Room.Has(g.machine.LargeBytes() - g.counted) {
+	if g.machine.HasGrown() && !g.led.config.Room.Has(g.machine.LargeBytes()-g.counted) {
 		return false, consumergroup.Refuse(group.ErrNotAvailable, "The coordinator has no memory left for large subscriptions.")
 	}
 	records, err := g.machine.Changes()

@@ -86,18 +86,28 @@ func (done promises) holds(t *testing.T, step int64, p *process) {
 // TestCrashAtEveryCall ends the power at each call to the file system, from the takeover on, and
 // looks at what a later coordinator finds.
 func TestCrashAtEveryCall(t *testing.T) {
+	crashAtEveryCall(t, coordinator.Options{}, []string{"plain", "members", "doomed"}, func(p *process) (holds aftermath, whole bool) {
+		done := work(p)
+		return done.holds, done.committed == 4 && done.deleted
+	})
+}
+
+// aftermath checks a coordinator that has taken over after a crash.
+type aftermath func(t *testing.T, step int64, p *process)
+
+func crashAtEveryCall(t *testing.T, o coordinator.Options, ids []string, work func(*process) (holds aftermath, whole bool)) {
+	t.Helper()
 	prepared := vfs.NewCrash(64 << 20)
 	prepare(t, prepared)
-	ids := []string{"plain", "members", "doomed"}
 	cut := errors.New("power cut")
 	for step := int64(1); ; step++ {
 		ended := false
 		synctest.Test(t, func(t *testing.T) {
 			crash := prepared.PowerCut(vfs.SurviveAll)
 			fuse := newFuse(step, cut)
-			p := begin(t, vfs.NewFault(crash, fuse.hook), coordinator.Options{}, ids...)
+			p := begin(t, vfs.NewFault(crash, fuse.hook), o, ids...)
 			synctest.Wait()
-			done := work(p)
+			holds, whole := work(p)
 			choices := []vfs.Choice{vfs.SurviveNone, vfs.SurviveAll}
 			for i := range crash.Pending() {
 				choices = append(choices, vfs.SurviveOnly(i), vfs.SurviveSeeded(uint64(step)<<8+uint64(i)))
@@ -109,13 +119,13 @@ func TestCrashAtEveryCall(t *testing.T) {
 			// What the process does to the dead file system no longer counts.
 			p.stop()
 			for _, after := range cuts {
-				second := start(t, after, coordinator.Options{}, ids...)
-				done.holds(t, step, second)
+				second := start(t, after, o, ids...)
+				holds(t, step, second)
 				second.stop()
 			}
 			ended = !fuse.blown()
-			if ended && (done.committed != 4 || !done.deleted) {
-				t.Errorf("without a crash only %+v was done", done)
+			if ended && !whole {
+				t.Error("without a crash not all was done")
 			}
 		})
 		if ended || t.Failed() {

@@ -9,6 +9,7 @@ import (
 func FuzzParseKey(f *testing.F) {
 	for _, key := range []Key{
 		OffsetKey("g", "t", 3), OffsetKey("", "", -1), PendingKey("é\"", 1<<62, "t", 1<<31-1), GroupKey("a\\b"), TransactionKey("x"), MarkerKey(-1),
+		{Kind: KindConsumerGroup, ID: "g"}, {Kind: KindConsumerMember, ID: "g", Name: "m"}, {Kind: KindConsumerRegex, ID: "g", Name: `"" a\.b`},
 	} {
 		f.Add(key.appendJSON(nil))
 	}
@@ -23,7 +24,7 @@ func FuzzParseKey(f *testing.F) {
 			if err := json.Unmarshal(b, &read); err != nil {
 				t.Fatalf("%s is no JSON: %v", b, err)
 			}
-			if key != (Key{Kind: key.Kind, ID: read.ID, Topic: read.Topic, Partition: read.Partition, ProducerID: read.ProducerID}) {
+			if key != (Key{Kind: key.Kind, ID: read.ID, Topic: read.Topic, Partition: read.Partition, ProducerID: read.ProducerID, Name: read.Name}) {
 				t.Fatalf("%s was read as %+v and %+v", b, key, read)
 			}
 		}

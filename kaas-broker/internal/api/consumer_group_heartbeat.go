@@ -18,7 +18,8 @@ package api
 //   - Member id, instance id and rack are limited to 1,024 bytes, and a subscription to 100,000
 //     topics (INVALID_REQUEST).
 //   - The ids and subscriptions of a group are limited to 64 MiB (GROUP_MAX_SIZE_REACHED). Members
-//     with more than 64 KiB share the 128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).
+//     with more than 64 KiB, and groups with more than 1,024 partitions at 64 bytes each, share the
+//     128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).
 //   - Where the protocol is disabled, the API is not advertised (Kafka: UNSUPPORTED_VERSION).
 
 import (

@@ -14,6 +14,7 @@ type index struct {
 	classicMembers int
 	instances      map[string]string    // member id by instance id
 	topicNames     map[uuid.UUID]string // of Machine.topics
+	partitions     int                  // of Machine.topics
 
 	keyBytes   int // of the group id, which each record repeats
 	bytes      int // of all members and matches
@@ -85,9 +86,11 @@ func (x *index) countProgress(p *progress, by int) {
 func (x *index) indexTopic(name string, old, row *topic) {
 	if old != nil {
 		delete(x.topicNames, old.ID)
+		x.partitions -= int(old.Partitions)
 	}
 	if row != nil {
 		x.topicNames[row.ID] = name
+		x.partitions += int(row.Partitions)
 	}
 }
 

@@ -14,18 +14,29 @@ const (
 	maxGroupBytes = 64 << 20
 	// maxClassicBytes bounds the subscription of a classic member, which is parsed under the lock.
 	maxClassicBytes = 4 << 20
-	// usualBytes is what a member or match may take without counting in the group.Room.
+	// usualBytes is what a member, a match or the assignments of a group may take without counting
+	// in the group.Room.
 	usualBytes = 64 << 10
 )
 
 // About what things take in memory beside their texts, in bytes.
 const (
-	memberOverhead = 512
-	nameOverhead   = 16
+	memberOverhead    = 512
+	nameOverhead      = 16
+	partitionOverhead = 64
 )
 
 // LargeBytes returns what the group counts in the group.Room.
-func (m *Machine) LargeBytes() int64 { return int64(m.largeBytes) }
+func (m *Machine) LargeBytes() int64 {
+	if assignments := m.partitions * partitionOverhead; assignments > usualBytes {
+		return int64(m.largeBytes + assignments)
+	}
+	return int64(m.largeBytes)
+}
+
+// HasGrown reports whether the current event adds to the members or subscriptions. Other events must
+// not be refused for lack of memory: a group whose topic has grown could not even shrink.
+func (m *Machine) HasGrown() bool { return m.bytes > m.saved.bytes }
 
 // checkCapacity refuses a new member of a full group.
 func (m *Machine) checkCapacity(memberID string) error {
@@ -37,7 +48,7 @@ func (m *Machine) checkCapacity(memberID string) error {
 
 // checkBytes refuses an event that has grown the group past its limit.
 func (m *Machine) checkBytes() error {
-	if m.bytes > maxGroupBytes && m.bytes > m.saved.bytes {
+	if m.bytes > maxGroupBytes && m.HasGrown() {
 		return Refuse(group.ErrGroupMaxSize, "The members and subscriptions of the group would take more than %d MiB.", maxGroupBytes>>20)
 	}
 	return nil

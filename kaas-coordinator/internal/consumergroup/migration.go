@@ -98,10 +98,7 @@ func (m *Machine) adoptRevocations(id string, owned grants) {
 
 // isFullyAssigned reports whether the targets have as many partitions as the topics.
 func (m *Machine) isFullyAssigned() bool {
-	missing := 0
-	for _, t := range m.topics.rows {
-		missing += int(t.Partitions)
-	}
+	missing := m.partitions
 	for _, member := range m.members.rows {
 		missing -= len(member.Assigned)
 	}
