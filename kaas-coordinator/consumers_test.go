@@ -216,7 +216,7 @@ func TestDisabledProtocolLetsSessionsExpire(t *testing.T) {
 func TestLargeConsumerGroupsShareTheRoom(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		options, _ := withConsumers(partitionCounts{"t": 2000})
-		options.Slots, options.Groups = 1, group.DefaultConfig()
+		options.Groups = group.DefaultConfig()
 		options.Groups.Room = group.NewRoom(200_000)
 		p := begin(t, prepared(t), options, everySlot()...)
 		synctest.Wait()

@@ -8,6 +8,11 @@
 // each slot, replays it, serves it until its leadership ends, and asks again. In between the answer
 // is [ErrNotCoordinator], during a replay [ErrLoading].
 //
+// # Group protocols
+//
+// A group follows the classic protocol ([Coordinator.Join]) or, if [Features] allow it, the consumer
+// protocol of KIP-848 ([Coordinator.ConsumerHeartbeat]). It can migrate either way with its members.
+//
 // # Other processes
 //
 // Each slot is led by one process at a time, and different slots may be led by different ones. What

@@ -15,8 +15,8 @@ package api
 //     (Kafka: 10 s for new topics, group.consumer.regex.refresh.interval.ms for ACLs).
 //   - A regular expression is limited to 8 KiB and 10,000 instructions, and a group to 100 different
 //     ones (INVALID_REGULAR_EXPRESSION).
-//   - Member id, instance id and rack are limited to 1,024 bytes, and a subscription to 100,000
-//     topics (INVALID_REQUEST).
+//   - Member id, instance id and rack are limited to 1,024 bytes, a subscription to 100,000
+//     topics and 4 MiB, and the owned partitions to 1,000,000 (INVALID_REQUEST).
 //   - The ids and subscriptions of a group are limited to 64 MiB (GROUP_MAX_SIZE_REACHED). Members
 //     with more than 64 KiB, and groups with more than 1,024 partitions at 64 bytes each, share the
 //     128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).

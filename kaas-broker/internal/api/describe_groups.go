@@ -7,6 +7,7 @@ package api
 // before v6, and with GROUP_ID_NOT_FOUND from then on.
 //
 // Deviations:
+//   - Before v6, authorized operations leave out DescribeConfigs and AlterConfigs, as in Kafka 3.7.
 //   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.
 
 import (

@@ -8,6 +8,7 @@ package api
 // UNSUPPORTED_VERSION, as in Kafka with KRaft. In v10 an unknown topic id gets UNKNOWN_TOPIC_ID.
 //
 // Deviations:
+//   - A member epoch without a member id gets UNKNOWN_MEMBER_ID (Kafka: UNKNOWN_SERVER_ERROR).
 //   - A repeated partition gets a result each time, and a topic without partitions gets one too.
 //   - A request without groups gets a response (Kafka never responds).
 //   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.

@@ -64,7 +64,7 @@ func (m *Machine) checkJoin(id string, r group.JoinRequest) (classicSubscription
 	if r.ProtocolType != ProtocolType || !slices.ContainsFunc(r.Protocols, m.isCommon) {
 		return classicSubscription{}, group.ErrInconsistentProtocol
 	}
-	if len(r.Protocols[0].Metadata) > maxClassicBytes {
+	if sizeOfProtocols(r.Protocols) > maxSubscriptionBytes {
 		return classicSubscription{}, group.ErrGroupMaxSize
 	}
 	subscription, valid := parseSubscription(r.Protocols[0].Metadata)

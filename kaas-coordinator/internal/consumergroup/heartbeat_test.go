@@ -203,7 +203,7 @@ func TestRefusals(t *testing.T) {
 		"unknown assignor":    {func(h *consumer.Heartbeat) { h.Assignor = new("sticky") }, consumer.ErrUnsupportedAssignor},
 		"long member id":      {func(h *consumer.Heartbeat) { h.MemberID = strings.Repeat("m", maxIDBytes+1) }, consumer.ErrInvalidRequest},
 		"too many topics":     {func(h *consumer.Heartbeat) { h.Topics = make([]string, maxTopics+1) }, consumer.ErrInvalidRequest},
-		"huge subscription":   {func(h *consumer.Heartbeat) { h.Topics = []string{strings.Repeat("t", maxGroupBytes)} }, group.ErrGroupMaxSize},
+		"huge subscription":   {func(h *consumer.Heartbeat) { h.Topics = []string{strings.Repeat("t", maxSubscriptionBytes)} }, consumer.ErrInvalidRequest},
 		"invalid expression":  {func(h *consumer.Heartbeat) { h.Regex = new("a)(") }, consumer.ErrInvalidRegex},
 		"long expression":     {func(h *consumer.Heartbeat) { h.Regex = new(strings.Repeat("a", maxRegexBytes+1)) }, consumer.ErrInvalidRegex},
 		"expression too wide": {func(h *consumer.Heartbeat) { h.Regex = new(strings.Repeat("(ab){1000}", 6)) }, consumer.ErrInvalidRegex},
@@ -213,6 +213,21 @@ func TestRefusals(t *testing.T) {
 			c.change(&h)
 			settled(t).refuses(h, c.want)
 		})
+	}
+}
+
+func TestGroupMemoryIsBounded(t *testing.T) {
+	r := newRig(t)
+	large := strings.Repeat("t", maxSubscriptionBytes-2*memberOverhead)
+	for i := range maxGroupBytes/maxSubscriptionBytes + 1 {
+		request, err := Prepare("g", join(fmt.Sprint(i), large), r.config)
+		must(t, err)
+		if _, err = r.m.Heartbeat(r.env, &request); i == maxGroupBytes/maxSubscriptionBytes {
+			wants(t, err, group.ErrGroupMaxSize)
+			return
+		}
+		must(t, err)
+		r.m.Commit()
 	}
 }
 

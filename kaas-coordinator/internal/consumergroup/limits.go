@@ -4,16 +4,16 @@ import "github.com/kaas-rs/kaas/kaas-coordinator/group"
 
 // Limits that Kafka does not have, or has only through the size of a record batch.
 const (
-	maxGroupIDBytes = 1<<15 - 1 // the longest that the classic protocol can carry
-	maxIDBytes      = 1024      // of a member id, instance id or rack
-	maxTopics       = 100_000   // that a member names
-	maxRegexBytes   = 8 << 10
-	maxRegexSize    = 10_000 // about the instructions of the compiled expression
-	maxRegexes      = 100    // distinct ones in a group
+	maxGroupIDBytes      = 1<<15 - 1 // the longest that the classic protocol can carry
+	maxIDBytes           = 1024      // of a member id, instance id or rack
+	maxTopics            = 100_000   // that a member names
+	maxOwned             = 1_000_000 // topics and partitions that a heartbeat reports
+	maxSubscriptionBytes = 4 << 20   // of one member's topic names or classic protocols
+	maxRegexBytes        = 8 << 10
+	maxRegexSize         = 10_000 // about the instructions of the compiled expression
+	maxRegexes           = 100    // distinct ones in a group
 	// maxGroupBytes bounds the ids and subscriptions of a group, and with them its largest batch.
 	maxGroupBytes = 64 << 20
-	// maxClassicBytes bounds the subscription of a classic member, which is parsed under the lock.
-	maxClassicBytes = 4 << 20
 	// usualBytes is what a member, a match or the assignments of a group may take without counting
 	// in the group.Room.
 	usualBytes = 64 << 10
@@ -58,6 +58,14 @@ func sizeOfNames(names []string) int {
 	size := 0
 	for _, name := range names {
 		size += nameOverhead + len(name)
+	}
+	return size
+}
+
+func sizeOfProtocols(protocols []group.Protocol) int {
+	size := 0
+	for _, p := range protocols {
+		size += 4*nameOverhead + len(p.Name) + len(p.Metadata)
 	}
 	return size
 }

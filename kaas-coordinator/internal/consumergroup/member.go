@@ -2,7 +2,7 @@ package consumergroup
 
 import (
 	"crypto/sha256"
-	"fmt"
+	"encoding/binary"
 	"reflect"
 	"slices"
 	"strconv"
@@ -85,7 +85,11 @@ func (p profile) sealed() *profile {
 	if p.Regex != "" {
 		p.pattern = strconv.Quote(p.Principal) + " " + p.Regex
 	}
-	p.digest = sha256.Sum256(fmt.Appendf(nil, "%q %s", p.Topics, p.pattern))
+	text := binary.AppendUvarint(make([]byte, 0, sizeOfNames(p.Topics)+len(p.pattern)+1), uint64(len(p.Topics)))
+	for _, name := range p.Topics {
+		text = append(binary.AppendUvarint(text, uint64(len(name))), name...)
+	}
+	p.digest = sha256.Sum256(append(text, p.pattern...))
 	return &p
 }
 
@@ -102,9 +106,7 @@ func (p *profile) size() int {
 	size := memberOverhead + len(textOf(p.InstanceID)) + len(textOf(p.RackID)) + len(p.ClientID) + len(p.ClientHost) +
 		sizeOfNames(p.Topics) + 2*len(p.pattern)
 	if p.Classic != nil {
-		for _, protocol := range p.Classic.Protocols {
-			size += 4*nameOverhead + len(protocol.Name) + len(protocol.Metadata)
-		}
+		size += sizeOfProtocols(p.Classic.Protocols)
 	}
 	return size
 }

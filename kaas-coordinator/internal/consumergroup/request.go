@@ -72,13 +72,19 @@ func isBlank(text *string) bool {
 }
 
 func checkLimits(groupID string, h *consumer.Heartbeat) error {
+	owned := len(h.Owned)
+	for _, t := range h.Owned {
+		owned += len(t.Partitions)
+	}
 	switch {
+	case owned > maxOwned:
+		return Refuse(consumer.ErrInvalidRequest, "TopicPartitions has more than %d entries.", maxOwned)
 	case len(groupID) > maxGroupIDBytes:
 		return Refuse(consumer.ErrInvalidRequest, "GroupId is longer than %d bytes.", maxGroupIDBytes)
 	case max(len(h.MemberID), len(textOf(h.InstanceID)), len(textOf(h.RackID))) > maxIDBytes:
 		return Refuse(consumer.ErrInvalidRequest, "MemberId, InstanceId or RackId is longer than %d bytes.", maxIDBytes)
-	case len(h.Topics) > maxTopics:
-		return Refuse(consumer.ErrInvalidRequest, "SubscribedTopicNames has more than %d topics.", maxTopics)
+	case len(h.Topics) > maxTopics || sizeOfNames(h.Topics) > maxSubscriptionBytes:
+		return Refuse(consumer.ErrInvalidRequest, "SubscribedTopicNames has more than %d topics or %d MiB.", maxTopics, maxSubscriptionBytes>>20)
 	case len(textOf(h.Regex)) > maxRegexBytes:
 		return Refuse(consumer.ErrInvalidRegex, "SubscribedTopicRegex is longer than %d bytes.", maxRegexBytes)
 	}
