@@ -7,6 +7,8 @@ package api
 // before v6, and with GROUP_ID_NOT_FOUND from then on.
 //
 // Deviations:
+//   - After a failover during a downgrade to the classic protocol, a member "departed-member" is
+//     shown until its session expires.
 //   - Before v6, authorized operations leave out DescribeConfigs and AlterConfigs, as in Kafka 3.7.
 //   - Groups that do not fit into a response of 64 MiB get INVALID_REQUEST.
 

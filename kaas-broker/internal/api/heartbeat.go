@@ -2,7 +2,11 @@ package api
 
 // Heartbeat, key 12, v0-v4 (KIP-345: static members from v3).
 //
-// Deviations: none.
+// In a group of the consumer protocol, REBALANCE_IN_PROGRESS tells one member to join again.
+//
+// Deviations:
+//   - If such a group has only classic members, a heartbeat computes a target assignment that is due
+//     (Kafka: only a JoinGroup does).
 
 import (
 	"context"

@@ -151,6 +151,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	running.Go(func() { _ = b.partitions.Run(ctx) })
 	if s.groups != nil {
 		s.groups.Source, s.groups.ProducerIDs, s.groups.Delivery = b.partitions, ids, delivery{b}
+		s.groups.Consumers.Topics = api.ConsumerTopics(b.catalog)
 		b.coordinated = coordinator.New(*s.groups)
 		running.Go(func() { _ = b.coordinated.Run(ctx) })
 		b.groups, b.transactions = b.coordinated, b.coordinated

@@ -132,7 +132,10 @@ func (m *Machine) replace(previous *member, id string) member {
 
 // subscribe stores a member with its new profile, and reports whether its subscription has changed.
 func (m *Machine) subscribe(before member, p *profile) (bool, error) {
-	if p == before.profile && m.members.rows[before.id] != nil {
+	why := " changed its subscription"
+	if m.members.rows[before.id] == nil {
+		why = " joined"
+	} else if p == before.profile {
 		return false, nil
 	}
 	after := before
@@ -141,7 +144,7 @@ func (m *Machine) subscribe(before member, p *profile) (bool, error) {
 	names, pattern := !equalNames(before.Topics, p.Topics), before.pattern != p.pattern
 	// An unresolved expression raises the epoch when it is resolved: once is enough.
 	if names || (pattern && (p.pattern == "" || m.matches.rows[p.pattern] != nil)) {
-		m.invalidate("member " + after.id + " changed its subscription")
+		m.invalidate("member " + after.id + why)
 	}
 	if before.Regex != p.Regex && len(m.regexes) > maxRegexes {
 		return false, Refuse(consumer.ErrInvalidRegex, "The group already uses %d different regular expressions.", maxRegexes)

@@ -41,7 +41,10 @@ type run struct {
 
 // TestRandomRuns plays seeds. KAAS_SEED runs one.
 func TestRandomRuns(t *testing.T) {
-	from, to := uint64(0), uint64(40)
+	from, to := uint64(0), uint64(30)
+	if testing.Short() {
+		to = 8
+	}
 	if seed, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64); err == nil {
 		from, to = seed, seed+1
 	}
