@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
@@ -74,6 +75,7 @@ var codes = [...]struct {
 	{coordinator.ErrConcurrentTransactions, kerr.ConcurrentTransactions},
 	{coordinator.ErrTransactionalIDNotFound, kerr.TransactionalIDNotFound},
 	// metadata store and catalog
+	{formatlevel.ErrOutdated, kerr.NotController}, // admin clients retry
 	{metastore.ErrTopicExists, kerr.TopicAlreadyExists},
 	{metastore.ErrUnknownTopic, kerr.UnknownTopicOrPartition},
 	{metastore.ErrUnknownPartition, kerr.UnknownTopicOrPartition},
