@@ -8,6 +8,7 @@ import (
 	"net"
 	"path"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -183,6 +184,25 @@ func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
 		time.Sleep(sessionTimeout)
 		f.kill(frozen)
 		f.expectRetired(2, others...)
+	})
+}
+
+func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		f.disturb(func(op vfs.Op) error {
+			if strings.Contains(op.Path, stores.SlotPath(0)) {
+				return syscall.EIO
+			}
+			return nil
+		}, f.nodes...)
+		leader := f.nodes[f.nodes[0].member().Assignment().Slots[0].Leader]
+		f.kill(leader)
+		time.Sleep(30 * time.Second)
+		left := without(f.nodes, leader)
+		if err := f.updateLevel(left[0], downgrade, 2, false); err == nil || !strings.Contains(err.Error(), "cannot be checked: slot 0") {
+			f.t.Errorf("a safe downgrade without slot 0: %v", err)
+		}
+		f.expectProtocols(true, left...)
 	})
 }
 

@@ -8,7 +8,7 @@ import (
 )
 
 // ErrFeatureInUse means that the records of a disabled protocol cannot be removed yet, because a
-// group still has members of it.
+// group still has members of it, or one of its commits waits for markers.
 var ErrFeatureInUse = errors.New("the protocol is still in use")
 
 // ConsumerGroupsInUse returns the sorted ids of a slot's groups that have members of the consumer
@@ -56,8 +56,12 @@ func (c *Coordinator) RetireDisabledFeatures(ctx context.Context, number int) er
 }
 
 // retire removes the live records of the protocols that are not enabled. The caller holds the lock.
-// The second transaction protocol has none that an earlier release misreads.
 func (l *leadership) retire(enabled Features) error {
+	if !enabled.TransactionsV2 {
+		if err := l.retireTransactionsV2(); err != nil {
+			return fmt.Errorf("%w: %w", ErrFeatureInUse, err)
+		}
+	}
 	if enabled.ConsumerGroups {
 		return nil
 	}

@@ -55,8 +55,8 @@ func (b *Broker) Update(ctx context.Context, change Change) error {
 	backoff := retry.Backoff{Initial: firstBackoff, Max: time.Second}
 	for accepted.transient && retry.Sleep(ctx, backoff.Next()) == nil {
 		next := c.submit(ctx, change)
-		if errors.Is(next.err, errNotSubmitted) {
-			break
+		if errors.Is(next.err, ErrUnfinished) {
+			return fmt.Errorf("%w; at the last attempt, %s", next.err, accepted.err.Error())
 		}
 		accepted = next
 	}
@@ -66,17 +66,15 @@ func (b *Broker) Update(ctx context.Context, change Change) error {
 	return c.await(ctx, change.Level, accepted.epoch)
 }
 
-var errNotSubmitted = fmt.Errorf("%w: the active controller is busy or has changed; repeat the request", ErrUnfinished)
-
 // submit hands a change to the controller's goroutine.
 func (c *controller) submit(ctx context.Context, change Change) acceptance {
 	r := request{change, make(chan acceptance, 1)}
 	select {
 	case c.requests <- r:
 	case <-c.ended:
-		return acceptance{err: errNotSubmitted}
+		return acceptance{err: fmt.Errorf("%w: the active controller has changed; repeat the request", ErrUnfinished)}
 	case <-ctx.Done():
-		return acceptance{err: errNotSubmitted}
+		return acceptance{err: fmt.Errorf("%w: the active controller is busy; repeat the request", ErrUnfinished)}
 	}
 	select {
 	case accepted := <-r.answer:
