@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -42,6 +43,8 @@ type Cluster struct {
 	running sync.WaitGroup                // of processes
 	journal journalCounters
 
+	conversions atomic.Int64 // of groups from one protocol to the other
+
 	mu      sync.Mutex
 	hosts   []string
 	cuts    map[link]int // how many troubles cut it
@@ -61,7 +64,7 @@ func New(t Verdict, seed uint64, brokers int) *Cluster {
 	if os.Getenv("KAAS_VERBOSE") != "" {
 		c.logger = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, FormatTimestamp: func(any) string { return c.now() }}).With().Timestamp().Logger()
 	}
-	c.logger = c.logger.Hook(&c.journal)
+	c.logger = c.logger.Hook(&c.journal, zerolog.HookFunc(c.countConversion))
 	for _, volume := range volumes {
 		// As on NFS, a write stays in its client's page cache until the file is synced or closed.
 		c.servers[volume] = fileserver.New(fileserver.Policy{Delay: func() bool { return true }, KeepUnsynced: true})
@@ -71,6 +74,12 @@ func New(t Verdict, seed uint64, brokers int) *Cluster {
 		c.start(node + 1)
 	}
 	return c
+}
+
+func (c *Cluster) countConversion(_ *zerolog.Event, _ zerolog.Level, message string) {
+	if message == "group converted" {
+		c.conversions.Add(1)
+	}
 }
 
 func (c *Cluster) now() string { return fmt.Sprintf("%8.4f", time.Since(c.began).Seconds()) }

@@ -41,6 +41,16 @@ type process struct {
 	lost     bool // evicted has been above 0
 }
 
+// The brokers' settings for the consumer group protocol.
+const (
+	sessionTimeout    = 45 * time.Second
+	heartbeatInterval = 500 * time.Millisecond
+)
+
+func milliseconds(key string, d time.Duration) string {
+	return fmt.Sprintf("%s=%d", key, d.Milliseconds())
+}
+
 // arguments let sessions and transactions end soon, and segments be small.
 func arguments(node int, ip string) []string {
 	all := []string{
@@ -50,6 +60,9 @@ func arguments(node int, ip string) []string {
 	for _, override := range []string{
 		"kaas.storage.reserve.bytes=0", "log.segment.bytes=3000", "log.retention.check.interval.ms=2000", "group.initial.rebalance.delay.ms=0", "group.min.session.timeout.ms=1000",
 		"transaction.abort.timed.out.transaction.cleanup.interval.ms=1000", "auto.create.topics.enable=false",
+		milliseconds("group.consumer.session.timeout.ms", sessionTimeout), "group.consumer.min.session.timeout.ms=1000",
+		milliseconds("group.consumer.heartbeat.interval.ms", heartbeatInterval), "group.consumer.min.heartbeat.interval.ms=100",
+		"group.consumer.assignment.interval.ms=300",
 	} {
 		all = append(all, "--override", override)
 	}

@@ -26,6 +26,7 @@ const (
 	administrator
 	keeper // of users
 	judge
+	groupMembers
 )
 
 // run is clients of a cluster that meets trouble.
@@ -35,13 +36,19 @@ type run struct {
 	cluster *Cluster
 	records *ledger
 	counts  counts
+
+	steadyID [16]byte
 }
 
 // counts are what clients were told of.
-type counts struct{ records, commits, topics, passwords, moved int }
+type counts struct {
+	records, commits, topics, passwords, moved int
+	groups                                     groupCounts
+}
 
 func (c counts) String() string {
-	return fmt.Sprintf("%d records, %d committed offsets, %d topics and %d passwords, %d partitions that have moved", c.records, c.commits, c.topics, c.passwords, c.moved)
+	return fmt.Sprintf("%d records, %d committed offsets, %d topics and %d passwords, %d partitions that have moved, %v",
+		c.records, c.commits, c.topics, c.passwords, c.moved, c.groups)
 }
 
 func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
@@ -66,6 +73,8 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	work.Go(func() { users.change(working) })
 	leaver := newLeaver(r)
 	work.Go(func() { leaver.change(working) })
+	groups := startGroups(working, r)
+	work.Go(groups.configure)
 	watching.Go(func() { r.observe(observing) })
 
 	r.cluster.Play(schedule)
@@ -83,6 +92,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	topics.judge()
 	users.judge()
 	leaver.judge()
+	r.counts.groups = groups.judge()
 	r.counts.records, r.counts.topics, r.counts.passwords = r.records.count(), topics.made, users.changes
 	r.cluster.Notef("judged")
 	return r
@@ -93,7 +103,7 @@ func (r *run) createSteady() bool {
 	defer client.Close()
 	response, err := createTopic(context.Background(), client, steady, partitions)
 	if err == nil {
-		err = kerr.ErrorForCode(response.ErrorCode)
+		r.steadyID, err = response.TopicID, kerr.ErrorForCode(response.ErrorCode)
 	}
 	if err != nil {
 		r.t.Errorf("create topic %s: %v", steady, err)
