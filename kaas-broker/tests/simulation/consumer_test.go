@@ -51,14 +51,20 @@ func (c *consumer) step() time.Duration {
 		return backoff
 	}
 	request, sent := c.heartbeat(), time.Now()
+	enabled, disabled := c.group.run.protocolIs(protocolEnabled), c.group.run.protocolIs(protocolDisabled)
 	response, err := exchange[*kmsg.ConsumerGroupHeartbeatResponse](c.conn, request, c.conn.timeout)
 	switch {
 	case err != nil || c.conn.moved(response.ErrorCode) || c.misbehaves(12): // the last loses the response
 		c.unanswered++
 		return backoff
+	case response.ErrorCode == kerr.UnsupportedVersion.Code && !(enabled && c.group.run.protocolIs(protocolEnabled)):
+		c.unanswered++
+		return backoff
 	case response.ErrorCode != 0:
 		c.refused(response)
 		return backoff
+	case disabled && c.group.run.protocolIs(protocolDisabled):
+		c.errorf("a heartbeat was accepted below format level 3")
 	}
 	c.accept(response, sent)
 	if !maps.Equal(c.owned, c.reported) {
@@ -129,10 +135,7 @@ func (c *consumer) accept(response *kmsg.ConsumerGroupHeartbeatResponse, sent ti
 
 // refused judges an error, gives up all partitions and prepares to join again.
 func (c *consumer) refused(response *kmsg.ConsumerGroupHeartbeatResponse) {
-	code, message := response.ErrorCode, ""
-	if response.ErrorMessage != nil {
-		message = *response.ErrorMessage
-	}
+	code, message := response.ErrorCode, textOf(response.ErrorMessage)
 	removed := code == kerr.UnknownMemberID.Code || code == kerr.GroupIDNotFound.Code
 	switch {
 	case c.epoch == 0 && code == kerr.UnreleasedInstanceID.Code: // its predecessor's session has not ended
@@ -161,4 +164,11 @@ func (c *consumer) leave() bool {
 	}
 	response, err := exchange[*kmsg.ConsumerGroupHeartbeatResponse](c.conn, request, c.conn.timeout)
 	return err == nil && response.ErrorCode == 0
+}
+
+func textOf(text *string) string {
+	if text == nil {
+		return ""
+	}
+	return *text
 }

@@ -43,6 +43,13 @@ func newGroup(r *run, id string, classic int, churns func() bool) *group {
 	}
 }
 
+// changingGroups returns groups whose members come and go until the context ends, and then stay. Two
+// also have classic members, and so migrate between the protocols.
+func changingGroups(working context.Context, r *run) []*group {
+	churns := func() bool { return working.Err() == nil }
+	return []*group{newGroup(r, "modern", 0, churns), newGroup(r, "mixed", 40, churns), newGroup(r, "migrating", 70, churns)}
+}
+
 // newFixedGroup returns a group whose members and topics never change.
 func newFixedGroup(r *run) *group {
 	g := newGroup(r, "fixed", 0, func() bool { return false })
@@ -161,20 +168,15 @@ func (g *group) unsettled(since time.Time) string {
 	return g.owners.unsettled(groupSize, since, topics)
 }
 
-// groups are the consumer groups of a run: a fixed one, one whose members come and go, and two that
-// also have classic members and so migrate between the protocols.
+// groups are the consumer groups of a run.
 type groups struct {
 	run   *run
 	all   []*group
 	stops []func()
 }
 
-// startGroups starts members that come and go until the context ends, and then stay.
-func startGroups(working context.Context, r *run) *groups {
-	churns := func() bool { return working.Err() == nil }
-	gs := &groups{run: r, all: []*group{
-		newFixedGroup(r), newGroup(r, "modern", 0, churns), newGroup(r, "mixed", 40, churns), newGroup(r, "migrating", 70, churns),
-	}}
+func startGroups(r *run, all ...*group) *groups {
+	gs := &groups{run: r, all: all}
 	random := rand.New(rand.NewPCG(r.seed, 100+groupMembers))
 	for _, g := range gs.all {
 		gs.stops = append(gs.stops, g.start(random))

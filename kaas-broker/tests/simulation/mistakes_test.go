@@ -37,6 +37,37 @@ func TestMistakesAreFound(t *testing.T) {
 	}, playSeed)
 }
 
+// The same for the rules of the consumer group protocol.
+func TestGroupMistakesAreFound(t *testing.T) {
+	const coordinator = "../../../kaas-coordinator/"
+	bubble.Finds(t, 200, map[string]bubble.Change{
+		"a partition is handed over before its revocation is acknowledged": {
+			File: coordinator + "internal/consumergroup/index.go",
+			Old:  "range p.Revoking {",
+			New:  "range p.Revoking[:0] {",
+		},
+		"a heartbeat is answered before it is durable and the claim is checked": {
+			File: coordinator + "consumers.go",
+			Old:  "answer.settle(ctx, led, arrived); err != nil {",
+			New:  "answer, error(nil); err != nil {",
+		},
+		"a member's epoch and assignment are stored only with its subscription": {
+			File: coordinator + "internal/consumergroup/records.go",
+			Old:  "change(w, slot.KindConsumerAssignment, id, old.progress, row.progress)",
+			New:  "if old.profile != row.profile { change(w, slot.KindConsumerAssignment, id, old.progress, row.progress) }",
+		},
+		"a commit is not fenced by the member epoch": {
+			File: coordinator + "internal/consumergroup/offsets.go",
+			Old:  " && member.holdsSince(who.Generation, partitions)",
+		},
+		"a new coordinator forgets the group's topics": {
+			File: coordinator + "internal/consumergroup/restore.go",
+			Old:  "m.topics.set(name, t)",
+			New:  "_, _ = name, t",
+		},
+	}, playSeed)
+}
+
 // Whoever takes a partition asks, once it holds a claim, whether it still may.
 func TestUnentitledTakerIsFound(t *testing.T) {
 	bubble.Finds(t, 20, map[string]bubble.Change{"nobody asks whether it may still take a partition": {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -38,6 +39,7 @@ type run struct {
 	counts  counts
 
 	steadyID [16]byte
+	protocol atomic.Int32 // a protocolState
 }
 
 // counts are what clients were told of.
@@ -73,7 +75,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	work.Go(func() { users.change(working) })
 	leaver := newLeaver(r)
 	work.Go(func() { leaver.change(working) })
-	groups := startGroups(working, r)
+	groups := startGroups(r, append(changingGroups(working, r), newFixedGroup(r))...)
 	work.Go(groups.configure)
 	watching.Go(func() { r.observe(observing) })
 
