@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -118,6 +119,14 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	admin.Await("groups reset-offsets billing -t orders --to 0", 0)
 	ada.Await("topics delete secret --dry-run", 1, "do not allow Delete on the topic", "!would be")
 	ada.Await("groups delete billing --dry-run", 1, "do not allow Delete on the group", "!would be")
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(b.Addr("PLAINTEXT").String()),
+		kgo.ConsumerGroup("billing"), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer())
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer consumer.Close()
+	ada.Await("groups describe billing", 0, "Group type: consumer")
+	ada.Expect("groups delete billing --dry-run", 1, "do not allow Delete on the group")
 	for _, line := range []string{"topics", "produce -t orders hello"} {
 		ada.Expect(line+" -b "+b.Addr("PLAINTEXT").String(), 1, "does not use SASL")
 	}

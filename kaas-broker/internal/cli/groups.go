@@ -34,9 +34,9 @@ func groupsCommand(p *Process) *cobra.Command {
 func writeGroupList(p *page, groups []admin.GroupSummary) {
 	var rows [][]any
 	for _, g := range groups {
-		rows = append(rows, []any{g.Name, g.State, g.ProtocolType, g.Coordinator})
+		rows = append(rows, []any{g.Name, g.State, g.ProtocolType, g.Coordinator, g.Type})
 	}
-	p.table("GROUP STATE TYPE COORDINATOR", rows)
+	p.table("GROUP STATE TYPE COORDINATOR GROUP-TYPE", rows)
 }
 
 func describeGroups(c *connection) *cobra.Command {
@@ -68,9 +68,34 @@ func writeGroups(p *page, groups []admin.Group) {
 			rows = append(rows, []any{one.Topic, one.Partition, one.Committed, one.EndOffset, one.Lag, member.ClientID, member.Host, member.ID})
 		}
 		p.paragraph()
-		p.table("", [][]any{{"Group:", g.Name}, {"State:", g.State}, {"Coordinator:", g.Coordinator}, {"Members:", len(g.Members)}, {"Lag:", g.Lag}})
+		p.table("", [][]any{
+			{"Group:", g.Name},
+			{"State:", g.State},
+			{"Coordinator:", g.Coordinator},
+			{"Members:", len(g.Members)},
+			{"Lag:", g.Lag},
+			{"Group type:", g.Type},
+		})
 		p.paragraph()
 		p.table("TOPIC PARTITION COMMITTED END LAG CLIENT HOST MEMBER", rows)
+		if g.Epoch != nil {
+			writeConsumerMembers(p, g)
+		}
+	}
+}
+
+// writeConsumerMembers shows which members of a consumer group hold up a rebalance: their epoch is
+// below the assignment epoch, or their assignment differs from their target.
+func writeConsumerMembers(p *page, g *admin.Group) {
+	p.paragraph()
+	p.table("", [][]any{{"Assignor:", g.Assignor}, {"Group epoch:", *g.Epoch}, {"Assignment epoch:", *g.AssignmentEpoch}})
+	var rows [][]any
+	for _, m := range g.Members {
+		rows = append(rows, []any{m.ID, *cmp.Or(m.InstanceID, new("")), m.ClientID, m.Type, *m.Epoch, m.Lag, m.Assignment, m.TargetAssignment})
+	}
+	if len(rows) > 0 {
+		p.paragraph()
+		p.table("MEMBER INSTANCE CLIENT TYPE EPOCH LAG ASSIGNMENT TARGET", rows)
 	}
 }
 

@@ -21,6 +21,14 @@ func TestApacheKafka(t *testing.T) {
 	clitest.NewShell(t, address).Expect("topics restore orders", 1, "a feature of kaas")
 }
 
+func TestConsumerGroupOfApacheKafka4(t *testing.T) {
+	if !harness.Apache() {
+		harness.Long(t)
+	}
+	t.Setenv("KAFKA_VERSION", "4.3.1")
+	clitest.RunConsumerGroup(t, harness.StartApache(t, harness.Options{}).Bootstrap())
+}
+
 func TestStatusOfAClusterThatLosesABroker(t *testing.T) {
 	harness.NeedKaas(t)
 	harness.Long(t)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"math"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -29,15 +30,22 @@ func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
 	return nil
 }
 
-func (c *Client) mayDeleteGroup(ctx context.Context, name string) error {
+func (c *Client) mayDeleteGroup(ctx context.Context, described *description) error {
+	denied := withMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
+	if g := described.consumer; g != nil {
+		if len(g.AuthorizedOperations) > 0 && !slices.Contains(g.AuthorizedOperations, kmsg.ACLOperationDelete) {
+			return denied
+		}
+		return nil
+	}
 	request := kmsg.NewPtrDescribeGroupsRequest()
-	request.Groups, request.IncludeAuthorizedOperations = []string{name}, true
+	request.Groups, request.IncludeAuthorizedOperations = []string{described.Group}, true
 	response, err := request.RequestWith(ctx, c.raw)
 	if err != nil || len(response.Groups) != 1 {
 		return cmp.Or(err, errNoAnswer)
 	}
 	if g := response.Groups[0]; g.ErrorCode == 0 && deniesDelete(g.AuthorizedOperations) {
-		return withMessage(kerr.GroupAuthorizationFailed, "the ACLs do not allow Delete on the group")
+		return denied
 	}
 	return nil
 }

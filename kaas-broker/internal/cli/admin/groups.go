@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // GroupSummary is a group in a list.
@@ -17,6 +20,8 @@ type GroupSummary struct {
 	State        string `json:"state"`
 	ProtocolType string `json:"protocolType"`
 	Coordinator  int32  `json:"coordinator"`
+	// Type is the group protocol: "classic", "consumer" (KIP-848), "share" or "streams".
+	Type string `json:"type"`
 }
 
 // Group is a group with its members and its lag.
@@ -24,14 +29,17 @@ type Group struct {
 	GroupSummary
 
 	Assignor string `json:"assignor"`
+	// Only groups of the type "consumer" have epochs.
+	Epoch           *int32 `json:"epoch,omitempty"`
+	AssignmentEpoch *int32 `json:"assignmentEpoch,omitempty"`
 	// Lag is the sum over the partitions whose lag is known.
 	Lag        int64          `json:"lag"`
-	Members    []Member       `json:"members"`
+	Members    []GroupMember  `json:"members"`
 	Partitions []PartitionLag `json:"partitions"`
 	Error      string         `json:"error,omitempty"`
 }
 
-// Member is a member of a Group.
+// Member identifies a member of a Group.
 type Member struct {
 	ID         string  `json:"id"`
 	InstanceID *string `json:"instanceId,omitempty"`
@@ -50,6 +58,12 @@ type PartitionLag struct {
 	Member    *Member `json:"member,omitempty"`
 	Error     string  `json:"error,omitempty"`
 }
+
+// Types of groups. Brokers that report no type have only classic groups.
+const (
+	typeClassic  = "classic"
+	typeConsumer = "consumer"
+)
 
 // States of a group without members.
 const (
@@ -70,7 +84,7 @@ func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 	}
 	list := []GroupSummary{}
 	for _, g := range groups.Sorted() {
-		list = append(list, GroupSummary{g.Group, g.State, g.ProtocolType, g.Coordinator})
+		list = append(list, GroupSummary{g.Group, g.State, g.ProtocolType, g.Coordinator, cmp.Or(strings.ToLower(g.GroupType), typeClassic)})
 	}
 	return list, nil
 }
@@ -85,7 +99,7 @@ func (c *Client) GroupNames(ctx context.Context) ([]string, error) {
 func (c *Client) DescribeGroups(ctx context.Context, names []string, topic string) []Group {
 	groups := []Group{}
 	for _, name := range unique(names) {
-		g := Group{GroupSummary: GroupSummary{Name: name, Coordinator: -1}, Members: []Member{}, Partitions: []PartitionLag{}}
+		g := Group{GroupSummary: GroupSummary{Name: name, Coordinator: -1}, Members: []GroupMember{}, Partitions: []PartitionLag{}}
 		g.Error = errorText(c.describeGroup(ctx, &g, topic))
 		groups = append(groups, g)
 	}
@@ -105,13 +119,26 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 	if err := c.checkTopic(ctx, topic); err != nil {
 		return err
 	}
-	g.GroupSummary = GroupSummary{g.Name, described.State, described.ProtocolType, described.Coordinator.NodeID}
-	g.Assignor = described.Protocol
-	for i := range described.Members {
-		g.Members = append(g.Members, *memberOf(&described.Members[i]))
+	g.GroupSummary = GroupSummary{g.Name, described.State, described.ProtocolType, described.Coordinator.NodeID, typeClassic}
+	g.Assignor, g.Members = described.Protocol, described.members(topic)
+	if consumer := described.consumer; consumer != nil {
+		g.Type, g.Epoch, g.AssignmentEpoch = typeConsumer, &consumer.Epoch, &consumer.AssignmentEpoch
 	}
-	topics := described.AssignedPartitions()
-	topics.Merge(committed.Partitions())
+	c.addLag(ctx, g, described.DescribedGroup, committed, topic)
+	return nil
+}
+
+// addLag lists the partitions that are assigned or have a committed offset, and sums up their lag
+// for the group and its members.
+func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedGroup, committed kadm.OffsetResponses, topic string) {
+	owners := ownersOf(g.Members)
+	// kadm finds only the partitions of classic members by itself.
+	for at := range owners {
+		if _, found := committed.Lookup(at.topic, at.partition); !found {
+			committed.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: at.topic, Partition: at.partition, At: -1}})
+		}
+	}
+	topics := committed.Partitions()
 	starts, ends, unknown := kadm.ListedOffsets{}, kadm.ListedOffsets{}, map[string]error{}
 	for name := range topics {
 		if topic == "" || name == topic {
@@ -126,11 +153,13 @@ func (c *Client) describeGroup(ctx context.Context, g *Group, topic string) erro
 		}
 		end, err := offsetOf(ends, unknown[lag.Topic], lag.Topic, lag.Partition)
 		g.Lag += max(lag.Lag, 0)
-		g.Partitions = append(g.Partitions, PartitionLag{
-			lag.Topic, lag.Partition, lag.Commit.At, end, lag.Lag, memberOf(lag.Member), errorText(cmp.Or(err, lag.Err)),
-		})
+		one := PartitionLag{lag.Topic, lag.Partition, lag.Commit.At, end, lag.Lag, nil, errorText(cmp.Or(err, lag.Err))}
+		if owner := owners[topicPartition{lag.Topic, lag.Partition}]; owner != nil {
+			one.Member = &owner.Member
+			owner.Lag += max(lag.Lag, 0)
+		}
+		g.Partitions = append(g.Partitions, one)
 	}
-	return nil
 }
 
 // checkTopic fails if a topic is named and does not exist.
@@ -145,41 +174,69 @@ func (c *Client) checkTopic(ctx context.Context, topic string) error {
 	return err
 }
 
-func memberOf(m *kadm.DescribedGroupMember) *Member {
-	if m == nil {
-		return nil
-	}
-	return &Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost}
+// description is a group of either protocol. For a consumer group, DescribedGroup has no members.
+type description struct {
+	kadm.DescribedGroup
+
+	consumer *kadm.DescribedConsumerGroup // nil for a classic group
 }
 
 // group returns a group and its committed offsets. An unknown group has the state Dead.
-func (c *Client) group(ctx context.Context, name string) (described kadm.DescribedGroup, committed kadm.OffsetResponses, err error) {
+func (c *Client) group(ctx context.Context, name string) (described description, committed kadm.OffsetResponses, err error) {
 	err = retry(ctx, func() error {
 		groups, err := c.adm.DescribeGroups(ctx, name)
 		if err != nil {
 			return shardError(err)
 		}
-		described = groups[name]
+		described = description{DescribedGroup: groups[name]}
 		if errors.Is(described.Err, kerr.GroupIDNotFound) { // Kafka 4
 			described.State, described.Err = stateDead, nil
 		}
 		if described.Err != nil {
 			return withMessage(described.Err, described.ErrMessage)
 		}
+		if described.State == stateDead { // DescribeGroups knows only classic groups
+			if described.consumer, err = c.consumerGroup(ctx, name); err != nil {
+				return err
+			}
+		}
+		if g := described.consumer; g != nil {
+			described.State, described.ProtocolType, described.Protocol = g.State, "consumer", g.AssignorName
+		}
 		committed, err = c.adm.FetchOffsets(ctx, name)
 		return err
 	})
 	if err == nil && described.State == stateDead {
-		err = c.checkClassic(ctx, name)
+		err = c.checkKnownType(ctx, name)
 	}
 	return described, committed, err
 }
 
-// checkClassic refuses a group of Kafka 4's newer protocols, which DescribeGroups calls unknown.
-func (c *Client) checkClassic(ctx context.Context, name string) error {
+// consumerGroup returns nil if there is no such consumer group, or the cluster cannot have any.
+func (c *Client) consumerGroup(ctx context.Context, name string) (*kadm.DescribedConsumerGroup, error) {
+	versions, err := kmsg.NewPtrApiVersionsRequest().RequestWith(ctx, c.raw)
+	if err != nil || !kversion.FromApiVersionsResponse(versions).HasKey(kmsg.ConsumerGroupDescribe.Int16()) {
+		return nil, err
+	}
+	groups, err := c.adm.DescribeConsumerGroups(ctx, name)
+	if err != nil {
+		return nil, shardError(err)
+	}
+	switch g, found := groups[name]; {
+	case !found:
+		return nil, errNoAnswer
+	case errors.Is(g.Err, kerr.GroupIDNotFound), errors.Is(g.Err, kerr.UnsupportedVersion):
+		return nil, nil
+	default:
+		return &g, g.Err
+	}
+}
+
+// checkKnownType refuses an active share or streams group, which both requests call unknown.
+func (c *Client) checkKnownType(ctx context.Context, name string) error {
 	listed, _ := c.adm.ListGroups(ctx) // a group that is not listed is unknown
 	if g, found := listed[name]; found && g.State != stateDead && g.State != stateEmpty {
-		return fmt.Errorf("the group is %s, but does not use the classic group protocol, the only one that this command knows", g.State)
+		return fmt.Errorf("the group is %s, but this command cannot describe it (type: %s)", g.State, cmp.Or(g.GroupType, "unknown"))
 	}
 	return nil
 }
@@ -191,11 +248,11 @@ func (c *Client) noSuchGroup(ctx context.Context, name string) error {
 }
 
 // checkInactive refuses a group with members, as its coordinator would.
-func checkInactive(g *kadm.DescribedGroup) error {
+func checkInactive(g *description) error {
 	if g.State == stateEmpty || g.State == stateDead {
 		return nil
 	}
-	return withMessage(kerr.NonEmptyGroup, fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(g.Members)))
+	return withMessage(kerr.NonEmptyGroup, fmt.Sprintf("the group is %s (members: %d); stop its consumers first", g.State, len(g.members(""))))
 }
 
 // DeleteGroups deletes inactive groups with their committed offsets.
@@ -208,7 +265,7 @@ func (c *Client) DeleteGroups(ctx context.Context, names []string, dryRun bool) 
 			err = c.noSuchGroup(ctx, name)
 		}
 		if err == nil && dryRun {
-			err = c.mayDeleteGroup(ctx, name)
+			err = c.mayDeleteGroup(ctx, &described)
 		}
 		if err = cmp.Or(err, checkInactive(&described)); err == nil && !dryRun {
 			var response kadm.DeleteGroupResponse

@@ -63,7 +63,7 @@ func groups(sh *Shell) {
 	sh.Expect("topics create invoices", 0)
 	sh.Expect("produce -t other -t invoices a b c d e", 0, "warning: --topic is repeated", "written to invoices")
 	sh.Expect("consume -t invoices -g billing --from-beginning --max-messages 2", 0, "a b")
-	sh.Await("groups", 0, "billing Empty")
+	sh.Await("groups", 0, "billing Empty", "classic")
 	sh.Expect("groups describe billing", 0, "Lag: 3", "invoices 0 2 5 3")
 	sh.Expect("groups describe biling", 1, "did you mean billing?")
 	sh.Expect("groups reset-offsets billing --to earliest --dry-run", 0, "would be altered", "invoices-0: 2 -> 0")
@@ -99,7 +99,8 @@ func activeGroup(t *testing.T, address string) {
 	sh.Expect("topics create clicks", 0)
 	sh.Expect("produce -t clicks a", 0)
 	newClient(t, address, kgo.ConsumerGroup("live"), kgo.ConsumeTopics("clicks"), kgo.DisableAutoCommit(), kgo.ClientID("tracker"))
-	sh.Await("groups describe live", 0, "State: Stable", "Members: 1", "clicks 0 - 1 1 tracker")
+	sh.Await("groups describe live", 0, "State: Stable", "Members: 1", "Group type: classic", "clicks 0 - 1 1 tracker", "!epoch")
+	sh.Expect("groups describe live -o json", 0, `"type": "classic", "lag": 1, "assignment": { "clicks": [ 0 ] } }`, "!epoch")
 	sh.Expect("groups reset-offsets live -t clicks --to latest --dry-run", 1, "stop its consumers first")
 	sh.Expect("groups delete live", 1, "NON_EMPTY_GROUP")
 }

@@ -11,6 +11,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 )
 
+const (
+	awaitTimeout = 2 * time.Minute
+	pollInterval = 20 * time.Millisecond
+)
+
 // Shell runs commands in this process.
 type Shell struct {
 	t       *testing.T
@@ -62,7 +67,7 @@ func (s *Shell) Expect(line string, code int, texts ...string) Result {
 // Await is Expect for a read that may not show an earlier change yet: it repeats the line.
 func (s *Shell) Await(line string, code int, texts ...string) Result {
 	s.t.Helper()
-	return s.until(time.Now().Add(2*time.Minute), line, code, texts)
+	return s.until(time.Now().Add(awaitTimeout), line, code, texts)
 }
 
 func (s *Shell) until(deadline time.Time, line string, code int, texts []string) Result {
@@ -76,6 +81,6 @@ func (s *Shell) until(deadline time.Time, line string, code int, texts []string)
 		if !time.Now().Before(deadline) {
 			s.t.Fatalf("kaas %s: want exit code %d and %q, got %d and\n%s%s", line, code, texts, r.Code, r.Stdout, r.Stderr)
 		}
-		time.Sleep(20 * time.Millisecond)
+		time.Sleep(pollInterval)
 	}
 }

@@ -1,0 +1,92 @@
+package admin
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionset"
+)
+
+// GroupMember is a member with its partitions.
+type GroupMember struct {
+	Member
+
+	// Type is the member's protocol. A consumer group has "classic" members while it migrates. It is
+	// empty if the broker does not say.
+	Type string `json:"type"`
+	// Lag is the sum over the assigned partitions whose lag is known.
+	Lag        int64            `json:"lag"`
+	Assignment partitionset.Set `json:"assignment"`
+
+	// Only members of a group of the type "consumer" have the fields below.
+	Epoch            *int32           `json:"epoch,omitempty"`
+	TargetAssignment partitionset.Set `json:"targetAssignment,omitzero"`
+	SubscribedTopics []string         `json:"subscribedTopics,omitempty"`
+	SubscribedRegex  string           `json:"subscribedRegex,omitempty"`
+}
+
+// members lists the members. With a topic, it leaves out the partitions of other topics.
+func (d *description) members(topic string) []GroupMember {
+	members := []GroupMember{}
+	for i := range d.Members {
+		m := &d.Members[i]
+		alone := kadm.DescribedGroup{Members: d.Members[i : i+1]}
+		members = append(members, GroupMember{
+			Member: Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost},
+			Type:   typeClassic, Assignment: partitionSet(alone.AssignedPartitions(), topic),
+		})
+	}
+	if d.consumer != nil {
+		for i := range d.consumer.Members {
+			members = append(members, consumerMember(&d.consumer.Members[i], topic))
+		}
+	}
+	return members
+}
+
+func consumerMember(m *kadm.ConsumerGroupMember, topic string) GroupMember {
+	member := GroupMember{
+		Member:     Member{m.MemberID, m.InstanceID, m.ClientID, m.ClientHost},
+		Assignment: partitionSet(m.Assignment, topic), TargetAssignment: partitionSet(m.TargetAssignment, topic),
+		Epoch: &m.MemberEpoch, SubscribedTopics: m.SubscribedTopics,
+	}
+	switch m.MemberType {
+	case 0:
+		member.Type = typeClassic
+	case 1:
+		member.Type = typeConsumer
+	}
+	if m.SubscribedTopicRegex != nil {
+		member.SubscribedRegex = *m.SubscribedTopicRegex
+	}
+	return member
+}
+
+func partitionSet(topics kadm.TopicsSet, only string) partitionset.Set {
+	set := partitionset.Set{}
+	for topic, partitions := range topics {
+		if len(partitions) > 0 && (only == "" || topic == only) {
+			set[topic] = slices.Sorted(maps.Keys(partitions))
+		}
+	}
+	return set
+}
+
+type topicPartition struct {
+	topic     string
+	partition int32
+}
+
+func ownersOf(members []GroupMember) map[topicPartition]*GroupMember {
+	owners := map[topicPartition]*GroupMember{}
+	for i := range members {
+		for topic, partitions := range members[i].Assignment {
+			for _, partition := range partitions {
+				owners[topicPartition{topic, partition}] = &members[i]
+			}
+		}
+	}
+	return owners
+}
