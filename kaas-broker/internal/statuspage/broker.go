@@ -76,7 +76,10 @@ func (b Broker) Part() *Part {
 		for _, o := range g.Offsets {
 			offsets[o.Topic] = append(offsets[o.Topic], Offset{o.Partition.Partition, o.Offset})
 		}
-		p.Groups = append(p.Groups, Group{Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets})
+		p.Groups = append(p.Groups, Group{
+			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets,
+			Type: g.Type.String(), Consumers: consumersOf(g.Consumer),
+		})
 	}
 	if p.Controller {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)

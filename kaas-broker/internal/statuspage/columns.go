@@ -37,9 +37,21 @@ var groupColumns = columns[groupRow]{
 	tiebreak: by(func(r groupRow) string { return r.Name }),
 	orders: map[string]func(a, b groupRow) int{
 		"name":    by(func(r groupRow) string { return r.Name }),
+		"type":    by(func(r groupRow) string { return r.Type }),
 		"state":   by(func(r groupRow) string { return r.State }),
 		"members": by(func(r groupRow) int { return r.Members }),
 		"lag":     by(func(r groupRow) int64 { return r.Lag }),
+	},
+}
+
+var memberColumns = columns[memberRow]{
+	text:     func(r memberRow) string { return r.ID + " " + r.Instance + " " + r.Client },
+	tiebreak: by(func(r memberRow) string { return r.ID }),
+	orders: map[string]func(a, b memberRow) int{
+		"id":         by(func(r memberRow) string { return r.ID }),
+		"epoch":      by(func(r memberRow) int32 { return r.Epoch }),
+		"partitions": by(func(r memberRow) int { return r.Partitions }),
+		"lag":        by(func(r memberRow) int64 { return r.Lag }),
 	},
 }
 

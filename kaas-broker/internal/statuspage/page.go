@@ -115,6 +115,9 @@ var queries = map[string]query{
 	"partitions": func(s *snapshot, q url.Values) (any, error) {
 		return newTable(partitionColumns, s.partitions[q.Get("topic")]).query(q)
 	},
+	"members": func(s *snapshot, q url.Values) (any, error) {
+		return newTable(memberColumns, s.memberRows(q.Get("group"))).query(q)
+	},
 	"offsets": func(s *snapshot, q url.Values) (any, error) {
 		return newTable(offsetColumns, s.offsetRows(s.offsets[q.Get("group")])).query(q)
 	},

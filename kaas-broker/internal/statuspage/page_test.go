@@ -58,7 +58,7 @@ func TestEveryBrokerShowsTheWholeCluster(t *testing.T) {
 			equal(t, "topics", get[tablePage[topicRow]](t, b, "topics").Rows,
 				[]topicRow{{Name: "orders", Partitions: 3, Bytes: 3000, Records: 30, BytesIn: Series{300}, BytesOut: 600}})
 			equal(t, "groups", get[tablePage[groupRow]](t, b, "groups").Rows,
-				[]groupRow{{Name: "billing", State: "Stable", Members: 2, Coordinator: 1, Partitions: 3, Lag: 40}})
+				[]groupRow{{Name: "billing", Type: "classic", State: "Stable", Members: 2, Coordinator: 1, Partitions: 3, Lag: 40}})
 			equal(t, "worst lag", get[tablePage[offsetRow]](t, b, "offsets?group=billing&sort=-lag&limit=1").Rows,
 				[]offsetRow{{Topic: "orders", Partition: 2, Committed: 70, Reported: true, End: 100, Lag: 30}})
 			equal(t, "moves", get[tablePage[Move]](t, b, "moves").Total, 1)
@@ -172,7 +172,7 @@ func TestTenThousandPartitionsArePaged(t *testing.T) {
 			equal(t, query, fmt.Sprint(page.Matched, page.Offset, names), want)
 		}
 		equal(t, "last partition", get[tablePage[partitionRow]](t, b, "partitions?topic=wide&sort=-partition").Rows[0].Partition, 9999)
-		for _, query := range []string{"overview", "topics?limit=100", "partitions?topic=wide&limit=100", "partitions?topic=gone", "offsets?group=gone"} {
+		for _, query := range []string{"overview", "topics?limit=100", "partitions?topic=wide&limit=100", "partitions?topic=gone", "offsets?group=gone", "members?group=gone"} {
 			if w := request(b, "/status/"+query); w.Code != http.StatusOK || w.Body.Len() > 20<<10 {
 				t.Errorf("%s: status %d, %d bytes", query, w.Code, w.Body.Len())
 			}

@@ -1,6 +1,7 @@
 package statuspage
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -16,6 +17,7 @@ type snapshot struct {
 
 	partitions map[string][]partitionRow // by topic and index
 	offsets    map[string]map[string][]Offset
+	consumers  map[string][]Consumer // by group
 }
 
 type topicRow struct {
@@ -41,6 +43,7 @@ type partitionRow struct {
 
 type groupRow struct {
 	Name        string `json:"name"`
+	Type        string `json:"type"`
 	State       string `json:"state"`
 	Members     int    `json:"members"`
 	Coordinator int32  `json:"coordinator"`
@@ -59,7 +62,7 @@ type offsetRow struct {
 }
 
 func newSnapshot(c *cluster) *snapshot {
-	s := &snapshot{overview: c.overview(), partitions: c.partitions(), offsets: map[string]map[string][]Offset{}}
+	s := &snapshot{overview: c.overview(), partitions: c.partitions(), offsets: map[string]map[string][]Offset{}, consumers: map[string][]Consumer{}}
 	parts := c.orderedParts()
 	topics := make([]topicRow, len(c.Topics))
 	for i, t := range c.Topics {
@@ -71,7 +74,7 @@ func newSnapshot(c *cluster) *snapshot {
 		for _, g := range p.Groups {
 			// While a slot moves, two brokers may report its groups.
 			if _, seen := s.offsets[g.Name]; !seen {
-				s.offsets[g.Name] = g.Offsets
+				s.offsets[g.Name], s.consumers[g.Name] = g.Offsets, g.Consumers
 				groups = append(groups, s.groupRow(g, p.Node))
 			}
 		}
@@ -136,7 +139,7 @@ func (s *snapshot) topicRow(name string, parts []*Part) topicRow {
 }
 
 func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
-	row := groupRow{Name: g.Name, State: g.State, Members: g.Members, Coordinator: coordinator}
+	row := groupRow{Name: g.Name, Type: cmp.Or(g.Type, "classic"), State: g.State, Members: g.Members, Coordinator: coordinator}
 	for _, o := range s.offsetRows(g.Offsets) {
 		row.Partitions++
 		row.Lag += o.Lag

@@ -95,6 +95,20 @@ type Group struct {
 	State   string              `json:"state"`
 	Members int                 `json:"members"`
 	Offsets map[string][]Offset `json:"offsets"` // by topic
+	// Type is the group protocol. Releases that have only classic groups leave it empty.
+	Type string `json:"type,omitempty"`
+	// Consumers are the members of a group of the type "consumer".
+	Consumers []Consumer `json:"consumers,omitempty"`
+}
+
+// Consumer is a member of a group that uses the consumer protocol (KIP-848).
+type Consumer struct {
+	ID          string             `json:"id"`
+	Instance    string             `json:"instance,omitempty"`
+	Client      string             `json:"client"`
+	Epoch       int32              `json:"epoch"`
+	Reconciling bool               `json:"reconciling,omitempty"` // it has not reached its target assignment
+	Assignment  map[string][]int32 `json:"assignment"`            // by topic, ascending
 }
 
 // Offset is a committed offset.

@@ -59,7 +59,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.await(`[...document.querySelectorAll("#brokers td:nth-child(4)")].map((leads) => leads.innerText)`, `^2,2,2$`)
 	b.see("#volumes tbody", `default 6 partitions.* \d+% .* free of`)
 	b.see("#topics tbody", `^orders 6 [1-9][\d.,]* (Ki)?B `)
-	b.see("#groups tbody", `^`+regexp.QuoteMeta(markup)+` Empty 0 42$`)
+	b.see("#groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
 	b.click("#groups .link")
 	b.see("#details", regexp.QuoteMeta(markup)+`.* orders-0 3 10 7 .* orders-5 3 10 7$`)
 	b.await(`document.querySelectorAll("main img, dialog img, .link b, h2 b").length`, `^0$`)
@@ -70,6 +70,18 @@ func TestStatusPageOfACluster(t *testing.T) {
 		}
 	}
 	expectPartIsForBrokersOnly(t, controller)
+
+	// The group takes up the consumer protocol.
+	consumer, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup),
+		kgo.ConsumerGroup(markup), kgo.ConsumeTopics("orders"), kgo.ServerSideBalancer(), kgo.DisableAutoCommit())
+	must(t, err)
+	t.Cleanup(consumer.Close)
+	b.see("#groups tbody", ` consumer Stable 1 42`)
+	b.click("#groups .link")
+	b.see("#details-members tbody", regexp.QuoteMeta(markup)+` Stable \d+ 6 orders:0-5 42$`)
+	b.await(`document.querySelectorAll("dialog img, dialog b").length`, `^0$`)
+	b.click("#details form button")
+	consumer.Close()
 
 	// From here on the page updates by itself.
 	var producing sync.WaitGroup

@@ -4,7 +4,7 @@ import { bar, latest, sparkline } from "./charts.js";
 import { html } from "./dom.js";
 import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } from "./format.js";
 
-/** @import { Broker, Column, Group, Move, Offset, Partition, Topic, Volume } from "./types.js" */
+/** @import { Broker, Column, Group, Member, Move, Offset, Partition, Topic, Volume } from "./types.js" */
 
 /**
  * What the cells need beside their own row.
@@ -24,6 +24,8 @@ const TONES = {
   Stable: "good",
   PreparingRebalance: "warning",
   CompletingRebalance: "warning",
+  Assigning: "warning",
+  Reconciling: "warning",
 };
 
 /** @param {string} name */
@@ -39,9 +41,13 @@ const detail = (...parts) => {
   return html("small", { title: text }, text);
 };
 
-/** @param {"topic" | "group"} kind @param {string} name */
-const opener = (kind, name) =>
-  html("button", { type: "button", class: "link", title: name, [`data-${kind}`]: name }, name || '""');
+/** @param {"topic" | "group"} kind @param {string} name @param {string} type A group's type. */
+const opener = (kind, name, type = "") =>
+  html(
+    "button",
+    { type: "button", class: "link", title: name, [`data-${kind}`]: name, "data-type": type },
+    name || '""',
+  );
 
 /** @param {boolean} partial @param {string} text */
 const atLeast = (partial, text) =>
@@ -119,7 +125,8 @@ export const topicColumns = (context) => [
 
 /** @param {Context} context @returns {Column<Group>[]} */
 export const groupColumns = (context) => [
-  { title: "Group", sort: "name", style: "name", cell: (g) => opener("group", g.name) },
+  { title: "Group", sort: "name", style: "name", cell: (g) => opener("group", g.name, g.type) },
+  { title: "Type", sort: "type", style: "optional", cell: (g) => g.type },
   { title: "State", sort: "state", cell: (g) => state(g.state) },
   { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
   {
@@ -167,6 +174,25 @@ export const partitionColumns = [
   },
   { title: "End offset", sort: "end", style: "number", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
   { title: "Size", sort: "bytes", style: "number", cell: (p) => (p.reported ? bytes(p.bytes) : UNKNOWN) },
+];
+
+/** @type {Column<Member>[]} */
+export const memberColumns = [
+  {
+    title: "Member",
+    sort: "id",
+    style: "name",
+    cell: (m) => [html("span", { title: m.id }, m.id), detail(m.instance, m.client)],
+  },
+  { title: "State", style: "optional", cell: (m) => state(m.reconciling ? "Reconciling" : "Stable") },
+  { title: "Epoch", sort: "epoch", style: "number", cell: (m) => String(m.epoch) },
+  {
+    title: "Partitions",
+    sort: "partitions",
+    style: "name optional examples",
+    cell: (m) => [count(m.partitions), detail(m.assignment)],
+  },
+  { title: "Lag", sort: "lag", style: "number", cell: (m) => atLeast(m.partial, count(m.lag)) },
 ];
 
 /** @type {Column<Offset>[]} */

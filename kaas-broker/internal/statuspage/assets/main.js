@@ -2,6 +2,7 @@ import { tile } from "./charts.js";
 import {
   brokerColumns,
   groupColumns,
+  memberColumns,
   moveColumns,
   offsetColumns,
   partitionColumns,
@@ -57,8 +58,8 @@ const tables = [
 ];
 
 const dialog = /** @type {HTMLDialogElement} */ (byId("details"));
-/** @type {{ refresh(): Promise<void> } | undefined} */
-let details;
+/** @type {{ refresh(): Promise<void> }[]} The tables of the open dialog. */
+let details = [];
 
 /**
  * Brokers compute lag only while the page is viewed, so its history is kept here.
@@ -145,7 +146,7 @@ function showOverview(o) {
 async function refresh() {
   try {
     showOverview(/** @type {Overview} */ (await load("overview")));
-    await Promise.all([...tables, details].map((table) => table?.refresh()));
+    await Promise.all([...tables, ...details].map((table) => table.refresh()));
     byId("health").title = "";
     document.body.classList.remove("stale");
   } catch (error) {
@@ -154,11 +155,13 @@ async function refresh() {
 }
 
 /** @param {DOMStringMap} of The data attributes of the name that was clicked. */
-function openDetails({ topic, group }) {
+function openDetails({ topic, group, type }) {
   const section = byId("details-table");
+  const members = byId("details-members");
   const common = { limit: 15, onError: showFailure };
+  let table;
   if (topic !== undefined) {
-    details = new PagedTable(section, {
+    table = new PagedTable(section, {
       ...common,
       title: topic,
       name: "partitions",
@@ -168,7 +171,7 @@ function openDetails({ topic, group }) {
       empty: "The topic has been deleted.",
     });
   } else if (group !== undefined) {
-    details = new PagedTable(section, {
+    table = new PagedTable(section, {
       ...common,
       title: group,
       name: "offsets",
@@ -180,7 +183,22 @@ function openDetails({ topic, group }) {
   } else {
     return;
   }
-  details.refresh().catch(showFailure);
+  details = [table];
+  members.replaceChildren();
+  if (group !== undefined && type === "consumer") {
+    details.push(
+      new PagedTable(members, {
+        ...common,
+        title: "Members",
+        name: "members",
+        parameters: { group },
+        columns: memberColumns,
+        sort: "-lag",
+        empty: "No members are listed.",
+      }),
+    );
+  }
+  for (const opened of details) opened.refresh().catch(showFailure);
   dialog.showModal();
 }
 
@@ -190,7 +208,7 @@ document.addEventListener("click", ({ target }) => {
   else if (target instanceof HTMLElement) openDetails(target.dataset);
 });
 dialog.addEventListener("close", () => {
-  if (!dialog.open) details = undefined;
+  if (!dialog.open) details = [];
 });
 byId("pause").addEventListener("click", () => {
   paused = !paused;

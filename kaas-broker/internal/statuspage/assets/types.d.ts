@@ -80,10 +80,23 @@ export interface Partition {
 
 export interface Group {
   name: string;
+  type: string;
   state: string;
   members: number;
   coordinator: number;
   partitions: number;
+  lag: number;
+  partial: boolean;
+}
+
+export interface Member {
+  id: string;
+  instance: string;
+  client: string;
+  epoch: number;
+  reconciling: boolean;
+  partitions: number;
+  assignment: string;
   lag: number;
   partial: boolean;
 }
