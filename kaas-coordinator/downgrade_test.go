@@ -76,6 +76,24 @@ func TestRetiringWaitsForMembers(t *testing.T) {
 	})
 }
 
+func TestRetiringWaitsForTheMarkersOfASecondProtocolCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		o, partitions := transactional()
+		var disabled atomic.Bool
+		o.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !disabled.Load()} }
+		p, number := start(t, prepared(t), o, "tx"), slot.Of("tx", slot.DefaultCount)
+		producer := p.register("tx")
+		must(t, p.addV2(producer, partitionOf("t", 0)))
+		partitions.setBefore(isUnreachable)
+		p.endV2(producer, true)
+		disabled.Store(true)
+		wants(t, p.RetireDisabledFeatures(t.Context(), number), coordinator.ErrFeatureInUse)
+		partitions.setBefore(nil)
+		time.Sleep(time.Minute)
+		must(t, p.RetireDisabledFeatures(t.Context(), number))
+	})
+}
+
 func TestReplacedLeaderCannotReportASlotRetired(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)

@@ -27,7 +27,8 @@ const (
 	admitTimeout = time.Second
 )
 
-// ErrOutdated refuses a takeover or group settings for a moment, while the broker applies a new format level.
+// ErrOutdated refuses a takeover or group settings for a moment, while the broker applies a new
+// format level.
 var ErrOutdated = errors.New("the format level is being changed")
 
 // Options configure a Broker.

@@ -30,12 +30,14 @@
 // From level 3:
 //
 //  5. An unsafe downgrade deletes those settings. A safe one waits until any that were added since
-//     the first step are deleted. Broker.GuardPolicy keeps a late controller from adding group settings.
+//     the first step are deleted. Broker.GuardPolicy keeps a late controller from adding group
+//     settings.
 //  6. The controller takes over each slot whose highest claim may be a frozen broker's, and hands it
 //     back (journals.Unbinder.FenceSlots). Only brokers at the new level can append to slots now.
 //  7. Each slot's leader waits until the members of the consumer group protocol have expired, and the
 //     commits of the second transaction protocol have their markers. It removes the groups' records,
-//     moves the log start past them, and checks its claim (coordinator.Coordinator.RetireDisabledFeatures).
+//     moves the log start past them, and checks its claim
+//     (coordinator.Coordinator.RetireDisabledFeatures).
 //
 // To level 1:
 //
