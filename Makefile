@@ -11,7 +11,8 @@ SCRIPTS := kaas-broker/tests/clients/node
 JAVA    := $(CACHE)/clients/java
 WATCH   := $(CACHE)/clients/collector
 SOURCES := kaas-broker/tests/java
-KAFKA   := $(CACHE)/kafka
+KAFKAS  := $(CACHE)/kafka-tools
+KAFKA   := $(KAFKAS)/3.7.2
 RELEASE := $(CACHE)/bin/release
 TIMED   := scripts/timed.sh
 
@@ -41,6 +42,9 @@ BENCH ?=
 CLIENTS ?=
 # Which of Apache's shell tools `make kafka-tools` runs, for example TOOL=kafka-topics; all unless set.
 TOOL ?=
+# The versions of those tools. BOOTSTRAP=HOST:PORT runs them on an existing cluster, and COMMAND_CONFIG=FILE has its client properties.
+KAFKA_VERSIONS := 3.7.2 4.3.1
+TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of `make test-file-systems`. JuiceFS needs the program juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs
 
@@ -107,8 +111,11 @@ test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
 	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -timeout 30m $(CLIENTS) ./...
 
 .PHONY: kafka-tools
-kafka-tools: $(KAFKA)/.complete build ## Has each of Apache Kafka's shell tools work with bin/kaas; TOOL=kafka-topics for one of them
-	KAFKA_HOME=$(KAFKA) $(TIMED) "Kafka's shell tools" scripts/kafka-tools.sh $(TOOL)
+kafka-tools: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) build ## Runs the shell tools of Kafka 3.7.2 and 4.3.1 on bin/kaas, or on BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
+	@status=0; for version in $(TOOL_VERSIONS); do \
+		KAFKA_HOME=$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
+		((status < 2)) || break; \
+	done; exit $$status
 
 # What runs under the race detector, which makes a broker ten times as slow and large: no bounds of memory, and no client whose own start takes most of the time. Nor one that gives records up when a broker is away for long.
 RACED := TestKaas|TestExactlyOnce|Outlive|TestFrozen|GroupsUnderChurn|OddGroups|TestFranz|TestSaramaReads|TestSaramaIdem|TestSaramaAdmin|TestKafkaGo|TestRoundTrip|TestSecondProcess|TestDamagedRequests|TestDirectories|TestManyProcesses|TestProducersThat|TestHalfOpen|TestOneByte|TestThousandsOfPipelined|TestClientsThat|TestFileSystem|TestOddClient
@@ -125,9 +132,9 @@ test-cluster-race: client-suites ## Kills the brokers of a cluster under load, w
 		go test -count 1 -vet off -race -timeout 10m $(CLIENTS) ./cluster
 
 .PHONY: test-clients-long
-test-clients-long: client-suites build ## MirrorMaker, killed applications and whatever else takes too long for each change, about ten minutes
+test-clients-long: client-suites build ## MirrorMaker, killed applications and whatever else takes too long for each change, about a quarter of an hour
 	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
-		go test -count 1 -timeout 30m -run 'Mirror|Streams|Connect|Churn' -v $(CLIENTS) ./clients
+		go test -count 1 -timeout 30m -run 'Mirror|Streams|Connect|Churn|ConsumerProtocol|ShellToolsOn' -p 1 -v $(CLIENTS) ./clients ./cluster
 
 .PHONY: test-recipes
 test-recipes: build ## Runs the pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
@@ -155,7 +162,9 @@ soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three b
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
 	cd kaas-broker/tests && KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \
-		go test -count 1 -timeout 0 -v ./cluster
+		go test -count 1 -timeout 0 -skip ConsumerProtocol -v ./cluster
+	cd kaas-broker/tests && KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "consumer protocol through failures" \
+		go test -count 1 -timeout 90m -run ConsumerProtocol -v ./cluster
 	$(MAKE) test-hostile
 	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
@@ -335,10 +344,13 @@ $(WATCH): $(wildcard tools/collector/*)
 	cd tools/collector && GOWORK=off go build -o $@ .
 	touch $@
 
-$(KAFKA)/.complete: scripts/kafka-tools/pom.xml
+$(KAFKAS)/%/.complete:
+	@echo 'KAFKA_VERSION must be one of $(KAFKA_VERSIONS)' >&2; exit 2
+
+$(KAFKA_VERSIONS:%=$(KAFKAS)/%/.complete): $(KAFKAS)/%/.complete: scripts/kafka-tools/pom.xml
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven curl=curl
-	rm -rf $(KAFKA)
-	mvn -q -B -f $< -Dinto=$(KAFKA) dependency:copy-dependencies
+	rm -rf '$(@D)'
+	mvn -q -B -f $< -P kafka-$(firstword $(subst ., ,$*)) -Dkafka.version=$* -Dinto=$(@D) dependency:copy-dependencies
 	touch $@
 
 .PHONY: clean

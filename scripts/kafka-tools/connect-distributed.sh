@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # copies the lines of a file to a topic, with all that the worker knows in topics
+# existing cluster: it starts a Connect worker with an open REST port
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # copies a topic under the name of the cluster that it comes from
+# existing cluster: it creates internal topics whose names have no prefix
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # lists the connectors that a worker finds
+# existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

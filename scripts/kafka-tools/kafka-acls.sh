@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # lets a user write to topics, lists that, takes it back; the user notices
+# existing cluster: it changes ACLs
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

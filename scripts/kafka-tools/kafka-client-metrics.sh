@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # asks clients for metrics under a name, shows and changes that, forgets it
+# existing cluster: a subscription applies to all clients of the cluster
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

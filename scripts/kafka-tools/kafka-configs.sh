@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# sets, shows and deletes settings of topics, brokers and loggers, quotas, and a password that is then good for a login
+# sets, shows and deletes settings of topics, groups, brokers and loggers, quotas, and a password that is then good for a login
+# existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 
@@ -14,6 +15,21 @@ hides 'retention.ms='
 refuses ask --alter --entity-type topics --entity-name "$me" --add-config retention.ms=soon
 says 'retention.ms'
 
+if consumer_protocol; then
+  undo=(ask --alter --entity-type groups --entity-name "$me" --delete-config consumer.session.timeout.ms) # a group's settings outlive it
+  does ask --alter --entity-type groups --entity-name "$me" --add-config consumer.session.timeout.ms=50000
+  says "Completed updating config for group $me"
+  does ask --describe --entity-type groups --entity-name "$me"
+  says 'consumer.session.timeout.ms=50000 .*DYNAMIC_GROUP_CONFIG'
+  refuses ask --alter --entity-type groups --entity-name "$me" --add-config consumer.session.timeout.ms=1
+  says 'InvalidConfigurationException.*consumer.session.timeout.ms'
+  does "${undo[@]}"
+  undo=()
+  does ask --describe --entity-type groups --entity-name "$me"
+  hides 'consumer.session.timeout.ms='
+fi
+
+test_broker "settings of brokers and loggers, quotas and passwords, which are cluster-wide" || exit 0
 does ask --alter --entity-type brokers --entity-name 0 --add-config max.connections=5000
 says 'Completed updating config for broker 0'
 does ask --alter --entity-type brokers --entity-default --add-config log.cleaner.threads=2

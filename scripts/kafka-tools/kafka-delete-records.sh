@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # deletes the first records of a partition
+# existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # prints the first and the last offsets of a topic
+# existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # reads the metrics of a producer that writes to the server
+# existing cluster: it opens a JMX port, and tests the client rather than the cluster
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # copies a topic to another server
+# existing cluster: it needs a second cluster
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # plans where partitions shall be, carries it out, and sees that it is done; moves them to another volume
+# existing cluster: --verify clears the replication throttles of all brokers
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 
@@ -19,10 +20,10 @@ refuses ask --execute --reassignment-json-file "$work/wrong"
 says 'Unknown broker id 7'
 
 # A volume is a log directory of the broker that leads a partition.
-sed "s|\"log_dirs\":\[\"any\"\]|\"log_dirs\":[\"$VOLUME\"]|g" "$work/plan" >"$work/move"
+sed "s|\"log_dirs\":\[\"[^\"]*\"\]|\"log_dirs\":[\"$VOLUME\"]|g" "$work/plan" >"$work/move"
 writes "$me" hello
 does ask --execute --reassignment-json-file "$work/move"
-says 'Successfully started log directory moves? for'
+says 'Successfully started (log directory moves? for|moving log directory to)'
 arrived() { ask --verify --reassignment-json-file "$work/move" | grep -c "Reassignment of replica $me-[01]-0 completed successfully" | grep -q 2; }
 soon arrived
 does kafka kafka-log-dirs --bootstrap-server "$BOOTSTRAP" --describe --topic-list "$me"

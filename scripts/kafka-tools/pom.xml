@@ -18,6 +18,16 @@
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-mirror</artifactId><version>${kafka.version}</version></dependency>
   </dependencies>
+  <!-- One profile for each major version. Kafka 3 brings a logging back end, Kafka 4 does not. -->
+  <profiles>
+    <profile><id>kafka-3</id></profile>
+    <profile>
+      <id>kafka-4</id>
+      <dependencies>
+        <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
+      </dependencies>
+    </profile>
+  </profiles>
   <build>
     <plugins>
       <plugin>

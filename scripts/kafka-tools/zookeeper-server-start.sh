@@ -1,4 +1,5 @@
 #!/usr/bin/env bash
+# existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
 
