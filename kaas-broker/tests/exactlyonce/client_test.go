@@ -31,6 +31,7 @@ type client struct {
 	// alive ends with a crash.
 	alive context.Context //nolint:containedctx // it is the life of the process
 	die   context.CancelFunc
+	adds  atomic.Int64 // AddPartitionsToTxn requests, which only the first protocol has
 
 	mu     sync.Mutex
 	cut    bool
@@ -82,7 +83,10 @@ func (u *unlucky) Write(p []byte) (int, error) {
 		u.client.crash()
 		return 0, errCut
 	}
-	const endTxn = 26
+	const addPartitionsToTxn, endTxn = 24, 26
+	if len(p) >= 6 && binary.BigEndian.Uint16(p[4:]) == addPartitionsToTxn {
+		u.client.adds.Add(1)
+	}
 	if u.client.random == nil || u.client.spared.Load() || len(p) < 6 || binary.BigEndian.Uint16(p[4:]) != endTxn {
 		return u.gated.Write(p)
 	}

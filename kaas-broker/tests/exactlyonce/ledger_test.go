@@ -53,10 +53,10 @@ func newLedger() *ledger {
 	return &ledger{fates: map[transaction]fate{}, records: map[transaction]int{}, v2: map[transaction]bool{}}
 }
 
-func (l *ledger) begins(t transaction, records int, v2 bool) {
+func (l *ledger) begins(t transaction, records int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.fates[t], l.records[t], l.v2[t] = open, records, v2
+	l.fates[t], l.records[t] = open, records
 }
 
 func (l *ledger) is(t transaction, f fate) {
@@ -80,6 +80,12 @@ func (l *ledger) recordsOf(t transaction) int {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.records[t]
+}
+
+func (l *ledger) setV2(t transaction, v2 bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.v2[t] = v2
 }
 
 func (l *ledger) isV2(t transaction) bool {

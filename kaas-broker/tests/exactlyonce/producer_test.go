@@ -17,8 +17,7 @@ type producer struct {
 	random *rand.Rand
 	kafka  *kgo.Client
 	inside atomic.Pointer[client]
-	opened int  // processes so far
-	v2     bool // the present one follows the second protocol
+	opened int // processes so far
 }
 
 func (p *producer) transactionalID() string { return fmt.Sprintf("producer-%d", p.number) }
@@ -26,8 +25,7 @@ func (p *producer) transactionalID() string { return fmt.Sprintf("producer-%d", 
 func (p *producer) open() {
 	inside := newUnlucky(p.run.world, p.random.Uint64(), &p.run.healed)
 	p.opened++
-	p.v2 = usesV2(p.number, p.opened)
-	kafka, err := kgo.NewClient(inside.options(speaking(p.v2, kgo.DefaultProduceTopic(input), kgo.TransactionalID(p.transactionalID()))...)...)
+	kafka, err := kgo.NewClient(inside.options(speaking(usesV2(p.number, p.opened), kgo.DefaultProduceTopic(input), kgo.TransactionalID(p.transactionalID()))...)...)
 	if err != nil {
 		p.run.t.Error(err)
 		return
@@ -55,11 +53,13 @@ func (p *producer) produce(transactions int) {
 		}
 		t := transaction{p.number, n}
 		records := 1 + p.random.IntN(6)
-		p.run.ledger.begins(t, records, p.v2)
-		if err := p.transact(t, records); err != nil {
+		p.run.ledger.begins(t, records)
+		isV2 := p.inside.Load().watchProtocol()
+		if err := p.transact(t, records, isV2); err != nil {
 			p.run.failed("producer", p.number, err)
 			p.leave()
 		}
+		p.run.ledger.setV2(t, isV2())
 		time.Sleep(time.Duration(p.random.IntN(p.run.pace)) * time.Millisecond)
 	}
 	if p.kafka != nil {
@@ -67,7 +67,7 @@ func (p *producer) produce(transactions int) {
 	}
 }
 
-func (p *producer) transact(t transaction, records int) error {
+func (p *producer) transact(t transaction, records int, isV2 func() bool) error {
 	ctx, cancel := context.WithTimeout(p.inside.Load().alive, patience)
 	defer cancel()
 	if err := p.inside.Load().bounded(p.kafka.BeginTransaction); err != nil {
@@ -92,7 +92,7 @@ func (p *producer) transact(t transaction, records int) error {
 		return err
 	}
 	// Until a commit's marker has arrived, a late batch still joins the transaction, as in Kafka.
-	if p.v2 && abort {
+	if abort && isV2() {
 		p.straggle(t, id, epoch)
 	}
 	return nil

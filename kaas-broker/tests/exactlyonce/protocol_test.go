@@ -24,6 +24,13 @@ func speaking(v2 bool, more ...kgo.Opt) []kgo.Opt {
 	return append(more, kgo.MaxVersions(kversion.V3_7_0()))
 }
 
+// watchProtocol returns a test of whether all records since this call followed the second protocol.
+// The options do not settle that: franz-go may begin with the first if it has reached no broker yet.
+func (c *client) watchProtocol() (isV2 func() bool) {
+	before := c.adds.Load()
+	return func() bool { return c.adds.Load() == before }
+}
+
 // straggle sends one more batch of a transaction of the second protocol after it has ended, as a
 // slow network would. It has the next sequence, so only its epoch tells it from a batch of the next
 // transaction.
