@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"reflect"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -44,13 +45,36 @@ func (m *masks) learn(id [16]byte, name string, epoch int32) {
 
 // linesOf writes an answer down. Its first line is the answer itself.
 func (m *masks) linesOf(response kmsg.Response, body []byte) []Line {
-	_, committed := response.(*kmsg.OffsetFetchResponse)
-	r := renderer{masks: m, given: committed}
+	usual := bytes.Equal(response.AppendTo(nil), body)
+	sortSets(response)
+	key := kmsg.Key(response.Key())
+	r := renderer{masks: m, given: key == kmsg.OffsetFetch || key == kmsg.ConsumerGroupDescribe}
 	r.structure(reflect.ValueOf(response).Elem(), "", "", "", true)
-	if !bytes.Equal(response.AppendTo(nil), body) {
+	if !usual {
 		r.lines[0].Fields = append(r.lines[0].Fields, Field{"encoding", "unusual"})
 	}
 	return r.lines
+}
+
+// sortSets sorts the arrays of scalars that Apache Kafka fills from hash sets.
+func sortSets(response kmsg.Response) {
+	switch response := response.(type) {
+	case *kmsg.ConsumerGroupHeartbeatResponse:
+		if response.Assignment != nil {
+			for _, topic := range response.Assignment.Topics {
+				slices.Sort(topic.Partitions)
+			}
+		}
+	case *kmsg.ConsumerGroupDescribeResponse:
+		for _, group := range response.Groups {
+			for _, member := range group.Members {
+				slices.Sort(member.SubscribedTopics)
+				for _, topic := range slices.Concat(member.Assignment.TopicPartitions, member.TargetAssignment.TopicPartitions) {
+					slices.Sort(topic.Partitions)
+				}
+			}
+		}
+	}
 }
 
 // topicID is the name of the topic with an id that is known, or only that there is an id.
@@ -81,8 +105,8 @@ func (m *masks) scalar(value reflect.Value, name, topic string) (text string, ma
 	case "LeaderEpoch", "Epoch":
 		return m.epoch(int32(value.Int()), topic), true
 	case "MemberID", "LeaderID":
-		if value.Kind() == reflect.String {
-			return strconv.Quote(shortName(m.member(value.String()))), true
+		if value = reflect.Indirect(value); value.Kind() == reflect.String {
+			return strconv.Quote(shortName(generatedID.ReplaceAllString(m.member(value.String()), "<id>"))), true
 		}
 	case "FinalizedFeaturesEpoch":
 		return "<epoch>", value.Int() >= 0
@@ -108,6 +132,9 @@ func (m *masks) producer(id int64) string {
 
 // chosenID is the end of a member id that a broker chose.
 var chosenID = regexp.MustCompile(`-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+
+// generatedID is a member id that a broker generated for a consumer group: a UUID in base64.
+var generatedID = regexp.MustCompile(`^[\w-]{22}$`)
 
 // member is the name of a member id that is known, or its beginning if a broker chose the rest.
 func (m *masks) member(id string) string {

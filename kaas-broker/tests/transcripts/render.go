@@ -24,7 +24,7 @@ type Field struct{ Name, Value string }
 type renderer struct {
 	masks *masks
 	lines []Line
-	// given says that leader epochs are those that clients have sent, which need no mask.
+	// given says that epochs need no mask: they are a group's, or leader epochs that clients sent.
 	given bool
 }
 
@@ -170,7 +170,7 @@ func entityText(parts reflect.Value) string {
 
 // scalar is the text of a value that is no structure.
 func (r *renderer) scalar(value reflect.Value, name, topic string) string {
-	if masked, is := r.masks.scalar(value, name, topic); is && (name != "LeaderEpoch" || !r.given) {
+	if masked, is := r.masks.scalar(value, name, topic); is && (!r.given || name != "LeaderEpoch" && name != "Epoch") {
 		return masked
 	}
 	if value.Kind() == reflect.Pointer {
