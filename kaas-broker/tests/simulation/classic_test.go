@@ -34,7 +34,7 @@ func (c *classic) step() time.Duration {
 }
 
 func (c *classic) heartbeat() {
-	request, sent := &kmsg.HeartbeatRequest{Version: 4, Group: c.group.id, MemberID: c.id, Generation: c.epoch}, time.Now()
+	request, sent := &kmsg.HeartbeatRequest{Version: 4, Group: c.group.id, MemberID: c.id, InstanceID: c.instance, Generation: c.epoch}, time.Now()
 	if response, err := exchange[*kmsg.HeartbeatResponse](c.conn, request, c.conn.timeout); err == nil && c.accepted(response.ErrorCode) {
 		c.confirmed = sent
 		c.own(c.epoch, c.owned)
@@ -49,11 +49,12 @@ func (c *classic) accepted(code int16) bool {
 	case c.conn.moved(code):
 	case code == kerr.RebalanceInProgress.Code:
 		c.synced = false
-	case code == kerr.UnknownMemberID.Code:
+	// A failover forgets the id that a static member got in an unfinished rebalance.
+	case code == kerr.UnknownMemberID.Code, code == kerr.FencedInstanceID.Code:
 		if c.hasLease() {
 			c.errorf("it was removed %v before any timeout", time.Until(c.lease))
 		}
-		c.id = ""
+		c.id, c.lease = "", time.Time{}
 		fallthrough
 	case code == kerr.IllegalGeneration.Code:
 		c.synced = false
@@ -73,9 +74,10 @@ func (c *classic) rebalance() {
 		return
 	}
 	request := &kmsg.SyncGroupRequest{
-		Version: 5, Group: c.group.id, MemberID: c.id, Generation: joined.Generation, ProtocolType: joined.ProtocolType, Protocol: joined.Protocol,
+		Version: 5, Group: c.group.id, MemberID: c.id, InstanceID: c.instance, Generation: joined.Generation,
+		ProtocolType: joined.ProtocolType, Protocol: joined.Protocol,
 	}
-	if joined.LeaderID == c.id {
+	if joined.LeaderID == c.id && !joined.SkipAssignment {
 		request.GroupAssignment = c.assign(joined.Members)
 	}
 	sent := time.Now()
@@ -101,18 +103,19 @@ func (c *classic) join() *kmsg.JoinGroupResponse {
 	}
 	timeout := int32(c.group.timeout.Milliseconds())
 	response, err := exchange[*kmsg.JoinGroupResponse](c.conn, &kmsg.JoinGroupRequest{
-		Version: 9, Group: c.group.id, MemberID: c.id, SessionTimeoutMillis: timeout, RebalanceTimeoutMillis: timeout,
+		Version: 9, Group: c.group.id, MemberID: c.id, InstanceID: c.instance, SessionTimeoutMillis: timeout, RebalanceTimeoutMillis: timeout,
 		ProtocolType: "consumer", Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "cooperative", Metadata: metadata.AppendTo(nil)}},
 	}, c.conn.timeout+c.group.timeout)
 	switch {
 	case err != nil:
 		return nil
 	case response.ErrorCode == kerr.MemberIDRequired.Code:
-		c.id, c.lease = response.MemberID, time.Time{}
+		c.id = response.MemberID
 		return nil
 	case !c.accepted(response.ErrorCode):
 		return nil
 	}
+	c.id = response.MemberID
 	return response
 }
 

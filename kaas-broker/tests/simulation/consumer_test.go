@@ -22,7 +22,6 @@ const (
 // consumer is a member of the consumer group protocol (KIP-848).
 type consumer struct {
 	*member
-	instance *string
 	assignor *string
 
 	assigned partitionSet // by the coordinator; the rest of owned is being revoked

@@ -96,15 +96,16 @@ func (g *group) occupy(ctx context.Context, place int, random *rand.Rand) {
 
 // protocolOf chooses what kind of member m is. Those of the first place are static.
 func (g *group) protocolOf(m *member, place int) rebalancer {
+	if place == 0 {
+		m.instance = new("static")
+	}
 	if m.random.IntN(100) < g.classic {
 		m.name += "-classic"
-		return &classic{member: m, eager: m.random.IntN(3) == 0}
+		// A static member's successor would not ask for the rebalance that follows a cooperative revocation.
+		return &classic{member: m, eager: m.instance != nil || m.random.IntN(4) == 0}
 	}
 	m.id = m.name
 	c := &consumer{member: m}
-	if place == 0 {
-		c.instance = new("static")
-	}
 	switch {
 	case g.owners.fixed == 0:
 		m.subscription = randomSubscription(m.random)

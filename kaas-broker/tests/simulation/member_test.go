@@ -30,11 +30,12 @@ type rebalancer interface {
 // member is one run of a consumer, from its start until it leaves or vanishes.
 type member struct {
 	membership
-	group  *group
-	name   string // for the judge
-	id     string // for the coordinator
-	conn   *connection
-	random *rand.Rand
+	group    *group
+	name     string  // for the judge
+	id       string  // for the coordinator
+	instance *string // nil unless it is static
+	conn     *connection
+	random   *rand.Rand
 }
 
 // backoff is the time between a failed request and the next.
@@ -87,6 +88,9 @@ func (m *member) end(protocol rebalancer) {
 	if m.misbehaves(5) {
 		m.notef("vanishes")
 		m.vanished = true
+		if m.instance != nil && m.group.classic > 0 {
+			m.lease = time.Time{} // if it or its successor is classic, the successor replaces it at once
+		}
 		m.group.owners.update(m.name, m.membership)
 		return
 	}
