@@ -3,11 +3,15 @@ package coordinator
 import (
 	"context"
 	"errors"
+	"fmt"
+	"regexp/syntax"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
@@ -48,6 +52,33 @@ type TransactionFilter struct {
 	// LongerThan selects ids whose last transaction began more than this long ago (KIP-994). As in
 	// Kafka, that includes ended transactions, and ids that have had none. nil: any.
 	LongerThan *time.Duration
+	// IDPattern is a regular expression (RE2) that must match the whole id (KIP-1152); empty: any. It
+	// may have 1,024 bytes and compile to about 4,096 instructions.
+	IDPattern string
+}
+
+// Limits of TransactionFilter.IDPattern. Matching takes time in proportion to the instructions.
+const (
+	maxIDPatternBytes = 1024
+	maxIDPatternSize  = 4096
+)
+
+// idMatcher checks and compiles IDPattern.
+func (f TransactionFilter) idMatcher() (func(id string) bool, error) {
+	if f.IDPattern == "" {
+		return func(string) bool { return true }, nil
+	}
+	if len(f.IDPattern) > maxIDPatternBytes {
+		return nil, fmt.Errorf("%w: longer than %d bytes", consumer.ErrInvalidRegex, maxIDPatternBytes)
+	}
+	parsed, err := syntax.Parse(f.IDPattern, syntax.Perl)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", consumer.ErrInvalidRegex, err)
+	}
+	if pattern.Size(parsed, maxIDPatternSize) > maxIDPatternSize {
+		return nil, fmt.Errorf("%w: more than %d instructions", consumer.ErrInvalidRegex, maxIDPatternSize)
+	}
+	return pattern.WholeName(f.IDPattern)
 }
 
 // TransactionList answers with the ids sorted.
@@ -67,9 +98,13 @@ type ListedTransaction struct {
 // take a transaction that no broker lists for one that hangs, so that while a slot loads, or is
 // lost meanwhile, there is no list.
 //
-// Errors: ErrLoading, and ctx's.
+// Errors: ErrLoading, consumer.ErrInvalidRegex, and ctx's.
 func (c *Coordinator) ListTransactions(ctx context.Context, f TransactionFilter) (TransactionList, error) {
 	arrived := time.Now()
+	matches, err := f.idMatcher()
+	if err != nil {
+		return TransactionList{}, err
+	}
 	if c.isLoading() {
 		return TransactionList{}, ErrLoading
 	}
@@ -80,13 +115,15 @@ func (c *Coordinator) ListTransactions(ctx context.Context, f TransactionFilter)
 		work.Go(func() { lists[i], errs[i] = led.listTransactions(ctx, f, now, arrived) })
 	}
 	work.Wait()
+	// The pattern is matched outside the slots' locks.
+	listed := slices.DeleteFunc(slices.Concat(lists...), func(t ListedTransaction) bool { return ctx.Err() != nil || !matches(t.ID) })
 	if err := context.Cause(ctx); err != nil {
 		return TransactionList{}, err
 	}
 	if err := errors.Join(errs...); err != nil {
 		return TransactionList{}, ErrLoading
 	}
-	list := TransactionList{Transactions: slices.Concat(lists...)}
+	list := TransactionList{Transactions: listed}
 	slices.SortFunc(list.Transactions, func(a, b ListedTransaction) int { return strings.Compare(a.ID, b.ID) })
 	for _, name := range f.States {
 		if !txn.IsStateName(name) {

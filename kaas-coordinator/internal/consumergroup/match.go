@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
 // match is the topics that a regular expression matches and one principal may describe.
@@ -64,7 +65,7 @@ const namesPerTurn = 64
 
 // Run matches the topics. The capacity of turns bounds how many resolutions use a CPU at once.
 func (r *Resolution) Run(ctx context.Context, turns chan struct{}) error {
-	matches, err := wholeNameMatcher(r.regex)
+	matches, err := pattern.WholeName(r.regex)
 	if err != nil {
 		return err
 	}

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
 // user may describe the topics whose names are letters of allowed.
@@ -18,7 +20,7 @@ func TestRegexMatchesWholeNames(t *testing.T) {
 		"orders": true, "order": false, "rders": false, "order|orders": true, "o.*?": true, `\Qorders`: true, "(?i)ORDERS": true, "^orders$": true,
 	} {
 		must(t, checkRegex(regex))
-		matches, err := wholeNameMatcher(regex)
+		matches, err := pattern.WholeName(regex)
 		must(t, err)
 		if matches("orders") != want {
 			t.Errorf("%s: want %v", regex, want)

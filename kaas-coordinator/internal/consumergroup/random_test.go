@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
 )
 
 // client is a consumer that keeps to the protocol. It consumes owned, and drops what its last
@@ -214,7 +215,7 @@ func (r *run) settle() {
 	}
 	for name, t := range r.topics.topics {
 		if slices.ContainsFunc(r.clients, func(c *client) bool {
-			matches, _ := wholeNameMatcher(c.regex)
+			matches, _ := pattern.WholeName(c.regex)
 			return slices.Contains(c.topics, name) || matches(name)
 		}) {
 			wanted += int(t.Partitions)
