@@ -14,12 +14,25 @@
 // disconnects in the middle of its requests. Package exactlyonce runs transactions and a group that
 // copies over the same [Cluster].
 //
+// Four consumer groups run beside them, with members that send their own requests. One group never
+// changes. In the others, members of the consumer group protocol (KIP-848) join, leave, vanish,
+// stall, lose responses, revoke late, return as static members, change their subscriptions, follow
+// the changing topics with a regular expression, and commit offsets. Two of these groups also have
+// classic members, eager and cooperative, and so migrate between the protocols.
+//
 // The judge is this, while it happens and when all is quiet:
 //
 //   - A record that was acknowledged is at its offset. No record is there twice. Those of a
 //     producer are in its order.
 //   - Nobody reads two records at one offset, or an offset out of turn.
 //   - A committed offset is never lower than one that anybody was told before.
+//   - No partition has two owners in a group. A member owns it from the response that assigns it
+//     until it gives it up, is fenced, or its session or rebalance timeout may have passed.
+//   - A member's epoch never goes back. No member is removed before a timeout may have passed, or
+//     fenced unless it has lost two responses in a row.
+//   - A commit for a partition that its member has lost is refused.
+//   - The group that never changes keeps its epoch and assignment through every failover.
+//   - A minute after the last trouble each subscribed partition has exactly one owner.
 //   - A topic that was made is there with its id, its partitions and its records; one that was
 //     deleted is not, and its id never comes back.
 //   - A topic whose client left while it was created or deleted exists, or can be created.
@@ -51,9 +64,18 @@
 //     TestFrozenTakerLeavesItsSuccessorAlone
 //   - the identity of markers in a partition, and in a slot of the coordinator: 3 and 20 seeds of
 //     package exactlyonce
+//   - a partition is handed over only after its revocation is acknowledged: 1
+//   - a heartbeat is answered only when it is durable and the claim is checked: 4
+//   - each change of a member's epoch and assignment is stored: 3
+//   - a commit is fenced by the member epoch: 1
+//   - a new coordinator restores the topics that a group knows: 5
+//
+// TestFormatLevelChanges lowers the format level from 3 and raises it again, with the changing groups
+// and under the same faults.
 //
 // Package bubble says what is not the same each time. Further limits: a frozen process has no
 // effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes
 // up. All brokers have the same virtual clock for timeouts. Connections between a broker and itself
-// are never cut.
+// are never cut. The judge of groups assumes that a member's heartbeats take effect in the order in
+// which it sent them, as the protocol does.
 package simulation
