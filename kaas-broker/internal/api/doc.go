@@ -1,5 +1,6 @@
 // Package api answers Kafka requests: one file per API, which opens with the key, the versions and
-// where kaas deviates from Apache Kafka 3.7.
+// where kaas deviates from Apache Kafka: from 3.7 in the versions that it has, and from 4.3 in
+// newer ones.
 //
 // [New] takes what the handlers work on ([Deps], small interfaces). [Handlers.Table] has a [Route]
 // for each API: its handler, and whether it runs on the active controller.

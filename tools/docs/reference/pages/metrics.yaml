@@ -130,6 +130,11 @@
       attributes: [state]
       advice: >-
         `PreparingRebalance` for minutes: members keep joining and leaving.
+    - name: kaas.consumer.protocol.groups
+      attributes: [state]
+      advice: >-
+        `Reconciling` for minutes: a member does not give up its partitions, or members keep joining
+        and leaving. `kaas groups describe` shows which.
     - name: kaas.groups.reasons
       attributes: [request, reason]
       advice: >-
