@@ -44,7 +44,7 @@ func shellTool(t *testing.T, version, name string, arguments ...string) harness.
 	return harness.Command{
 		Program:   filepath.Join(harness.ShellTools(t, version), name+".sh"),
 		Arguments: arguments,
-		Env:       []string{"KAFKA_JIT=1", "KAFKA_HEAP=256m"},
+		Env:       []string{"KAFKA_JIT=1", "KAFKA_HEAP=256m", "KAFKA_JVM_OPTS=-Xlog:disable -XX:SharedArchiveFile=" + classArchive(t, version)},
 		Timeout:   2 * time.Minute,
 	}
 }

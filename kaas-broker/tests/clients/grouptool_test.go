@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -71,7 +72,8 @@ func (g *groupTool) commit(group, topic string, partition int32, offset int64) {
 	asked.Topic = topic
 	asked.Partitions = append(asked.Partitions, committed)
 	request.Topics = append(request.Topics, asked)
-	response, err := request.RequestWith(g.t.Context(), newFranz(g.t, g.broker.Bootstrap()))
+	client := newFranz(g.t, g.broker.Bootstrap(), kgo.MaxVersions(kversion.V3_7_0())) // later versions need the topic ID
+	response, err := request.RequestWith(g.t.Context(), client)
 	if err == nil {
 		err = kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -23,7 +24,7 @@ func TestOddGroupsLoseNothing(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Overrides: atOnce})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 2)
-	client := newFranz(t, broker.Bootstrap())
+	client := newFranz(t, broker.Bootstrap(), kgo.MaxVersions(kversion.V3_7_0())) // later versions need the topic ID
 	want := map[string]map[int32]int64{}
 	for i, id := range oddIDs {
 		plain, staged := int64(10+i), int64(100+i)

@@ -5,6 +5,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 )
@@ -54,7 +55,7 @@ func commit(m *measured, group, name string, partitions int32) {
 	}
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group, request.Topics = group, append(request.Topics, topic)
-	response, err := request.RequestWith(m.within(), m.client())
+	response, err := request.RequestWith(m.within(), m.client(kgo.MaxVersions(kversion.V3_7_0()))) // later versions need the topic ID
 	if err != nil || response.Topics[0].Partitions[0].ErrorCode != 0 {
 		m.t.Fatalf("commit: %v, %+v", err, response)
 	}
