@@ -6,4 +6,4 @@ source "${0%/*}/steps.sh"
 
 auto_created "$me"
 does ask --topic "$me" --max-messages 300 --acks -1
-says '"name":"producer_send_success".*"offset":299,' '"name":"tool_data".*"acked":300'
+says '"name":"producer_send_success".*"offset":299[,}]' '"name":"tool_data".*"acked":300'
