@@ -16,6 +16,8 @@ type Script struct {
 	Restarts bool
 	// Many says that the script sends so many requests that a kaas which syncs each is not asked.
 	Many bool
+	// InMemory says that a kaas with a data directory would show nothing more, and is not asked.
+	InMemory bool
 }
 
 // The versions of Apache Kafka to compare with: the one that kaas follows, and the one for what
