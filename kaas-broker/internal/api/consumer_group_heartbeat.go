@@ -20,6 +20,9 @@ package api
 //   - The ids and subscriptions of a group are limited to 64 MiB (GROUP_MAX_SIZE_REACHED). Members
 //     with more than 64 KiB, and groups with more than 1,024 partitions at 64 bytes each, share the
 //     128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).
+//   - In an upgrade, a classic member revokes partitions that this broker does not know before other
+//     members get any of that topic (Kafka forgets them).
+//   - A member that joins without topics gets no share of the target assignment (Kafka may give it one).
 //   - In a downgrade to the classic protocol, members keep their assignment (Kafka: get their target).
 //   - Where the protocol is disabled, the API is not advertised (Kafka: UNSUPPORTED_VERSION).
 

@@ -37,6 +37,7 @@ func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 		m.invalidate("member " + id + " changed its subscription")
 	}
 	m.advance(env)
+	m.releaseTopics(env.Topics, id, subscription.owned)
 	if m.event.downgrade = replacesConsumer && m.mayDowngrade(); !m.event.downgrade {
 		m.assign(env)
 	}

@@ -98,6 +98,46 @@ func TestUpgradeDuringACooperativeRebalance(t *testing.T) {
 	r.expect(beat("x", 8), "8 a2 a3")
 }
 
+// c consumes all of a, of which the catalog shows nothing or only a part at the upgrade.
+func TestUpgradeWithACatalogThatIsBehind(t *testing.T) {
+	for name, c := range map[string]struct {
+		known           int32
+		assigned, owned string
+		kept            string
+	}{
+		"unknown topic":                {0, "a0 a1 a2 a3", "", ""},
+		"unknown partitions":           {2, "a0 a1 a2 a3", "", "a0 a1"},
+		"unknown partitions to revoke": {2, "a0 a1", "a0 a1 a2 a3", "a0 a1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newRig(t)
+			current := r.topics
+			r.setTopics(current.with("a", 1, c.known))
+			var err error
+			r.m, err = Upgrade("g", r.config, classicGroup(c.assigned, c.owned), group.Stable, r.env)
+			must(t, err)
+			r.expect(join("x", "a"), "8")
+			r.setTopics(current)
+			r.expect(beat("x", 8), "9 unchanged")
+			r.m = r.restored()
+			r.expect(beat("x", 9), "9 unchanged")
+			r.expectRejoin("c", "a0 a1 a2 a3", 7, c.kept)
+			r.expect(beat("x", 9), "9 unchanged")
+			r.expectRejoin("c", c.kept, 9, "a0 a1")
+			r.expect(beat("x", 9), "9 a2 a3")
+		})
+	}
+}
+
+func TestUpgradeWithADeletedTopicDelaysNoOtherTopic(t *testing.T) {
+	r := newRig(t)
+	var err error
+	r.m, err = Upgrade("g", r.config, classicGroup("z0", ""), group.Stable, r.env)
+	must(t, err)
+	r.expect(join("x", "a"), "8 a2 a3")
+	r.expectRejoin("c", "", 8, "a0 a1")
+}
+
 func TestClassicMemberThatDoesNotRejoinIsRemoved(t *testing.T) {
 	r := upgraded(t, classicGroup("a0 a1 a2 a3", ""))
 	for range 3 {

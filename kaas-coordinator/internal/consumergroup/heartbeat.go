@@ -123,7 +123,7 @@ func (m *Machine) replace(previous *member, id string) member {
 		m.invalidate("member " + id + " took over another instance") // its own target is now unassigned
 	}
 	restarted := *previous.progress
-	restarted.Epoch, restarted.PreviousEpoch = consumer.JoinEpoch, consumer.JoinEpoch
+	restarted.Epoch, restarted.PreviousEpoch, restarted.RevokingTopics = consumer.JoinEpoch, consumer.JoinEpoch, nil
 	next := member{id: id, profile: previous.profile, progress: &restarted, target: previous.target, timeouts: &timeouts{}}
 	m.members.put(previous.id, nil)
 	m.members.put(id, &next)

@@ -6,7 +6,8 @@ import "github.com/google/uuid"
 // restored or undone does not matter.
 type index struct {
 	holders        counts[partition] // above 1 only if a classic leader assigned a partition twice
-	subscribed     counts[string]    // topic names, of members and of matches
+	revokingTopics counts[string]
+	subscribed     counts[string] // topic names, of members and of matches
 	regexes        counts[string]
 	patterns       counts[string]
 	assignors      counts[string]
@@ -24,7 +25,7 @@ type index struct {
 func newIndex(groupID string) index {
 	return index{
 		holders: counts[partition]{}, subscribed: counts[string]{}, regexes: counts[string]{}, patterns: counts[string]{},
-		assignors: counts[string]{}, protocols: counts[string]{},
+		assignors: counts[string]{}, protocols: counts[string]{}, revokingTopics: counts[string]{},
 		instances: map[string]string{}, topicNames: map[uuid.UUID]string{}, keyBytes: len(groupID),
 	}
 }
@@ -80,6 +81,9 @@ func (x *index) countProgress(p *progress, by int) {
 	}
 	for _, g := range p.Revoking {
 		x.holders.add(g.partition, by)
+	}
+	for _, name := range p.RevokingTopics {
+		x.revokingTopics.add(name, by)
 	}
 }
 

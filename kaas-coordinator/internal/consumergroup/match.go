@@ -19,11 +19,16 @@ type freshness struct {
 	snapshot consumer.Topics
 	acls     any
 	at       time.Time
+	restored bool  // the match is a previous coordinator's, and at is when it was read
 	refusal  error // the match was too large to keep
 }
 
 // minRefreshInterval keeps a burst of new topics from resolving an expression for each of them.
 const minRefreshInterval = time.Second
+
+// restoredMatchLifetime is how long a new coordinator keeps the matches that it has read. Its ACLs
+// may be behind, and would revoke topics only to grant them again. Fetch checks ACLs itself.
+const restoredMatchLifetime = 10 * time.Second
 
 // Resolution is the work of matching one regular expression against all topics. Run does it without
 // the group, and Machine.Resolved takes the result.
@@ -47,7 +52,7 @@ func (m *Machine) DueResolution(env Env, memberID string, principal consumer.Pri
 	}
 	if last, resolved := m.freshness[member.pattern]; resolved {
 		age, changed := now.at.Sub(last.at), now.snapshot != last.snapshot || now.acls != last.acls
-		if age < minRefreshInterval || (!changed && age < m.config.RegexRefreshInterval) {
+		if age < minRefreshInterval || (last.restored && age < restoredMatchLifetime) || (!changed && age < m.config.RegexRefreshInterval) {
 			return nil
 		}
 	}

@@ -44,6 +44,21 @@ func TestRegexIsFilteredForEachPrincipal(t *testing.T) {
 	}
 }
 
+func TestRestoredMatchOutlastsACLsThatAreBehind(t *testing.T) {
+	r := newRig(t)
+	r.expect(matching(".", join("x")), "1")
+	r.resolve("x", user{allowed: "ab"})
+	r.m = r.restored()
+	r.env.Now = r.env.Now.Add(9 * time.Second)
+	if r.resolve("x", user{allowed: "a"}) || !r.m.Subscribes("b") {
+		t.Fatal("the new coordinator's ACLs were applied at once")
+	}
+	r.env.Now = r.env.Now.Add(time.Second)
+	if !r.resolve("x", user{allowed: "a"}) || r.m.Subscribes("b") {
+		t.Fatal("the new coordinator's ACLs were not applied")
+	}
+}
+
 func TestRegexIsResolvedOnlyAfterAChange(t *testing.T) {
 	r := newRig(t)
 	r.expect(matching(".", join("x")), "1")

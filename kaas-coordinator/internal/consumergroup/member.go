@@ -64,6 +64,9 @@ type progress struct {
 	PreviousEpoch int32       `json:"previous_epoch"`
 	Assigned      grants      `json:"assigned,omitempty"`
 	Revoking      grants      `json:"revoking,omitempty"`
+	// RevokingTopics names the topics of which a classic member held partitions that the catalog did
+	// not show at the upgrade. No partition of them is granted until the member has revoked those.
+	RevokingTopics []string `json:"revoking_topics,omitempty"` // sorted
 
 	revokeBy time.Time // the rebalance timeout of an unrevoked member; not stored
 }
@@ -121,7 +124,8 @@ func (p *progress) isReconciled(assignmentEpoch int32) bool {
 
 func (p *progress) equal(other *progress) bool {
 	return p.State == other.State && p.Epoch == other.Epoch && p.PreviousEpoch == other.PreviousEpoch &&
-		slices.Equal(p.Assigned, other.Assigned) && slices.Equal(p.Revoking, other.Revoking)
+		slices.Equal(p.Assigned, other.Assigned) && slices.Equal(p.Revoking, other.Revoking) &&
+		slices.Equal(p.RevokingTopics, other.RevokingTopics)
 }
 
 func equalNames(a, b []string) bool {

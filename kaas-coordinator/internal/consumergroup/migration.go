@@ -73,6 +73,13 @@ func (m *Machine) adopt(env Env, s *group.Snapshot, classic group.MemberSnapshot
 	adopted.progress = &progress{
 		State: stable, Epoch: s.Generation, PreviousEpoch: s.Generation, Assigned: existingGrants(env.Topics, assigned, s.Generation),
 	}
+	// A partition that the catalog lacks may be deleted, or the catalog may be behind.
+	if unknown := topicsWith(slices.Concat(assigned, subscription.owned), func(topic string, index int32) bool {
+		_, partitions, exists := env.Topics.Lookup(topic)
+		return !exists || index >= partitions
+	}); len(unknown) > 0 {
+		adopted.State, adopted.RevokingTopics = unrevoked, unknown
+	}
 	adopted.target = assignor.Assignment{}
 	for _, t := range adopted.Assigned.byTopic() {
 		adopted.target[t.TopicID] = t.Partitions
@@ -94,6 +101,35 @@ func (m *Machine) adoptRevocations(id string, owned grants) {
 	p.State, p.Revoking = unrevoked, revoking
 	adopted.progress = &p
 	m.members.put(id, &adopted)
+}
+
+// releaseTopics ends a member's progress.RevokingTopics once it owns nothing of them beyond its
+// assignment.
+func (m *Machine) releaseTopics(snapshot consumer.Topics, id string, owned []consumer.TopicPartitions) {
+	released := *m.members.rows[id]
+	if len(released.RevokingTopics) == 0 {
+		return
+	}
+	p := *released.progress
+	p.RevokingTopics = topicsWith(owned, func(topic string, index int32) bool {
+		topicID, _ := m.idOf(snapshot, topic)
+		return contains(released.RevokingTopics, topic) && !p.Assigned.has(partition{topicID, index})
+	})
+	if !p.equal(released.progress) {
+		released.progress = &p
+		m.members.put(id, &released)
+	}
+}
+
+// topicsWith returns the sorted names of the topics that have a partition which passes the test.
+func topicsWith(named []consumer.TopicPartitions, test func(topic string, index int32) bool) []string {
+	var names []string
+	for _, t := range named {
+		if slices.ContainsFunc(t.Partitions, func(index int32) bool { return test(t.Topic, index) }) {
+			names = append(names, t.Topic)
+		}
+	}
+	return validNames(names)
 }
 
 // isFullyAssigned reports whether the targets have as many partitions as the topics.

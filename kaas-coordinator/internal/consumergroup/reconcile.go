@@ -11,7 +11,7 @@ import (
 func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consumer.TopicPartitions) *member {
 	current := m.members.rows[id]
 	var next *progress
-	switch waits := current.State == unrevoked && current.Revoking.mayBeOwned(owned); {
+	switch waits := current.mayOwnRevoked(owned); {
 	case !waits && !current.isReconciled(m.header.AssignmentEpoch):
 		next = m.approachTarget(current, owned)
 	case resubscribed:
@@ -27,6 +27,11 @@ func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consu
 	moved.progress = next
 	m.members.put(id, &moved)
 	return &moved
+}
+
+// mayOwnRevoked reports whether a member has yet to confirm a revocation.
+func (m *member) mayOwnRevoked(owned []consumer.TopicPartitions) bool {
+	return m.State == unrevoked && (m.Revoking.mayBeOwned(owned) || (m.Classic != nil && len(m.RevokingTopics) > 0))
 }
 
 // approachTarget first revokes what is not in the target, at the member's old epoch. Only then does
@@ -59,7 +64,10 @@ func (m *Machine) revokeUnsubscribed(member *member, owned []consumer.TopicParti
 	if len(revoked) == 0 {
 		return nil
 	}
-	next := &progress{State: member.State, Epoch: member.Epoch, PreviousEpoch: member.Epoch, Assigned: kept, Revoking: member.Revoking}
+	next := &progress{
+		State: member.State, Epoch: member.Epoch, PreviousEpoch: member.Epoch,
+		Assigned: kept, Revoking: member.Revoking, RevokingTopics: member.RevokingTopics,
+	}
 	if revoking := slices.Concat(member.Revoking, revoked).sorted(); revoking.mayBeOwned(owned) {
 		next.State, next.Revoking = unrevoked, revoking
 	}
@@ -72,7 +80,7 @@ func (m *Machine) isHeldByOther(member *member, p partition) bool {
 	if member.Revoking.has(p) {
 		holders--
 	}
-	return holders > 0
+	return holders > 0 || m.revokingTopics[m.topicNames[p.topic]] > 0
 }
 
 // subscriptionOf returns a test for the partitions that a member subscribes to.

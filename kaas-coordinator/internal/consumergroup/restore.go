@@ -102,6 +102,7 @@ func Restore(id string, c Config, s *Stored, env Env) *Machine {
 	}
 	for pattern, matched := range s.matches {
 		m.matches.set(pattern, matched)
+		m.freshness[pattern] = freshness{at: env.Now, restored: true}
 	}
 	for memberID, p := range s.profiles {
 		restored := &member{id: memberID, profile: p.sealed(), progress: s.progress[memberID], timeouts: &timeouts{}}

@@ -141,7 +141,7 @@ func dump(m *Machine) string {
 	for _, id := range m.members.names() {
 		row := m.members.rows[id]
 		text += fmt.Sprintln(id, row.digest[:4], textOf(row.InstanceID), row.Assignor, row.Classic, row.RebalanceTimeout,
-			row.State, row.Epoch, row.PreviousEpoch, row.Assigned, row.Revoking, grantsOf(row.target, 0))
+			row.State, row.Epoch, row.PreviousEpoch, row.Assigned, row.Revoking, row.RevokingTopics, grantsOf(row.target, 0))
 	}
 	for _, name := range m.topics.names() {
 		text += fmt.Sprintln(name, m.topics.rows[name].ID[1], m.topics.rows[name].Partitions)
