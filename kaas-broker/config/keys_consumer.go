@@ -47,7 +47,7 @@ var newerConsumerKeys = []Key{
 	served(keyMigration, configdef.TypeString, "bidirectional", static, migrationPolicy,
 		"Directions in which a group with members may change its protocol: upgrade (classic to consumer), downgrade, bidirectional or disabled. An empty group can always change it."),
 	served("group.consumer.regex.refresh.interval.ms", configdef.TypeInt, "600000", static, configdef.AtLeast(10_000),
-		"Interval at which the regular expressions of subscriptions are resolved again although no topic has changed, so that changed ACLs take effect."),
+		"Interval at which the regular expressions of subscriptions are resolved again although no topic or ACL has changed."),
 }
 
 func rebalanceProtocols(name string, v configdef.Value) (string, string) {
