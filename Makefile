@@ -42,7 +42,11 @@ BENCH ?=
 CLIENTS ?=
 # Which of Apache's shell tools `make kafka-tools` runs, for example TOOL=kafka-topics; all unless set.
 TOOL ?=
-# The versions of those tools. BOOTSTRAP=HOST:PORT runs them on an existing cluster, and COMMAND_CONFIG=FILE has its client properties.
+# HOST:PORT of an existing cluster for those tools, and a file with its client properties for TLS and SASL.
+BOOTSTRAP ?=
+COMMAND_CONFIG ?=
+# One version of those tools; all of KAFKA_VERSIONS unless set.
+KAFKA_VERSION ?=
 KAFKA_VERSIONS := 3.7.2 4.3.1
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of `make test-file-systems`. JuiceFS needs the program juicefs on the PATH.
