@@ -65,7 +65,7 @@ func (c *committer) send() (code int16, err error) {
 	partition := kmsg.NewOffsetCommitRequestTopicPartition()
 	partition.Offset = c.tried
 	topic := kmsg.NewOffsetCommitRequestTopic()
-	topic.Topic, topic.Partitions = steady, append(topic.Partitions, partition)
+	topic.Topic, topic.TopicID, topic.Partitions = steady, c.run.steadyID, append(topic.Partitions, partition)
 	request := kmsg.NewPtrOffsetCommitRequest()
 	request.Group, request.Generation, request.Topics = c.group(), -1, append(request.Topics, topic)
 	response, err := request.RequestWith(ctx, c.client)
@@ -80,7 +80,7 @@ func (c *committer) look() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
 	topic := kmsg.NewOffsetFetchRequestGroupTopic()
-	topic.Topic, topic.Partitions = steady, []int32{0}
+	topic.Topic, topic.TopicID, topic.Partitions = steady, c.run.steadyID, []int32{0}
 	group := kmsg.NewOffsetFetchRequestGroup()
 	group.Group, group.Topics = c.group(), append(group.Topics, topic)
 	request := kmsg.NewPtrOffsetFetchRequest()
