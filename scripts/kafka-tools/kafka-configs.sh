@@ -58,5 +58,5 @@ security.protocol=SASL_PLAINTEXT
 sasl.mechanism=SCRAM-SHA-256
 sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required username="$me" password="secret";
 CONFIG
-refuses tool --bootstrap-server "$LOGIN" --command-config "$work/login" --describe --entity-type topics --entity-name "$me"
+refuses kafka kafka-topics --bootstrap-server "$LOGIN" --command-config "$work/login" --create --topic "$me"
 says TopicAuthorizationException # who is not logged in would not get that far
