@@ -108,7 +108,8 @@ func (c *Coordinator) AddOffsets(ctx context.Context, id string, p Producer, gro
 // EndTransaction is an EndTxn request. It returns when the decision is durable and this process
 // still owned the slot then: from then on nothing but the decided outcome can come. The markers are
 // placed afterwards; until they are, the next transaction waits a moment and then meets
-// ErrConcurrentTransactions.
+// ErrConcurrentTransactions. For a producer that follows the second protocol while that is
+// disabled, see [txn.Transaction.EndDowngraded].
 //
 // Errors: ErrInvalidTransactionRequest, ErrLoading, ErrNotCoordinator, ErrInvalidProducerIDMapping,
 // ErrProducerFenced, ErrConcurrentTransactions, ErrInvalidTransactionState, group.ErrNotAvailable

@@ -80,18 +80,18 @@ func (c *Coordinator) end(ctx context.Context, id string, decide func(t txn.Tran
 	if id == "" {
 		return txn.NoProducer(), ErrInvalidTransactionRequest
 	}
-	exhausted := false
+	deferred := false
 	attempt := func(t txn.Transaction, known bool, fresh int64, at txn.Moment) txn.Step {
 		if !known {
 			return txn.Step{Refusal: ErrInvalidProducerIDMapping}
 		}
 		step := decide(t, fresh, at)
-		exhausted = step.Changed && step.Refusal != nil
+		deferred = step.Changed && step.Refusal != nil
 		return step
 	}
 	next, err := c.stepProducer(ctx, id, attempt)
-	if exhausted && errors.Is(err, ErrConcurrentTransactions) {
-		// The new producer id follows the markers. Retrying here spares the client its backoff.
+	if deferred && errors.Is(err, ErrConcurrentTransactions) {
+		// This decision is answered after its markers. Retrying here spares the client its backoff.
 		return c.stepProducer(ctx, id, attempt)
 	}
 	return next, err

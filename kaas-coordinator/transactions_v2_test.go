@@ -183,6 +183,46 @@ func TestTransactionsV2AreDisabledUnderAProducer(t *testing.T) {
 	})
 }
 
+// A downgraded producer neither adds its writes nor gets a new epoch. Only the markers separate a
+// committed transaction from the next one.
+func TestAnAbortAfterADowngradedCommit(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var disabled atomic.Bool
+		s := newSeveralV2(t)
+		s.options.Features = func() coordinator.Features { return coordinator.Features{TransactionsV2: !disabled.Load()} }
+		transactions, groups := s.start("tx"), s.start("g")
+		s.lines.setBefore(func(context.Context) error { time.Sleep(10 * time.Millisecond); return nil })
+		producer := transactions.register("tx")
+		must(t, groups.stageV2(producer, 1))
+		disabled.Store(true)
+		must(t, transactions.EndTransaction(t.Context(), "tx", producer, true))
+
+		must(t, groups.stageV2(producer, 2))
+		aborted := transactions.EndTransaction(t.Context(), "tx", producer, false)
+		time.Sleep(time.Second)
+		if got := groups.fetch("g", at("in", 0)).Offset; got != 1 || aborted != nil {
+			t.Errorf("offset %d is committed; the abort returned %v", got, aborted)
+		}
+	})
+}
+
+// A predecessor that recovered from the abort could keep its successor from ever registering.
+func TestASuccessorFencesBeforeItIsRegistered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newSeveralV2(t).start("tx")
+		zombie := p.register("tx")
+		must(t, p.addV2(zombie, partitionOf("t", 0)))
+		_, err := p.InitProducerID(t.Context(), "tx", coordinator.InitProducer{Timeout: time.Minute, Producer: txn.NoProducer()})
+		wants(t, err, coordinator.ErrConcurrentTransactions)
+		synctest.Wait()
+
+		_, err = p.EndTransactionV2(t.Context(), "tx", zombie, false)
+		wants(t, err, coordinator.ErrProducerFenced)
+		_, err = p.InitProducerID(t.Context(), "tx", coordinator.InitProducer{Timeout: time.Minute, Producer: zombie})
+		wants(t, err, coordinator.ErrProducerFenced)
+	})
+}
+
 func TestTransactionsV2RunOutOfEpochs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSeveralV2(t)

@@ -34,6 +34,8 @@ func (t Transaction) Register(r Registration, fresh int64, at Moment) Step {
 	case t.State == Ongoing && !r.isAnonymous() && r.Expected != t.Producer:
 		return t.refuse(ErrProducerFenced)
 	case t.State == Ongoing:
+		// The predecessor of a new instance must not recover from this abort as from a timeout.
+		t.V2 = t.V2 && !r.isAnonymous()
 		step := t.Fence(at)
 		step.Refusal = ErrConcurrentTransactions
 		return step

@@ -91,9 +91,14 @@ func (t Transaction) endAgain(commit bool, fresh int64, at Moment) Step {
 }
 
 // EndDowngraded is End while the second protocol is disabled. A producer that still follows it can
-// then only send the old request, whose response has no epoch. So a commit keeps the epoch, which is
-// safe because all its batches were acknowledged. An abort raises it and so fences the producer:
-// otherwise a late batch could add itself to the next transaction.
+// then only send the old request, whose response has no epoch.
+//
+// So a commit keeps the epoch. The decision is refused with ErrConcurrentTransactions, and the
+// retry after Complete is granted: the producer adds nothing explicitly, so its next writes would
+// join the committed transaction wherever the marker is still missing.
+//
+// An abort raises the epoch and so fences the producer: otherwise a late batch could add itself to
+// the next transaction.
 func (t Transaction) EndDowngraded(p Producer, commit bool, fresh int64, at Moment) Step {
 	if t.endedEpochOf(p) || t.V2 && !commit && (t.State == Ongoing || t.State == CompleteAbort) {
 		return t.EndV2(p, commit, fresh, at)
@@ -101,6 +106,7 @@ func (t Transaction) EndDowngraded(p Producer, commit bool, fresh int64, at Mome
 	step := t.End(p, commit, at)
 	if t.V2 && step.Changed {
 		step.Next.V2, step.Next.LastEpoch = true, -1
+		step.Refusal = ErrConcurrentTransactions
 	}
 	return step
 }

@@ -52,7 +52,7 @@ func TestEveryV2RequestInEveryState(t *testing.T) {
 		{"abort by another producer", endingV2(8, 5, false), all("49")},
 		{"register with the epoch before", registering(7, 4), [6]string{"Empty 5", "90", "51", "51", "Empty 5", "Empty 5"}},
 		{"old commit", ending(7, 5, true), [6]string{"48", "PrepareCommit 5", "51", "48", "ok", "48"}},
-		{"downgraded commit", endingDowngraded(5, true), [6]string{"48", "PrepareCommit 5", "51", "48", "ok", "48"}},
+		{"downgraded commit", endingDowngraded(5, true), [6]string{"48", "51 PrepareCommit 5", "51", "48", "ok", "48"}},
 		{"downgraded commit again", endingDowngraded(4, true), [6]string{"90", "90", "51", "48", "ok", "48"}},
 		{"downgraded abort", endingDowngraded(5, false), [6]string{"48", "PrepareAbort 6", "48", "51", "48", "CompleteAbort 6"}},
 	}

@@ -38,9 +38,9 @@ func (h *Handlers) renegotiateAfterRaise(table Table) {
 
 func usesFirstTransactionProtocol(request kmsg.Request) bool {
 	if produce, is := request.(*kmsg.ProduceRequest); is {
-		return produce.TransactionID != nil && produce.Version < 12
+		return produce.TransactionID != nil && produce.Version < produceV2
 	}
-	return request.GetVersion() < 5
+	return request.GetVersion() < endTxnV2 // the same as stageV2
 }
 
 func (h *Handlers) negotiatedEarlier(conn *protocol.Conn) bool {
