@@ -68,6 +68,11 @@ func (t waitingTransactions) AddPartitions(ctx context.Context, id string, p coo
 	return t.Transactions.AddPartitions(ctx, id, p, partitions)
 }
 
+func (t waitingTransactions) AddPartitionsV2(ctx context.Context, id string, p coordinator.Producer, partitions []coordinator.TransactionPartition) (int64, error) {
+	defer worktime.Pause(ctx)()
+	return t.Transactions.AddPartitionsV2(ctx, id, p, partitions)
+}
+
 func (t waitingTransactions) VerifyPartitions(ctx context.Context, id string, p coordinator.Producer, partitions []coordinator.TransactionPartition) ([]error, error) {
 	defer worktime.Pause(ctx)()
 	return t.Transactions.VerifyPartitions(ctx, id, p, partitions)
@@ -86,4 +91,9 @@ func (t waitingTransactions) StageOffsets(ctx context.Context, group string, r c
 func (t waitingTransactions) EndTransaction(ctx context.Context, id string, p coordinator.Producer, commit bool) error {
 	defer worktime.Pause(ctx)()
 	return t.Transactions.EndTransaction(ctx, id, p, commit)
+}
+
+func (t waitingTransactions) EndTransactionV2(ctx context.Context, id string, p coordinator.Producer, commit bool) (coordinator.Producer, error) {
+	defer worktime.Pause(ctx)()
+	return t.Transactions.EndTransactionV2(ctx, id, p, commit)
 }
