@@ -44,7 +44,7 @@ const applyHelp = `kaas apply makes topics and users what their manifests say, o
 - Partitions can only grow. The replicas of an existing topic stay as they are.
 - A user's ACLs and quotas are what the manifest says: others that the user has are removed.
 - Nothing else is deleted: a topic without a manifest stays (kaas topics delete deletes), and so does a user.
-- Strimzi's KafkaTopic and KafkaUser (kafka.strimzi.io/v1) are read as they are.
+- Strimzi's KafkaTopic and KafkaUser (kafka.strimzi.io/v1 and v1beta2) are read as they are.
 - Nothing is changed unless all manifests are valid and the broker accepts all changes.
 
 Exit codes: 0 all is as the manifests say, or could be (--dry-run); 1 something is wrong with a manifest, a topic, a user or

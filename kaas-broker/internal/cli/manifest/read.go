@@ -143,7 +143,7 @@ func (r *reader) object(node *yaml.Node) (objects Objects) {
 	case kind != KindTopic && kind != KindUser:
 		r.reportf(node, "kind", "%q is unknown here; write kind: %s or kind: %s, or leave the document out", kind, KindTopic, KindUser)
 		return objects
-	case version != APIVersion && version != strimziVersion:
+	case version != APIVersion && version != strimziV1 && version != strimziV1beta2:
 		r.reportf(node, "apiVersion", "%s; write apiVersion: %s", found(version, kind), APIVersion)
 		return objects
 	}

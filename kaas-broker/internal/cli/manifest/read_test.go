@@ -30,6 +30,10 @@ func TestReadTopic(t *testing.T) {
 			"apiVersion: kafka.strimzi.io/v1\nkind: KafkaTopic\nmetadata: {name: orders, labels: {strimzi.io/cluster: c}}\nspec: {replicas: 3, config: {compression.zstd.level: -5}}",
 			manifest.Topic{Name: "orders", Replicas: 3, Config: map[string]string{"compression.zstd.level": "-5"}},
 		},
+		"Strimzi's previous version": {
+			"apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic\nmetadata: {name: orders}\nspec: {replicas: 3, config: {retention.ms: 5}}",
+			manifest.Topic{Name: "orders", Replicas: 3, Config: map[string]string{"retention.ms": "5"}},
+		},
 		"labels of volumes": {
 			head + "spec: {storage: {volumeSelector: {tier: fast, class: a}}}",
 			manifest.Topic{Name: "orders", Config: map[string]string{"kaas.volume.selector": "class=a,tier=fast"}},
@@ -63,9 +67,9 @@ func TestReadWrongManifests(t *testing.T) {
 		"not YAML":                {head + "spec: ]", "f.yaml, document 1: it is not YAML, near line 3"},
 		"a text":                  {"orders", `f.yaml:1, document 1: want a manifest and not "orders"; it begins with apiVersion: kaas.rs/v1alpha1`},
 		"no kind":                 {"metadata: {name: a}", "f.yaml:1, document 1, kind: it is missing; write kind: KafkaTopic or kind: KafkaUser"},
-		"Strimzi's user":          {"apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaUser", "document 1, apiVersion: \"kafka.strimzi.io/v1beta2\" is another kind of KafkaUser; write apiVersion: kaas.rs/v1alpha1"},
+		"Strimzi's user":          {"apiVersion: kafka.strimzi.io/v1beta1\nkind: KafkaUser", "document 1, apiVersion: \"kafka.strimzi.io/v1beta1\" is another kind of KafkaUser; write apiVersion: kaas.rs/v1alpha1"},
 		"another kind":            {"kind: Deployment", `document 1, kind: "Deployment" is unknown here; write kind: KafkaTopic or kind: KafkaUser, or leave the document out`},
-		"Strimzi's topic":         {"apiVersion: kafka.strimzi.io/v1beta2\nkind: KafkaTopic", "document 1, apiVersion: \"kafka.strimzi.io/v1beta2\" is another kind of KafkaTopic; write apiVersion: kaas.rs/v1alpha1"},
+		"Strimzi's topic":         {"apiVersion: kafka.strimzi.io/v1beta1\nkind: KafkaTopic", "document 1, apiVersion: \"kafka.strimzi.io/v1beta1\" is another kind of KafkaTopic; write apiVersion: kaas.rs/v1alpha1"},
 		"no version":              {"kind: KafkaTopic", "apiVersion: it is missing; write apiVersion: kaas.rs/v1alpha1"},
 		"no name":                 {"apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic", "metadata.name: the topic has no name; write metadata: {name: orders}"},
 		"a bad name":              {head + "spec: {topicName: a/b}", `spec.topicName: "a/b" is no name of a topic; write 1 to 249 letters`},

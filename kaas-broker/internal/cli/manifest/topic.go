@@ -14,8 +14,11 @@ const (
 	KindUser   = "KafkaUser"
 )
 
-// strimziVersion is read like APIVersion, which has every field of Strimzi's topics and users.
-const strimziVersion = "kafka.strimzi.io/v1"
+// Strimzi's versions are read like APIVersion, which has every field of their topics and users.
+const (
+	strimziV1      = "kafka.strimzi.io/v1"
+	strimziV1beta2 = "kafka.strimzi.io/v1beta2"
+)
 
 // Topic is a manifest of kind KafkaTopic.
 type Topic struct {
