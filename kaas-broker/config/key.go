@@ -71,6 +71,14 @@ func Keys() []Key { return sorted(tables) }
 // fresh copy. Those about SASL and config providers, and Kafka's internal ones, are left out.
 func NewerKeys() []Key { return sorted(newerTables) }
 
+func isNewer(name string) bool {
+	return slices.ContainsFunc(newerTables, func(table []Key) bool { return hasKey(table, name) })
+}
+
+func hasKey(table []Key, name string) bool {
+	return slices.ContainsFunc(table, func(key Key) bool { return key.Name == name })
+}
+
 func sorted(tables [][]Key) []Key {
 	keys := slices.Concat(tables...)
 	slices.SortFunc(keys, func(a, b Key) int { return strings.Compare(a.Name, b.Name) })

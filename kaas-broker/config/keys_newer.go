@@ -2,6 +2,8 @@ package config
 
 import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 
+const keyCordoned = "cordoned.log.dirs"
+
 // newerKeys are the keys that came after Kafka 3.7, except those about consumer groups and SASL.
 var newerKeys = []Key{
 	served("compression.gzip.level", configdef.TypeInt, "-1", dynamic, gzipLevel,
@@ -10,8 +12,8 @@ var newerKeys = []Key{
 		"Default of compression.lz4.level for topics: from 1 to 17. As in Kafka, 9 selects the fast compressor."),
 	served("compression.zstd.level", configdef.TypeInt, "3", dynamic, configdef.Between(-131072, 22),
 		"Default of compression.zstd.level for topics: from -131072 (fastest) to 22 (smallest)."),
-	served("cordoned.log.dirs", configdef.TypeList, "", dynamic, notCordoned,
-		"Only the empty list is accepted: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
+	served(keyCordoned, configdef.TypeList, "", dynamic, notCordoned,
+		"Only the empty list is valid, and a dynamic value is dropped: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
 	served("max.request.partition.size.limit", configdef.TypeInt, "2000", static, configdef.AtLeast(1),
 		"Maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest with a cursor."),
 
@@ -93,7 +95,7 @@ func gzipLevel(_ string, v configdef.Value) (string, string) {
 	return v.Text(), "Value must be between 1 and 9 or equal to -1"
 }
 
-// notCordoned refuses to ignore a cordon: its author would take the directory for drained.
+// notCordoned reports a cordon at the start: its author would take the directory for drained.
 func notCordoned(_ string, v configdef.Value) (string, string) {
 	if v.Text() == "" {
 		return "", ""

@@ -41,7 +41,7 @@ func TestNewerKeysAreKafkas(t *testing.T) {
 		if key.Type.String() != row.Type || key.Dynamic != row.Dynamic || !same(defaultOf(key), row.Default) {
 			t.Errorf("key %+v, recorded %+v", key, row)
 		}
-		if _, _, err := (config.Values{}).CheckChange(key.Name, key.Default, true); (err == nil) != row.Dynamic {
+		if _, _, err := (config.Values{}).CheckChange(key.Name, key.Default, true); err != nil {
 			t.Errorf("changing %s while the broker runs: %v", key.Name, err)
 		}
 		c := load(t, nil, []string{config.Variable(key.Name) + "=" + key.Default}, "")
@@ -74,13 +74,48 @@ func TestNewerKeysAreDescribedWhereSetOrNamed(t *testing.T) {
 func TestInvalidValuesOfNewerKeys(t *testing.T) {
 	for name, text := range map[string]string{
 		"compression.gzip.level": "0", "compression.lz4.level": "18", "compression.zstd.level": "23",
-		"cordoned.log.dirs": "*", "group.consumer.assignment.interval.ms": "15001",
+		"group.consumer.assignment.interval.ms": "15001",
 	} {
 		if _, _, err := (config.Values{}).CheckChange(name, text, true); !errors.Is(err, configdef.ErrInvalidValue) {
 			t.Errorf("changing %s to %s: %v", name, text, err)
 		}
 		if c := load(t, nil, nil, name+"="+text); len(c.Warnings) != 1 || c.Values.Set(name) {
 			t.Errorf("starting with %s=%s: warnings %v", name, text, c.Warnings)
+		}
+	}
+}
+
+func TestCordonedLogDirsWarnsAtTheStart(t *testing.T) {
+	if c := load(t, nil, nil, "cordoned.log.dirs=*"); len(c.Warnings) != 1 {
+		t.Errorf("warnings %v", c.Warnings)
+	}
+}
+
+// Earlier releases accepted every newer key as a dynamic setting, and stored it without its value.
+func TestDynamicSettingsWithoutEffectAreStillAccepted(t *testing.T) {
+	for name, text := range map[string]string{
+		"group.share.max.size": "10", "group.consumer.migration.policy": "disabled",
+		"remote.fetch.max.wait.ms": "soon", "cordoned.log.dirs": "*",
+	} {
+		if kept, keep, err := (config.Values{}).CheckChange(name, text, true); kept != "" || !keep || err != nil {
+			t.Errorf("%s=%s: kept %q, %v, %v", name, text, kept, keep, err)
+		}
+	}
+}
+
+// kafka-configs.sh of Kafka 3.7 deletes only the settings that DescribeConfigs shows as dynamic.
+func TestStoredSettingsOfEarlierReleasesAreDescribed(t *testing.T) {
+	for _, key := range config.NewerKeys() {
+		stored := map[string]string{key.Name: ""}
+		own, common := config.Values{}.Under(stored, nil), config.Values{}.Under(nil, stored)
+		if got := own.DescribeChanged(); len(got) != 1 || got[0].Name != key.Name || got[0].Source != configdef.SourceDynamicBroker {
+			t.Errorf("%s of one broker: %+v", key.Name, got)
+		}
+		if got := common.DescribeCommon(); len(got) != 1 || got[0].Source != configdef.SourceDynamicDefaultBroker {
+			t.Errorf("%s of all brokers: %+v", key.Name, got)
+		}
+		if value, _ := own.Lookup(key.Name); value.Text() != key.Default {
+			t.Errorf("%s is %q, want its default", key.Name, value.Text())
 		}
 	}
 }

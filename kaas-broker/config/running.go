@@ -15,6 +15,7 @@ import (
 // is left out.
 func (v Values) Under(own, common map[string]string) Values {
 	v.own, v.common = parseRunning(own, true), parseRunning(common, false)
+	v.inertOwn, v.inertCommon = inertNames(own, v.own), inertNames(common, v.common)
 	return v
 }
 
@@ -48,7 +49,7 @@ func (v Values) DescribeChanged() []configdef.Entry {
 // DescribeCommon answers DescribeConfigs for what was set for all brokers while they run, and
 // nothing else.
 func (v Values) DescribeCommon() []configdef.Entry {
-	entries := Values{common: v.common}.DescribeChanged()
+	entries := Values{common: v.common, inertCommon: v.inertCommon}.DescribeChanged()
 	for i := range entries {
 		entries[i].Synonyms = slices.DeleteFunc(entries[i].Synonyms, func(s configdef.Synonym) bool {
 			return s.Source != configdef.SourceDynamicDefaultBroker
@@ -84,6 +85,9 @@ const startAdvice = "; set them where the broker is started, and restart it"
 // they change.
 func (v Values) CheckChange(name, text string, oneBroker bool) (kept string, keep bool, err error) {
 	value, err := parseChange(name, text, oneBroker)
+	if err != nil && mayBeInert(name) {
+		return "", true, nil
+	}
 	if err != nil {
 		return "", false, err
 	}

@@ -1,7 +1,6 @@
 package config
 
 import (
-	"slices"
 	"strconv"
 	"strings"
 
@@ -11,8 +10,7 @@ import (
 // formerlyUnchecked reports whether earlier releases started with values of the key that are invalid
 // today, because they ignored it.
 func formerlyUnchecked(name string) bool {
-	named := func(key Key) bool { return key.Name == name }
-	return slices.ContainsFunc(consumerKeys, named) || slices.ContainsFunc(NewerKeys(), named)
+	return hasKey(consumerKeys, name) || isNewer(name)
 }
 
 // tolerate reports an invalid value that earlier releases started with. It is a warning, so that an

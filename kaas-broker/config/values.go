@@ -12,6 +12,8 @@ type Values struct {
 	given map[string]configdef.Value // where the broker was started
 	// What administrators have set while it runs, for this broker and for all: see Under.
 	own, common map[string]configdef.Value
+	// The names of further such settings, which have no effect: see inertNames.
+	inertOwn, inertCommon []string
 }
 
 // places are where a value can be set, the strongest first.
@@ -51,7 +53,8 @@ func (v Values) Set(name string) bool {
 // setAnywhere reports whether the key was set at the start or while the broker runs.
 func (v Values) setAnywhere(name string) bool {
 	places := v.places()
-	return slices.ContainsFunc(places[:], func(p place) bool {
+	_, inert := v.inertEntry(name)
+	return inert || slices.ContainsFunc(places[:], func(p place) bool {
 		_, set := p.values[name]
 		return set
 	})
@@ -128,6 +131,9 @@ func (v Values) Describe(names []string) []configdef.Entry {
 }
 
 func (v Values) entry(key Key) configdef.Entry {
+	if entry, inert := v.inertEntry(key.Name); inert {
+		return entry
+	}
 	known, isKafkas := find(key.Name) // what only exists while brokers run is shown as read-only, as in Kafka
 	entry := configdef.Entry{
 		Name: key.Name, Type: key.Type, Doc: key.Doc, ReadOnly: !isKafkas || !known.Dynamic, Sensitive: key.Sensitive(),

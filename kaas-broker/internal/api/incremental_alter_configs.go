@@ -13,6 +13,7 @@ package api
 //     deleted at any level.
 //   - At most 10,000 groups have settings, with ids of at most 512 bytes (POLICY_VIOLATION).
 //   - The group keys share.* and streams.* are checked and stored, and have no effect.
+//   - A static broker key that came after Kafka 3.7 is accepted without effect, as in Kafka 3.7.
 //   - An unknown operation gets INVALID_REQUEST for its resource (Kafka: UNKNOWN_SERVER_ERROR for
 //     the whole request).
 //   - An unknown key is refused for brokers, too (Kafka stores it).
