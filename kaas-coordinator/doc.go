@@ -10,8 +10,9 @@
 //
 // # Group protocols
 //
-// A group follows the classic protocol ([Coordinator.Join]) or, if [Features] allow it, the consumer
-// protocol of KIP-848 ([Coordinator.ConsumerHeartbeat]). It can migrate either way with its members.
+// A group follows the classic protocol ([Coordinator.Join]) or, if [Features] allow it, the
+// consumer protocol of KIP-848 ([Coordinator.ConsumerHeartbeat]). It can migrate either way with
+// its members.
 //
 // # Other processes
 //

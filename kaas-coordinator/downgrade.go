@@ -27,15 +27,15 @@ func (c *Coordinator) ConsumerGroupsInUse(ctx context.Context, number int) ([]st
 	return ids, nil
 }
 
-// RetireDisabledFeatures removes the records of the protocols that [Options.Features] disables from a
-// slot's log, including superseded records and tombstones, so that a release without those protocols
-// can open it. Committed offsets and the outcomes of transactions are kept. After nil, this process
-// appends no such record while the protocol stays disabled, and no earlier leader can.
+// RetireDisabledFeatures removes the records of the protocols that [Options.Features] disables from
+// a slot's log, including superseded records and tombstones, so that a release without those
+// protocols can open it. Committed offsets and the outcomes of transactions are kept. After nil,
+// this process appends no such record while the protocol stays disabled, and no earlier leader can.
 //
 // Atomic? No: the live records are rewritten first, and one step then moves the log start past the
-// old ones. Repeatable? Yes, also by the next leader. Other writers? They are fenced by this leader's
-// claim, which is checked last. The caller must keep later leaders from enabling the protocol. No
-// name is used.
+// old ones. Repeatable? Yes, also by the next leader. Other writers? They are fenced by this
+// leader's claim, which is checked last. The caller must keep later leaders from enabling the
+// protocol. No name is used.
 //
 // Errors: ErrFeatureInUse, ErrNotCoordinator, ErrLoading, and those of the log.
 func (c *Coordinator) RetireDisabledFeatures(ctx context.Context, number int) error {

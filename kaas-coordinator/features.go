@@ -2,8 +2,8 @@ package coordinator
 
 import "errors"
 
-// Features are the optional protocols. Earlier releases refuse their records or do not serve them, so
-// each is off unless the embedder enables it. Stored records are read in any case; see
+// Features are the optional protocols. Earlier releases refuse their records or do not serve them,
+// so each is off unless the embedder enables it. Stored records are read in any case; see
 // [Coordinator.RetireDisabledFeatures].
 type Features struct {
 	// ConsumerGroups enables the consumer group protocol (KIP-848) [group.version=1].

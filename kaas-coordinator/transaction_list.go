@@ -52,8 +52,8 @@ type TransactionFilter struct {
 	// LongerThan selects ids whose last transaction began more than this long ago (KIP-994). As in
 	// Kafka, that includes ended transactions, and ids that have had none. nil: any.
 	LongerThan *time.Duration
-	// IDPattern is a regular expression (RE2) that must match the whole id (KIP-1152); empty: any. It
-	// may have 1,024 bytes and compile to about 4,096 instructions.
+	// IDPattern is a regular expression (RE2) that must match the whole id (KIP-1152); empty: any.
+	// It may have 1,024 bytes and compile to about 4,096 instructions.
 	IDPattern string
 }
 

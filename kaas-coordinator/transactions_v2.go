@@ -57,15 +57,15 @@ func (c *Coordinator) EndTransactionV2(ctx context.Context, id string, p Produce
 }
 
 // commitsV2 reports whether a commit with a raised epoch still owes its markers. Of all records of
-// the second protocol, earlier releases misread only this one: they complete it correctly, but their
-// repair of restored volumes does not match it with its records, and aborts them.
+// the second protocol, earlier releases misread only this one: they complete it correctly, but
+// their repair of restored volumes does not match it with its records, and aborts them.
 func commitsV2(t txn.Transaction) bool { return t.Commits() && t.RaisedEpoch() }
 
 var errCommitPending = errors.New("a commit of the second transaction protocol still waits for its markers")
 
 // retireTransactionsV2 fails while the slot has a transaction that earlier releases would misread.
-// That passes with its markers, and none is added once the feature is disabled. The caller holds the
-// lock.
+// That passes with its markers, and none is added once the feature is disabled. The caller holds
+// the lock.
 func (l *leadership) retireTransactionsV2() error {
 	for id, t := range l.transactions {
 		if commitsV2(t.Transaction) {

@@ -30,7 +30,8 @@ type ConsumerGroups struct {
 	assignors string // separated by commas: a slice would make Groups incomparable
 }
 
-// Assignors returns the names of the server-side assignors, "uniform" or "range", the default first.
+// Assignors returns the names of the server-side assignors, "uniform" or "range", the default
+// first.
 func (c ConsumerGroups) Assignors() []string {
 	return strings.FieldsFunc(c.assignors, func(r rune) bool { return r == ',' })
 }

@@ -26,9 +26,9 @@ type record struct {
 	Identity       *int64        `json:"identity,omitempty"` // of a decided one
 	Partitions     []recordTopic `json:"partitions,omitempty"`
 	Groups         []string      `json:"groups,omitempty"`
-	// Protocol is protocolV2 or absent. It needs no new version: a release that ignores it treats the
-	// transaction as one of the first protocol, which only refuses more requests. The coordinator
-	// keeps the exception, a pending commit with a raised epoch, from such releases.
+	// Protocol is protocolV2 or absent. It needs no new version: a release that ignores it treats
+	// the transaction as one of the first protocol, which only refuses more requests. The
+	// coordinator keeps the exception, a pending commit with a raised epoch, from such releases.
 	Protocol int `json:"protocol,omitempty"`
 }
 

@@ -48,8 +48,8 @@ type Transaction struct {
 	// Identity is where the decision was first appended in the slot's log; -1 unless decided. It
 	// orders the markers of a producer.
 	Identity int64
-	// V2 says that the producer follows the second protocol of KIP-890. AddV2 and EndV2 set it. End,
-	// an explicitly added partition and a new instance of the producer clear it.
+	// V2 says that the producer follows the second protocol of KIP-890. AddV2 and EndV2 set it.
+	// End, an explicitly added partition and a new instance of the producer clear it.
 	V2 bool
 }
 

@@ -18,8 +18,8 @@ const (
 	maxConfiguredGroupID = 512 // bytes
 )
 
-// alterGroup changes a group's settings in a policy. It runs inside the controller's policy change, so
-// a lowering of the format level either sees the settings or has already made this refuse them.
+// alterGroup changes a group's settings in a policy. It runs inside the controller's policy change,
+// so a lowering of the format level either sees the settings or has already made this refuse them.
 func (h *Handlers) alterGroup(next *policy.Policy, a *alteration) (changed bool, err error) {
 	id := a.resource.name
 	settings, err := groupconfig.Apply(h.values(), a.before(next.Groups[id]), a.changes)
@@ -34,7 +34,8 @@ func (h *Handlers) alterGroup(next *policy.Policy, a *alteration) (changed bool,
 	return replaced(next.Groups, id, settings), nil
 }
 
-// storesMore is false for a change that only deletes, which a lowering of the format level waits for.
+// storesMore is false for a change that only deletes, which a lowering of the format level waits
+// for.
 func storesMore(current, next map[string]string) bool {
 	for name, text := range next {
 		if current[name] != text {

@@ -113,8 +113,8 @@ func (h *Handlers) unknownTopic(a *alteration) error {
 // errNothingNew keeps a policy from being written that says what the one before it says.
 var errNothingNew = errors.New("nothing has changed")
 
-// alterSettings configures all brokers, subscriptions and groups that nothing speaks against, as one
-// change of the policy.
+// alterSettings configures all brokers, subscriptions and groups that nothing speaks against, as
+// one change of the policy.
 func (h *Handlers) alterSettings(ctx context.Context, all []*alteration, validateOnly bool) {
 	var planned []*alteration
 	for _, a := range all {

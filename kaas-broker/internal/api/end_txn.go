@@ -6,8 +6,8 @@ package api
 // records visible to read_committed consumers. Until then, the producer's next transaction gets
 // CONCURRENT_TRANSACTIONS.
 //
-// v5 returns the producer id and epoch of the next transaction, and may abort when no transaction is
-// open.
+// v5 returns the producer id and epoch of the next transaction, and may abort when no transaction
+// is open.
 //
 // Deviations:
 //   - When the epochs are exhausted, the response with the new producer id follows the markers.

@@ -36,8 +36,8 @@ func (h *Handlers) Features() (features []protocol.Feature, epoch int64) {
 		return kafkaFeatures(clusterdir.BaseLevel)[:1], 0
 	}
 	level, epoch := h.Format.Finalized()
-	// The finalized level rises when every broker has applied a raise, and the writable one drops when a
-	// lowering begins.
+	// The finalized level rises when every broker has applied a raise, and the writable one drops
+	// when a lowering begins.
 	return append(kafkaFeatures(min(level, h.Format.Writable())), protocol.Feature{
 		Name: formatlevel.Feature, Lowest: int16(clusterdir.BaseLevel), Highest: int16(clusterdir.HighestLevel), Level: int16(level),
 	}), epoch

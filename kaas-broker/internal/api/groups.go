@@ -92,8 +92,8 @@ func (h *Handlers) groupOperationsWithConfigs(conn *protocol.Conn, id string) in
 // offsetsWithTopicIDs is the version from which OffsetCommit and OffsetFetch name topics by id.
 const offsetsWithTopicIDs = 10
 
-// offsetTopic returns the name of a topic in a request for offsets. The error is UNKNOWN_TOPIC_ID or
-// TOPIC_AUTHORIZATION_FAILED.
+// offsetTopic returns the name of a topic in a request for offsets. The error is UNKNOWN_TOPIC_ID
+// or TOPIC_AUTHORIZATION_FAILED.
 func (h *Handlers) offsetTopic(
 	conn *protocol.Conn, snapshot *catalog.Snapshot, operation auth.Operation, version int16, name string, id uuid.UUID,
 ) (string, error) {

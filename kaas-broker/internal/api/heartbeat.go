@@ -5,8 +5,8 @@ package api
 // In a group of the consumer protocol, REBALANCE_IN_PROGRESS tells one member to join again.
 //
 // Deviations:
-//   - If such a group has only classic members, a heartbeat computes a target assignment that is due
-//     (Kafka: only a JoinGroup does).
+//   - If such a group has only classic members, a heartbeat computes a target assignment that is
+//     due (Kafka: only a JoinGroup does).
 
 import (
 	"context"

@@ -11,7 +11,8 @@ package api
 // from v11) return offset -1. From v9, any other negative timestamp gets UNSUPPORTED_VERSION.
 //
 // Deviations:
-//   - A partition that is named twice gets INVALID_REQUEST twice, as in Kafka 3.7 (Kafka 4.3: once).
+//   - A partition that is named twice gets INVALID_REQUEST twice, as in Kafka 3.7 (Kafka 4.3:
+//     once).
 //   - From v10, a lookup that outlasts a positive timeout_ms, and at least one second, gets
 //     REQUEST_TIMED_OUT. Kafka applies the timeout only to tiered storage.
 //   - -3 returns the record itself, as Kafka does from 3.8. Kafka 3.7 returns the last record of

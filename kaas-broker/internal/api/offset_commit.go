@@ -10,10 +10,10 @@ package api
 // since then (KIP-1251).
 //
 // Deviations:
-//   - The retention of an empty consumer group's offsets starts when its last member has left, as in a
-//     classic group (Kafka: at the commit).
-//   - In v9, a member of a group that does not exist gets ILLEGAL_GENERATION, as in Kafka 3.7 (Kafka
-//     4: GROUP_ID_NOT_FOUND).
+//   - The retention of an empty consumer group's offsets starts when its last member has left, as
+//     in a classic group (Kafka: at the commit).
+//   - In v9, a member of a group that does not exist gets ILLEGAL_GENERATION, as in Kafka 3.7
+//     (Kafka 4: GROUP_ID_NOT_FOUND).
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result
 //     each time.
 //   - A commit of more than 8 MiB gets INVALID_COMMIT_OFFSET_SIZE (Kafka: more than the largest

@@ -2,8 +2,8 @@ package api
 
 // OffsetDelete, key 47, v0 (KIP-496).
 //
-// Offsets of topics that the group subscribes to are kept, with GROUP_SUBSCRIBED_TO_TOPIC. A classic
-// group without members is deleted with its last offset.
+// Offsets of topics that the group subscribes to are kept, with GROUP_SUBSCRIBED_TO_TOPIC. A
+// classic group without members is deleted with its last offset.
 //
 // Deviations:
 //   - Results are in request order (Kafka: errors first), and a repeated partition gets a result

@@ -133,7 +133,8 @@ func (h *Handlers) allOffsets(
 			if topic, known := snapshot.ByName(f.Topic); known {
 				row.TopicID = topic.ID
 			} else if request.Version >= offsetsWithTopicIDs {
-				// The topic is newer than this broker's catalog. Leaving it out would say "no offset".
+				// The topic is newer than this broker's catalog. Leaving it out would say "no
+				// offset".
 				return []kmsg.OffsetFetchResponseGroupTopic{}, coordinator.ErrLoading
 			}
 			topics = append(topics, row)

@@ -11,9 +11,10 @@ package api
 // time may still be in the log. The first batch of a transaction in a partition is accepted once
 // the coordinator confirms that the partition is part of it (KIP-890).
 //
-// v12 and v13 are offered from format level 3. They add the partition to the transaction themselves,
-// whatever transaction.partition.verification.enable says. v13 names topics by ID (KIP-516): an
-// unknown ID, or that of a topic that was deleted and recreated, gets UNKNOWN_TOPIC_ID.
+// v12 and v13 are offered from format level 3. They add the partition to the transaction
+// themselves, whatever transaction.partition.verification.enable says. v13 names topics by ID
+// (KIP-516): an unknown ID, or that of a topic that was deleted and recreated, gets
+// UNKNOWN_TOPIC_ID.
 //
 // Deviations:
 //   - Null records, an unknown codec or undecodable records get INVALID_RECORD or CORRUPT_MESSAGE

@@ -16,9 +16,9 @@ var errVersionsOutdated = errors.New("the connection negotiated its API versions
 // before the format level was raised.
 //
 // The Java producer switches to the second transaction protocol when any broker shows
-// transaction.version=2, but keeps the versions of its open connections. It would send requests of the
-// first protocol without adding its partitions, and its transaction would fail. Transactional producers
-// retry after a disconnect.
+// transaction.version=2, but keeps the versions of its open connections. It would send requests of
+// the first protocol without adding its partitions, and its transaction would fail. Transactional
+// producers retry after a disconnect.
 func (h *Handlers) renegotiateAfterRaise(table Table) {
 	if h.Format == nil {
 		return

@@ -63,8 +63,8 @@ const notOffered = -1
 // upTo offers an API up to a version at every format level.
 func upTo(version int16) func() int16 { return func() int16 { return version } }
 
-// fromLevel offers an API up to version from at a format level or above, and otherwise up to version
-// below. A broker without a format level counts as below.
+// fromLevel offers an API up to version from at a format level or above, and otherwise up to
+// version below. A broker without a format level counts as below.
 //
 // A route with OnController needs it for every new version: below clusterdir.CoordinatorLevel the
 // active controller may run a release that decodes only the versions of codec.Lookup.

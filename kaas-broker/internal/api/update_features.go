@@ -2,13 +2,14 @@ package api
 
 // UpdateFeatures, key 57, v0-v2 (KIP-584).
 //
-// metadata.version is fixed at the level of Kafka 3.7, and any change of it is refused. Up to v1 each
-// feature has its own result, as in Kafka 3.7. In v2 the first error fails the whole request.
+// metadata.version is fixed at the level of Kafka 3.7, and any change of it is refused. Up to v1
+// each feature has its own result, as in Kafka 3.7. In v2 the first error fails the whole request.
 //
 // Deviations:
 //   - There is a further feature, kaas.format.level. If a change of it outlasts the request, the
 //     response is REQUEST_TIMED_OUT and the change continues.
-//   - group.version and transaction.version follow kaas.format.level, and cannot be set on their own.
+//   - group.version and transaction.version follow kaas.format.level, and cannot be set on their
+//     own.
 //   - v2 is offered from format level 2.
 
 import (
@@ -99,7 +100,8 @@ func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeat
 		features = kafkaFeatures(clusterdir.Level(updates[format].MaxVersionLevel))
 	}
 	for i, update := range updates {
-		// kafka-features.sh --release-version names many features, and metadata.version explains the most.
+		// kafka-features.sh --release-version names many features, and metadata.version explains
+		// the most.
 		if i != format && (err == nil || update.Feature == metadataVersion) {
 			err = cmp.Or(judgeFeature(update, features, request.ValidateOnly), err)
 		}

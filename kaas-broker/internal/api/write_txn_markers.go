@@ -4,9 +4,9 @@ package api
 //
 // Ends a producer's transaction in the given partitions. The coordinator of kaas does not use this
 // API. It serves an administrator's abort of a hanging transaction (kafka-transactions.sh abort,
-// KIP-664), and needs CLUSTER_ACTION, or in v2 ALTER on the cluster. As in Kafka, a marker is written
-// even without an open transaction. A marker of transaction version 2 ends only a transaction of a
-// lower epoch. The response is sent once the markers are durable.
+// KIP-664), and needs CLUSTER_ACTION, or in v2 ALTER on the cluster. As in Kafka, a marker is
+// written even without an open transaction. A marker of transaction version 2 ends only a
+// transaction of a lower epoch. The response is sent once the markers are durable.
 //
 // Deviations:
 //   - There is no __consumer_offsets topic, where Kafka keeps the offsets of transactions.

@@ -101,8 +101,8 @@ func (b *Broker) Start(ctx context.Context, owner string) error {
 func (b *Broker) Announce(p *policy.Policy) {
 	next := announcement{format: p.FormatEpoch}
 	if p.FormatEpoch == 0 && b.Writable() > clusterdir.BaseLevel {
-		// Either the level has never changed, or this broker has missed a lowering and a rollback: a
-		// controller without format levels drops the epoch.
+		// Either the level has never changed, or this broker has missed a lowering and a rollback:
+		// a controller without format levels drops the epoch.
 		next.controller = p.Epoch
 	}
 	b.mu.Lock()

@@ -304,7 +304,8 @@ func (c *controller) removeJournals(ctx context.Context, brokers survey) error {
 	return c.store.Allow(ctx, roots, false)
 }
 
-// finish stores and announces a format, and waits briefly until every broker shows it to its clients.
+// finish stores and announces a format, and waits briefly until every broker shows it to its
+// clients.
 func (c *controller) finish(ctx context.Context, next clusterdir.Format) error {
 	if err := c.write(next); err != nil {
 		return err

@@ -14,17 +14,18 @@
 //     engine creates no journal there before.
 //  5. cluster.json gets the new level, and brokers begin to use it. This ends a raise to level 2.
 //  6. Every broker that is not fenced confirms that it has applied level 3.
-//  7. cluster.json loses Format.From, which finalizes group.version and transaction.version. A producer
-//     that sees them on one broker can now use the second transaction protocol with all.
+//  7. cluster.json loses Format.From, which finalizes group.version and transaction.version. A
+//     producer that sees them on one broker can now use the second transaction protocol with all.
 //
 // # Lowering the level
 //
 //  1. A safe downgrade from level 3 is refused if groups have settings, topics have settings newer
 //     than Kafka 3.7, or a slot's leader reports members of the consumer group protocol.
-//  2. cluster.json gets the new level and target, and keeps its ceiling. A broker that reads it stops
-//     offering the higher level's protocols, and stops writing its formats.
+//  2. cluster.json gets the new level and target, and keeps its ceiling. A broker that reads it
+//     stops offering the higher level's protocols, and stops writing its formats.
 //  3. The policy and the assignment that announce this are durable. Every takeover reads the newest
-//     assignment after making its claim, so none begins at the old level from here on (Broker.Admit).
+//     assignment after making its claim, so none begins at the old level from here on
+//     (Broker.Admit).
 //  4. Every broker that is not fenced confirms that it has applied the level.
 //
 // From level 3:
@@ -32,17 +33,18 @@
 //  5. An unsafe downgrade deletes those settings. A safe one waits until any that were added since
 //     the first step are deleted. Broker.GuardPolicy keeps a late controller from adding group
 //     settings.
-//  6. The controller takes over each slot whose highest claim may be a frozen broker's, and hands it
-//     back (journals.Unbinder.FenceSlots). Only brokers at the new level can append to slots now.
-//  7. Each slot's leader waits until the members of the consumer group protocol have expired, and the
-//     commits of the second transaction protocol have their markers. It removes the groups' records,
-//     moves the log start past them, and checks its claim
+//  6. The controller takes over each slot whose highest claim may be a frozen broker's, and hands
+//     it back (journals.Unbinder.FenceSlots). Only brokers at the new level can append to slots
+//     now.
+//  7. Each slot's leader waits until the members of the consumer group protocol have expired, and
+//     the commits of the second transaction protocol have their markers. It removes the groups'
+//     records, moves the log start past them, and checks its claim
 //     (coordinator.Coordinator.RetireDisabledFeatures).
 //
 // To level 1:
 //
-//  8. The controller takes over each partition that is still bound, or that has a claim which may be
-//     a frozen broker's (journals.Unbinder.All).
+//  8. The controller takes over each partition that is still bound, or that has a claim which may
+//     be a frozen broker's (journals.Unbinder.All).
 //  9. All journals are fenced and removed. This needs every volume.
 //  10. The volume stamps forbid journals.
 //

@@ -29,9 +29,9 @@ func (b *Broker) GuardPolicy(edit func(next *policy.Policy) error) func(next *po
 	}
 }
 
-// removeSettings deletes the group and topic settings of level 3 in an unsafe downgrade, and fails for
-// them in a safe one. This broker has applied the lowered level and edits take turns, so no later edit
-// adds any.
+// removeSettings deletes the group and topic settings of level 3 in an unsafe downgrade, and fails
+// for them in a safe one. This broker has applied the lowered level and edits take turns, so no
+// later edit adds any.
 func (c *controller) removeSettings(ctx context.Context) error {
 	if c.retiring != nil {
 		return nil // an earlier pass has got further
@@ -104,8 +104,8 @@ func checkNoTopicSettings(topics []*assignment.Topic) error {
 	return fmt.Errorf("topics have settings that are newer than Kafka 3.7 (%s): delete %s", listNames(names), strings.Join(slices.Compact(keys), ", "))
 }
 
-// newerKeys leaves out soft-deleted topics, whose configuration nobody can change. An earlier release
-// can restore and serve them.
+// newerKeys leaves out soft-deleted topics, whose configuration nobody can change. An earlier
+// release can restore and serve them.
 func newerKeys(t *assignment.Topic) []string {
 	if t.State != assignment.Live {
 		return nil

@@ -21,8 +21,8 @@ import (
 const (
 	// parallelSlots is how many coordinator slots are asked at a time.
 	parallelSlots = 16
-	// The time for one attempt at all slots. It starts short, so that a frozen leader delays a lowering
-	// little, and doubles, so that a large slot can be trimmed at all.
+	// The time for one attempt at all slots. It starts short, so that a frozen leader delays a
+	// lowering little, and doubles, so that a large slot can be trimmed at all.
 	firstRetireTimeout = 5 * time.Second
 	maxRetireTimeout   = 10 * time.Minute
 )
@@ -120,8 +120,8 @@ func (c *controller) eachSlot(done []bool, call func(leader slotService, slot in
 			if err == nil {
 				err = call(leader, int32(slot))
 			}
-			// A release without these calls can only run if level 3 has not been written: a raise that
-			// found it was called off.
+			// A release without these calls can only run if level 3 has not been written: a raise
+			// that found it was called off.
 			if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
 				return fmt.Errorf("slot %d: %w", slot, err)
 			}

@@ -27,8 +27,8 @@ const electionTimeout = 5 * time.Second
 type Change struct {
 	Level     clusterdir.Level
 	Downgrade bool // must be set to lower the level, and unset to raise it
-	// Unsafe makes a downgrade delete the settings and lock out the consumers that need level 3. A safe
-	// one is refused while there are any.
+	// Unsafe makes a downgrade delete the settings and lock out the consumers that need level 3. A
+	// safe one is refused while there are any.
 	Unsafe       bool
 	ValidateOnly bool
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
-// Apply returns a group's own settings after all changes, in canonical form, or an error and none of
-// the changes. Deleting an unknown key is no error. Settings that the changes do not name are not
-// checked against the broker's bounds again: Resolver.Of clamps them.
+// Apply returns a group's own settings after all changes, in canonical form, or an error and none
+// of the changes. Deleting an unknown key is no error. Settings that the changes do not name are
+// not checked against the broker's bounds again: Resolver.Of clamps them.
 //
 // Errors: topicconfig.ErrBadRequest, topicconfig.ErrNotList, *configdef.UnknownKeyError and
 // *configdef.ValueError.

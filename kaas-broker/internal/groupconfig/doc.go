@@ -2,6 +2,6 @@
 // values and bounds, and the values that apply to a group.
 //
 // A group's own settings are a map of texts in policy.Policy.Groups. They are independent of the
-// group: they may be set before it exists, and they stay when it is deleted. Everything here is safe
-// for concurrent use.
+// group: they may be set before it exists, and they stay when it is deleted. Everything here is
+// safe for concurrent use.
 package groupconfig

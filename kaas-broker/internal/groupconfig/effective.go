@@ -34,8 +34,9 @@ func NewResolver(started config.Values, brokerID int32, current func() *policy.P
 	return &Resolver{started: started, node: strconv.Itoa(int(brokerID)), policy: current}
 }
 
-// Of returns a group's settings. A value outside this broker's bounds is clamped: the bounds may have
-// changed since it was stored. Of takes no lock, and allocates only after the policy has changed.
+// Of returns a group's settings. A value outside this broker's bounds is clamped: the bounds may
+// have changed since it was stored. Of takes no lock, and allocates only after the policy has
+// changed.
 func (r *Resolver) Of(group string) Effective {
 	d := r.defaults()
 	var own map[string]string

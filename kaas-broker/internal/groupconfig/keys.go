@@ -20,8 +20,8 @@ const (
 // Key is one group key.
 type Key struct {
 	configdef.Definition
-	// Broker is the broker key that has the default, and Min and Max are those that have the bounds.
-	// Each may be empty.
+	// Broker is the broker key that has the default, and Min and Max are those that have the
+	// bounds. Each may be empty.
 	Broker, Min, Max string
 }
 

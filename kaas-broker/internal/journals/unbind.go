@@ -83,9 +83,9 @@ func (u *Unbinder) All(ctx context.Context, disabled func(node int32) bool) erro
 	})
 }
 
-// FenceSlots returns nil when no takeover of a coordinator slot that is under way can succeed, unless
-// its broker has confirmed. A leader's own claim check cannot show that, because it does not notice a
-// higher claim whose broker froze before fencing it. Do not call All on the same Unbinder.
+// FenceSlots returns nil when no takeover of a coordinator slot that is under way can succeed,
+// unless its broker has confirmed. A leader's own claim check cannot show that, because it does not
+// notice a higher claim whose broker froze before fencing it. Do not call All on the same Unbinder.
 func (u *Unbinder) FenceSlots(ctx context.Context, confirmed func(node int32) bool) error {
 	if u.Single {
 		return nil
@@ -95,7 +95,8 @@ func (u *Unbinder) FenceSlots(ctx context.Context, confirmed func(node int32) bo
 	})
 }
 
-// hasUnconfirmedClaim reports whether the highest epoch may not be that of a leader that has confirmed.
+// hasUnconfirmedClaim reports whether the highest epoch may not be that of a leader that has
+// confirmed.
 func hasUnconfirmedClaim(p partition, dir vfs.Dir, confirmed func(node int32) bool) (bool, error) {
 	highest, err := storage.HighestEpoch(dir)
 	return !confirmed(p.row.Leader) || int32(highest) > p.row.Epoch, err

@@ -44,8 +44,8 @@ func isNewer(name string) bool {
 }
 
 // CheckLevel refuses a topic's own values if the format level does not allow one of their keys.
-// Releases without clusterdir.CoordinatorLevel serve a topic with a key that is newer than Kafka 3.7,
-// but refuse every change of its configuration that keeps the key. The error is a
+// Releases without clusterdir.CoordinatorLevel serve a topic with a key that is newer than Kafka
+// 3.7, but refuse every change of its configuration that keeps the key. The error is a
 // *configdef.ValueError.
 func CheckLevel(overrides map[string]string, level clusterdir.Level) error {
 	keys := NewerKeysOf(overrides)
@@ -65,7 +65,8 @@ func NewerKeysOf(overrides map[string]string) (keys []string) {
 	return keys
 }
 
-// LevelAdvice names the format level that newer settings need, and says how to raise this one to it.
+// LevelAdvice names the format level that newer settings need, and says how to raise this one to
+// it.
 func LevelAdvice(level clusterdir.Level) string {
 	return fmt.Sprintf("format level %[1]d, and the cluster has level %[2]d; when all brokers run this release, "+
 		"raise it with kafka-features.sh upgrade --feature kaas.format.level=%[1]d", clusterdir.CoordinatorLevel, level)
