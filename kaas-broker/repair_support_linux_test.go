@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -62,7 +63,7 @@ func runOn(t *testing.T, o broker.Options) *running {
 	t.Helper()
 	r := &running{T: t, broker: open(t, o)}
 	r.stop = serve(t, r.broker)
-	r.admin = r.client()
+	r.admin = r.client(kgo.MaxVersions(kversion.V4_0_0())) // commits still name their topics
 	r.until("the broker is ready", func() bool { return r.broker.Ready() == nil && len(r.broker.Report().VolumesAway) == 0 })
 	return r
 }

@@ -149,7 +149,7 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 		t.Parallel()
 		dir, cluster := t.TempDir(), smallVolume(t)
 		p := start(t, append([]string{"--data-dir", dir, "--cluster-dir", cluster}, reserve...)...)
-		client := newClient(t, p.address)
+		client := newClient(t, p.address, byName())
 		produce(t, client, "orders", "a")
 		if code := commitOffset(t, client, "orders"); code != 0 {
 			t.Errorf("commit: %v", kerr.ErrorForCode(code))
