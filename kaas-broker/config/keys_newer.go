@@ -11,7 +11,7 @@ var newerKeys = []Key{
 	served("compression.lz4.level", configdef.TypeInt, "9", dynamic, configdef.Between(1, 17),
 		"Default of compression.lz4.level for topics: from 1 to 17. As in Kafka, 9 selects the fast compressor."),
 	served("compression.zstd.level", configdef.TypeInt, "3", dynamic, configdef.Between(-131072, 22),
-		"Default of compression.zstd.level for topics: from -131072 (fastest) to 22 (smallest)."),
+		"Default of compression.zstd.level for topics: from -131072 (fastest) to 22 (slowest)."),
 	served(keyCordoned, configdef.TypeList, "", dynamic, notCordoned,
 		"Only the empty list is valid, and a dynamic value is dropped: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
 	served("max.request.partition.size.limit", configdef.TypeInt, "2000", static, configdef.AtLeast(1),

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# shows the features of the cluster, upgrades to the level that it has, and lowers and raises the format level of kaas
+# shows the features of the cluster; on a cluster of its own, also lowers and raises the format level
 # existing cluster: yes
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"

@@ -24,7 +24,7 @@ var newerKeys = []Key{
 	likeBrokers(lz4Level,
 		"Level at which the broker compresses with lz4, from 1 to 17. As in Kafka, 9 selects the fast compressor and any other level the high-compression one. Levels 1 to 8 and 10 give the same result."),
 	likeBrokers(zstdLevel,
-		"Level at which the broker compresses with zstd, from -131072 to 22. kaas has four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (smallest). 0 means 3."),
+		"Level at which the broker compresses with zstd, from -131072 to 22. kaas has four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (slowest). 0 means 3. High levels compress less than in Kafka, and not every batch gets smaller."),
 	{Definition: configdef.Definition{
 		Name: internalSegmentBytes, Type: configdef.TypeInt, NoDefault: true, Check: configdef.AtLeast(14),
 		Doc: "Replaces segment.bytes. Tests for Kafka 4 use it for segments below 1 MiB, which segment.bytes allows in kaas.",
