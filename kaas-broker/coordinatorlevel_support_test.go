@@ -57,8 +57,8 @@ func (f *faulty) heartbeat(at *node, epoch int32) int32 {
 	return response.MemberEpoch
 }
 
-// consume joins the group by the consumer group protocol, commits an offset, and returns the member's
-// epoch.
+// consume joins the group by the consumer group protocol, commits an offset, and returns the
+// member's epoch.
 func (f *faulty) consume(at *node) int32 {
 	f.t.Helper()
 	epoch := f.heartbeat(at, 0)

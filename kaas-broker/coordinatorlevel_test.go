@@ -134,7 +134,8 @@ func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
 	})
 }
 
-// The slot's leader freezes before it hears of the lowering, and wakes up after it, still at level 3.
+// The slot's leader freezes before it hears of the lowering, and wakes up after it, still at level
+// 3.
 func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 	playFaulty(t, 3, nil, func(f *faulty) {
 		f.consume(f.nodes[0])

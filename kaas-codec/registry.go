@@ -12,7 +12,8 @@ type Registry struct {
 	specs []ApiSpec // ascending by key
 }
 
-// newerVersions are the highest versions in Apache Kafka 4.3.1, where they are above those of specs.
+// newerVersions are the highest versions in Apache Kafka 4.3.1, where they are above those of
+// specs.
 var newerVersions = map[int16]int16{
 	0:  13, // Produce
 	1:  18, // Fetch

@@ -44,7 +44,8 @@ type CommitOffset struct {
 // ErrCommitTooLarge, which all the others get. With an error nothing was committed,
 // ErrNotCoordinator and ctx's excepted, where it is not known.
 //
-// Errors: ErrLoading, ErrNotCoordinator, those of packages group and consumer for commits, and ctx's.
+// Errors: ErrLoading, ErrNotCoordinator, those of packages group and consumer for commits, and
+// ctx's.
 func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([]error, error) {
 	id = normal(id)
 	arrived := time.Now()
@@ -86,7 +87,7 @@ func (a committed) settle(ctx context.Context, led *leadership, arrived time.Tim
 // commit appends what can be taken. The caller holds the lock.
 func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, r); refusal != nil {
-		return committed{refusal: refusal, rests: led.Barrier()}, nil
+		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
 	}
 	answer, accepted := c.judge(led, id, r.Identity, false, r.Offsets)
 	if len(accepted) == 0 {

@@ -26,8 +26,8 @@ type lookup struct {
 
 func (k *lookup) isDue(now time.Time) bool { return !k.running && !now.Before(k.notBefore) }
 
-// start runs work without the lock, and then apply with it unless the group has ended. apply returns
-// the backoff before the next run.
+// start runs work without the lock, and then apply with it unless the group has ended. apply
+// returns the backoff before the next run.
 func (g *consumerGroup) start(k *lookup, work func(context.Context), apply func(consumergroup.Env) time.Duration) {
 	k.running = true
 	g.led.lookups.Go(func() {

@@ -37,7 +37,8 @@ func (p *process) joinAndCommit() {
 	must(p.t, p.commitAs(retiredGroup, group.Identity{MemberID: "member", Generation: joined.Epoch}, commitOf("t", 0, 7)))
 }
 
-// consumerRecords counts the records of the consumer group protocol that a replay of the slot meets.
+// consumerRecords counts the records of the consumer group protocol that a replay of the slot
+// meets.
 func (p *process) consumerRecords() (count int) {
 	p.t.Helper()
 	p.mu.Lock()

@@ -49,8 +49,8 @@ type answered[T any] group.Answer[T]
 // Wait returns the answer.
 func (a answered[T]) Wait(context.Context) (group.Answer[T], error) { return group.Answer[T](a), nil }
 
-// consumerGroup returns the group with this id if it is of the consumer protocol, or nil. The caller
-// holds the lock.
+// consumerGroup returns the group with this id if it is of the consumer protocol, or nil. The
+// caller holds the lock.
 func (l *leadership) consumerGroup(id string) *consumerGroup {
 	if e := l.groups[id]; e != nil {
 		g, _ := e.membership.(*consumerGroup)

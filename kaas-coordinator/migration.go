@@ -43,7 +43,8 @@ func (l *leadership) createConsumers(env consumergroup.Env, id string, r *consum
 	return g, result, nil
 }
 
-// convert replaces the membership of a group. Members that wait in JoinGroup or SyncGroup join again.
+// convert replaces the membership of a group. Members that wait in JoinGroup or SyncGroup join
+// again.
 func (l *leadership) convert(id string, next membership) {
 	e := l.groups[id]
 	e.close(group.ErrRebalancing)
@@ -66,7 +67,8 @@ func (g *consumerGroup) downgrade(env consumergroup.Env) error {
 	return nil
 }
 
-// joinEmpty gives an empty group to a member of the classic protocol, whatever the migration policy.
+// joinEmpty gives an empty group to a member of the classic protocol, whatever the migration
+// policy.
 func (g *consumerGroup) joinEmpty(env consumergroup.Env, r group.JoinRequest) pending[group.JoinResult] {
 	err := group.ErrUnknownMember
 	if r.MemberID == "" {

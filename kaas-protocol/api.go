@@ -10,9 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// API is one row of the dispatch table: the handler of one Kafka request key, for every version that
-// is offered (see MaxVersion). Only keys with a row are advertised, and those that belong to this
-// package and need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
+// API is one row of the dispatch table: the handler of one Kafka request key, for every version
+// that is offered (see MaxVersion). Only keys with a row are advertised, and those that belong to
+// this package and need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
 type API struct {
 	// Key is the Kafka API key.
 	Key int16

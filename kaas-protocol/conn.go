@@ -144,8 +144,9 @@ func (c *Conn) SetClientSoftware(name, version string) {
 	c.software.name, c.software.version = name, version
 }
 
-// FeaturesEpoch is the epoch of the features when the client last negotiated its API versions on this
-// connection; see Config.CurrentFeatures. It returns false if the client has not sent ApiVersions.
+// FeaturesEpoch is the epoch of the features when the client last negotiated its API versions on
+// this connection; see Config.CurrentFeatures. It returns false if the client has not sent
+// ApiVersions.
 func (c *Conn) FeaturesEpoch() (epoch int64, negotiated bool) {
 	if told := c.featuresEpoch.Load(); told != nil {
 		return *told, true

@@ -6,7 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// offeredVersions returns the function that gives the highest version of an API that is offered now.
+// offeredVersions returns the function that gives the highest version of an API that is offered
+// now.
 func offeredVersions(api API, decodable codec.ApiSpec) func() int16 {
 	if api.MaxVersion != nil {
 		return func() int16 { return min(api.MaxVersion(), decodable.MaxVersion) }

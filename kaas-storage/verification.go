@@ -22,7 +22,8 @@ type Verification struct {
 
 // Added returns the verification for a partition that the coordinator has added to the transaction
 // on behalf of the batch (the second protocol of KIP-890). The coordinator first waits for the
-// markers of the previous transaction, so markers with an identity below openAt do not make it void.
+// markers of the previous transaction, so markers with an identity below openAt do not make it
+// void.
 //
 // The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
 // unknown producer, because each transaction has its own epoch.

@@ -13,17 +13,19 @@ package api
 //   - A regular expression is filtered by the ACLs of each member's own principal (Kafka: of the
 //     member that triggered the refresh), and resolved again a second after topics or ACLs change
 //     (Kafka: 10 s for new topics, group.consumer.regex.refresh.interval.ms for ACLs).
-//   - A regular expression is limited to 8 KiB and 10,000 instructions, and a group to 100 different
-//     ones (INVALID_REGULAR_EXPRESSION).
+//   - A regular expression is limited to 8 KiB and 10,000 instructions, and a group to 100
+//     different ones (INVALID_REGULAR_EXPRESSION).
 //   - Member id, instance id and rack are limited to 1,024 bytes, a subscription to 100,000
 //     topics and 4 MiB, and the owned partitions to 1,000,000 (INVALID_REQUEST).
 //   - The ids and subscriptions of a group are limited to 64 MiB (GROUP_MAX_SIZE_REACHED). Members
 //     with more than 64 KiB, and groups with more than 1,024 partitions at 64 bytes each, share the
 //     128 MiB of JoinGroup (COORDINATOR_NOT_AVAILABLE).
-//   - In an upgrade, a classic member revokes partitions that this broker does not know before other
-//     members get any of that topic (Kafka forgets them).
-//   - A member that joins without topics gets no share of the target assignment (Kafka may give it one).
-//   - In a downgrade to the classic protocol, members keep their assignment (Kafka: get their target).
+//   - In an upgrade, a classic member revokes partitions that this broker does not know before
+//     other members get any of that topic (Kafka forgets them).
+//   - A member that joins without topics gets no share of the target assignment (Kafka may give it
+//     one).
+//   - In a downgrade to the classic protocol, members keep their assignment (Kafka: get their
+//     target).
 //   - Where the protocol is disabled, the API is not advertised (Kafka: UNSUPPORTED_VERSION).
 
 import (

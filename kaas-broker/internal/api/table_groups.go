@@ -11,7 +11,7 @@ import (
 // groupRoutes are the APIs of consumer groups and their offsets.
 func (h *Handlers) groupRoutes() Table {
 	return Table{
-		// A client that negotiates v10 but sets only topic names fails, so an upgrade alone must not offer it.
+		// A client that sets only topic names fails with v10, so an upgrade alone must not offer it.
 		{Key: kmsg.OffsetCommit, MaxVersion: h.fromLevel(clusterdir.CoordinatorLevel, 9, 10), Start: inTurn(h.offsetCommit)},
 		{Key: kmsg.OffsetFetch, MaxVersion: upTo(10), Start: inTurn(h.offsetFetch)},
 		{Key: kmsg.JoinGroup, Start: inTurn(h.joinGroup)},

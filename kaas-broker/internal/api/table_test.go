@@ -32,7 +32,8 @@ func highestOffered(route api.Route) int16 {
 	return baseline.MaxVersion
 }
 
-// During a rolling upgrade, the active controller may run a release with only the baseline versions.
+// During a rolling upgrade, the active controller may run a release with only the baseline
+// versions.
 func TestOlderControllersDecodeForwardedRequests(t *testing.T) {
 	for _, route := range tableAt(clusterdir.BaseLevel) {
 		baseline, _ := codec.Lookup(route.Key.Int16())

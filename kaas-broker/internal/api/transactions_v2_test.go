@@ -137,7 +137,8 @@ func TestErrorsOfAnAdd(t *testing.T) {
 	}
 }
 
-// After the level is lowered, a producer of the second protocol sends old versions and adds nothing.
+// After the level is lowered, a producer of the second protocol sends old versions and adds
+// nothing.
 func TestDowngradedProducer(t *testing.T) {
 	for name, choose := range verifications(t) {
 		t.Run(name, func(t *testing.T) {

@@ -133,7 +133,7 @@ func (c *controller) eachSlot(done []bool, call func(leader slotService, slot in
 }
 
 func (c *controller) leaderOf(a *assignment.Assignment, slot int) (slotService, error) {
-	var node int32 = assignment.NoBroker
+	node := assignment.NoBroker
 	if slot < len(a.Slots) {
 		node = a.Slots[slot].Leader
 	}

@@ -46,8 +46,8 @@ type memberRow struct {
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
 }
 
-// memberRows divides a consumer group's lag among its members. As for the group, a partition without
-// a committed offset does not count.
+// memberRows divides a consumer group's lag among its members. As for the group, a partition
+// without a committed offset does not count.
 func (s *snapshot) memberRows(group string) []memberRow {
 	type topicPartition struct {
 		topic     string

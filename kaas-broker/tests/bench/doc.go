@@ -22,8 +22,8 @@
 //   - wire.go, topics.go, producer.go, records.go: the client
 //   - produce.go, single.go, offered.go, endtoend.go, fetch_*.go, commits.go, transactions.go,
 //     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go: one work each
-//   - settling.go, member.go, ownership.go, transaction_protocols.go: the works for the protocols of
-//     Kafka 4, in which Apache Kafka 4.3.1 takes the place of 3.7.2
+//   - settling.go, member.go, ownership.go, transaction_protocols.go: the works for the protocols
+//     of Kafka 4, in which Apache Kafka 4.3.1 takes the place of 3.7.2
 //   - cluster.go, clusterlap.go, clusterreport.go, outage.go, application.go: three brokers each,
 //     some of which are struck down
 //   - filerplan.go, testbed.go, filer.go: the workloads of -filer, and what they run on

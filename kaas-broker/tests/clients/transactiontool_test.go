@@ -41,8 +41,8 @@ func (g *transactionTool) steps() map[string]func() {
 	}
 }
 
-// begin writes one record to each partition in a transaction. It uses the first transaction protocol,
-// whose epochs the recording of Kafka 3.7 shows.
+// begin writes one record to each partition in a transaction. It uses the first transaction
+// protocol, whose epochs the recording of Kafka 3.7 shows.
 func (g *transactionTool) begin(id string) *kgo.Client {
 	producer := newFranz(g.t, g.broker.Bootstrap(), kgo.TransactionalID(id), kgo.TransactionTimeout(time.Minute), kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.MaxVersions(kversion.V3_7_0()))

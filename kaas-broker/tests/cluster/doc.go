@@ -20,7 +20,8 @@
 //	KAAS_CLUSTER_TIME=1h go test -timeout 0 ./cluster   # lap after lap
 //
 // The tests in consumer_protocol_test.go have members of Java 4.3, librdkafka and franz-go in one
-// group of the consumer protocol (KIP-848). judge_test.go defines what their histories must satisfy.
+// group of the consumer protocol (KIP-848). judge_test.go defines what their histories must
+// satisfy.
 //
 // TestRollingUpgradeAndRollback (upgrade_test.go) plays a lap in which the brokers change from a
 // released commit to this build and back.

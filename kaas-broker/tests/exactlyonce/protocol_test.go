@@ -25,7 +25,8 @@ func speaking(v2 bool, more ...kgo.Opt) []kgo.Opt {
 }
 
 // watchProtocol returns a test of whether all records since this call followed the second protocol.
-// The options do not settle that: franz-go may begin with the first if it has reached no broker yet.
+// The options do not settle that: franz-go may begin with the first if it has reached no broker
+// yet.
 func (c *client) watchProtocol() (isV2 func() bool) {
 	before := c.adds.Load()
 	return func() bool { return c.adds.Load() == before }

@@ -59,8 +59,8 @@ func (c *connection) close() {
 	}
 }
 
-// moved reports whether a code sends the client to look for the coordinator again, and prepares that.
-// The request may have taken effect all the same.
+// moved reports whether a code sends the client to look for the coordinator again, and prepares
+// that. The request may have taken effect all the same.
 func (c *connection) moved(code int16) bool {
 	switch code {
 	case kerr.NotCoordinator.Code, kerr.CoordinatorNotAvailable.Code, kerr.CoordinatorLoadInProgress.Code:

@@ -70,8 +70,8 @@
 //   - a commit is fenced by the member epoch: 1
 //   - a new coordinator restores the topics that a group knows: 5
 //
-// TestFormatLevelChanges lowers the format level from 3 and raises it again, with the changing groups
-// and under the same faults.
+// TestFormatLevelChanges lowers the format level from 3 and raises it again, with the changing
+// groups and under the same faults.
 //
 // Package bubble says what is not the same each time. Further limits: a frozen process has no
 // effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes

@@ -43,8 +43,8 @@ func newGroup(r *run, id string, classic int, churns func() bool) *group {
 	}
 }
 
-// changingGroups returns groups whose members come and go until the context ends, and then stay. Two
-// also have classic members, and so migrate between the protocols.
+// changingGroups returns groups whose members come and go until the context ends, and then stay.
+// Two also have classic members, and so migrate between the protocols.
 func changingGroups(working context.Context, r *run) []*group {
 	churns := func() bool { return working.Err() == nil }
 	return []*group{newGroup(r, "modern", 0, churns), newGroup(r, "mixed", 40, churns), newGroup(r, "migrating", 70, churns)}
@@ -101,7 +101,8 @@ func (g *group) protocolOf(m *member, place int) rebalancer {
 	}
 	if m.random.IntN(100) < g.classic {
 		m.name += "-classic"
-		// A static member's successor would not ask for the rebalance that follows a cooperative revocation.
+		// A static member's successor would not ask for the rebalance that follows a cooperative
+		// revocation.
 		return &classic{member: m, eager: m.instance != nil || m.random.IntN(4) == 0}
 	}
 	m.id = m.name

@@ -16,9 +16,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// The format level is lowered from 3 by force and raised again, each time under faults, while groups
-// of both protocols are busy. No partition gets two owners, no offset is lost, and in between no
-// broker serves the consumer group protocol or has a group of it.
+// The format level is lowered from 3 by force and raised again, each time under faults, while
+// groups of both protocols are busy. No partition gets two owners, no offset is lost, and in
+// between no broker serves the consumer group protocol or has a group of it.
 func TestFormatLevelChanges(t *testing.T) { bubble.Play(t, 4, playLevelChanges) }
 
 // protocolState says whether brokers must serve the consumer group protocol.
@@ -65,8 +65,8 @@ func playLevelChanges(t *testing.T, seed uint64) {
 	t.Logf("seed %d: %v", seed, counts)
 }
 
-// changeLevel repeats the request until the change is complete. One fault meets its first steps, and
-// one its wait for sessions to end.
+// changeLevel repeats the request until the change is complete. One fault meets its first steps,
+// and one its wait for sessions to end.
 func (r *run) changeLevel(random *rand.Rand, level clusterdir.Level) {
 	var troubles sync.WaitGroup
 	defer troubles.Wait()

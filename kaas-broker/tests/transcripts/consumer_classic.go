@@ -59,7 +59,7 @@ func (c *classicConsumer) apply(response kmsg.Response) {
 		}
 		c.subscription.OwnedPartitions = nil
 		for _, topic := range assignment.Topics {
-			owned := kmsg.ConsumerMemberMetadataOwnedPartition{Topic: topic.Topic, Partitions: topic.Partitions}
+			owned := kmsg.ConsumerMemberMetadataOwnedPartition(topic)
 			c.subscription.OwnedPartitions = append(c.subscription.OwnedPartitions, owned)
 		}
 	}

@@ -27,8 +27,8 @@ func consumerRandomScript(t *Talk) {
 }
 
 // compareSeeds records a sequence for each of count seeds, and a uniform one for every third.
-// Between the phases of the sequences, topic z appears, grows, vanishes and returns. For two phases,
-// every third group may not compute a target assignment.
+// Between the phases of the sequences, topic z appears, grows, vanishes and returns. For two
+// phases, every third group may not compute a target assignment.
 func (t *Talk) compareSeeds(topics map[string][16]byte, first uint64, count int) {
 	const interval = "consumer.assignment.interval.ms"
 	sequences := startSequences(t, topics, first, count)
@@ -239,7 +239,7 @@ func (s *sequence) heartbeat(kind string, member *consumer, request *consumerHea
 			delete(s.active, *member.instance)
 		}
 	}
-	fields := []Field{{"epoch", fmt.Sprint(response.MemberEpoch)}}
+	fields := []Field{{"epoch", strconv.Itoa(int(response.MemberEpoch))}}
 	if response.Assignment != nil {
 		fields = append(fields, Field{"gets", s.ownedText(assignmentOf(response))})
 	}
@@ -264,7 +264,7 @@ func (s *sequence) offsets(id string, epoch int32) {
 	group := s.talk.Prepare(10, fetchByID(member, epoch, topic, s.topics[topic], partition)).(*kmsg.OffsetFetchResponse).Groups[0]
 	fields := errorFields(group.ErrorCode)
 	for _, fetched := range group.Topics {
-		fields = append(fields, Field{"offset", fmt.Sprint(fetched.Partitions[0].Offset)})
+		fields = append(fields, Field{"offset", strconv.FormatInt(fetched.Partitions[0].Offset, 10)})
 	}
 	s.steps.add(id+" fetch"+text, fields...)
 }
@@ -306,7 +306,7 @@ func (s *sequence) classicJoin(member *classicConsumer) {
 	text := fmt.Sprintf("%s JoinGroup to %s has %s", member.id, topicsText(member.subscription.Topics), classicOwnedText(member))
 	response := s.talk.Prepare(9, member.joining()).(*kmsg.JoinGroupResponse)
 	member.apply(response)
-	s.steps.add(text, append(errorFields(response.ErrorCode), Field{"epoch", fmt.Sprint(response.Generation)})...)
+	s.steps.add(text, append(errorFields(response.ErrorCode), Field{"epoch", strconv.Itoa(int(response.Generation))})...)
 }
 
 // describe records the state, the group and assignment epochs, and each member's epoch, assignment

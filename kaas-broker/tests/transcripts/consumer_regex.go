@@ -17,8 +17,15 @@ func consumerRegexScript(t *Talk) {
 		regex  string
 		topics int
 	}{
-		{"re-.*", 3}, {"re-a", 1}, {"re-a|re-ab", 2}, {"re-a.*?", 2}, {"^re-[ab]$", 2},
-		{"(?i)re-c", 1}, {`\Qre-b`, 1}, {`p?re-\pL`, 3}, {"(?P<name>re)-b", 1},
+		{"re-.*", 3},
+		{"re-a", 1},
+		{"re-a|re-ab", 2},
+		{"re-a.*?", 2},
+		{"^re-[ab]$", 2},
+		{"(?i)re-c", 1},
+		{`\Qre-b`, 1},
+		{`p?re-\pL`, 3},
+		{"(?P<name>re)-b", 1},
 	} {
 		member := t.consumer("regex-"+strconv.Itoa(i), "a").matching(c.regex)
 		member.send(member.joining())

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strconv"
 )
 
 // uniformEvents is the number of membership and subscription changes in a uniform sequence.
@@ -27,12 +28,12 @@ func uniformSequence(t *Talk, seed uint64) {
 		event := g.change(name, string(rune('a'+g.random.IntN(4))))
 		g.reconcile()
 		group, owners := t.consumerGroup(name), g.owners()
-		fields := []Field{{"state", fmt.Sprint(group.State, " ", group.Epoch)}, {"owned", fmt.Sprint(len(owners))}}
+		fields := []Field{{"state", fmt.Sprint(group.State, " ", group.Epoch)}, {"owned", strconv.Itoa(len(owners))}}
 		if g.homogeneous() {
 			fields = append(fields, Field{"shares", fmt.Sprint(g.shares())})
 		}
 		if g.homogeneous() && wasEven {
-			fields = append(fields, Field{"moved", fmt.Sprint(movedPartitions(before, owners))})
+			fields = append(fields, Field{"moved", strconv.Itoa(movedPartitions(before, owners))})
 		}
 		lines.add(event, fields...)
 	}

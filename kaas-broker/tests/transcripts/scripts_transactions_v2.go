@@ -27,10 +27,10 @@ func transactionV2Scripts() []Script {
 // next is the producer after one transaction of the second protocol.
 func (p producer) next() producer { return p.at(p.epoch + 1) }
 
-// begunV2 writes the first record of a transaction to a partition, without adding it.
-func (t *Talk) begunV2(p producer, topic string, partition int32) {
+// begunV2 writes the first record of a transaction to partition 0, without adding it.
+func (t *Talk) begunV2(p producer, topic string) {
 	t.test.Helper()
-	response := t.Prepare(12, produceIn(p, topic, partition, p.part(0, "a"))).(*kmsg.ProduceResponse)
+	response := t.Prepare(12, produceIn(p, topic, 0, p.part(0, "a"))).(*kmsg.ProduceResponse)
 	t.worked("produce to "+topic, response.Topics[0].Partitions[0].ErrorCode)
 }
 
@@ -57,7 +57,7 @@ func endTxnV2Script(t *Talk) {
 	p = p.next()
 	for _, commit := range []bool{true, false} {
 		outcome := map[bool]string{true: "commit", false: "abort"}[commit]
-		t.begunV2(p, topic, 0)
+		t.begunV2(p, topic)
 		for _, stranger := range strangers(p) {
 			t.Ask(outcome+" by "+stranger.name, 5, ended(stranger.producer, commit))
 		}
@@ -69,7 +69,7 @@ func endTxnV2Script(t *Talk) {
 		t.Ask("producers after "+outcome, 0, describeProducers(topic, 0))
 		p = t.endV2(outcome+", then an empty abort", next, false)
 	}
-	t.begunV2(p, topic, 0)
+	t.begunV2(p, topic)
 	t.endV2("the last commit", p, true)
 	t.Ask("a producer that missed the response returns", 5, returning(p))
 	t.Ask("its commit after that", 5, ended(p, true))
@@ -129,7 +129,7 @@ func mixedProtocolsScript(t *Talk) {
 	p = t.endV2("a commit in the second protocol", p, true)
 	t.Begun(p, topic, 0, 0, "first, second")
 	p = t.endV2("the second protocol ends what the first began", p, true)
-	t.begunV2(p, topic, 0)
+	t.begunV2(p, topic)
 	t.Ask("the first protocol ends what the second began", 4, ended(p, false))
 	t.Completed(topic)
 	t.Ask("the transaction after that", 0, describeTransactions(topic))
@@ -139,7 +139,7 @@ func mixedProtocolsScript(t *Talk) {
 	t.Completed(topic)
 	t.Ask("its producer returns again", 5, returning(p))
 	p = p.next()
-	t.begunV2(p, topic, 0)
+	t.begunV2(p, topic)
 	t.Ask("a successor registers", 5, initializing(topic))
 	t.Completed(topic)
 	t.Ask("a successor registers again", 5, initializing(topic))
@@ -152,7 +152,7 @@ func adminV2Script(t *Talk) {
 	const topic = "txn2-admin"
 	t.Topic(topic, 1)
 	idle, open := t.transactional(topic+"-idle", "idle"), t.second(topic+"-open", "open")
-	t.begunV2(open, topic, 0)
+	t.begunV2(open, topic)
 	list := func(ms int64, pattern string) *kmsg.ListTransactionsRequest {
 		request := listTransactions()
 		request.ProducerIDFilters = []int64{idle.id, open.id} // the broker is shared
@@ -210,9 +210,9 @@ func exhaustionV2Script(t *Talk) {
 	const topic = "txn2-exhaustion"
 	id := t.Topic(topic, 2)
 	p := t.aged(topic, "old", lastEpoch-1)
-	t.begunV2(p, topic, 0)
+	t.begunV2(p, topic)
 	p = t.endV2("a commit into the last epoch", p, true)
-	t.begunV2(p, topic, 0)
+	t.begunV2(p, topic)
 	// The first response is not recorded, because the new producer id has no name before it.
 	response := t.Prepare(5, ended(p, true)).(*kmsg.EndTxnResponse)
 	for response.ErrorCode == kerr.ConcurrentTransactions.Code {
@@ -229,7 +229,7 @@ func exhaustionV2Script(t *Talk) {
 	t.Ask("a late batch", 12, produceIn(p, topic, 0, p.part(1, "late")))
 	t.Ask("a late batch for another partition", 12, produceIn(p, topic, 1, p.part(0, "late")))
 	t.Ask("the old producer returns", 5, returning(p))
-	t.begunV2(fresh, topic, 0)
+	t.begunV2(fresh, topic)
 	t.endV2("a commit with the new id", fresh, true)
 	t.Ask("the committed records", 12, committedFrom(topic, id, 0, 0))
 }

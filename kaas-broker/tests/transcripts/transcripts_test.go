@@ -113,8 +113,8 @@ func judge(t *testing.T, script Script, differences []Difference, title string, 
 	}
 }
 
-// checkUse fails the test for what testdata/deviations lists in vain. A run of some of the tests only
-// cannot tell.
+// checkUse fails the test for what testdata/deviations lists in vain. A run of some of the tests
+// only cannot tell.
 func checkUse(t *testing.T, deviations []*Deviation) {
 	t.Helper()
 	if strings.Contains(flag.Lookup("test.run").Value.String(), "/") {

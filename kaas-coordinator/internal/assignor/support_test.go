@@ -31,8 +31,8 @@ func topicIDs(n int, filter func(topic int) bool) (ids []uuid.UUID) {
 	return ids
 }
 
-// randomGroup has at most the given numbers of members, topics and partitions per topic. Its current
-// assignment is exclusive but arbitrary, with missing partitions and unsubscribed topics.
+// randomGroup has at most the given numbers of members, topics and partitions per topic. Its
+// current assignment is exclusive but arbitrary, with missing partitions and unsubscribed topics.
 func randomGroup(random *rand.Rand, members, topics, partitions int, mixed bool) group {
 	g := group{partitions: map[uuid.UUID]int32{}}
 	topics = 1 + random.IntN(topics)

@@ -20,8 +20,8 @@ func (m *Machine) leave(env Env, r *Request) error {
 	return nil
 }
 
-// suspend keeps the assignment of a static member for its next incarnation, whose epochs start at 0.
-// Partitions that it was revoking are free now.
+// suspend keeps the assignment of a static member for its next incarnation, whose epochs start at
+// 0. Partitions that it was revoking are free now.
 func (m *Machine) suspend(static member) {
 	assigned := slices.Clone(static.Assigned)
 	for i := range assigned {

@@ -34,8 +34,8 @@ func (m *Machine) LargeBytes() int64 {
 	return int64(m.largeBytes)
 }
 
-// HasGrown reports whether the current event adds to the members or subscriptions. Other events must
-// not be refused for lack of memory: a group whose topic has grown could not even shrink.
+// HasGrown reports whether the current event adds to the members or subscriptions. Other events
+// must not be refused for lack of memory: a group whose topic has grown could not even shrink.
 func (m *Machine) HasGrown() bool { return m.bytes > m.saved.bytes }
 
 // checkCapacity refuses a new member of a full group.

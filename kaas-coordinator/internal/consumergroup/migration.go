@@ -22,8 +22,8 @@ var (
 )
 
 // Upgrade returns the consumer group that continues a classic group with members. The generation
-// becomes every epoch, and each member keeps its assignment. The conversion is the start of an event
-// that the heartbeat which asked for it completes.
+// becomes every epoch, and each member keeps its assignment. The conversion is the start of an
+// event that the heartbeat which asked for it completes.
 func Upgrade(id string, c Config, s group.Snapshot, state group.State, env Env) (*Machine, error) {
 	switch {
 	case c.DisableUpgrade:
@@ -89,8 +89,8 @@ func (m *Machine) adopt(env Env, s *group.Snapshot, classic group.MemberSnapshot
 	return existingGrants(env.Topics, subscription.owned, s.Generation), nil
 }
 
-// adoptRevocations keeps the partitions that a member owned and that are assigned to no member. In a
-// cooperative rebalance it may consume them until it joins again.
+// adoptRevocations keeps the partitions that a member owned and that are assigned to no member. In
+// a cooperative rebalance it may consume them until it joins again.
 func (m *Machine) adoptRevocations(id string, owned grants) {
 	revoking, _ := owned.split(func(p partition) bool { return m.holders[p] == 0 })
 	if len(revoking) == 0 {
@@ -171,9 +171,9 @@ func (m *Machine) mayDowngrade() bool {
 // stores Downgrade in place of Changes.
 func (m *Machine) WantsDowngrade() bool { return m.event.downgrade }
 
-// Departed is the id of a placeholder in a downgraded group that has to rebalance. A classic group's
-// record cannot say so. The caller lets the placeholder leave; after a crash its session expires,
-// like that of any member that left a classic group.
+// Departed is the id of a placeholder in a downgraded group that has to rebalance. A classic
+// group's record cannot say so. The caller lets the placeholder leave; after a crash its session
+// expires, like that of any member that left a classic group.
 const Departed = "departed-member"
 
 // Downgrade returns the classic group that continues this one, which must have only classic members

@@ -9,7 +9,8 @@ import (
 )
 
 // Stored gathers the records of one group during a replay. It keeps the last value of each key and
-// relates them only in Restore, because trimming changes the order of keys. The zero value is empty.
+// relates them only in Restore, because trimming changes the order of keys. The zero value is
+// empty.
 type Stored struct {
 	headers  map[string]*header // at most one, without a name
 	profiles map[string]*profile

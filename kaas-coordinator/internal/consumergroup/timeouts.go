@@ -2,8 +2,8 @@ package consumergroup
 
 import "time"
 
-// timeouts are the deadlines of a member; zero for those that do not run. They are not stored: a new
-// coordinator starts them again.
+// timeouts are the deadlines of a member; zero for those that do not run. They are not stored: a
+// new coordinator starts them again.
 type timeouts struct {
 	session time.Time
 	join    time.Time // of a classic member that was told to rejoin

@@ -6,8 +6,8 @@ import (
 	"regexp/syntax"
 )
 
-// Size estimates the instructions of an expression, and saturates above limit. It does not compile: a
-// few nested repetitions can stand for millions of instructions.
+// Size estimates the instructions of an expression, and saturates above limit. It does not compile:
+// a few nested repetitions can stand for millions of instructions.
 func Size(re *syntax.Regexp, limit int) int {
 	size := 1
 	if re.Op == syntax.OpLiteral {
@@ -22,8 +22,8 @@ func Size(re *syntax.Regexp, limit int) int {
 	return min(size, limit+1)
 }
 
-// WholeName returns a test for names that the expression matches from start to end. It looks for the
-// longest match, because anchors added to the text would fall inside an unclosed \Q.
+// WholeName returns a test for names that the expression matches from start to end. It looks for
+// the longest match, because anchors added to the text would fall inside an unclosed \Q.
 func WholeName(regex string) (func(name string) bool, error) {
 	compiled, err := regexp.Compile(regex)
 	if err != nil {
