@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226073706-74f4875adccb
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226073706-74f4875adccb
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226101355-51429ae93e4a
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226101355-51429ae93e4a
 )
 
 require (
