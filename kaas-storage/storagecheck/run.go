@@ -63,7 +63,18 @@ func runBoth(ctx context.Context, o *Options, holder, taker side, out, progress 
 	err := runTaker(takerCtx, o, taker, out, progress)
 	stopHolder()
 	<-done
+	if ctx.Err() != nil {
+		// Both sides have cleaned up at once, and each may have written behind the other.
+		removeWorkDir(o, holder)
+	}
 	return err
+}
+
+func removeWorkDir(o *Options, s side) {
+	if root, err := s.disk.OpenDir("."); err == nil {
+		removeTree(root, o.workDir())
+		_ = root.Close()
+	}
 }
 
 // removeTree removes as much as it can. The help says what to do with the rest.
