@@ -67,7 +67,7 @@ func (g *classicGroup) isVacant() bool {
 
 func (g *classicGroup) join(r group.JoinRequest) pending[group.JoinResult] { return g.live.Join(r) }
 func (g *classicGroup) sync(r group.SyncRequest) pending[group.SyncResult] { return g.live.Sync(r) }
-func (g *classicGroup) heartbeat(who group.Identity) error { return g.live.Heartbeat(who) }
+func (g *classicGroup) heartbeat(who group.Identity) error                 { return g.live.Heartbeat(who) }
 
 func (g *classicGroup) leave(members []group.LeaveRequest) []error { return g.live.Leave(members) }
 
