@@ -81,7 +81,9 @@ func transform(t *testing.T, b *broker.Broker, count int) {
 	t.Helper()
 	session, err := kgo.NewGroupTransactSession(kgo.SeedBrokers(b.Addr("PLAINTEXT").String()), kgo.TransactionalID("changer"), kgo.ConsumerGroup("workers"),
 		kgo.ConsumeTopics("events"), kgo.DefaultProduceTopic("results"), kgo.FetchIsolationLevel(kgo.ReadCommitted()),
-		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(100*time.Millisecond))
+		kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()), kgo.FetchMaxWait(100*time.Millisecond),
+		// A Produce that meets a lost slot is retried after the next metadata refresh, by default in 5 s.
+		kgo.MetadataMinAge(10*time.Millisecond))
 	if err != nil {
 		t.Fatal(err)
 	}
