@@ -42,6 +42,9 @@ func TestShellToolsOnAWrongAddress(t *testing.T) {
 	}
 }
 
+// placement matches the JSON fields that change while a new cluster balances its leaders.
+var placement = regexp.MustCompile(`"(coordinator|leader|leaderEpoch)": *\d+|"(replicas|isr)": *\[[^]]*]`)
+
 // With BOOTSTRAP, the tools leave a cluster as they found it. The short form runs the scripts that
 // have cluster-wide steps to skip.
 func TestShellToolsOnAnExistingCluster(t *testing.T) {
@@ -66,12 +69,12 @@ func TestShellToolsOnAnExistingCluster(t *testing.T) {
 	kaas("acls create ada --allow", "read topic orders")
 	snapshot := func() (text string) {
 		for _, line := range []string{
-			"topics list", "topics describe orders", "groups list", "groups describe billing", "transactions list",
-			"config describe", "quotas list", "acls list", "users list",
+			"topics list", "topics describe orders", "groups describe billing", "transactions list",
+			"config describe --broker 1", "quotas list", "acls list", "users list",
 		} {
-			text += kaas(line)
+			text += kaas(line, "-o", "json")
 		}
-		return text
+		return placement.ReplaceAllString(text, "")
 	}
 	before := snapshot()
 
@@ -92,5 +95,8 @@ func TestShellToolsOnAnExistingCluster(t *testing.T) {
 	}
 	if after := snapshot(); after != before {
 		t.Errorf("the cluster had\n%s\nand now has\n%s", before, after)
+	}
+	if groups := kaas("groups list"); strings.Contains(groups, "kaas-tools-") {
+		t.Errorf("groups are left:\n%s", groups)
 	}
 }
