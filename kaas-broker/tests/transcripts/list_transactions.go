@@ -15,6 +15,7 @@ func listTransactions(states ...string) *kmsg.ListTransactionsRequest {
 
 func listTransactionsScript(t *Talk) {
 	const topic = "list-transactions"
+	t.Coordinated(topic) // a slot that has not begun to load is not reported as loading
 	for t.Prepare(0, listTransactions()).(*kmsg.ListTransactionsResponse).ErrorCode == kerr.CoordinatorLoadInProgress.Code {
 		time.Sleep(50 * time.Millisecond) // the broker has just started
 	}

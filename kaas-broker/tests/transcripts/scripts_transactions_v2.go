@@ -45,6 +45,7 @@ func (t *Talk) endV2(name string, p producer, commit bool) producer {
 func endTxnV2Script(t *Talk) {
 	const topic = "txn2-end"
 	id := t.Topic(topic, 1)
+	t.second(topic+"-first", "first") // takes producer id 0, which would be recorded as unset
 	p := t.second(topic, "producer")
 	for _, stranger := range strangers(p) {
 		t.AskEach(stranger.name, 4, 5, ended(stranger.producer, false))
