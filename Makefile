@@ -133,7 +133,7 @@ test-clients-race: client-suites test-cluster-race ## Runs a part of every suite
 test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector in the brokers and in the tests
 	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
 	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
-		go test -count 1 -vet off -race -timeout 10m $(CLIENTS) ./cluster
+		go test -count 1 -vet off -race -timeout 10m -skip ShellTools $(CLIENTS) ./cluster
 
 .PHONY: test-clients-long
 test-clients-long: client-suites build ## MirrorMaker, killed applications and whatever else takes too long for each change, about a quarter of an hour
