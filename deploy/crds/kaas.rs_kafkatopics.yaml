@@ -117,8 +117,10 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'Level at which the broker compresses with gzip:
-                      1 to 9, or -1 for the default.'
+                    description: |-
+                      Level at which the broker compresses with gzip: from 1 (fastest) to 9
+                      (smallest), or -1 for the library's default. A batch that is stored as the
+                      producer sent it keeps the producer's level.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -130,8 +132,9 @@ spec:
                     - type: integer
                     - type: string
                     description: |-
-                      Level at which the broker compresses with lz4: 1 to 17. The default, 9, is
-                      the fastest.
+                      Level at which the broker compresses with lz4, from 1 to 17. As in Kafka, 9
+                      selects the fast compressor and any other level the high-compression one.
+                      Levels 1 to 8 and 10 give the same result.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -154,8 +157,11 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: 'Level at which the broker compresses with zstd:
-                      -131072 to 22.'
+                    description: |-
+                      Level at which the broker compresses with zstd, from -131072 to 22. kaas has
+                      four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (slowest). 0
+                      means 3. High levels compress less than in Kafka, and not every batch gets
+                      smaller.
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:

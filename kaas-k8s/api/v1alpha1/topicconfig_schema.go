@@ -63,12 +63,18 @@ type TopicConfig struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^ *((compact|delete) *(, *(compact|delete) *)*)?$')",message="write delete, compact, or compact,delete"
 	CleanupPolicy string `json:"cleanup.policy,omitempty"`
-	// Level at which the broker compresses with gzip: 1 to 9, or -1 for the default.
+	// Level at which the broker compresses with gzip: from 1 (fastest) to 9
+	// (smallest), or -1 for the library's default. A batch that is stored as the
+	// producer sent it keeps the producer's level.
 	CompressionGzipLevel wholeNumber `json:"compression.gzip.level,omitempty"`
-	// Level at which the broker compresses with lz4: 1 to 17. The default, 9, is
-	// the fastest.
+	// Level at which the broker compresses with lz4, from 1 to 17. As in Kafka, 9
+	// selects the fast compressor and any other level the high-compression one.
+	// Levels 1 to 8 and 10 give the same result.
 	CompressionLz4Level wholeNumber `json:"compression.lz4.level,omitempty"`
-	// Level at which the broker compresses with zstd: -131072 to 22.
+	// Level at which the broker compresses with zstd, from -131072 to 22. kaas has
+	// four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (slowest). 0
+	// means 3. High levels compress less than in Kafka, and not every batch gets
+	// smaller.
 	CompressionZstdLevel wholeNumber `json:"compression.zstd.level,omitempty"`
 	// Codec in which records are stored. The value producer keeps the producer's
 	// codec.

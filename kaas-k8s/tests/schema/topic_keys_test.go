@@ -2,6 +2,7 @@ package schema
 
 import (
 	"encoding/json"
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -18,7 +19,7 @@ import (
 // the broker does, and accepts the broker's own values.
 func keysOfBroker(t *testing.T, server *apiserver.Server, config property) {
 	values := make(map[string]string)
-	for _, key := range describeTopic(t) {
+	for _, key := range describeTopic(t, slices.Collect(maps.Keys(config.Properties))) {
 		values[key.Name] = *key.Value
 		listed, has := config.Properties[key.Name]
 		if !has {
@@ -50,8 +51,9 @@ func keysOfBroker(t *testing.T, server *apiserver.Server, config property) {
 	server.MustKubectl(t, string(manifest), "apply", "-f", "-")
 }
 
-// describeTopic asks a broker for the configuration of a topic that has none of its own.
-func describeTopic(t *testing.T) []kmsg.DescribeConfigsResponseResourceConfig {
+// describeTopic asks a broker for the configuration of a topic that has none of its own. Keys
+// that are newer than Kafka 3.7 are described only by name, so it also asks for those listed.
+func describeTopic(t *testing.T, listed []string) []kmsg.DescribeConfigsResponseResourceConfig {
 	t.Helper()
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
@@ -60,15 +62,19 @@ func describeTopic(t *testing.T) []kmsg.DescribeConfigsResponseResourceConfig {
 		t.Fatal(err)
 	}
 	defer client.Close()
-	request := kmsg.NewPtrDescribeConfigsRequest()
-	request.IncludeDocumentation = true
-	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders"}}
-	response, err := request.RequestWith(t.Context(), client)
-	if err != nil {
-		t.Fatal(err)
+	var configs []kmsg.DescribeConfigsResponseResourceConfig
+	for _, names := range [][]string{nil, listed} {
+		request := kmsg.NewPtrDescribeConfigsRequest()
+		request.IncludeDocumentation = true
+		request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "orders", ConfigNames: names}}
+		response, err := request.RequestWith(t.Context(), client)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(response.Resources) != 1 || len(response.Resources[0].Configs) == 0 {
+			t.Fatalf("the broker described %+v", response.Resources)
+		}
+		configs = append(configs, response.Resources[0].Configs...)
 	}
-	if len(response.Resources) != 1 || len(response.Resources[0].Configs) == 0 {
-		t.Fatalf("the broker described %+v", response.Resources)
-	}
-	return slices.Clone(response.Resources[0].Configs)
+	return configs
 }
