@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226110145-b17c0d5d298a
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226110145-b17c0d5d298a
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226111251-9a00c399bb9e
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226111251-9a00c399bb9e
 )
 
 require (
