@@ -66,8 +66,8 @@ func upTo(version int16) func() int16 { return func() int16 { return version } }
 // fromLevel offers an API up to version from at a format level or above, and otherwise up to
 // version below. A broker without a format level counts as below.
 //
-// A route with OnController needs it for every new version: below clusterdir.CoordinatorLevel the
-// active controller may run a release that decodes only the versions of codec.Lookup.
+// A route with OnController needs it for every new version: at clusterdir.BaseLevel the active
+// controller may run a release that decodes only the versions of codec.Lookup.
 func (h *Handlers) fromLevel(level clusterdir.Level, below, from int16) func() int16 {
 	return func() int16 {
 		if h.Format != nil && h.Format.Writable() >= level {
