@@ -81,6 +81,9 @@ func (p *Partition) syncAfterFailedRead(err error) {
 	if err == nil || errors.Is(err, ErrOffsetOutOfRange) {
 		return
 	}
+	if found := (*CorruptionError)(nil); errors.As(err, &found) {
+		p.damage.CompareAndSwap(nil, found)
+	}
 	acknowledged := p.Offsets().HighWatermark
 	p.mu.Lock()
 	defer p.mu.Unlock()

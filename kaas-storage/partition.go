@@ -29,6 +29,7 @@ type Partition struct {
 	onEnd  func(error)
 
 	journaling journaling
+	damage     atomic.Pointer[CorruptionError] // the first that a read has found
 
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]
