@@ -5,16 +5,18 @@ import (
 	"net"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/statuspage"
 )
 
 func (b *Broker) openHealth(ctx context.Context) error {
+	b.statusPage = &statuspage.Page{Off: b.config.Health.Address == "" || !b.config.Health.StatusPage, Problems: b.observed.Problems}
 	if b.config.Health.Address == "" {
 		return nil
 	}
 	var err error
 	b.health, err = health.Listen(ctx, health.Options{
 		Address: b.config.Health.Address, MayMove: b.config.Health.MayMove, Source: b, Logger: b.log, Profiles: b.config.Health.Profiles,
-		Metrics: b.options.MetricsHandler, DelayReady: b.options.DelayReady, StatusPage: b.openStatusPage(),
+		Metrics: b.options.MetricsHandler, DelayReady: b.options.DelayReady, StatusPage: b.statusPageHandler(),
 	})
 	return err
 }
@@ -33,10 +35,10 @@ func (b *Broker) Report() health.Report { return b.observed.Report() }
 
 // Ready returns nil once every partition and every slot of the coordinator was taken over or has
 // failed to be, until the broker drains. One that cannot be taken does not hold the broker back. If
-// most cannot, the fault is the broker's: an upgrade must not go on to the next one. What lies on a
-// volume that is away does not count, as no broker may be able to serve it. In a cluster this one
-// must have joined once, and the controller must not have fenced it; that there is no controller
-// later does not keep it from serving.
+// most cannot, the fault is the broker's: an upgrade must not go on to the next one. What is damaged, or
+// lies on a volume that is away, does not count, as no broker may be able to serve it. In a cluster
+// this one must have joined once, and the controller must not have fenced it; that there is no
+// controller later does not keep it from serving.
 //
 // It also asks the broker something, as a client would, and returns within two seconds, whatever
 // hangs.

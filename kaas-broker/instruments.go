@@ -4,9 +4,12 @@ import (
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 )
 
+// openCounters is the first step of Open, because other parts count events and list problems.
 func (b *Broker) openCounters(context.Context) (err error) {
+	b.observed = &observe.Broker{Problems: problems.NewBoard(b.config.BrokerID)}
 	b.counters, err = observe.NewCounters(b.options.MeterProvider)
 	return err
 }
@@ -16,8 +19,9 @@ func (b *Broker) openInstruments(context.Context) (err error) {
 	b.observed = &observe.Broker{
 		Config: b.config, Version: b.options.Version, Started: b.started,
 		Cluster: b.cluster, Stores: b.stores, Format: b.format, Catalog: b.catalog, Partitions: b.partitions, Groups: b.groups,
-		Throttle: b.throttle, Traffic: b.traffic, Tripwires: b.tripwires,
+		Throttle: b.throttle, Traffic: b.traffic, Tripwires: b.tripwires, Problems: b.observed.Problems,
 	}
+	b.observed.Problems.Open(b.observed.FindProblems)
 	b.readiness = observe.NewReadiness(b.observed, b.apis)
 	b.gauges, err = observe.RegisterGauges(b.options.MeterProvider, b.observed)
 	return err

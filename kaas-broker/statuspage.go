@@ -3,21 +3,26 @@ package broker
 import (
 	"context"
 	"net/http"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/statuspage"
 )
 
-// openStatusPage returns the page's handler for the health server, or nil if the page is off.
-func (b *Broker) openStatusPage() http.Handler {
-	if !b.config.Health.StatusPage {
+// statusPageHandler returns the page's handler for the health server, or nil if the page is off.
+func (b *Broker) statusPageHandler() http.Handler {
+	if b.statusPage.Off {
 		return nil
 	}
-	b.statusPage = new(statuspage.Page)
 	return b.statusPage
 }
 
-// runStatusPage supplies the page with data until ctx ends.
+// runStatusPage logs new problems, and supplies the page with data if it is on, until ctx ends.
 func (b *Broker) runStatusPage(ctx context.Context) error {
-	b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient)
+	var page sync.WaitGroup
+	if !b.statusPage.Off {
+		page.Go(func() { b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient) })
+	}
+	b.observed.Problems.Log(ctx, b.log)
+	page.Wait()
 	return nil
 }

@@ -14,7 +14,8 @@ package api
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
 //   - The loggers are those of kaas (package loglevel).
 //   - If a request repeats a resource very often, the further repetitions are refused.
-// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics.
+// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics, and one
+// for only kaas.problems the problems of this broker.
 
 import (
 	"context"
@@ -29,6 +30,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/brokerconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/groupconfig"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -57,8 +60,12 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		row := kmsg.NewDescribeConfigsResponseResource()
 		row.ResourceType, row.ResourceName, row.ErrorMessage = wanted.ResourceType, wanted.ResourceName, new(string)
 		entries, err := h.configEntries(r.Conn, view, resource, wanted.ConfigNames)
-		if err == nil && asksForSoftDeleted(request) {
+		switch {
+		case err != nil:
+		case asksOnlyFor(request, softdelete.ListKey):
 			entries, err = h.softDeletedEntry(r.Conn)
+		case asksOnlyFor(request, problems.Key):
+			entries, err = h.problemsEntry(r.Conn)
 		}
 		if repeats > maxRepeats {
 			entries, err = nil, refuse(kerr.InvalidRequest, "the request repeats too many resources")
@@ -72,6 +79,14 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		response.Resources = append(response.Resources, row)
 	}
 	return response, ctx.Err()
+}
+
+// asksOnlyFor recognizes the request for a broker setting whose value is a list in JSON. It requires
+// v4, whose strings have no limit of 32 KiB, and a single resource, so that a request cannot multiply
+// the list.
+func asksOnlyFor(request *kmsg.DescribeConfigsRequest, key string) bool {
+	return request.Version >= 4 && len(request.Resources) == 1 && request.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker &&
+		slices.Equal(request.Resources[0].ConfigNames, []string{key})
 }
 
 // sizeOfConfigs is about what the answer takes: each resource once, and what may be repeated.

@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -152,13 +153,28 @@ func kafkaError(err error) *kerr.Error {
 	if failed := (*storage.StorageError)(nil); errors.As(err, &failed) {
 		return kerr.KafkaStorageError
 	}
-	if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
+	if isDamage(err) {
 		return kerr.KafkaStorageError
 	}
 	if file := (*fs.PathError)(nil); errors.As(err, &file) { // a full volume, for example
 		return kerr.KafkaStorageError
 	}
 	return kerr.UnknownServerError
+}
+
+func isDamage(err error) bool {
+	_, is := errors.AsType[*storage.CorruptionError](err)
+	return is || errors.Is(err, storage.ErrNoManifest)
+}
+
+// readError makes damage in a partition that is still served CORRUPT_MESSAGE, as in Kafka, so that a
+// consumer reports it. p may be nil. Damage that has ended the leadership stays KAFKA_STORAGE_ERROR,
+// which clients retry: the next takeover may restore the records from the journal.
+func readError(p *storage.Partition, err error) error {
+	if err != nil && p != nil && isDamage(err) && p.Err() == nil {
+		return fmt.Errorf("%w: %w", kerr.CorruptMessage, err)
+	}
+	return err
 }
 
 // oldestWithStorageError names, by API key, the first version whose clients know

@@ -6,9 +6,9 @@ package api
 // keep request order. A response carries sections of files, not copies. Records are decoded only
 // for down-conversion to v0-v3.
 //
-// A long poll waits on watermarks. A log error ends it at once; an unknown partition neither ends
-// nor prolongs it. Before an empty response, the leader checks that it has not been replaced, or a
-// fenced leader would return nothing forever.
+// A long poll waits on watermarks. A log error other than damage ends it at once; an unknown
+// partition neither ends nor prolongs it. Before an empty response, the leader checks that it has not
+// been replaced, or a fenced leader would return nothing forever.
 //
 // A client over its quota gets an empty response at once. Its session takes the changes of the
 // request, but keeps what it last reported. Otherwise the response is sent even if it exceeds the
@@ -17,6 +17,8 @@ package api
 // Deviations:
 //   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
 //     waits).
+//   - Damage is answered after max_wait_ms (Kafka: at once). It lasts until a repair, the partition
+//     keeps its leader, and clients would repeat the request without a backoff.
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
 //   - Replica ids and racks are ignored, as are a follower's directory id (v17) and high watermark
 //     (v18). There are no followers, so clients always read from the leader.

@@ -66,7 +66,7 @@ func (c *fetchCall) read(ctx context.Context) (due bool) {
 		row.release()
 		*row = fetchRow{bounds: untoldBounds, stranger: row.stranger}
 		if err := c.readOne(ctx, row, snapshot, &c.session.Wanted()[i], total); err != nil {
-			row.fail(err)
+			row.fail(readError(row.partition, err))
 		}
 		row.stranger = (row.stranger || !c.looked) && row.unknown()
 		if row.stranger {
@@ -74,7 +74,7 @@ func (c *fetchCall) read(ctx context.Context) (due bool) {
 			continue
 		}
 		total += row.size
-		due = due || row.err != nil || row.diverging.found || row.full
+		due = due || row.err != nil && !isDamage(row.err) || row.diverging.found || row.full
 	}
 	c.looked = true
 	return due || total >= c.minBytes || strangers == len(c.rows)

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -108,6 +109,8 @@ type Deps struct {
 	Policies Policies
 	// FetchQuota says how much clients may fetch; nil: as much as they like.
 	FetchQuota FetchQuota
+	// Problems are described to `kaas status`; nil: there are none.
+	Problems *problems.Board
 	// Levels are those of this process's loggers; nil: nobody follows them.
 	Levels *loglevel.Levels
 	// Tripwires counts where records are decoded; nil counts nothing.

@@ -166,7 +166,7 @@ func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *
 		err = h.offsetAt(ctx, p, wanted.Timestamp, request.IsolationLevel, &found)
 	}
 	if err != nil {
-		return err
+		return readError(p, err)
 	}
 	if err := p.Confirm(ctx, r.Received); err != nil {
 		return err

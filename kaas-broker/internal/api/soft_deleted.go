@@ -54,13 +54,6 @@ func (h *Handlers) restoreTopics(ctx context.Context, client patience, creations
 	}
 }
 
-// asksForSoftDeleted requires v4, whose strings have no limit of 32 KiB, and a single resource, so
-// that a request cannot multiply the list.
-func asksForSoftDeleted(request *kmsg.DescribeConfigsRequest) bool {
-	return request.Version >= 4 && len(request.Resources) == 1 && request.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker &&
-		slices.Equal(request.Resources[0].ConfigNames, []string{softdelete.ListKey})
-}
-
 func (h *Handlers) softDeletedEntry(conn *protocol.Conn) ([]configdef.Entry, error) {
 	entry := configdef.Entry{Name: softdelete.ListKey, Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault}
 	if topics, known := h.Topics.SoftDeleted(); known {

@@ -16,7 +16,8 @@ func statusCommand(p *Process) *cobra.Command {
 
 Problems are a missing controller, brokers that are fenced or do not answer, partitions without a leader or with
 replicas out of sync, and volumes that are offline or full. Warnings do not change the exit code.
-Against kaas it shows the shared volumes by name; against Apache Kafka, each broker's log directories.
+Against kaas it shows the shared volumes by name, damaged partitions, and the other problems that brokers report;
+against Apache Kafka, each broker's log directories.
 
 Exit codes: 0 no problems; 1 problems, or no broker answers; 2 wrong usage.`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,

@@ -4,8 +4,8 @@ package health
 
 // Report is the body of /healthz. Pointers are null while there is no measurement.
 type Report struct {
-	// "ok"; "degraded" if a partition has failed, a volume is offline, unsafe or full, or there are
-	// problems; "failed" if the broker needs a restart.
+	// "ok"; "degraded" if a partition has failed or is damaged, a volume is offline, unsafe or full,
+	// or there are problems; "failed" if the broker needs a restart.
 	Status string `json:"status"`
 	// Version of kaas.
 	Version string `json:"version"`
@@ -52,6 +52,8 @@ type Report struct {
 	PartitionsRecovering int `json:"partitions_recovering"`
 	// Assigned partitions and coordinator partitions that cannot be served.
 	PartitionsFailed []FailedPartition `json:"partitions_failed"`
+	// Assigned partitions and coordinator partitions in which a takeover or a read has found damage.
+	PartitionsDamaged []DamagedPartition `json:"partitions_damaged"`
 	// Coordinator partitions (slots) that are assigned to this broker.
 	SlotsAssigned int `json:"coordinator_slots_assigned"`
 	// Assigned coordinator partitions that this broker serves.
@@ -60,6 +62,8 @@ type Report struct {
 	StorageStalled bool `json:"storage_stalled"`
 	// Whether a volume refuses records because it is full.
 	StorageFull bool `json:"storage_full"`
+	// Volumes that refuse records because they are full.
+	VolumesFull []FullVolume `json:"volumes_full"`
 	// Volumes that have failed a storage trial: they do not fence a replaced leader.
 	VolumesUnsafe []UnsafeVolume `json:"volumes_unsafe"`
 	// Path and error of a mount that only a restart can repair.
@@ -81,6 +85,28 @@ type FailedPartition struct {
 	// Name of the partition.
 	Partition string `json:"partition"`
 	// The last error.
+	Reason string `json:"reason"`
+}
+
+// DamagedPartition is a partition whose stored data is corrupt or missing.
+type DamagedPartition struct {
+	// Name of the topic; "__coordinator" for a coordinator partition.
+	Topic string `json:"topic"`
+	// Number of the partition.
+	Partition int32 `json:"partition"`
+	// Whether the partition is offline. Otherwise only reads of the damaged records fail.
+	Offline bool `json:"offline"`
+	// The file, what is wrong with it, and the next step.
+	Reason string `json:"reason"`
+}
+
+// FullVolume is a volume, or the cluster directory, that refuses records.
+type FullVolume struct {
+	// Name of the volume.
+	Volume string `json:"volume"`
+	// Directory of the volume.
+	Path string `json:"path"`
+	// The cause and the next step.
 	Reason string `json:"reason"`
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
@@ -30,6 +31,7 @@ type Broker struct {
 	Throttle   *throttle.Throttle
 	Traffic    *traffic.Topics
 	Tripwires  *batch.Tripwires
+	Problems   *problems.Board
 }
 
 // partitionHealth counts all assigned partitions and slots, including those that the manager has not

@@ -9,6 +9,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // maxGroupOffsets bounds the series of committed offsets of one broker. A group has one for each
@@ -24,7 +25,7 @@ type Gauges struct {
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
 	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
-	controllerChanges                                 metric.Int64Observable
+	controllerChanges, damaged                        metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -59,6 +60,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.controller, "kaas.controller", "", "1 on the active controller, 0 on the other brokers."},
 		{&g.partitions, "kaas.partitions", "{partition}", "Partitions assigned to this broker, by state: led, recovering (being taken over) or failed."},
 		{&g.slots, "kaas.coordinator.slots", "{slot}", "Coordinator partitions (slots) assigned to this broker, by state: led, recovering or failed."},
+		{&g.damaged, "kaas.partitions.damaged", "{partition}", "Partitions and coordinator partitions of this broker with damaged data, by state: offline or serving."},
 		{&g.stalled, "kaas.storage.stalled", "", "1 while a partition is out of service because a file operation timed out."},
 		{&g.brokers, "kaas.cluster.brokers", "{broker}", "Brokers by state: alive, draining or fenced (dead or cut off). Reported by the active controller."},
 		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics in the cluster. Reported by the active controller."},
@@ -127,6 +129,7 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	if controller {
 		g.observeCluster(o)
 	}
+	g.observeDamage(o)
 	g.observeVolumes(o)
 	g.observeMoves(o)
 	g.observeCalls(o)
@@ -148,6 +151,17 @@ func (g *Gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, 
 	for state, count := range map[string]int{"led": c.Served, "recovering": c.Recovering, "failed": len(c.Failed)} {
 		o.ObserveInt64(gauge, int64(count), attributes(attribute.String("state", state)))
 	}
+}
+
+func (g *Gauges) observeDamage(o metric.Observer) {
+	var offline, all int64
+	for _, p := range g.broker.Problems.List() {
+		if p.Kind == declare.PartitionDamaged {
+			offline, all = offline+oneIf(p.Offline), all+1
+		}
+	}
+	o.ObserveInt64(g.damaged, offline, attributes(attribute.String("state", "offline")))
+	o.ObserveInt64(g.damaged, all-offline, attributes(attribute.String("state", "serving")))
 }
 
 func (g *Gauges) observeVolumes(o metric.Observer) {

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -70,7 +71,8 @@ func (r *Readiness) check(ctx context.Context) error {
 	if n := h.Recovering + h.Slots.Recovering; n > 0 {
 		return fmt.Errorf("%w: %d to go", errRecovering, n)
 	}
-	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Away > h.Served+h.Slots.Served {
+	damaged := slices.DeleteFunc(h.Damaged, func(d ownership.Damage) bool { return !d.Offline })
+	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Away-len(damaged) > h.Served+h.Slots.Served {
 		return fmt.Errorf("%w, %d of them: %s", errFailing, len(failed), failed[0].Reason)
 	}
 	return nil

@@ -8,7 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
@@ -32,7 +32,8 @@ func (b *Broker) Report() health.Report {
 		SlotsLed:             partitions.Slots.Served,
 		PartitionsFailed:     []health.FailedPartition{},
 		StorageStalled:       partitions.Stalled,
-		StorageFull:          slices.ContainsFunc(b.Stores.Online(), (*storage.Volume).Full),
+		PartitionsDamaged:    []health.DamagedPartition{},
+		VolumesFull:          []health.FullVolume{},
 		VolumesAway:          b.volumesAway(),
 		FileSystems:          b.Stores.FileSystems(),
 		VolumesUnsafe:        b.volumesUnsafe(),
@@ -50,24 +51,34 @@ func (b *Broker) Report() health.Report {
 	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
 		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))
 	}
-	age := b.Cluster.PolicyAge()
-	r.ACLsAgeMs, r.Problems = age.Milliseconds(), append(r.Problems, policyProblems(age)...)
-	for _, p := range b.Cluster.Topics().Problems() {
-		r.Problems = append(r.Problems, p.String())
-	}
-	for _, p := range b.Groups.Problems() {
-		r.Problems = append(r.Problems, p.String())
-	}
+	r.ACLsAgeMs = b.Cluster.PolicyAge().Milliseconds()
+	b.reportProblems(&r)
 	for site, counts := range b.Tripwires.Snapshot() {
 		addCounts(&r, site, counts)
 	}
-	if len(r.PartitionsFailed)+len(r.VolumesAway)+len(r.VolumesUnsafe)+len(r.Problems) > 0 || r.StorageFull {
+	if len(r.PartitionsFailed)+len(r.PartitionsDamaged)+len(r.VolumesAway)+len(r.VolumesUnsafe)+len(r.Problems) > 0 || r.StorageFull {
 		r.Status = "degraded"
 	}
 	if err := b.Stores.DeadMount(); err != nil {
 		r.Status, r.DeadMount = health.StatusFailed, err.Error()
 	}
 	return r
+}
+
+func (b *Broker) reportProblems(r *health.Report) {
+	for _, p := range b.Problems.List() {
+		switch p.Kind {
+		case declare.VolumeFull:
+			r.StorageFull = true
+			r.VolumesFull = append(r.VolumesFull, health.FullVolume{Volume: p.Volume, Path: b.pathOf(p.Volume), Reason: p.Message})
+		case declare.PartitionDamaged:
+			r.PartitionsDamaged = append(r.PartitionsDamaged, health.DamagedPartition{
+				Topic: p.Topic, Partition: p.Partition, Offline: p.Offline, Reason: p.Message,
+			})
+		default:
+			r.Problems = append(r.Problems, p.Message)
+		}
+	}
 }
 
 func reportSession(r *health.Report, s cluster.Session) {

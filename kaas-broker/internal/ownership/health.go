@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -16,6 +17,16 @@ type Health struct {
 	Slots   Counts // of the coordinator
 	Away    int    // of the failed ones, those whose volume cannot be used
 	Stalled bool   // a file operation or a takeover did not end in time
+	// Damaged are the partitions and slots with corrupt data, in no order.
+	Damaged []Damage
+}
+
+// Damage is corrupt data that a takeover or a read has found.
+type Damage struct {
+	Key     office.Key
+	Topic   string // empty for a slot
+	Offline bool   // the partition is among the failed ones
+	Err     error
 }
 
 // Counts say how many partitions are in which state.
@@ -46,11 +57,41 @@ func (m *Manager) Health() Health {
 		if errors.Is(e.failure, volumes.ErrAway) {
 			h.Away++
 		}
+		if d := e.damage(); d.Err != nil {
+			h.Damaged = append(h.Damaged, d)
+		}
 		h.Stalled = h.Stalled || errors.Is(e.failure, storage.ErrStalled) || errors.Is(e.failure, context.DeadlineExceeded)
 	}
 	h.sort()
 	h.Slots.sort()
 	return h
+}
+
+func (e *entry) damage() Damage {
+	d := Damage{Key: e.key, Offline: e.failure != nil, Err: damageOf(e.failure)}
+	if e.led() {
+		d.Err = damageOf(e.partition.Damage())
+	}
+	if at, is := e.place.(topicPlace); is {
+		d.Topic = at.topic.Name
+	}
+	return d
+}
+
+// damageOf returns nil unless err is about a partition's data. A volume with a corrupt stamp is
+// offline as a whole.
+func damageOf(err error) error {
+	corrupt, isCorrupt := errors.AsType[*storage.CorruptionError](err)
+	switch {
+	case errors.Is(err, volumes.ErrAway):
+		return nil
+	case isCorrupt:
+		return corrupt
+	case errors.Is(err, storage.ErrNoManifest):
+		return err
+	default:
+		return nil
+	}
 }
 
 func (c *Counts) add(e *entry) {

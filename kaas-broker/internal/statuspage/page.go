@@ -10,6 +10,8 @@ import (
 	"path"
 	"sync/atomic"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 )
 
 //go:embed assets/*.html assets/*.css assets/*.js assets/*.svg
@@ -31,6 +33,11 @@ const contentSecurityPolicy = "default-src 'none'; script-src 'self'; style-src 
 // Page is the status page of one broker. The zero value is ready to use, and answers 503 for data
 // unless Run is running.
 type Page struct {
+	// Off hides this broker's part from the others.
+	Off bool
+	// Problems is served to other brokers beside the part, also if the page is off. It may be nil.
+	Problems *problems.Board
+
 	running atomic.Pointer[caches]
 }
 

@@ -70,7 +70,7 @@ func TestMissingPartIsExplained(t *testing.T) {
 	answer := func(h http.HandlerFunc) func(*fakeCluster) {
 		return func(c *fakeCluster) { c.brokers[2].peer = h }
 	}
-	_, off := (*Page)(nil).PeerHandler()
+	_, off := (&Page{Off: true}).PeerHandler()
 	_, starting := new(Page).PeerHandler()
 	for want, breakIt := range map[string]func(*fakeCluster){
 		"runs an older release":     answer(http.NotFound),

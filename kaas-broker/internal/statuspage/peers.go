@@ -10,11 +10,13 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 const (
-	partPath     = "/kaas.status.v1/part"
+	servicePath  = "/kaas.status.v1/"
+	partPath     = servicePath + "part"
 	peerTimeout  = 3 * time.Second
 	maxPartBytes = 64 << 20
 )
@@ -26,22 +28,28 @@ var (
 	errTimeout  = errors.New("did not answer in time")
 )
 
-// PeerHandler serves this broker's part to other brokers, which the caller must authenticate. A nil
-// Page answers 404, as a release without a status page does.
+// PeerHandler serves this broker's part and problems to other brokers, which the caller must
+// authenticate. A page that is off answers 404 for its part, as a release without a status page does.
 func (p *Page) PeerHandler() (path string, handler http.Handler) {
-	if p == nil {
-		return partPath, http.NotFoundHandler()
+	mux := http.NewServeMux()
+	if !p.Off {
+		mux.HandleFunc(partPath, p.servePart)
 	}
-	return partPath, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		running := p.running.Load()
-		if running == nil {
-			http.Error(w, "this broker "+errStarting.Error(), http.StatusServiceUnavailable)
-			return
-		}
-		if part, err := running.part.get(r.Context()); err == nil {
-			writeJSON(w, part)
-		}
-	})
+	if p.Problems != nil {
+		mux.Handle(problems.Path, p.Problems)
+	}
+	return servicePath, mux
+}
+
+func (p *Page) servePart(w http.ResponseWriter, r *http.Request) {
+	running := p.running.Load()
+	if running == nil {
+		http.Error(w, "this broker "+errStarting.Error(), http.StatusServiceUnavailable)
+		return
+	}
+	if part, err := running.part.get(r.Context()); err == nil {
+		writeJSON(w, part)
+	}
 }
 
 // gather fetches the parts of all other brokers that are not fenced. A broker is in one of the two

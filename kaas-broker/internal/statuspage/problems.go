@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // runbookURL is the address that the chart's alert rules link to.
@@ -23,6 +24,7 @@ const (
 	alertBrokerGone       Alert = "KaasBrokerGone"
 	alertACLsStale        Alert = "KaasACLsStale"
 	alertStorageStalled   Alert = "KaasStorageStalled"
+	alertPartitionDamaged Alert = "KaasPartitionDamaged"
 	alertVolumeFull       Alert = "KaasVolumeFull"
 	alertVolumeAway       Alert = "KaasVolumeAway"
 	alertVolumeUnsafe     Alert = "KaasVolumeUnsafe"
@@ -41,7 +43,8 @@ func (a Alert) url() string {
 // critical reports whether clients are failing, or records are at risk.
 func (a Alert) critical() bool {
 	switch a {
-	case alertNoController, alertLeaderless, alertSlotsNotServed, alertStorageStalled, alertVolumeFull, alertVolumeAway, alertVolumeUnsafe:
+	case alertNoController, alertLeaderless, alertSlotsNotServed, alertStorageStalled, alertVolumeFull, alertVolumeAway, alertVolumeUnsafe,
+		alertPartitionDamaged:
 		return true
 	default:
 		return false
@@ -91,10 +94,21 @@ func brokerProblems(r *health.Report, oldestTransaction time.Duration) []Problem
 	for _, v := range r.VolumesAway {
 		add(alertVolumeAway, "%s", v.Reason)
 	}
-	for _, p := range r.PartitionsFailed {
-		if strings.HasPrefix(p.Partition, slotPrefix) {
-			add(alertSlotsNotServed, "%s is not served: %s", p.Partition, p.Reason)
+	damaged := map[string]bool{}
+	for _, p := range r.PartitionsDamaged {
+		add(alertPartitionDamaged, "%s", p.Reason)
+		if p.Topic == declare.CoordinatorTopic {
+			damaged[fmt.Sprintf("%s%d", slotPrefix, p.Partition)] = true
 		} else {
+			damaged[fmt.Sprintf("%s-%d", p.Topic, p.Partition)] = true
+		}
+	}
+	for _, p := range r.PartitionsFailed {
+		switch {
+		case damaged[p.Partition]:
+		case strings.HasPrefix(p.Partition, slotPrefix):
+			add(alertSlotsNotServed, "%s is not served: %s", p.Partition, p.Reason)
+		default:
 			add(alertLeaderless, "partition %s is not served: %s", p.Partition, p.Reason)
 		}
 	}

@@ -83,6 +83,7 @@ func TestStateIsMeasured(t *testing.T) {
 		{"kaas.groups", "state=Stable", 1},
 		{"kaas.groups", "state=Empty", 1},
 		{"kaas.transactions.open", "state=Ongoing", 1},
+		{"kaas.partitions.damaged", "state=offline", 0},
 		{"kaas.log.dir.full", "volume=default", 0},
 		{"kaas.log.dir.unsafe", "volume=cluster", 0},
 		{"kaas.log.dir.moves", "state=failed,volume=default", 0},

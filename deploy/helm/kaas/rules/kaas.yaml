@@ -64,6 +64,12 @@ groups:
         annotations:
           summary: 'The file system of a broker does not answer'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasstoragestalled
+      - alert: KaasPartitionDamaged
+        expr: sum by (job, namespace) (kaas_partitions_damaged) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'Partitions with damaged data: {{ $value }}. kaas status names them'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitiondamaged
       - alert: KaasVolumeFull
         expr: max by (job, namespace, volume) (kaas_log_dir_full) > 0
         for: 1m

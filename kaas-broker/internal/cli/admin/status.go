@@ -15,6 +15,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Status is the health of a cluster.
@@ -81,6 +83,8 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		quorum               kmsg.DescribeQuorumResponseTopicPartition
 		fenced               []BrokerStatus
 		volumes              []VolumeStatus
+		reported             []declare.Problem
+		unchecked            []int32
 		software             implementation
 		quorumErr, volumeErr error
 	)
@@ -101,12 +105,14 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		software = c.identify(ctx, ids)
 		volumes, volumeErr = c.volumes(ctx, ids, software)
 	})
+	checks.Go(func() { reported, unchecked = c.reportedProblems(ctx, ids) })
 	checks.Wait()
 	s.addBrokers(pings, fenced)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
 	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
-	s.addVolumes(volumes, volumeErr)
+	s.addVolumes(volumes, volumeErr, reported)
+	s.addReported(reported, unchecked)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
 }

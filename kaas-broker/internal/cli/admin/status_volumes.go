@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // VolumeStatus is a volume of kaas, which all brokers share, or a log directory of one broker of
@@ -27,17 +28,17 @@ type VolumeStatus struct {
 }
 
 const (
-	// fullBytes is the free space below which a volume counts as full. By default, kaas stops
-	// appends there.
+	// fullBytes is the free space below which a volume counts as full although no broker
+	// reports it, as with Apache Kafka.
 	fullBytes = 8 << 20
 	// warnPercent is the fill level from which a volume gets a warning.
 	warnPercent = 90
 )
 
-func (s *Status) addVolumes(volumes []VolumeStatus, err error) {
+func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declare.Problem) {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
-		s.warnf("the volumes were not checked: that needs Describe and DescribeConfigs on the cluster")
+		s.warnf("volumes and damage were not checked: that needs Describe and DescribeConfigs on the cluster")
 	case err != nil && !s.explains(err):
 		s.problemf("the volumes could not all be checked: %v", err)
 	}
@@ -46,6 +47,7 @@ func (s *Status) addVolumes(volumes []VolumeStatus, err error) {
 		switch {
 		case v.Error != "":
 			s.problemf("volume %s (%s) is offline: %s", v.Name, v.Path, v.Error)
+		case slices.ContainsFunc(reported, func(p declare.Problem) bool { return p.Kind == declare.VolumeFull && p.Volume == v.Name }):
 		case v.TotalBytes <= 0 || v.FreeBytes < 0:
 		case v.FreeBytes < min(fullBytes, v.TotalBytes/100):
 			s.problemf("volume %s (%s) is full", v.Name, v.Path)

@@ -6,6 +6,10 @@
       attributes: [state]
       advice: >-
         `recovering` for minutes, or any `failed`: `/healthz` names the partitions and the cause.
+    - name: kaas.partitions.damaged
+      attributes: [state]
+      advice: >-
+        Above 0: `kaas status` names the partition, the file and the repair command.
     - name: kaas.coordinator.slots
       attributes: [state]
       advice: >-

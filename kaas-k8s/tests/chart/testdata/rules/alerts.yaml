@@ -14,6 +14,7 @@ tests:
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x600'}
       - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x600'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x600'}
+      - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-0", state="offline"}', values: '0x600'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
       - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
       - {series: 'kaas_log_dir_away{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
@@ -47,6 +48,8 @@ tests:
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x420 1x100'}
       - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x420 60+60x100'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 1x100'}
+      - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-0", state="offline"}', values: '0x420 2x100'}
+      - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-1", state="serving"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_unsafe{job="kaas", namespace="kafka", pod="kaas-0", volume="bulk"}', values: '0x420 1x100'}
       - {series: 'kaas_log_dir_away{job="kaas", namespace="kafka", pod="kaas-0", volume="bulk"}', values: '0x420 1x100'}
@@ -76,6 +79,7 @@ tests:
           - {labels: '{alertname="KaasBrokerGone"}', value: 1}
           - {labels: '{alertname="KaasACLsStale"}', value: 1}
           - {labels: '{alertname="KaasStorageStalled"}', value: 1}
+          - {labels: '{alertname="KaasPartitionDamaged"}', value: 1}
           - {labels: '{alertname="KaasVolumeFull"}', value: 1}
           - {labels: '{alertname="KaasVolumeAway"}', value: 1}
           - {labels: '{alertname="KaasVolumeUnsafe"}', value: 1}
@@ -89,6 +93,13 @@ tests:
           - {labels: '{alertname="KaasOperatorDown"}', value: 1}
           - {labels: '{alertname="KaasOperatorFailing"}', value: 1}
     alert_rule_test:
+      - alertname: KaasPartitionDamaged
+        eval_time: 421m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: kaas, namespace: kafka}
+            exp_annotations:
+              summary: 'Partitions with damaged data: 3. kaas status names them'
+              runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitiondamaged
       - alertname: KaasGroupStuck
         eval_time: 480m
         exp_alerts:

@@ -1,0 +1,128 @@
+// Package problems collects the faults of a broker that need an operator, such as a full volume or a
+// damaged partition, and publishes them: in the log, to other brokers on the peer port, and to
+// `kaas status` as a broker setting.
+package problems
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
+
+// Key is a broker setting that is described only to a client that asks for nothing else, with
+// DescribeConfigs v4 or later. Its value is a JSON array of that broker's declare.Problem.
+const Key = "kaas.problems"
+
+// logInterval is how often Log looks for changes.
+const logInterval = time.Second
+
+// Board lists the problems of one broker. It is safe for concurrent use, and never waits for storage.
+type Board struct {
+	node int32
+
+	mu    sync.Mutex
+	find  func() []declare.Problem     // nil before Open
+	added map[string][]declare.Problem // by source
+}
+
+// NewBoard returns an empty board for the broker with that node id.
+func NewBoard(node int32) *Board { return &Board{node: node, added: map[string][]declare.Problem{}} }
+
+// Open provides the problems that the broker finds by itself. Other brokers may ask earlier.
+func (b *Board) Open(find func() []declare.Problem) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.find = find
+}
+
+// Set replaces the problems that a source outside of the broker has added.
+func (b *Board) Set(source string, problems []declare.Problem) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.added[source] = slices.Clone(problems)
+}
+
+// List returns the present problems, as Merge does. A nil Board has none.
+func (b *Board) List() []declare.Problem {
+	if b == nil {
+		return nil
+	}
+	b.mu.Lock()
+	find, all := b.find, slices.Concat(slices.Collect(maps.Values(b.added))...)
+	b.mu.Unlock()
+	if find != nil {
+		all = append(all, find()...)
+	}
+	for i := range all {
+		p := &all[i]
+		p.Kind, p.Broker, p.Message = cmp.Or(p.Kind, declare.OtherProblem), b.node, printable.Text(p.Message)
+	}
+	return Merge(all)
+}
+
+// Merge sorts the problems of several brokers, and keeps one for each volume, partition or message.
+func Merge(lists ...[]declare.Problem) []declare.Problem {
+	all := slices.Concat(lists...)
+	slices.SortStableFunc(all, func(a, b declare.Problem) int {
+		return cmp.Or(compareSubjects(a, b), cmp.Compare(a.Broker, b.Broker))
+	})
+	return slices.CompactFunc(all, func(a, b declare.Problem) bool { return compareSubjects(a, b) == 0 })
+}
+
+// compareSubjects ignores the messages about a volume or a partition: they contain paths, which may
+// differ between brokers.
+func compareSubjects(a, b declare.Problem) int {
+	order := cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Volume, b.Volume),
+		cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
+	if a.Kind == declare.VolumeFull || a.Kind == declare.PartitionDamaged {
+		return order
+	}
+	return cmp.Or(order, cmp.Compare(a.Message, b.Message))
+}
+
+// Log logs each damaged partition and each added problem once, however often the broker meets it,
+// until ctx ends. The other problems are logged where they are found.
+func (b *Board) Log(ctx context.Context, logger zerolog.Logger) {
+	tick := time.NewTicker(logInterval)
+	defer tick.Stop()
+	var logged map[string]bool
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		}
+		present := map[string]bool{}
+		for _, message := range b.unlogged() {
+			if !logged[message] && !present[message] {
+				logger.Error().Str("problem", message).Msg("a problem needs an operator")
+			}
+			present[message] = true
+		}
+		logged = present
+	}
+}
+
+func (b *Board) unlogged() (messages []string) {
+	for _, p := range b.List() {
+		if p.Kind == declare.PartitionDamaged {
+			messages = append(messages, p.Message)
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, added := range b.added {
+		for _, p := range added {
+			messages = append(messages, printable.Text(p.Message))
+		}
+	}
+	return messages
+}

@@ -1,0 +1,49 @@
+package broker
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
+
+// The brokers have no health server: problems do not depend on the status page.
+func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		controller, others := f.roles()
+		expect := func(complete bool, want ...declare.Problem) {
+			f.t.Helper()
+			if got, gotComplete := controller.ClusterProblems(f.t.Context()); !slices.Equal(got, want) || gotComplete != complete {
+				f.t.Errorf("got %+v, complete %t; want %+v, complete %t", got, gotComplete, want, complete)
+			}
+		}
+		expect(true)
+		for _, n := range others {
+			n.SetProblems("test", []declare.Problem{{Message: "two\nlines"}})
+		}
+		want := declare.Problem{Kind: declare.OtherProblem, Broker: others[0].config.BrokerID, Message: `two\nlines`}
+		expect(true, want)
+		if r := others[1].Report(); r.Status != "degraded" || !slices.Equal(r.Problems, []string{want.Message}) {
+			f.t.Errorf("report: %+v", r)
+		}
+		others[0].SetProblems("test", nil)
+		want.Broker = others[1].config.BrokerID
+		expect(true, want)
+		f.network.Cut(controller.host, others[1].host)
+		expect(false)
+	})
+}
+
+func TestFullVolumeIsNamedOnce(t *testing.T) {
+	full := func(f *faulty) { f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"} }
+	playFaulty(t, 2, full, func(f *faulty) {
+		got, _ := f.nodes[1].ClusterProblems(f.t.Context())
+		if len(got) != 1 || got[0].Kind != declare.VolumeFull || !strings.HasPrefix(got[0].Message, "volume default is full") {
+			f.t.Errorf("problems: %+v", got)
+		}
+		if r := f.nodes[1].Report(); r.Status != "degraded" || !r.StorageFull || len(r.VolumesFull) != 1 || r.VolumesFull[0].Volume != "default" {
+			f.t.Errorf("report: %+v", r)
+		}
+	})
+}
