@@ -38,7 +38,7 @@ const (
 func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declare.Problem) {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
-		s.warnf("volumes and damage were not checked: that needs Describe and DescribeConfigs on the cluster")
+		s.warnf("the volumes were not checked for space or damage: that needs Describe and DescribeConfigs on the cluster")
 	case err != nil && !s.explains(err):
 		s.problemf("the volumes could not all be checked: %v", err)
 	}
