@@ -77,12 +77,12 @@ func evict(ctx context.Context, names numbers, own int64, remove claimRemover) e
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		taken, err := names.list()
+		l, err := names.list()
 		if err != nil {
 			return err
 		}
 		lower := 0
-		for _, number := range taken {
+		for _, number := range l.taken {
 			if number > own {
 				return ErrFenced
 			}
@@ -116,11 +116,14 @@ func (d *Dir) removeClaim(dir vfs.Dir, name string) error {
 // when there is none. One that is higher than before shows that somebody is taking the directory
 // over, or has.
 func (d *Dir) Claimed() (storage.Epoch, bool, error) {
-	highest, err := numbers{dir: d.root, format: claimFormat}.highest()
+	l, err := numbers{dir: d.root, format: claimFormat}.list()
 	if err != nil {
 		return 0, false, fmt.Errorf("look for claims: %w", err)
 	}
-	return storage.Epoch(max(highest, 0)), highest >= 0, nil
+	if len(l.taken) == 0 {
+		return 0, false, nil
+	}
+	return storage.Epoch(l.taken[len(l.taken)-1]), true, nil
 }
 
 // CheckClaim returns nil while the claim stands, ErrFenced once another process has removed it. Any

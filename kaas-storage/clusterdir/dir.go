@@ -96,11 +96,11 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	if d.producers.dir, err = openMade(d.fs, join(o.Path, producerName)); err != nil {
 		return err
 	}
-	d.producers.format = blockFormat
+	d.producers.format, d.producers.resume = blockFormat, d.resumeLost(producerName)
 	if d.incarnations.dir, err = openMade(d.fs, join(o.Path, incarnationName)); err != nil {
 		return err
 	}
-	d.incarnations.format = incarnationFormat
+	d.incarnations.format, d.incarnations.resume = incarnationFormat, d.resumeLost(incarnationName)
 	d.unguarded = d.root
 	for _, dir := range []*vfs.Dir{&d.root, &d.floor.dir, &d.producers.dir, &d.incarnations.dir} {
 		*dir = vfs.Guard(*dir, d.CheckMounted)

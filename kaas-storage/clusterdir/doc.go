@@ -15,6 +15,9 @@
 // never removed, so it can neither be lost nor go back, whoever else is at work and whenever a
 // process dies.
 //
+// Some tools leave empty directories out of a copy. The counters and the claim then resume above
+// every number that can have been used; markers.go says how.
+//
 // A Dir is safe for concurrent use. Open it, Claim it, run Watch beside whatever serves from it,
 // and Close it last.
 package clusterdir

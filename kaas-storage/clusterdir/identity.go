@@ -8,12 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -45,6 +47,9 @@ const (
 	identityPause    = 50 * time.Millisecond
 )
 
+const identityAdvice = `restore it from a backup, or write the line {"version":1,"clusterId":"ID"} into it, ` +
+	"with the ID that .kaas-volume.json in the data directory has"
+
 // identity is the content of cluster.json.
 type identity struct {
 	Version   int    `json:"version"`
@@ -72,7 +77,7 @@ func (i identity) encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the cluster id: %w", err)
 	}
-	return append(data, '\n'), nil
+	return append(jsonsum.Add(data), '\n'), nil
 }
 
 // clusterIdentity returns the directory's cluster id and makes one (o.ClusterID, if not empty)
@@ -148,8 +153,8 @@ func loadIdentity(root vfs.Dir) (identity, error) {
 
 func parseIdentity(data []byte) (identity, error) {
 	var content identity
-	if err := json.Unmarshal(data, &content); err != nil {
-		return identity{}, fmt.Errorf("%w: %s: %w", ErrFormat, IdentityName, err)
+	if err := cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &content)); err != nil {
+		return identity{}, fmt.Errorf("%w: %s: %w; %s", ErrFormat, IdentityName, err, identityAdvice)
 	}
 	moving := content.State == stateIncoming || content.State == stateMoved
 	known := content.Version == moveVersion && moving || content.Version == levelVersion && (moving || content.State == "")
@@ -175,6 +180,9 @@ func createIdentity(root vfs.Dir, o Options) (string, error) {
 	data, err := newIdentity(o)
 	if err != nil {
 		return "", err
+	}
+	if err := markIntact(root); err != nil {
+		return "", fmt.Errorf("create the counters: %w", err)
 	}
 	err = writeNew(root, IdentityName, data)
 	if errors.Is(err, fs.ErrExist) {
@@ -202,20 +210,20 @@ func writeNew(root vfs.Dir, name string, data []byte) error {
 	return cmp.Or(err, file.Close())
 }
 
-// beginIdentity makes the id of a directory that nobody has used: everything else in it is made
-// after the id. Elsewhere the file was lost or damaged, and another id would part the directory
-// from its data.
+// beginIdentity makes the id of a directory that nobody has used: the epoch floor and all files
+// are made after the id. Elsewhere the file was lost or damaged, and another id would part the
+// directory from its data.
 func beginIdentity(root vfs.Dir, o Options, begin func(vfs.Dir, Options) (string, error)) (string, error) {
-	_, err := root.Stat(floorName)
-	if errors.Is(err, fs.ErrNotExist) {
+	entries, err := root.List()
+	if err != nil {
+		return "", fmt.Errorf("list the cluster directory: %w", err)
+	}
+	if !slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == floorName || epochFile.MatchString(e.Name) }) {
 		return begin(root, o)
-	} else if err != nil {
-		return "", fmt.Errorf("look for %s: %w", floorName, err)
 	}
 	id, err := readIdentity(root) // another process may have finished it in between
 	if errors.Is(err, errUnfinished) || errors.Is(err, fs.ErrNotExist) {
-		return "", fmt.Errorf("%w: %s is missing or cut off; restore it from a backup, or write the line {\"version\":1,\"clusterId\":\"ID\"} into it, "+
-			"with the ID that .kaas-volume.json in the data directory has", ErrFormat, IdentityName)
+		return "", fmt.Errorf("%w: %s is missing or cut off; %s", ErrFormat, IdentityName, identityAdvice)
 	}
 	return id, err
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 	"strconv"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -15,10 +16,12 @@ type numberFormat struct {
 	width  int
 	base   int
 	max    int64
+	// claims have no markers of their own: the files that their holders write prove their epochs.
+	claims bool
 }
 
 var (
-	claimFormat = numberFormat{prefix: "leader.", width: 8, base: 16, max: maxEpoch}
+	claimFormat = numberFormat{prefix: "leader.", width: 8, base: 16, max: maxEpoch, claims: true}
 	epochFormat = numberFormat{width: 8, base: 16, max: maxEpoch}
 	blockFormat = numberFormat{width: 16, base: 10, max: maxBlock}
 
@@ -54,30 +57,41 @@ const keepBelow = 4
 type numbers struct {
 	dir    vfs.Dir
 	format numberFormat
+	// resume returns the next number of a counter that has lost its directories. nil: the markers
+	// are complete.
+	resume func(highest int64) int64
 }
 
-// list returns the numbers taken, ascending.
-func (n numbers) list() ([]int64, error) {
+// listing is the content of a numbers directory.
+type listing struct {
+	taken  []int64 // directories, ascending
+	marked []int64 // files
+	intact bool    // it has intactName
+}
+
+func (n numbers) list() (listing, error) {
 	entries, err := n.dir.List()
 	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", n.dir.Path(), err)
+		return listing{}, fmt.Errorf("list %s: %w", n.dir.Path(), err)
 	}
-	var taken []int64
+	var l listing
 	for _, entry := range entries {
 		if number, ok := n.format.parse(entry.Name); ok && entry.IsDir {
-			taken = append(taken, number)
+			l.taken = append(l.taken, number)
+		} else if number, ok := n.format.parseMarker(entry.Name); ok {
+			l.marked = append(l.marked, number)
 		}
+		l.intact = l.intact || entry.Name == intactName
 	}
-	return taken, nil
+	return l, nil
 }
 
 // highest returns the highest number taken, -1 if there is none.
+func (l listing) highest() int64 { return slices.Max(slices.Concat(l.taken, l.marked, []int64{-1})) }
+
 func (n numbers) highest() (int64, error) {
-	taken, err := n.list()
-	if err != nil || len(taken) == 0 {
-		return -1, err
-	}
-	return taken[len(taken)-1], nil
+	l, err := n.list()
+	return l.highest(), err
 }
 
 // takeNext takes a number that nobody has ever taken. It is durable when takeNext returns.
@@ -86,11 +100,14 @@ func (n numbers) highest() (int64, error) {
 // never given twice. One writer? Any number of them. Name as identity? The name is the number.
 func (n numbers) takeNext() (int64, error) {
 	for {
-		highest, err := n.highest()
+		l, err := n.list()
 		if err != nil {
 			return 0, err
 		}
-		number := highest + 1
+		number := l.highest() + 1
+		if n.resume != nil && len(l.taken) == 0 && !l.intact {
+			number = n.resume(l.highest())
+		}
 		if number > n.format.max {
 			return 0, ErrExhausted
 		}
@@ -109,6 +126,7 @@ func (n numbers) takeNext() (int64, error) {
 		if seen > number {
 			continue
 		}
+		n.mark(number)
 		if err := n.dir.Sync(); err != nil {
 			return 0, fmt.Errorf("sync a taken number: %w", err)
 		}
@@ -122,6 +140,7 @@ func (n numbers) raise(number int64) error {
 	if err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("raise a number: %w", err)
 	}
+	n.mark(number)
 	// Also when it was there: whoever made it may not have come to syncing it.
 	if err := n.dir.Sync(); err != nil {
 		return fmt.Errorf("sync a raised number: %w", err)
@@ -129,19 +148,22 @@ func (n numbers) raise(number int64) error {
 	return nil
 }
 
-// trim removes names far below one that is known to be durable. What cannot be removed now is
-// removed another time.
+// trim removes names far below one that is known to be durable, and all markers below it. What
+// cannot be removed now is removed another time.
 func (n numbers) trim(durable int64) error {
-	taken, err := n.list()
+	l, err := n.list()
 	if err != nil {
 		return err
 	}
-	below := taken[:0]
-	for _, number := range taken {
-		if number < durable {
-			below = append(below, number)
+	for _, number := range l.marked {
+		if number >= durable {
+			continue
+		}
+		if err := n.dir.Remove(n.format.name(number) + markerSuffix); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return fmt.Errorf("trim %s: %w", n.dir.Path(), err)
 		}
 	}
+	below := slices.DeleteFunc(l.taken, func(number int64) bool { return number >= durable })
 	for len(below) > keepBelow {
 		err := n.dir.Rmdir(n.format.name(below[0]))
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -81,7 +82,7 @@ func TestProducerBlocksAreNeverGivenTwice(t *testing.T) {
 		if last != 49_000 {
 			t.Fatalf("blocks were skipped: the 50th begins at %d", last)
 		}
-		if left := names(t, fs, "producer_ids"); len(left) > 10 || left[len(left)-1] != "0000000000000049" {
+		if left := names(t, fs, "producer_ids"); len(left) > 10 || !slices.Contains(left, "0000000000000049") {
 			t.Fatalf("names left: %v", left)
 		}
 	})

@@ -12,9 +12,6 @@ func (d *Dir) CheckIdle(ctx context.Context) error {
 	return unchangedDuring(d.root, func() error { return awaitQuietPeriod(ctx) })
 }
 
-// skippedBlocks is more than brokers take between two snapshots.
-const skippedBlocks = 1_000_000
-
 // SkipProducerIDs makes sure that a restored directory gives no producer id that was given after
 // its snapshot. Partitions would take the new producer's batches for retries, and drop them.
 //
@@ -26,7 +23,7 @@ const skippedBlocks = 1_000_000
 func (d *Dir) SkipProducerIDs(now time.Time) error {
 	highest, err := d.producers.highest()
 	if err == nil {
-		err = d.producers.raise(min(max(highest+skippedBlocks, now.UnixMilli()), maxBlock))
+		err = d.producers.raise(min(aboveAll(highest, now), maxBlock))
 	}
 	if err != nil {
 		return fmt.Errorf("skip producer ids: %w", err)
