@@ -69,7 +69,7 @@ func TestCannotStart(t *testing.T) {
 		},
 		"cluster directory of a future version": func(t *testing.T) ([]string, []string) {
 			dir := usedDirectory(t)
-			edit(t, filepath.Join(dir, "__cluster", "cluster.json"), `"version":3`, `"version":99`)
+			write(t, filepath.Join(dir, "__cluster", "cluster.json"), `{"version":99}`+"\n")
 			return single(dir), []string{filepath.Join(dir, "__cluster"), "cluster.json", "version 99", "later version"}
 		},
 		"data directory of another cluster": func(t *testing.T) ([]string, []string) {

@@ -11,11 +11,13 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
 	files         = epochfile.Kind("assignment")
+	policyFiles   = epochfile.Kind("users")
 	formatVersion = 1
 	fileLimit     = 1 << 30
 )
@@ -45,13 +47,29 @@ func Read(dir vfs.Dir) (*Assignment, error) {
 	return parse(dir.Path(), name, data)
 }
 
+// checkNewest fails if the newest assignment file is lost. An older one may still be there, without
+// the topics that were created since. A controller writes its assignment before its policy, so a
+// policy file proves an assignment of its epoch.
+func checkNewest(dir vfs.Dir) error {
+	proven, err := policyFiles.NewestEpoch(dir)
+	if err != nil || proven < 0 {
+		return err
+	}
+	found, err := files.NewestEpoch(dir)
+	if err != nil || found >= proven {
+		return err
+	}
+	return fmt.Errorf(`%w; restore it from a backup under this name, or write {"version":1} into it to begin without topics`,
+		&storage.CorruptionError{Dir: dir.Path(), File: files.Name(proven), Offset: -1, Cause: "the list of topics is missing"})
+}
+
 func parse(path, name string, data []byte) (*Assignment, error) {
 	damaged := func(cause string) error {
 		return fmt.Errorf("%w; restore the file from a backup: nothing else lists the topics, whose records are still there",
 			&storage.CorruptionError{Dir: path, File: name, Offset: -1, Cause: cause})
 	}
 	var c content
-	if err := json.Unmarshal(data, &c); err != nil {
+	if err := cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &c)); err != nil {
 		return nil, damaged(err.Error())
 	}
 	if c.Format > formatVersion {
@@ -103,5 +121,5 @@ func (e *encoder) encode(a *Assignment) ([]byte, error) {
 	}
 	out.WriteString("\n]}\n")
 	e.lines = lines
-	return out.Bytes(), nil
+	return jsonsum.Add(out.Bytes()), nil
 }

@@ -89,6 +89,9 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		options: o, dir: dir, done: make(chan struct{}), watchers: map[*chan<- struct{}]chan<- struct{}{},
 	}
 	a, err := l.inherit()
+	if err == nil {
+		err = checkNewest(dir)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -42,6 +42,16 @@ func (k Kind) ReadNewest(dir vfs.Dir, limit int64) (name string, data []byte, er
 	}
 }
 
+// NewestEpoch returns the epoch of the newest file in a cluster directory, or -1 if it has none.
+func (k Kind) NewestEpoch(dir vfs.Dir) (int32, error) {
+	name, err := k.newest(dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return -1, nil
+	}
+	epoch, _, _ := k.parse(name)
+	return epoch, err
+}
+
 func (k Kind) newest(dir vfs.Dir) (name string, err error) {
 	entries, err := dir.List()
 	if err != nil {

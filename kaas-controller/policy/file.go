@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -32,7 +34,12 @@ type content struct {
 
 // Read returns the newest policy in a cluster directory. The error wraps fs.ErrNotExist when there
 // is none yet, storage.ErrFutureVersion, or a *storage.CorruptionError.
-func Read(dir vfs.Dir) (*Policy, error) {
+func Read(dir vfs.Dir) (*Policy, error) { return ReadAtLeast(dir, assignment.Version{}) }
+
+// ReadAtLeast is Read for a caller that knows of a version, as the assignment names it. If that
+// version's file is lost and an older one is still there, the error wraps ErrMissing: the older one
+// can have users and ACLs that were deleted since.
+func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 	name, data, err := files.ReadNewest(dir, MaxSize)
 	if err != nil {
 		return nil, err
@@ -44,6 +51,8 @@ func Read(dir vfs.Dir) (*Policy, error) {
 	case err != nil:
 		return nil, fmt.Errorf("%w; restore the file from a backup: nothing else has the users and their rights",
 			&storage.CorruptionError{Dir: dir.Path(), File: name, Offset: -1, Cause: err.Error()})
+	case name < files.Name(known.Epoch) && p.Generation > 0: // 0: written by hand, as ErrMissing advises
+		return nil, fmt.Errorf("%s is outdated, and is used only if it is renamed to %s: %w", name, files.Name(known.Epoch), ErrMissing)
 	}
 	return p, nil
 }
@@ -59,7 +68,7 @@ func (p *Policy) Encode() ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("encode the policy: %w", err)
 	}
-	if len(data) >= MaxSize {
+	if data = jsonsum.Add(data); len(data) >= MaxSize {
 		return nil, ErrTooLarge
 	}
 	return append(data, '\n'), nil
@@ -68,6 +77,9 @@ func (p *Policy) Encode() ([]byte, error) {
 // Decode reads what Encode has written. The error wraps storage.ErrFutureVersion when that was a
 // newer software.
 func Decode(data []byte) (*Policy, error) {
+	if err := jsonsum.Check(data); err != nil {
+		return nil, fmt.Errorf("decode the policy: %w", err)
+	}
 	var c content
 	err := json.Unmarshal(data, &c)
 	if c.Format > formatVersion { // the rest may be unreadable for that reason

@@ -2,9 +2,12 @@ package policy_test
 
 import (
 	"bytes"
+	"errors"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Older releases read only version 1. They would drop group settings when they write the policy.
@@ -24,4 +27,29 @@ func TestVersionFollowsGroupSettings(t *testing.T) {
 	if data, err = cleared.Encode(); err != nil || !bytes.HasPrefix(data, []byte(`{"version":1,`)) || bytes.Contains(data, []byte("groups")) {
 		t.Errorf("without: %s, %v", data, err)
 	}
+}
+
+func TestWrongLetterIsDamage(t *testing.T) {
+	p := policy.New().Clone()
+	p.Groups["billing"] = map[string]string{"consumer.session.timeout.ms": "50000"}
+	data, err := p.Encode()
+	must(t, err)
+	if read, err := policy.Decode(bytes.Replace(data, []byte("billing"), []byte("billinf"), 1)); err == nil {
+		t.Errorf("read %+v", read)
+	}
+}
+
+func TestLostPolicyIsNotReplacedByAnOlderOne(t *testing.T) {
+	dir := root(t, vfs.NewMem(0))
+	older, err := policy.Open(dir, policy.Options{Epoch: 1})
+	must(t, err)
+	older.Close()
+	next := policy.Options{Epoch: 3, Known: assignment.Version{Epoch: 2, Generation: 2}}
+	if _, err := policy.Open(dir, next); !errors.Is(err, policy.ErrMissing) {
+		t.Fatalf("got %v, want ErrMissing", err)
+	}
+	must(t, dir.Rename("users.00000001.json", "users.00000002.json")) // as the message advises
+	l, err := policy.Open(dir, next)
+	must(t, err)
+	l.Close()
 }

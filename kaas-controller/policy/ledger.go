@@ -63,7 +63,7 @@ type Ledger struct {
 // ever higher epochs.
 func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	l := &Ledger{options: o, dir: dir, turn: make(chan struct{}, 1), done: make(chan struct{})}
-	p, err := Read(dir)
+	p, err := ReadAtLeast(dir, o.Known)
 	if errors.Is(err, fs.ErrNotExist) {
 		if o.Known != (assignment.Version{}) {
 			return nil, ErrMissing

@@ -2,6 +2,7 @@ package trust
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -10,6 +11,7 @@ import (
 	"slices"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -48,7 +50,7 @@ func MakeKey(root vfs.Dir, epoch storage.Epoch) error {
 	if err != nil {
 		return fmt.Errorf("encode the peer key: %w", err)
 	}
-	if err := writeNew(root, fmt.Sprintf(keyPattern, epoch), append(data, '\n')); err != nil {
+	if err := writeNew(root, fmt.Sprintf(keyPattern, epoch), append(jsonsum.Add(data), '\n')); err != nil {
 		return fmt.Errorf("write the peer key: %w", err)
 	}
 	return nil
@@ -113,7 +115,7 @@ func sameKey(a, b key) bool { return a.epoch == b.epoch }
 
 func parseKey(data []byte) (key, error) {
 	var k key
-	if err := json.Unmarshal(data, &k); err != nil {
+	if err := cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &k)); err != nil {
 		return key{}, fmt.Errorf("%w: %w", ErrKey, err)
 	}
 	if k.Version > keyVersion {

@@ -1,6 +1,7 @@
 package slot
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -9,6 +10,7 @@ import (
 	"strconv"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -68,7 +70,7 @@ func writeStamp(dir vfs.Dir, count int) error {
 	if err != nil {
 		return fmt.Errorf("encode stamp: %w", err)
 	}
-	if err := vfs.WriteFileAtomic(dir, stampName, append(text, '\n')); err != nil {
+	if err := vfs.WriteFileAtomic(dir, stampName, append(jsonsum.Add(text), '\n')); err != nil {
 		return fmt.Errorf("write stamp: %w", err)
 	}
 	return nil
@@ -81,8 +83,8 @@ func readStamp(dir vfs.Dir) (int, error) {
 		return 0, err
 	}
 	var read stamp
-	if err := json.Unmarshal(text, &read); err != nil {
-		return 0, fmt.Errorf("%s: %w: %w", stampName, ErrCorrupt, err)
+	if err := cmp.Or(jsonsum.Check(text), json.Unmarshal(text, &read)); err != nil {
+		return 0, fmt.Errorf("%s: %w: %w; restore the file from a backup, or remove it: it is then written again", stampName, ErrCorrupt, err)
 	}
 	if read.Version != stampVersion {
 		return 0, &VersionError{What: stampName, Version: read.Version}
@@ -104,8 +106,13 @@ func checkSlots(dir vfs.Dir, count int) error {
 	}
 	for i := range count {
 		if !found[DirName(i)] {
-			return fmt.Errorf("slot %d of %s: %w", i, dir.Path(), ErrIncomplete)
+			return fmt.Errorf("slot %d of %s: %w; restore it from a backup, or accept the loss of its offsets and transactions: "+
+				"create it as an empty directory, and remove %s", i, dir.Path(), ErrIncomplete, stampName)
 		}
+	}
+	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.
+	if found[DirName(count)] {
+		return fmt.Errorf("%s names %d slots, and %s has more: %w", stampName, count, dir.Path(), ErrCorrupt)
 	}
 	return nil
 }

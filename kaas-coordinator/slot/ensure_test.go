@@ -1,10 +1,13 @@
 package slot_test
 
 import (
+	"errors"
+	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -25,6 +28,22 @@ func TestMountThatFailsBrieflyKeepsItsSlotCount(t *testing.T) {
 		}
 		if count, err := slot.EnsureSlots(flaky, 16, 0); err == nil && count != 4 {
 			t.Errorf("call %d fails with ENOENT: %d slots, want 4 or an error", failing, count)
+		}
+	}
+}
+
+func TestWrongDigitInTheSlotCount(t *testing.T) {
+	for name, text := range map[string]string{
+		"with a checksum":    strings.Replace(string(jsonsum.Add([]byte(`{"version":1,"slots":16}`))), "16", "17", 1),
+		"without a checksum": `{"version":1,"slots":12}`,
+	} {
+		dir, err := vfs.NewMem(0).OpenDir(".")
+		must(t, err)
+		_, err = slot.EnsureSlots(dir, 16, 0)
+		must(t, err)
+		must(t, vfs.WriteFileAtomic(dir, "coordinator.json", []byte(text)))
+		if count, err := slot.EnsureSlots(dir, 16, 0); !errors.Is(err, slot.ErrCorrupt) {
+			t.Errorf("%s: %d slots, %v", name, count, err)
 		}
 	}
 }

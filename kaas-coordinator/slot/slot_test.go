@@ -225,7 +225,7 @@ func TestEnsureSlots(t *testing.T) {
 			}
 		}
 		text, err := vfs.ReadFile(dir, "coordinator.json", 100)
-		if err != nil || string(text) != `{"version":1,"slots":4}`+"\n" {
+		if err != nil || string(text) != `{"version":1,"slots":4,"crc32c":"f07b4812"}`+"\n" {
 			t.Errorf("stamp %s, %v", text, err)
 		}
 		entries, err := dir.List()

@@ -1,10 +1,12 @@
 package topicdir
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -40,7 +42,7 @@ func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 		return fmt.Errorf("write configuration of topic %s: %w", t.Name, err)
 	}
 	defer func() { _ = dir.Close() }()
-	if err := vfs.WriteFileAtomic(dir, configName, append(data, '\n')); err != nil {
+	if err := vfs.WriteFileAtomic(dir, configName, append(jsonsum.Add(data), '\n')); err != nil {
 		return fmt.Errorf("write configuration of topic %s: %w", t.Name, err)
 	}
 	return nil
@@ -67,7 +69,7 @@ func ReadConfig(v *storage.Volume, t Topic) (map[string]string, error) {
 
 func parseConfig(path string, data []byte) (map[string]string, error) {
 	var file configFile
-	if err := json.Unmarshal(data, &file); err != nil {
+	if err := cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &file)); err != nil {
 		return nil, &storage.CorruptionError{Dir: path, File: configName, Offset: -1, Cause: err.Error()}
 	}
 	if file.Version > configVersion {

@@ -60,7 +60,7 @@ func (p *Policies) Read(root vfs.Dir, named assignment.Version) error {
 	if p.Known() && named.Compare(p.Current().Version) <= 0 {
 		return nil
 	}
-	next, err := policy.Read(root)
+	next, err := policy.ReadAtLeast(root, named)
 	if errors.Is(err, fs.ErrNotExist) && named == (assignment.Version{}) {
 		return nil // no controller has written one yet
 	}

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 	"sync/atomic"
 
+	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -15,6 +17,9 @@ import (
 
 // slotsName is the directory of the coordinator's slots in the cluster directory.
 const slotsName = "__coordinator"
+
+// layoutName is the file in which package slot records the number of slots.
+const layoutName = "coordinator.json"
 
 // SlotPath is the path of a slot in the cluster directory.
 func SlotPath(number int) string { return path.Join(slotsName, slot.DirName(number)) }
@@ -46,11 +51,40 @@ func (s *Slots) Create(count int) (int, error) {
 		return 0, fmt.Errorf("open directory %s: %w", slotsName, err)
 	}
 	defer func() { _ = dir.Close() }()
+	if err := refuseLostSlots(root, dir, count); err != nil {
+		return 0, err
+	}
 	floor, err := s.cluster.EpochFloor()
 	if err != nil {
 		return 0, fmt.Errorf("epoch floor: %w", err)
 	}
 	return slot.EnsureSlots(dir, count, floor)
+}
+
+// refuseLostSlots keeps empty slots from replacing lost ones. slot.EnsureSlots sees to that while
+// its layout file is there. Without that file, an assignment proves that the slots were created.
+func refuseLostSlots(root, dir vfs.Dir, count int) error {
+	epoch, err := epochfile.Kind("assignment").NewestEpoch(root)
+	if err != nil || epoch < 0 {
+		return err
+	}
+	entries, err := dir.List()
+	if err != nil {
+		return fmt.Errorf("list %s: %w", slotsName, err)
+	}
+	has := func(name string) bool {
+		return slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name })
+	}
+	if has(layoutName) {
+		return nil
+	}
+	for number := range count {
+		if !has(slot.DirName(number)) {
+			return fmt.Errorf("%s is missing: %w; restore %s from a backup, or accept the loss of committed offsets and "+
+				"transactions: create the missing ones of its directories 0 to %d", SlotPath(number), slot.ErrIncomplete, slotsName, count-1)
+		}
+	}
+	return nil
 }
 
 // Open opens the coordinator's directory, which has count slots.
