@@ -20,7 +20,7 @@ import (
 // TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, raises
 // and lowers the format level, and then goes back. Every client makes progress after each step. The
 // rollback has the same order as the upgrade, so each version serves as controller of brokers of the
-// other.
+// other. A release that supports level 3 stays at that level, with journals in use.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
@@ -40,6 +40,12 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 				// A running producer keeps the second transaction protocol, which the release lacks.
 				{name: "transactional producers restarted", planned: true, happen: l.restartCopiers},
 				{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
+			}
+			if release.HasLevel3() {
+				l.schedule = []fault{
+					{name: "rolling upgrade", planned: true, happen: func() { c.RollTo(t, current, l.goOn) }},
+					{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
+				}
 			}
 			l.play(0)
 		})

@@ -15,6 +15,13 @@ type Release string
 // broker settings.
 const FirstRelease Release = "f1b8bb2d57040d5ed4904629dc58c50f284dfcd5"
 
+// lastWithoutLevels is the only release with clusters that runs at format level 1 alone.
+const lastWithoutLevels Release = "d57227ad3e270156c40de2fcfe7b0b688b4a24a0"
+
+// HasLevel3 reports whether the release supports format levels 2 and 3: journals, the consumer
+// group protocol and the second transaction protocol.
+func (r Release) HasLevel3() bool { return r != FirstRelease && r != lastWithoutLevels }
+
 // Releases lists the released commits, oldest first.
 func Releases(t testing.TB) []Release {
 	t.Helper()

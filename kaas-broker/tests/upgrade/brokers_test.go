@@ -37,6 +37,9 @@ func (f *fixture) nodes(t *testing.T, dir string) []node {
 	if !f.isCluster() {
 		return []node{{flags: common}}
 	}
+	if f.Release.HasLevel3() {
+		common = append(common, overrides("kaas.commit.interval.ms=1")...) // journals commits that do not overlap, too
+	}
 	reservePeerAddresses(t)
 	var nodes []node
 	for i, peer := range peerAddresses {

@@ -15,6 +15,6 @@
 // (workload_test.go) and add a section to the observation (observation_test.go). A fixture is
 // compared in the sections that it has.
 //
-// rollback_test.go checks the other direction: a release opens what this build leaves at a lowered
-// format level. The package cluster tests a rolling upgrade and a rollback under load.
+// rollback_test.go checks the other direction: a release opens what this build leaves, at a format
+// level that it supports. The package cluster tests a rolling upgrade and a rollback under load.
 package upgrade

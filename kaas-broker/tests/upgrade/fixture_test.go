@@ -18,7 +18,9 @@ type fixture struct {
 	// Producers are the clients that were active at the kill, by name.
 	Producers map[string]*producer `json:"producers"`
 	Member    member               `json:"member"`
-	Seen      observation          `json:"seen"`
+	// Consumer is the member of the group with the consumer protocol.
+	Consumer member      `json:"consumer,omitzero"`
+	Seen     observation `json:"seen"`
 }
 
 func (f *fixture) path(suffix string) string {
@@ -93,9 +95,15 @@ func (f *fixture) record(t *testing.T) {
 	cluster.Resume(t)
 	w.client = settle()
 	w.afterRestart()
-	f.Seen = w.observe(f.isCluster())
+	if f.Release.HasLevel3() {
+		w.useLevel3()
+	}
+	f.Seen = w.observe(f)
 	for _, b := range cluster.Brokers {
 		b.Kill(t)
+	}
+	if f.Release.HasLevel3() {
+		loseUnsyncedPages(t, dir)
 	}
 	if t.Failed() {
 		return

@@ -20,6 +20,7 @@ type section struct {
 	// merged sections combine responses of several brokers, which miss what is changing its leader.
 	merged      bool
 	clusterOnly bool
+	level3Only  bool
 }
 
 const (
@@ -45,12 +46,14 @@ var sections = []section{
 	{name: "quotas", read: (*client).quotas, clusterOnly: true},
 	{name: "broker configs", read: (*client).brokerConfigs, clusterOnly: true},
 	{name: "log dirs", read: (*client).logDirs, clusterOnly: true, merged: true},
+	{name: "features", read: (*client).features, level3Only: true},
+	{name: "consumer group", read: (*client).consumerGroup, level3Only: true},
 }
 
-func (c *client) observe(cluster bool) observation {
+func (c *client) observe(f *fixture) observation {
 	seen := observation{}
 	for _, s := range sections {
-		if s.clusterOnly && !cluster {
+		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() {
 			continue
 		}
 		if seen[s.name] = s.read(c, seen); len(seen[s.name]) == 0 {

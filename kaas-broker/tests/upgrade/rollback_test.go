@@ -14,14 +14,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// The groups of the rollback test: one commits as a member, and one in transactions.
+// The groups of format level 3: one commits as a member, and one in transactions.
 const (
 	consumerGroup = "consumer-protocol"
 	pipelineGroup = "pipeline"
 )
 
 // TestReleaseOpensADirectoryThatUsedLevel3 uses everything that format level 3 allows, lowers the
-// level, and kills the broker at once. A transaction of the second protocol is still open.
+// level if the release needs that, and kills the broker at once. A transaction of the second protocol
+// is still open.
 func TestReleaseOpensADirectoryThatUsedLevel3(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
@@ -39,16 +40,20 @@ func TestReleaseOpensADirectoryThatUsedLevel3(t *testing.T) {
 				}},
 			}})
 			c.useConsumerProtocol()
-			open := c.useSecondTransactionProtocol()
-			current.Stop(t)
-			expectRefusal(t, released, options.Dir)
+			open := c.useSecondTransactionProtocol(payments)
+			if release.HasLevel3() {
+				c.consumerHeartbeat(-1)
+			} else {
+				current.Stop(t)
+				expectRefusal(t, released, options.Dir)
 
-			current.Resume(t)
-			c.consumerHeartbeat(-1)
-			if err := c.lowerLevel(safeDowngrade); !errors.Is(err, kerr.InvalidUpdateVersion) {
-				t.Fatalf("a safe downgrade with settings of level 3: %v", err)
+				current.Resume(t)
+				c.consumerHeartbeat(-1)
+				if err := c.lowerLevel(safeDowngrade); !errors.Is(err, kerr.InvalidUpdateVersion) {
+					t.Fatalf("a safe downgrade with settings of level 3: %v", err)
+				}
+				must(t, c.lowerLevel(unsafeDowngrade))
 			}
-			must(t, c.lowerLevel(unsafeDowngrade))
 			current.Kill(t)
 
 			options.Binary = released
@@ -65,11 +70,13 @@ func expectRefusal(t *testing.T, released, dir string) {
 	}
 }
 
-func (c *client) useConsumerProtocol() {
+func (c *client) useConsumerProtocol() member {
 	c.t.Helper()
 	c.set(kmsg.ConfigResourceTypeGroupConfig, consumerGroup, "consumer.session.timeout.ms", "50000")
 	c.set(kmsg.ConfigResourceTypeBroker, "", "compression.gzip.level", "5") // allowed at any level
-	c.commit(consumerGroup, c.consumerHeartbeat(0), payments, 5)
+	m := c.consumerHeartbeat(0)
+	c.commit(consumerGroup, m, payments, 5)
+	return m
 }
 
 func (c *client) set(kind kmsg.ConfigResourceType, name, key, value string) {
@@ -92,11 +99,11 @@ func (c *client) consumerHeartbeat(epoch int32) member {
 }
 
 // useSecondTransactionProtocol commits one transaction, aborts one, and leaves one open.
-func (c *client) useSecondTransactionProtocol() *producer {
+func (c *client) useSecondTransactionProtocol(to partition) *producer {
 	c.t.Helper()
-	p := c.newProducer(new("second-protocol"))
+	p := c.newProducer(new(secondProtocol))
 	for i, outcome := range []string{"committed", "aborted", "open"} {
-		c.produce(batch{to: payments, from: p, at: time.Now(), records: []string{outcome + "=1"}})
+		c.produce(batch{to: to, from: p, at: time.Now(), records: []string{outcome + "=1"}})
 		c.do(&kmsg.TxnOffsetCommitRequest{
 			TransactionalID: *p.TransactionalID, ProducerID: p.ID, ProducerEpoch: p.Epoch, Group: pipelineGroup + outcome, Generation: -1,
 			Topics: []kmsg.TxnOffsetCommitRequestTopic{{

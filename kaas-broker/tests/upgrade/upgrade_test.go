@@ -2,6 +2,10 @@ package upgrade
 
 import (
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -15,6 +19,31 @@ func TestDataOfEachReleaseOpens(t *testing.T) {
 	for _, release := range harness.Releases(t) {
 		t.Run(release.String(), func(t *testing.T) {
 			f, dir := restore(t, release)
+			f.check(t, dir, f.nodes(t, dir))
+		})
+	}
+}
+
+// A copy through an object store has no empty directories: no claims, counters or heartbeats.
+func TestCopyWithoutEmptyDirectoriesOpens(t *testing.T) {
+	harness.NeedKaas(t)
+	releases := harness.Releases(t)
+	if os.Getenv("KAAS_LONG") != "1" {
+		releases = releases[len(releases)-1:]
+	}
+	for _, release := range releases {
+		t.Run(release.String(), func(t *testing.T) {
+			f, dir := restore(t, release)
+			var directories []string
+			must(t, filepath.WalkDir(dir, func(path string, entry fs.DirEntry, err error) error {
+				if err == nil && entry.IsDir() {
+					directories = append(directories, path)
+				}
+				return err
+			}))
+			for _, path := range slices.Backward(directories) {
+				_ = os.Remove(path) // fails unless it is empty
+			}
 			f.check(t, dir, f.nodes(t, dir))
 		})
 	}
@@ -36,6 +65,9 @@ func (f *fixture) check(t *testing.T, dir string, nodes []node) {
 	f.continueTransactions(c)
 	c.do(&kmsg.HeartbeatRequest{Group: activeGroup, MemberID: f.Member.ID, Generation: f.Member.Generation})
 	c.commit(activeGroup, f.Member, orders, 7)
+	if f.Release.HasLevel3() {
+		f.continueLevel3(c.kafka4())
+	}
 	if f.isCluster() {
 		checkAccess(t, second.address("SASL_PLAINTEXT"))
 	}

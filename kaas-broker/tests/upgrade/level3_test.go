@@ -1,0 +1,95 @@
+package upgrade
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"github.com/twmb/franz-go/pkg/kversion"
+)
+
+// The fixtures contain these names, so they cannot change.
+var (
+	ledger    = partition{"ledger", 0}    // has the transactions of the second protocol
+	journaled = partition{"journaled", 0} // its records are only in a journal
+)
+
+// secondProtocol is a producer with an open transaction at the kill.
+const secondProtocol = "second-protocol"
+
+// kafka4 returns a client of the same brokers with the request versions of Kafka 4.0.
+func (c *client) kafka4() *client {
+	c.t.Helper()
+	seeds := c.kafka.OptValue(kgo.SeedBrokers).([]string)
+	return connect(c.t, strings.Join(seeds, ","), kgo.MaxVersions(kversion.V4_0_0()))
+}
+
+// useLevel3 is the part of the workload that needs format levels 2 and 3.
+func (w *workload) useLevel3() {
+	c := w.kafka4()
+	w.createTopic(ledger.topic, 1, map[string]string{"compression.zstd.level": "9"})
+	w.fixture.Consumer = c.useConsumerProtocol()
+	w.fixture.Producers[secondProtocol] = c.useSecondTransactionProtocol(ledger)
+	// This group has no offset, so only its coordinator's memory has it.
+	w.do(&kmsg.DeleteGroupsRequest{Groups: []string{pipelineGroup + "aborted"}})
+	w.createTopic(journaled.topic, 1, nil)
+	for _, record := range []string{"first=in the journal", "second=in the journal"} {
+		w.produce(w.batch(journaled, nil, record))
+	}
+}
+
+// loseUnsyncedPages turns the kill into a power cut for one partition: its segment was never synced.
+func loseUnsyncedPages(t *testing.T, dir string) {
+	t.Helper()
+	segments, err := filepath.Glob(filepath.Join(dir, "*", journaled.topic, "*", "0", "*.log"))
+	if err != nil || len(segments) != 1 {
+		t.Fatalf("segments of %s: %q, %v", journaled, segments, err)
+	}
+	content, err := os.ReadFile(segments[0])
+	must(t, err)
+	must(t, os.WriteFile(segments[0], bytes.Repeat([]byte{0}, len(content)), 0o600))
+}
+
+func (f *fixture) continueLevel3(c *client) {
+	if epoch := c.consumerHeartbeat(f.Consumer.Generation).Generation; epoch != f.Consumer.Generation {
+		c.t.Errorf("the member of %s has epoch %d, want %d", consumerGroup, epoch, f.Consumer.Generation)
+	}
+	c.commit(consumerGroup, f.Consumer, payments, 6)
+
+	p := *f.Producers[secondProtocol]
+	c.produce(batch{to: ledger, from: &p, at: f.Started, records: []string{"open=2"}})
+	c.end(&p, true)
+	if err := difference("committed records", c.committed(ledger), lines{"committed=1", "open=1", "open=2"}); err != nil {
+		c.t.Error(err)
+	}
+	if offset, err := c.stableOffset(pipelineGroup+"open", payments); offset != 12 || err != nil {
+		c.t.Errorf("committed offset of the open transaction: %d, %v; want 12", offset, err)
+	}
+}
+
+func (c *client) features(observation) (found lines) {
+	request := &kmsg.ApiVersionsRequest{ClientSoftwareName: "fixture", ClientSoftwareVersion: "1"}
+	for _, feature := range ask[*kmsg.ApiVersionsResponse](c.kafka4(), request).FinalizedFeatures {
+		if feature.Name != "metadata.version" { // it follows the software, not the data
+			found.addf("%s=%d", feature.Name, feature.MaxVersionLevel)
+		}
+	}
+	return found.sorted()
+}
+
+func (c *client) consumerGroup(observation) (found lines) {
+	c = c.kafka4()
+	g := ask[*kmsg.ConsumerGroupDescribeResponse](c, &kmsg.ConsumerGroupDescribeRequest{Groups: []string{consumerGroup}}).Groups[0]
+	found.addf("%s, epoch %d, assignment epoch %d, assignor %s", g.State, g.Epoch, g.AssignmentEpoch, g.AssignorName)
+	for _, m := range g.Members {
+		found.addf("member %s, epoch %d, subscribed to %v", m.MemberID, m.MemberEpoch, m.SubscribedTopics)
+		for _, topic := range m.Assignment.TopicPartitions {
+			found.addf("member %s has %s %v", m.MemberID, topic.Topic, topic.Partitions)
+		}
+	}
+	return append(found, c.configs(kmsg.ConfigResourceTypeGroupConfig, consumerGroup, kmsg.ConfigSourceGroupConfig)...)
+}
