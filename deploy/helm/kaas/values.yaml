@@ -27,6 +27,9 @@ storage:
   size: 10Gi
   # An existing claim to use instead of creating one.
   existingClaim: ""
+  # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other
+  # claim of the installed release.
+  replaceClaims: []
   # Mount path of the data volume in the brokers' pods.
   mountPath: /data
   # Annotations of every claim that the chart creates, such as those of a backup tool.
@@ -404,6 +407,15 @@ observability:
     enabled: false
     # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
     labels: {}
+
+test:
+  # Resources of each container of `helm test`.
+  resources:
+    requests:
+      cpu: 50m
+      memory: 64Mi
+    limits:
+      memory: 256Mi
 
 # The cluster's DNS domain.
 clusterDomain: cluster.local

@@ -1,6 +1,7 @@
 package chart
 
 import (
+	"slices"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -76,9 +77,16 @@ func checkPods(t *testing.T, found resources) {
 	}
 }
 
-// checkRestricted asks the code that enforces Pod Security in the API server.
+// checkRestricted asks the code that enforces Pod Security in the API server, and checks that the
+// containers have requests.
 func checkRestricted(t *testing.T, name string, meta *metav1.ObjectMeta, spec *corev1.PodSpec) {
 	t.Helper()
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		own := name == "broker" && c.Name != "kaas" // of broker.initContainers
+		if requests := c.Resources.Requests; !own && (requests.Cpu().IsZero() || requests.Memory().IsZero()) {
+			t.Errorf("a ResourceQuota on requests refuses the container %s of the %s pod", c.Name, name)
+		}
+	}
 	evaluator, err := policy.NewEvaluator(policy.DefaultChecks(), nil)
 	if err != nil {
 		t.Fatal(err)

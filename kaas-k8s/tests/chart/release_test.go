@@ -26,6 +26,8 @@ func TestOnCluster(t *testing.T) {
 	t.Run("good values in a restricted namespace", c.acceptsGoodValues)
 	t.Run("the claim outlives its release", c.keepsClaim)
 	t.Run("a claim that cannot be what is wanted", c.refusesOtherClaim)
+	t.Run("an upgrade that replaces a claim", c.refusesClaimChange)
+	t.Run("an upgrade after a restore", c.upgradesRestoredClaims)
 	t.Run("one release in a namespace", c.refusesNeighbor)
 	t.Run("a namespace whose name is a number", c.acceptsNumberAsNamespace)
 }
@@ -40,7 +42,12 @@ func (c cluster) namespace(t *testing.T, name string) {
 // install installs or upgrades a release and returns what helm complains about.
 func (c cluster) install(t *testing.T, release, namespace string, values ...string) (message string, ok bool) {
 	t.Helper()
-	arguments := []string{"upgrade", "--install", release, chartDir, "--namespace", namespace}
+	return c.installChart(t, chartDir, release, namespace, values...)
+}
+
+func (c cluster) installChart(t *testing.T, chart, release, namespace string, values ...string) (message string, ok bool) {
+	t.Helper()
+	arguments := []string{"upgrade", "--install", release, chart, "--namespace", namespace}
 	for _, value := range values {
 		arguments = append(arguments, "--set", value)
 	}

@@ -27,7 +27,7 @@ storage.controlPlane: only one node can mount this volume, and brokers run on se
 storage.controlPlane.existingClaim: {{ $claim.name }} is the data volume. Name a claim of its own.
 {{ end -}}
 {{- /* Brokers refuse the wrong place themselves. This check spares a healthy cluster that outage. */ -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "kaas.fullname" .) -}}
+{{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
 {{- $healthy := and .spec.replicas (eq (int .spec.replicas) (int (dig "status" "readyReplicas" 0 .))) -}}
 {{- $enabled := false -}}
 {{- range .spec.template.spec.volumes }}{{ $enabled = or $enabled (eq .name "cluster") }}{{ end -}}

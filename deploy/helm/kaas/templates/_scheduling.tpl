@@ -33,3 +33,8 @@
 {{- end -}}
 {{- toYaml $context -}}
 {{- end -}}
+
+{{/* With --reuse-values, a release of an older chart has no test.resources. */}}
+{{- define "kaas.testResources" -}}
+{{- dig "test" "resources" .Values.broker.resources .Values.AsMap | toYaml -}}
+{{- end -}}

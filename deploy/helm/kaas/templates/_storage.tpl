@@ -28,7 +28,7 @@ ReadWriteMany
 {{- end -}}
 
 {{- define "kaas.className" -}}
-{{- default (include "kaas.presentClaim" (list . (include "kaas.dataClaim" .)) | fromYaml).class .Values.storage.className -}}
+{{- default (include "kaas.presentClaim" (list . (include "kaas.dataClaim" .)) | fromYaml).class .Values.storage.className | default "" -}}
 {{- end -}}
 
 {{- define "kaas.dataClaim" -}}

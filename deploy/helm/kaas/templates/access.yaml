@@ -62,7 +62,7 @@ rules:
   - apiGroups: [""]
     resources: [events]
     verbs:
-      - create # tell what was done with a topic
+      - create # tell what was done with a topic, and report faults of the storage
   - apiGroups: [discovery.k8s.io]
     resources: [endpointslices]
     verbs:

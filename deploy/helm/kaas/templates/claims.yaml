@@ -4,7 +4,9 @@
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
-  {{- include "kaas.metadata" (list $ .name (merge dict (default dict .annotations) (default dict $.Values.storage.annotations) $keep)) | nindent 2 }}
+  {{- $metadata := include "kaas.metadata" (list $ .name (merge dict (default dict .annotations) (default dict $.Values.storage.annotations) $keep)) | fromYaml }}
+  {{- /* kubectl creates restored claims, and owns their labels. Changing one would be a conflict for Helm. */}}
+  {{- set $metadata "labels" (omit $metadata.labels "helm.sh/chart" "app.kubernetes.io/version") | toYaml | nindent 2 }}
 spec:
   accessModes: [{{ .mode }}]
   {{- with .class }}

@@ -74,6 +74,8 @@ spec:
           terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             {{- toYaml $.Values.broker.containerSecurityContext | nindent 12 }}
+          resources:
+            {{- include "kaas.testResources" $ | nindent 12 }}
           volumeMounts:
             - {name: {{ .name }}, mountPath: /volume}
         {{- end }}

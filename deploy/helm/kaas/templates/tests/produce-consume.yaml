@@ -36,6 +36,8 @@ spec:
       args: {{ concat (list "produce") $flags (list "--topic" "kaas-helm-test" "it works") | toJson }}
       securityContext:
         {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}
+      resources:
+        {{- include "kaas.testResources" . | nindent 8 }}
       {{- if or $listener.login $listener.secret }}
       volumeMounts: &mounts
         {{- if $listener.secret }}
@@ -53,6 +55,8 @@ spec:
       args: {{ concat (list "consume") $flags (list "--topic" "kaas-helm-test" "--from-beginning" "--max-messages" "1" "--timeout-ms" "30000") | toJson }}
       securityContext:
         {{- toYaml .Values.broker.containerSecurityContext | nindent 8 }}
+      resources:
+        {{- include "kaas.testResources" . | nindent 8 }}
       {{- if or $listener.login $listener.secret }}
       volumeMounts: *mounts
       {{- end }}

@@ -1,0 +1,91 @@
+package chart
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"testing"
+)
+
+// releasedChart unpacks the chart of a released commit.
+func releasedChart(t *testing.T, commit string) string {
+	t.Helper()
+	dir := t.TempDir()
+	unpack := exec.CommandContext(t.Context(), "bash", "-o", "pipefail", "-c", `git -C ../../.. archive "$0:deploy/helm/kaas" | tar -x -C "$1"`, commit, dir)
+	if output, err := unpack.CombinedOutput(); err != nil {
+		t.Skipf("needs the commit %s: %v\n%s", commit, err, output)
+	}
+	return dir
+}
+
+func (c cluster) refusesClaimChange(t *testing.T) {
+	volumes := []string{"storage.controlPlane.enabled=true", "storage.pool[0].name=bulk", "storage.pool[0].size=1Gi"}
+	installed := slices.Concat(volumes, []string{"storage.existingClaim=saved"})
+	with := func(values ...string) []string { return slices.Concat(installed, values) }
+	for _, commit := range []string{"d57227a", "73daf552"} {
+		t.Run(commit, func(t *testing.T) {
+			namespace := "from-" + commit
+			c.namespace(t, namespace)
+			if message, ok := c.installChart(t, releasedChart(t, commit), "kaas", namespace, installed...); !ok {
+				t.Fatal(message)
+			}
+			c.mustRefuse(t, "claim saved with kaas-data", "kaas", namespace, volumes...)
+			c.mustRefuse(t, "storage.replaceClaims={kaas-cluster,kaas-vol-bulk}", "kaas", namespace, with("fullnameOverride=other")...)
+			c.mustInstall(t, "kaas", namespace, installed...)
+		})
+	}
+
+	const namespace = "replaced"
+	c.namespace(t, namespace)
+	c.mustInstall(t, "kaas", namespace, volumes...)
+	c.mustRefuse(t, "set storage.existingClaim to kaas-data", "kaas", namespace, "fullnameOverride=other")
+	c.mustRefuse(t, "claim kaas-data with saved", "kaas", namespace, with("storage.replaceClaims={another}")...)
+	c.mustRefuse(t, "claim kaas-cluster with x", "kaas", namespace, "storage.controlPlane.move=true", "storage.controlPlane.existingClaim=x")
+	c.mustInstall(t, "kaas", namespace, with("storage.replaceClaims={kaas-data}")...)
+	// Another name with the same claims, and without the pool's volume.
+	c.mustInstall(t, "kaas", namespace, "fullnameOverride=other", "storage.existingClaim=saved",
+		"storage.controlPlane.enabled=true", "storage.controlPlane.existingClaim=kaas-cluster")
+}
+
+// docs/operate/backup.md creates the claims with kubectl, which then owns their fields.
+func (c cluster) upgradesRestoredClaims(t *testing.T) {
+	const namespace = "restored"
+	c.namespace(t, namespace)
+	c.mustInstall(t, "kaas", namespace)
+	backup := c.MustKubectl(t, "", "get", "pvc", "kaas-data", "--namespace", namespace, "-o", "json")
+	backup = c.MustKubectl(t, backup, "patch", "--local", "-f", "-", "--type=merge", "-o", "json", "-p",
+		`{"metadata": {"uid": null, "resourceVersion": null, "finalizers": null, "labels": {"helm.sh/chart": "kaas-0.0.1"}}}`)
+	if _, message, ok := runHelmOn(t, c.kubeconfig, "uninstall", "kaas", "--namespace", namespace); !ok {
+		t.Fatal(message)
+	}
+	c.MustKubectl(t, "", "patch", "pvc", "kaas-data", "--namespace", namespace, "--type=merge", "-p", `{"metadata": {"finalizers": null}}`)
+	c.MustKubectl(t, "", "delete", "pvc", "kaas-data", "--namespace", namespace)
+	c.MustKubectl(t, backup, "create", "-f", "-")
+
+	for _, version := range []string{"0.0.1", "99.0.0"} {
+		if message, ok := c.installChart(t, chartOfVersion(t, version), "kaas", namespace); !ok {
+			t.Fatalf("version %s: %s", version, message)
+		}
+	}
+}
+
+// chartOfVersion copies the chart, and gives it and its application another version.
+func chartOfVersion(t *testing.T, version string) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(chartDir)); err != nil {
+		t.Fatal(err)
+	}
+	file := filepath.Join(dir, "Chart.yaml")
+	text, err := os.ReadFile(file)
+	if err == nil {
+		err = os.WriteFile(file, regexp.MustCompile(`(?m)^(version|appVersion):.*`).ReplaceAll(text, fmt.Appendf(nil, "$1: %s", version)), 0o600)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
