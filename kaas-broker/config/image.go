@@ -154,10 +154,11 @@ func (b *builder) imageListeners() {
 // refuseQuorum refuses a node of a Kafka cluster. Each container would become a cluster of its own,
 // and clients would find different data depending on the broker that they ask first.
 func (b *builder) refuseQuorum() {
-	const key = "controller.quorum.voters"
-	if voters := len(splitList(b.text(key))); voters > 1 && !b.anySet(keyNodeID) {
-		b.reject(b.origin(key), fmt.Errorf("%w: %s names %d nodes. The brokers of a kaas cluster share one data directory, and each has its own %s",
-			ErrNotServed, key, voters, Variable(keyNodeID)))
+	for _, key := range []string{"controller.quorum.voters", "controller.quorum.bootstrap.servers"} {
+		if nodes := len(splitList(b.text(key))); nodes > 1 && !b.anySet(keyNodeID) {
+			b.reject(b.origin(key), fmt.Errorf("%w: %s names %d nodes. The brokers of a kaas cluster share one data directory, and each has its own %s",
+				ErrNotServed, key, nodes, Variable(keyNodeID)))
+		}
 	}
 }
 

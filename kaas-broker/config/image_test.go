@@ -168,6 +168,8 @@ func TestVariablesThatStopTheImage(t *testing.T) {
 	mounted := files{"/jaas.conf": "KafkaServer {" + plainModule + `user_ada="${ada.password}"; };`}
 	for variables, want := range map[string]string{
 		"KAFKA_CONTROLLER_QUORUM_VOTERS=1@a:9093,2@b:9093,3@c:9093":         "names 3 nodes",
+		"KAFKA_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:9093,b:9093,c:9093":    "bootstrap.servers names 3 nodes",
+		"KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=a:9093,b:9093":       "bootstrap.servers names 2 nodes",
 		"KAFKA_NUM_PARTITIONS=many":                                         "variable KAFKA_NUM_PARTITIONS: Invalid value many",
 		"KAFKA_NUM_PARTITIONS=1\nKAFKA_CFG_NUM_PARTITIONS=2":                "contradicting settings",
 		"KAFKA_TLS_INTER_BROKER_AUTH=secret":                                "looks like a security setting",
