@@ -108,6 +108,18 @@ func (m Mount) Unsafe() string {
 	return ""
 }
 
+// Warning says why the mount is safe but can delay a failover, and what to change. It is empty if no
+// reason is known.
+func (m Mount) Warning() string {
+	// Older kernels show vers=4 with a minorversion.
+	options := strings.Split(m.Options, ",")
+	if m.nfs() && (slices.Contains(options, "vers=4.0") || slices.Contains(options, "minorversion=0")) {
+		return "an NFS 4.0 client cannot decline delegations, so a failover can wait for the server's lease, " +
+			"90 s by default. Mount with vers=4.1"
+	}
+	return ""
+}
+
 func (m Mount) nfs() bool { return m.Type == "nfs" || m.Type == "nfs4" }
 
 func (m Mount) nfs4() bool {

@@ -51,6 +51,20 @@ func TestCheckAndSafetyOfMounts(t *testing.T) {
 	}
 }
 
+func TestOnlyNFS40GetsAWarning(t *testing.T) {
+	for mount, warned := range map[Mount]bool{
+		{Type: "nfs4", Options: "rw,vers=4.0,hard"}:        true,
+		{Type: "nfs", Options: "rw,vers=4,minorversion=0"}: true,
+		{Type: "nfs4", Options: "rw,vers=4.1,hard"}:        false,
+		{Type: "nfs", Options: "rw,vers=3,mountvers=4.0"}:  false,
+		{Type: "fuse.other", Options: "rw,vers=4.0"}:       false,
+	} {
+		if got := mount.Warning(); strings.Contains(got, "vers=4.1") != warned || mount.Unsafe() != "" {
+			t.Errorf("%+v: warning %q, unsafe %q", mount, got, mount.Unsafe())
+		}
+	}
+}
+
 func TestFindMount(t *testing.T) {
 	const mountinfo = `1 0 254:0 / / rw - ext4 /dev/vda rw
 garbage
