@@ -79,6 +79,7 @@ var codes = [...]struct {
 	{formatlevel.ErrOutdated, kerr.NotController}, // admin clients retry
 	{metastore.ErrTopicExists, kerr.TopicAlreadyExists},
 	{metastore.ErrUnknownTopic, kerr.UnknownTopicOrPartition},
+	{metastore.ErrDeclarationsUnread, kerr.LeaderNotAvailable},
 	{metastore.ErrUnknownPartition, kerr.UnknownTopicOrPartition},
 	{metastore.ErrInvalidPartitions, kerr.InvalidPartitions},
 	{metastore.ErrNoRoom, kerr.PolicyViolation},

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
@@ -31,18 +32,25 @@ func (h *Handlers) missingTopic(ctx context.Context, conn *protocol.Conn, client
 		return nil, kerr.UnknownTopicOrPartition
 	}
 	wanted := &creation{new: metastore.NewTopic{Name: name, Partitions: h.Config.Topics.Partitions}}
-	h.carryOut(ctx, client, []*creation{wanted}, false)
+	h.carryOut(metastore.Automatically(ctx), client, []*creation{wanted}, false)
 	topic, err := wanted.topic, wanted.err
 	switch {
 	case errors.Is(err, metastore.ErrTopicExists):
 		// Another client was faster, or the name is still being freed.
 		return h.topicFor(conn, h.Catalog.Snapshot(), auth.Describe, name)
-	case codeOf(err) == kerr.RequestTimedOut.Code:
+	case codeOf(err) == kerr.RequestTimedOut.Code || codeOf(err) == kerr.LeaderNotAvailable.Code:
 		return nil, kerr.LeaderNotAvailable
+	case codeOf(err) == kerr.UnknownTopicOrPartition.Code:
+		return nil, err // clients retry, and the active controller reports missing data
 	case err != nil:
 		h.Logger.Warn().Ctx(ctx).Err(err).Str("topic", name).Msg("topic could not be created automatically")
 		return nil, err
 	}
 	h.awaitServed(ctx, topic, 0, client.until)
 	return topic, nil
+}
+
+// createAutomatically is the active controller's part of another broker's missingTopic.
+func (h *Handlers) createAutomatically(ctx context.Context, r *protocol.Request, request *kmsg.CreateTopicsRequest) (kmsg.Response, error) {
+	return h.createTopics(metastore.Automatically(ctx), r, request)
 }

@@ -60,7 +60,7 @@ func (h *Handlers) controllerRoutes() Table {
 	return Table{
 		{
 			Key: kmsg.CreateTopics, Grace: changeGrace, Start: inTurn(h.createTopics),
-			OnController: always, Uncertain: uncertain(failCreateTopics), Internal: inTurn(h.createTopics),
+			OnController: always, Uncertain: uncertain(failCreateTopics), Internal: inTurn(h.createAutomatically),
 			Repeatable: true, // a topic remembers the request that created it
 		},
 		{

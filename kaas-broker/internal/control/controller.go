@@ -24,7 +24,8 @@ import (
 // is the default request.timeout.ms of clients.
 const changeTimeout = 30 * time.Second
 
-// Options are the parts of the broker that the controller works with. All but Elected are required.
+// Options are the parts of the broker that the controller works with. Elected and MissingData may be
+// nil.
 type Options struct {
 	Config    *config.Config
 	Stores    *stores.Stores
@@ -36,7 +37,9 @@ type Options struct {
 	Files     openfiles.Budget
 	// Elected runs during each term, until its context ends.
 	Elected func(context.Context, *Term)
-	Logger  zerolog.Logger
+	// MissingData is broker.Options.MissingData.
+	MissingData func() (topics []string, known bool)
+	Logger      zerolog.Logger
 }
 
 // Node is this broker in its cluster.

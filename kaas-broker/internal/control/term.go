@@ -39,6 +39,7 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 	}
 	brokers.Open(t.assignments, t.policies, t.arrivals.offer)
 	t.store = metastore.New(t.storeOptions())
+	t.store.CheckMissingData(t.MissingData)
 	c.setTerm(t, t.store)
 	return t, nil
 }

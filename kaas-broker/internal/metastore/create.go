@@ -31,8 +31,8 @@ type NewTopic struct {
 //
 // An error is about the name (ErrTopicExists, catalog.ErrInvalidName, catalog.ErrReservedName),
 // ErrInvalidPartitions, ErrNoRoom, ErrInvalidConfig (also ErrInvalidVolumeBinding),
-// volumes.ErrAway, one of the ledger's, or what storage said; after the last the topic is deleted
-// again. After assignment.ErrUncertain, Run finishes the topics.
+// ErrDataMissing, ErrDeclarationsUnread, volumes.ErrAway, one of the ledger's, or what storage said;
+// after the last the topic is deleted again. After assignment.ErrUncertain, Run finishes the topics.
 //
 // Atomic? No: rows, directories, rows. Repeatable? The next controller finishes what is "making".
 // One writer? The ledger, which checks the controller's claim; a controller that was replaced in
@@ -42,6 +42,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 	all := make([]Outcome, len(topics))
 	ids := make([]uuid.UUID, len(topics))
 	var rows []*assignment.Topic
+	mayCreate := s.automaticCheck(ctx)
 	addRows := func(draft *assignment.Draft) error {
 		rows = nil
 		checks := s.checksOf(draft)
@@ -52,6 +53,9 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 			}
 			if deleted[n.Name] || n.Declared != nil && outlived(draft, n.Declared.UID) {
 				all[i].Err = ErrUnknownTopic
+				continue
+			}
+			if all[i].Err = mayCreate(n.Name); all[i].Err != nil {
 				continue
 			}
 			row, err := checks.newRow(n, requestOf(ctx))

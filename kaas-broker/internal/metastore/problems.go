@@ -22,15 +22,18 @@ func (p Problem) String() string { return "topic " + p.Topic + ": " + p.Reason }
 
 // problems is the list of what is wrong now. Each pass over the store replaces it.
 type problems struct {
+	missing missingData
+
 	mutex sync.Mutex
 	now   map[Problem]struct{}
 }
 
-// Problems is what is wrong at present, in order of topics.
+// Problems is what is wrong at present: missing data, then the rest, each in order of topics.
 func (s *Store) Problems() []Problem {
+	missing := s.missingProblems()
 	s.problems.mutex.Lock()
 	defer s.problems.mutex.Unlock()
-	return sortedProblems(s.problems.now)
+	return append(missing, sortedProblems(s.problems.now)...)
 }
 
 // replace logs what is new and what is over, so that each problem makes two lines however often it
