@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
@@ -35,13 +36,16 @@ type Term interface {
 	Size(ctx context.Context, topic *assignment.Topic) (int64, error)
 }
 
-// Options describe the controller. All are required.
+// Options describe the controller. All but the functions are required.
 type Options struct {
 	Client  client.Client // its calls have a timeout
 	Cluster client.ObjectKey
 	Pod     string
 	Version string
 	Logger  zerolog.Logger
+	// MissingData is topics.Controller.MissingData, and Problems is broker.Broker.ClusterProblems.
+	MissingData func() (topics []string, known bool)
+	Problems    func(context.Context) (problems []declare.Problem, complete bool)
 }
 
 // Run keeps the status current until ctx ends. It writes only what has changed.
@@ -82,6 +86,7 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	}
 	changed := read.DeepCopy()
 	w.describe(&changed.Status)
+	w.describeFaults(ctx, changed)
 	if w.operatorIsGone(ctx) && meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
 		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
 			Type: v1alpha1.ConditionReady, Status: metav1.ConditionUnknown, ObservedGeneration: read.Generation,
@@ -96,8 +101,12 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	if apierrors.IsConflict(err) {
 		return interval, nil
 	}
-	if err != nil || changed.Status.Controller != "" { // changed now holds what was stored
+	if err != nil {
 		return interval, err
+	}
+	w.announceFaults(ctx, read, changed) // changed now holds what was stored
+	if changed.Status.Controller != "" {
+		return interval, nil
 	}
 	if !w.warnedOfCRD {
 		w.warnedOfCRD = true
@@ -118,6 +127,12 @@ func (w *writer) describe(status *v1alpha1.KafkaClusterStatus) {
 	status.Controller, status.Version = w.Pod, w.Version
 	status.Partitions, status.LeaderlessPartitions = int32(all), new(int32(leaderless))
 	status.DeletedTopics, status.DeletedTopicCount = w.deleted.list()
+	status.FencedBrokers = nil
+	for _, b := range w.term.Assignment().Brokers {
+		if b.State == assignment.Fenced {
+			status.FencedBrokers = append(status.FencedBrokers, b.ID)
+		}
+	}
 }
 
 func (w *writer) operatorIsGone(ctx context.Context) bool {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/google/uuid"
 	coordinationv1 "k8s.io/api/coordination/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -22,6 +24,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client/interceptor"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
 )
@@ -35,6 +38,14 @@ type world struct {
 	topics             atomic.Pointer[assignment.Assignment]
 	leaderless, writes atomic.Int32
 	volumeAway         atomic.Bool
+	faults             atomic.Pointer[faults]
+}
+
+// faults are the answers of Options.MissingData and Options.Problems.
+type faults struct {
+	missing  []string
+	problems []declare.Problem
+	complete bool
 }
 
 func (w *world) Assignment() *assignment.Assignment { return w.topics.Load() }
@@ -52,7 +63,8 @@ func play(t *testing.T, test func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		scheme := runtime.NewScheme()
 		w := &world{t: t, lease: &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas-operator"}}}
-		w.must(errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme)))
+		w.must(errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
+		w.faults.Store(&faults{})
 		w.topics.Store(assignment.Empty())
 		cluster := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas"}}
 		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
@@ -61,6 +73,8 @@ func play(t *testing.T, test func(w *world)) {
 			WithInterceptorFuncs(interceptor.Funcs{SubResourcePatch: w.patch}).Build()
 		go clusterstatus.Run(t.Context(), clusterstatus.Options{
 			Client: w.api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-1", Version: "1.2.3",
+			MissingData: func() ([]string, bool) { f := w.faults.Load(); return f.missing, f.complete },
+			Problems:    func(context.Context) ([]declare.Problem, bool) { f := w.faults.Load(); return f.problems, f.complete },
 		}, w)
 		synctest.Wait()
 		test(w)
@@ -159,6 +173,50 @@ func TestReadyIsUnknownWithoutAnOperator(t *testing.T) {
 		}
 		if c := w.after(5 * time.Second).Conditions[0]; c.Status != metav1.ConditionUnknown || c.Reason != v1alpha1.ReasonNoOperator {
 			w.t.Errorf("%+v", c)
+		}
+	})
+}
+
+func TestFaultsAreConditionsWithOneEvent(t *testing.T) {
+	play(t, func(w *world) {
+		w.faults.Store(&faults{missing: strings.Fields("a b c d e f g"), problems: []declare.Problem{
+			{Kind: declare.VolumeFull, Volume: "bulk", Message: "volume bulk is full"},
+			{Kind: declare.PartitionDamaged, Topic: "orders", Message: "orders-0 is damaged"},
+			{Kind: declare.PartitionDamaged, Topic: declare.CoordinatorTopic, Message: "slot 3 is damaged"},
+			{Kind: declare.OtherProblem, Message: "something else"},
+		}})
+		w.after(time.Minute)
+		w.faults.Store(&faults{}) // a broker does not answer
+		conditions, events := w.after(time.Minute).Conditions, &corev1.EventList{}
+		w.must(w.api.List(w.t.Context(), events))
+		for kind, want := range map[string]string{
+			"DataMissing": "the volume lacks the data of the topics a, b, c, d, e and 2 more", "VolumeFull": "volume bulk is full", "CoordinatorDamaged": "slot 3 is damaged",
+		} {
+			c := meta.FindStatusCondition(conditions, kind)
+			if c == nil || !strings.HasPrefix(c.Message, want) {
+				w.t.Fatalf("%s is %+v, want %q", kind, c, want)
+			}
+			if len(events.Items) != 3 || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == kind && e.Message == c.Message }) {
+				w.t.Errorf("%s: the events are %+v", kind, events.Items)
+			}
+		}
+		w.faults.Store(&faults{complete: true})
+		if left := w.after(5 * time.Second).Conditions; len(left) != 1 {
+			w.t.Errorf("after the faults: %+v", left)
+		}
+	})
+}
+
+func TestFencedBrokers(t *testing.T) {
+	play(t, func(w *world) {
+		for _, step := range []struct {
+			second assignment.Broker
+			want   []int32
+		}{{assignment.Broker{ID: 2, State: assignment.Fenced}, []int32{2}}, {assignment.Broker{ID: 2, State: assignment.Alive}, nil}} {
+			w.topics.Store(assignment.With(assignment.Assignment{Brokers: []assignment.Broker{{ID: 1, State: assignment.Alive}, step.second}}, nil))
+			if got := w.after(5 * time.Second).FencedBrokers; !slices.Equal(got, step.want) {
+				w.t.Errorf("fenced: %v, want %v", got, step.want)
+			}
 		}
 	})
 }

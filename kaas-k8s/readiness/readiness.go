@@ -3,7 +3,9 @@ package readiness
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -12,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -62,6 +65,7 @@ func Run(ctx context.Context, o Options) {
 // state is what the condition says.
 type state struct {
 	status  corev1.ConditionStatus
+	reason  string
 	message string
 }
 
@@ -76,9 +80,11 @@ type reporter struct {
 
 // look tells what has changed.
 func (r *reporter) look(ctx context.Context) {
-	now := state{status: corev1.ConditionTrue}
-	if err := r.options.Ready(); err != nil {
-		now = state{corev1.ConditionFalse, err.Error()}
+	now := state{status: corev1.ConditionTrue, reason: reasonReady}
+	if err := r.options.Ready(); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		now = state{corev1.ConditionFalse, v1alpha1.ConditionVolumeFull, err.Error()} // the operator looks for it
+	} else if err != nil {
+		now = state{corev1.ConditionFalse, reasonNotReady, err.Error()}
 	}
 	if now == r.told || now.status == r.told.status && time.Since(r.toldAt) < newsPause || time.Now().Before(r.retryAt) {
 		return
@@ -102,10 +108,7 @@ func (r *reporter) look(ctx context.Context) {
 
 // patch changes this condition alone: conditions are merged by their type.
 func (r *reporter) patch(ctx context.Context, now state) error {
-	condition := map[string]any{"type": Condition, "status": now.status, "reason": reasonNotReady, "message": now.message}
-	if now.status == corev1.ConditionTrue {
-		condition["reason"] = reasonReady
-	}
+	condition := map[string]any{"type": Condition, "status": now.status, "reason": now.reason, "message": now.message}
 	if now.status != r.told.status {
 		condition["lastTransitionTime"] = metav1.Now()
 	}

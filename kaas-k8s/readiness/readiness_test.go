@@ -3,7 +3,9 @@ package readiness_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -121,5 +123,15 @@ func TestConditionIsToldWhenTheAPIIsBack(t *testing.T) {
 		w.away.Store(false)
 		time.Sleep(20 * time.Second)
 		w.expect(corev1.ConditionTrue, "Serving", "")
+	})
+}
+
+func TestFullVolumeHasItsOwnReason(t *testing.T) {
+	play(t, func(w *world) {
+		for _, cause := range []error{syscall.ENOSPC, syscall.EDQUOT} {
+			w.say(fmt.Errorf("/data: %w", cause))
+			time.Sleep(11 * time.Second)
+			w.expect(corev1.ConditionFalse, "VolumeFull", "/data: "+cause.Error())
+		}
 	})
 }

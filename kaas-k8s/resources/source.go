@@ -3,16 +3,13 @@ package resources
 import (
 	"context"
 	"errors"
-	"strings"
 	"time"
 
 	"github.com/rs/zerolog"
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/resourceversion"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
-	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/event"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -84,18 +81,9 @@ func (s *Source) Tell(ctx context.Context, o client.Object, kind, reason, messag
 	if s.outage.left() > 0 {
 		return
 	}
-	now := metav1.Now()
-	event := &corev1.Event{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: strings.ToLower(s.options.Kind) + "-", Namespace: o.GetNamespace()},
-		InvolvedObject: corev1.ObjectReference{
-			APIVersion: v1alpha1.APIVersion, Kind: s.options.Kind, Namespace: o.GetNamespace(), Name: o.GetName(), UID: o.GetUID(),
-		},
-		Type: kind, Reason: reason, Message: message, Count: 1, FirstTimestamp: now, LastTimestamp: now,
-		Source: corev1.EventSource{Component: "kaas"},
-	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	if err := s.options.Client.Create(ctx, event); err != nil {
+	if err := event.Write(ctx, s.options.Client, s.options.Kind, o, kind, reason, message); err != nil {
 		s.options.Logger.Debug().Err(err).Msg("cannot write an event")
 	}
 }

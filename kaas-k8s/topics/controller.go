@@ -3,6 +3,7 @@ package topics
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -59,12 +60,15 @@ type Options struct {
 	GitWins bool
 	// ArgoCD describes resources that are written to Argo CD. nil: there is none.
 	ArgoCD *ArgoCD
-	Logger zerolog.Logger
+	// Problems is broker.Broker.ClusterProblems. nil: resources do not show damaged partitions.
+	Problems func(context.Context) (problems []decl.Problem, complete bool)
+	Logger   zerolog.Logger
 }
 
 // Controller keeps topics and resources the same while this process is the cluster's controller.
 type Controller struct {
 	options Options
+	running atomic.Pointer[reconciler] // nil outside of Run
 }
 
 // New returns a Controller. It does nothing before Run.
@@ -91,11 +95,17 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 			Unharmed: "Topics work on", Logger: c.options.Logger,
 		}),
 	}
+	r.damage.Store(&damageReport{complete: c.options.Problems == nil})
+	c.running.Store(r)
+	defer c.running.CompareAndSwap(r, nil)
 	var work sync.WaitGroup
 	work.Go(func() { r.source.Follow(ctx, r.view) })
 	work.Go(func() { r.watchTopics(ctx) })
 	work.Go(func() { r.checkDeletions(ctx) })
 	work.Go(func() { r.remindOfKept(ctx) })
+	if c.options.Problems != nil {
+		work.Go(func() { r.watchDamage(ctx) })
+	}
 	for range workers {
 		work.Go(func() { r.work(ctx) })
 	}

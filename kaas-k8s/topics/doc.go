@@ -7,8 +7,8 @@
 // step, which is carried out; so on until there is nothing left to do. plan is a pure function:
 // what happens to whose data is decided there and nowhere else.
 //
-// Topics never wait for the API server. While it is away clients make, change and delete topics,
-// and their resources follow later.
+// While the API server is away clients make, change and delete topics, and their resources follow
+// later. Only automatic creation waits, for the first list of a term (missing.go).
 //
 // A topic is deleted with its resource only if this process saw the deletion, and KafkaTopic and
 // the namespace outlived it (deletion.go). Everything else that makes a resource vanish is taken

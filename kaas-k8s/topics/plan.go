@@ -27,6 +27,8 @@ type situation struct {
 	outside int
 	// offline: partitions of the live topic have had no leader for offlineGrace.
 	offline bool
+	// damage is that of all topics.
+	damage damageReport
 	// gitWins is that of Options.
 	gitWins bool
 	// objectName is what a resource for the topic would be called.
@@ -173,7 +175,7 @@ func planData(s *situation, o *v1alpha1.KafkaTopic) (next step, decided bool) {
 	switch {
 	case known && row.State == assignment.Kept && row.Name == s.topic && s.live == nil:
 		return step{do: restore, row: row}, true
-	case known || o.Annotations[StartEmptyAnnotation] == "true":
+	case !lacksData(o, s.live, s.byID):
 		return step{}, false
 	}
 	return refused(reasonDataMissing, "the volume has no data of topic id %s. Is it the right volume? "+

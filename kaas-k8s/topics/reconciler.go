@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -33,6 +34,7 @@ type reconciler struct {
 	queue   workqueue.TypedRateLimitingInterface[string] // names of topics
 	source  *resources.Source
 	outages outages
+	damage  atomic.Pointer[damageReport]
 }
 
 func (r *reconciler) work(ctx context.Context) {
@@ -129,6 +131,7 @@ func (r *reconciler) situation(topic string) *situation {
 	} else {
 		s.offline = offline
 	}
+	s.damage = *r.damage.Load()
 	r.view.describe(s)
 	return s
 }

@@ -36,6 +36,7 @@ const (
 	reasonStartsEmpty  reason = "StartsEmpty"
 	reasonNoVolume     reason = "VolumeMissing"
 	reasonOffline      reason = "PartitionsOffline"
+	reasonDamaged      reason = "PartitionDamaged"
 	reasonMoved        reason = "Moved" // as the annotation says, which is of no more use
 
 	// reasonInvalidBinding: there is no volume that the topic may be on.
@@ -70,9 +71,19 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 		_ = r.view.Update(changed)
 		if i == 0 && outcome.do == refuse {
 			r.tell(ctx, o, corev1.EventTypeWarning, outcome.reason, outcome.message)
+		} else if text := shownDamage(changed); text != "" && text != shownDamage(o) {
+			r.tell(ctx, o, corev1.EventTypeWarning, reasonDamaged, text)
 		}
 	}
 	return nil
+}
+
+// shownDamage is the damage that a resource's status reports; empty if none.
+func shownDamage(o *v1alpha1.KafkaTopic) string {
+	if ready := meta.FindStatusCondition(o.Status.Conditions, conditionReady); ready != nil && ready.Reason == string(reasonDamaged) {
+		return ready.Message
+	}
+	return ""
 }
 
 func readiness(why reason) metav1.ConditionStatus {

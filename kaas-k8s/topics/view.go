@@ -21,6 +21,7 @@ type view struct {
 
 	mu        sync.Mutex
 	complete  chan struct{} // closed after the first list
+	answered  bool          // the API server has sent a list, or said that the CRD is missing
 	objects   map[string]*v1alpha1.KafkaTopic
 	topics    map[string]map[string]bool      // names of the objects that name a topic
 	removed   map[types.UID]bool              // by this process, and not reported yet
@@ -125,12 +126,20 @@ func (v *view) Replace(list []any, version string) error {
 			v.lost[topicOf(o)] = o
 		}
 	}
+	v.answered = true
 	select {
 	case <-v.complete:
 	default:
 		close(v.complete)
 	}
 	return nil
+}
+
+// KindGone implements resources.KindWatcher: without the CRD, no resource can name missing data.
+func (v *view) KindGone() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	v.answered = true
 }
 
 // Distrust is part of resources.Store.

@@ -11,6 +11,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
@@ -32,10 +33,29 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 // same.
 func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 	o := topics.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, KeepDeleted: p.KeepDeleted, GitWins: p.GitWins, Logger: p.log}
+	o.Problems = p.problems
 	if argo := topics.ArgoCD(p.ArgoCD); argo.Application != "" {
 		o.ArgoCD = &argo
 	}
-	topics.New(o).Run(ctx, term)
+	controller := topics.New(o)
+	p.topics.Store(controller)
+	controller.Run(ctx, term)
+}
+
+// missingData is broker.Options.MissingData.
+func (p *pod) missingData() (names []string, known bool) {
+	if controller := p.topics.Load(); controller != nil {
+		return controller.MissingData()
+	}
+	return nil, false
+}
+
+// problems is Broker.ClusterProblems. A term can begin before beside has the broker.
+func (p *pod) problems(ctx context.Context) (problems []declare.Problem, complete bool) {
+	if b := p.broker.Load(); b != nil {
+		return b.ClusterProblems(ctx)
+	}
+	return nil, false
 }
 
 // followUsers gives users the passwords, rights and quotas that KafkaUser resources declare.
@@ -51,7 +71,7 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 	}
 	clusterstatus.Run(ctx, clusterstatus.Options{
 		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
-		Pod: p.Name, Version: p.version, Logger: p.log,
+		Pod: p.Name, Version: p.version, Logger: p.log, MissingData: p.missingData, Problems: p.problems,
 	}, term)
 }
 

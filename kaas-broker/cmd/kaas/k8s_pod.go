@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/rs/zerolog"
 	"sigs.k8s.io/controller-runtime/pkg/client"
@@ -20,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/identity"
 	"github.com/kaas-rs/kaas/kaas-k8s/lease"
 	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
+	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 	"github.com/kaas-rs/kaas/kaas-telemetry"
 )
 
@@ -30,7 +32,9 @@ type pod struct {
 	log zerolog.Logger
 	api client.WithWatch // nil when Kubernetes gives this pod no access
 
-	calls apiCalls
+	calls  apiCalls
+	broker atomic.Pointer[broker.Broker]     // nil before beside
+	topics atomic.Pointer[topics.Controller] // of the latest term
 
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
 
@@ -99,6 +103,7 @@ func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry,
 // beside says on the pod whether the broker is ready, and in the log whether a CRD is too old.
 // It also follows the broker's addresses.
 func (p *pod) beside(ctx context.Context, b *broker.Broker) {
+	p.broker.Store(b)
 	var work sync.WaitGroup
 	defer work.Wait()
 	if p.addresses != nil {

@@ -14,3 +14,20 @@ const (
 	// not there, or no volume that it allows takes partitions.
 	ReasonInvalidVolumeBinding = "InvalidVolumeBinding"
 )
+
+// Conditions of a KafkaCluster that the active controller sets to True while a fault lasts, and
+// removes afterwards. Each is also its own reason, and a reason of ConditionReady.
+const (
+	// ConditionDataMissing names the topics whose status.topicId the volume lacks.
+	ConditionDataMissing = "DataMissing"
+	// ConditionVolumeFull names the volumes that refuse records.
+	ConditionVolumeFull = "VolumeFull"
+	// ConditionCoordinatorDamaged names the damaged partitions of the group and transaction
+	// coordinator.
+	ConditionCoordinatorDamaged = "CoordinatorDamaged"
+)
+
+// FaultConditions lists the conditions that make a KafkaCluster not ready, the gravest first.
+func FaultConditions() []string {
+	return []string{ConditionDataMissing, ConditionVolumeFull, ConditionCoordinatorDamaged}
+}

@@ -66,7 +66,8 @@ type KafkaClusterStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Ready is true when a broker is ready, every partition has a leader, and every
 	// listener has its addresses, routes and certificate. It is Unknown while no
-	// operator runs.
+	// operator runs. DataMissing, VolumeFull and CoordinatorDamaged are present while
+	// that fault lasts, and make Ready false.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
@@ -74,8 +75,11 @@ type KafkaClusterStatus struct {
 	// +listType=map
 	// +listMapKey=name
 	Listeners []ListenerStatus `json:"listeners,omitempty"`
-	// Number of brokers whose pods are ready.
+	// Number of brokers whose pods are ready, without the fenced ones.
 	ReadyBrokers *int32 `json:"readyBrokers,omitempty"`
+	// Node ids of the brokers that the active controller has fenced.
+	// +listType=set
+	FencedBrokers []int32 `json:"fencedBrokers,omitempty"`
 	// readyBrokers and spec.replicas for display, such as 2/3.
 	Brokers string `json:"brokers,omitempty"`
 	// Pod of the active controller. It is absent while there is none.

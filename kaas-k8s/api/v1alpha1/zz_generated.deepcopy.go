@@ -328,6 +328,11 @@ func (in *KafkaClusterStatus) DeepCopyInto(out *KafkaClusterStatus) {
 		*out = new(int32)
 		**out = **in
 	}
+	if in.FencedBrokers != nil {
+		in, out := &in.FencedBrokers, &out.FencedBrokers
+		*out = make([]int32, len(*in))
+		copy(*out, *in)
+	}
 	if in.LeaderlessPartitions != nil {
 		in, out := &in.LeaderlessPartitions, &out.LeaderlessPartitions
 		*out = new(int32)

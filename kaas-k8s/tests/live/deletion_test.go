@@ -99,6 +99,9 @@ func TestDeletions(t *testing.T) {
 		n.eventually("the resource says that the data is missing", func() bool {
 			return n.get("kafkatopic/orders", `{.status.conditions[?(@.type=="Ready")].reason}`) == "DataMissing"
 		})
+		n.eventually("the cluster says so too", func() bool {
+			return n.get("kafkacluster/kaas", `{.status.conditions[?(@.type=="Ready")].reason}`) == "DataMissing"
+		})
 		if n.exists("orders") {
 			t.Error("an empty topic was made in the place of the old one")
 		}

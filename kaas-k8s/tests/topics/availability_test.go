@@ -1,12 +1,15 @@
 package topics_test
 
 import (
+	"context"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 )
@@ -76,6 +79,44 @@ func TestTopicWithoutLeadersIsNotReady(t *testing.T) {
 			c.restart()
 			time.Sleep(step.after)
 			c.expectReady(step.when, "orders", step.want)
+		}
+	})
+}
+
+func TestDamagedTopicIsNotReady(t *testing.T) {
+	type answer struct {
+		problems []declare.Problem
+		complete bool
+	}
+	var current atomic.Pointer[answer]
+	current.Store(&answer{complete: true})
+	problems := func(context.Context) ([]declare.Problem, bool) { a := current.Load(); return a.problems, a.complete }
+	inCluster(t, newAPIServer(), topics.Options{Problems: problems}, func(c *cluster) {
+		c.apply("orders", v1alpha1.KafkaTopicSpec{Partitions: 2})
+		c.apply("other", v1alpha1.KafkaTopicSpec{})
+		c.settle()
+		damage := declare.Problem{Kind: declare.PartitionDamaged, Topic: "orders", TopicID: c.topic("orders").ID, Message: "orders-1: repair it"}
+		const shown = "False PartitionDamaged: orders-1: repair it (kaas status lists 1 more)"
+		for _, step := range []struct {
+			when    string
+			answer  answer
+			newTerm bool
+			want    string
+		}{
+			{"damaged", answer{[]declare.Problem{damage, damage}, true}, false, shown},
+			{"while its leader does not answer", answer{}, false, shown},
+			{"the same under a new controller", answer{}, true, shown},
+			{"repaired", answer{complete: true}, false, "True"},
+		} {
+			if current.Store(&step.answer); step.newTerm {
+				c.restart()
+			}
+			c.settle()
+			c.expectReady(step.when, "orders", step.want)
+			c.expectReady(step.when, "other", "True")
+		}
+		if !c.api.Told("PartitionDamaged", "orders-1") {
+			t.Error("there is no event")
 		}
 	})
 }

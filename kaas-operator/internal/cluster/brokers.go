@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/utils/ptr"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -28,13 +29,18 @@ func (p *pass) observeBrokers(ctx context.Context, status *v1alpha1.KafkaCluster
 		return
 	}
 	slices.SortFunc(pods.Items, func(a, b corev1.Pod) int { return strings.Compare(a.Name, b.Name) })
-	ready, controllerRuns, restarted := int32(0), false, false
+	controllerRuns := slices.ContainsFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Name == status.Controller && isRunning(&pod) })
+	if leaseIsStale || !controllerRuns {
+		status.FencedBrokers = nil
+	}
+	ready, restarted := int32(0), false
 	for i := range pods.Items {
 		pod := &pods.Items[i]
-		if isReady(pod) {
+		// The pod of a lost node stays ready until Kubernetes gives that node up.
+		fenced := slices.ContainsFunc(status.FencedBrokers, func(id int32) bool { return podName(p.cluster, id) == pod.Name })
+		if isReady(pod) && !fenced {
 			ready++
 		}
-		controllerRuns = controllerRuns || pod.Name == status.Controller && isRunning(pod)
 		restarted = restarted || hasRestarted(pod)
 	}
 	// An install and the upgrade of a single broker are no failure, unless the upgrade takes long.
@@ -49,6 +55,7 @@ func (p *pass) observeBrokers(ctx context.Context, status *v1alpha1.KafkaCluster
 			status.LeaderlessPartitions = new(status.Partitions)
 		}
 	}
+	p.observeFaults(status, pods.Items)
 	switch leaderless := ptr.Deref(status.LeaderlessPartitions, 0); {
 	case spec.Replicas == 0:
 		p.problems = slices.Insert(p.problems, 0, problem{reasonStopped, "the cluster has 0 brokers, because of broker.replicaCount, storage.repair or storage.controlPlane.move"})
@@ -61,6 +68,25 @@ func (p *pass) observeBrokers(ctx context.Context, status *v1alpha1.KafkaCluster
 	case leaderless > 0:
 		p.problemf(reasonLeaderless, "%d of %d partitions have no leader; see the brokers' logs", leaderless, status.Partitions)
 	}
+}
+
+// observeFaults records the faults of the storage: those that the active controller reports, and a
+// full volume that keeps a broker from starting. They outrank the problems of listeners.
+func (p *pass) observeFaults(status *v1alpha1.KafkaClusterStatus, pods []corev1.Pod) {
+	var faults []problem
+	for _, kind := range v1alpha1.FaultConditions() {
+		if c := meta.FindStatusCondition(status.Conditions, kind); c != nil {
+			faults = append(faults, problem{kind, c.Message})
+		}
+	}
+	for i := range pods {
+		for _, c := range pods[i].Status.Conditions {
+			if c.Type == readinessGate && c.Reason == v1alpha1.ConditionVolumeFull {
+				faults = append(faults, problem{c.Reason, fmt.Sprintf("pod %s: %s", pods[i].Name, c.Message)})
+			}
+		}
+	}
+	p.problems = append(faults, p.problems...)
 }
 
 func isReady(pod *corev1.Pod) bool {

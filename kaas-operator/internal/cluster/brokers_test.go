@@ -2,10 +2,13 @@ package cluster_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -81,6 +84,44 @@ func TestReadyFollowsTheBrokers(t *testing.T) {
 	f.expectColumns("BrokersStarting", "pod kaas-0: Terminating", `0/2 "" 6`)
 	f.leaseIsStale = true
 	f.expectColumns("NoBrokerReady", "pod kaas-0: Terminating", `0/2 "" 6`)
+}
+
+func TestFencedBrokerIsNotCounted(t *testing.T) {
+	f := newFixture(t)
+	f.realPods = true
+	f.declare(2, plain)
+	f.runBroker("kaas-0", "")
+	f.runBroker("kaas-1", "")
+	f.report("kaas-1", 0)
+	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
+	c.Status.FencedBrokers = []int32{0, 7}
+	f.must(f.Admin.Status().Update(t.Context(), c))
+	f.expectColumns("ListenersReady", "", `1/2 "kaas-1" 0`)
+	f.runBroker("kaas-1", "CrashLoopBackOff") // its list is out of date now
+	f.expectColumns("ListenersReady", "", `1/2 "" -1`)
+}
+
+func TestStorageFaultsMakeTheClusterNotReady(t *testing.T) {
+	f := newFixture(t)
+	f.realPods = true
+	f.declare(1, plain)
+	pod := f.runBroker("kaas-0", "")
+	f.report("kaas-0", 2)
+	for _, kind := range v1alpha1.FaultConditions() {
+		c := get(f, "kaas", &v1alpha1.KafkaCluster{})
+		c.Status.Conditions = []metav1.Condition{{Type: kind, Status: metav1.ConditionTrue, Reason: kind, Message: "the cause"}}
+		f.must(f.Admin.Status().Update(t.Context(), c))
+		f.converge()
+		ready := meta.FindStatusCondition(f.status().Conditions, v1alpha1.ConditionReady)
+		f.equal(kind, fmt.Sprintf("%s %s %.20s", ready.Status, ready.Reason, ready.Message), "False "+kind+" the cause | 2 of 6 p")
+	}
+
+	c := get(f, "kaas", &v1alpha1.KafkaCluster{})
+	c.Status.Conditions = nil
+	pod.Status.Conditions = []corev1.PodCondition{{Type: "kaas.rs/PartitionsReady", Status: corev1.ConditionFalse, Reason: "VolumeFull", Message: "/data is full"}}
+	f.must(errors.Join(f.Admin.Status().Update(t.Context(), c), f.Admin.Status().Update(t.Context(), pod)))
+	f.converge()
+	f.expectReason("VolumeFull", "pod kaas-0: /data is full")
 }
 
 func TestStoppedClusterKeepsItsServices(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/util/cert"
@@ -99,6 +100,7 @@ func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) 
 			ref.SecretName, chainKey, privateKey)
 		return nil, nil
 	}
+	p.checkExpiry(ref.SecretName, chain)
 	switch authorities, err := userfile.Certificates(secret.Data[pki.CertificateKey]); {
 	case err == nil:
 		return cert.EncodeCertificates(authorities...)
@@ -110,4 +112,14 @@ func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) 
 		return cert.EncodeCertificates(last)
 	}
 	return nil, nil
+}
+
+// checkExpiry ignores a root behind the server's certificate, because clients use their own copy.
+func (p *pass) checkExpiry(secret string, chain []*x509.Certificate) {
+	for i, c := range chain {
+		if time.Now().After(c.NotAfter) && (i == 0 || !bytes.Equal(c.RawIssuer, c.RawSubject)) {
+			p.problemf(reasonCertificateExpired, "the certificate %q in the Secret %s expired at %s, so clients cannot connect; renew it",
+				c.Subject, secret, c.NotAfter.UTC().Format(time.RFC3339))
+		}
+	}
 }

@@ -163,3 +163,21 @@ func TestCertificateStaysValidForYears(t *testing.T) {
 		}
 	})
 }
+
+func TestOwnCertificateExpires(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newFixture(t)
+		f.declare(1, "name: a, port: 9092, tls: true, type: internal",
+			"name: b, port: 9093, tls: true, type: internal, configuration: {brokerCertChainAndKey: {secretName: own}}")
+		for range 2 { // the second Secret is the renewal
+			own := &corev1.Secret{ObjectMeta: named("own"), Data: get(f, "kaas-a-tls", &corev1.Secret{}).Data}
+			f.must(f.Admin.Create(t.Context(), own))
+			f.converge()
+			f.expectReason("ListenersReady", "")
+			time.Sleep(800 * pki.Day)
+			f.converge()
+			f.expectReason("CertificateExpired", "in the Secret own expired at 20")
+			f.must(f.Admin.Delete(t.Context(), own))
+		}
+	})
+}

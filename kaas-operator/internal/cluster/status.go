@@ -26,6 +26,7 @@ const (
 	reasonDependencyMissing  = "DependencyMissing"
 	reasonAddressPending     = "AddressPending"
 	reasonCertificatePending = "CertificatePending"
+	reasonCertificateExpired = "CertificateExpired"
 	reasonRouteNotAccepted   = "RouteNotAccepted"
 	reasonNameConflict       = "NameConflict"
 	reasonFailed             = "ReconcileFailed"

@@ -523,7 +523,8 @@ spec:
                 description: |-
                   Ready is true when a broker is ready, every partition has a leader, and every
                   listener has its addresses, routes and certificate. It is Unknown while no
-                  operator runs.
+                  operator runs. DataMissing, VolumeFull and CoordinatorDamaged are present while
+                  that fault lasts, and make Ready false.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -623,6 +624,14 @@ spec:
                 x-kubernetes-list-map-keys:
                 - topicId
                 x-kubernetes-list-type: map
+              fencedBrokers:
+                description: Node ids of the brokers that the active controller has
+                  fenced.
+                items:
+                  format: int32
+                  type: integer
+                type: array
+                x-kubernetes-list-type: set
               leaderlessPartitions:
                 description: |-
                   Number of partitions that have been without a leader for 5 seconds. It is
@@ -706,7 +715,8 @@ spec:
                 format: int32
                 type: integer
               readyBrokers:
-                description: Number of brokers whose pods are ready.
+                description: Number of brokers whose pods are ready, without the fenced
+                  ones.
                 format: int32
                 type: integer
               version:

@@ -1,0 +1,43 @@
+package topics
+
+import (
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+)
+
+// MissingData returns, sorted, the topics whose resources have an id in their status that the volume
+// lacks. known is false outside of Run, and until the resources have been listed. It does not wait
+// for the API server, and fits broker.Options.MissingData.
+func (c *Controller) MissingData() (topics []string, known bool) {
+	r := c.running.Load()
+	if r == nil {
+		return nil, false
+	}
+	r.view.mu.Lock()
+	defer r.view.mu.Unlock()
+	// Read under the lock, the assignment has every topic that a status in the view names.
+	now := r.term.Assignment()
+	for _, o := range r.view.objects {
+		live, _ := now.Named(topicOf(o))
+		if !v1alpha1.IsUnmanaged(o) && lacksData(o, live, now.Topic) {
+			topics = append(topics, topicOf(o))
+		}
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics), r.view.answered
+}
+
+// lacksData reports whether the volume lacks the id in a resource's status, and the resource has not
+// given that data up. The annotation with a topic id does not count: it may be mistyped.
+func lacksData(o *v1alpha1.KafkaTopic, live *assignment.Topic, byID func(uuid.UUID) (*assignment.Topic, bool)) bool {
+	if o.Status.TopicID == "" || live != nil && followed(live) == o.UID || o.Annotations[StartEmptyAnnotation] == "true" {
+		return false
+	}
+	id, _ := uuid.Parse(o.Status.TopicID) // no topic has the zero id
+	_, known := byID(id)
+	return !known
+}
