@@ -98,7 +98,7 @@ func (p *Partition) Append(b batch.Batch, o AppendOptions) (Ticket, error) {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.mayAppendLocked(int64(len(b))); err != nil {
+	if err := p.mayAppendLocked(int64(len(b)), p.essential); err != nil {
 		return Ticket{}, err
 	}
 	original, err := p.producers.classify(b)
@@ -129,16 +129,14 @@ func (p *Partition) addLocked(b batch.Batch, marker *batch.Marker, config *Confi
 	return Ticket{result: result, group: group}
 }
 
-func (p *Partition) mayAppendLocked(size int64) error {
+func (p *Partition) mayAppendLocked(size int64, essential bool) error {
 	switch {
 	case p.err != nil:
 		return p.err
 	case p.handover, p.paused:
 		return ErrClosed
-	case !p.volume.admit(size):
-		return ErrStorageFull
 	}
-	return nil
+	return p.volume.admit(size, essential)
 }
 
 // duplicateLocked answers a retry with its original's offsets. It must wait for the original's
@@ -171,8 +169,11 @@ func (p *Partition) stampLocked(b batch.Batch, config *Config, now time.Time) Ap
 
 // rollLocked begins a new segment where the active one is full or old.
 func (p *Partition) rollLocked(b batch.Batch, config *Config, now time.Time) {
-	s := p.active
-	if s == nil || !s.fits(int64(len(b)), b.LastOffset(), config.SegmentBytes) || s.tooOldFor(b, config.SegmentAge, now) {
+	s, limit := p.active, config.SegmentBytes
+	if p.essential && p.volume.Full() {
+		limit = min(limit, essentialSegment)
+	}
+	if s == nil || !s.fits(int64(len(b)), b.LastOffset(), limit) || s.tooOldFor(b, config.SegmentAge, now) {
 		p.addSegmentLocked(now)
 	}
 }
@@ -191,5 +192,6 @@ func (p *Partition) enqueueLocked(b batch.Batch, config *Config, o AppendOptions
 	s.add(b, config.IndexInterval)
 	p.lastOwn = ownEnd{s, s.size}
 	p.dirty.bytes += size
+	p.volume.space.admitted.Add(size)
 	return g
 }

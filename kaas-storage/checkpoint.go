@@ -54,7 +54,7 @@ func (p *Partition) grows(s *segment) bool {
 
 // checkpointIfDueLocked starts a checkpoint off the commit path when enough was appended.
 func (p *Partition) checkpointIfDueLocked() {
-	if p.dirty.bytes >= p.dirty.limit {
+	if p.dirty.bytes >= min(p.dirty.limit, p.volume.space.tailLimit()) {
 		p.startCheckpointLocked()
 	}
 }
@@ -178,12 +178,13 @@ func (p *Partition) checkpointed(m *manifest, state frozen, size int) {
 	p.dirty.limit = max(checkpointBytes, 4*int64(size))
 }
 
-// settleOn moves the recovery point to the log end when the volume is full: a takeover then has no
-// tail to copy, for which there might be no room.
-func (p *Partition) settleOn(v *Volume) {
+// shortenTail moves the recovery point if the free space has become too small for the tail. On a
+// full volume no tail is left, except where appends go on.
+func (p *Partition) shortenTail() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.volume == v && p.dirty.bytes > 0 {
+	if p.dirty.bytes > 0 && p.volume.Full() && !p.essential {
 		p.startCheckpointLocked()
 	}
+	p.checkpointIfDueLocked()
 }

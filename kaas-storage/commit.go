@@ -76,6 +76,7 @@ func (p *Partition) commitQueued() {
 		if g != nil {
 			p.engine.metrics.commit(p.engine.ctx, time.Since(began), g.bytes)
 		}
+		p.measureIfDue()
 	}
 }
 
@@ -259,7 +260,17 @@ func (p *Partition) publishSynced(g *commitGroup) {
 	p.checkpointIfDueLocked()
 }
 
+// dropGroupsLocked fails the queued groups.
+func (p *Partition) dropGroupsLocked(err error) {
+	for _, g := range p.groups {
+		p.volume.space.written.Add(g.bytes)
+		g.finish(err)
+	}
+	p.groups = nil
+}
+
 func (p *Partition) publishLocked(g *commitGroup) {
+	p.volume.space.written.Add(g.bytes)
 	p.groups = slices.Delete(p.groups, 0, 1)
 	g.segment.modified.Store(p.dirty.last.UnixMilli())
 	g.segment.reaching.Store(g.end)

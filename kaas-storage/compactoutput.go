@@ -46,13 +46,14 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment) error 
 	s := newCompacted(r.p.dir, first.base, r.p.claim.epoch, r.generation, fileMissing)
 	s.modified.Store(last.modified.Load())
 	r.outputs = append(r.outputs, s)
+	r.p.volume.space.chargeFiles(filesOfSegment)
 	defer s.log.closeUnused()
 	file, err := s.log.acquire()
 	if err != nil {
 		return s.fail("make segment", err)
 	}
 	defer s.log.release()
-	out := outputWriter{segment: s, file: file, volume: r.p.volume, interval: r.p.Config().IndexInterval}
+	out := outputWriter{segment: s, file: file, partition: r.p, interval: r.p.Config().IndexInterval}
 	for _, input := range group {
 		err := r.batches(ctx, input, func(b batch.Batch) error { return r.filterBatch(b, &out) })
 		if err != nil {
@@ -87,12 +88,12 @@ const outputChunk = 1 << 20
 
 // outputWriter appends to a file that nobody else knows.
 type outputWriter struct {
-	segment  *segment
-	file     vfs.File
-	volume   *Volume
-	interval int
-	written  int64
-	pending  []byte
+	segment   *segment
+	file      vfs.File
+	partition *Partition
+	interval  int
+	written   int64
+	pending   []byte
 }
 
 func (w *outputWriter) add(b batch.Batch) error {
@@ -112,7 +113,7 @@ func (w *outputWriter) flush() error {
 	if len(w.pending) == 0 {
 		return nil
 	}
-	if !w.volume.spare(int64(len(w.pending))) {
+	if p := w.partition; !p.volume.spare(int64(len(w.pending)), p.essential) {
 		return w.segment.fail("write", ErrStorageFull)
 	}
 	if _, err := w.file.WriteAt(w.pending, w.written); err != nil {

@@ -77,7 +77,7 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 	}
 	var all []due
 	for _, p := range partitions {
-		if !p.Config().Compact || p.Err() != nil || p.volume.Full() || time.Now().Before(c.failing[p].until) {
+		if !p.Config().Compact || p.Err() != nil || p.volume.Full() && !p.essential || time.Now().Before(c.failing[p].until) {
 			continue
 		}
 		candidate, worth, err := p.worthCompacting(p.now())

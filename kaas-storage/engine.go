@@ -142,6 +142,9 @@ type TakeOptions struct {
 	Volume   *Volume // nil: its identity, free space and time are not looked at
 	MinEpoch Epoch   // the new epoch is not below it: what the assignment says
 	Config   Config
+	// Essential lets the partition append and compact on a full volume, down to a hard margin. It
+	// is for small logs that consumers need, such as those of committed offsets.
+	Essential bool
 	// JournalRoot is the directory of Volume whose JournalDir the partition uses; "" is the volume's
 	// root. All leaders of a partition must pass the same, also while the journal is disabled.
 	JournalRoot string
@@ -173,13 +176,12 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	var t *takeover
 	began, home, endTakeover := time.Now(), e.journalHome(o.Volume, o.JournalRoot), e.journals.beginTakeover()
 	err := e.blocking(ctx, o.Volume, func() error {
-		take := func() (err error) {
+		err := o.Volume.RetryWhenFull(func() (err error) {
 			if err = o.Volume.checkFencing(); err == nil {
 				t, err = takeOver(dir, o, home)
 			}
 			return err
-		}
-		err := e.retryWhenFull(take(), o.Volume, take)
+		})
 		if err == nil {
 			dir.reopenThrough(t.claim)
 		}
@@ -214,17 +216,6 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	p.log.Debug().Ctx(ctx).Int64("log_start", t.manifest.LogStart).Int64("log_end", t.tail.end).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
-}
-
-// retryWhenFull gives the reserve up and tries once more where a takeover failed for want of space.
-func (e *Engine) retryWhenFull(err error, v *Volume, again func() error) error {
-	if err == nil || !isFull(err) || v.fs == nil {
-		return err
-	}
-	if noted := v.noteFull(); noted != nil {
-		return errors.Join(err, noted)
-	}
-	return again()
 }
 
 // adopt registers a partition, and begins to remove what earlier owners left.
@@ -357,22 +348,8 @@ func (e *Engine) sweep(retain bool) {
 // tellAgain is the least time between two lines of the log about a volume that fails.
 const tellAgain = time.Minute
 
-// tellWhetherFull logs that a volume has become full, and that it has room again: once each, as
-// producers only see errors to retry.
-func (e *Engine) tellWhetherFull(v *Volume) {
-	full := v.Full()
-	if v.toldFull.Swap(full) == full {
-		return
-	}
-	if full {
-		e.options.Logger.Error().Str("volume", v.id).Int64("wanted_bytes", v.reopensAt()).
-			Msg("volume is full: nothing is written until as much is free, reads go on")
-		return
-	}
-	e.options.Logger.Info().Str("volume", v.id).Msg("volume has room again: writing goes on")
-}
-
 func (e *Engine) refresh(v *Volume, partitions []*Partition) {
+	v.space.count(partitions)
 	if err := errors.Join(v.Refresh(), v.refreshClock()); err != nil && time.Since(v.toldBroken) >= tellAgain {
 		v.toldBroken = time.Now()
 		e.options.Logger.Warn().Err(err).Str("volume", v.id).Msg("free space or time of volume's file system is unknown")
@@ -381,9 +358,7 @@ func (e *Engine) refresh(v *Volume, partitions []*Partition) {
 	if v.relieve {
 		e.relieve(v, partitions)
 	}
-	if v.Full() {
-		for _, p := range partitions {
-			p.settleOn(v)
-		}
+	for _, p := range partitions {
+		p.shortenTail()
 	}
 }

@@ -42,7 +42,8 @@ func (p *Partition) AppendMarker(m MarkerAppend) (Ticket, error) {
 	config := p.config.Load()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if err := p.mayAppendLocked(int64(len(b))); err != nil {
+	// Essential: read_committed consumers stop at a transaction that cannot end.
+	if err := p.mayAppendLocked(int64(len(b)), true); err != nil {
 		return Ticket{}, err
 	}
 	if known := p.producers[m.ProducerID]; known != nil {

@@ -127,7 +127,7 @@ func (o journalObserver) Synced(took time.Duration) {
 func (o journalObserver) Checked(took time.Duration) { o.engine.metrics.check(o.engine.ctx, took) }
 
 func (o journalObserver) Resized(delta int64) {
-	o.volume.journaled.Add(delta)
-	o.volume.room.Add(-max(delta, 0)) // Append has counted the segment's bytes
+	o.volume.space.journaled.Add(delta)
+	o.volume.space.charge(max(delta, 0)) // Append has counted the segment's bytes
 	o.engine.metrics.journalSize.Add(o.engine.ctx, delta, o.attributes)
 }

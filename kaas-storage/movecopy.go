@@ -142,7 +142,7 @@ func (h *fileHandle) readFull(data []byte, at int64) error {
 
 // write appends to a copy, which it makes or opens.
 func (m *mover) write(ctx context.Context, c *fileCopy, data []byte) error {
-	if !m.o.Volume.spare(int64(len(data))) {
+	if !m.o.Volume.spare(int64(len(data)), false) {
 		return fmt.Errorf("%s: %w", m.o.Dir.Path(), ErrStorageFull)
 	}
 	if c.file == nil {

@@ -28,6 +28,8 @@ type Partition struct {
 	checks checkGate
 	onEnd  func(error)
 
+	essential bool // see TakeOptions.Essential
+
 	journaling journaling
 	damage     atomic.Pointer[CorruptionError] // the first that a read has found
 
@@ -116,6 +118,7 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		ended:  make(chan struct{}),
 		closed: make(chan struct{}),
 
+		essential:    o.Essential,
 		maintenance:  make(chan struct{}, 1),
 		producers:    t.tail.producers,
 		transactions: t.tail.transactions,
@@ -257,19 +260,13 @@ func (p *Partition) notifyLocked() {
 // fail ends the leadership: everybody who waits gets err, and nothing more is appended or
 // acknowledged at this epoch. Nothing is retried: after a failed sync a second one may lie.
 func (p *Partition) fail(err error) {
-	full := isFull(err)
-	if full {
-		err = fmt.Errorf("%w: %w", ErrStorageFull, err)
-	}
+	err = asFull(err)
 	p.mu.Lock()
 	first := p.err == nil
 	if first {
 		p.err = err
 		close(p.ended)
-		for _, g := range p.groups {
-			g.finish(err)
-		}
-		p.groups = nil
+		p.dropGroupsLocked(err)
 		if p.unsynced.timer != nil {
 			p.unsynced.timer.Stop()
 		}
@@ -289,10 +286,8 @@ func (p *Partition) fail(err error) {
 		}
 		p.log.WithLevel(level).Err(err).Msg("leadership of partition ended")
 	}
-	if full {
-		if err := p.volume.noteFull(); err != nil {
-			p.log.Error().Err(err).Msg("reserve of full volume could not be given up")
-		}
+	if isFull(err) {
+		p.volume.noteRefusal(err)
 	}
 	if p.onEnd != nil && !errors.Is(err, ErrClosed) {
 		p.onEnd(err)
@@ -410,6 +405,7 @@ func (p *Partition) close() {
 func (p *Partition) addSegmentLocked(now time.Time) {
 	s := newSegment(p.dir, p.logEnd.Load(), p.claim.epoch, fileMissing)
 	s.created = now
+	p.volume.space.chargeFiles(filesOfSegment)
 	segments := append(*p.segments.Load(), s) // in place: who has the list does not see beyond its end
 	p.segments.Store(&segments)
 	p.active = s

@@ -16,14 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const (
-	stampName   = ".kaas-volume.json"
-	reserveName = ".kaas-reserve"
-	// DefaultReserve is the size of the reserve file in bytes: enough for the claims and manifests
-	// of many takeovers.
-	DefaultReserve = 16 << 20
-	minMargin      = 256 << 10
-)
+const stampName = ".kaas-volume.json"
 
 // Versions of the stamp; see Volume.AllowJournals.
 const (
@@ -58,27 +51,20 @@ type VolumeOptions struct {
 	AllowUnsafe bool
 }
 
-// Volume is an opened file system root that holds partitions: its identity, its room, and the bound
+// Volume is an opened file system root that holds partitions: its identity, its free space, and the bound
 // on concurrent calls to it. It is safe for concurrent use.
 type Volume struct {
 	fs      vfs.FS
 	id      string
-	reserve int64
-	minFree int64
-	percent int // that appends leave free, too
 	slots   chan struct{}
 	lookups chan struct{}
 	decodes chan struct{}
 	garbage chan struct{} // holds a token while the garbage of a takeover is removed
-	full    atomic.Bool
-	room    atomic.Int64 // bytes that may still be appended before the next look at the free space
-	usage   atomic.Pointer[vfs.Usage]
 	relieve bool
 	clock   *volumeClock // nil where it has none
 
-	// journaled is the size of this process's journals. As many bytes of segments are unsynced, and
-	// NFS reserves no space for those, so they are subtracted from the free space.
-	journaled atomic.Int64
+	space   space
+	reserve reserve
 
 	syncs, syncNanos atomic.Int64 // see Syncs
 
@@ -89,7 +75,6 @@ type Volume struct {
 	refreshing atomic.Bool // the engine is looking at it
 	toldFull   atomic.Bool // what the log said last
 	toldBroken time.Time   // when the log said last that it does not answer; of whoever refreshes
-	mu         sync.Mutex  // of the reserve file
 }
 
 // defaultSlots bounds blocking calls of one volume, so that a hung one cannot use up the process's
@@ -110,8 +95,7 @@ func newVolume(filesystem vfs.FS, id string, slots int) *Volume {
 	}
 	v := &Volume{fs: filesystem, id: id, slots: make(chan struct{}, slots), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
 	v.compactions, v.garbage = newCompactions(), make(chan struct{}, 1)
-	v.room.Store(math.MaxInt64 / 2)
-	v.usage.Store(&vfs.Usage{})
+	v.space.last.Store(&measurement{free: math.MaxInt64, inodes: math.MaxInt64})
 	v.fencing.probed.Store(filesystem == nil)
 	return v
 }
@@ -131,7 +115,7 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 		return nil, err
 	}
 	v := newVolume(filesystem, o.ID, o.Slots)
-	v.reserve, v.relieve, v.minFree, v.percent = o.Reserve, o.Relieve, o.MinFree, o.MinFreePercent
+	v.reserve.size, v.relieve, v.space.minFree, v.space.percent = o.Reserve, o.Relieve, o.MinFree, o.MinFreePercent
 	v.fencing.allowUnsafe = o.AllowUnsafe
 	// On a full volume takeovers try it: they need a directory, too.
 	if err := v.checkFencing(); err != nil && (errors.Is(err, ErrNotFencing) || !isFull(err)) {
@@ -145,10 +129,10 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	if v.clock, err = openClock(root); err != nil {
 		return nil, err
 	}
-	if err := v.restoreReserve(); err != nil && !isFull(err) {
-		return nil, &StorageError{Op: "write reserve file", Path: root.Path(), Err: err}
+	if err := v.Refresh(); err != nil {
+		return nil, err
 	}
-	return v, v.Refresh()
+	return v, nil
 }
 
 // CheckStamp tells whether filesystem is the volume that o names, as OpenVolume does, and changes
@@ -250,49 +234,11 @@ func (v *Volume) FS() vfs.FS { return v.fs }
 // ID returns the volume's name in its cluster.
 func (v *Volume) ID() string { return v.id }
 
-// Full reports whether the volume has no room for appends. It is looked at anew by the engine's
-// sweep.
-func (v *Volume) Full() bool { return v.full.Load() }
-
-// Usage is the size and the free space when they were last looked at. It never asks the file
-// system.
-func (v *Volume) Usage() vfs.Usage { return *v.usage.Load() }
-
 // Syncs returns how many commits have synced records on this volume since it was opened, and the
 // total duration of those syncs.
 func (v *Volume) Syncs() (count int64, took time.Duration) {
 	return v.syncs.Load(), time.Duration(v.syncNanos.Load())
 }
-
-// admit takes bytes of an append from the room that was left when the free space was last looked
-// at. Stopping here, and not at the first failed write, keeps what is in flight from failing, and
-// its partition's epoch from ending.
-func (v *Volume) admit(size int64) bool {
-	if v.full.Load() {
-		return false
-	}
-	if v.room.Add(-size) >= 0 {
-		return true
-	}
-	v.full.Store(true)
-	return false
-}
-
-// spare takes bytes of that room for what can be done later. Unlike admit it leaves some to
-// appends, and does not call the volume full: what it refuses is removed again.
-func (v *Volume) spare(size int64) bool {
-	if !v.fits(size) {
-		return false
-	}
-	v.room.Add(-size)
-	return true
-}
-
-// fits reports whether so many bytes would leave some room to appends.
-func (v *Volume) fits(size int64) bool { return !v.full.Load() && v.room.Load()-size >= v.margin() }
-
-// hasJournalRoom is false near the floor, early enough for a trim to make room before appends stop.
-func (v *Volume) hasJournalRoom() bool { return v.fits(v.journaled.Load() + v.margin()) }
 
 // enter waits for a slot for blocking calls; leave gives it back.
 func (v *Volume) enter(ctx context.Context) error {
@@ -324,127 +270,4 @@ func enterOne(ctx context.Context, places chan struct{}) (leave func(), err erro
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-}
-
-// isFull tells a full disk or an exhausted quota from other failures.
-func isFull(err error) bool {
-	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
-}
-
-// noteFull marks the volume as full and gives its reserve up, so that claims and manifests can
-// still be written.
-func (v *Volume) noteFull() error {
-	if v.fs == nil {
-		return nil // stands for unknown volumes, whose free space nobody looks at
-	}
-	v.full.Store(true)
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	root, err := v.fs.OpenDir(".")
-	if err != nil {
-		return &StorageError{Op: "give up reserve", Path: ".", Err: err}
-	}
-	defer root.Close()
-	if err := root.Remove(reserveName); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return &StorageError{Op: "give up reserve", Path: root.Path(), Err: err}
-	}
-	return nil
-}
-
-// Refresh looks at the free space: it marks a volume as full before a write has to fail, and opens
-// it again, with its reserve restored, once there is room for both. The engine calls it about once
-// a second.
-func (v *Volume) Refresh() error {
-	usage, err := v.fs.Usage()
-	if err != nil {
-		return &StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
-	}
-	v.usage.Store(&usage)
-	v.room.Store(max(usage.Free-v.journaled.Load(), v.floor()) - v.floor())
-	switch {
-	case usage.Free < v.margin():
-		return v.noteFull()
-	case usage.Free < v.floor():
-		v.full.Store(true) // takeovers still find room, without the reserve
-		return nil
-	case !v.full.Load():
-		return nil
-	case usage.Free < v.reopensAt():
-		return nil
-	}
-	if err := v.restoreReserve(); err != nil {
-		if isFull(err) {
-			return v.noteFull()
-		}
-		return &StorageError{Op: "restore reserve", Path: ".", Err: err}
-	}
-	v.full.Store(false)
-	return nil
-}
-
-// margin is the free space in bytes that what is in flight may need.
-func (v *Volume) margin() int64 { return max(v.reserve/2, minMargin) }
-
-// floor is the free space in bytes below which appends stop.
-func (v *Volume) floor() int64 {
-	return max(v.margin(), v.minFree, v.usage.Load().Total/100*int64(min(v.percent, 100)))
-}
-
-// reopensAt is the free space in bytes from which a full volume takes appends again: more than
-// where they stop, so that it does not flap.
-func (v *Volume) reopensAt() int64 { return addBytes(addBytes(v.reserve, v.margin()), v.floor()) }
-
-// addBytes adds two amounts of bytes, and saturates.
-func addBytes(a, b int64) int64 {
-	if b > 0 && a > math.MaxInt64-b {
-		return math.MaxInt64
-	}
-	return a + b
-}
-
-// restoreReserve writes the reserve file anew. Nobody reads it; it may be torn, shared or missing
-// without harm.
-func (v *Volume) restoreReserve() error {
-	if v.reserve <= 0 {
-		return nil
-	}
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	root, err := v.fs.OpenDir(".")
-	if err != nil {
-		return err
-	}
-	defer root.Close()
-	if entry, err := root.Stat(reserveName); err == nil && entry.Size >= v.reserve {
-		return nil
-	}
-	if err := root.Remove(reserveName); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	err = fillReserve(root, v.reserve)
-	// Another broker took the unfinished file for a torn one, and writes its own. A write to the
-	// removed file gives ESTALE on NFS, ENOENT on some FUSE mounts, and EBADF on JuiceFS.
-	if errors.Is(err, syscall.ESTALE) || errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.EBADF) {
-		return nil
-	}
-	return err
-}
-
-// fillReserve writes real bytes: a sparse file would reserve nothing.
-func fillReserve(root vfs.Dir, size int64) error {
-	file, err := root.Create(reserveName)
-	if err != nil {
-		if errors.Is(err, fs.ErrExist) {
-			return nil // another process on this volume is writing it
-		}
-		return err
-	}
-	defer file.Close()
-	block := make([]byte, 1<<20)
-	for at := int64(0); at < size; at += int64(len(block)) {
-		if _, err := file.WriteAt(block[:min(int64(len(block)), size-at)], at); err != nil {
-			return err
-		}
-	}
-	return file.Sync()
 }

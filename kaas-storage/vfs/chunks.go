@@ -90,8 +90,8 @@ func (c *chunks) writable(space *budget, off int64) ([]byte, error) {
 		c.parts = append(c.parts, make([][]byte, index+1-len(c.parts))...)
 	}
 	if c.parts[index] == nil {
-		if !space.take(length) {
-			return nil, syscall.ENOSPC
+		if err := space.take(length, 0); err != nil {
+			return nil, err
 		}
 		c.parts[index] = make([]byte, length)
 		c.allocated += length
@@ -107,7 +107,7 @@ func (c *chunks) truncate(space *budget, size int64) {
 		switch {
 		case part == nil || start+int64(len(part)) <= size:
 		case start >= size:
-			space.give(int64(len(part)))
+			space.give(int64(len(part)), 0)
 			c.allocated -= int64(len(part))
 			c.parts[index] = nil
 		default:
@@ -131,7 +131,7 @@ func startOf(index int) int64 {
 
 // release gives the bytes back.
 func (c *chunks) release(space *budget) {
-	space.give(c.allocated)
+	space.give(c.allocated, 0)
 	*c = chunks{}
 }
 

@@ -2,7 +2,6 @@ package vfs
 
 import (
 	"maps"
-	"math"
 	"slices"
 	"sync"
 	"time"
@@ -88,7 +87,7 @@ type change struct {
 }
 
 // unlimited is the budget of durable content.
-func unlimited() *budget { return &budget{limit: math.MaxInt64} }
+func unlimited() *budget { return &budget{} }
 
 func (c *Crash) nextLocked() int64 {
 	c.sequence++

@@ -96,6 +96,14 @@ func (f *faultFile) Extend(off, size int64) error {
 	return f.fault.run(f.op(OpExtend, off, size), func() error { return extender.Extend(off, size) })
 }
 
+// Preallocate implements Preallocator where the wrapped file does. The hook is not called.
+func (f *faultFile) Preallocate(off, size int64) error {
+	if reserving, can := f.inner.(Preallocator); can {
+		return reserving.Preallocate(off, size)
+	}
+	return ErrNoPreallocation
+}
+
 // Truncate implements Extender where the wrapped file does.
 func (f *faultFile) Truncate(size int64) error {
 	extender, can := f.inner.(Extender)

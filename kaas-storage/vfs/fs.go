@@ -76,6 +76,9 @@ type Usage struct {
 	Total int64
 	// Free is what this process's user may still write.
 	Free int64
+	// Inodes is how many files and directories fit, FreeInodes how many more. Both are 0 where the
+	// file system has no such limit, or does not report it.
+	Inodes, FreeInodes int64
 }
 
 // Claim is a held directory whose removal by anybody, on any machine, can be

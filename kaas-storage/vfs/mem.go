@@ -1,14 +1,10 @@
 package vfs
 
 import (
-	"math"
 	"sync"
 	"syscall"
 	"time"
 )
-
-// nodeCost is what a file or directory takes from the budget besides its content.
-const nodeCost = 512
 
 // Mem is a file system in memory. Bytes are stored once and count against a
 // budget in whole chunks (4 KiB for a small file, 1 MiB steps for a large
@@ -44,10 +40,7 @@ type memNode interface {
 
 // NewMem makes an empty file system of the given size in bytes. Zero or less means no limit.
 func NewMem(budgetBytes int64) *Mem {
-	if budgetBytes <= 0 {
-		budgetBytes = math.MaxInt64
-	}
-	return &Mem{space: &budget{limit: budgetBytes}, root: newMemDir(time.Now())}
+	return &Mem{space: &budget{limits: Limits{Bytes: budgetBytes}}, root: newMemDir(time.Now())}
 }
 
 // OpenDir implements FS.
@@ -76,7 +69,9 @@ func (m *Mem) MkdirAll(path string) error { return mkdirAll(m, path) }
 
 // Usage implements FS. The total is the budget.
 func (m *Mem) Usage() (Usage, error) {
-	return Usage{Total: m.space.limit, Free: max(0, m.space.limit-m.space.used.Load())}, nil
+	m.space.mu.Lock()
+	defer m.space.mu.Unlock()
+	return m.space.limits.Usage(m.space.bytes, m.space.inodes), nil
 }
 
 // Close does nothing: the content lives as long as the Mem is referred to and

@@ -33,8 +33,8 @@ func (h *memDirHandle) link(operation, name string, child memNode) error {
 	if _, taken := h.node.entries[name]; taken {
 		return pathError(operation, h.path, name, syscall.EEXIST)
 	}
-	if !h.fs.space.take(nodeCost) {
-		return pathError(operation, h.path, name, syscall.ENOSPC)
+	if err := h.fs.space.take(nodeCost, 1); err != nil {
+		return pathError(operation, h.path, name, err)
 	}
 	h.node.entries[name] = child
 	h.node.modified = time.Now()

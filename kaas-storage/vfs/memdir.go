@@ -31,7 +31,7 @@ func (d *memDir) entry(name string) Entry {
 
 func (d *memDir) unlink(space *budget) {
 	d.removed = true
-	space.give(nodeCost)
+	space.give(nodeCost, 1)
 }
 
 // memDirHandle is an opened memDir.

@@ -31,7 +31,7 @@ func (f *memFile) unlink(space *budget) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	f.linked = false
-	space.give(nodeCost)
+	space.give(nodeCost, 1)
 	f.releaseLocked()
 }
 
@@ -129,6 +129,28 @@ func (h *memFileHandle) Extend(off, size int64) error {
 	}
 	_, err := h.WriteAt(make([]byte, size), off)
 	return err
+}
+
+// Preallocate implements Preallocator for a Crash, whose budget then counts the blocks.
+func (h *memFileHandle) Preallocate(off, size int64) error {
+	h.node.mu.Lock()
+	defer h.node.mu.Unlock()
+	switch {
+	case h.journal == nil:
+		return h.fail("preallocate", ErrNoPreallocation)
+	case h.closed:
+		return h.fail("preallocate", fs.ErrClosed)
+	case !h.writable || off < 0 || size > largestMemFile-off:
+		return h.fail("preallocate", syscall.EINVAL)
+	}
+	for end := off + size; off < end; {
+		part, err := h.node.content.writable(h.node.space, off)
+		if err != nil {
+			return h.fail("preallocate", err)
+		}
+		off += int64(len(part))
+	}
+	return nil
 }
 
 // Truncate implements Extender.

@@ -177,11 +177,13 @@ func TestUsageSaturates(t *testing.T) {
 		stat unix.Statfs_t
 		want Usage
 	}{
-		"ordinary":   {unix.Statfs_t{Frsize: 4096, Bsize: 1 << 20, Blocks: 10, Bavail: 3}, Usage{40960, 12288}},
-		"no frsize":  {unix.Statfs_t{Bsize: 512, Blocks: 10, Bavail: 3}, Usage{5120, 1536}},
-		"2^63 bytes": {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 43, Bavail: 1<<43 - 1}, Usage{math.MaxInt64, 1<<63 - 1<<20}},
-		"2^64 bytes": {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 44, Bavail: 1 << 44}, Usage{math.MaxInt64, math.MaxInt64}},
-		"all ones":   {unix.Statfs_t{Frsize: 4096, Blocks: math.MaxUint64, Bavail: math.MaxUint64}, Usage{math.MaxInt64, math.MaxInt64}},
+		"ordinary":         {unix.Statfs_t{Frsize: 4096, Bsize: 1 << 20, Blocks: 10, Bavail: 3}, Usage{Total: 40960, Free: 12288}},
+		"inodes":           {unix.Statfs_t{Files: 10, Ffree: 3}, Usage{Inodes: 10, FreeInodes: 3}},
+		"inodes of CephFS": {unix.Statfs_t{Files: 10, Ffree: math.MaxUint64}, Usage{}},
+		"no frsize":        {unix.Statfs_t{Bsize: 512, Blocks: 10, Bavail: 3}, Usage{Total: 5120, Free: 1536}},
+		"2^63 bytes":       {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 43, Bavail: 1<<43 - 1}, Usage{Total: math.MaxInt64, Free: 1<<63 - 1<<20}},
+		"2^64 bytes":       {unix.Statfs_t{Frsize: 1 << 20, Blocks: 1 << 44, Bavail: 1 << 44}, Usage{Total: math.MaxInt64, Free: math.MaxInt64}},
+		"all ones":         {unix.Statfs_t{Frsize: 4096, Blocks: math.MaxUint64, Bavail: math.MaxUint64}, Usage{Total: math.MaxInt64, Free: math.MaxInt64}},
 	} {
 		if got := usageOf(&c.stat); got != c.want {
 			t.Errorf("%s: %+v, want %+v", name, got, c.want)

@@ -104,7 +104,11 @@ func usageOf(stat *unix.Statfs_t) Usage {
 	if block == 0 {
 		block = uint64(stat.Bsize)
 	}
-	return Usage{Total: bytesOf(stat.Blocks, block), Free: bytesOf(stat.Bavail, block)}
+	usage := Usage{Total: bytesOf(stat.Blocks, block), Free: bytesOf(stat.Bavail, block)}
+	if stat.Files > 0 && stat.Ffree <= stat.Files { // CephFS reports the files that exist, and -1
+		usage.Inodes, usage.FreeInodes = bytesOf(stat.Files, 1), bytesOf(stat.Ffree, 1)
+	}
+	return usage
 }
 
 // bytesOf saturates: elastic file systems such as Amazon EFS report 2^63 bytes.

@@ -66,7 +66,9 @@ func (c *Crash) PowerCut(choose Choice) *Crash {
 	after := NewCrash(0)
 	image.fill(after.mem, after.mem.root, c.mem.root)
 	// Old and new content of files together may be more than ever was at one time.
-	after.mem.space.limit = c.mem.space.limit
+	c.mem.space.mu.Lock()
+	defer c.mem.space.mu.Unlock()
+	after.SetLimits(c.mem.space.limits)
 	return after
 }
 
@@ -129,7 +131,7 @@ func (image *crashImage) fill(mem *Mem, into, from *memDir) {
 	}
 	into.modified, into.shadow.modified = from.shadow.modified, from.shadow.modified
 	for name, node := range entries {
-		mem.space.used.Add(nodeCost)
+		_ = mem.space.take(nodeCost, 1) // there is no limit yet
 		switch node := node.(type) {
 		case *memDir:
 			child := newMemDir(time.Time{})
@@ -149,7 +151,7 @@ func (image *crashImage) file(mem *Mem, from *memFile) *memFile {
 	if !ok {
 		content = &from.shadow.content
 	}
-	mem.space.used.Add(content.allocated)
+	_ = mem.space.take(content.allocated, 0)
 	shadow := &shadowFile{path: from.shadow.path, content: content.clone(), liveSize: content.size, modified: from.shadow.modified}
 	return &memFile{space: mem.space, linked: true, content: content.clone(), modified: shadow.modified, shadow: shadow}
 }

@@ -41,6 +41,13 @@ func (d *dir) link(operation, name string, kind vfs.ChangeKind, create func(id s
 	if _, taken := d.node.entries[name]; taken {
 		return nil, pathError(operation, d.path, name, syscall.EEXIST)
 	}
+	var bytes int64
+	if kind == vfs.ChangeMkdir {
+		bytes = block
+	}
+	if err := d.process.client.server.admitLocked(bytes, 1); err != nil {
+		return nil, pathError(operation, d.path, name, err)
+	}
 	child := d.process.client.server.add(d.process, create)
 	d.node.entries[name] = child
 	d.process.client.learn(d.node, name, child)

@@ -96,6 +96,9 @@ func (f *file) WriteVec(bufs [][]byte, off int64) (int64, error) {
 		return 0, nil
 	}
 	c := f.process.client
+	if err := c.server.admitLocked(blocks(off+int64(len(data)))-blocks(int64(len(f.node.data))), 0); err != nil {
+		return 0, f.fail("write", err)
+	}
 	c.write(f.node, &change{
 		Change: Change{Client: c.name, Kind: vfs.ChangeWrite, Name: f.name, Offset: off, Size: int64(len(data))},
 		client: c, data: data,

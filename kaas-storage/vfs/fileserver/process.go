@@ -20,9 +20,6 @@ type Process struct {
 // longestName is Linux's NAME_MAX.
 const longestName = 255
 
-// capacity is what Usage reports; nothing counts against it.
-const capacity = 1 << 40
-
 func pathError(operation, directory, name string, err error) error {
 	return &fs.PathError{Op: operation, Path: path.Join(directory, name), Err: err}
 }
@@ -111,9 +108,6 @@ func mkdirDurably(parent vfs.Dir, name string) (vfs.Dir, error) {
 	}
 	return parent.OpenDir(name)
 }
-
-// Usage implements vfs.FS.
-func (p *Process) Usage() (vfs.Usage, error) { return vfs.Usage{Total: capacity, Free: capacity}, nil }
 
 // Close implements vfs.FS. It does nothing.
 func (p *Process) Close() error { return nil }

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"sync"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // CacheLifetime is how long a client may answer names and attributes without asking the server.
@@ -31,6 +33,7 @@ func decide(question func() bool) bool { return question != nil && question() }
 type Server struct {
 	mu      sync.Mutex
 	policy  Policy
+	limits  vfs.Limits
 	root    *inode
 	inodes  map[*inode]struct{} // that have not gone
 	clients []*Client

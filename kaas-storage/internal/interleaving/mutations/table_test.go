@@ -78,7 +78,7 @@ var trimming = []mutation{
 	one("the journal has no size limit", "TestFullJournalCommitsDirectly",
 		journal+"writer.go", " || w.size >= w.options.MaxBytes", ""),
 	one("journaled bytes count once against free space", "TestJournaledBytesCountAgainstFreeSpace",
-		engine+"volume.go", "usage.Free-v.journaled.Load()", "usage.Free"),
+		engine+"space.go", "usage.Free-s.journaled.Load()", "usage.Free"),
 	one("the journal is not trimmed near the floor", "TestJournalIsEmptiedNearTheFloor",
 		engine+"journalhome.go", "current.Trim(!h.volume.hasJournalRoom())", "current.Trim(false)"),
 	one("commits are journaled near the floor", "TestJournalIsEmptiedNearTheFloor",

@@ -1,0 +1,264 @@
+package storage
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const (
+	// DefaultReserve is the size of the reserve file in bytes: enough for the claims and manifests
+	// of many takeovers.
+	DefaultReserve = 16 << 20
+
+	reserveName = ".kaas-reserve"
+	// trialName is written and removed to learn whether a quota leaves space.
+	trialName       = ".kaas-reserve.trial"
+	maxTrialBackoff = 10 * time.Second
+)
+
+// reserve is the state of a volume that is or may become full, and the file that holds space for
+// that time.
+//
+// Four questions: no step need be atomic, and each can be repeated, because the files are never
+// read; every process on the volume writes and removes them, unfenced; their names are used again.
+type reserve struct {
+	size    int64
+	full    atomic.Pointer[error] // why appends are refused
+	refused atomic.Bool           // a write has failed, so the reported free space proves nothing
+
+	mu      sync.Mutex // of the files, and of the rest
+	trials  int        // that have failed in a row
+	retryAt time.Time
+}
+
+// Full reports whether the volume refuses appends; see FullError.
+func (v *Volume) Full() bool { return v.reserve.full.Load() != nil }
+
+// FullError returns nil while the volume takes appends. Otherwise the error matches ErrStorageFull,
+// and names the volume and the cause: free bytes, free inodes, or a write that was refused, as by a
+// quota. It makes no file call; Refresh brings it up to date.
+func (v *Volume) FullError() error {
+	if err := v.reserve.full.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
+
+// isFull tells a full disk or an exhausted quota from other failures.
+func isFull(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
+}
+
+// asFull makes the error of a full disk match ErrStorageFull.
+func asFull(err error) error {
+	if isFull(err) && !errors.Is(err, ErrStorageFull) {
+		return fmt.Errorf("%w: %w", ErrStorageFull, err)
+	}
+	return err
+}
+
+// RetryWhenFull runs write, which must be safe to repeat. If that fails with ENOSPC or EDQUOT, it
+// marks the volume as full and runs write again, with half of the reserve released and then with
+// all of it. If there still is no space, the error also matches ErrStorageFull.
+func (v *Volume) RetryWhenFull(write func() error) error {
+	err := write()
+	if isFull(err) && v.fs != nil {
+		v.noteRefusal(err)
+		if err = write(); isFull(err) && v.releaseReserve() == nil {
+			err = write()
+		}
+	}
+	return asFull(err)
+}
+
+// noteRefusal marks the volume as full after a write has failed. It releases only half of the
+// reserve: under a quota other brokers go on appending until a write of their own fails.
+func (v *Volume) noteRefusal(cause error) {
+	if v.fs == nil {
+		return // stands for all unknown volumes
+	}
+	_ = v.withReserve(func(root vfs.Dir) error { // after an error the next write fails too, and reports it
+		if v.reserve.refused.Load() {
+			return nil
+		}
+		v.markRefused(cause)
+		return halveReserve(root)
+	})
+}
+
+func (v *Volume) markRefused(cause error) {
+	var errno syscall.Errno
+	errors.As(cause, &errno)
+	err := fmt.Errorf("%w: volume %s has refused a write (%s): check its free space and its quota", ErrStorageFull, v.id, errno.Error())
+	v.reserve.refused.Store(true)
+	v.reserve.full.Store(&err)
+}
+
+func (v *Volume) releaseReserve() error { return v.withReserve(removeReserve) }
+
+func (v *Volume) withReserve(change func(root vfs.Dir) error) error {
+	v.reserve.mu.Lock()
+	defer v.reserve.mu.Unlock()
+	root, err := v.fs.OpenDir(".")
+	if err == nil {
+		defer root.Close()
+		err = change(root)
+	}
+	if err != nil {
+		return &StorageError{Op: "change reserve file", Path: ".", Err: err}
+	}
+	return nil
+}
+
+// Refresh measures the free space. It marks a volume as full before a write has to fail, and opens
+// it again, with its reserve restored, once there is space for both. The engine calls it about once
+// a second.
+func (v *Volume) Refresh() error {
+	m, err := v.measure()
+	if err != nil {
+		return err
+	}
+	if short := v.shortage(m.usage.Free, m.inodes, m); short != nil {
+		v.reserve.full.Store(&short)
+		if m.usage.Free < m.margin/4*3 { // before essential appends stop
+			return v.releaseReserve()
+		}
+		return nil
+	}
+	// A full volume opens with more free space than it stopped at, so that it does not flap.
+	if v.Full() && (m.usage.Free < v.reopensAt() || m.inodes < m.inodeMargin+m.inodeMargin/2) {
+		return nil
+	}
+	if v.reserve.size <= 0 && !v.reserve.refused.Load() {
+		v.reserve.full.Store(nil)
+		return nil
+	}
+	return v.withReserve(func(root vfs.Dir) error { return v.reopen(root, m) })
+}
+
+// reopensAt is the free space in bytes from which a full volume takes appends again.
+func (v *Volume) reopensAt() int64 {
+	m := v.space.last.Load()
+	return addBytes(m.floor, min(addBytes(v.reserve.size, m.margin), max(m.usage.Total/4, m.margin)))
+}
+
+// reopen lets appends in if the reserve is whole, or can be made so. Where another broker has
+// released it, this one must not append into that space.
+func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
+	r := &v.reserve
+	entry, err := root.Stat(reserveName)
+	wanted := m.margin
+	if v.Full() {
+		wanted = addBytes(m.floor, m.margin)
+	}
+	switch whole := err == nil && entry.Size >= r.size; {
+	case whole && !r.refused.Load():
+		r.full.Store(nil)
+		return nil
+	case !whole && m.usage.Free-wanted < r.size-entry.Size:
+		err := fmt.Errorf("%w: volume %s has no free space for its reserve of %d bytes", ErrStorageFull, v.id, r.size)
+		r.full.CompareAndSwap(nil, &err)
+		return nil
+	case time.Now().Before(r.retryAt):
+		return nil
+	}
+	err = writeFiller(root, reserveName, r.size)
+	if err == nil && (r.refused.Load() || v.Full()) {
+		err = tryWriting(root, m.margin)
+	}
+	switch {
+	case isFull(err):
+		v.markRefused(err)
+		r.trials++
+		r.retryAt = time.Now().Add(retry.Delay(time.Second, maxTrialBackoff, r.trials))
+		return removeReserve(root)
+	case err != nil:
+		return err
+	}
+	r.trials = 0
+	r.refused.Store(false)
+	r.full.Store(nil)
+	_, err = v.measure()
+	return err
+}
+
+// tryWriting returns nil if the volume has taken so many bytes, which it frees again.
+func tryWriting(root vfs.Dir, size int64) error {
+	return errors.Join(writeFiller(root, trialName, size), removeNames(root, []string{trialName}))
+}
+
+func removeReserve(root vfs.Dir) error { return removeNames(root, []string{reserveName, trialName}) }
+
+// halveReserve removes the file where it cannot be truncated.
+func halveReserve(root vfs.Dir) error {
+	entry, err := root.Stat(reserveName)
+	if err != nil || truncate(root, reserveName, entry.Size/2) != nil {
+		return removeReserve(root)
+	}
+	return nil
+}
+
+func truncate(dir vfs.Dir, name string, size int64) error {
+	file, err := dir.OpenWrite(name)
+	if err != nil {
+		return err
+	}
+	err = errors.ErrUnsupported
+	if extender, can := file.(vfs.Extender); can {
+		err = extender.Truncate(size)
+	}
+	return errors.Join(err, file.Close())
+}
+
+// writeFiller makes a file of random bytes anew: file systems that compress do not store zeros.
+func writeFiller(root vfs.Dir, name string, size int64) error {
+	if err := removeNames(root, []string{name}); err != nil || size <= 0 {
+		return err
+	}
+	file, err := root.Create(name)
+	if errors.Is(err, fs.ErrExist) {
+		return nil // another process on this volume is writing it
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	block := make([]byte, min(size, 1<<20))
+	for at := int64(0); at < size && err == nil; at += int64(len(block)) {
+		rand.Read(block) // each block anew, or deduplication would store only one
+		_, err = file.WriteAt(block[:min(int64(len(block)), size-at)], at)
+	}
+	if err == nil {
+		err = file.Sync()
+	}
+	// Another broker took the unfinished file for a torn one, and writes its own. A write to the
+	// removed file gives ESTALE on NFS, ENOENT on some FUSE mounts, and EBADF on JuiceFS.
+	if isGone(err) || errors.Is(err, syscall.EBADF) {
+		return nil
+	}
+	return err
+}
+
+// tellWhetherFull logs that a volume has become full, and that it has space again: once each, as
+// producers only see errors to retry.
+func (e *Engine) tellWhetherFull(v *Volume) {
+	err := v.FullError()
+	if full := err != nil; v.toldFull.Swap(full) == full {
+		return
+	}
+	if err != nil {
+		e.options.Logger.Error().Err(err).Str("volume", v.id).Int64("wanted_bytes", v.reopensAt()).
+			Msg("volume is full: nothing is written until as much is free, reads go on")
+		return
+	}
+	e.options.Logger.Info().Str("volume", v.id).Msg("volume has room again: writing goes on")
+}

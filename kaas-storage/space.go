@@ -1,0 +1,203 @@
+package storage
+
+import (
+	"fmt"
+	"math"
+	"sync"
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const (
+	minMargin = 256 << 10
+	// partitionMargin is what each partition adds to the margin, in bytes: a block each for a claim,
+	// a manifest, a copy and its indexes, also for a share of the partitions of a failed broker.
+	partitionMargin = 32 << 10
+	minInodeMargin  = 64
+	// filesOfSegment counts a log file and its indexes.
+	filesOfSegment = 4
+	// minTailLimit keeps a nearly full volume from making a checkpoint for every commit.
+	minTailLimit = 64 << 10
+	// essentialSegment is the size of an essential partition's segments on a full volume. Only closed
+	// segments can be freed, and that must happen before the margin is used up.
+	essentialSegment = 64 << 10
+)
+
+// space estimates a volume's free space between two measurements, without a file call. Its
+// counters only grow, so a measurement loses no write that is under way.
+type space struct {
+	minFree int64
+	percent int
+
+	measuring sync.Mutex
+	last      atomic.Pointer[measurement]
+	admitted  atomic.Int64 // bytes
+	written   atomic.Int64 // those of them that the file system has counted, or never will
+	files     atomic.Int64 // that were made, or are about to be
+	// journaled is the size of this process's journals. As many bytes of segments are unsynced, and
+	// NFS reserves no space for those, so they are subtracted from the free space.
+	journaled atomic.Int64
+
+	partitions atomic.Int64 // that are led here
+	tails      atomic.Int64 // those of them with bytes after their recovery point
+}
+
+// measurement is one answer of the file system, and the limits that follow from it.
+type measurement struct {
+	usage          vfs.Usage
+	free, inodes   int64 // that can be used
+	written, files int64 // the counters before the call
+
+	margin      int64 // bytes kept for takeovers, checkpoints and essential writes
+	floor       int64 // bytes below which appends stop; at least the margin
+	inodeMargin int64
+}
+
+// measure asks the file system for its free space.
+func (v *Volume) measure() (*measurement, error) {
+	s := &v.space
+	s.measuring.Lock()
+	defer s.measuring.Unlock()
+	m := &measurement{written: s.written.Load(), files: s.files.Load(), inodes: math.MaxInt64}
+	usage, err := v.fs.Usage()
+	if err != nil {
+		return nil, &StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
+	}
+	partitions := s.partitions.Load()
+	m.usage, m.free = usage, usage.Free-s.journaled.Load()
+	m.margin = max(v.reserve.size/2, minMargin, min(partitions*partitionMargin, usage.Total/16))
+	m.floor = max(m.margin, s.minFree, usage.Total/100*int64(min(s.percent, 100)))
+	if usage.Inodes > 0 {
+		m.inodes = usage.FreeInodes
+		m.inodeMargin = min(minInodeMargin+2*filesOfSegment*partitions, usage.Inodes/4)
+	}
+	s.last.Store(m)
+	return m, nil
+}
+
+// measureIfDue measures after this process has used an eighth of what was left above the floor.
+// Other brokers see the same free space, and within a second each could use all of it. A volume
+// that is far from full never gets here.
+func (p *Partition) measureIfDue() {
+	v := p.volume
+	m := v.space.last.Load()
+	bytes, files := v.space.written.Load()-m.written, v.space.files.Load()-m.files
+	if v.fs == nil || bytes <= max((m.free-m.floor)/8, m.margin/16) && files <= max(m.inodes-m.inodeMargin, 0)/8 {
+		return
+	}
+	defer p.commitWatch.end()
+	_ = p.inSlot(&p.commitWatch, func() error { // Refresh reports what fails
+		_, err := v.measure()
+		return err
+	})
+}
+
+// count notes how many partitions the margin and the tails must allow for.
+func (s *space) count(partitions []*Partition) {
+	var tails int64
+	for _, p := range partitions {
+		p.mu.Lock()
+		tails += min(p.dirty.bytes, 1)
+		p.mu.Unlock()
+	}
+	s.partitions.Store(int64(len(partitions)))
+	s.tails.Store(tails)
+}
+
+// left returns the bytes and inodes that will be free when all that was admitted is written.
+func (s *space) left() (bytes, inodes int64, m *measurement) {
+	m = s.last.Load()
+	return m.free - (s.admitted.Load() - m.written), m.inodes - (s.files.Load() - m.files), m
+}
+
+// charge counts bytes that are written at once.
+func (s *space) charge(bytes int64) {
+	s.admitted.Add(bytes)
+	s.written.Add(bytes)
+}
+
+// chargeFiles counts new files, each with its first block.
+func (s *space) chargeFiles(files int64) {
+	s.files.Add(files)
+	s.charge(files * fileBlock)
+}
+
+// tailLimit is how many bytes a partition may have after its recovery point. A takeover copies
+// them, so all tails of this process get a quarter of the free space, and one gets a sixteenth.
+func (s *space) tailLimit() int64 {
+	bytes, _, _ := s.left()
+	return max(bytes/4/max(s.tails.Load(), 4), minTailLimit)
+}
+
+// admit decides whether an append may be queued. Stopping here keeps the writes that are under way
+// from failing. An essential append may use half of the margin.
+func (v *Volume) admit(size int64, essential bool) error {
+	if full := v.FullError(); full != nil && !essential {
+		return full
+	}
+	bytes, inodes, m := v.space.left()
+	bytes -= size
+	if essential && bytes >= m.margin/2 && inodes >= m.inodeMargin/2 {
+		return nil
+	}
+	if err := v.shortage(bytes, inodes, m); err != nil {
+		v.reserve.full.CompareAndSwap(nil, &err)
+		return err
+	}
+	// Other brokers have queued appends too, which no measurement shows.
+	if queued := v.space.admitted.Load() - v.space.written.Load(); bytes-2*queued < m.floor-m.margin/2 {
+		return fmt.Errorf("%w: volume %s has little free space, and %d bytes wait to be written", ErrStorageFull, v.id, queued)
+	}
+	return nil
+}
+
+// shortage returns why so little free space counts as full, or nil.
+func (v *Volume) shortage(bytes, inodes int64, m *measurement) error {
+	switch {
+	case bytes < m.floor:
+		return fmt.Errorf("%w: volume %s has reached its minimum of %d free bytes", ErrStorageFull, v.id, m.floor)
+	case inodes < m.inodeMargin:
+		return fmt.Errorf("%w: volume %s has reached its minimum of %d free inodes", ErrStorageFull, v.id, m.inodeMargin)
+	}
+	return nil
+}
+
+// spare admits bytes for work that can be done later. Unlike admit it leaves some space to appends,
+// and does not mark the volume as full. Essential work frees space, and may go below them.
+func (v *Volume) spare(size int64, essential bool) bool {
+	bytes, _, m := v.space.left()
+	fits := v.fits(size) || essential && bytes-size >= m.margin/4
+	if fits {
+		v.space.charge(size)
+	}
+	return fits
+}
+
+// spareAhead admits blocks or zeros ahead of a segment's end, which all partitions together must
+// not take from the records.
+func (v *Volume) spareAhead(size int64) bool {
+	return size <= v.space.tailLimit()/2 && v.spare(size, false)
+}
+
+// fits reports whether so many bytes would leave some space to appends.
+func (v *Volume) fits(size int64) bool {
+	bytes, _, m := v.space.left()
+	return !v.Full() && bytes-size >= addBytes(m.floor, m.margin)
+}
+
+// hasJournalRoom is false near the floor, early enough for a trim to free space before appends stop.
+func (v *Volume) hasJournalRoom() bool {
+	return v.fits(v.space.journaled.Load() + v.space.last.Load().margin)
+}
+
+// Usage is the size and the free space when they were last measured. It never asks the file system.
+func (v *Volume) Usage() vfs.Usage { return v.space.last.Load().usage }
+
+// addBytes adds two amounts of bytes, and saturates.
+func addBytes(a, b int64) int64 {
+	if b > 0 && a > math.MaxInt64-b {
+		return math.MaxInt64
+	}
+	return a + b
+}
