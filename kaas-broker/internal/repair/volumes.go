@@ -26,6 +26,7 @@ func Volumes(ctx context.Context, o stores.Options, report func(line string)) (e
 	}
 	c := *o.Config
 	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
+	o.Repair = true
 	s, err := stores.Open(ctx, o)
 	if err != nil {
 		return err

@@ -64,6 +64,28 @@ func refuseCluster(root vfs.Dir) error {
 	return err
 }
 
+// refuseLostMove refuses a copy without empty directories that was made during a move. Until a move
+// is recorded, only such a directory points to the target, which may have later records. A used
+// cluster directory without any claim is such a copy.
+func refuseLostMove(cluster *clusterdir.Dir) error {
+	if _, claimed, err := cluster.Claimed(); err != nil || claimed {
+		return err
+	}
+	a, err := assignment.Read(cluster.Root())
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	for _, t := range a.Topics() {
+		if i := slices.IndexFunc(t.Partitions, func(p assignment.Partition) bool { return p.Target != "" }); i >= 0 {
+			return fmt.Errorf("it has lost its empty directories while partition %s-%d was moving to volume %s: "+
+				"run kaas repair-volumes, which finds the partition's newest copy", t.Name, i, t.Partitions[i].Target)
+		}
+	}
+	return nil
+}
+
 // ErrNotMounted refuses to run a broker without the records of the cluster: it would be given
 // partitions that it cannot lead.
 var ErrNotMounted = errors.New("its file system is probably not mounted")

@@ -26,6 +26,8 @@ type Options struct {
 	OpenVolume func(config.Volume) (vfs.FS, error)
 	WrapFS     func(vfs.FS) vfs.FS
 	Logger     zerolog.Logger
+	// Repair opens directories that are refused until they are repaired.
+	Repair bool
 }
 
 // Stores are the open directories of one broker.
@@ -92,6 +94,9 @@ func (s *Stores) open(ctx context.Context) error {
 }
 
 func (s *Stores) admitClusterDir(ctx context.Context) error {
+	if err := refuseLostMove(s.Cluster); err != nil && !s.options.Repair {
+		return err
+	}
 	if err := checkFencing(s.options, s.Cluster.Root()); err != nil || s.options.Config.Mode != config.ModeSingle {
 		return err
 	}
