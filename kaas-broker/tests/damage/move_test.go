@@ -1,0 +1,97 @@
+package damage
+
+import (
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Until the controller has recorded a move, only an empty directory in the source points to the
+// target, which may already have acknowledged records.
+func TestCopyWithoutThePointerOfAMove(t *testing.T) {
+	harness.NeedKaas(t)
+	if runtime.GOOS != "linux" {
+		t.Skip("the repair needs a data directory on disk")
+	}
+	synctest.Test(t, func(t *testing.T) {
+		defer time.Sleep(time.Minute)
+		killed, want := killDuringAMove(t)
+		read := func(i image) ([]string, error) {
+			r, err := start(i.inMemory(t), &warnings{})
+			if err != nil {
+				return nil, err
+			}
+			defer r.stop()
+			return r.records(uploads, readUncommitted, 1<<20)
+		}
+		copied := killed.withoutEmpty(false)
+		if got, err := read(copied); err == nil || !strings.Contains(err.Error(), "kaas repair-volumes") {
+			t.Errorf("the copy has %q of %q; error: %v", got, want, err)
+		}
+		for name, i := range map[string]image{"original": killed, "repaired copy": repairVolumes(t, copied)} {
+			if got, err := read(i); err != nil || !slices.Equal(got, want) {
+				t.Errorf("the %s has %q of %q; error: %v", name, got, want, err)
+			}
+		}
+	})
+}
+
+func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
+	disks := map[string]*vfs.Crash{dataVolume: vfs.NewCrash(0), bulkVolume: vfs.NewCrash(0)}
+	var moved atomic.Bool
+	release := make(chan struct{})
+	holdAssignment := func(op vfs.Op) error {
+		if op.Kind == vfs.OpRename && strings.HasPrefix(op.NewName, "moved.") {
+			moved.Store(true)
+		} else if op.Kind == vfs.OpCreate && strings.HasPrefix(op.Name, ".assignment.") && moved.Load() {
+			<-release
+		}
+		return nil
+	}
+	r, err := start(volumes{dataVolume: vfs.NewFault(disks[dataVolume], holdAssignment), bulkVolume: disks[bulkVolume]}, &warnings{})
+	must(t, err)
+	defer r.stop()
+	defer close(release)
+	w := &workload{running: r, history: &history{}, t: t}
+	w.createTopic(uploads, nil)
+	w.write(uploads, 1, recordSize)
+	w.move(uploads)
+	time.Sleep(2 * time.Second)
+	if !moved.Load() {
+		t.Fatal("the partition has not moved")
+	}
+	w.write(uploads, 1, recordSize)
+	acknowledged, err = r.records(uploads, readUncommitted, 1<<20)
+	must(t, err)
+	return survivors(t, disks, vfs.SurviveAll), acknowledged
+}
+
+func repairVolumes(t *testing.T, i image) image {
+	root, disk := t.TempDir(), volumes{}
+	for _, name := range []string{dataVolume, bulkVolume} {
+		must(t, os.Mkdir(filepath.Join(root, name), 0o700))
+		files, err := vfs.OS(filepath.Join(root, name))
+		must(t, err)
+		defer files.Close()
+		disk[name] = files
+	}
+	i.copyTo(t, disk)
+	settings, err := config.Load(config.Input{Args: []string{
+		"--data-dir", filepath.Join(root, dataVolume), "--log-dirs", bulkVolume + "=" + filepath.Join(root, bulkVolume),
+		"--override", "kaas.storage.reserve.bytes=0",
+	}})
+	must(t, err)
+	must(t, broker.RepairVolumes(t.Context(), broker.Options{Config: settings}, func(string) {}))
+	return capture(t, disk)
+}

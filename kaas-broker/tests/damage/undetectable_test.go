@@ -1,0 +1,93 @@
+package damage
+
+import (
+	"encoding/binary"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// loss is a row of the table of undetectable losses in guarantees.md.
+type loss struct {
+	name string
+	// explains reports whether the loss accounts for the facts that a cell has wrong. nil: the matrix
+	// has no such cell.
+	explains func(c cell, wrong []string) bool
+}
+
+var losses = []loss{
+	{"end of a log", func(c cell, _ []string) bool {
+		// The journal has the whole tail of clicks.
+		return c.is(lastSegment) && c.stop != cleanStop && c.damage != wrongBit && !strings.Contains(c.path, "/"+clicks+"/")
+	}},
+	{"end of a journal", func(c cell, _ []string) bool {
+		const lastCommit = recordSize + 256
+		end := c.position + lastCommit
+		if c.damage == zeroedPage {
+			end += pageSize
+		}
+		return c.is(journalFile) && c.stop == powerCut &&
+			(c.damage == cutShort || (c.damage == zeroedPage || c.damage == wrongBit) && end >= written(c.before[c.path]))
+	}},
+	{"batch header", func(c cell, _ []string) bool {
+		return c.is(sealedSegment, lastSegment, compactedSegment) && c.damage == wrongBit && outsideChecksum(c.before[c.path], c.position)
+	}},
+	{"time index", func(c cell, wrong []string) bool {
+		other := func(fact string) bool { return !strings.HasPrefix(fact, "searches by time") }
+		return strings.HasSuffix(c.path, ".timeindex") && c.damage != deleted && c.damage != emptied && !slices.ContainsFunc(wrong, other)
+	}},
+	{name: "pointer of a move"},
+	{name: "files of earlier releases"},
+	{name: "older copy"},
+}
+
+// undetectable returns the name of the loss that explains a cell, or "".
+func undetectable(c cell, wrong []string) string {
+	for _, l := range losses {
+		if l.explains != nil && l.explains(c, wrong) {
+			return l.name
+		}
+	}
+	return ""
+}
+
+// is reports whether the cell has one of the kinds, in a topic or in the coordinator.
+func (c cell) is(kinds ...string) bool {
+	return slices.Contains(kinds, strings.TrimPrefix(c.kind.name, coordinator))
+}
+
+// outsideChecksum reports whether a position in a segment is in a batch's offset or leader epoch.
+func outsideChecksum(segment []byte, position int) bool {
+	const lengthAt, epochAt, magicAt = 8, 12, 16
+	for {
+		size := epochAt + int(binary.BigEndian.Uint32(segment[lengthAt:]))
+		if position < size {
+			return position < lengthAt || epochAt <= position && position < magicAt
+		}
+		segment, position = segment[size:], position-size
+	}
+}
+
+func TestThePageListsTheSameLosses(t *testing.T) {
+	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "concepts", "guarantees.md"))
+	must(t, err)
+	_, section, _ := strings.Cut(string(page), "## Undetectable losses\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	_, table, _ := strings.Cut(section, "---|\n")
+	var listed, want []string
+	for row := range strings.Lines(table) {
+		if columns := strings.Split(row, "|"); len(columns) > 2 {
+			listed = append(listed, strings.TrimSpace(columns[1]))
+		}
+	}
+	for _, l := range losses {
+		want = append(want, l.name)
+	}
+	if !slices.Equal(listed, want) {
+		t.Errorf("guarantees.md lists %q, and the matrix accepts %q", listed, want)
+	}
+}
