@@ -78,7 +78,7 @@ func (p *Policy) Encode() ([]byte, error) {
 // newer software.
 func Decode(data []byte) (*Policy, error) {
 	if err := jsonsum.Check(data); err != nil {
-		return nil, fmt.Errorf("decode the policy: %w", err)
+		return nil, fmt.Errorf("decode the policy: %w, which an edit by hand must remove", err)
 	}
 	var c content
 	err := json.Unmarshal(data, &c)

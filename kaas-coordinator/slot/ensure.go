@@ -107,7 +107,7 @@ func checkSlots(dir vfs.Dir, count int) error {
 	for i := range count {
 		if !found[DirName(i)] {
 			return fmt.Errorf("slot %d of %s: %w; restore it from a backup, or accept the loss of its offsets and transactions: "+
-				"create it as an empty directory, and remove %s", i, dir.Path(), ErrIncomplete, stampName)
+				"create it as an empty directory, remove %s, and run kaas repair-volumes", i, dir.Path(), ErrIncomplete, stampName)
 		}
 	}
 	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.

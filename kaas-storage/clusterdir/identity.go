@@ -47,8 +47,9 @@ const (
 	identityPause    = 50 * time.Millisecond
 )
 
-const identityAdvice = `restore it from a backup, or write the line {"version":1,"clusterId":"ID"} into it, ` +
-	"with the ID that .kaas-volume.json in the data directory has"
+const identityAdvice = `restore it from a backup, or write the line ` +
+	`{"version":3,"clusterId":"ID","format":{"level":3,"target":3,"ceiling":3}} into it, ` +
+	"with the ID that .kaas-volume.json in the data directory has; that sets the format level to 3"
 
 // identity is the content of cluster.json.
 type identity struct {

@@ -81,7 +81,8 @@ func refuseLostSlots(root, dir vfs.Dir, count int) error {
 	for number := range count {
 		if !has(slot.DirName(number)) {
 			return fmt.Errorf("%s is missing: %w; restore %s from a backup, or accept the loss of committed offsets and "+
-				"transactions: create the missing ones of its directories 0 to %d", SlotPath(number), slot.ErrIncomplete, slotsName, count-1)
+				"transactions: create the missing ones of its directories 0 to %d, and run kaas repair-volumes",
+				SlotPath(number), slot.ErrIncomplete, slotsName, count-1)
 		}
 	}
 	return nil

@@ -3,7 +3,6 @@ package damage
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -21,9 +20,6 @@ import (
 // target, which may already have acknowledged records.
 func TestCopyWithoutThePointerOfAMove(t *testing.T) {
 	harness.NeedKaas(t)
-	if runtime.GOOS != "linux" {
-		t.Skip("the repair needs a data directory on disk")
-	}
 	synctest.Test(t, func(t *testing.T) {
 		defer time.Sleep(time.Minute)
 		killed, want := killDuringAMove(t)
