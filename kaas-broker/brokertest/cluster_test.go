@@ -232,6 +232,17 @@ func TestClusterCallsAreNotIntercepted(t *testing.T) {
 	}
 }
 
+func TestWorkingDirectoryIsNotPartOfTheCluster(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	defer func() {
+		if got := fmt.Sprint(recover()); !strings.Contains(got, "set no directory") {
+			t.Errorf("the test failed with: %s", got)
+		}
+	}()
+	runAsTest(func(t testing.TB) { brokertest.StartCluster(t, 1, brokertest.Config("kaas.log.dirs", "bulk="+dir)) })
+}
+
 func TestMisuseFailsTheTest(t *testing.T) {
 	t.Parallel()
 	withTopic := func(t testing.TB) *brokertest.Cluster {

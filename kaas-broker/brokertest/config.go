@@ -13,8 +13,9 @@ const (
 	// adminListener serves this package's own requests when clients must authenticate.
 	adminListener  = "BROKERTEST"
 	adminPrincipal = "User:ANONYMOUS"
-	// clusterDataDir is only a name: the files of a cluster are in memory, too.
-	clusterDataDir = "brokertest"
+	// clusterDataDir is only a name: the files of a cluster are in memory, too. It is absolute,
+	// so that checks of the configuration do not depend on the working directory.
+	clusterDataDir = "/brokertest"
 )
 
 // config is what the options say, over what suits a test.
