@@ -1,6 +1,14 @@
 package command
 
-import "runtime/debug"
+import (
+	"regexp"
+	"runtime/debug"
+)
+
+const brokerModule = "github.com/kaas-rs/kaas/kaas-broker"
+
+// pseudoVersion matches the version that the go command gives to a commit without a tag.
+var pseudoVersion = regexp.MustCompile(`\d{14}-[0-9a-f]{12}`)
 
 // A release build sets these with the linker's -X flag: see scripts/build-static.sh.
 var stampedVersion, stampedCommit string
@@ -18,8 +26,18 @@ func version() string {
 }
 
 func versionOf(info *debug.BuildInfo) string {
-	if info.Main.Version != "" && info.Main.Version != "(devel)" {
-		return info.Main.Version
+	program := info.Main.Version
+	// `go install ...@main` builds the broker that the program's go.mod pins, which can be older than
+	// the program's commit. Only a tag guarantees that the pins are current.
+	if !isVersion(program) || pseudoVersion.MatchString(program) {
+		for _, module := range info.Deps {
+			if module.Path == brokerModule && module.Replace == nil && isVersion(module.Version) {
+				return module.Version
+			}
+		}
+	}
+	if isVersion(program) {
+		return program
 	}
 	revision, modified := "", ""
 	for _, setting := range info.Settings {
@@ -32,3 +50,5 @@ func versionOf(info *debug.BuildInfo) string {
 	}
 	return "devel" + revision + modified
 }
+
+func isVersion(text string) bool { return text != "" && text != "(devel)" }
