@@ -4,9 +4,12 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -35,10 +38,28 @@ func findHelm(t *testing.T) string {
 	return ""
 }
 
-// runHelm runs helm where there is no cluster to ask.
+// runHelm runs a command of helm that must not contact a cluster.
 func runHelm(t *testing.T, arguments ...string) (output, message string, ok bool) {
 	t.Helper()
-	return runHelmOn(t, os.DevNull, arguments...)
+	return runHelmOn(t, forbiddenCluster(t), arguments...)
+}
+
+// forbiddenCluster returns the kubeconfig of a server that fails the test at any request. With an
+// empty kubeconfig, helm would send that request to localhost:8080.
+func forbiddenCluster(t *testing.T) string {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		t.Errorf("helm has asked the cluster for %s", r.URL.Path)
+		w.WriteHeader(http.StatusForbidden)
+	}))
+	t.Cleanup(server.Close)
+	file := filepath.Join(t.TempDir(), "kubeconfig")
+	config := `{apiVersion: v1, kind: Config, current-context: test,
+  contexts: [{name: test, context: {cluster: test}}], clusters: [{name: test, cluster: {server: "` + server.URL + `"}}]}`
+	if err := os.WriteFile(file, []byte("---\n"+config), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
 
 // runHelmOn returns what helm writes to its two outputs, and whether it succeeded.
@@ -46,7 +67,9 @@ func runHelmOn(t *testing.T, kubeconfig string, arguments ...string) (output, me
 	t.Helper()
 	var out, errs bytes.Buffer
 	command := exec.CommandContext(t.Context(), findHelm(t), arguments...)
-	command.Env = append(os.Environ(), "KUBECONFIG="+kubeconfig, "HELM_CACHE_HOME="+t.TempDir())
+	// Variables such as HELM_KUBEAPISERVER would override the kubeconfig.
+	env := slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "HELM_") })
+	command.Env = append(env, "KUBECONFIG="+kubeconfig, "HELM_CACHE_HOME="+t.TempDir())
 	command.Stdout, command.Stderr = &out, &errs
 	err := command.Run()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {

@@ -1,12 +1,32 @@
 package chart
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+
+	"sigs.k8s.io/yaml"
 )
+
+// chartWithNotes returns a copy of the chart whose template notes.yaml holds the text of NOTES.txt.
+// Only `helm install` prints that text, and Helm 3 contacts a cluster even for a dry run.
+func chartWithNotes(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if err := os.CopyFS(dir, os.DirFS(chartDir)); err != nil {
+		t.Fatal(err)
+	}
+	const text = `notes: {{ include (print .Template.BasePath "/NOTES.txt") . | toJson }}`
+	if err := os.WriteFile(filepath.Join(dir, "templates", "notes.yaml"), []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
 
 // What `helm install` prints fits the values.
 func TestNotes(t *testing.T) {
+	chart := chartWithNotes(t)
 	for name, test := range map[string]struct {
 		values      []string
 		says, hides []string
@@ -61,7 +81,7 @@ func TestNotes(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			arguments := []string{"install", "kaas", chartDir, "--namespace", "kafka", "--dry-run=client"}
+			arguments := []string{"template", "kaas", chart, "--namespace", "kafka", "--show-only", "templates/notes.yaml"}
 			for _, value := range test.values {
 				arguments = append(arguments, "--set", value)
 			}
@@ -69,7 +89,11 @@ func TestNotes(t *testing.T) {
 			if !ok {
 				t.Fatal(message)
 			}
-			_, notes, _ := strings.Cut(output, "\nNOTES:\n")
+			var rendered struct{ Notes string }
+			if err := yaml.Unmarshal([]byte(output), &rendered); err != nil {
+				t.Fatal(err)
+			}
+			notes := rendered.Notes
 			for _, words := range test.says {
 				if !strings.Contains(notes, words) {
 					t.Errorf("does not say %q:\n%s", words, notes)
