@@ -25,7 +25,7 @@ untagged:
   - tools/collector
   - tools/controller-gen
   - tools/crds
-  - tools/design
   - tools/docs
+  - tools/inventory
   - tools/lint
   - tools/release

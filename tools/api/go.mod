@@ -5,7 +5,7 @@ go 1.26.0
 tool golang.org/x/exp/cmd/apidiff
 
 require (
-	go.yaml.in/yaml/v3 v3.0.6
+	go.yaml.in/yaml/v3 v3.0.6 // indirect
 	golang.org/x/tools v0.54.0
 )
 
@@ -14,3 +14,7 @@ require (
 	golang.org/x/mod v0.44.0 // indirect
 	golang.org/x/sync v0.25.0 // indirect
 )
+
+require github.com/kaas-rs/kaas/tools/inventory v0.0.0
+
+replace github.com/kaas-rs/kaas/tools/inventory => ../inventory

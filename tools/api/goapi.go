@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // notLibrary matches the folders whose modules hold only programs, examples or tests.
@@ -42,7 +44,7 @@ func (g guard) checkGo(ctx context.Context, releases []release) ([]string, error
 
 // compareRelease returns the incompatible changes of all libraries since a release.
 func (g guard) compareRelease(ctx context.Context, r release) ([]string, error) {
-	files, err := run(ctx, g.root, "git", "ls-tree", "-r", "--name-only", string(r))
+	files, err := inventory.Run(ctx, g.root, "git", "ls-tree", "-r", "--name-only", string(r))
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +99,7 @@ func (g guard) compareModule(ctx context.Context, r release, module string) ([]s
 			return nil, nil, err
 		}
 	}
-	report, err := run(ctx, g.scratch, g.apidiff, "-m", "-incompatible", released, current)
+	report, err := inventory.Run(ctx, g.scratch, g.apidiff, "-m", "-incompatible", released, current)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -119,7 +121,7 @@ func (g guard) export(ctx context.Context, dir, to string) error {
 	}
 	partial := fmt.Sprintf("%s.%d", to, os.Getpid())
 	// The module's path instead of "." would include the modules nested in it.
-	if _, err := run(ctx, dir, g.apidiff, "-m", "-w", partial, "."); err != nil {
+	if _, err := inventory.Run(ctx, dir, g.apidiff, "-m", "-w", partial, "."); err != nil {
 		return err
 	}
 	return os.Rename(partial, to)

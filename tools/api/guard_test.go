@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // released is a small repository with a library, a chart and a CRD. It has no broker.
@@ -45,7 +47,7 @@ type repository struct {
 
 func newRepository(t *testing.T) repository {
 	t.Helper()
-	r := repository{t: t, guard: guard{root: t.TempDir()}}
+	r := repository{t: t, guard: guard{root: t.TempDir(), out: t.Output()}}
 	for file, text := range released {
 		r.write(file, text)
 	}
@@ -58,7 +60,7 @@ func newRepository(t *testing.T) repository {
 
 func (r repository) git(args ...string) string {
 	r.t.Helper()
-	out, err := run(r.t.Context(), r.root, "git", args...)
+	out, err := inventory.Run(r.t.Context(), r.root, "git", args...)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -123,6 +125,30 @@ func TestRemovedNameFailsAlsoAfterAnUpdate(t *testing.T) {
 	}
 }
 
+func TestUpdatePrintsNewNames(t *testing.T) {
+	r := newRepository(t)
+	const added = `
+type Log struct{ Size, used int }
+func (*Log) Append() {}
+func (*Log) grow() {}
+type ring[K, V any] struct{ Len int }
+func (ring[K, V]) Push() {}
+var other = "KAAS_TWO"
+`
+	r.change("kaas-lib/lib.go", "func Serve", added+"func Serve")
+	for _, file := range []string{"lib_test.go", "internal/a/a.go", "cmd/a/a.go", "sub/a.go"} {
+		r.write("kaas-lib/"+file, "package a\n\nconst Limit = 1\n")
+	}
+	var out strings.Builder
+	r.out = &out
+	r.expect("update")
+	_, got, _ := strings.Cut(out.String(), "\n")
+	const want = "  go kaas-lib Log\n  go kaas-lib Log.Append\n  go kaas-lib Log.Size\n  go kaas-lib/sub Limit\n  variable kaas KAAS_TWO\n"
+	if got != want {
+		t.Errorf("printed\n%swant\n%s", got, want)
+	}
+}
+
 func TestAddedNameIsRecordedAndThenKept(t *testing.T) {
 	r := newRepository(t)
 	r.expect("update")
@@ -158,7 +184,7 @@ func main() {
 func TestIncompatibleGoChangeNeedsAnException(t *testing.T) {
 	r := newRepository(t)
 	r.apidiff = filepath.Join(t.TempDir(), "apidiff")
-	if _, err := run(t.Context(), ".", "go", "build", "-o", r.apidiff, "golang.org/x/exp/cmd/apidiff"); err != nil {
+	if _, err := inventory.Run(t.Context(), ".", "go", "build", "-o", r.apidiff, "golang.org/x/exp/cmd/apidiff"); err != nil {
 		t.Fatal(err)
 	}
 	r.change("kaas-lib/lib.go", "func Serve", "func Start")

@@ -4,11 +4,12 @@ import (
 	"context"
 	"fmt"
 	"os/exec"
-	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // programs are the folders of the programs that users run. The build tag kubernetes adds no
@@ -24,8 +25,8 @@ func (g guard) readHelp(ctx context.Context, tree string, found names) error {
 		if !exists(filepath.Join(tree, dir)) {
 			continue
 		}
-		program := filepath.Join(g.scratch, path.Base(dir))
-		if _, err := run(ctx, filepath.Join(tree, dir), "go", "build", "-ldflags=-s -w", "-o", program, "."); err != nil {
+		program, err := inventory.Build(ctx, filepath.Join(tree, dir), ".", g.scratch, nil)
+		if err != nil {
 			return err
 		}
 		if err := readCommand(ctx, program, nil, found); err != nil {

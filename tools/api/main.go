@@ -8,6 +8,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -20,10 +21,11 @@ type guard struct {
 	apidiff string // path of the program
 	cache   string // keeps the export data of released commits
 	scratch string // removed at the end of the run
+	out     io.Writer
 }
 
 func main() {
-	var g guard
+	g := guard{out: os.Stdout}
 	flag.StringVar(&g.root, "root", ".", "root of the repository")
 	flag.StringVar(&g.apidiff, "apidiff", "apidiff", "path of apidiff")
 	flag.Parse()
@@ -64,7 +66,10 @@ func (g guard) run(ctx context.Context, command string) (problems []string, err 
 	case "names":
 		return g.checkNames(ctx, releases)
 	case "update":
-		return g.updateNames(ctx, releases)
+		if problems, err = g.updateNames(ctx, releases); err != nil {
+			return nil, err
+		}
+		return problems, g.printAdditions(ctx, releases[len(releases)-1])
 	case "":
 		ofGo, goErr := g.checkGo(ctx, releases)
 		ofNames, namesErr := g.checkNames(ctx, releases)

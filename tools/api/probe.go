@@ -3,13 +3,13 @@ package main
 import (
 	"context"
 	_ "embed"
-	"encoding/json"
-	"errors"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 //go:embed testdata/probe/main.go
@@ -25,18 +25,15 @@ func (g guard) probeBroker(ctx context.Context, tree string, literals []string, 
 	if !exists(module) {
 		return nil
 	}
-	source, overlay, probe := filepath.Join(g.scratch, "probe.go"), filepath.Join(g.scratch, "overlay.json"), filepath.Join(g.scratch, "probe")
-	replace, err := json.Marshal(map[string]any{"Replace": map[string]string{filepath.Join(module, "apiprobe", "main.go"): source}})
+	source := filepath.Join(g.scratch, "probe.go")
+	if err := os.WriteFile(source, probeSource, 0o644); err != nil {
+		return err
+	}
+	probe, err := inventory.Build(ctx, module, "./apiprobe", g.scratch, map[string]string{"apiprobe/main.go": source})
 	if err != nil {
 		return err
 	}
-	if err := errors.Join(os.WriteFile(source, probeSource, 0o644), os.WriteFile(overlay, replace, 0o644)); err != nil {
-		return err
-	}
-	if _, err := run(ctx, module, "go", "build", "-overlay", overlay, "-ldflags=-s -w", "-o", probe, "./apiprobe"); err != nil {
-		return err
-	}
-	out, err := run(ctx, g.scratch, probe, slices.DeleteFunc(literals, func(s string) bool { return !candidate.MatchString(s) })...)
+	out, err := inventory.Run(ctx, g.scratch, probe, slices.DeleteFunc(literals, func(s string) bool { return !candidate.MatchString(s) })...)
 	for line := range strings.Lines(out) {
 		found.add(strings.Fields(line)...)
 	}

@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // release is the full hash of a released commit.
@@ -33,8 +35,8 @@ func readReleases(ctx context.Context, root string) ([]release, error) {
 		if !fullHash.MatchString(hash) {
 			return nil, fmt.Errorf("releases.txt: %q is not a full commit hash", hash)
 		}
-		if _, err := run(ctx, root, "git", "cat-file", "-e", hash+"^{commit}"); err != nil {
-			if shallow, _ := run(ctx, root, "git", "rev-parse", "--is-shallow-repository"); shallow == "true\n" {
+		if _, err := inventory.Run(ctx, root, "git", "cat-file", "-e", hash+"^{commit}"); err != nil {
+			if shallow, _ := inventory.Run(ctx, root, "git", "rev-parse", "--is-shallow-repository"); shallow == "true\n" {
 				return nil, fmt.Errorf("this shallow clone lacks the released commit %s: run `git fetch --unshallow`, "+
 					"or set fetch-depth: 0 for actions/checkout", release(hash))
 			}
@@ -54,9 +56,9 @@ func (g guard) checkout(ctx context.Context, r release) (string, error) {
 	if err := os.Mkdir(tree, 0o755); err != nil {
 		return "", err
 	}
-	if _, err := run(ctx, g.root, "git", "archive", "--output", tree+".tar", string(r)); err != nil {
+	if _, err := inventory.Run(ctx, g.root, "git", "archive", "--output", tree+".tar", string(r)); err != nil {
 		return "", err
 	}
-	_, err := run(ctx, tree, "tar", "-xf", tree+".tar")
+	_, err := inventory.Run(ctx, tree, "tar", "-xf", tree+".tar")
 	return tree, err
 }

@@ -1,33 +1,9 @@
 package main
 
 import (
-	"bytes"
-	"context"
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 )
-
-// run runs a program in dir and returns its standard output. The go command sees the module in dir
-// as its users do, without the repository's workspace.
-func run(ctx context.Context, dir, program string, args ...string) (string, error) {
-	workspace := filepath.Join(dir, "go.work") // an installable program has its own
-	if !exists(workspace) {
-		workspace = "off"
-	}
-	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Dir = dir
-	cmd.Env = append(cmd.Environ(), "GOWORK="+workspace)
-	var stderr bytes.Buffer
-	cmd.Stderr = &stderr
-	out, err := cmd.Output()
-	if err != nil {
-		return "", fmt.Errorf("run %s %s in %s: %w\n%s", filepath.Base(program), strings.Join(args, " "), dir, err, &stderr)
-	}
-	return string(out), nil
-}
 
 func exists(path string) bool {
 	_, err := os.Stat(path)

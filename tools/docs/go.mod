@@ -8,3 +8,7 @@ require (
 	go.yaml.in/yaml/v3 v3.0.6
 	mvdan.cc/sh/v3 v3.15.0
 )
+
+require github.com/kaas-rs/kaas/tools/inventory v0.0.0
+
+replace github.com/kaas-rs/kaas/tools/inventory => ../inventory

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // repository is a small repository without problems. Tests write ~ for a backtick.
@@ -18,7 +20,7 @@ var repository = map[string]string{
 		"### kaas config\n| ~-t, --topic TOPIC~ | |\n#### kaas config set\n",
 	settingsPage: generatedMark + " -->\n## Broker settings\n| ~num.partitions~ | |\n| ~kaas.data.dir~ | ~KAAS_DATA_DIR~ |\n" +
 		"## Topic settings\n| ~retention.ms~ | |\n## Ignored\n- ~zookeeper.*~\n",
-	chartSchema: `{"additionalProperties": false, "properties": {
+	inventory.ChartSchema: `{"additionalProperties": false, "properties": {
 		"broker": {"additionalProperties": false, "properties": {"replicaCount": {}, "replicas": true, "config": {}}},
 		"other": {"$ref": "#/properties/broker"},
 		"listeners": {"items": {"additionalProperties": false, "properties": {"port": {}}}}}}`,
@@ -78,6 +80,7 @@ func TestMistakes(t *testing.T) {
 		{page, "~og.go:3~", "cited path og.go"},
 		{"a.go", "\n// See docs/gone.md.", "a.go:2: docs/gone.md does not exist"},
 		{"alerts.yaml", "url: https://github.com/kaas-rs/kaas/blob/main/docs/page.md#gone", "has no heading #gone"},
+		{"kaas-storage/DESIGN.md", fenced("go", "~Gone~") + "~Log.Gone~", "kaas-storage/DESIGN.md:4: Log.Gone does not exist"},
 		{"docs/new.md", "# New", "docs/new.md:1: the page is not in docs/SUMMARY.md"},
 		{"docs/adr/2.md", "", "is not in docs/SUMMARY.md"},
 		{page, "1. a\n   - b", "docs/page.md:2: indent nested lists"},

@@ -1,6 +1,6 @@
 // Command check finds mistakes in the documentation of the repository in the current directory:
-// broken links, paths and commands that do not exist, and a book that has grown too long. It builds
-// nothing, and takes the names of commands and settings from the generated reference.
+// broken links, paths, commands and identifiers that do not exist, and a book that has grown too long.
+// It builds nothing, and takes the names of commands and settings from the generated reference.
 package main
 
 import (
@@ -53,7 +53,7 @@ func check(tree fs.FS, names []string) ([]string, error) {
 		return nil, err
 	}
 	var err error
-	if c.product, err = readProduct(c.files); err != nil {
+	if c.product, err = readProduct(tree, c.files); err != nil {
 		return nil, err
 	}
 	for name, text := range c.files {
@@ -71,6 +71,7 @@ func check(tree fs.FS, names []string) ([]string, error) {
 			c.checkExamples(p)
 		}
 	}
+	c.checkDesigns()
 	c.checkSummary()
 	c.checkBudget()
 	slices.Sort(c.problems)

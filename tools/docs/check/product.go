@@ -1,18 +1,18 @@
 package main
 
 import (
-	"encoding/json"
-	"fmt"
+	"io/fs"
 	"maps"
 	"path"
 	"regexp"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 const (
 	commandsPage = "docs/reference/commands.md"
 	settingsPage = "docs/reference/settings.md"
-	chartSchema  = "deploy/helm/kaas/values.schema.json"
 )
 
 // product holds the names that examples may use.
@@ -23,7 +23,7 @@ type product struct {
 	ownNames      set // kaas.* names and KAAS_* variables in the source and the reference
 	makeTargets   set
 	makeVariables set
-	chart         *schema
+	chart         *inventory.Schema
 }
 
 type set map[string]bool
@@ -43,7 +43,7 @@ var (
 	makeVariable   = regexp.MustCompile(`(?m)^([A-Z_]+) *[?:]?=`)
 )
 
-func readProduct(files map[string]string) (product, error) {
+func readProduct(tree fs.FS, files map[string]string) (product, error) {
 	p := product{
 		commands: readCommands(files[commandsPage]), brokerKeys: set{}, topicKeys: set{}, ownNames: set{},
 		makeTargets: matches(makeTarget, files["Makefile"]), makeVariables: matches(makeVariable, files["Makefile"]),
@@ -64,10 +64,9 @@ func readProduct(files map[string]string) (product, error) {
 			p.addOwnNames(name, text)
 		}
 	}
-	if err := json.Unmarshal([]byte(files[chartSchema]), &p.chart); err != nil {
-		return product{}, fmt.Errorf("read %s: %w", chartSchema, err)
-	}
-	return p, nil
+	var err error
+	p.chart, err = inventory.ReadChart(tree)
+	return p, err
 }
 
 func (p product) addOwnNames(file, text string) {

@@ -2,18 +2,16 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"maps"
 	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
-const (
-	valuesFile = "deploy/helm/kaas/values.yaml"
-	schemaFile = "deploy/helm/kaas/values.schema.json"
-)
+const valuesFile = "deploy/helm/kaas/values.yaml"
 
 // chart turns values.yaml into tables. The comment above a key describes it. A mapping whose keys
 // have comments is a group, and any other value is shown as a whole.
@@ -28,8 +26,8 @@ type chart struct {
 func writeChart(p *page) {
 	text := p.read(valuesFile)
 	var document yaml.Node
-	var schema map[string]any
-	if err := cmp.Or(yaml.Unmarshal([]byte(text), &document), json.Unmarshal([]byte(p.read(schemaFile)), &schema)); err != nil || len(document.Content) == 0 {
+	schema, err := inventory.ReadChart(p.tree)
+	if err := cmp.Or(err, yaml.Unmarshal([]byte(text), &document)); err != nil || len(document.Content) == 0 {
 		p.failf("read the chart's values: %v", err)
 		return
 	}
@@ -60,11 +58,13 @@ func writeChart(p *page) {
 }
 
 // properties returns the schemas of a group's keys, and requires that the group has all of them.
-func (c *chart) properties(prefix string, group *yaml.Node, schema any) map[string]any {
-	object, _ := schema.(map[string]any)
-	properties, _ := object["properties"].(map[string]any)
+func (c *chart) properties(prefix string, group *yaml.Node, schema *inventory.Schema) map[string]*inventory.Schema {
+	if schema == nil {
+		return nil
+	}
+	properties := schema.Properties
 	for _, name := range slices.Sorted(maps.Keys(properties)) {
-		exempt := properties[name] == true || prefix+name == "global" // refused by the chart, or Helm's own
+		exempt := properties[name].Boolean != nil || prefix+name == "global" // refused by the chart, or Helm's own
 		if !exempt && !slices.ContainsFunc(group.Content, func(n *yaml.Node) bool { return n.Value == name }) {
 			c.failf("chart value %s has no description: it is in the schema, but not in %s", prefix+name, valuesFile)
 		}
@@ -84,7 +84,7 @@ func (c *chart) isGroup(value *yaml.Node) bool {
 	return false
 }
 
-func (c *chart) addGroup(prefix string, group *yaml.Node, schema any) {
+func (c *chart) addGroup(prefix string, group *yaml.Node, schema *inventory.Schema) {
 	properties := c.properties(prefix, group, schema)
 	for pair := range slices.Chunk(group.Content, 2) {
 		key, value, name := pair[0], pair[1], prefix+pair[0].Value

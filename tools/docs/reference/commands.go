@@ -9,6 +9,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 // command is a program or a subcommand. Its subcommands inherit its flags, unless it is a program.
@@ -29,15 +31,15 @@ var (
 
 // describeLogTool builds kaas-log and reads its help.
 func describeLogTool(ctx context.Context, root, scratch string) (command, error) {
-	program := filepath.Join(scratch, "kaas-log")
-	if _, err := output(ctx, filepath.Join(root, "kaas-storage/cmd/kaas-log"), "go", "build", "-ldflags=-s -w", "-o", program, "."); err != nil {
-		return command{}, err
-	}
-	help, err := output(ctx, root, program, "--help")
+	program, err := inventory.Build(ctx, filepath.Join(root, "kaas-storage/cmd/kaas-log"), ".", scratch, nil)
 	if err != nil {
 		return command{}, err
 	}
-	tool := command{Name: "kaas-log", help: string(help)}
+	help, err := inventory.Run(ctx, root, program, "--help")
+	if err != nil {
+		return command{}, err
+	}
+	tool := command{Name: "kaas-log", help: help}
 	for _, verb := range slices.CompactFunc(logToolVerb.FindAllStringSubmatch(tool.help, -1), slices.Equal[[]string]) {
 		help, err := exec.CommandContext(ctx, program, verb[1], "--help").CombinedOutput()
 		if err != nil {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"testing/fstest"
+
+	"github.com/kaas-rs/kaas/tools/inventory"
 )
 
 func pageOn(files map[string]string) *page {
@@ -34,7 +36,7 @@ func TestItemsNeedADescription(t *testing.T) {
 			writeCommand(p, command{Name: "kaas", Short: "Runs", Flags: []commandFlag{{Name: "a", Usage: text}}})
 		}},
 		"chart value": {
-			map[string]string{valuesFile: "a:\n  # B.\n  b: 1\n  # " + description + "\n  c: {}\n", schemaFile: "{}"},
+			map[string]string{valuesFile: "a:\n  # B.\n  b: 1\n  # " + description + "\n  c: {}\n", inventory.ChartSchema: "{}"},
 			func(p *page, _ string) { writeChart(p) },
 		},
 		"resource field": {
@@ -86,7 +88,7 @@ func TestSourcesMustAgree(t *testing.T) {
 		`lacks "Deviations:"`:          {map[string]string{handler: "package api\n// Fetch, key 1, v0-v4 (KIP-1).\n"}, apis},
 		"metric kaas.a is not in":      {map[string]string{metricsFile: "[]"}, metrics},
 		"nothing measures it":          {map[string]string{metricsFile: "- metrics: [{name: kaas.a}, {name: kaas.b}]"}, metrics},
-		"it is in the schema":          {map[string]string{valuesFile: "# A.\na: 1", schemaFile: `{"properties": {"b": {}}}`}, writeChart},
+		"it is in the schema":          {map[string]string{valuesFile: "# A.\na: 1", inventory.ChartSchema: `{"properties": {"b": {}}}`}, writeChart},
 	} {
 		p := pageOn(test.files)
 		test.write(p)

@@ -1,3 +1,0 @@
-module github.com/kaas-rs/kaas/tools/design
-
-go 1.26.0
