@@ -23,7 +23,7 @@ import (
 // scripts/test-packaged-chart.sh.
 func TestReleaseOfACleanClone(t *testing.T) {
 	clone := cloneHead(t)
-	clone.run(t, "make pin release")
+	clone.run(t, "make release")
 	r := open(t, clone) // fails if the release has left changes
 	name := r.path("dist", "kaas_"+r.productVersion())
 	if got := len(strings.Fields(clone.run(t, "git tag --points-at HEAD"))); got != len(r.versions) {

@@ -23,10 +23,10 @@ func main() {
 
 func run(ctx context.Context, args []string, out io.Writer) error {
 	commands := map[string]func(context.Context, *repository, io.Writer) error{
-		"pin": pin, "release": release,
+		"pin": pin, "check-pins": checkPins, "release": release,
 	}
 	if len(args) != 1 || commands[args[0]] == nil {
-		return errors.New("usage: release pin|release, inside the repository")
+		return errors.New("usage: release pin|check-pins|release, inside the repository")
 	}
 	r, err := openRepository(ctx, ".")
 	if err != nil {

@@ -45,6 +45,19 @@ func pin(ctx context.Context, r *repository, out io.Writer) error {
 	return nil
 }
 
+// checkPins fails if `go install ...@main` would build other code than HEAD's.
+func checkPins(ctx context.Context, r *repository, out io.Writer) error {
+	stale, err := r.stalePins(ctx)
+	if err != nil {
+		return err
+	}
+	if len(stale) > 0 {
+		return fmt.Errorf("the pinned commits lack the current code of %s: run make pin", strings.Join(stale, ", "))
+	}
+	fmt.Fprintln(out, "the pinned commits have the current code")
+	return nil
+}
+
 // stalePins returns the modules that a sibling requires at a commit with other code than HEAD's,
 // or at one that is not in the history of HEAD.
 func (r *repository) stalePins(ctx context.Context) ([]string, error) {

@@ -42,7 +42,7 @@ func release(ctx context.Context, r *repository, out io.Writer) error {
 
 // check returns the modules that HEAD releases, or all reasons why HEAD cannot be released.
 func (r *repository) check(ctx context.Context) (due []string, err error) {
-	problems := []error{r.checkWorkspace(), r.checkChart(), r.checkPins(ctx)}
+	problems := []error{r.checkWorkspace(), r.checkChart(), checkPins(ctx, r, io.Discard)}
 	for _, dir := range r.modules() {
 		isDue, err := r.checkTag(ctx, dir)
 		problems = append(problems, err, r.checkChangelog(dir, isDue))
@@ -89,14 +89,6 @@ func (r *repository) checkChart() error {
 		return fmt.Errorf("%s/Chart.yaml: set version and appVersion to %s, the version of %s", chartDir, want, product)
 	}
 	return nil
-}
-
-func (r *repository) checkPins(ctx context.Context) error {
-	stale, err := r.stalePins(ctx)
-	if err != nil || len(stale) == 0 {
-		return err
-	}
-	return fmt.Errorf("the pinned commits lack the current code of %s: run make pin", strings.Join(stale, ", "))
 }
 
 // checkTag reports whether HEAD releases a module. One that was released earlier must be

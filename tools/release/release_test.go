@@ -85,6 +85,18 @@ func TestLibraryIsReleasedAlone(t *testing.T) {
 	}
 }
 
+func TestCheckPins(t *testing.T) {
+	s := smallRepository(t)
+	t.Chdir(s.dir)
+	must(t, run(t.Context(), []string{"check-pins"}, io.Discard))
+	s.run(t, "echo // >>lib/lib.go && git commit -qam change")
+	err := run(t.Context(), []string{"check-pins"}, io.Discard)
+	if err == nil {
+		t.Fatal("a stale pin was accepted")
+	}
+	contains(t, err.Error(), "code of lib: run make pin")
+}
+
 func TestPinIgnoresTestsAndDocs(t *testing.T) {
 	s := smallRepository(t)
 	contains(t, s.read(t, product+"/go.mod"), "lib v0.0.0-", s.run(t, "git rev-parse --short=12 HEAD^"))

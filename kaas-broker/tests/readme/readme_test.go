@@ -39,10 +39,23 @@ func TestStepsOfATranscript(t *testing.T) {
 // says.
 func TestReadme(t *testing.T) {
 	programs := t.TempDir()
-	script := filepath.Join(harness.Root(t), "scripts", "local-origin.sh")
+	script := filepath.Join(pinnedClone(t), "scripts", "local-origin.sh")
 	origin := harness.Command{Program: script, Arguments: []string{t.TempDir()}}.Run(t)
 	env := strings.Split(strings.TrimSpace(origin), "\n")
 	read(t, "README.md", append(env, "GOBIN="+programs, "PATH="+programs+":"+os.Getenv("PATH"))...)
+}
+
+// pinnedClone is a clone after `make pin`, so that `go install` builds the code of HEAD.
+func pinnedClone(t *testing.T) string {
+	t.Helper()
+	clone := t.TempDir()
+	harness.Command{Program: "git", Arguments: []string{"clone", "-q", "file://" + harness.Root(t), clone}}.Run(t)
+	env := []string{"GIT_CONFIG_GLOBAL=" + os.DevNull}
+	for _, role := range []string{"AUTHOR", "COMMITTER"} {
+		env = append(env, "GIT_"+role+"_NAME=test", "GIT_"+role+"_EMAIL=test@example.com")
+	}
+	harness.Command{Program: "make", Arguments: []string{"pin"}, Dir: clone, Env: env, Timeout: 15 * time.Minute}.Run(t)
+	return clone
 }
 
 func TestTutorialPage(t *testing.T) {
