@@ -2,8 +2,9 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
-CACHE   := $(CURDIR)/.cache
-TOOLS   := $(CACHE)/bin
+# Targets are relative, because make cannot handle a space in their names.
+CACHE   := .cache
+TOOLS   := $(CURDIR)/$(CACHE)/bin
 VENV    := $(CACHE)/clients/python
 NODE    := $(CACHE)/clients/node
 PYTHON  := kaas-broker/tests/clients/python
@@ -14,8 +15,15 @@ SOURCES := kaas-broker/tests/java
 KAFKAS  := $(CACHE)/kafka-tools
 KAFKA   := $(KAFKAS)/3.7.2
 RELEASE := $(CACHE)/bin/release
+ROOT    := '$(CURDIR)'
 TIMED   := scripts/timed.sh
 
+# The modules that `make test`, `make lint` and `make fuzz` check, for example MODULES=kaas-storage; all unless set.
+MODULES ?=
+# FULL=1 runs all tests of a suite instead of a sample: see scripts/nightly-tests.txt.
+FULL ?=
+# The branch or commit that `make precommit` compares with; origin/main unless set.
+BASE ?=
 # RACE=1 runs the tests with the race detector, which needs a C compiler.
 RACE ?=
 # Arguments for the program that `make run` starts, for example ARGS='--data-dir /var/lib/kaas'.
@@ -52,11 +60,20 @@ TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of `make test-file-systems`. JuiceFS needs the program juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs
 
-export FUZZTIME TOOLS
+export FUZZTIME TOOLS MODULES FULL BASE
 
-.PHONY: help
-help: ## Lists the targets
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / {printf "  %-18s %s\n", $$1, $$2}' $(MAKEFILE_LIST)
+# $(call skip,SUITE,PATTERN) leaves out the suite's nightly tests, unless CLIENTS chooses the tests.
+skip = -skip "$$($(if $(CLIENTS),FULL=1 )$(ROOT)/scripts/skipped.sh $(1) $(2))"
+
+##@ Every day
+
+.PHONY: precommit
+precommit: tools ## Prepares a change: generates, formats, lints and tests the modules that it affects
+	@scripts/precommit.sh
+
+.PHONY: test
+test: dependencies ## Runs the unit tests; MODULES=kaas-storage selects modules, RACE=1 adds the race detector
+	$(if $(RACE),scripts/each-module.sh $(if $(FULL),units,portable) race,scripts/test.sh)
 
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log
@@ -65,78 +82,123 @@ build: ## Builds bin/kaas and bin/kaas-log
 	cd kaas-storage/cmd/kaas-log && GOWORK=auto go build -o ../../../bin/kaas-log .
 
 .PHONY: run
-run: build ## Starts kaas on 127.0.0.1:9092, in memory unless ARGS say otherwise; its process id is in bin/kaas.pid
+run: build ## Starts kaas on 127.0.0.1:9092, in memory; ARGS adds flags
 	@echo $$$$ >bin/kaas.pid && exec bin/kaas $(ARGS)
 
+.PHONY: generate
+generate: ## Runs every generator: Go code, CRDs, chart keys, reference pages, tables and API lists
+	$(MAKE) generate-protos generate-crds
+
+.PHONY: lint
+lint: lint-modules $(if $(MODULES),,lint-support) ## Checks formatting and runs the linters
+
+##@ Run and build
+
 .PHONY: cluster
-cluster: build ## Starts three brokers on the directory DIR, for clients at PORT, 100 and 200 above
+cluster: build ## Starts three brokers on the directory DIR, on the ports PORT, PORT+100 and PORT+200
 	@DIR='$(DIR)' PORT='$(PORT)' exec scripts/cluster.sh $(ARGS)
 
 .PHONY: image
-image: ## Builds the container image for Kubernetes; LOAD=kind or LOAD=minikube hands it to that cluster
+image: ## Builds the container image; LOAD=kind or LOAD=minikube loads it into that cluster
 	@scripts/go-version.sh
 	@IMAGE='$(IMAGE)' LOAD='$(LOAD)' scripts/image.sh
 
-.PHONY: pin
-pin: $(RELEASE) ## Makes each go.mod require its siblings at HEAD, and commits that
-	$(RELEASE) pin
+.PHONY: docs
+docs: ## Builds the manual into .cache/site
+	$(TIMED) "site of the book" scripts/build-docs.sh
 
-.PHONY: release
-release: $(RELEASE) ## Checks versions and changelogs, fills dist/ and creates the tags; pushes nothing
-	$(RELEASE) release
+.PHONY: format
+format: tools ## Formats all Go files
+	$(CACHE)/bin/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/docs tools/inventory tools/release
 
-$(RELEASE): $(wildcard tools/release/*)
-	@scripts/go-version.sh
-	cd tools/release && GOWORK=off go build -o $@ .
+.PHONY: clean
+clean: ## Removes what was built and installed here
+	rm -rf bin $(CACHE)
 
-.PHONY: test
-test: dependencies ## Runs the unit tests of every module, each on its own
-	scripts/each-module.sh $(if $(RACE),portable race,units test)
-	$(if $(RACE),,cd kaas-k8s/tests && GOWORK=off ../../$(TIMED) "test kaas-k8s with a broker" go test -vet off -p 2 ./topics ./users)
+.PHONY: help
+help: ## Lists the targets
+	@awk -F ':.*## ' '/^##@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*## / {printf "  %-20s %s\n", $$1, $$2}' Makefile
+
+##@ Test with clients and clusters
+
+.PHONY: test-clients
+test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
+	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -timeout 30m $(call skip,clients) $(CLIENTS) ./...
+
+.PHONY: kafka-tools
+kafka-tools: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
+	@status=0; for version in $(TOOL_VERSIONS); do \
+		KAFKA_HOME=$(ROOT)/$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
+		((status < 2)) || break; \
+	done; exit $$status
+
+.PHONY: test-simulation
+test-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
+	cd kaas-broker/tests && KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
+		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
+
+.PHONY: test-cluster-race
+test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
+	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
+		go test -count 1 -vet off -race -timeout 10m $(call skip,cluster-race,ShellTools) $(CLIENTS) ./cluster
+
+.PHONY: test-file-systems
+test-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
+	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 $(if $(findstring gluster,$(FILE_SYSTEMS)),glusterd=glusterfs-server)
+	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
+		go test -count 1 -timeout 2h $(call skip,file-systems,OnNFS) -v $(CLIENTS) ./filesystems
+
+# Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
+.PHONY: test-chart
+test-chart: ## Renders the Helm chart with valid and invalid values, and tests its alerts; needs Helm 3 or 4
+	@scripts/promtool.sh $(CACHE)/bin
+	cd kaas-k8s/tests && PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
+
+.PHONY: test-kubernetes
+test-kubernetes: $(KAFKA)/.complete ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
+	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh -test.skip "$$(scripts/skipped.sh kubernetes)"
 
 .PHONY: test-install
-test-install: dependencies ## Tries go install, go get and make release on HEAD, from outside of this checkout
-	cd tools/release && KAAS_DIST=$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
+test-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
+	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
+
+.PHONY: test-packaged-chart
+test-packaged-chart: ## Installs the chart and the image that test-install has built on Kubernetes
+	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
+
+.PHONY: test-image
+test-image: ## Builds the Dockerfile and runs its programs; needs Docker
+	$(TIMED) Dockerfile scripts/test-image.sh
+
+.PHONY: fuzz
+fuzz: ## Runs every fuzz target for FUZZTIME
+	scripts/each-module.sh libraries fuzz
+
+##@ Long tests
 
 # Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
 .PHONY: test-schedules
-test-schedules: dependencies ## Tries every schedule, power cut and failure of the log engine and the coordinator, of which `make test` tries a sample
+test-schedules: dependencies ## Runs every schedule, power cut and failure of the log engine and the coordinator
 	cd kaas-storage && KAAS_LONG=1 GOWORK=off ../$(TIMED) "schedules of the log engine" \
 		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' . ./internal/interleaving/...
 	cd kaas-coordinator && KAAS_LONG=1 KAAS_SEEDS=200 GOWORK=off ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
 
 .PHONY: test-mutations
-test-mutations: dependencies ## Breaks each safety rule of the journal in the source, and requires a test to fail; about five minutes
+test-mutations: dependencies ## Removes each safety rule of the journal from the source, and requires a test to fail; 5 minutes
 	cd kaas-storage && KAAS_MUTATE=1 GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
-
-.PHONY: test-clients
-test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -timeout 30m $(CLIENTS) ./...
-
-.PHONY: kafka-tools
-kafka-tools: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) build ## Runs the shell tools of Kafka 3.7.2 and 4.3.1 on bin/kaas, or on BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
-	@status=0; for version in $(TOOL_VERSIONS); do \
-		KAFKA_HOME=$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
-		((status < 2)) || break; \
-	done; exit $$status
 
 # What runs under the race detector, which makes a broker ten times as slow and large: no bounds of memory, and no client whose own start takes most of the time. Nor one that gives records up when a broker is away for long.
 RACED := TestKaas|TestExactlyOnce|Outlive|TestFrozen|GroupsUnderChurn|OddGroups|TestFranz|TestSaramaReads|TestSaramaIdem|TestSaramaAdmin|TestKafkaGo|TestRoundTrip|TestSecondProcess|TestDamagedRequests|TestDirectories|TestManyProcesses|TestProducersThat|TestHalfOpen|TestOneByte|TestThousandsOfPipelined|TestClientsThat|TestFileSystem|TestOddClient
 
 .PHONY: test-clients-race
-test-clients-race: client-suites test-cluster-race ## Runs a part of every suite of clients with the race detector, in the broker and in the tests
-	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
+test-clients-race: client-suites test-cluster-race ## Runs a part of each client suite with the race detector
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
 		go test -count 1 -vet off -race -timeout 20m -run '$(RACED)' -skip OutliveBrokersOfACluster $(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
 
-.PHONY: test-cluster-race
-test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector in the brokers and in the tests
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
-	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
-		go test -count 1 -vet off -race -timeout 10m -skip ShellTools $(CLIENTS) ./cluster
-
 .PHONY: test-clients-long
-test-clients-long: client-suites build ## MirrorMaker, killed applications and whatever else takes too long for each change, about a quarter of an hour
+test-clients-long: client-suites build ## Runs MirrorMaker and the long tests of Streams, Connect and consumer groups; 15 minutes
 	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
 		go test -count 1 -timeout 30m -run 'Mirror|Streams|Connect|Churn|ConsumerProtocol|ShellToolsOn' -p 1 -v $(CLIENTS) ./clients ./cluster
 
@@ -147,23 +209,20 @@ test-recipes: build ## Runs the pages of docs/migrate with Apache Kafka, MirrorM
 	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) recipes \
 		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
 
-# Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
-.PHONY: test-chart
-test-chart: ## Renders the Helm chart with good and wrong values, and tries its alert rules; needs helm
-	@scripts/promtool.sh $(TOOLS)
-	cd kaas-k8s/tests && PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
+.PHONY: test-hostile
+test-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 minutes
+	cd kaas-broker/tests && KAAS_HOSTILE=full GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
 
-.PHONY: test-simulation
-test-simulation: dependencies ## Plays whole clusters that meet trouble, in virtual time, for 3 minutes; KAAS_SEED=17 plays one
-	cd kaas-broker/tests && KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
-		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
+.PHONY: nfs
+nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; 30 minutes
+	@scripts/nfs.sh
 
 .PHONY: soak
-soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three brokers for CLUSTER_TIME, churn, hostile clients and SEEDS schedules, two hours and a half; then SIMULATED seeds of whole clusters, a night
+soak: client-suites build ## Repeats the failure tests many times; takes a night
 	cd kaas-storage && KAAS_LONG=1 KAAS_SOAK=1 KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
 		go test -count 1 -timeout 90m . ./internal/interleaving/...
 	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
-	cd kaas-broker/tests && KAAS_BIN=$(CURDIR)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
 	cd kaas-broker/tests && KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \
 		go test -count 1 -timeout 0 -skip ConsumerProtocol -v ./cluster
@@ -174,113 +233,57 @@ soak: client-suites build ## Kills kaas 500 times, freezes it 300 times, three b
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
 	$(MAKE) test-simulation SIMULATION=$(SIMULATED)
 
-.PHONY: test-hostile
-test-hostile: build ## Tries to break bin/kaas at length, about a quarter of an hour
-	cd kaas-broker/tests && KAAS_HOSTILE=full GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
-
-.PHONY: test-file-systems
-test-file-systems: dependencies ## Kills and freezes three brokers on three mounts of each of FILE_SYSTEMS, as root; two to five minutes each
-	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 $(if $(findstring gluster,$(FILE_SYSTEMS)),glusterd=glusterfs-server)
-	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
-		go test -count 1 -timeout 2h -skip OnNFS -v $(CLIENTS) ./filesystems
-
-.PHONY: nfs
-nfs: dependencies ## Freezes, cuts off and crashes three brokers and their NFS server, in virtual machines; half an hour
-	@scripts/nfs.sh
-
-.PHONY: test-kubernetes
-test-kubernetes: $(KAFKA)/.complete ## Installs the chart on a real Kubernetes and breaks things there, ten minutes; KUBECONFIG names a cluster of your own
-	@KAFKA_HOME=$(KAFKA) scripts/test-kubernetes.sh
-
-.PHONY: test-packaged-chart
-test-packaged-chart: ## Installs the chart and the image that `make test-install` has released, on a real Kubernetes
-	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
+##@ Benchmarks
 
 .PHONY: bench
-bench: build ## Races kaas against Apache Kafka and writes .cache/bench, about 80 minutes; then bench-filer
+bench: build ## Compares kaas with Apache Kafka and writes .cache/bench; 80 minutes, then bench-filer
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench $(BENCH)
 	$(if $(filter-out -quick,$(BENCH)),,$(MAKE) bench-filer)
 
 .PHONY: bench-filer
-bench-filer: build ## Measures latency and file calls of many partitions on the model of a file server, as root, and writes .cache/bench; 15 minutes
+bench-filer: build ## Measures latency and file calls on a simulated file server, as root; 15 minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd rigs/filer && GOWORK=off go build -o ../../bin/filer .
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench -filer $(BENCH)
 
 .PHONY: bench-gluster
-bench-gluster: build ## Runs the short workloads of `make bench` on one mount of GlusterFS, as root, and writes .cache/bench/gluster
+bench-gluster: build ## Runs the short workloads of bench on GlusterFS, as root
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	scripts/bench-gluster.sh $(BENCH)
 
 .PHONY: bench-cluster
-bench-cluster: build ## Strikes down brokers of a kaas cluster and of an Apache Kafka cluster and writes .cache/bench, some minutes
+bench-cluster: build ## Measures failover and throughput of three brokers of kaas and of Apache Kafka
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench -cluster $(BENCH)
 
-.PHONY: oracle
-oracle: $(JAVA)/.complete ## Records anew what Apache Kafka answers to the transcripts' requests and to its tools for groups, transactions and settings
-	@scripts/dependencies.sh go=golang java=default-jre-headless mvn=maven
-	cd kaas-broker/tests && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecord -v ./transcripts
-	cd kaas-broker/tests && KAAS_TEST_BROKER=apache KAAS_RECORD=1 GOWORK=off go test -count 1 -run 'TestConsumerGroupsTool|TestTransactionsTool|TestConfigsTool' -v ./clients
-	cd kaas-broker && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecordingsAreKafkas ./internal/topicconfig
+##@ Single checks
 
-.PHONY: fixtures
-fixtures: ## Records a data directory for each commit in releases.txt that has none
-	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -count 1 -timeout 30m -run TestRecord -v ./upgrade
-
-.PHONY: golden
-golden: ## Writes the golden messages and batches of kaas-codec anew with Apache Kafka's own classes
-	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
-	INTO=$(CACHE)/golden kaas-codec/testdata/gen/generate.sh
-
-.PHONY: lint
-lint: tools ## Formatting and static analysis, vet included
+.PHONY: lint-modules
+lint-modules: tools ## The part of lint for the Go modules of the product
 	scripts/each-module.sh all format lint
+
+.PHONY: lint-support
+lint-support: tools ## The part of lint for tools, rigs, scripts and the status page
 	cd tools/release && ../../scripts/module.sh format lint
+	cd tools/inventory && ../../scripts/module.sh format lint
 	cd tools/api && ../../scripts/module.sh format lint
 	cd tools/docs && ../../scripts/module.sh format lint
 	scripts/lint-rigs.sh
 	scripts/lint-scripts.sh
 	scripts/lint-web.sh
 
-.PHONY: check-api
-check-api: ## Checks that everything a released commit offered is still there
-	$(TIMED) "API of released commits" scripts/check-api.sh
+.PHONY: check-modules
+check-modules: ## Builds and tidies each module without the workspace
+	scripts/each-module.sh all build tidy
 
-.PHONY: update-api
-update-api: ## Records new flags, settings, variables, routes, metrics, chart values and CRD fields
-	scripts/check-api.sh update
-
-.PHONY: check-workflows
-check-workflows: tools ## Checks the workflows of continuous integration
-	$(TIMED) "workflows name each dependency" scripts/check-workflows.sh
-	$(TIMED) actionlint $(TOOLS)/actionlint
-
-.PHONY: check-designs
-check-designs: ## Checks that each DESIGN.md names only what exists
-	$(TIMED) "names in DESIGN.md" scripts/check-designs.sh
-
-.PHONY: docs
-docs: ## Builds the book into .cache/site
-	$(TIMED) "site of the book" scripts/build-docs.sh
-
-.PHONY: check-docs
-check-docs: ## Checks the links, cited paths, commands and length of the documentation
-	$(TIMED) documentation scripts/check-docs.sh
-
-.PHONY: reference
-reference: ## Writes the generated pages of docs/reference
-	scripts/generate-reference.sh
-
-.PHONY: generate
-generate: ## Makes Go files of the .proto files, and resource definitions for Kubernetes of the Go types
-	scripts/generate-protos.sh
-	scripts/generate-crds.sh
+.PHONY: check-embedding
+check-embedding: ## Checks that brokertest and the plain kaas do not depend on Kubernetes
+	$(TIMED) "dependencies of brokertest and kaas" scripts/check-embedding.sh
 
 .PHONY: check-generated
 check-generated: ## Checks that no generated file is stale
@@ -288,34 +291,99 @@ check-generated: ## Checks that no generated file is stale
 	$(TIMED) "generated resource definitions" scripts/generate-crds.sh check
 	$(TIMED) "generated reference" scripts/generate-reference.sh check
 
-.PHONY: check-modules
-check-modules: ## Builds and tidies each module without the workspace
-	$(TIMED) "dependencies of brokertest and kaas" scripts/check-embedding.sh
-	scripts/each-module.sh all build tidy
+.PHONY: check-docs
+check-docs: ## Checks links, cited paths, commands and length of the manual, and the names in each DESIGN.md
+	$(TIMED) documentation scripts/check-docs.sh
+
+.PHONY: check-designs
+check-designs: check-docs ## An alias of check-docs
+
+.PHONY: check-api
+check-api: ## Checks that the APIs of all releases still work
+	$(TIMED) "API of released commits" scripts/check-api.sh
+
+.PHONY: check-workflows
+check-workflows: tools ## Checks the GitHub workflows
+	$(TIMED) "workflows run each stage" scripts/check-workflows.sh
+	$(TIMED) actionlint $(CACHE)/bin/actionlint
 
 .PHONY: cross
 cross: ## Compiles the libraries and their tests for macOS and Windows
 	scripts/each-module.sh portable cross
 
-.PHONY: fuzz
-fuzz: ## Runs every fuzz target for FUZZTIME
-	scripts/each-module.sh libraries fuzz
-
 .PHONY: vulnerabilities
 vulnerabilities: tools ## Looks for known vulnerabilities, when their database can be reached
 	$(TIMED) govulncheck scripts/vulnerabilities.sh
 
-.PHONY: format
-format: tools ## Formats all Go files
-	$(TOOLS)/gofumpt -w $(shell scripts/modules.sh all) rigs tools/api tools/docs tools/release
+##@ Single generators
+
+.PHONY: generate-protos
+generate-protos: ## Writes Go code for the .proto files; needs protoc
+	scripts/generate-protos.sh
+
+.PHONY: generate-crds
+generate-crds: ## Writes the CRDs and deep copies for the types in kaas-k8s/api
+	scripts/generate-crds.sh
+
+.PHONY: generate-chart
+generate-chart: ## Writes the Helm chart's list of broker settings
+	cd kaas-broker && GOWORK=off go test -vet off ./config -run TestChartKnowsEveryKey -update-chart
+
+.PHONY: generate-tables
+generate-tables: ## Writes the benchmark tables of the README and of docs/performance.md
+	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -vet off -count 1 -run TestPerformancePage ./bench
+
+.PHONY: reference
+reference: ## Writes the generated pages of docs/reference
+	scripts/generate-reference.sh
+
+.PHONY: update-api
+update-api: ## Records new flags, settings, metrics and other names in api/, and prints them with the new Go names
+	scripts/check-api.sh update
+
+.PHONY: oracle
+oracle: $(JAVA)/.complete ## Records Apache Kafka's responses, which the tests compare with those of kaas
+	@scripts/dependencies.sh go=golang java=default-jre-headless mvn=maven
+	cd kaas-broker/tests && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecord -v ./transcripts
+	cd kaas-broker/tests && KAAS_TEST_BROKER=apache KAAS_RECORD=1 GOWORK=off go test -count 1 -run 'TestConsumerGroupsTool|TestTransactionsTool|TestConfigsTool' -v ./clients
+	cd kaas-broker && KAAS_TEST_BROKER=apache GOWORK=off go test -count 1 -run TestRecordingsAreKafkas ./internal/topicconfig
+
+.PHONY: golden
+golden: ## Writes the golden messages of kaas-codec with Apache Kafka's classes
+	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
+	INTO=$(ROOT)/$(CACHE)/golden kaas-codec/testdata/gen/generate.sh
+
+##@ Release
+
+.PHONY: pin
+pin: $(RELEASE) ## Makes each go.mod require its siblings at HEAD, and commits that
+	$(RELEASE) pin
+
+.PHONY: check-pins
+check-pins: $(RELEASE) ## Fails if go install would build older code than that of HEAD
+	$(RELEASE) check-pins
+
+.PHONY: release
+release: $(RELEASE) ## Checks versions and changelogs, fills dist/ and creates the tags; pushes nothing
+	$(RELEASE) release
+
+.PHONY: fixtures
+fixtures: ## Records a data directory for each release that has none
+	cd kaas-broker/tests && KAAS_RECORD=1 GOWORK=off go test -count 1 -timeout 30m -run TestRecord -v ./upgrade
+
+$(RELEASE): $(wildcard tools/release/*)
+	@scripts/go-version.sh
+	cd tools/release && GOWORK=off go build -o $(ROOT)/$@ .
+
+##@ Install test dependencies
 
 .PHONY: tools
 tools: ## Builds the pinned tools into .cache/bin
-	cd tools/lint && GOWORK=off ../../$(TIMED) tools go build -o $(TOOLS)/ tool
-	cd tools/actionlint && GOWORK=off go build -o $(TOOLS)/ tool
+	cd tools/lint && GOWORK=off ../../$(TIMED) tools go build -o '$(TOOLS)/' tool
+	cd tools/actionlint && GOWORK=off go build -o '$(TOOLS)/' tool
 
 .PHONY: dependencies
-dependencies: ## Installs what the tests need, or names it
+dependencies: ## Installs what the unit tests need, or names it
 	@scripts/dependencies.sh go=golang git=git $(if $(RACE),gcc=build-essential)
 	@scripts/go-version.sh
 
@@ -327,9 +395,9 @@ client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ##
 $(VENV)/.complete: $(PYTHON)/requirements.txt $(PYTHON)/admin.txt
 	@scripts/dependencies.sh python3=python3
 	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-	rm -rf $(VENV) && python3 -m venv $(VENV)
+	rm -rf $(VENV) && python3 -m venv $(ROOT)/$(VENV)
 	$(VENV)/bin/pip install -q --disable-pip-version-check -r $<
-	$(VENV)/bin/pip install -q --disable-pip-version-check --target $(VENV)/admin -r $(PYTHON)/admin.txt
+	$(VENV)/bin/pip install -q --disable-pip-version-check --target $(ROOT)/$(VENV)/admin -r $(PYTHON)/admin.txt
 	touch $@
 
 $(NODE)/.complete: $(SCRIPTS)/package.json
@@ -340,12 +408,12 @@ $(NODE)/.complete: $(SCRIPTS)/package.json
 
 $(JAVA)/.complete: $(SOURCES)/pom.xml $(wildcard $(SOURCES)/src/main/java/rs/kaas/tests/*.java)
 	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
-	mvn -q -B -f $< -Dinto=$(JAVA) compile dependency:copy-dependencies
+	mvn -q -B -f $< -Dinto=$(ROOT)/$(JAVA) compile dependency:copy-dependencies
 	touch $@
 
 $(WATCH): $(wildcard tools/collector/*)
 	@scripts/dependencies.sh go=golang
-	cd tools/collector && GOWORK=off go build -o $@ .
+	cd tools/collector && GOWORK=off go build -o $(ROOT)/$@ .
 	touch $@
 
 $(KAFKAS)/%/.complete:
@@ -354,9 +422,5 @@ $(KAFKAS)/%/.complete:
 $(KAFKA_VERSIONS:%=$(KAFKAS)/%/.complete): $(KAFKAS)/%/.complete: scripts/kafka-tools/pom.xml
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven curl=curl
 	rm -rf '$(@D)'
-	mvn -q -B -f $< -P kafka-$(firstword $(subst ., ,$*)) -Dkafka.version=$* -Dinto=$(@D) dependency:copy-dependencies
+	mvn -q -B -f $< -P kafka-$(firstword $(subst ., ,$*)) -Dkafka.version=$* -Dinto=$(ROOT)/$(@D) dependency:copy-dependencies
 	touch $@
-
-.PHONY: clean
-clean: ## Removes what was built and installed here
-	rm -rf bin $(CACHE)

@@ -1,31 +1,25 @@
 #!/usr/bin/env bash
-# check-workflows.sh: fails when a module is not in versions.yaml or has no workflow, or when its workflow does not run at a change of a module that it depends on.
+# check-workflows.sh: fails when a module is not in versions.yaml, which gives each its job, when no
+# workflow runs a stage of .ci/run, or when a workflow does not take the newest patch of Go.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 status=0
+problem() { echo "$*" >&2 && status=1; }
+
 while read -r file; do
-  grep -qE "^  (- )?$(dirname "$file")(:|\$)" versions.yaml && continue
-  echo "$(dirname "$file"): not in versions.yaml" >&2
-  status=1
+  grep -qE "^  (- )?$(dirname "$file")(:|\$)" versions.yaml || problem "$(dirname "$file"): not in versions.yaml"
 done < <(git ls-files '*go.mod' ':!rigs')
-for module in $(scripts/modules.sh all); do
-  workflow=.github/workflows/${module//\//-}.yml
-  if [[ ! -e $workflow ]]; then
-    echo "$module: no $workflow" >&2
-    status=1
-    continue
-  fi
-  for dependency in "$module" $(sed -n 's#^.*github.com/kaas-rs/kaas/\([^ ]*\) v.*#\1#p' "$module/go.mod"); do
-    # A folder covers the modules nested in it.
-    covered=no
-    folder=$dependency
-    while [[ $folder != . ]]; do
-      grep -qF -- "- $folder/**" "$workflow" && covered=yes
-      folder=$(dirname "$folder")
-    done
-    [[ $covered == yes ]] && continue
-    echo "$workflow: does not run at changes of $dependency" >&2
-    status=1
+
+while read -r stage; do
+  grep -qE "stages:[a-z ]* $stage( |\$)" .github/workflows/* || problem "no workflow runs the stage $stage"
+done < <(sed -n 's/^stage_\([a-z]*\)().*/\1/p' .ci/run)
+
+# The go lines name the oldest version that works, which lacks all later security fixes.
+wanted="go-version: $(sed -n 's/^go \([0-9]*\.[0-9]*\).*/\1/p' go.work).x"
+for workflow in .github/workflows/*; do
+  setups=$(grep -c 'actions/setup-go' "$workflow" || true)
+  for line in "$wanted" 'check-latest: true'; do
+    [[ $(grep -cF "$line" "$workflow") == "$setups" ]] || problem "$workflow: each setup-go needs $line"
   done
 done
 exit "$status"

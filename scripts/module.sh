@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # module.sh STEP...: runs the steps in the module of the current folder, as a user of that module alone would: without the workspace.
-#   vet build test race tidy format lint cross fuzz
+#   vet build compile test race tidy format lint cross fuzz
+# FULL      1 includes the tests of nightly-tests.txt, and makes test play more schedules
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -20,12 +21,24 @@ if grep -qsx '//go:build kubernetes' ./*.go; then variants+=(kubernetes); fi
 vet() { go vet -tags "$tags" ./...; }
 build() { go build -tags "$tags" ./...; }
 
-# vet is a step of its own. Within go test it would first analyze every dependency.
-test() { go test -tags "$tags" -vet off -p 2 -timeout 20m ./...; }
+# The other packages of this module need Helm or Kubernetes.
+tested=(./...)
+if [[ $PWD == */kaas-k8s/tests ]]; then tested=(./topics ./users); fi
 
-# Races need few schedules. `test` plays more of them, and runs ten times as fast.
+# compile fills the build cache for test, and links nothing.
+compile() { go list -tags "$tags" -deps -test -export "${tested[@]}" >/dev/null; }
+
+# vet is a step of its own. Within go test it would first analyze every dependency.
+test() {
+  local short=true
+  [[ ${FULL:-} != 1 ]] || short=false
+  go test -tags "$tags" -vet off -p 2 -timeout 20m -short="$short" -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
+}
+
+# Races need few schedules, and the race detector makes each ten times as slow.
 race() {
-  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -timeout 20m -race -short -skip '^TestEveryRuleIsNeeded$' ./...
+  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -timeout 20m -race -short \
+    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "${tested[@]}"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
@@ -66,10 +79,10 @@ fuzz() {
 
 for step in "$@"; do
   case $step in
-    vet | build | test | race | lint) for tags in "${variants[@]}"; do "$step"; done ;;
+    vet | build | compile | test | race | lint) for tags in "${variants[@]}"; do "$step"; done ;;
     tidy | format | cross | fuzz) "$step" ;;
     *)
-      sed -n '2,5s/^# //p' "$0" >&2
+      sed -n '2,6s/^# //p' "$0" >&2
       exit 2
       ;;
   esac

@@ -2,11 +2,11 @@
 # test-kubernetes.sh [build|FLAG...]: installs the chart on a real Kubernetes and runs
 # kaas-k8s/tests there, with these flags of a Go test binary. "build" only installs the programs of
 # rigs/k8s-rig: from conda-forge where micromamba is present, else by compiling them.
+# The rig needs cgroup v1. Without it, the cluster is one of kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
-# KAAS_KEEP_KUBERNETES  1 leaves the rig up, or the tests' objects in the cluster
+# KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
 # KAAS_LONG             1 adds the tests that take minutes, among them an upgrade
-# KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last commit without
-#                       the operator)
+# KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last release)
 set -euo pipefail
 # Relative paths are the caller's.
 [[ -z ${KAAS_LIVE_CHART:-} ]] || KAAS_LIVE_CHART=$(cd "$KAAS_LIVE_CHART" && pwd)
@@ -19,14 +19,20 @@ export KAAS_LIVE_CHART=${KAAS_LIVE_CHART:-$PWD/deploy/helm/kaas}
 # The image needs static programs. The tests do without cgo too, so they share compiled libraries.
 export CGO_ENABLED=0
 
+has_cgroup_v1() { [[ -d /sys/fs/cgroup/memory ]]; }
+
 install_rig() {
-  scripts/dependencies.sh go=golang git=git kcat=kcat openssl=openssl containerd=containerd runc=runc \
-    iptables=iptables ip=iproute2 ps=procps nsenter=util-linux
-  [[ -d /usr/lib/cni ]] || scripts/dependencies.sh no-such-command=containernetworking-plugins
+  local programs=chart
+  scripts/dependencies.sh go=golang git=git openssl=openssl
+  if has_cgroup_v1; then
+    programs=all
+    scripts/dependencies.sh kcat=kcat containerd=containerd runc=runc iptables=iptables ip=iproute2 ps=procps nsenter=util-linux
+    [[ -d /usr/lib/cni ]] || scripts/dependencies.sh no-such-command=containernetworking-plugins
+  fi
   if command -v micromamba >/dev/null; then
     "$rig/install.sh" || echo "test-kubernetes.sh: going on without the programs of conda-forge" >&2
   fi
-  "$rig/build.sh" all
+  "$rig/build.sh" "$programs"
 }
 
 compile_tests() {
@@ -53,7 +59,7 @@ load() {
 }
 
 load_previous() {
-  local previous=${KAAS_PREVIOUS:-40c429b}
+  local previous=${KAAS_PREVIOUS:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' releases.txt)}
   if ! git cat-file -e "$previous^{commit}" 2>/dev/null; then
     echo "test-kubernetes.sh: this clone has no commit $previous, so upgrades are not tested. Set KAAS_PREVIOUS" >&2
     return
@@ -67,13 +73,28 @@ load_previous() {
 
 module_dir() { (cd tools/crds && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
 
-test_on_rig() {
+# These tests need only an API server, which they start themselves.
+test_manifests() {
   install_rig
   scripts/promtool.sh .cache/bin
   export PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1
+  (cd kaas-k8s/tests && ../../scripts/timed.sh "manifests and values" go test -count 1 -timeout 10m ./schema ./chart)
+}
+
+test_on_kind() {
+  local kind=$PWD/scripts/kind.sh
+  test_manifests
+  KUBECONFIG=$("$kind" up)
+  export KUBECONFIG
+  # shellcheck disable=SC2064 # the variable is local
+  [[ -n ${KAAS_KEEP_KUBERNETES:-} ]] || trap "${kind@Q} down" EXIT
+  test_on_cluster "$@"
+}
+
+test_on_rig() {
+  test_manifests
   compile_tests
   build . "$made"
-  (cd kaas-k8s/tests && ../../scripts/timed.sh "manifests and values" go test -count 1 -timeout 10m ./schema ./chart)
 
   [[ -n ${KAAS_KEEP_KUBERNETES:-} ]] || trap '"$rig/down.sh"' EXIT
   KUBECONFIG=$("$rig/up.sh")
@@ -115,6 +136,8 @@ if [[ ${1:-} == build ]]; then
   install_rig
 elif [[ -n ${KUBECONFIG:-} ]]; then
   test_on_cluster "$@"
-else
+elif has_cgroup_v1; then
   test_on_rig "$@"
+else
+  test_on_kind "$@"
 fi

@@ -1,9 +1,8 @@
-# Checks the book at each change, and publishes main on GitHub Pages.
+# Publishes the manual of main on GitHub Pages.
 name: docs
 on:
   push:
     branches: [main]
-  pull_request:
 permissions:
   contents: read
 jobs:
@@ -14,16 +13,15 @@ jobs:
       - uses: actions/checkout@v6
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.work
+          go-version: 1.26.x
+          check-latest: true
           cache-dependency-path: "**/go.sum"
-      - run: scripts/generate-reference.sh check
       - run: make check-docs
       - run: SITE_URL="https://$GITHUB_REPOSITORY_OWNER.github.io/${GITHUB_REPOSITORY#*/}/" make docs
       - uses: actions/upload-pages-artifact@v4
         with:
           path: .cache/site
   publish:
-    if: github.event_name == 'push'
     needs: build
     runs-on: ubuntu-24.04
     timeout-minutes: 10

@@ -1,3 +1,4 @@
+# Follows the migration guides.
 name: recipes
 on:
   schedule:
@@ -12,16 +13,6 @@ permissions:
   contents: read
 jobs:
   recipes:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@v6
-      - uses: actions/setup-go@v6
-        with:
-          go-version-file: kaas-broker/go.mod
-          cache-dependency-path: "**/go.sum"
-      - uses: actions/setup-java@v5
-        with:
-          distribution: temurin
-          java-version: "17"
-      - run: make test-recipes
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: recipes

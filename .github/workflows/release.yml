@@ -9,7 +9,7 @@ permissions:
 jobs:
   publish:
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     env:
       GH_TOKEN: ${{ github.token }}
       REGISTRY: ghcr.io/${{ github.repository_owner }}
@@ -19,9 +19,11 @@ jobs:
           fetch-depth: 0
       - uses: actions/setup-go@v6
         with:
-          go-version-file: go.work
+          go-version: 1.26.x
+          check-latest: true
           cache: false
       - run: echo "VERSION=${GITHUB_REF_NAME##*/v}" >>"$GITHUB_ENV"
+      - run: make tools && scripts/vulnerabilities.sh required
       - run: make release
       - name: Push the tags of the other modules
         run: git tag --points-at HEAD | grep -vxF "$GITHUB_REF_NAME" | xargs -r git push origin

@@ -1,0 +1,46 @@
+# What a change must pass. `.ci/run STAGE` repeats a job in a clone.
+name: ci
+on:
+  push:
+    branches: [main]
+  pull_request:
+permissions:
+  contents: read
+concurrency:
+  group: ci-${{ github.ref }}
+  cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+jobs:
+  modules:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 5
+    outputs:
+      list: ${{ steps.modules.outputs.list }}
+    steps:
+      - uses: actions/checkout@v6
+      - id: modules
+        run: echo "list=$(scripts/modules.sh all | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+  module:
+    needs: modules
+    strategy:
+      fail-fast: false
+      matrix:
+        module: ${{ fromJSON(needs.modules.outputs.list) }}
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: lint unit race fuzz
+      modules: ${{ matrix.module }}
+  repository:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - stages: static
+          - stages: simulation
+          - stages: clients
+          - stages: cluster
+          - stages: kubernetes
+          - stages: install packaged
+          - stages: image
+    uses: ./.github/workflows/stages.yml
+    with:
+      stages: ${{ matrix.stages }}
