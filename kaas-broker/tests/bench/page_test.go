@@ -13,25 +13,33 @@ import (
 // docsDir is relative to this package.
 const docsDir = "../../../docs"
 
-// The tables of docs/performance.md are made from the runs in docs/benchmarks. KAAS_RECORD=1 writes
-// them anew.
+// The tables of docs/performance.md and of the README are made from the runs in docs/benchmarks.
+// `make generate` writes them anew.
 func TestPerformancePage(t *testing.T) {
-	path := filepath.Join(docsDir, "performance.md")
+	checkTables(t, "performance.md", map[string]string{
+		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json"),
+		"benchmarks/filer.json":      fileServerTable(t, "filer.json"),
+		"benchmarks/kafka4.json":     protocolTable(t, "kafka4.json"),
+		"benchmarks/glusterfs.json":  brokerTable(t, "glusterfs.json"),
+	})
+	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
+}
+
+// checkTables compares the tables of a page, which are given by their source. With KAAS_RECORD=1 it
+// writes them.
+func checkTables(t *testing.T, name string, tables map[string]string) {
+	t.Helper()
+	path := filepath.Join(docsDir, name)
 	text, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
 	}
 	page := string(text)
-	for file, want := range map[string]string{
-		"local-disk.json": brokerTable(t, "local-disk.json"),
-		"filer.json":      fileServerTable(t, "filer.json"),
-		"kafka4.json":     protocolTable(t, "kafka4.json"),
-		"glusterfs.json":  brokerTable(t, "glusterfs.json"),
-	} {
-		marker := "<!-- generated from benchmarks/" + file + " -->\n\n"
+	for source, want := range tables {
+		marker := "<!-- generated from " + source + " -->\n\n"
 		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\|.*\n)*`)
 		if !place.MatchString(page) {
-			t.Fatalf("the page has no %q", marker)
+			t.Fatalf("%s has no %q", name, marker)
 		}
 		page = place.ReplaceAllLiteralString(page, marker+want)
 	}
@@ -40,7 +48,7 @@ func TestPerformancePage(t *testing.T) {
 			t.Fatal(err)
 		}
 	} else if page != string(text) {
-		t.Errorf("the tables differ from docs/benchmarks; KAAS_RECORD=1 writes this:\n%s", page)
+		t.Errorf("the tables of %s differ from docs/benchmarks; make generate writes this:\n%s", name, page)
 	}
 }
 
@@ -98,9 +106,13 @@ type pageRow struct {
 func medianTable(run report, rows []pageRow) string {
 	c := newComparison()
 	for _, line := range rows {
-		c.compare(line.title, line.better, func(server string) (float64, bool) { return run.Results.median(server, line.metric) })
+		c.compare(line.title, line.better, medianOf(run, line.metric))
 	}
 	return c.String()
+}
+
+func medianOf(run report, m metric) func(string) (float64, bool) {
+	return func(server string) (float64, bool) { return run.Results.median(server, m) }
 }
 
 func brokerTable(t *testing.T, file string) string {
@@ -168,13 +180,37 @@ func fileServerTable(t *testing.T, file string) string {
 		{"create 1,000 partitions, s", "create", seconds, lower},
 		{"failover of 334 partitions, s", "failover", seconds, lower},
 	} {
-		c.compare(line.title, line.better, func(server string) (float64, bool) {
-			m := run.find(line.workload, server)
-			if m == nil {
-				return 0, false
-			}
-			return line.figure(m), true
-		})
+		c.compare(line.title, line.better, onFileServer(run, line.workload, line.figure))
 	}
+	return c.String()
+}
+
+func onFileServer(run filerReport, workload string, figure func(*measurement) float64) func(string) (float64, bool) {
+	return func(server string) (float64, bool) {
+		m := run.find(workload, server)
+		if m == nil {
+			return 0, false
+		}
+		return figure(m), true
+	}
+}
+
+// readmeTable has the main wins, and the worst losses of latency against each Kafka.
+func readmeTable(t *testing.T) string {
+	t.Helper()
+	var filer filerReport
+	var disk, gluster report
+	readRun(t, "filer.json", &filer)
+	readRun(t, "local-disk.json", &disk)
+	readRun(t, "glusterfs.json", &gluster)
+	p50 := func(m *measurement) float64 { return m.P50 }
+	c := newComparison()
+	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
+	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))
+	c.compare("the same, file calls/s", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
+	c.compare("local disk that stalls, p99 ms", lower, medianOf(disk, offeredP99))
+	c.compare("GlusterFS, p99 ms", lower, medianOf(gluster, offeredP99))
+	c.compare("restart after `kill -9`, s", lower, medianOf(disk, recovery))
+	c.compare("peak memory, MB", lower, medianOf(disk, peakMemory))
 	return c.String()
 }
