@@ -23,6 +23,8 @@ const (
 	// slowReads is for how many readings of the directory a new claim is given time. Between a
 	// claim and the first sign there are about as many calls.
 	slowReads = 6
+	// maxOvertaken limits the backoff for claims to 48 s, which is more than a claim may take.
+	maxOvertaken = 4
 )
 
 // vacancy follows the signs of the controller, to tell when its office may be taken. The zero value
@@ -33,6 +35,10 @@ type vacancy struct {
 	quiet time.Duration // for how long neither the controller's sign nor the claims have changed
 	again bool          // the last reading has found what the one before it had
 	known storage.Epoch // the highest claim whose holder is not about to show its first sign
+	// overtaken counts the claims in a row that were replaced before their first sign. Each doubles
+	// the time that the next one is given: a claim syncs twice, and where that takes longer than
+	// silence, two brokers would replace each other's claims for ever.
+	overtaken int
 }
 
 // note takes in what was read. It reports whether a controller has shown a sign since the last
@@ -47,7 +53,9 @@ func (v *vacancy) note(now view) (alive bool) {
 		}
 	case now.shown && (!before.shown || now.controller != before.controller):
 		alive = true
-		v.known = max(v.known, now.controller.epoch)
+		v.known, v.overtaken = max(v.known, now.controller.epoch), 0
+	case now.claimed > before.claimed && before.claimed > v.known:
+		v.overtaken = min(v.overtaken+1, maxOvertaken)
 	}
 	v.again = v.seen && !alive && now.shown == before.shown && now.claimed == before.claimed
 	if v.again {
@@ -67,7 +75,7 @@ func (v *vacancy) remaining(self sign, refused bool, brokers []Life) time.Durati
 	patience, place := silence, placeOf(self.node, last, brokers)
 	switch {
 	case last.claimed > v.known:
-		patience = max(silence, slowReads*last.took)
+		patience = max(silence<<v.overtaken, slowReads*last.took)
 	case !last.shown:
 		patience = 0
 	case last.controller.node != self.node:
