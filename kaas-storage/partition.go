@@ -70,6 +70,8 @@ type Partition struct {
 	unreadable   int64    // batches that the last compaction could not read; its own
 	forgetful    bool     // it has been said that producers are forgotten
 
+	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
+
 	cleaned   atomic.Int64 // up to where compaction has seen every key; written with maintenance
 	lingering atomic.Int64 // files that compaction has replaced and somebody still reads
 

@@ -94,6 +94,11 @@ func (h *Handlers) deleteBefore(ctx context.Context, topic *catalog.Topic, index
 	if !topic.Effective.Delete {
 		return -1, kerr.PolicyViolation
 	}
+	if offset == -1 || offset > p.Offsets().HighWatermark { // may include records that acks=1 has answered
+		if err := p.Acknowledged().WaitDurable(ctx); err != nil {
+			return -1, err
+		}
+	}
 	start, err := p.DeleteRecords(ctx, offset)
 	if err != nil {
 		return -1, err

@@ -19,6 +19,9 @@ package api
 //     waits).
 //   - Damage is answered after max_wait_ms (Kafka: at once). It lasts until a repair, the partition
 //     keeps its leader, and clients would repeat the request without a backoff.
+//   - From v13, a deleted topic gets UNKNOWN_TOPIC_ID also in a session (Kafka:
+//     UNKNOWN_TOPIC_OR_PARTITION), because a session keeps only its ID. Both make a client refresh
+//     its metadata.
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
 //   - Replica ids and racks are ignored, as are a follower's directory id (v17) and high watermark
 //     (v18). There are no followers, so clients always read from the leader.

@@ -5,7 +5,8 @@ package api
 // Timestamp -1 is the end of the log (the last stable offset for read_committed), -2 and -4 are the
 // log start, and -3 is the first record with the largest timestamp. Any other value finds the first
 // record at or after that time. As in Kafka 3.7, all versions accept these. Each response waits for
-// a fence check that began after the request arrived.
+// a fence check that began after the request arrived. Except for the log start, a lookup also waits
+// until the records that were acknowledged with acks=1 before the request are synced.
 //
 // There is no tiered storage, so -5 (last tiered offset, from v9) and -6 (earliest pending upload,
 // from v11) return offset -1. From v9, any other negative timestamp gets UNSUPPORTED_VERSION.
@@ -62,7 +63,7 @@ const (
 func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListOffsetsResponse](request)
 	snapshot := h.Catalog.Snapshot()
-	h.beginListOffsets(ctx, r, snapshot, request)
+	acknowledged := h.beginListOffsets(ctx, r, snapshot, request)
 	lookups, cancel := withListOffsetsTimeout(ctx, r, request)
 	defer cancel()
 	twice := namedTwice(request)
@@ -86,7 +87,7 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 			case request.IsolationLevel != readUncommitted && request.IsolationLevel != readCommitted:
 				found = kerr.UnknownServerError
 			default:
-				found = h.offsetsOf(lookups, r, request, topic, &partition, &row)
+				found = h.offsetsOf(lookups, r, request, topic, &partition, acknowledged[name], &row)
 			}
 			row.ErrorCode = codeOf(found)
 			answer.Partitions = append(answer.Partitions, row)
@@ -133,9 +134,12 @@ func namedTwice(request *kmsg.ListOffsetsRequest) map[partitionName]bool {
 	return seen
 }
 
-// beginListOffsets begins the fence checks of all partitions, so that they run at the same time.
-func (h *Handlers) beginListOffsets(ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest) {
-	ended := endedContext(ctx)
+// beginListOffsets begins the fence checks of all partitions, so that they run at the same time. It
+// returns what each has acknowledged by now: asked in turn, each busy partition would add a sync.
+func (h *Handlers) beginListOffsets(
+	ctx context.Context, r *protocol.Request, snapshot *catalog.Snapshot, request *kmsg.ListOffsetsRequest,
+) map[partitionName]storage.Ticket {
+	ended, acknowledged := endedContext(ctx), map[partitionName]storage.Ticket{}
 	for _, wanted := range request.Topics {
 		topic, known := snapshot.ByName(wanted.Topic)
 		if !known || !h.mayTopic(r.Conn, auth.Describe, wanted.Topic) {
@@ -144,15 +148,20 @@ func (h *Handlers) beginListOffsets(ctx context.Context, r *protocol.Request, sn
 		for _, partition := range wanted.Partitions {
 			if p, err := h.partition(topic, partition.Partition); err == nil {
 				_ = p.Confirm(ended, r.Received)
+				acknowledged[partitionName{wanted.Topic, partition.Partition}] = p.Acknowledged()
 			}
 		}
 	}
+	return acknowledged
 }
 
 func (h *Handlers) offsetsOf(ctx context.Context, r *protocol.Request, request *kmsg.ListOffsetsRequest, topic *catalog.Topic,
-	wanted *kmsg.ListOffsetsRequestTopicPartition, row *kmsg.ListOffsetsResponseTopicPartition,
+	wanted *kmsg.ListOffsetsRequestTopicPartition, acknowledged storage.Ticket, row *kmsg.ListOffsetsResponseTopicPartition,
 ) error {
 	p, err := h.partitionAt(ctx, r, topic, wanted.Partition, wanted.CurrentLeaderEpoch)
+	if err == nil && wanted.Timestamp != timeEarliest && wanted.Timestamp != timeEarliestLocal {
+		err = acknowledged.WaitDurable(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -8,6 +8,8 @@ package api
 // Deviations:
 //   - The current epoch ends at the high watermark, not at the log end, because later records may
 //     still be lost.
+//   - The first leader of a partition has an epoch above 0. Epoch 0, which offsets from Kafka and
+//     from some clients carry, ends at the high watermark, so that it never looks like a truncation.
 
 import (
 	"context"
@@ -55,6 +57,9 @@ func (h *Handlers) endOfEpoch(ctx context.Context, r *protocol.Request, topic *c
 		return err
 	}
 	epoch, end := p.OffsetForLeaderEpoch(storage.Epoch(wanted.LeaderEpoch))
+	if wanted.LeaderEpoch == 0 {
+		epoch, end = 0, p.Offsets().HighWatermark
+	}
 	if err := p.Confirm(ctx, r.Received); err != nil {
 		return err
 	}

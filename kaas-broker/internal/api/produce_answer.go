@@ -63,6 +63,9 @@ func (c *produceCall) waitAll(ctx context.Context) error {
 			c.fail(pending, err)
 			continue
 		}
+		if c.request.Acks != acksAll {
+			pending.partition.NoteAcknowledged(pending.ticket)
+		}
 		result := pending.ticket.Result()
 		pending.row.BaseOffset, pending.row.LogStartOffset = result.BaseOffset, result.LogStartOffset
 		pending.row.LogAppendTime = result.AppendTime
