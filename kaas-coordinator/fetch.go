@@ -85,24 +85,32 @@ func noOffset(at offset.Partition) FetchedOffset {
 
 // look fills in what is known of a partition, and reports whether anything is.
 func (c *Coordinator) look(offsets *offset.Offsets, stable bool, f *found) bool {
-	if stable && offsets.IsUnstable(f.Partition) {
-		f.Err = ErrUnstableOffset
-		return true
+	if stable {
+		if _, staged := c.ofPresentTopic(offsets.GetStaged, f); staged {
+			f.Err = ErrUnstableOffset
+			return true
+		}
 	}
-	var committed offset.Committed
-	id, known := c.topicID(f.Topic)
-	if known {
-		committed, known = offsets.Get(f.Partition, id)
-	}
-	if !known && c.options.TopicGone != nil {
-		committed, known = offsets.Get(f.Partition, uuid.Nil)
-		f.unknown = committed.TopicID
-		known = known && f.unknown != uuid.Nil
-	}
+	committed, known := c.ofPresentTopic(offsets.Get, f)
 	if known {
 		f.Offset, f.LeaderEpoch, f.Metadata = committed.Offset, committed.LeaderEpoch, committed.Metadata
 	}
 	return known
+}
+
+// ofPresentTopic gets an offset of the topic that has the name now, or of one that may be newer than
+// this process's catalog, which it notes in f.
+func (c *Coordinator) ofPresentTopic(get func(offset.Partition, uuid.UUID) (offset.Committed, bool), f *found) (committed offset.Committed, known bool) {
+	id, known := c.topicID(f.Topic)
+	if known {
+		committed, known = get(f.Partition, id)
+	}
+	if !known && c.options.TopicGone != nil {
+		committed, known = get(f.Partition, uuid.Nil)
+		f.unknown = committed.TopicID
+		known = known && f.unknown != uuid.Nil
+	}
+	return committed, known
 }
 
 // withoutGone takes away the offsets of topics that are gone. That a topic is not known here does

@@ -3,6 +3,7 @@ package coordinator_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"reflect"
 	"strings"
 	"sync/atomic"
@@ -189,6 +190,40 @@ func TestOffsetsOfTopicsNotHeardOf(t *testing.T) {
 			t.Errorf("without a controller a known topic is at %d", got)
 		}
 	})
+}
+
+func TestStagedOffsetsOfTopicsThatAreGone(t *testing.T) {
+	for _, alone := range []bool{true, false} {
+		synctest.Test(t, func(t *testing.T) {
+			catalog, gone := topics{"here": uuid.New(), "again": uuid.New()}, uuid.New()
+			o, _ := transactional()
+			o.Topics = catalog
+			want := "[here]"
+			if !alone {
+				o.TopicGone = func(_ context.Context, id uuid.UUID) (bool, error) { return id == gone, nil }
+				want = "[here new]"
+			}
+			p := start(t, prepared(t), o, "g", "tx")
+			producer := p.register("tx")
+			p.begin("tx", "g", producer, partitionOf("t", 0))
+			for topic, id := range map[string]uuid.UUID{"here": catalog["here"], "new": uuid.New(), "gone": gone, "again": gone} {
+				c := commitOf(topic, 0, 1)
+				c.TopicID = id
+				must(t, p.commit("g", c))
+				must(t, p.stageAs("tx", "g", producer, c))
+			}
+			all, err := p.Fetch(t.Context(), "g", coordinator.FetchRequest{RequireStable: true})
+			must(t, err)
+			var unstable []string
+			for _, f := range all {
+				wants(t, f.Err, coordinator.ErrUnstableOffset)
+				unstable = append(unstable, f.Topic)
+			}
+			if fmt.Sprint(unstable) != want {
+				t.Errorf("offsets of %v are unstable, want %s", unstable, want)
+			}
+		})
+	}
 }
 
 func TestExpiry(t *testing.T) {

@@ -4,6 +4,8 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
@@ -39,6 +41,16 @@ func (o *Offsets) IsUnstable(at Partition) bool {
 		}
 	}
 	return false
+}
+
+// GetStaged is Get for an offset that any open transaction has staged.
+func (o *Offsets) GetStaged(at Partition, id uuid.UUID) (Committed, bool) {
+	for _, staged := range o.pending {
+		if c, found := staged[at]; found && c.isOf(id) {
+			return c, true
+		}
+	}
+	return Committed{}, false
 }
 
 // Producers returns the producers that have staged offsets, in order.
