@@ -48,7 +48,7 @@ type replayed struct {
 }
 
 // apply takes one record.
-func (r *replayed) apply(record slot.Record, _ int64) error {
+func (r *replayed) apply(record slot.Record, at int64) error {
 	id := record.Key.ID
 	switch record.Key.Kind {
 	case slot.KindOffset, slot.KindPending:
@@ -69,7 +69,7 @@ func (r *replayed) apply(record slot.Record, _ int64) error {
 		}
 		r.groups[id] = snapshot
 	case slot.KindTransaction:
-		return r.applyTransaction(id, record.Value)
+		return r.applyTransaction(id, record.Value, at)
 	case slot.KindMarker:
 		return r.applyMark(record.Key.ProducerID, record.Value)
 	default:
@@ -105,7 +105,7 @@ func (r *replayed) check() error {
 }
 
 // applyTransaction takes a transaction record of a replay.
-func (r *replayed) applyTransaction(id string, value []byte) error {
+func (r *replayed) applyTransaction(id string, value []byte, at int64) error {
 	if value == nil {
 		delete(r.transactions, id)
 		return nil
@@ -114,7 +114,7 @@ func (r *replayed) applyTransaction(id string, value []byte) error {
 	if err != nil {
 		return err
 	}
-	r.transactions[id] = newTransaction(t, slot.Pending{})
+	r.transactions[id] = newTransaction(t, at, slot.Pending{})
 	return nil
 }
 

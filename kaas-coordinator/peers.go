@@ -46,9 +46,10 @@ type Verification struct {
 	Group           string // empty: no group is asked about
 }
 
-// verifyPatience is how long a peer may take to verify a transaction. A produce request and all
-// that its connection sends after it wait so long; then the client is told to try again.
-const verifyPatience = time.Second
+// verifyTimeout is how long a peer may take to verify or add to a transaction, which may wait for
+// a sync. A produce request and all that its connection sends after it wait so long; then the
+// client is told to try again. The transport notices a frozen peer earlier.
+const verifyTimeout = 10 * time.Second
 
 // isElsewhere reports that a slot is not served here, so that a peer may serve it. One that is
 // being loaded is led here, and a peer would know no more.
@@ -73,7 +74,7 @@ func (c *Coordinator) verify(ctx context.Context, v Verification) ([]error, erro
 	if !c.isElsewhere(err) {
 		return results, err
 	}
-	asking, cancel := context.WithTimeout(ctx, verifyPatience)
+	asking, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	results, err = c.options.Peers.VerifyTransaction(asking, v)
 	if err == nil && len(results) != len(v.Partitions) {
@@ -93,7 +94,7 @@ func (c *Coordinator) add(ctx context.Context, v Verification) (openAt int64, er
 	if !canAdd || !c.isElsewhere(err) {
 		return openAt, err
 	}
-	asking, cancel := context.WithTimeout(ctx, verifyPatience)
+	asking, cancel := context.WithTimeout(ctx, verifyTimeout)
 	defer cancel()
 	if openAt, err = peers.AddToTransaction(asking, v); err != nil {
 		return -1, peerError(ctx, err)

@@ -141,7 +141,7 @@ func TestTransactionOverTwoCoordinators(t *testing.T) {
 	})
 }
 
-// A peer that does not answer is waited for a second, and then the client shall try again.
+// A peer that does not answer is waited for ten seconds, and then the client shall try again.
 func TestVerificationByASilentPeer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newSeveral(t)
@@ -158,7 +158,7 @@ func TestVerificationByASilentPeer(t *testing.T) {
 			wants(t, err, group.ErrNotAvailable)
 			_, err = groups.VerifyPartitions(context.Background(), "tx", producer, nil)
 			wants(t, err, coordinator.ErrNotCoordinator)
-			if took := time.Since(began); took != map[string]time.Duration{"silent": 2 * time.Second}[name] {
+			if took := time.Since(began); took != map[string]time.Duration{"silent": 20 * time.Second}[name] {
 				t.Errorf("%s: two questions took %v", name, took)
 			}
 		}

@@ -10,7 +10,8 @@ import (
 // transaction is what a slot knows of a transactional id.
 type transaction struct {
 	txn.Transaction
-	rests slot.Pending // its last append
+	rests  slot.Pending // its last append
+	offset int64        // of that append in the slot's log
 	// complete is closed when the markers of a decision are placed; nil unless it is decided.
 	complete chan struct{}
 	// open is since when it is open, by this process's monotonic clock: Start is a time of day,
@@ -43,8 +44,8 @@ func (t *transaction) reopen(today time.Time) {
 	}
 }
 
-func newTransaction(t txn.Transaction, rests slot.Pending) *transaction {
-	known := &transaction{Transaction: t, rests: rests}
+func newTransaction(t txn.Transaction, offset int64, rests slot.Pending) *transaction {
+	known := &transaction{Transaction: t, rests: rests, offset: offset}
 	if t.State.IsDecided() {
 		known.complete = make(chan struct{})
 	}

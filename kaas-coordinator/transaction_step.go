@@ -79,7 +79,11 @@ func (c *Coordinator) step(
 		return txn.Transaction{}, err
 	}
 	t, rests := led.transaction(id)
-	step := decide(t, t.Producer != txn.NoProducer(), txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()})
+	at := txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()}
+	if known := led.transactions[id]; known != nil {
+		at.Last = known.offset
+	}
+	step := decide(t, t.Producer != txn.NoProducer(), at)
 	if step.Changed {
 		rests, err = c.storeTransaction(led, id, step.Next)
 	}
@@ -114,6 +118,7 @@ func (c *Coordinator) storeTransaction(led *leadership, id string, next txn.Tran
 	if err != nil {
 		return slot.Pending{}, fmt.Errorf("encode transaction: %w", err)
 	}
+	offset := led.slot.Next()
 	rests, err := led.slot.Append(slot.Record{Key: slot.TransactionKey(id), Value: value})
 	if err != nil {
 		return slot.Pending{}, appendError(err)
@@ -122,7 +127,7 @@ func (c *Coordinator) storeTransaction(led *leadership, id string, next txn.Tran
 	if before != nil && before.complete != nil {
 		close(before.complete)
 	}
-	known := newTransaction(next, rests)
+	known := newTransaction(next, offset, rests)
 	known.open = openSince(before, next)
 	led.transactions[id] = known
 	if next.State.IsDecided() {

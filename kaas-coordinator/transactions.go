@@ -119,16 +119,16 @@ func (c *Coordinator) EndTransaction(ctx context.Context, id string, p Producer,
 		if c.options.Features().TransactionsV2 {
 			return t.End(p, commit, at)
 		}
-		return t.EndDowngraded(p, commit, fresh, at)
+		return c.fenceDowngraded(t, commit, t.EndDowngraded(p, commit, fresh, at))
 	})
 	return err
 }
 
 // VerifyPartitions is an AddPartitionsToTxn request that only asks (v4, KIP-890): the results are
 // one error for each partition, nil or ErrInvalidTransactionState. A coordinator in another process
-// is asked if it has the transaction ([Options].Peers), for a second at most. The slot's claim was
-// checked after the call began. A marker of the producer that reaches the partition meanwhile makes
-// the answer void.
+// is asked if it has the transaction ([Options].Peers), for ten seconds at most. The slot's claim
+// was checked after the call began. A marker of the producer that reaches the partition meanwhile
+// makes the answer void.
 //
 // Errors: ErrInvalidTransactionRequest, ErrLoading, ErrNotCoordinator when nobody could be asked,
 // ErrInvalidProducerIDMapping, ErrProducerFenced, ErrConcurrentTransactions, and ctx's.
@@ -147,7 +147,10 @@ func (c *Coordinator) VerifyTransaction(ctx context.Context, v Verification) ([]
 		if refusal == nil && v.Group != "" {
 			refusal = t.VerifyGroup(v.Producer, v.Group)
 		}
-		return txn.Step{Next: t, Refusal: refusal}
+		// Only a Produce request of the first protocol has its partitions verified.
+		downgrades := refusal == nil && t.V2 && !t.Downgraded && len(v.Partitions) > 0
+		t.Downgraded = t.Downgraded || downgrades
+		return txn.Step{Next: t, Changed: downgrades, Refusal: refusal}
 	})
 	if err != nil {
 		return nil, err

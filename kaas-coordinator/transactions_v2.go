@@ -10,7 +10,7 @@ import (
 
 // AddPartitionsV2 adds the partitions of a Produce request of the second transaction protocol
 // (KIP-890, v12 and above) to the producer's transaction, which begins if there is none. A
-// coordinator in another process is asked if it has the transaction, for a second at most.
+// coordinator in another process is asked if it has the transaction, for ten seconds at most.
 //
 // It returns when the partitions are durably added. Markers with an identity below openAt belong to
 // earlier transactions of the producer; any other marker makes the result void.
@@ -32,6 +32,11 @@ func (c *Coordinator) AddToTransaction(ctx context.Context, v Verification) (ope
 		if !t.V2 && !c.options.Features().TransactionsV2 {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
+		// A retry after a timeout waits for the first append, or a slow log would never grant one.
+		if again := t.Add(v.Producer, v.Partitions, groups, at); t.V2 && !again.Changed {
+			openAt = at.Last
+			return again
+		}
 		openAt = at.Next
 		return t.AddV2(v.Producer, v.Partitions, groups, at)
 	})
@@ -52,8 +57,18 @@ func (c *Coordinator) EndTransactionV2(ctx context.Context, id string, p Produce
 		if !c.options.Features().TransactionsV2 && (!t.V2 || step.Changed && commitsV2(step.Next)) {
 			return txn.Step{Refusal: ErrFeatureDisabled}
 		}
-		return step
+		return c.fenceDowngraded(t, commit, step)
 	})
+}
+
+// fenceDowngraded refuses an abort after carrying it out, if the producer follows the second
+// protocol and may have written with the first. franz-go does not count such writes: it aborts in
+// place of the application's commit, and would report the abort's success as that of the commit.
+func (c *Coordinator) fenceDowngraded(t txn.Transaction, commit bool, step txn.Step) txn.Step {
+	if !commit && step.Refusal == nil && t.V2 && (t.Downgraded || !c.options.Features().TransactionsV2) {
+		step.Refusal = ErrProducerFenced
+	}
+	return step
 }
 
 // commitsV2 reports whether a commit with a raised epoch still owes its markers. Of all records of

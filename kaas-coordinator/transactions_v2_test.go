@@ -2,6 +2,7 @@ package coordinator_test
 
 import (
 	"context"
+	"errors"
 	"math"
 	"sync/atomic"
 	"testing"
@@ -174,7 +175,7 @@ func TestTransactionsV2AreDisabledUnderAProducer(t *testing.T) {
 		wants(t, err, coordinator.ErrFeatureDisabled)
 		must(t, p.EndTransaction(t.Context(), "tx", producer, true))
 		must(t, p.addV2(producer, in))
-		must(t, p.EndTransaction(t.Context(), "tx", producer, false))
+		wants(t, p.EndTransaction(t.Context(), "tx", producer, false), coordinator.ErrProducerFenced)
 		wants(t, p.addV2(producer, in), coordinator.ErrProducerFenced)
 		wants(t, p.addV2(p.register("tx"), in), coordinator.ErrFeatureDisabled)
 		if s.parts.outcomes(in) != "CCA" {
@@ -200,8 +201,27 @@ func TestAnAbortAfterADowngradedCommit(t *testing.T) {
 		must(t, groups.stageV2(producer, 2))
 		aborted := transactions.EndTransaction(t.Context(), "tx", producer, false)
 		time.Sleep(time.Second)
-		if got := groups.fetch("g", at("in", 0)).Offset; got != 1 || aborted != nil {
+		if got := groups.fetch("g", at("in", 0)).Offset; got != 1 || !errors.Is(aborted, coordinator.ErrProducerFenced) {
 			t.Errorf("offset %d is committed; the abort returned %v", got, aborted)
+		}
+	})
+}
+
+func TestARepeatedAddAppendsNothing(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSeveralV2(t)
+		p := s.start("tx")
+		producer := p.register("tx")
+		add := func(partition int32) int64 {
+			openAt, err := p.AddPartitionsV2(t.Context(), "tx", producer, []coordinator.TransactionPartition{partitionOf("t", partition)})
+			must(t, err)
+			return openAt
+		}
+		first, again := add(0), add(0)
+		p.stop()
+		p = s.start("tx")
+		if replayed, other := add(0), add(1); again != first || replayed != first || other != first+1 {
+			t.Errorf("added at %d, %d and %d, another partition at %d", first, again, replayed, other)
 		}
 	})
 }

@@ -61,6 +61,7 @@ func (t Transaction) End(p Producer, commit bool, at Moment) Step {
 func (t Transaction) decide(commit bool, at Moment) Step {
 	next := t
 	next.State, next.Identity = prepared(commit), at.Next
+	next.Downgraded = t.Downgraded && !commit
 	return change(next, at)
 }
 

@@ -29,7 +29,8 @@ type record struct {
 	// Protocol is protocolV2 or absent. It needs no new version: a release that ignores it treats
 	// the transaction as one of the first protocol, which only refuses more requests. The
 	// coordinator keeps the exception, a pending commit with a raised epoch, from such releases.
-	Protocol int `json:"protocol,omitempty"`
+	Protocol   int  `json:"protocol,omitempty"`
+	Downgraded bool `json:"downgraded,omitempty"`
 }
 
 // protocolV2 is how a record stores Transaction.V2.
@@ -47,6 +48,7 @@ func (t Transaction) Encode() ([]byte, error) {
 	r := record{
 		Version: slot.Version, ProducerID: t.Producer.ID, Epoch: t.Producer.Epoch, LastProducerID: t.LastProducerID, LastEpoch: t.LastEpoch,
 		TimeoutMs: t.Timeout.Milliseconds(), State: t.State.String(), Start: t.Start, Updated: t.Updated, Groups: t.Groups,
+		Downgraded: t.Downgraded,
 	}
 	if t.State.IsDecided() {
 		r.Identity = &t.Identity
@@ -106,7 +108,7 @@ func (r record) transaction() (Transaction, error) {
 	t := Transaction{
 		Producer: Producer{ID: r.ProducerID, Epoch: r.Epoch}, LastProducerID: r.LastProducerID, LastEpoch: r.LastEpoch,
 		Timeout: time.Duration(r.TimeoutMs) * time.Millisecond, State: state, Start: r.Start, Updated: r.Updated, Identity: -1,
-		Groups: sortedGroups(r.Groups), V2: r.Protocol == protocolV2,
+		Groups: sortedGroups(r.Groups), V2: r.Protocol == protocolV2, Downgraded: r.Downgraded,
 	}
 	if state.IsDecided() {
 		t.Identity = *r.Identity

@@ -52,7 +52,7 @@ func (t Transaction) mayBe(p Producer) bool {
 func (t Transaction) begin(r Registration, fresh int64, at Moment) Step {
 	next := t
 	next.State, next.Start, next.Timeout, next.Identity = Empty, -1, r.Timeout, -1
-	next.V2 = t.V2 && !r.isAnonymous()
+	next.V2, next.Downgraded = t.V2 && !r.isAnonymous(), false
 	isNew := t.Producer.Epoch < 0
 	switch {
 	case isNew, t.Producer.Epoch >= lastEpoch && (r.isAnonymous() || r.Expected == t.Producer),

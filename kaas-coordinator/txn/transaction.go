@@ -51,6 +51,9 @@ type Transaction struct {
 	// V2 says that the producer follows the second protocol of KIP-890. AddV2 and EndV2 set it.
 	// End, an explicitly added partition and a new instance of the producer clear it.
 	V2 bool
+	// Downgraded says that a producer of the second protocol has sent a Produce request of the first
+	// since its last commit or registration.
+	Downgraded bool
 }
 
 // New is a transactional id that nobody has registered under yet. It is not worth storing before
@@ -63,6 +66,7 @@ func New() Transaction {
 type Moment struct {
 	Now  time.Time
 	Next int64 // the offset that the step's record gets in the slot's log
+	Last int64 // the offset of the transaction's last record there
 }
 
 // Step is what a request comes to.

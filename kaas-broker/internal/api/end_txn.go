@@ -13,8 +13,8 @@ package api
 //   - When the epochs are exhausted, the response with the new producer id follows the markers.
 //   - A v5 request with the previous epoch counts as a retry only if the second protocol raised
 //     that epoch, and otherwise gets PRODUCER_FENCED.
-//   - Below format level 3, an abort by a producer that still follows the second protocol raises
-//     the epoch in any version. The response to its commit follows the markers.
+//   - Below format level 3, an abort by a producer that still follows the second protocol takes
+//     effect and gets PRODUCER_FENCED. The response to its commit follows the markers.
 //   - Once a new instance of the producer has sent InitProducerId, a v5 request of its predecessor
 //     gets PRODUCER_FENCED (Kafka: only after that InitProducerId has succeeded).
 

@@ -157,7 +157,7 @@ func TestDowngradedProducer(t *testing.T) {
 			}
 			expectCode(t, "the group", w.addGroup(4, "workers"), nil)
 			expectCode(t, "the next transaction", w.produceAt(11), nil)
-			expectCode(t, "abort", w.end(4, false), nil)
+			expectCode(t, "abort", w.end(4, false), kerr.ProducerFenced)
 			w.settle()
 			expectCode(t, "after an abort", w.produceAt(11), kerr.InvalidProducerEpoch)
 
