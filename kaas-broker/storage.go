@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// checkpointAfter is how long a partition with a short tail is idle before its checkpoint. Copying
-// such a tail in a takeover costs less than a checkpoint after every pause.
+// checkpointAfter is how long a partition with a short tail is idle before its checkpoint, at
+// most. It is 5 seconds while the volume's budget of file calls allows that.
 const checkpointAfter = 2 * time.Minute
 
 // openStorage opens the directories, the log engine and the stored format level.
@@ -62,6 +62,7 @@ func (b *Broker) openEngine() error {
 		CompactionMemory:   compaction.CompactionMemory,
 		CommitInterval:     b.config.Storage.CommitInterval,
 		CheckpointAfter:    checkpointAfter,
+		CheckpointEarly:    true,
 		MaxOpenPartitions:  b.fileBudget().OpenPartitions(),
 	})
 	return err

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -135,6 +136,9 @@ func (p *Partition) mayAppendLocked(size int64, essential bool) error {
 		return p.err
 	case p.handover, p.paused:
 		return ErrClosed
+	case p.suspended.err != nil:
+		p.suspended.urgent = p.suspended.urgent || essential
+		return cmp.Or(p.volume.FullError(), p.suspended.err)
 	}
 	return p.volume.admit(size, essential)
 }

@@ -6,6 +6,8 @@ import (
 	"maps"
 	"slices"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // checkpointBytes is how much is appended before the recovery point moves, at least; it bounds what
@@ -59,19 +61,30 @@ func (p *Partition) checkpointIfDueLocked() {
 	}
 }
 
+// checkpointBackoff is the time after a checkpoint that has found no space before the next one.
+const checkpointBackoff = 3 * time.Second
+
+func (p *Partition) mayCheckpointLocked() bool {
+	return !p.dirty.checkpointed && p.err == nil && !p.handover && p.suspended.err == nil && !time.Now().Before(p.dirty.retryAt)
+}
+
 func (p *Partition) startCheckpointLocked() {
-	if p.dirty.checkpointed || p.err != nil || p.handover {
+	if !p.mayCheckpointLocked() {
 		return
 	}
 	p.dirty.checkpointed = true
 	p.work.Go(func() {
-		if p.lockMaintenance(p.engine.ctx) == nil {
-			_ = p.checkpoint(p.engine.ctx, func(*manifest) {}) // an error has ended the leadership, which reports it
+		err := p.lockMaintenance(p.engine.ctx)
+		if err == nil {
+			err = p.checkpoint(p.engine.ctx, func(*manifest) {}) // the leadership's end or the volume reports an error
 			p.unlockMaintenance()
 		}
 		p.mu.Lock()
 		defer p.mu.Unlock()
 		p.dirty.checkpointed = false
+		if err != nil {
+			p.dirty.retryAt = time.Now().Add(checkpointBackoff)
+		}
 	})
 }
 
@@ -87,17 +100,14 @@ func (p *Partition) startCheckpointLocked() {
 //  5. check the claim: only then may the caller rely on the change, remove files, or answer.
 //
 // The caller holds maintenance. The end of ctx ends the wait of step 2 and nothing else: an error
-// after it means that the change may or may not be on disk, and ends the epoch.
+// after it means that the change may or may not be on disk, and ends the epoch; but see
+// persistOrFail.
 func (p *Partition) checkpoint(ctx context.Context, change func(*manifest)) error {
 	state := p.freeze()
 	if err := p.syncTo(ctx, state.end); err != nil {
 		return err
 	}
-	if err := p.persist(state, change); err != nil {
-		p.fail(err)
-		return err
-	}
-	return nil
+	return p.persistOrFail(state, change)
 }
 
 func (p *Partition) persist(state frozen, change func(*manifest)) error {
@@ -132,21 +142,24 @@ func (p *Partition) persist(state frozen, change func(*manifest)) error {
 }
 
 func (p *Partition) persistIndexes(watch *watchdog, state frozen) error {
-	madeAny := false
 	for _, s := range state.segments {
 		if !p.grows(s) || s.base >= state.end {
 			continue
 		}
 		watch.begin()
 		made, err := s.persistIndexes(state.end)
+		p.newIndexes = p.newIndexes || made
+		if isFull(err) { // the next attempt writes all of these entries again
+			return fmt.Errorf("%w: %w", err, vfs.ErrNotReplaced)
+		}
 		if err != nil {
 			return err
 		}
-		madeAny = madeAny || made
 	}
-	if !madeAny {
+	if !p.newIndexes {
 		return nil
 	}
+	p.newIndexes = false
 	watch.begin()
 	if err := p.dir.Sync(); err != nil {
 		return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}

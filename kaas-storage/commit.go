@@ -50,7 +50,7 @@ func (p *Partition) openGroupLocked(s *segment, size int64) *commitGroup {
 }
 
 func (p *Partition) startCommitterLocked() {
-	if p.committing || p.err != nil {
+	if p.committing || p.err != nil || p.suspended.err != nil {
 		return
 	}
 	p.committing = true
@@ -69,8 +69,14 @@ func (p *Partition) commitQueued() {
 		}
 		began := time.Now()
 		p.lastCommit = began
-		if err := p.commit(&p.commitWatch, g, sync); err != nil {
-			p.fail(p.claim.explain(err))
+		err := p.commit(&p.commitWatch, g, sync)
+		if isFull(err) {
+			err = p.commitWhenFull(g, sync, err)
+		}
+		if err != nil {
+			if !p.suspend(err) {
+				p.fail(p.claim.explain(err))
+			}
 			return
 		}
 		if g != nil {
@@ -292,6 +298,10 @@ func (p *Partition) syncTo(ctx context.Context, offset int64) error {
 	if p.synced >= offset {
 		p.mu.Unlock()
 		return nil
+	}
+	if err := p.suspended.err; err != nil {
+		p.mu.Unlock()
+		return err
 	}
 	wait := syncWait{offset: offset, done: make(chan error, 1)}
 	p.syncWaits = append(p.syncWaits, wait)

@@ -22,6 +22,8 @@ type commitGroup struct {
 	started  bool  // the committer has taken it: it takes no more appends
 
 	inSegment bool // the committer has written it; its own
+	refused   bool // the last attempt to write it has failed; likewise
+	newFile   bool // an attempt to write it has made the segment's file; likewise
 
 	written milestone
 	durable milestone

@@ -2,17 +2,18 @@ package storage
 
 import "time"
 
-// writeGroup writes at the segment's end. The position was never written before: it was assigned
-// under the mutex, and a failed write ends the epoch. A new file is made here, by exclusive
-// creation, not at the roll: a segment without a batch has no file. zerosAhead is for a write that
-// is synced at once.
+// writeGroup writes at the segment's end. No other bytes were ever written to the position: it was
+// assigned under the mutex, and after a failed write only the same group may follow. A new file is
+// made here, by exclusive creation, not at the roll: a segment without a batch has no file.
+// zerosAhead is for a write that is synced at once.
 func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool) error {
 	if err := p.leaveSegment(watch, g.segment); err != nil {
 		return err
 	}
-	made := g.segment.log.missing()
+	g.newFile = g.newFile || g.segment.log.missing()
 	file, err := g.segment.log.acquire()
 	if err != nil {
+		g.refused = true
 		return g.segment.fail("open segment", err)
 	}
 	pinned := false
@@ -23,18 +24,19 @@ func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool)
 	}()
 	watch.begin()
 	config := p.config.Load()
-	g.segment.preallocate(file, g.position, g.bytes, config.SegmentBytes)
+	g.segment.preallocate(p.volume, file, g.position, g.bytes, config.SegmentBytes)
 	if _, err := file.WriteVec(g.buffers, g.position); err != nil {
+		g.refused = true
 		return g.segment.fail("write", err)
 	}
 	g.segment.written = g.position + g.bytes
 	g.inSegment = true
 	if zerosAhead {
-		g.segment.extend(file, g.bytes, config.SegmentBytes)
+		g.segment.extend(p.volume, file, g.bytes, config.SegmentBytes)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unsynced.directory = p.unsynced.directory || made
+	p.unsynced.directory = p.unsynced.directory || g.newFile
 	if n := len(p.unsynced.segments); n == 0 || p.unsynced.segments[n-1] != g.segment {
 		p.unsynced.segments = append(p.unsynced.segments, g.segment)
 		// Only the handle that wrote is told of a failed write-back, so it stays open until the sync.

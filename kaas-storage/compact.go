@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/compaction"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // errInputsGone: retention or DeleteRecords has taken a file that was being compacted.
@@ -127,7 +128,7 @@ func (r *compactionRun) carryOut(ctx context.Context) error {
 		if isGone(err) && !r.inputsLive() {
 			err = errInputsGone // and no file of the log is lost
 		}
-		return fmt.Errorf("compact %s: %w", r.p.label, err)
+		return fmt.Errorf("compact %s: %w", r.p.label, asFull(err))
 	}
 	return nil
 }
@@ -174,6 +175,7 @@ func (r *compactionRun) commit(ctx context.Context) error {
 		m.replace(r.files(), r.cleaned)
 	})
 	if err != nil {
+		r.named = r.named && !errors.Is(err, vfs.ErrNotReplaced)
 		return err
 	}
 	p.cleaned.Store(p.manifest.Cleaned)

@@ -77,9 +77,45 @@ func syncRemoval(parent vfs.Dir) error {
 
 // emptyPartition fences, then removes manifests, then the rest, then the fence.
 func emptyPartition(v *Volume, dir vfs.Dir) error {
-	if err := dir.Mkdir(claimName(claimDeleted)); err != nil && !errors.Is(err, fs.ErrExist) {
-		return &StorageError{Op: "make claim", Path: dir.Path(), Err: err}
+	err := claimForDeletion(v, dir)
+	if isFull(err) {
+		// Not even the claim fits, so the files go first. A takeover that finds space meanwhile can
+		// only lead what is being deleted, until the second pass fences it.
+		if err = removeLog(v, dir); err == nil {
+			err = claimForDeletion(v, dir)
+		}
 	}
+	if err != nil && !isFull(err) { // the removal of the directory fences too
+		return err
+	}
+	if err := removeLog(v, dir); err != nil {
+		return err
+	}
+	if err := removeMoved(dir); err != nil {
+		return err
+	}
+	if err := dir.Rmdir(claimName(claimDeleted)); err != nil && !isGone(err) {
+		return &StorageError{Op: "remove claim", Path: dir.Path(), Err: err}
+	}
+	return nil
+}
+
+// claimForDeletion uses the reserve of v, which may be nil.
+func claimForDeletion(v *Volume, dir vfs.Dir) error {
+	claim := func() error {
+		if err := dir.Mkdir(claimName(claimDeleted)); err != nil && !errors.Is(err, fs.ErrExist) {
+			return &StorageError{Op: "make claim", Path: dir.Path(), Err: err}
+		}
+		return nil
+	}
+	if v == nil {
+		return claim()
+	}
+	return v.RetryWhenFull(claim)
+}
+
+// removeLog removes the leaders' claims, then the manifests, then the other files.
+func removeLog(v *Volume, dir vfs.Dir) error {
 	// Durable before a claim goes: a crash that undid only this one would leave an epoch's name
 	// free for a second taker.
 	if err := dir.Sync(); err != nil {
@@ -100,12 +136,6 @@ func emptyPartition(v *Volume, dir vfs.Dir) error {
 		if err := dir.Sync(); err != nil {
 			return &StorageError{Op: "sync directory", Path: dir.Path(), Err: err}
 		}
-	}
-	if err := removeMoved(dir); err != nil {
-		return err
-	}
-	if err := dir.Rmdir(claimName(claimDeleted)); err != nil && !isGone(err) {
-		return &StorageError{Op: "remove claim", Path: dir.Path(), Err: err}
 	}
 	return nil
 }

@@ -30,6 +30,10 @@ type Options struct {
 	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle before
 	// a checkpoint; 0 means IdleAfter.
 	CheckpointAfter time.Duration
+	// CheckpointEarly makes those checkpoints after IdleAfter already: on a local disk all of them,
+	// on a file server as many as add a few per cent to its calls. Damage in a tail can look like a
+	// crash, and damage below the recovery point cannot.
+	CheckpointEarly bool
 	// MaxOpenPartitions is how many partitions, the most recently appended to, keep their active
 	// segment open while they are idle. That takes one descriptor each, and four at most.
 	MaxOpenPartitions int
@@ -167,7 +171,7 @@ type TakeOptions struct {
 // Errors: *MovedError (it lies elsewhere and is to be taken there); ErrNoManifest, ErrDeleted,
 // ErrFutureVersion, *CorruptionError (all final until somebody acts); ErrFenced (another taker was
 // faster: read the assignment again); ErrNotFencing (the volume is unsafe, see
-// Volume.FencingError); *StorageError and what ctx says (worth a retry).
+// Volume.FencingError); ErrStorageFull, *StorageError and what ctx says (worth a retry).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
 	if o.Volume == nil {
 		o.Volume = e.unnamed
@@ -178,7 +182,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	err := e.blocking(ctx, o.Volume, func() error {
 		err := o.Volume.RetryWhenFull(func() (err error) {
 			if err = o.Volume.checkFencing(); err == nil {
-				t, err = takeOver(dir, o, home)
+				t, err = takeOver(ctx, dir, o, home)
 			}
 			return err
 		})
@@ -198,7 +202,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	defer endTakeover()
 	p := newPartition(e, dir, o, t)
-	if err := e.adopt(p, t.garbage); err != nil {
+	if err := e.adopt(p, t.garbage, t.dead); err != nil {
 		return nil, err
 	}
 	e.warnIfNotFencing(o.Volume)
@@ -219,7 +223,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 }
 
 // adopt registers a partition, and begins to remove what earlier owners left.
-func (e *Engine) adopt(p *Partition, garbage []string) error {
+func (e *Engine) adopt(p *Partition, garbage []string, dead []deadTail) error {
 	e.mu.Lock()
 	if e.closed {
 		e.mu.Unlock()
@@ -231,8 +235,8 @@ func (e *Engine) adopt(p *Partition, garbage []string) error {
 	e.mu.Unlock()
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.err == nil && len(garbage) > 0 {
-		p.work.Go(func() { p.removeInheritedGarbage(garbage) })
+	if p.err == nil && len(garbage)+len(dead) > 0 {
+		p.work.Go(func() { p.removeInheritedGarbage(garbage, dead) })
 	}
 	return nil
 }
@@ -361,4 +365,5 @@ func (e *Engine) refresh(v *Volume, partitions []*Partition) {
 	for _, p := range partitions {
 		p.shortenTail()
 	}
+	v.resume(partitions)
 }

@@ -28,14 +28,14 @@ const (
 // end of the file, since no batch begins with a zero where its magic is; what a power cut leaves of
 // a batch in them is told by its checksum, as it is behind the end of a file, which can grow
 // without the bytes. Only the committer calls it.
-func (s *segment) extend(file vfs.File, size, limit int64) {
+func (s *segment) extend(v *Volume, file vfs.File, size, limit int64) {
 	if size > smallWrite || s.written <= s.ahead || s.inert {
 		return
 	}
 	extender, can := file.(vfs.Extender)
 	until := s.written + min(s.written, mostAhead)
 	until = min((until+fileBlock-1)/fileBlock*fileBlock, limit)
-	if !can || until <= s.written {
+	if !can || until <= s.written || !v.spareAhead(until-s.written) {
 		return
 	}
 	switch err := extender.Extend(s.written, until-s.written); {
@@ -50,9 +50,10 @@ func (s *segment) extend(file vfs.File, size, limit int64) {
 
 // cutZeros ends the file behind its last batch, durably. What follows a segment relies on it: of
 // all but the last segment a later leader counts every byte. The committer calls it before it makes
-// the next segment's file, and a recovery point reaches that only behind its first commit.
+// the next segment's file, and a recovery point reaches that only behind its first commit. It also
+// frees preallocated blocks.
 func (s *segment) cutZeros() error {
-	if s.ahead <= s.written {
+	if s.ahead <= s.written && s.allocated-s.written < mostAhead {
 		return nil
 	}
 	file, err := s.log.acquire()
@@ -72,7 +73,7 @@ func (s *segment) cutZeros() error {
 	if err != nil {
 		return s.fail("cut zeros off", err)
 	}
-	s.ahead = s.written
+	s.ahead, s.allocated = s.written, 0
 	return nil
 }
 

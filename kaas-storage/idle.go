@@ -1,6 +1,11 @@
 package storage
 
-import "time"
+import (
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
 
 const (
 	// shortTail is how many bytes after the recovery point may wait for Options.CheckpointAfter. A
@@ -11,13 +16,43 @@ const (
 	lateCheckpoints = 8
 )
 
+// A checkpoint makes about fifteen calls, and a commit two. So early checkpoints add about 6 % to
+// the calls of a busy file server, and three calls a second to those of a quiet one.
+const (
+	syncsPerEarlyCheckpoint = 128
+	earlyCheckpointInterval = 5 * time.Second
+)
+
+// checkpointBudget is how many early checkpoints a volume may make. Engine.housekeep owns it.
+type checkpointBudget struct {
+	left  float64
+	syncs int64 // Volume.syncs at the last refill
+	at    time.Time
+}
+
+// takeEarlyCheckpoint reports whether the budget allows one more, and counts it.
+func (v *Volume) takeEarlyCheckpoint() bool {
+	if description, known := vfs.Describe(v.fs); known && description.Mount.Local() {
+		return true
+	}
+	b, syncs := &v.early, v.syncs.Load()
+	earned := float64(syncs-b.syncs)/syncsPerEarlyCheckpoint + float64(time.Since(b.at))/float64(earlyCheckpointInterval)
+	b.left, b.syncs, b.at = min(b.left+earned, lateCheckpoints), syncs, time.Now()
+	if b.left < 1 {
+		return false
+	}
+	b.left--
+	return true
+}
+
 // tendPartitions is called once a second. It makes no file call itself.
 func (e *Engine) tendPartitions(partitions []*Partition, retain bool) {
 	open, checkpoints := e.options.MaxOpenPartitions, lateCheckpoints
-	if open > 0 && len(partitions) > open {
+	if open > 0 && len(partitions) > open || e.options.CheckpointEarly {
 		partitions = byLastAppend(partitions)
 	}
-	for i, p := range partitions {
+	// The longest idle first: it is the least likely to get a new tail at once.
+	for i, p := range slices.Backward(partitions) {
 		if p.checkpointIfIdle(checkpoints > 0) {
 			checkpoints--
 		}
@@ -30,11 +65,11 @@ func (p *Partition) checkpointIfIdle(mayBeLate bool) (late bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	o, idleFor := &p.engine.options, time.Since(p.dirty.last)
-	if p.err != nil || p.dirty.bytes == 0 || p.dirty.checkpointed || idleFor < o.IdleAfter {
+	if p.dirty.bytes == 0 || idleFor < o.IdleAfter || !p.mayCheckpointLocked() {
 		return false
 	}
 	late = p.dirty.bytes < shortTail && o.CheckpointAfter > o.IdleAfter
-	if late && (idleFor < o.CheckpointAfter || !mayBeLate) {
+	if late && !(mayBeLate && (idleFor >= o.CheckpointAfter || o.CheckpointEarly && p.volume.takeEarlyCheckpoint())) {
 		return false
 	}
 	p.startCheckpointLocked()

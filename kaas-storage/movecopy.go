@@ -191,9 +191,7 @@ func (m *mover) open(ctx context.Context, c *fileCopy) error {
 }
 
 func (m *mover) failed(op string, c *fileCopy, err error) error {
-	if isFull(err) {
-		err = fmt.Errorf("%w: %w", ErrStorageFull, err)
-	}
+	err = asFull(err)
 	return &StorageError{Op: op + " copy", Path: m.o.Dir.Path() + "/" + c.name, Err: err}
 }
 

@@ -43,9 +43,10 @@ type Partition struct {
 	mu           sync.Mutex
 	err          error         // why the leadership ended
 	ended        chan struct{} // closed with err
-	handover     bool          // no further appends
-	paused       bool          // no appends until a move has ended or failed
-	active       *segment      // nil: the next append begins a segment
+	suspended    suspension
+	handover     bool     // no further appends
+	paused       bool     // no appends until a move has ended or failed
+	active       *segment // nil: the next append begins a segment
 	producers    producerTable
 	transactions *transactions
 	unverified   map[int64]unverified // by producer
@@ -79,6 +80,7 @@ type Partition struct {
 	// one token while somebody does.
 	maintenance chan struct{}
 	manifest    *manifest
+	newIndexes  bool // index files were made whose names no checkpoint has synced
 
 	work   sync.WaitGroup // committer and maintenance
 	closed chan struct{}  // every handle is closed, but for sections that are still being sent
@@ -96,6 +98,7 @@ type dirtyBytes struct {
 	bytes        int64
 	limit        int64
 	last         time.Time // of the last append
+	retryAt      time.Time // of a checkpoint that has found no space
 	checkpointed bool      // a checkpoint is under way
 }
 

@@ -1,6 +1,10 @@
 package storage
 
-import "github.com/kaas-rs/kaas/kaas-storage/vfs"
+import (
+	"errors"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
 
 // preallocated is how many bytes of blocks a log file reserves ahead of what is written, once it
 // holds as much: appending to reserved blocks costs the file system less than finding room for each
@@ -12,7 +16,7 @@ const preallocated = 8 << 20
 // Nothing depends on it: the file's size and contents are the same with and without, on the disk,
 // too, and an error, which the write would meet as well, is the write's to report. Only the
 // committer calls it.
-func (s *segment) preallocate(file vfs.File, position, size, limit int64) {
+func (s *segment) preallocate(v *Volume, file vfs.File, position, size, limit int64) {
 	if position < preallocated || position+size <= s.reserved {
 		return
 	}
@@ -23,7 +27,14 @@ func (s *segment) preallocate(file vfs.File, position, size, limit int64) {
 	}
 	from := max(position, s.reserved)
 	until := min(max(limit, position+size), position+size+preallocated)
+	if !v.spareAhead(until - from) {
+		return
+	}
+	s.allocated = until
 	if err := reserving.Preallocate(from, until-from); err != nil {
+		if errors.Is(err, vfs.ErrNoPreallocation) {
+			s.allocated = 0
+		}
 		until = max(limit, until) // never again in this segment: the volume is nearly full, or cannot do it
 	}
 	s.reserved = until

@@ -14,7 +14,8 @@ import (
 // log start is durable when it returns, and segments wholly below it are removed, the active one
 // too. An offset at or below the log start changes nothing.
 //
-// Errors: ErrOffsetOutOfRange above the high watermark or below -1, or why the leadership ended.
+// Errors: ErrOffsetOutOfRange above the high watermark or below -1, ErrStorageFull if not even the
+// reserve has space for a manifest, or why the leadership ended.
 func (p *Partition) DeleteRecords(ctx context.Context, offset int64) (int64, error) {
 	high := p.Offsets().HighWatermark
 	if offset == -1 {
@@ -137,12 +138,24 @@ func (p *Partition) advanceLogStart(ctx context.Context, offset int64) (int64, e
 	if start := p.logStart.Load(); offset <= start {
 		return start, nil
 	}
-	if err := p.checkpoint(ctx, func(m *manifest) { m.LogStart = offset }); err != nil {
+	start := offset
+	change := func(m *manifest) { m.LogStart = start }
+	var err error
+	state, suspended := p.recoveredState(offset)
+	if suspended == nil {
+		err = p.checkpoint(ctx, change)
+	} else if start = min(offset, state.end); start > p.logStart.Load() {
+		err = p.persistOrFail(state, change)
+	}
+	if err != nil {
 		return 0, err
 	}
-	p.logStart.Store(offset)
-	for _, s := range p.detachBelow(offset) {
+	p.logStart.Store(start)
+	for _, s := range p.detachBelow(start) {
 		p.discard(s, func() {})
+	}
+	if start < offset {
+		return 0, suspended
 	}
 	return offset, nil
 }
@@ -221,10 +234,16 @@ func (p *Partition) removeDiscarded() {
 
 // removeInheritedGarbage removes what a takeover has found, for one partition of the volume at a
 // time: in a failover, the file server's calls are needed for the takeovers.
-func (p *Partition) removeInheritedGarbage(names []string) {
+func (p *Partition) removeInheritedGarbage(names []string, dead []deadTail) {
 	select {
 	case p.volume.garbage <- struct{}{}:
 		defer func() { <-p.volume.garbage }()
+		if len(dead) > 0 && p.enterVolume() == nil {
+			if err := cutTails(p.dir, dead); err != nil && !errors.Is(err, errors.ErrUnsupported) && p.Err() == nil {
+				p.log.Warn().Err(err).Msg("bytes that are no part of the log could not be freed")
+			}
+			p.volume.leave()
+		}
 		p.removeGarbage(names)
 	case <-p.ended:
 	}

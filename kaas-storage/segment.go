@@ -33,11 +33,12 @@ type segment struct {
 	readers headerReaders // of whoever looks for an offset
 
 	// The committer's own.
-	reserved int64 // bytes of blocks that are reserved for the log
-	written  int64 // bytes of batches in the file
-	ahead    int64 // where zeros written behind them end; below written when there are none
-	inert    bool  // the file system gains nothing by zeros
-	pinned   bool  // the log has unsynced bytes, and is held open
+	reserved  int64 // bytes of blocks that are reserved for the log
+	allocated int64 // how many of them the file system may have given
+	written   int64 // bytes of batches in the file
+	ahead     int64 // where zeros written behind them end; below written when there are none
+	inert     bool  // the file system gains nothing by zeros
+	pinned    bool  // the log has unsynced bytes, and is held open
 
 	modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
 

@@ -17,6 +17,8 @@ const (
 	minInodeMargin  = 64
 	// filesOfSegment counts a log file and its indexes.
 	filesOfSegment = 4
+	// filesOfPartition counts a directory, a claim, a manifest and the one that replaces it.
+	filesOfPartition = 4
 	// minTailLimit keeps a nearly full volume from making a checkpoint for every commit.
 	minTailLimit = 64 << 10
 	// essentialSegment is the size of an essential partition's segments on a full volume. Only closed
@@ -149,6 +151,24 @@ func (v *Volume) admit(size int64, essential bool) error {
 	if queued := v.space.admitted.Load() - v.space.written.Load(); bytes-2*queued < m.floor-m.margin/2 {
 		return fmt.Errorf("%w: volume %s has little free space, and %d bytes wait to be written", ErrStorageFull, v.id, queued)
 	}
+	return nil
+}
+
+// AdmitPartitions returns nil if the volume has space for the directories, claims and manifests of
+// so many new partitions, and counts it as used. Otherwise the error matches ErrStorageFull.
+func (v *Volume) AdmitPartitions(n int) error {
+	files := int64(n) * filesOfPartition
+	bytes, inodes, m := v.space.left()
+	if files*fileBlock > (bytes-m.margin)/8 || files > (inodes-m.inodeMargin)/8 {
+		if _, err := v.measure(); err != nil {
+			return err
+		}
+		bytes, inodes, m = v.space.left()
+	}
+	if n > 0 && (bytes-files*fileBlock < m.margin || inodes-files < m.inodeMargin) {
+		return fmt.Errorf("%w: volume %s has too few free bytes or inodes for %d new partitions", ErrStorageFull, v.id, n)
+	}
+	v.space.chargeFiles(files)
 	return nil
 }
 

@@ -1,6 +1,8 @@
 package storage
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -14,6 +16,8 @@ type takeover struct {
 	segments []*segment // all of the log, ascending; the last is one's own if the copy was not empty
 	tail     tail
 	garbage  []string // names of older epochs that no later leader reads
+	dead     []deadTail
+	space    copySpace
 
 	home         *journalHome // nil without a volume
 	journal      *ownJournal  // that the manifest names, or nil
@@ -37,15 +41,16 @@ type takeover struct {
 //	5 manifest   Written, synced, and the claim checked after it. A taker above us that listed
 //	             before our manifest would scan the old chain. If there is one, the check fails,
 //	             and we never answered anybody.
-func takeOver(dir vfs.Dir, o TakeOptions, home *journalHome) (*takeover, error) {
+func takeOver(ctx context.Context, dir vfs.Dir, o TakeOptions, home *journalHome) (*takeover, error) {
 	c, err := makeClaim(dir, o.MinEpoch)
 	if err != nil {
 		return nil, err
 	}
 	c.unnoticed = o.Volume.noteNotFencing
 	t := &takeover{claim: c, home: home}
-	if err := t.begin(dir, o); err != nil {
+	if err := t.begin(ctx, dir, o); err != nil {
 		t.close()
+		t.removeCopy(dir)
 		return nil, err
 	}
 	return t, nil
@@ -65,17 +70,17 @@ func (t *takeover) close() {
 // find no trace of us, take a lower epoch and be fenced. When we may go on, a successor that comes
 // later lists our claim and takes a higher one. When we may not, the claim stays: a name that was
 // used is not free again, and whoever leads does not look at it.
-func (t *takeover) begin(dir vfs.Dir, o TakeOptions) error {
+func (t *takeover) begin(ctx context.Context, dir vfs.Dir, o TakeOptions) error {
 	if o.Entitled != nil {
 		if err := o.Entitled(); err != nil {
 			return fmt.Errorf("take %s: not entitled any more: %w", dir.Path(), err)
 		}
 	}
-	return t.succeed(dir, o)
+	return t.succeed(ctx, dir, o)
 }
 
 // succeed runs the steps from the second on.
-func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
+func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) error {
 	fenced := t.home.fencedJournals() // before the listings of settle
 	names, err := t.claim.settle()
 	if err != nil {
@@ -100,6 +105,9 @@ func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
 		}
 		t.replayedFrom = old.Journal.Name
 	}
+	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled)); err != nil {
+		return err
+	}
 	t.tail = newTail(old, t.claim.epoch)
 	if err := t.tail.copyFrom(dir, old, names, o.Config); err != nil {
 		return err
@@ -118,13 +126,15 @@ func (t *takeover) succeed(dir vfs.Dir, o TakeOptions) error {
 	if err := t.listSegments(dir, names); err != nil {
 		return err
 	}
-	if _, err := t.manifest.write(dir); err != nil {
+	_, err = t.manifest.write(dir)
+	if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
 		return err
 	}
 	if err := t.claim.check(); err != nil {
 		return err
 	}
 	t.garbage = names.garbage(t.manifest, t.segments)
+	t.freeReplaced(dir, old)
 	return nil
 }
 

@@ -65,6 +65,8 @@ type Volume struct {
 
 	space   space
 	reserve reserve
+	copies  copyGate
+	early   checkpointBudget
 
 	syncs, syncNanos atomic.Int64 // see Syncs
 

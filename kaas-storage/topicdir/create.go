@@ -49,20 +49,37 @@ func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor stora
 	errs := make([]error, len(all))
 	// The names first, with one sync for all; makeTopic then finds them durable and syncs only
 	// below.
-	names := make([]string, len(all))
+	names := make([]string, 0, len(all))
 	for i := range all {
-		names[i] = all[i].parent()
+		if errs[i] = admit(v, all[i]); errs[i] == nil {
+			names = append(names, all[i].parent())
+		}
 	}
 	if err := makeNames(v.FS(), names); err != nil {
 		return slices.Repeat([]error{fmt.Errorf("create topics: %w", err)}, len(all))
 	}
 	c := creator{floor: floor, writers: make(chan struct{}, parallel)}
 	sideBySide(len(all), func(i int) {
-		if err := c.create(ctx, v.FS(), all[i]); err != nil {
-			errs[i] = fmt.Errorf("create directories of topic %s: %w", all[i].Name, err)
+		if errs[i] == nil {
+			errs[i] = c.create(ctx, v.FS(), all[i])
+		}
+		if errs[i] != nil {
+			errs[i] = fmt.Errorf("create directories of topic %s: %w", all[i].Name, errs[i])
 		}
 	})
 	return errs
+}
+
+// admit refuses partitions that would use up the space that takeovers need. A call that is repeated
+// after all directories were made needs none.
+func admit(v *storage.Volume, g Growth) error {
+	err := v.AdmitPartitions(len(g.New))
+	if errors.Is(err, storage.ErrStorageFull) {
+		if last, missing := v.OpenDir(PartitionPath(g.Topic, g.New[len(g.New)-1], 0)); missing == nil {
+			return last.Close()
+		}
+	}
+	return err
 }
 
 // parallel is how many directories are worked on at a time. Syncs wait for the disk or for the file

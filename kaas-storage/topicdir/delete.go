@@ -76,6 +76,48 @@ func Delete(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.
 	return nil
 }
 
+// DropRecords removes the segments and indexes of a topic that is to be deleted, and needs no free
+// space for it. It leaves the claims and manifests, which hold the epochs, so Delete must follow. A
+// file that a leader has open is freed when that leader closes it.
+//
+// Atomic? No. Idempotent? Yes. One writer? No leader is fenced, and a takeover finds the log
+// damaged. Name as identity? The topic's id is in the path.
+func DropRecords(ctx context.Context, v *storage.Volume, t Topic) error {
+	dir, err := v.OpenDir(t.path())
+	if err == nil {
+		defer func() { _ = dir.Close() }()
+		var copies []Copy
+		copies, err = listCopies(dir)
+		for _, c := range copies {
+			if failed := cmp.Or(ctx.Err(), err); failed != nil {
+				err = failed
+			} else if failed := inDirectory(dir, c.name(), removeRecords); !isMissing(failed) {
+				err = failed
+			}
+		}
+	}
+	if err != nil && !isMissing(err) {
+		return fmt.Errorf("drop records of topic %s: %w", t.Name, err)
+	}
+	return nil
+}
+
+func removeRecords(partition vfs.Dir) error {
+	entries, err := partition.List()
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if entry.IsDir || strings.HasPrefix(entry.Name, "manifest.") {
+			continue
+		}
+		if err := partition.Remove(entry.Name); err != nil && !isMissing(err) {
+			return err
+		}
+	}
+	return partition.Sync() // some file systems free the blocks only now
+}
+
 func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.Epoch) error) error {
 	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
@@ -94,7 +136,12 @@ func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise fun
 		return err
 	}
 	if highest > storage.NoEpoch {
-		if err := raise(FloorAfter(highest)); err != nil {
+		write := func() error { return raise(FloorAfter(highest)) }
+		err := v.RetryWhenFull(write)
+		if errors.Is(err, storage.ErrStorageFull) && DropRecords(ctx, v, t) == nil {
+			err = write()
+		}
+		if err != nil {
 			return err
 		}
 	}

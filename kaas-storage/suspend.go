@@ -1,0 +1,121 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// suspension is the state of a leadership whose commit has found no space. Its offsets, producers
+// and indexes are ahead of its files, so it never appends again. But a takeover needs space too, so
+// it serves reads until there is some.
+type suspension struct {
+	err    error // nil while the partition is not suspended
+	urgent bool  // a write waits that a full volume allows
+}
+
+// commitWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
+// refused is repeated, with the same bytes at the same position; a sync never is.
+func (p *Partition) commitWhenFull(g *commitGroup, sync bool, err error) error {
+	p.volume.noteRefusal(err)
+	if !p.mayWriteAgain(g) {
+		return err
+	}
+	if p.essential {
+		_ = p.volume.releaseReserve() // after an error the write fails again
+	}
+	g.refused = false
+	if err = p.commit(&p.commitWatch, g, sync); isFull(err) && p.mayWriteAgain(g) {
+		defer p.commitWatch.end()
+		if err := p.commitDirect(&p.commitWatch, nil, nil); err != nil { // syncs the earlier groups
+			return err
+		}
+	}
+	return err
+}
+
+// mayWriteAgain reports whether only the write of g has failed. An NFS client also reports the loss
+// of earlier unsynced writes that way, and only once.
+func (p *Partition) mayWriteAgain(g *commitGroup) bool {
+	if g == nil || !g.refused {
+		return false
+	}
+	description, known := vfs.Describe(p.volume.fs)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return !known || description.Mount.Local() || len(p.unsynced.segments) == 0
+}
+
+// suspend fails the appends that are queued. It reports false if the leadership must end instead:
+// readers may see records that are not synced, and the failure may have lost those.
+func (p *Partition) suspend(cause error) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !isFull(cause) || p.volume.fs == nil || p.err != nil || p.synced < p.watermark.Load() {
+		return false
+	}
+	err := asFull(cause)
+	p.suspended, p.committing = suspension{err: err, urgent: p.essential}, false
+	p.dropGroupsLocked(err)
+	p.finishSyncWaitsLocked(err)
+	p.log.Warn().Err(cause).Msg("partition serves only reads until its volume has free space")
+	return true
+}
+
+// recoveredState is the state at the recovery point of a suspended partition, which cannot move.
+// The log start can still move up to there. The caller holds maintenance.
+func (p *Partition) recoveredState(logStart int64) (state frozen, suspended error) {
+	m := p.manifest
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.suspended.err == nil {
+		return frozen{}, nil
+	}
+	p.suspended.urgent = p.suspended.urgent || logStart > m.RecoveryPoint
+	return frozen{end: m.RecoveryPoint, producers: m.Producers, epochs: slices.Clone(m.LeaderEpochs)}, p.suspended.err
+}
+
+// resume ends the suspended leaderships for whose takeover the volume has space. On a volume that
+// is still full it does so only where a write waits: if that takeover fails, reads stop.
+func (v *Volume) resume(partitions []*Partition) {
+	fits, fails := int64(0), int64(math.MaxInt64)
+	for _, p := range partitions {
+		p.mu.Lock()
+		s, size, ended := p.suspended, p.dirty.bytes+minMargin, p.err != nil
+		p.mu.Unlock()
+		if s.err == nil || ended || v.Full() && !s.urgent || size >= fails {
+			continue
+		}
+		if size > fits {
+			trial := func(root vfs.Dir) error { return tryWriting(root, size) }
+			if v.RetryWhenFull(func() error { return v.withReserve(trial) }) != nil {
+				fails = size
+				continue
+			}
+			fits = size
+		}
+		p.fail(fmt.Errorf("%w: %s needs a takeover after a write that found no space", ErrStorageFull, p.label))
+	}
+}
+
+// persistOrFail is persist, with the volume's reserve where it finds no space. An error ends the
+// leadership, unless it was for lack of space and the manifest is as it was.
+func (p *Partition) persistOrFail(state frozen, change func(*manifest)) error {
+	var fatal error
+	err := p.volume.RetryWhenFull(func() error {
+		err := p.persist(state, change)
+		if isFull(err) && errors.Is(err, vfs.ErrNotReplaced) {
+			return err
+		}
+		fatal = err
+		return nil
+	})
+	if fatal != nil {
+		p.fail(fatal)
+		return asFull(fatal)
+	}
+	return err
+}
