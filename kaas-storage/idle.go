@@ -17,10 +17,11 @@ const (
 )
 
 // A checkpoint makes about fifteen calls, and a commit two. So early checkpoints add about 6 % to
-// the calls of a busy file server, and three calls a second to those of a quiet one.
+// the calls of a busy file server, and one call a second to those of a quiet one.
 const (
 	syncsPerEarlyCheckpoint = 128
-	earlyCheckpointInterval = 5 * time.Second
+	earlyCheckpointInterval = 15 * time.Second
+	earlyCheckpointBurst    = 4
 )
 
 // checkpointBudget is how many early checkpoints a volume may make. Engine.housekeep owns it.
@@ -37,7 +38,7 @@ func (v *Volume) takeEarlyCheckpoint() bool {
 	}
 	b, syncs := &v.early, v.syncs.Load()
 	earned := float64(syncs-b.syncs)/syncsPerEarlyCheckpoint + float64(time.Since(b.at))/float64(earlyCheckpointInterval)
-	b.left, b.syncs, b.at = min(b.left+earned, lateCheckpoints), syncs, time.Now()
+	b.left, b.syncs, b.at = min(b.left+earned, earlyCheckpointBurst), syncs, time.Now()
 	if b.left < 1 {
 		return false
 	}
