@@ -23,6 +23,9 @@ const (
 	// trialName is written and removed to learn whether a quota leaves space.
 	trialName       = ".kaas-reserve.trial"
 	maxTrialBackoff = 10 * time.Second
+	// reserveWriteTime is how long another broker may take to write the reserve. On a slow file
+	// server, brokers would otherwise replace each other's unfinished files for ever.
+	reserveWriteTime = 30 * time.Second
 )
 
 // reserve is the state of a volume that is or may become full, and the file that holds space for
@@ -35,9 +38,10 @@ type reserve struct {
 	full    atomic.Pointer[error] // why appends are refused
 	refused atomic.Bool           // a write has failed, so the reported free space proves nothing
 
-	mu      sync.Mutex // of the files, and of the rest
-	trials  int        // that have failed in a row
-	retryAt time.Time
+	mu         sync.Mutex // of the files, and of the rest
+	trials     int        // that have failed in a row
+	retryAt    time.Time
+	unfinished time.Time // since when the file is shorter than it should be
 }
 
 // Full reports whether the volume refuses appends; see FullError.
@@ -160,7 +164,13 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 	if v.Full() {
 		wanted = addBytes(m.floor, m.margin)
 	}
-	switch whole := err == nil && entry.Size >= r.size; {
+	whole := err == nil && entry.Size >= r.size
+	if unfinished := err == nil && !whole && entry.Size != r.size/2; !unfinished {
+		r.unfinished = time.Time{}
+	} else if r.unfinished.IsZero() {
+		r.unfinished = time.Now()
+	}
+	switch {
 	case whole && !r.refused.Load():
 		r.full.Store(nil)
 		return nil
@@ -168,10 +178,11 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 		err := fmt.Errorf("%w: volume %s has no free space for its reserve of %d bytes", ErrStorageFull, v.id, r.size)
 		r.full.CompareAndSwap(nil, &err)
 		return nil
-	case time.Now().Before(r.retryAt):
+	case time.Now().Before(r.retryAt), time.Since(r.unfinished) < reserveWriteTime:
 		return nil
+	case !whole:
+		err = writeFiller(root, reserveName, r.size)
 	}
-	err = writeFiller(root, reserveName, r.size)
 	if err == nil && (r.refused.Load() || v.Full()) {
 		err = tryWriting(root, m.margin)
 	}
@@ -184,7 +195,7 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 	case err != nil:
 		return err
 	}
-	r.trials = 0
+	r.trials, r.unfinished = 0, time.Time{}
 	r.refused.Store(false)
 	r.full.Store(nil)
 	_, err = v.measure()

@@ -312,6 +312,24 @@ func TestReserveCannotBeCompressed(t *testing.T) {
 	}
 }
 
+func TestUnfinishedReserveIsLeftToItsWriterForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := vfs.NewMem(0)
+		root, err := disk.OpenDir(".")
+		must(t, err)
+		must(t, vfs.WriteFileAtomic(root, ".kaas-reserve", []byte("x")))
+		v, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: 64 << 10})
+		must(t, err)
+		for _, want := range []int64{1, 64 << 10} {
+			must(t, v.Refresh())
+			if entry, _ := root.Stat(".kaas-reserve"); entry.Size != want || v.Full() {
+				t.Errorf("the reserve has %d bytes, want %d; full: %t", entry.Size, want, v.Full())
+			}
+			advance(time.Minute)
+		}
+	})
+}
+
 func TestEarlyCheckpointsKeepTheirBudget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newJournalBroker(t, newJournalServer(), "a", storage.Options{CheckpointEarly: true})
