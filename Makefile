@@ -185,6 +185,11 @@ test-schedules: dependencies ## Runs every schedule, power cut and failure of th
 	cd kaas-coordinator && KAAS_LONG=1 KAAS_SEEDS=200 GOWORK=off ../$(TIMED) "schedules of the coordinator" \
 		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
 
+.PHONY: test-damage
+test-damage: build ## Runs every cell of the matrices of damaged files and full volumes; some need root
+	cd kaas-broker/tests && KAAS_LONG=1 GOWORK=off ../../$(TIMED) "damaged and full volumes" \
+		go test -count 1 -p 1 -timeout 60m $(CLIENTS) ./damage ./fullvolume
+
 .PHONY: test-mutations
 test-mutations: dependencies ## Removes each safety rule of the journal from the source, and requires a test to fail; 5 minutes
 	cd kaas-storage && KAAS_MUTATE=1 GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
@@ -228,7 +233,7 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 		go test -count 1 -timeout 0 -skip ConsumerProtocol -v ./cluster
 	cd kaas-broker/tests && KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "consumer protocol through failures" \
 		go test -count 1 -timeout 90m -run ConsumerProtocol -v ./cluster
-	$(MAKE) test-hostile
+	$(MAKE) test-hostile test-damage
 	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
 	$(MAKE) test-simulation SIMULATION=$(SIMULATED)
