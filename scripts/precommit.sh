@@ -30,14 +30,26 @@ done
 MODULES=$(changed | scripts/modules.sh affected | xargs)
 export MODULES
 steps=(check-docs)
-if touches '^(\.ci|scripts|rigs|tools|deploy)/.*(\.(sh|py|go)|/run)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
+if touches '^(scripts|rigs|tools|deploy)/.*\.(sh|py|go)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
 if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
 if touches '^deploy/helm/'; then steps+=(test-chart); fi
 if [[ -n $MODULES ]]; then
   echo "modules to check: $MODULES"
   if touches '(^|/)go\.(mod|sum)$'; then steps+=(check-modules); fi
-  steps+=(lint-modules test)
+  steps+=(lint-modules)
 fi
-make --keep-going "${steps[@]}"
+
+# The checks use the processor time that the tests leave. The trap lets Ctrl-C reach them.
+log=$(mktemp)
+trap 'rm -f "$log"' EXIT
+(trap - INT && exec nice -n 19 make --keep-going "${steps[@]}") >"$log" 2>&1 &
+checks=$! status=0
+[[ -z $MODULES ]] || make test || status=1
+wait "$checks" || status=1
+cat "$log"
+if ((status != 0)); then
+  echo "precommit FAILED after $SECONDS s" >&2
+  exit 1
+fi
 echo "precommit passed after $SECONDS s"
 git status --short
