@@ -104,6 +104,13 @@ groups:
         annotations:
           summary: 'One of a hundred commits takes {{ $value | humanizeDuration }} or longer'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascommitsslow
+      - alert: KaasCertificateExpiring
+        expr: (min by (job, namespace, listener) (kaas_certificate_expiry_seconds) - time()) / 86400 < 7
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The certificate of listener {{ $labels.listener }} expires soon, or has expired'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascertificateexpiring
       - alert: KaasServerErrors
         expr: sum by (job, namespace, api, error) (rate(kaas_response_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[5m])) > 0
         for: 10m

@@ -103,6 +103,10 @@
       attributes: [api]
       advice: >-
         Compare with the network's capacity.
+    - name: kaas.certificate.expiry
+      attributes: [listener]
+      advice: >-
+        The earliest expiry in the chain of a TLS listener. Renew the certificate before it.
 - title: Topics and partitions
   metrics:
     - name: kaas.topic.records
