@@ -4,7 +4,12 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -38,12 +43,25 @@ func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
 func TestFullVolumeIsNamedOnce(t *testing.T) {
 	full := func(f *faulty) { f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"} }
 	playFaulty(t, 2, full, func(f *faulty) {
+		const want = "volume default is full and refuses records: it has reached its minimum of 9000000000000000000 free bytes."
 		got, _ := f.nodes[1].ClusterProblems(f.t.Context())
-		if len(got) != 1 || got[0].Kind != declare.VolumeFull || !strings.HasPrefix(got[0].Message, "volume default is full") {
+		if len(got) != 1 || got[0].Kind != declare.VolumeFull || !strings.HasPrefix(got[0].Message, want) {
 			f.t.Errorf("problems: %+v", got)
 		}
 		if r := f.nodes[1].Report(); r.Status != "degraded" || !r.StorageFull || len(r.VolumesFull) != 1 || r.VolumesFull[0].Volume != "default" {
 			f.t.Errorf("report: %+v", r)
+		}
+		builder := batch.NewBuilder()
+		builder.Add(time.Now().UnixMilli(), nil, []byte("order"))
+		records, err := builder.Build()
+		succeed(f.t, err)
+		partition := kmsg.ProduceRequestTopicPartition{Partition: f.nodes[1].partitions.Leading()[0].Index, Records: records}
+		response := f.request(f.nodes[1], &kmsg.ProduceRequest{
+			Version: 9, Acks: -1, TimeoutMillis: 1000,
+			Topics: []kmsg.ProduceRequestTopic{{Topic: "orders", Partitions: []kmsg.ProduceRequestTopicPartition{partition}}},
+		}).(*kmsg.ProduceResponse).Topics[0].Partitions[0]
+		if response.ErrorCode != kerr.KafkaStorageError.Code || !strings.Contains(*response.ErrorMessage, "volume default has reached its minimum") {
+			f.t.Errorf("produce: %+v", response)
 		}
 	})
 }

@@ -17,8 +17,8 @@ import (
 func (b *Broker) FindProblems() []declare.Problem {
 	var all []declare.Problem
 	for _, v := range b.Stores.Online() {
-		if v.Full() {
-			all = append(all, b.fullVolume(v))
+		if err := v.FullError(); err != nil {
+			all = append(all, b.fullVolume(v.ID(), err))
 		}
 	}
 	damaged := b.Partitions.Health().Damaged
@@ -44,14 +44,16 @@ func (b *Broker) FindProblems() []declare.Problem {
 	return all
 }
 
-func (b *Broker) fullVolume(v *storage.Volume) declare.Problem {
-	name := v.ID()
-	if path := b.pathOf(name); path != "" {
+func (b *Broker) fullVolume(volume string, err error) declare.Problem {
+	name := volume
+	if path := b.pathOf(volume); path != "" {
 		name += " (" + path + ")"
 	}
-	return declare.Problem{Kind: declare.VolumeFull, Volume: v.ID(), Message: "volume " + name +
-		" is full and refuses records: its free space is below the limit, or it has no inodes or quota left." +
-		" Delete topics or records, or enlarge the volume."}
+	cause := strings.Replace(err.Error(), fmt.Sprintf("%v: volume %s", storage.ErrStorageFull, volume), "it", 1)
+	return declare.Problem{
+		Kind: declare.VolumeFull, Volume: volume,
+		Message: fmt.Sprintf("volume %s is full and refuses records: %s. Delete topics or records, or enlarge the volume.", name, cause),
+	}
 }
 
 // pathOf is empty for a volume in memory.
