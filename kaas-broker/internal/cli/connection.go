@@ -61,6 +61,9 @@ func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page,
 	default:
 		err = printJSON(c.process.Stdout, map[string]T{key: result})
 	}
+	for _, warning := range text.warnings {
+		c.process.notice(cmd)("warning: " + warning)
+	}
 	for _, failure := range text.failures {
 		c.process.notice(cmd)(failure)
 	}
@@ -96,6 +99,7 @@ func change(cmd *cobra.Command, c *connection, do call[[]admin.Outcome]) error {
 
 func writeOutcomes(p *page, outcomes []admin.Outcome) {
 	for _, o := range outcomes {
+		p.warnings = append(p.warnings, o.Warnings...)
 		if p.failed(o.Name, o.Error) && !o.Done {
 			continue
 		}

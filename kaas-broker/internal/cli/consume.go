@@ -1,7 +1,11 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
 
 	"github.com/spf13/cobra"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -39,9 +43,20 @@ func (f *consumeFlags) run(p *Process) error {
 	f.Print = func(records []*kgo.Record) error { return f.print(p.Stdout, records) }
 	ctx, stop := interruptible()
 	defer stop()
+	// The default action of these signals would leave a dead member in the group. With SIGPIPE caught,
+	// the write fails instead.
+	pipe := make(chan os.Signal, 1)
+	signal.Notify(pipe, syscall.SIGPIPE)
+	defer signal.Stop(pipe)
+	if !signal.Ignored(syscall.SIGHUP) { // by nohup
+		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+		defer stop()
+	}
 	count, err := console.Consume(ctx, &f.Consumption)
 	read := counted(count, "record") + " read from " + f.Topic
 	switch {
+	case errors.Is(err, syscall.EPIPE): // as after `| head`
+		return nil
 	case err != nil && count == 0:
 		return err
 	case err != nil:

@@ -126,8 +126,8 @@ const consumeHelp = `kaas consume prints the records of a topic, on any Kafka.
 In JSON, keys and values that are not UTF-8 are in keyBase64 and valueBase64, and timestamps are milliseconds since 1970.
 The number of records goes to standard error.
 
-Exit codes: 0 ended by --max-messages, --timeout-ms or a signal; 1 something is wrong with the topic or the connection, or
-fewer records than --min-messages have come; 2 wrong usage.`
+Exit codes: 0 ended by --max-messages, --timeout-ms, a signal or a closed pipe; 1 something is wrong with the topic or the
+connection, or fewer records than --min-messages have come; 2 wrong usage.`
 
 const consumeExamples = `Print what comes from now on, until Ctrl-C:
   kaas consume --topic greetings

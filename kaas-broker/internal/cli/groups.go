@@ -112,7 +112,8 @@ func resetOffsets(c *connection) *cobra.Command {
 
 POSITION is earliest, latest, an offset, +N or -N from the committed offset, a time such as 2030-01-31T12:00:00Z,
 a date such as 2030-01-31 (midnight UTC), or an age such as 90m or 1d. An offset outside of a partition becomes the
-partition's start or end. With --topic, a group that does not exist is created.`,
+partition's start or end, with a warning; one above the end that looks like a Unix time is refused. With --topic, a
+group that does not exist is created.`,
 		Example: `Read everything again, or skip one record of one partition:
   kaas groups reset-offsets billing --to earliest
   kaas groups reset-offsets billing -t orders:3 --to +1`,

@@ -21,6 +21,8 @@ type page struct {
 	text strings.Builder
 	// failures are the entries that have an error. They go to standard error in every format.
 	failures []string
+	// warnings go there too, and do not change the exit code.
+	warnings []string
 }
 
 func (p *page) linef(format string, args ...any) {

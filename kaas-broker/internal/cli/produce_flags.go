@@ -105,6 +105,7 @@ func (p lineProperties) separator() string {
 const produceHelp = `kaas produce writes records to a topic, on any Kafka.
 
 Each record is written once, and counts when all replicas have it (acks=all). Their number goes to standard error.
+Lines may end with LF, CRLF or CR. UTF-16 and UTF-32 are converted to UTF-8; other bytes are written unchanged.
 
 Exit codes: 0 all records are written; 1 some are not, and the message says how many are; 2 wrong usage.`
 

@@ -45,9 +45,10 @@ type Outcome struct {
 	Action Action `json:"action"`
 	// Done is false in a dry run, and if nothing was changed. With an Error, it means that only
 	// Changes were made.
-	Done    bool     `json:"done"`
-	Changes []Change `json:"changes,omitempty"`
-	Error   string   `json:"error,omitempty"`
+	Done     bool     `json:"done"`
+	Changes  []Change `json:"changes,omitempty"`
+	Warnings []string `json:"warnings,omitempty"`
+	Error    string   `json:"error,omitempty"`
 }
 
 // Change is one value before and after. One of the two may be nil.

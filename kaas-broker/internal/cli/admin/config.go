@@ -91,23 +91,33 @@ func (c *Client) FirstBroker(ctx context.Context) (Resource, error) {
 
 // DescribeConfig returns these keys of a resource, or all if there are none.
 func (c *Client) DescribeConfig(ctx context.Context, r Resource, keys []string) (Config, error) {
-	settings, err := c.settings(ctx, r)
+	settings, err := c.settingsWith(ctx, r, keys)
+	if err == nil {
+		err = c.checkKnown(ctx, r, settings, keys)
+	}
 	if err != nil {
 		return Config{}, fmt.Errorf("%s: %w", r, err)
 	}
-	if len(keys) == 0 {
-		return Config{r.String(), settings}, nil
+	if len(keys) > 0 {
+		settings = slices.DeleteFunc(settings, func(s Setting) bool { return !slices.Contains(keys, s.Key) })
 	}
-	known := make([]string, len(settings))
-	for i, s := range settings {
-		known[i] = s.Key
+	return Config{r.String(), settings}, nil
+}
+
+// settingsWith returns all settings, and these keys if the resource has them. kaas describes the keys
+// that came after Kafka 3.7 only if they are set or named.
+func (c *Client) settingsWith(ctx context.Context, r Resource, keys []string) ([]Setting, error) {
+	settings, err := c.settings(ctx, r)
+	missing := slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		return slices.ContainsFunc(settings, func(s Setting) bool { return s.Key == key })
+	})
+	if err != nil || len(missing) == 0 {
+		return settings, err
 	}
-	for _, key := range keys {
-		if !slices.Contains(known, key) {
-			return Config{}, fmt.Errorf("%s: no setting %s%s", r, key, didYouMean(key, known))
-		}
-	}
-	return Config{r.String(), slices.DeleteFunc(settings, func(s Setting) bool { return !slices.Contains(keys, s.Key) })}, nil
+	named, err := c.settings(ctx, r, missing...)
+	settings = append(settings, named...)
+	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
+	return settings, err
 }
 
 // settings describes a resource, in the order of the keys. kadm can neither name keys nor tell
@@ -154,7 +164,7 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	if len(edit.Set)+len(edit.Unset) == 0 {
 		return o
 	}
-	before, err := c.settings(ctx, r)
+	before, err := c.settingsWith(ctx, r, slices.AppendSeq(slices.Clone(edit.Unset), maps.Keys(edit.Set)))
 	if err == nil {
 		err = c.checkKnown(ctx, r, before, edit.Unset)
 	}
@@ -176,7 +186,7 @@ func (c *Client) checkKnown(ctx context.Context, r Resource, settings []Setting,
 		if err != nil {
 			return err
 		}
-		all, err := c.settings(ctx, broker)
+		all, err := c.settingsWith(ctx, broker, keys)
 		if err != nil {
 			return err
 		}

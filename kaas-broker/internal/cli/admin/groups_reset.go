@@ -15,11 +15,14 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 )
 
-// Position is where a group's offsets are reset to. Exactly one field is set.
+// Position is where a group's offsets are reset to. Exactly one pointer is set.
 type Position struct {
 	offset *int64
 	shift  *int64
 	time   *time.Time
+	bound  bool // offset stands for earliest or latest
+	// asTime is what offset would mean as a Unix time; zero if that is implausible.
+	asTime time.Time
 }
 
 // ParsePosition reads earliest, latest, an offset, +N or -N from the committed offset, a time in
@@ -29,7 +32,7 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	if number, err := strconv.ParseInt(text, 10, 64); err == nil && signed {
 		return Position{shift: &number}, nil
 	} else if err == nil {
-		return Position{offset: &number}, nil
+		return Position{offset: &number, asTime: unixTime(number, now)}, nil
 	}
 	if at, err := time.Parse(time.RFC3339, text); err == nil {
 		return Position{time: &at}, nil
@@ -42,11 +45,24 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	}
 	switch text {
 	case "earliest":
-		return Position{offset: new(int64(0))}, nil
+		return Position{offset: new(int64(0)), bound: true}, nil
 	case "latest":
-		return Position{offset: new(int64(math.MaxInt64))}, nil
+		return Position{offset: new(int64(math.MaxInt64)), bound: true}, nil
 	}
 	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or an age such as 90m or 1d")
+}
+
+// unixTime reads seconds or milliseconds between 2020 and a year from now.
+func unixTime(number int64, now time.Time) time.Time {
+	first, last := time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC), now.AddDate(1, 0, 0)
+	switch {
+	case number >= first.Unix() && number <= last.Unix():
+		return time.Unix(number, 0).UTC()
+	case number >= first.UnixMilli() && number <= last.UnixMilli():
+		return time.UnixMilli(number).UTC()
+	default:
+		return time.Time{}
+	}
 }
 
 // parseAge is time.ParseDuration with leading days of 24 hours, as in 1d12h.
@@ -82,11 +98,11 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 	if err != nil {
 		return nil, err
 	}
-	var offsets kadm.Offsets
+	var plan resetPlan
 	for i := range topics {
 		t := &topics[i]
 		if t.err == nil {
-			t.err = c.planReset(ctx, &t.Topic, selected[t.Name], to, committed, &offsets)
+			t.err = c.planReset(ctx, &t.Topic, selected[t.Name], to, committed, &plan)
 		}
 		if t.err != nil {
 			return nil, fmt.Errorf("topic %s: %w; nothing was changed", t.Name, t.err)
@@ -94,15 +110,15 @@ func (c *Client) ResetOffsets(ctx context.Context, group string, selected Select
 	}
 	var responses kadm.OffsetResponses
 	if !dryRun {
-		if responses, err = c.adm.CommitOffsets(ctx, group, offsets); err != nil {
+		if responses, err = c.adm.CommitOffsets(ctx, group, plan.offsets); err != nil {
 			return nil, fmt.Errorf("commit the offsets of %s: %w", group, err)
 		}
 	}
-	o := Outcome{Name: group, Action: Altered}
+	o := Outcome{Name: group, Action: Altered, Warnings: plan.warnings}
 	if described.State == stateDead {
 		o.Action = Created
 	}
-	for _, offset := range offsets.Sorted() {
+	for _, offset := range plan.offsets.Sorted() {
 		change := Change{Key: partitionName(offset.Topic, offset.Partition), To: text(offset.At)}
 		if old, found := committed.Lookup(offset.Topic, offset.Partition); found && old.At >= 0 {
 			change.From = text(old.At)
@@ -128,7 +144,7 @@ func committedPartitions(committed kadm.OffsetResponses) Selection {
 }
 
 // planReset adds the new offsets of one topic to plan.
-func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *kadm.Offsets) error {
+func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]bool, to Position, committed kadm.OffsetResponses, plan *resetPlan) error {
 	for index := range partitions {
 		if int(index) >= len(t.Partitions) {
 			return fmt.Errorf("there is no partition %d: the last is %d", index, len(t.Partitions)-1)
@@ -155,6 +171,9 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 		switch old, found := committed.Lookup(t.Name, p.Partition); {
 		case p.Error != "":
 			err = errors.New(p.Error)
+		case to.offset != nil && *to.offset > p.EndOffset && !to.asTime.IsZero():
+			err = fmt.Errorf("offset %d is above the end, %d, and looks like a time: write --to %s, or --to latest",
+				*to.offset, p.EndOffset, to.asTime.Format(time.RFC3339Nano))
 		case to.offset != nil:
 			offset = *to.offset
 		case to.time != nil:
@@ -169,7 +188,23 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 		if err != nil {
 			return fmt.Errorf("partition %d: %w", p.Partition, err)
 		}
-		plan.AddOffset(t.Name, p.Partition, min(max(offset, p.StartOffset), p.EndOffset), -1)
+		plan.offsets.AddOffset(t.Name, p.Partition, min(max(offset, p.StartOffset), p.EndOffset), -1)
+		switch name := partitionName(t.Name, p.Partition); {
+		case to.bound || to.time != nil:
+		case offset > p.EndOffset:
+			plan.warnf("%s: offset %d is above the end of the log, and becomes %d", name, offset, p.EndOffset)
+		case offset < p.StartOffset:
+			plan.warnf("%s: offset %d is below the start of the log, and becomes %d", name, offset, p.StartOffset)
+		}
 	}
 	return nil
+}
+
+type resetPlan struct {
+	offsets  kadm.Offsets
+	warnings []string
+}
+
+func (p *resetPlan) warnf(format string, args ...any) {
+	p.warnings = append(p.warnings, fmt.Sprintf(format, args...))
 }

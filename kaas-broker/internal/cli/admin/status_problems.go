@@ -13,6 +13,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
+// Problems lists what the brokers report, as far as they answer and this user may ask.
+func (c *Client) Problems(ctx context.Context) []declare.Problem {
+	brokers, _ := c.adm.ListBrokers(ctx)
+	all, _ := c.reportedProblems(ctx, brokers.NodeIDs())
+	return all
+}
+
 // reportedProblems asks each broker for its problems. unchecked are the brokers that gave no answer.
 func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []declare.Problem, unchecked []int32) {
 	lists, errs := make([][]declare.Problem, len(brokers)), make([]error, len(brokers))

@@ -37,6 +37,9 @@ func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.Servers, err = Addresses(c.Servers); err != nil {
+		return nil, err
+	}
 	options = append(options, kgo.MetadataMinAge(metadataAge), kgo.ClientID("kaas"), kgo.DisableClientMetrics())
 	clients, err := c.clients(options)
 	if err != nil {
@@ -52,12 +55,26 @@ func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 	return client, nil
 }
 
+// Addresses returns bootstrap servers as HOST:PORT. As Kafka's clients do, it ignores spaces, empty
+// entries and a listener's name, as in PLAINTEXT://host:9092: only security.protocol chooses TLS or SASL.
+func Addresses(servers []string) (addresses []string, err error) {
+	for _, server := range servers {
+		if _, address, named := strings.Cut(server, "://"); named {
+			server = address
+		}
+		if server = strings.TrimSpace(server); server != "" {
+			addresses = append(addresses, server)
+		}
+	}
+	if len(addresses) == 0 {
+		return nil, errors.New("--bootstrap-server: no broker is named")
+	}
+	return addresses, nil
+}
+
 // clients returns a client for each bootstrap server. A single client would try them in turn, and
 // wait for one that is frozen.
 func (c Cluster) clients(options []kgo.Opt) (clients []*kgo.Client, err error) {
-	if len(c.Servers) == 0 {
-		return nil, errors.New("no broker is named")
-	}
 	for i := range c.Servers {
 		seeds := slices.Concat(c.Servers[i:], c.Servers[:i])
 		client, err := kgo.NewClient(append(slices.Clip(options), kgo.SeedBrokers(seeds...))...)

@@ -21,6 +21,8 @@ func RunScenarios(t *testing.T, address string) {
 	t.Run("topics", func(t *testing.T) { topics(NewShell(t, address)) })
 	t.Run("groups", func(t *testing.T) { groups(NewShell(t, address)) })
 	t.Run("active group", func(t *testing.T) { activeGroup(t, address) })
+	t.Run("console group", func(t *testing.T) { consoleGroup(t, address) })
+	t.Run("small batches", func(t *testing.T) { smallBatches(NewShell(t, address)) })
 	t.Run("transactions", func(t *testing.T) { transactions(t, address) })
 	t.Run("acls", func(t *testing.T) { acls(NewShell(t, address)) })
 	t.Run("users", func(t *testing.T) { users(NewShell(t, address)) })
@@ -29,6 +31,8 @@ func RunScenarios(t *testing.T, address string) {
 	t.Run("status", func(t *testing.T) {
 		sh := NewShell(t, address)
 		sh.Await("status", 0, "BROKER ADDRESS STATE", " up ", "VOLUME PARTITIONS", "No problems.", "!Controller: -")
+		sh.Await("status -b 'PLAINTEXT://"+address+", my_listener://"+address+",'", 0)
+		sh.Expect("consume -t invoices --timeout-ms 1 -b PLAINTEXT://"+address, 0)
 		sh.Await("status -o json", 0, `"healthy": true`, `"problems": []`)
 	})
 }
@@ -77,6 +81,13 @@ func groups(sh *Shell) {
 	sh.Expect("groups describe billing -t invoces", 1, "did you mean invoices?", "!Lag")
 	sh.Expect("groups reset-offsets billing --to 1d12h --dry-run", 0, "1 -> 0")
 	sh.Expect("groups reset-offsets billing --to 2999-01-01 --dry-run", 0, "1 -> 5")
+	sh.Expect("groups reset-offsets billing --to 6 --dry-run", 0, "1 -> 5", "warning: invoices-0: offset 6 is above the end")
+	sh.Expect("groups reset-offsets billing --to -2 --dry-run -o json", 0, `"warnings"`, "warning: invoices-0: offset -1 is below the start")
+	sh.Expect("groups reset-offsets billing --to latest --dry-run", 0, "!warning")
+	for _, stamp := range []string{"1767225600000", "1767225600"} {
+		sh.Expect("groups reset-offsets billing --to "+stamp, 1, "--to 2026-01-01T00:00:00Z", "nothing was changed")
+	}
+	sh.Expect("groups reset-offsets billing --to 999999999999999 --dry-run", 0, "1 -> 5", "warning")
 	sh.Expect("groups reset-offsets fresh -t invoices --to 4", 0, "fresh: created invoices-0: 4")
 	sh.Await("__complete groups delete bi", 0, "billing :4")
 	sh.Expect("groups delete billing --dry-run", 0, "would be deleted")
@@ -168,6 +179,7 @@ func config(sh *Shell) {
 	sh.Await("config -t audit", 0, "cleanup.policy topic compact,delete", "!retention.ms")
 	sh.Expect("config describe -t audit retention.sm", 1, "did you mean retention.ms?")
 	sh.Expect("topics alter audit --delete-config retention.mz", 1, "did you mean retention.ms?")
+	sh.Expect("config describe --broker all message.max.bytes", 0, "!message.max.bytes")
 	sh.Expect("config unset -t audit bogus", 1, "no setting bogus")
 	sh.Expect("config unset bogus", 1, "no setting bogus")
 	sh.Expect("config unset -t audit retention.ms", 0, "unchanged")

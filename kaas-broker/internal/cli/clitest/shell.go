@@ -20,6 +20,8 @@ const (
 type Shell struct {
 	t       *testing.T
 	Environ []string
+	// Stdin is the standard input of each command.
+	Stdin string
 }
 
 // NewShell returns a shell whose environment names a broker.
@@ -42,7 +44,7 @@ func (s *Shell) Run(line string) Result {
 		args[i] = strings.Trim(args[i], "'")
 	}
 	var stdout, stderr strings.Builder
-	code := cli.Run(args, cli.Process{Environ: s.Environ, Stdin: strings.NewReader(""), Stdout: &stdout, Stderr: &stderr, Version: "v1.2.3"})
+	code := cli.Run(args, cli.Process{Environ: s.Environ, Stdin: strings.NewReader(s.Stdin), Stdout: &stdout, Stderr: &stderr, Version: "v1.2.3"})
 	return Result{code, stdout.String(), stderr.String()}
 }
 

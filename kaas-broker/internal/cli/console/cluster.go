@@ -7,6 +7,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
 )
 
@@ -29,9 +30,14 @@ type connection struct {
 	cluster Cluster
 }
 
+func (c *connection) admin() *admin.Client { return admin.New(c.Client, answerTime) }
+
 func (c Cluster) connect(ctx context.Context, options ...kgo.Opt) (*connection, error) {
 	secured, err := c.ClientConfig.Options(ctx)
 	if err != nil {
+		return nil, err
+	}
+	if c.Servers, err = clientconfig.Addresses(c.Servers); err != nil {
 		return nil, err
 	}
 	options = append(append(secured, kgo.SeedBrokers(c.Servers...), kgo.ClientID("kaas"), kgo.DisableClientMetrics()), options...)

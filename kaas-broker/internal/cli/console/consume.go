@@ -51,10 +51,26 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 		return 0, fmt.Errorf("topic %s has no partition %d: its %d are counted from 0", c.Topic, c.Partition, partitions)
 	}
 	r := reader{consumption: c, scout: scout}
-	if r.connection, err = c.connect(ctx, c.options()...); err != nil {
+	joining, joined := context.WithCancel(ctx)
+	defer joined()
+	options, group := c.options(), &member{consumption: c, scout: scout, ready: joined}
+	if c.Group != "" {
+		options = append(options, group.options()...)
+	}
+	if r.connection, err = c.connect(ctx, options...); err != nil {
 		return 0, err
 	}
-	defer r.leave(ctx)
+	defer r.Close()
+	if c.Group != "" {
+		defer group.leave(ctx, r.Client)
+		// Joining takes seconds, which do not count as idle.
+		if _, err := r.poll(joining, c.Patience); err != nil {
+			return r.count, err
+		}
+		if joining.Err() == nil {
+			c.Notice(fmt.Sprintf("group %s has not finished its rebalance after %v", c.Group, c.Patience))
+		}
+	}
 	return r.run(ctx)
 }
 
@@ -66,14 +82,16 @@ func unlessInterrupted(err error) error {
 }
 
 func (c *Consumption) options() []kgo.Opt {
+	// A group has to commit beyond transaction markers, or its lag would never reach 0.
+	options := []kgo.Opt{kgo.KeepControlRecords()}
+	if c.Start.EpochOffset().Offset >= 0 {
+		// An offset outside of the log becomes the nearer bound. The default is always the start.
+		options = append(options, kgo.ConsumeResetOffset(c.Start))
+	}
 	if c.Partition != AllPartitions {
-		return []kgo.Opt{kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: {c.Partition: c.Start}})}
+		return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: {c.Partition: c.Start}}))
 	}
-	options := []kgo.Opt{kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start)}
-	if c.Group != "" {
-		options = append(options, kgo.ConsumerGroup(c.Group), kgo.AutoCommitMarks())
-	}
-	return options
+	return append(options, kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start))
 }
 
 // reader reads with a client of its own, because that begins as soon as it is made.
@@ -87,12 +105,16 @@ type reader struct {
 
 func (r *reader) run(ctx context.Context) (count int, err error) {
 	c := r.consumption
-	for last := time.Now(); ; {
-		came, err := r.poll(ctx, last)
+	for last := time.Now(); !r.finished(); {
+		wait := c.Patience
+		if c.Idle > 0 {
+			wait = min(wait, time.Until(last.Add(c.Idle)))
+		}
+		came, err := r.poll(ctx, wait)
 		switch {
 		case err != nil:
 			return r.count, err
-		case ctx.Err() != nil || c.MaxMessages > 0 && r.count >= c.MaxMessages:
+		case ctx.Err() != nil:
 			return r.count, nil //nolint:nilerr // who interrupts it wants no more
 		case came:
 			last = time.Now()
@@ -104,30 +126,27 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 			}
 		}
 	}
+	return r.count, nil
 }
 
-// poll waits for records and prints them. The last ones have come at last.
-func (r *reader) poll(ctx context.Context, last time.Time) (came bool, err error) {
+func (r *reader) finished() bool {
+	return r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
+}
+
+// poll waits for records and prints them.
+func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err error) {
 	c := r.consumption
-	wait := c.Patience
-	if c.Idle > 0 {
-		wait = min(wait, time.Until(last.Add(c.Idle)))
-	}
 	waiting, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	most := 0
-	if c.MaxMessages > 0 {
-		most = c.MaxMessages - r.count
-	}
-	fetches := r.PollRecords(waiting, most)
-	records := fetches.Records()
-	if len(records) > 0 {
-		if err := c.Print(records); err != nil {
+	fetches := r.PollFetches(waiting)
+	shown, passed := r.choose(fetches)
+	if len(shown) > 0 {
+		if err := c.Print(shown); err != nil {
 			return true, fmt.Errorf("print records: %w", err)
 		}
-		r.count += len(records)
-		r.MarkCommitRecords(records...)
+		r.count += len(shown)
 	}
+	r.MarkCommitRecords(passed...)
 	for _, failure := range fetches.Errors() {
 		var loss *kgo.ErrDataLoss
 		switch {
@@ -137,18 +156,23 @@ func (r *reader) poll(ctx context.Context, last time.Time) (came bool, err error
 			return true, fmt.Errorf("read partition %d of topic %s: %w", failure.Partition, c.Topic, failure.Err)
 		}
 	}
-	return len(records) > 0, nil
+	return len(passed) > 0, nil
 }
 
-// leave commits what has been printed and ends the client.
-func (r *reader) leave(ctx context.Context) {
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
-	defer cancel()
-	if r.consumption.Group != "" {
-		if err := r.CommitMarkedOffsets(ctx); err != nil {
-			r.cluster.Notice("what was read is not committed: " + err.Error())
+// choose returns the records to print, within MaxMessages, and those that may be committed afterwards:
+// the same, and the transaction markers before each partition's first record that is not printed.
+func (r *reader) choose(fetches kgo.Fetches) (shown, passed []*kgo.Record) {
+	limit, cut := r.consumption.MaxMessages, map[int32]bool{}
+	fetches.EachRecord(func(record *kgo.Record) {
+		switch {
+		case cut[record.Partition]:
+		case record.Attrs.IsControl():
+			passed = append(passed, record)
+		case limit > 0 && r.count+len(shown) >= limit:
+			cut[record.Partition] = true
+		default:
+			shown, passed = append(shown, record), append(passed, record)
 		}
-		_ = r.LeaveGroupContext(ctx) // otherwise the group notices by itself
-	}
-	r.Close()
+	})
+	return shown, passed
 }

@@ -14,22 +14,28 @@ import (
 // maxLineBytes is the default of max.request.size in Java's producer.
 const maxLineBytes = 1 << 20
 
-// Lines are the lines of a text, without their ends and without a byte order mark. An error is the
-// last element.
+// dosEndOfFile is Ctrl-Z, which the copy command of Windows appends.
+const dosEndOfFile = "\x1a"
+
+// Lines are the lines of a text, without their ends and without byte order marks. As for Kafka's
+// console producer, a line ends with LF, CR or both. An error is the last element.
 func Lines(text io.Reader) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
-		const bufferBytes = 64 << 10
-		reader := bufio.NewReaderSize(withoutMark(bufio.NewReaderSize(text, bufferBytes)), bufferBytes)
+		reader := bufio.NewReader(asUTF8(bufio.NewReaderSize(text, 64<<10)))
+		var end byte
 		for number := 1; ; number++ {
-			line, err := readLine(reader, number)
+			var line []byte
+			var err error
+			line, end, err = readLine(reader, number, end == '\r')
 			if err != nil && !errors.Is(err, io.EOF) {
 				yield(nil, err)
 				return
 			}
-			if err != nil && len(line) == 0 {
+			// Files that were joined have a mark each.
+			line = bytes.TrimPrefix(line, []byte(byteOrderMark))
+			if err != nil && (len(line) == 0 || string(line) == dosEndOfFile) {
 				return
 			}
-			line = bytes.TrimSuffix(bytes.TrimSuffix(line, []byte("\n")), []byte("\r"))
 			if !yield(line, nil) || err != nil {
 				return
 			}
@@ -37,16 +43,21 @@ func Lines(text io.Reader) iter.Seq2[[]byte, error] {
 	}
 }
 
-func readLine(reader *bufio.Reader, number int) (line []byte, err error) {
-	for {
-		part, err := reader.ReadSlice('\n')
-		if line = append(line, part...); len(line) > maxLineBytes {
-			return nil, fmt.Errorf("line %d is longer than the limit of %d MiB", number, maxLineBytes>>20)
-		}
-		if !errors.Is(err, bufio.ErrBufferFull) {
-			return line, err
+// readLine does not look beyond a CR, which would hold the line back until the next one arrives.
+func readLine(reader *bufio.Reader, number int, afterCR bool) (line []byte, end byte, err error) {
+	line = []byte{} // an empty line is an empty value, not a null
+	for ; len(line) <= maxLineBytes; afterCR = false {
+		switch char, err := reader.ReadByte(); {
+		case err != nil:
+			return line, 0, err
+		case char == '\n' && afterCR:
+		case char == '\n' || char == '\r':
+			return line, char, nil
+		default:
+			line = append(line, char)
 		}
 	}
+	return nil, 0, fmt.Errorf("line %d is longer than the limit of %d MiB", number, maxLineBytes>>20)
 }
 
 // Texts are given lines.

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"sync"
 	"sync/atomic"
-	"time"
+	"unicode/utf8"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -15,12 +15,6 @@ import (
 // ErrInterrupted means that the context has ended before the input did, or before a topic could be
 // used.
 var ErrInterrupted = errors.New("interrupted")
-
-// errSilent means that records wait for their acknowledgement longer than Cluster.Patience.
-var errSilent = errors.New("the brokers acknowledge nothing")
-
-// maxBufferedBytes is the default of buffer.memory in Java's producer.
-const maxBufferedBytes = 32 << 20
 
 // Production is what to write, and where.
 type Production struct {
@@ -39,8 +33,9 @@ type Production struct {
 // all replicas (acks=all). When ctx ends, it writes what has been read so far and returns
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
+	s := sender{topic: p.Topic}
 	c, err := p.connect(ctx, kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.MaxBufferedBytes(maxBufferedBytes))
+		kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.MaxBufferedRecords(maxBatchBytes/recordOverhead), kgo.WithLogger(&s.retries))
 	if err != nil {
 		return 0, err
 	}
@@ -48,7 +43,7 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	if _, err := c.await(ctx, p.Topic, true); err != nil {
 		return 0, err
 	}
-	s := sender{connection: c}
+	s.connection = c
 	err = s.run(ctx, p)
 	if errors.Is(err, errSilent) {
 		err = c.explain(ctx, p.Topic, err)
@@ -68,7 +63,17 @@ func (c *connection) explain(ctx context.Context, topic string, err error) error
 type sender struct {
 	*connection
 
+	topic        string
 	acknowledged atomic.Int64
+	retries      retryLog
+	noticing     sync.Mutex
+}
+
+// notice may be called by the sending and the watching goroutine.
+func (s *sender) notice(text string) {
+	s.noticing.Lock()
+	defer s.noticing.Unlock()
+	s.cluster.Notice(text)
 }
 
 func (s *sender) run(ctx context.Context, p *Production) error {
@@ -90,7 +95,8 @@ func (s *sender) run(ctx context.Context, p *Production) error {
 
 // sendAll hands all lines to the client, until one of the contexts ends.
 func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseFunc, p *Production) error {
-	number, lines := 0, read(sending, p.Lines)
+	number, lines, warned := 0, read(sending, p.Lines), false
+	window := newWindow(ctx, s.admin(), p.Topic)
 	for {
 		select {
 		case <-ctx.Done():
@@ -109,6 +115,14 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 			if err != nil {
 				return err
 			}
+			if !warned && !utf8.Valid(l.text) {
+				warned = true
+				s.notice(fmt.Sprintf("warning: line %d is not UTF-8, and is written unchanged; "+
+					"convert text in another encoding first, as with iconv -f WINDOWS-1252 -t UTF-8", number))
+			}
+			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
+				return nil // run returns the cause
+			}
 			s.Produce(sending, record, s.answered(number, fail))
 		}
 	}
@@ -122,27 +136,6 @@ func (s *sender) answered(number int, fail context.CancelCauseFunc) func(*kgo.Re
 		}
 		s.acknowledged.Add(1)
 	}
-}
-
-// watch fails when records wait for Cluster.Patience without any of them being acknowledged. The
-// client itself never gives up a record that a broker may have written.
-func (s *sender) watch(ctx context.Context, fail context.CancelCauseFunc) {
-	const parts = 4
-	tick := time.NewTicker(max(s.cluster.Patience/parts, 1))
-	defer tick.Stop()
-	silent, before := 0, int64(0)
-	for silent < parts {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		silent++
-		if now := s.acknowledged.Load(); now != before || s.BufferedProduceRecords() == 0 {
-			silent, before = 0, now
-		}
-	}
-	fail(fmt.Errorf("%w for %v", errSilent, s.cluster.Patience))
 }
 
 type line struct {

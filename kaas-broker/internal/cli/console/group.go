@@ -1,0 +1,106 @@
+package console
+
+import (
+	"cmp"
+	"context"
+	"sync"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// member is the consumer's part in its group. The client calls its methods.
+type member struct {
+	consumption *Consumption
+	scout       *connection
+	// ready is called once the member knows its partitions and where to begin them.
+	ready func()
+
+	mu          sync.Mutex
+	client      *kgo.Client
+	uncommitted error // why the last commit of start offsets failed
+}
+
+func (m *member) options() []kgo.Opt {
+	return []kgo.Opt{
+		kgo.ConsumerGroup(m.consumption.Group), kgo.AutoCommitMarks(),
+		// A group needs an assignor that all members have. These are the defaults of the other clients.
+		kgo.Balancers(kgo.RangeBalancer(), kgo.RoundRobinBalancer(), kgo.CooperativeStickyBalancer(), kgo.StickyBalancer()),
+		kgo.OnPartitionsAssigned(m.assigned), kgo.AdjustFetchOffsetsFn(m.begin),
+	}
+}
+
+func (m *member) assigned(_ context.Context, client *kgo.Client, partitions map[string][]int32) {
+	m.mu.Lock()
+	m.client = client
+	m.mu.Unlock()
+	if len(partitions[m.consumption.Topic]) == 0 {
+		m.ready()
+	}
+}
+
+// begin commits the start of each partition that the group has not read yet. Otherwise a run without
+// records would leave no offset, and the next one would skip what was written between the two.
+func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
+	defer m.ready()
+	c := m.consumption
+	list := kadm.NewClient(m.scout.Client).ListEndOffsets
+	if c.Start == kgo.NewOffset().AtStart() {
+		list = kadm.NewClient(m.scout.Client).ListStartOffsets
+	}
+	listed := sync.OnceValue(func() kadm.ListedOffsets {
+		ctx, cancel := context.WithTimeout(ctx, answerTime)
+		defer cancel()
+		listed, _ := list(ctx, c.Topic) // the client keeps asking for the partitions that are missing
+		return listed
+	})
+	starts := map[int32]kgo.EpochOffset{}
+	for partition, offset := range offsets[c.Topic] {
+		if offset.EpochOffset().Offset >= 0 {
+			continue
+		}
+		if start, found := listed().Lookup(c.Topic, partition); found && start.Err == nil {
+			offsets[c.Topic][partition] = kgo.NewOffset().At(start.Offset)
+			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: start.Offset}
+		}
+	}
+	if len(starts) > 0 {
+		m.commit(ctx, starts)
+	}
+	return offsets, nil
+}
+
+func (m *member) commit(ctx context.Context, starts map[int32]kgo.EpochOffset) {
+	m.mu.Lock()
+	client := m.client
+	m.mu.Unlock()
+	client.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{m.consumption.Topic: starts},
+		func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, response *kmsg.OffsetCommitResponse, err error) {
+			if err == nil {
+				for _, topic := range response.Topics {
+					for _, p := range topic.Partitions {
+						err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+					}
+				}
+			}
+			m.mu.Lock()
+			defer m.mu.Unlock()
+			m.uncommitted = err
+		})
+}
+
+// leave commits what has been printed, and leaves the group.
+func (m *member) leave(ctx context.Context, client *kgo.Client) {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), leaveTime)
+	defer cancel()
+	err := client.CommitMarkedOffsets(ctx)
+	m.mu.Lock()
+	err = cmp.Or(err, m.uncommitted)
+	m.mu.Unlock()
+	if err != nil {
+		m.consumption.Notice("the group's position is not committed: " + err.Error())
+	}
+	_ = client.LeaveGroupContext(ctx) // otherwise the group notices by itself
+}

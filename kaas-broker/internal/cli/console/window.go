@@ -1,0 +1,56 @@
+package console
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+const (
+	// maxBatchBytes leaves the client's own limit above the longest line, so that the topic decides.
+	maxBatchBytes = 2 * maxLineBytes
+	// safeBatchBytes is the default of batch.size in Java's producer, which every usable topic accepts.
+	safeBatchBytes = 16 << 10
+	// Upper bounds of the encoding around keys and values.
+	batchOverhead, recordOverhead, headerOverhead = 128, 36, 10
+)
+
+// window keeps the unacknowledged records within the largest batch that the topic accepts. The client
+// does not split a batch that is refused, and its own limit would also refuse single large records.
+type window struct{ limit, used int }
+
+// newWindow assumes a small limit if this user may not describe the topic's configuration.
+func newWindow(ctx context.Context, client *admin.Client, topic string) *window {
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	config, err := client.DescribeConfig(ctx, admin.TopicResource(topic), []string{"max.message.bytes", "segment.bytes"})
+	if err != nil {
+		return &window{limit: safeBatchBytes}
+	}
+	w := &window{limit: maxBatchBytes}
+	for _, setting := range config.Settings {
+		if setting.Value == nil {
+			continue
+		}
+		if limit, err := strconv.Atoi(*setting.Value); err == nil {
+			w.limit = min(w.limit, limit)
+		}
+	}
+	return w
+}
+
+// add counts a record. If full is set, the records before it must be acknowledged first.
+func (w *window) add(r *kgo.Record) (full bool) {
+	size := recordOverhead + len(r.Key) + len(r.Value)
+	for _, h := range r.Headers {
+		size += headerOverhead + len(h.Key) + len(h.Value)
+	}
+	if full = batchOverhead+w.used+size > w.limit; full {
+		w.used = 0
+	}
+	w.used += size
+	return full
+}
