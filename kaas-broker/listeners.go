@@ -5,6 +5,7 @@ import (
 	"net"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 func (b *Broker) bindListeners(ctx context.Context) (err error) {
@@ -28,3 +29,9 @@ func (b *Broker) Advertise(overrides map[string]Address) {
 
 // Advertised is where clients of a listener are sent, as host:port; empty for an unknown name.
 func (b *Broker) Advertised(listener string) string { return b.advertised.HostPort(listener) }
+
+func (b *Broker) watchCertificates(ctx context.Context) error {
+	return listeners.WatchExpiry(ctx, b.config.Listeners, b.options.MeterProvider, func(expired []declare.Problem) {
+		b.SetProblems("certificates", expired)
+	})
+}

@@ -50,6 +50,10 @@ type Options struct {
 	// Elected is called each time this broker has become the controller of its cluster, and works
 	// beside it until ctx ends. nil: topics are only what clients make of them.
 	Elected func(ctx context.Context, term *Term)
+	// MissingData names the topics that are declared for data which the volume lacks. The active
+	// controller reports them, and does not create them automatically; while known is false, it
+	// creates no topic automatically. It must not block. nil: no data is missing.
+	MissingData func() (topics []string, known bool)
 	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
 	// nil: /readyz follows Broker.Ready.
 	DelayReady func() error

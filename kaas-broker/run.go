@@ -61,6 +61,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"listeners":       b.server.Serve,
 		"format level":    b.format.Run,
 		"keys of issuers": b.authentication.Run,
+		"certificates":    b.watchCertificates,
 	}
 	if b.health != nil {
 		tasks["health"] = b.health.Run

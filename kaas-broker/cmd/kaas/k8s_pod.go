@@ -81,7 +81,7 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 			"set automountServiceAccountToken")
 		return nil
 	}
-	p.api, o.Elected = api, p.elected
+	p.api, o.Elected, o.MissingData = api, p.elected, p.missingData
 	if p.NoReadinessGate {
 		o.DelayReady = p.pacer.Err
 	}

@@ -48,6 +48,9 @@ func (m *mounts) admit(o Options, volume, path string, opened vfs.FS) error {
 	}
 	log := o.Logger.With().Str("volume", volume).Str("path", path).Str("type", description.Mount.Name()).
 		Str("options", description.Mount.Options).Stringer("claim_check", description.Check).Logger()
+	if warning := description.Mount.Warning(); warning != "" {
+		log.Warn().Msg(warning)
+	}
 	switch {
 	case dangerous:
 		log.Error().Str("reason", unsafe).

@@ -195,14 +195,7 @@ func TestTopicPassesToOtherResource(t *testing.T) {
 }
 
 func TestMissingData(t *testing.T) {
-	api := newAPIServer()
-	err := api.Restore(&v1alpha1.KafkaTopicList{ListMeta: metav1.ListMeta{ResourceVersion: "1"}, Items: []v1alpha1.KafkaTopic{{
-		ObjectMeta: metav1.ObjectMeta{Name: "orders", Namespace: namespace, UID: "old", ResourceVersion: "1", Generation: 1},
-		Status:     v1alpha1.KafkaTopicStatus{TopicID: uuid.NewString(), TopicName: "orders"},
-	}}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	api := afterAnotherVolume(t, nil)
 	inCluster(t, api, topics.Options{}, func(c *cluster) {
 		if got := c.ready("orders"); !strings.HasPrefix(got, "False DataMissing") || c.topic("orders") != nil || !api.Told("DataMissing", "right volume") {
 			t.Errorf("%s; the topic is %+v", got, c.topic("orders"))

@@ -36,6 +36,7 @@ func newAPIServer() *apiServer { return fakeapi.New[v1alpha1.KafkaTopic]("kafkat
 type cluster struct {
 	t      *testing.T
 	api    *apiServer
+	broker *broker.Broker
 	term   *broker.Term
 	client *kgo.Client
 	// restart ends the Controller, and begins another one as a new term does.
@@ -83,8 +84,9 @@ func inCluster(t *testing.T, api *apiServer, o topics.Options, test func(c *clus
 		}
 		elected, restarts := make(chan *broker.Term, 1), make(chan struct{})
 		c.restart = func() { restarts <- struct{}{} }
+		controller := topics.New(o)
 		b, err := broker.Open(t.Context(), broker.Options{
-			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
+			Config: loaded, Listen: network.Host("10.0.0.1").Listen, MissingData: controller.MissingData,
 			Elected: func(ctx context.Context, term *broker.Term) {
 				elected <- term
 				for ctx.Err() == nil {
@@ -96,7 +98,7 @@ func inCluster(t *testing.T, api *apiServer, o topics.Options, test func(c *clus
 						case <-turn.Done():
 						}
 					}()
-					topics.New(o).Run(turn, observed{term, c})
+					controller.Run(turn, observed{term, c})
 				}
 			},
 		})
@@ -106,7 +108,7 @@ func inCluster(t *testing.T, api *apiServer, o topics.Options, test func(c *clus
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(ctx) }()
-		c.term = <-elected
+		c.broker, c.term = b, <-elected
 		dial := network.Host("10.0.0.2").Dial
 		c.client, err = kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 			return dial(ctx, network, host)
