@@ -3,7 +3,7 @@ package assignment
 import (
 	"fmt"
 
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 )
 
 // startLocked has what waits written. There is a goroutine only while there is something to write.
@@ -32,8 +32,23 @@ func (l *Ledger) commit() {
 
 		next := edited(base, batch)
 		err := l.settle(next, unsaved || next != base)
+		if nospace.Untouched(err) {
+			l.postpone(unsaved)
+			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
+			continue
+		}
 		l.finish(base, next, err)
 		answer(batch, next, err)
+	}
+}
+
+// postpone follows a write that found the volume full. The epoch goes on, because no successor could
+// write either, and brokers need a controller for sessions and revocations.
+func (l *Ledger) postpone(unsaved bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if unsaved {
+		l.saveLaterLocked()
 	}
 }
 
@@ -72,7 +87,7 @@ func (l *Ledger) write(a *Assignment) error {
 	if err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
-	return vfs.WriteFileAtomic(l.dir, files.Name(a.Epoch), data)
+	return nospace.Write(l.dir, files.Name(a.Epoch), data)
 }
 
 func (l *Ledger) check() error {

@@ -24,6 +24,9 @@ var (
 	// ErrEnded: a write or a check of the claim failed, or Close was called. Nobody knows whether
 	// the last changes are in the file. Open a ledger of a later epoch, which reads what is there.
 	ErrEnded = errors.New("the controller's epoch has ended")
+	// ErrNotWritten: the volume is full, and the file is as it was. Nothing was changed, and the
+	// ledger goes on.
+	ErrNotWritten = errors.New("the list of topics cannot be written; nothing was changed")
 )
 
 // tellDelay is how long a told change may be missing in the file.
@@ -134,7 +137,7 @@ func (l *Ledger) Current() *Assignment { return l.current.Load() }
 // share one write. An error of edit is returned as it is, after a check of the claim, and changes
 // nothing; edit must not keep the draft.
 //
-// Errors of the ledger: ErrNotBegun, ErrUncertain, ErrEnded.
+// Errors of the ledger: ErrNotBegun, ErrUncertain, ErrNotWritten, ErrEnded.
 func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignment, error) {
 	if err := ctx.Err(); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrNotBegun, err)
@@ -163,8 +166,9 @@ func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignme
 }
 
 // Tell publishes a change of brokers, slots, leaders or the policy's version at once, and writes it
-// within about a second. It must not make, grow, configure or delete topics: these need Change.
-// edit may run more than once.
+// within about a second, on a full volume when there is space. It must not make, grow, configure or
+// delete topics, unless another file makes that durable: these need Change. edit may run more than
+// once.
 func (l *Ledger) Tell(edit func(*Draft)) *Assignment {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -175,15 +179,19 @@ func (l *Ledger) Tell(edit func(*Draft)) *Assignment {
 	if next == l.Current() {
 		return next
 	}
-	l.unsaved = true
 	if l.busy {
 		l.told = append(l.told, edit) // what is being written lacks it
 	}
+	l.saveLaterLocked()
+	l.publishLocked(next)
+	return next
+}
+
+func (l *Ledger) saveLaterLocked() {
+	l.unsaved = true
 	if l.timer == nil {
 		l.timer = time.AfterFunc(tellDelay, l.saveTold)
 	}
-	l.publishLocked(next)
-	return next
 }
 
 func (l *Ledger) saveTold() {

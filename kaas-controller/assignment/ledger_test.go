@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -366,5 +367,35 @@ func BenchmarkChangeOfOneTopicAmongMany(b *testing.B) {
 		next := many[7].Clone()
 		_, err := l.Change(b.Context(), add(next))
 		must(b, err)
+	}
+}
+
+// A full volume refuses changes and ends nothing. What was told is written when there is space.
+func TestFullVolume(t *testing.T) {
+	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT} {
+		synctest.Test(t, func(t *testing.T) {
+			var full atomic.Bool
+			files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
+				if op.Kind == vfs.OpSync && full.Load() {
+					return refusal
+				}
+				return nil
+			})
+			l := open(t, files, assignment.Options{Epoch: 1})
+			full.Store(true)
+			l.Tell(func(d *assignment.Draft) { d.SetBrokers([]assignment.Broker{{ID: 7}}) })
+			if _, err := l.Change(t.Context(), add(topic("t", 1))); !errors.Is(err, assignment.ErrNotWritten) || !errors.Is(err, refusal) {
+				t.Errorf("the change: %v", err)
+			}
+			time.Sleep(time.Minute)
+			must(t, l.Err())
+			full.Store(false)
+			time.Sleep(time.Minute)
+			stored, err := assignment.Read(root(t, files))
+			must(t, err)
+			if len(stored.Brokers) != 1 || names(stored)+names(l.Current()) != "" {
+				t.Errorf("brokers %v and topics %q are stored, topics %q published", stored.Brokers, names(stored), names(l.Current()))
+			}
+		})
 	}
 }

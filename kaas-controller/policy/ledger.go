@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -24,6 +25,12 @@ var ErrMissing = errors.New(`the file users.*.json, which has the users and thei
 // ErrNotWritten says that a change could not be written, for lack of room or another reason. Nothing
 // was changed, and the ledger goes on.
 var ErrNotWritten = errors.New("users, rights, quotas and settings cannot be written; nothing was changed")
+
+// ErrNotStored says that a revocation was published although the volume is full. The next change
+// that can be written stores it, also one that changes nothing. The text reaches clients, whose
+// tools recognize it.
+var ErrNotStored = errors.New("the revocation is in force, but only in memory, because the volume is full; " +
+	"it is stored when there is free space, and lost if the brokers restart first")
 
 // Options describe a ledger.
 type Options struct {
@@ -48,6 +55,7 @@ type Ledger struct {
 	current atomic.Pointer[Policy]
 	turn    chan struct{} // has an element while a change is made
 	removal sync.WaitGroup
+	unsaved atomic.Bool // the file lacks current
 
 	mu    sync.Mutex
 	ended error
@@ -96,12 +104,15 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 // Current is the newest policy that anybody was told of. It never blocks.
 func (l *Ledger) Current() *Policy { return l.current.Load() }
 
+// Unsaved reports whether the file lacks a revocation; see ErrNotStored. It never blocks.
+func (l *Ledger) Unsaved() bool { return l.unsaved.Load() }
+
 // Change runs edit on a copy of the newest policy and returns the policy that has it; without a
 // write when nothing differs. An error of edit is returned as it is, after a check of the claim,
 // and changes nothing; edit must not keep the copy.
 //
 // Errors of the ledger: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
-// ErrNotWritten, and ErrTooLarge.
+// ErrNotWritten, ErrNotStored, and ErrTooLarge.
 func (l *Ledger) Change(ctx context.Context, edit func(next *Policy) error) (*Policy, error) {
 	if err := l.begin(ctx); err != nil {
 		return nil, err
@@ -114,6 +125,9 @@ func (l *Ledger) Change(ctx context.Context, edit func(next *Policy) error) (*Po
 	}()
 	base := l.Current()
 	next, data, refusal := edited(base, edit)
+	if next == base && l.Unsaved() { // success must mean that the policy is stored
+		data, refusal = base.Encode()
+	}
 	settled := make(chan error, 1)
 	writing = true
 	go func() { // Close waits for it: it ends the turn
@@ -154,13 +168,21 @@ func (l *Ledger) end() { <-l.turn }
 // controller: a refusal tells what there is, too.
 //
 // A failure before the file was touched does not end the epoch: a full volume must not cost the
-// cluster its controller. Any other failure does, since nobody knows what is in the file.
+// cluster its controller. Any other failure does, since nobody knows what is in the file. Nor may a
+// full volume keep access open, so a change that revokes any is published without the write.
 func (l *Ledger) settle(next *Policy, data []byte) error {
 	var err error
 	if data == nil {
 		err = l.check()
 	} else {
 		err = l.save(next, data)
+	}
+	if base := l.Current(); nospace.Untouched(err) && (next == base || next.revokes(base)) {
+		if err = l.check(); err == nil {
+			l.unsaved.Store(true)
+			l.publish(next)
+			return ErrNotStored
+		}
 	}
 	if errors.Is(err, vfs.ErrNotReplaced) {
 		return fmt.Errorf("%w: %w", ErrNotWritten, err)
@@ -201,17 +223,21 @@ func written(p *Policy) (*Policy, []byte, error) {
 
 // save makes a policy durable, asks whether this is still the controller, and publishes it.
 func (l *Ledger) save(p *Policy, data []byte) error {
-	if err := vfs.WriteFileAtomic(l.dir, files.Name(p.Epoch), data); err != nil {
+	if err := nospace.Write(l.dir, files.Name(p.Epoch), data); err != nil {
 		return err
 	}
 	if err := l.check(); err != nil {
 		return err
 	}
-	l.current.Store(p)
-	if l.options.Publish != nil {
+	l.unsaved.Store(false)
+	l.publish(p)
+	return nil
+}
+
+func (l *Ledger) publish(p *Policy) {
+	if l.current.Swap(p) != p && l.options.Publish != nil {
 		l.options.Publish(p)
 	}
-	return nil
 }
 
 func (l *Ledger) check() error {
