@@ -5,7 +5,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 )
 
@@ -25,5 +24,5 @@ func (b *Broker) applySettings(values config.Values) {
 	compaction := values.Storage()
 	b.engine.SetCompaction(compaction.CompactionInterval, compaction.CompactionMemory)
 	b.groups.SetTransactions(transactionOptions(values.Transactions()))
-	listeners.ApplyLimits(b.server, b.config.Listeners, values)
+	b.limitConnections()
 }

@@ -42,6 +42,7 @@ type Broker struct {
 	advertised *listeners.Advertised
 	apis       []protocol.API
 	server     *protocol.Server
+	limiting   sync.Mutex // held while the server gets its limits
 	health     *health.Server
 	statusPage *statuspage.Page // nil when it is off
 

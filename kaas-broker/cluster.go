@@ -7,6 +7,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // openCluster returns when the broker knows its place in the cluster, and follows the format level.
@@ -21,7 +23,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			MissingData: b.options.MissingData,
 		},
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
-		StatusService: b.statusPage.PeerHandler,
+		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems),
 	})
 	if err != nil {
 		return err
@@ -31,6 +33,17 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 		return b.stores.ClusterDirError(err)
 	}
 	return nil
+}
+
+func reportUnstored(board *problems.Board) func(bool) {
+	return func(unstored bool) {
+		var all []declare.Problem
+		if unstored {
+			all = []declare.Problem{{Message: "revoked ACLs or passwords are only in memory, because the volume of the cluster directory is full: " +
+				"free space there before the brokers restart"}}
+		}
+		board.Set("revocations", all)
+	}
 }
 
 // Cluster is what a broker knows of the others that share its directory.

@@ -1,7 +1,10 @@
 package broker
 
 import (
+	"context"
+
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
 )
 
@@ -11,7 +14,7 @@ type FileNeeds struct {
 	Partitions int
 	// Least is what it takes to keep them all open, a few of them in use, with 100 connections.
 	Least int
-	// Ample is what it takes with all of them in use and 1,000 connections.
+	// Ample is what it takes with all of them in use and at least 1,000 connections.
 	Ample int
 }
 
@@ -24,7 +27,31 @@ func (b *Broker) FileNeeds() FileNeeds {
 
 func (b *Broker) fileBudget() openfiles.Budget {
 	return openfiles.Budget{
-		Limit: b.options.OpenFiles, MaxConnections: b.config.Network.MaxConnections,
+		Limit: b.options.OpenFiles, MaxConnections: b.config.Network.MaxConnections, PerPartition: b.config.Storage.FilesPerPartition,
 		InMemory: b.config.Mode == config.ModeDev, Slots: b.stores.Slots.Count,
+	}
+}
+
+// limitConnections applies the connection limits of the settings, lowered to the files that the
+// partitions leave. Connections above a lowered limit stay.
+func (b *Broker) limitConnections() {
+	b.limiting.Lock()
+	defer b.limiting.Unlock()
+	values, budget := b.settings.Values(), b.fileBudget()
+	budget.MaxConnections = values.Network().MaxConnections
+	listeners.ApplyLimits(b.server, b.config.Listeners, values, budget.Connections(b.catalog.Snapshot().Partitions()))
+}
+
+// followPartitionCount calls limitConnections after each change of the topics, until ctx ends.
+func (b *Broker) followPartitionCount(ctx context.Context) error {
+	changed := make(chan struct{}, 1)
+	defer b.catalog.Watch(changed)()
+	for {
+		b.limitConnections()
+		select {
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
 	}
 }

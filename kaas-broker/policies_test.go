@@ -39,6 +39,7 @@ type ruled struct {
 	beforeCall func(vfs.Op)
 	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
 	settings   []string                            // further arguments
+	instant    bool                                // file calls take no time
 	single     bool                                // the only broker runs without a node id
 	overrides  []string                            // settings of all brokers
 	work       sync.WaitGroup
@@ -103,7 +104,7 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 				if n.killed.Load() {
 					return errors.New("killed")
 				}
-				if !op.After {
+				if !op.After && !r.instant {
 					time.Sleep(100 * time.Microsecond)
 					if beforeCall != nil {
 						beforeCall(op)

@@ -59,6 +59,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{
 		"partitions":      b.partitions.Run,
 		"listeners":       b.server.Serve,
+		"open files":      b.followPartitionCount,
 		"format level":    b.format.Run,
 		"keys of issuers": b.authentication.Run,
 		"certificates":    b.watchCertificates,

@@ -33,6 +33,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 		return err
 	}
 	b.settings.Follow(b.applySettings)
+	b.limitConnections()
 	return b.server.Listen()
 }
 
@@ -78,6 +79,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Traffic:       b.traffic,
 		Tripwires:     b.tripwires,
 		Levels:        b.levels,
+		Problems:      b.observed.Problems,
 		Logger:        b.log,
 	}
 }

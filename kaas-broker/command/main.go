@@ -88,7 +88,7 @@ func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Pla
 		return ended(ctx, log, err, "kaas cannot start")
 	}
 	defer endTelemetry()
-	b, err := open(ctx, options)
+	b, err := openWithSpace(ctx, options, platform)
 	if err != nil {
 		return ended(ctx, log, err, "kaas cannot start")
 	}
@@ -105,9 +105,6 @@ func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Pla
 
 // prepare says what the broker is made of.
 func prepare(ctx context.Context, c *config.Config, log zerolog.Logger, platform *Platform) (broker.Options, error) {
-	if err := boundConnections(c); err != nil {
-		return broker.Options{}, err
-	}
 	files, err := allowedFiles()
 	if err != nil {
 		return broker.Options{}, err

@@ -36,6 +36,9 @@ type Platform struct {
 	// Telemetry returns the way of metrics and traces out of the process, for a broker with these
 	// options. An error ends the program as one of broker.Open does. nil: there are none.
 	Telemetry func(ctx context.Context, o *broker.Options) (Telemetry, error)
+	// Waiting works while the broker cannot be opened because a volume is full; reason says so. Its
+	// ctx ends before the next attempt, and the program waits for its return.
+	Waiting func(ctx context.Context, reason func() error)
 	// Beside works beside the opened broker. Its ctx ends when the broker has: after the drain, not
 	// at the signal. The program waits for its return.
 	Beside func(ctx context.Context, b *broker.Broker)
@@ -85,4 +88,12 @@ func (p *Platform) beside(b *broker.Broker) (end func()) {
 		return func() {}
 	}
 	return beside(func(ctx context.Context) { p.Beside(ctx, b) })
+}
+
+// waiting is beside for a broker that waits for free space.
+func (p *Platform) waiting(reason func() error) (end func()) {
+	if p == nil || p.Waiting == nil {
+		return func() {}
+	}
+	return beside(func(ctx context.Context) { p.Waiting(ctx, reason) })
 }

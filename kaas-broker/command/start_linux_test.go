@@ -195,9 +195,9 @@ func TestTooFewFiles(t *testing.T) {
 		t.Error("ran out of the files that were said to be enough")
 	}
 	_, refusal := createTopic(t, newClient(t, p.address), "more", 1)
-	mention(t, "refusal", refusal, []string{"101 partitions in all need at least 525 open files, the broker may open 524", "ulimit -n"})
+	mention(t, "refusal", refusal, []string{"101 partitions in all need 899 open files when they are in use, the broker may open 524", "ulimit -n"})
 	p.stop(t)
 
 	p = limited(t, 523, single(dir)...)
-	p.exits(t, exitFailed, "only 523 open files are allowed", "at least 524 are needed for 100 partitions", "ulimit -n 999")
+	p.exits(t, exitFailed, "only 523 open files are allowed", "at least 524 are needed for 100 partitions", "ulimit -n 1792")
 }

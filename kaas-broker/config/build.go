@@ -237,6 +237,7 @@ func (b *builder) storage() Storage {
 		FsyncDeadline:      b.milliseconds(keyFsyncDeadline),
 		ReserveBytes:       b.values.value(keyReserveBytes).Int64(),
 		MinFreeBytes:       b.values.value(keyMinFreeBytes).Int64(),
+		FilesPerPartition:  b.integer(keyPartitionFiles),
 		MinFreePercent:     b.integer(keyMinFreePercent),
 		ClaimCheck:         b.text(keyClaimCheck),
 		AllowUnsafe:        b.values.value(keyAllowUnsafe).Bool(),

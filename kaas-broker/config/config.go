@@ -190,6 +190,8 @@ type Storage struct {
 	// the same as a share of its size.
 	MinFreeBytes   int64
 	MinFreePercent int
+	// FilesPerPartition is how many open files are planned for each partition; 0 is the default.
+	FilesPerPartition int
 	// ClaimCheck names the claim check of all volumes; empty or "auto" chooses one for each.
 	ClaimCheck string
 	// AllowUnsafe uses volumes on which acknowledged records can be lost.

@@ -29,6 +29,7 @@ const (
 	keyReserveBytes    = "kaas.storage.reserve.bytes"
 	keyMinFreeBytes    = "kaas.storage.min.free.bytes"
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
+	keyPartitionFiles  = "kaas.open.files.per.partition"
 	keyClaimCheck      = "kaas.storage.claim.check"
 	keyAllowUnsafe     = "kaas.storage.allow.unsafe"
 	keyGroupAccess     = "kaas.storage.group.access"
@@ -79,9 +80,11 @@ var ownKeys = append([]Key{
 	served(keyReserveBytes, configdef.TypeLong, "16777216", static, configdef.AtLeast(0),
 		"Size of a reserve file that is deleted when a volume is full, so that the broker can still restart."),
 	served(keyMinFreeBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
-		"Free space on a volume below which producers are refused. Consumers keep working. kaas always leaves the space that it needs itself."),
+		"Free space on a volume below which producers are refused. Consumers keep working and commit offsets, and transactions can end. kaas always leaves the space that it needs itself."),
 	served(keyMinFreePercent, configdef.TypeInt, "0", static, configdef.Between(0, 90),
 		"Like kaas.storage.min.free.bytes, as a percentage of the volume. The larger limit applies."),
+	served(keyPartitionFiles, configdef.TypeInt, "7", static, configdef.Between(1, 100),
+		"Open files to plan for each partition. Topics that would exceed ulimit -n are refused. With less than the default, partitions go offline if too many are in use at once."),
 	served(keyClaimCheck, configdef.TypeString, "auto", static, configdef.OneOf("auto", "statx", "setattr", "setxattr"),
 		"System call with which a leader checks its claim (fencing token). The value auto chooses by each volume's mount. A weaker check than a volume needs is refused unless kaas.storage.allow.unsafe is set."),
 	served(keyAllowUnsafe, configdef.TypeBoolean, "false", static, nil,

@@ -90,6 +90,7 @@ var codes = [...]struct {
 	{volumes.ErrAway, kerr.KafkaStorageError},
 	{clusterdir.ErrFenced, kerr.NotController}, // another controller has taken over
 	{metastore.ErrNoController, kerr.NotController},
+	{policy.ErrNotStored, kerr.RequestTimedOut},
 	{policy.ErrTooLarge, kerr.PolicyViolation},
 	{scram.ErrMechanism, kerr.UnsupportedSaslMechanism},
 	{scram.ErrUnacceptable, kerr.UnacceptableCredential},

@@ -56,9 +56,9 @@ func newRoot(p *Process) *cobra.Command {
 	}
 	root.AddCommand(
 		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), volumesCommand(p),
-		statusCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
+		explainFullVolume(p, statusCommand(p)), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
 		aclsCommand(p), quotasCommand(p), configCommand(p),
-		moveClusterDirCommand(p), repairVolumesCommand(p), checkStorageCommand(p),
+		moveClusterDirCommand(p), repairVolumesCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
 		versionCommand(p), completionCommand(p),
 	)
 	root.SetFlagErrorFunc(flagError)

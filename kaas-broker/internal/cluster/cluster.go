@@ -37,6 +37,8 @@ type Options struct {
 	// Fenced gets one error, which wraps stores.ErrFenced, when another process has taken over a
 	// single broker's directory. It needs a buffer.
 	Fenced chan<- error
+	// Unstored is told each second of a term whether revocations are only in memory. It must not block.
+	Unstored func(bool)
 	// StatusService returns the handler that gives other brokers this one's part of the status page.
 	StatusService func() (path string, handler http.Handler)
 }

@@ -31,7 +31,8 @@ func (m *membership) serveTerm(ctx context.Context, elected election.Term) error
 	if err != nil {
 		return err
 	}
-	term, err := m.controller.Begin(ctx, elected.Epoch, &clusterBrokers{self: m, elected: elected, slots: slots})
+	brokers := &clusterBrokers{self: m, elected: elected, slots: slots}
+	term, err := m.controller.Begin(ctx, elected.Epoch, m.options.withFullVolume(brokers))
 	if err != nil {
 		return err
 	}
@@ -97,7 +98,7 @@ func (b *clusterBrokers) heartbeats() []office.Sign {
 }
 
 func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
-	o.Place, o.Applied, o.RoomFor, o.Abandon = leaveUnassigned, b.office.Applied, b.checkCapacity, b.closeTopic
+	o.Place, o.Applied, o.Abandon = leaveUnassigned, b.office.Applied, b.closeTopic
 }
 
 // leaveUnassigned leaves the choice of leaders for new partitions to the office. They keep their
@@ -107,11 +108,6 @@ func leaveUnassigned(_ *assignment.Draft, t *assignment.Topic, from int32) {
 		p := &t.Partitions[i]
 		p.Assigned, p.Leader, p.Epoch, p.Moved, p.Pinned = assignment.NoBroker, assignment.NoBroker, 0, nil, false
 	}
-}
-
-// checkCapacity assumes that the live brokers share the partitions evenly.
-func (b *clusterBrokers) checkCapacity(partitions int) error {
-	return b.self.options.Files.Check(partitions / max(1, b.self.BrokerStates()[assignment.Alive]))
 }
 
 // closeTopic has all brokers close the partitions of a deleted topic.

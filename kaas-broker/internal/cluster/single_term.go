@@ -3,7 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"syscall"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
@@ -34,23 +33,14 @@ type governor struct {
 	failure error
 }
 
-// start begins the first term. On a full volume nothing can be written. Then topics and users are
-// served as they are stored, and run begins the term when there is space.
+// start begins the first term.
 func (g *governor) start() error {
 	g.begin(context.Background())
-	if !errors.Is(g.failure, syscall.ENOSPC) && !errors.Is(g.failure, syscall.EDQUOT) {
-		return g.failure
-	}
-	a, err := g.options.readMetadata()
-	if err != nil {
-		return errors.Join(g.failure, err)
-	}
-	g.brokers.Publish(a)
-	return nil
+	return g.failure
 }
 
 func (g *governor) begin(ctx context.Context) {
-	g.term, g.failure = g.controller.Begin(ctx, g.options.Stores.Claim.Epoch(), g.brokers)
+	g.term, g.failure = g.controller.Begin(ctx, g.options.Stores.Claim.Epoch(), g.options.withFullVolume(g.brokers))
 }
 
 // run runs terms until ctx ends, or until another process has taken the directory over. In that

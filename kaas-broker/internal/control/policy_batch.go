@@ -64,8 +64,10 @@ func (b policyBatcher) write(ctx context.Context, edits []*policyEdit) {
 		}
 		return nil
 	})
-	if errors.Is(err, office.ErrUnconfirmed) {
-		err = nil // it is stored, and awaitConfirmed goes on waiting
+	// It is in force, and awaitConfirmed waits for the brokers. If a restart loses what is not stored,
+	// the platform declares it again.
+	if errors.Is(err, office.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {
+		err = nil
 	}
 	for _, edit := range edits {
 		edit.result <- cmp.Or(err, edit.refusal)

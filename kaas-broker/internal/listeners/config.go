@@ -66,9 +66,12 @@ func Limits(n config.Network) protocol.Limits {
 	return l
 }
 
-// ApplyLimits puts changed connection limits in force on a running server.
-func ApplyLimits(server *protocol.Server, listeners []config.Listener, values config.Values) {
-	server.Bound(Limits(values.Network()))
+// ApplyLimits puts changed connection limits in force on a running server. connections takes the
+// place of max.connections.
+func ApplyLimits(server *protocol.Server, listeners []config.Listener, values config.Values, connections int) {
+	network := values.Network()
+	network.MaxConnections = connections
+	server.Bound(Limits(network))
 	for _, l := range listeners {
 		maxConnections, perSecond := values.ListenerLimits(l.Name)
 		server.BoundListener(l.Name, maxConnections, float64(perSecond))

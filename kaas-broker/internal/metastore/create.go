@@ -3,6 +3,7 @@ package metastore
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -127,6 +128,10 @@ func (s *Store) place(draft *assignment.Draft, row *assignment.Topic, from int32
 // what failed, by topic id; these are deleted again, so that a client which saw an error does not
 // find the topic later. What was begun is finished, also when ctx ends.
 func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
+	rows = slices.DeleteFunc(rows, func(row *assignment.Topic) bool {
+		_, written := s.options.Ledger.Current().Topic(row.ID) // not if an interrupted write found the volume full
+		return !written
+	})
 	if len(rows) == 0 {
 		return nil
 	}

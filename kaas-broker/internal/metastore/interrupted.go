@@ -23,7 +23,8 @@ func (s *Store) change(ctx context.Context, edit func(*assignment.Draft) error) 
 }
 
 // changeOrResume is Ledger.Change for an edit after which the caller has more to do. If the error
-// is assignment.ErrUncertain, Run calls resume instead, once the edit is durable.
+// is assignment.ErrUncertain, Run calls resume instead, once the edit is durable, or was refused
+// on a full volume.
 func (s *Store) changeOrResume(ctx context.Context, edit func(*assignment.Draft) error, resume func(context.Context)) error {
 	_, err := s.options.Ledger.Change(ctx, edit)
 	if errors.Is(err, assignment.ErrUncertain) {
@@ -61,7 +62,8 @@ func (s *Store) resumeInterrupted(ctx context.Context) {
 		}
 		steps := s.interrupted.take()
 		// The ledger writes in order: an empty change returns after those that were under way.
-		if _, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil }); err != nil {
+		_, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+		if err != nil && !errors.Is(err, assignment.ErrNotWritten) {
 			return
 		}
 		inTurns(len(steps), func(i int) { steps[i](ctx) })

@@ -51,6 +51,9 @@ func (s *Store) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	resuming.Go(func() { s.resumeInterrupted(ctx) })
+	if s.options.Requests != nil {
+		resuming.Go(func() { s.followRequests(ctx) })
+	}
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for {

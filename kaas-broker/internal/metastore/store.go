@@ -13,6 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // DefaultMaxPartitions is the largest number of partitions of one topic, unless Options say
@@ -53,6 +54,8 @@ type Options struct {
 	// can be used, again and again until it succeeds, also by later controllers: whoever keeps
 	// something about topics forgets the one with this id. nil if nobody does.
 	Forget func(ctx context.Context, topic string, id uuid.UUID) error
+	// Requests is the directory with the files of RequestDeletion. nil if there are none.
+	Requests vfs.Dir
 	// EnforceGuards makes the guards of topics count. Without a declarer nobody could lift them.
 	EnforceGuards bool
 	// MaxPartitions of one topic; 0 means DefaultMaxPartitions.

@@ -1,8 +1,9 @@
-// Package openfiles estimates how many file descriptors a broker needs, and refuses partitions that
-// would exceed the limit of the process.
+// Package openfiles divides the file descriptors of a process between partitions and connections,
+// and refuses partitions that could not all be in use at once.
 package openfiles
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 )
@@ -11,20 +12,30 @@ import (
 const ParallelTakeovers = 64
 
 // The counts per partition are those of the log engine: an idle partition holds its claim, an active
-// one also its directory, the last segment and its two indexes.
+// one also its directory, the last segment and its two indexes. Consumers that are behind add an
+// older segment and its index.
 const (
 	filesOfProcess   = 64
 	filesPerIdle     = 1
 	filesPerActive   = 5
+	filesPerBusy     = 7
 	filesPerTakeover = 4
 	fewConnections   = 100
 	manyConnections  = 1000
 )
 
+const (
+	// Connections get an eighth of the limit whatever the partitions need.
+	connectionShare = 8
+	// Connections never get a quarter of the limit, or these files: new partitions need them.
+	partitionShare, leastForPartitions = 4, 364
+)
+
 // Budget is the limit of one process, and what it needs besides the topics' partitions.
 type Budget struct {
-	Limit          int64 // 0: unknown
-	MaxConnections int
+	Limit          int64      // 0: unknown
+	MaxConnections int        // 0: no limit
+	PerPartition   int        // what to plan for each; 0: enough for producers and consumers at once
 	InMemory       bool       // partitions and slots need no descriptors
 	Slots          func() int // the number of coordinator slots
 }
@@ -32,33 +43,59 @@ type Budget struct {
 // Needs is an estimate. broker.FileNeeds documents the fields.
 type Needs struct{ Partitions, Least, Ample int }
 
-// Needs estimates the descriptors for that many partitions.
+// Needs estimates the descriptors for that many partitions. Check accepts them with a limit of Ample.
 func (b Budget) Needs(partitions int) Needs {
-	open, connections := partitions, b.MaxConnections
-	if !b.InMemory {
-		open += b.Slots()
-	}
-	if connections <= 0 {
-		connections = math.MaxInt
-	}
-	takeovers := min(open, ParallelTakeovers) * filesPerTakeover
+	idle, busy := b.files(partitions)
 	return Needs{
 		Partitions: partitions,
-		Least:      filesOfProcess + open*filesPerIdle + takeovers + min(connections, fewConnections),
-		Ample:      filesOfProcess + open*filesPerActive + takeovers + min(connections, manyConnections),
+		Least:      idle + b.atMostConfigured(fewConnections),
+		Ample:      busy + b.atMostConfigured(max(manyConnections, busy/(connectionShare-1)+1)),
 	}
 }
 
-// Check refuses a number of partitions with which the broker could not be started again.
+// files is what all but the connections need, with the partitions idle and with all in use.
+func (b Budget) files(partitions int) (idle, busy int) {
+	if b.InMemory {
+		return filesOfProcess, filesOfProcess
+	}
+	open := partitions + b.Slots()
+	idle = filesOfProcess + open*filesPerIdle + min(open, ParallelTakeovers)*filesPerTakeover
+	return idle, max(idle, filesOfProcess+open*cmp.Or(b.PerPartition, filesPerBusy))
+}
+
+// Check refuses a number of partitions that the broker could not serve all at once.
 func (b Budget) Check(partitions int) error {
 	if b.Limit <= 0 || b.InMemory {
 		return nil
 	}
-	if needs := b.Needs(partitions); int64(needs.Least) > b.Limit {
-		return fmt.Errorf("%d partitions in all need at least %d open files, the broker may open %d: raise its limit (ulimit -n %d) and start it again",
-			partitions, needs.Least, b.Limit, needs.Ample)
+	_, busy := b.files(partitions)
+	if needed := busy + b.atMostConfigured(b.leastConnections()); needed > b.limit() {
+		return fmt.Errorf("%d partitions in all need %d open files when they are in use, the broker may open %d: "+
+			"raise its limit (ulimit -n %d) and start it again", partitions, needed, b.Limit, b.Needs(partitions).Ample)
 	}
 	return nil
+}
+
+// Connections is how many the broker accepts beside that many partitions. A flood of them would
+// otherwise make appends fail.
+func (b Budget) Connections(partitions int) int {
+	if b.Limit <= 0 {
+		return b.MaxConnections
+	}
+	_, busy := b.files(partitions)
+	left := b.limit() - max(busy, b.limit()/partitionShare, leastForPartitions)
+	return b.atMostConfigured(max(left, b.leastConnections()))
+}
+
+func (b Budget) leastConnections() int { return max(b.limit()/connectionShare, fewConnections) }
+
+func (b Budget) limit() int { return int(min(b.Limit, math.MaxInt32)) }
+
+func (b Budget) atMostConfigured(connections int) int {
+	if b.MaxConnections <= 0 {
+		return connections
+	}
+	return min(connections, b.MaxConnections)
 }
 
 // OpenPartitions is how many idle partitions keep their active segment open. They get a quarter of

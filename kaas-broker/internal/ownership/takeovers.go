@@ -100,6 +100,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 		Ended:  func(err error) { m.ended(e, t, err) },
 
 		JournalRoot: root, Path: path,
+		Essential: e.key.IsSlot(), // consumers need their groups to work a full volume off
 
 		Entitled: func() error { return m.entitled(e.key, at, t.home) },
 	})
@@ -214,8 +215,8 @@ func (m *Manager) failedLocked(ctx context.Context, e *entry, err error) {
 	delay := retry.Delay(firstRetry, lastRetry, e.attempts)
 	if e.attempts == 1 || e.attempts%10 == 0 {
 		level := zerolog.WarnLevel
-		if errors.Is(err, volumes.ErrAway) {
-			level = zerolog.DebugLevel // the pool says it once for all partitions there
+		if errors.Is(err, volumes.ErrAway) || damageOf(err) != nil {
+			level = zerolog.DebugLevel // the pool, or the list of problems, logs it once
 		}
 		m.options.Logger.WithLevel(level).Ctx(ctx).Err(err).Str("partition", e.label).Int("attempts", e.attempts).Dur("retry_in", delay).
 			Msg("partition cannot be taken over")

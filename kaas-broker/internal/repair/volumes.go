@@ -120,6 +120,7 @@ func takeSlots(ctx context.Context, s *stores.Stores, engine *storage.Engine) ([
 		if err == nil {
 			slots[number], err = engine.Take(ctx, dir, storage.TakeOptions{
 				Label: fmt.Sprintf("coordinator-%d", number), Volume: s.Slots.Volume, JournalRoot: s.Slots.JournalRoot, Config: slot.Config(),
+				Essential: true,
 			})
 		}
 		if err != nil {

@@ -70,7 +70,7 @@ func (s *Stores) open(ctx context.Context) error {
 		return err
 	}
 	s.reopenCluster = func() (vfs.Dir, error) { return cluster.OpenDir(path) }
-	if s.Cluster, err = openClusterDir(ctx, o, data, cluster, path); err != nil {
+	if s.Cluster, err = openClusterDir(ctx, o, data, reserveFS{cluster, s.retryWhenFull(data, cluster)}, path); err != nil {
 		return err
 	}
 	s.Claim = &Claim{dir: s.Cluster, private: c.Mode == config.ModeDev}
@@ -90,6 +90,12 @@ func (s *Stores) open(ctx context.Context) error {
 		}
 	}
 	s.liveness = s.monitorMounts()
+	if c.Mode == config.ModeDev {
+		return nil
+	}
+	if err := probeSpace(s.Cluster.Root(), c.BrokerID); err != nil {
+		return s.ClusterDirError(err)
+	}
 	return nil
 }
 

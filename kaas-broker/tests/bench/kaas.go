@@ -51,6 +51,8 @@ func (k kaasLauncher) launch(dir, address string) (process, error) {
 	}
 	command := exec.Command(program, arguments...) //nolint:noctx // outlives the function; server ends it
 	command.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
+	// Most of the 10,000 partitions are idle. A variable, because earlier builds refuse an unknown flag.
+	command.Env = append(command.Env, "KAAS_OPEN_FILES_PER_PARTITION=1")
 	logged := filepath.Join(dir, "server.log")
 	log, err := os.OpenFile(logged, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 	if err != nil {

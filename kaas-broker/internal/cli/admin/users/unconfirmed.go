@@ -9,11 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // Sequence sends the requests of one change of a user. When a step is stored but not confirmed by
-// every broker, the sequence goes on: stopping would leave a revocation half done. It is not safe
-// for concurrent use.
+// every broker, or is only in memory, the sequence goes on: stopping would leave a revocation half
+// done. It is not safe for concurrent use.
 type Sequence struct {
 	Cluster kmsg.Requestor
 	// Unconfirmed is what the brokers said of the last such step, nil if there was none.
@@ -48,7 +49,10 @@ func (s *Sequence) Request(ctx context.Context, request kmsg.Request) (kmsg.Resp
 }
 
 func (s *Sequence) note(code *int16, message *string) {
-	if *code == kerr.RequestTimedOut.Code && message != nil && strings.HasPrefix(*message, office.ErrUnconfirmed.Error()) {
+	if *code != kerr.RequestTimedOut.Code || message == nil {
+		return
+	}
+	if strings.HasPrefix(*message, office.ErrUnconfirmed.Error()) || strings.HasPrefix(*message, policy.ErrNotStored.Error()) {
 		*code, s.Unconfirmed = 0, errors.New(*message)
 	}
 }

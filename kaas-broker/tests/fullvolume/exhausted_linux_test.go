@@ -1,0 +1,117 @@
+package fullvolume
+
+import (
+	"errors"
+	"fmt"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// exhaustions are the ways in which another program leaves nothing.
+var exhaustions = map[string]struct {
+	kind    string
+	take    func(volume, *testing.T)
+	cluster bool
+}{
+	"bytes of tmpfs cluster": {"tmpfs", volume.takeBytes, true},
+	"bytes of ext4 single":   {"ext4", volume.takeBytes, false},
+	"inodes of tmpfs single": {"tmpfs", volume.takeInodes, false},
+	"inodes of ext4 cluster": {"ext4", volume.takeInodes, true},
+}
+
+// withTwoTopics runs a test on a broker with the topics "kept" and "junk", on an exhausted volume.
+func withTwoTopics(t *testing.T, stop bool, test func(t *testing.T, v volume, b *harness.Broker, c *client, flags []string)) {
+	t.Parallel()
+	for name, e := range exhaustions {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := newVolume(t, e.kind, 64*mib)
+			o := options(v)
+			if e.cluster {
+				o.Flags = []string{"--node-id", "1", "--peer-listener", "0"}
+			}
+			b := harness.Start(t, o)
+			c := newClient(t, b.Bootstrap())
+			c.create("kept", 2)
+			c.create("junk", 100)
+			must(t, errors.Join(c.write("kept", 10, 100), c.write("junk", 4, 64<<10)))
+			if stop {
+				b.Kill(t)
+			}
+			e.take(v, t)
+			test(t, v, b, c, o.Flags)
+		})
+	}
+}
+
+func (c *client) expectJunkGone(v volume) {
+	c.t.Helper()
+	eventually(c.t, "clear the topic away", func() error {
+		requests, _ := filepath.Glob(filepath.Join(v.data(), "__cluster", "delete.*"))
+		if _, err := os.Stat(filepath.Join(v.data(), "junk")); err == nil || len(requests) > 0 {
+			return fmt.Errorf("its directory or one of %v is left", requests)
+		}
+		return nil
+	})
+	if topics := c.admin("topics", "list").Run(c.t); strings.Contains(topics, "junk") {
+		c.t.Errorf("the topics are:\n%s", topics)
+	}
+	c.expectRecords("kept")
+	c.expectWrites()
+	c.expectGroup("kept")
+}
+
+func TestRunningOnAnExhaustedVolume(t *testing.T) {
+	withTwoTopics(t, false, func(t *testing.T, v volume, _ *harness.Broker, c *client, _ []string) {
+		c.writeUntilFull("kept")
+		c.expectRecords("kept")
+		kaas(t, "free-space", "--data-dir", v.data(), "--delete-topic", "junk").Run(t)
+		c.expectJunkGone(v)
+	})
+}
+
+func TestStartOnAnExhaustedVolume(t *testing.T) {
+	withTwoTopics(t, true, func(t *testing.T, v volume, b *harness.Broker, c *client, flags []string) {
+		health := harness.FreeAddress(t)
+		waiting := exec.Command(harness.Binary(t), append(flags, "--data-dir", v.data(), "--health-addr", health,
+			"--listeners", "PLAINTEXT://"+b.Bootstrap(), "--override", reserveKey+"="+reserve, "--override", delayKey+"=0")...)
+		var log strings.Builder
+		waiting.Stderr = &log
+		must(t, waiting.Start())
+		t.Cleanup(func() {
+			_, _ = waiting.Process.Kill(), waiting.Wait()
+			if err := contains(log.String(), "kaas waits for free space"); err != nil || t.Failed() {
+				t.Errorf("the broker's log:\n%s", log.String())
+			}
+		})
+		for path, want := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
+			eventually(t, path, func() error {
+				status, body := get("http://" + health + path)
+				if status != want {
+					return fmt.Errorf("status %d: %s", status, body)
+				}
+				return contains(body, "kaas free-space")
+			})
+		}
+		// As in a pod, whose other variables only the broker understands.
+		inPod := func(command harness.Command) harness.Command {
+			command.Env = []string{"KAAS_DATA_DIR=" + v.data(), "KAAS_ADVERTISED_LISTENERS=PLAINTEXT://kaas:19092+ordinal"}
+			return command
+		}
+		must(t, contains(inPod(c.admin("status", "--timeout", "300ms")).Try(t).Errors, "cannot start without free space"))
+
+		before := inPod(kaas(t, "free-space")).Run(t)
+		must(t, contains(inPod(kaas(t, "free-space", "--delete-topic", "junk", "--dry-run")).Run(t), "Would delete topic junk"))
+		if after := inPod(kaas(t, "free-space")).Run(t); after != before || !strings.Contains(before, "junk") {
+			t.Errorf("before the dry run:\n%safter it:\n%s", before, after)
+		}
+		inPod(kaas(t, "free-space", "--delete-topic", "junk")).Run(t)
+		c.expectJunkGone(v)
+	})
+}

@@ -1,0 +1,87 @@
+package fullvolume
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"syscall"
+	"testing"
+)
+
+const mib = 1 << 20
+
+// volume is the mount point of a file system that the test has made.
+type volume string
+
+// newVolume mounts a tmpfs, or an ext4 on a loop device, with 2,048 inodes.
+func newVolume(t *testing.T, kind string, size int64) volume {
+	t.Helper()
+	dir := t.TempDir()
+	commands := [][]string{{"mount", "-t", "tmpfs", "-o", fmt.Sprintf("size=%d,nr_inodes=2048", size), "kaas-test", dir}}
+	if kind == "ext4" {
+		image := filepath.Join(string(newVolume(t, "tmpfs", 2*size)), "image") // so that a sync costs nothing
+		commands = [][]string{
+			{"mkfs.ext4", "-q", "-m", "0", "-b", "4096", "-N", "2048", "-J", "size=4", image, fmt.Sprint(size / 4096)},
+			{"mount", "-o", "loop", image, dir},
+		}
+	}
+	for _, command := range commands {
+		if output, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
+			t.Skipf("needs to mount %s: %v: %s", kind, err, output)
+		}
+	}
+	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	return volume(dir)
+}
+
+func (v volume) data() string { return filepath.Join(string(v), "data") }
+
+func (v volume) usage(t *testing.T) (free, total int64) {
+	t.Helper()
+	var s syscall.Statfs_t
+	must(t, syscall.Statfs(string(v), &s))
+	return int64(s.Bavail) * s.Bsize, int64(s.Blocks) * s.Bsize
+}
+
+// fillTo writes another program's file, so that this share of the volume is used.
+func (v volume) fillTo(t *testing.T, percent int64) {
+	t.Helper()
+	free, total := v.usage(t)
+	must(t, os.WriteFile(filepath.Join(string(v), "other"), make([]byte, max(free-total*(100-percent)/100, 0)), 0o600))
+}
+
+// takeBytes uses every byte as another program would, also those of the released reserve.
+func (v volume) takeBytes(t *testing.T) {
+	t.Helper()
+	file, err := os.OpenFile(filepath.Join(string(v), "other"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
+	must(t, err)
+	defer file.Close()
+	v.take(func() {
+		for size := mib; size >= 1024; {
+			if _, err := file.Write(make([]byte, size)); err != nil {
+				size /= 4
+				_ = file.Sync() // ext4 gives back what it has set aside for delayed writes
+			}
+		}
+	})
+}
+
+// takeInodes is takeBytes for inodes.
+func (v volume) takeInodes(*testing.T) {
+	v.take(func() {
+		for {
+			file, err := os.CreateTemp(string(v), "other")
+			if err != nil {
+				return
+			}
+			file.Close()
+		}
+	})
+}
+
+func (v volume) take(all func()) {
+	all()
+	_ = os.Remove(filepath.Join(v.data(), ".kaas-reserve")) // as the broker does within a second
+	all()
+}
