@@ -1,0 +1,88 @@
+package cli
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// storeTopics makes a data directory with these topics, and returns their partitions' directories.
+func storeTopics(t *testing.T, data string, topics []*assignment.Topic) (partitions []string) {
+	check := func(err error) {
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, topic := range topics {
+		partition := filepath.Join(data, topic.Name, topic.ID.String(), "0")
+		check(os.MkdirAll(filepath.Join(partition, "leader.00000002"), 0o700))
+		for _, name := range []string{"manifest.00000001", "00000000000000000000.00000001.log"} {
+			check(os.WriteFile(filepath.Join(partition, name), []byte("content"), 0o600))
+		}
+		partitions = append(partitions, partition)
+	}
+	disk, err := vfs.OS(data)
+	check(err)
+	defer disk.Close()
+	check(disk.MkdirAll("__cluster"))
+	cluster, err := disk.OpenDir("__cluster")
+	check(err)
+	defer cluster.Close()
+	ledger, err := assignment.Open(cluster, assignment.Options{Import: func() ([]*assignment.Topic, error) { return topics, nil }})
+	check(err)
+	ledger.Close()
+	return partitions
+}
+
+func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
+	one := []assignment.Partition{{}}
+	topics := []*assignment.Topic{
+		{Name: "orders", ID: uuid.UUID{1}, State: assignment.Live, Partitions: one},
+		{Name: "orders", ID: uuid.UUID{2}, State: assignment.Kept, Partitions: one},
+		{Name: "ledger", ID: uuid.UUID{3}, State: assignment.Live, Partitions: one, Guard: assignment.Guard{Owner: "KafkaTopic a/b", Protected: true}},
+		{Name: "videos", ID: uuid.UUID{4}, State: assignment.Live, Partitions: []assignment.Partition{{}, {Volume: "bulk"}}},
+	}
+	const none = -1
+	for name, test := range map[string]struct {
+		arguments     string
+		code, deleted int
+		says          string
+	}{
+		"list":           {"", exitOK, none, "kept"},
+		"empty name":     {"--delete-topic=", exitUsage, none, "needs the name"},
+		"unknown":        {"--delete-topic order", exitFailed, none, "there is no topic order"},
+		"ambiguous":      {"--delete-topic orders", exitFailed, none, "2 topics have the name"},
+		"by id":          {"--delete-topic " + topics[1].ID.String(), exitOK, 1, "Deleted topic orders"},
+		"protected":      {"--delete-topic ledger", exitFailed, none, "KafkaTopic a/b forbids"},
+		"dry run":        {"--delete-topic ledger --force --dry-run", exitOK, none, "Would delete"},
+		"forced":         {"--delete-topic ledger --force", exitOK, 2, "Deleted topic ledger"},
+		"missing volume": {"--delete-topic videos", exitFailed, none, "--log-dirs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			data := t.TempDir()
+			partitions := storeTopics(t, data, topics)
+			var out strings.Builder
+			code := Run(strings.Fields("free-space "+test.arguments), Process{Environ: []string{"KAAS_DATA_DIR=" + data}, Stdout: &out, Stderr: &out})
+			if code != test.code || !strings.Contains(out.String(), test.says) {
+				t.Errorf("exit code %d: %s", code, &out)
+			}
+			for i, partition := range partitions {
+				want := 3
+				if i == test.deleted {
+					want = 2 // the claim and the manifest keep the epoch
+				}
+				left, _ := os.ReadDir(partition)
+				_, missing := os.Stat(filepath.Join(data, "__cluster", "delete."+topics[i].ID.String()))
+				if len(left) != want || (missing == nil) != (i == test.deleted) {
+					t.Errorf("topic %d has %v, and its request: %v", i, left, missing)
+				}
+			}
+		})
+	}
+}
