@@ -30,6 +30,7 @@ Usage: kaas [flags]
        kaas volumes                            show volumes, and move topics between them
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-volumes --data-dir DIR      make restored volumes agree
+       kaas free-space --data-dir DIR          delete a topic from a volume without free space
        kaas check-storage DIR                  test whether a volume is safe
        kaas completion SHELL                   print the completion script for a shell
        kaas version                            print the version

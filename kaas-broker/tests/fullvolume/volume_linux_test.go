@@ -1,12 +1,12 @@
 package fullvolume
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"syscall"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
 
 const mib = 1 << 20
@@ -14,25 +14,9 @@ const mib = 1 << 20
 // volume is the mount point of a file system that the test has made.
 type volume string
 
-// newVolume mounts a tmpfs, or an ext4 on a loop device, with 2,048 inodes.
 func newVolume(t *testing.T, kind string, size int64) volume {
 	t.Helper()
-	dir := t.TempDir()
-	commands := [][]string{{"mount", "-t", "tmpfs", "-o", fmt.Sprintf("size=%d,nr_inodes=2048", size), "kaas-test", dir}}
-	if kind == "ext4" {
-		image := filepath.Join(string(newVolume(t, "tmpfs", 2*size)), "image") // so that a sync costs nothing
-		commands = [][]string{
-			{"mkfs.ext4", "-q", "-m", "0", "-b", "4096", "-N", "2048", "-J", "size=4", image, fmt.Sprint(size / 4096)},
-			{"mount", "-o", "loop", image, dir},
-		}
-	}
-	for _, command := range commands {
-		if output, err := exec.Command(command[0], command[1:]...).CombinedOutput(); err != nil {
-			t.Skipf("needs to mount %s: %v: %s", kind, err, output)
-		}
-	}
-	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
-	return volume(dir)
+	return volume(loopfs.New(t, kind, size, 2048).Path)
 }
 
 func (v volume) data() string { return filepath.Join(string(v), "data") }
