@@ -21,5 +21,5 @@ func platform(environ []string) *command.Platform {
 		return &command.Platform{Telemetry: export, KafkaImage: true, Container: os.Args[0] == entrypoint}
 	}
 	p := &pod{}
-	return &command.Platform{Environ: p.identify, Prepare: p.prepare, Telemetry: p.export, Beside: p.beside, KafkaImage: true}
+	return &command.Platform{Environ: p.identify, Prepare: p.prepare, Telemetry: p.export, Waiting: p.waiting, Beside: p.beside, KafkaImage: true}
 }

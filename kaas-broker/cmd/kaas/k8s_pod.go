@@ -100,6 +100,13 @@ func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry,
 	return t, nil
 }
 
+// waiting says on the pod why the broker cannot start. The operator copies that to the KafkaCluster.
+func (p *pod) waiting(ctx context.Context, reason func() error) {
+	if p.api != nil {
+		readiness.Run(ctx, readiness.Options{Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log, Ready: reason})
+	}
+}
+
 // beside says on the pod whether the broker is ready, and in the log whether a CRD is too old.
 // It also follows the broker's addresses.
 func (p *pod) beside(ctx context.Context, b *broker.Broker) {

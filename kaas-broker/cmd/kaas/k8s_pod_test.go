@@ -6,6 +6,7 @@ import (
 	"context"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -19,6 +20,8 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-k8s/identity"
 	"github.com/kaas-rs/kaas/kaas-k8s/lease"
 	"github.com/kaas-rs/kaas/kaas-k8s/readiness"
 )
@@ -105,6 +108,24 @@ func TestBrokerInAPod(t *testing.T) {
 		shown := &coordinationv1.Lease{}
 		err := p.api.Get(t.Context(), client.ObjectKey{Namespace: "data", Name: lease.Name}, shown)
 		return err == nil && strings.HasPrefix(*shown.Spec.HolderIdentity, "kaas-0_")
+	})
+}
+
+func TestPodSaysThatItsVolumeIsFull(t *testing.T) {
+	if platform([]string{"POD_NAME=kaas-0"}).Waiting == nil {
+		t.Error("the platform does not report a waiting broker")
+	}
+	back := make(chan struct{})
+	close(back)
+	p := &pod{Pod: &identity.Pod{Name: "kaas-0", Namespace: "data"}, api: kubernetes(t, back)}
+	var work sync.WaitGroup
+	t.Cleanup(work.Wait)
+	work.Go(func() { p.waiting(t.Context(), func() error { return stores.ExplainFull(syscall.ENOSPC) }) })
+	await(t, "the pod names the cause", func() bool {
+		shown := &corev1.Pod{}
+		err := p.api.Get(t.Context(), client.ObjectKey{Namespace: "data", Name: "kaas-0"}, shown)
+		return err == nil && len(shown.Status.Conditions) == 1 && shown.Status.Conditions[0].Reason == "VolumeFull" &&
+			strings.Contains(shown.Status.Conditions[0].Message, "kaas free-space")
 	})
 }
 
