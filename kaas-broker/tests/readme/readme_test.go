@@ -54,7 +54,7 @@ func pinnedClone(t *testing.T) string {
 	for _, role := range []string{"AUTHOR", "COMMITTER"} {
 		env = append(env, "GIT_"+role+"_NAME=test", "GIT_"+role+"_EMAIL=test@example.com")
 	}
-	harness.Command{Program: "make", Arguments: []string{"pin"}, Dir: clone, Env: env, Timeout: 15 * time.Minute}.Run(t)
+	harness.Command{Program: "sh", Arguments: []string{"-c", "make check-pins || make pin"}, Dir: clone, Env: env, Timeout: 15 * time.Minute}.Run(t)
 	return clone
 }
 
