@@ -12,12 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 )
 
-// stores holds what keytool and openssl made.
-const stores = "../internal/keystore/testdata/"
+// keyStores holds what keytool and openssl made.
+const keyStores = "../internal/keystore/testdata/"
 
 func storeContent(t *testing.T, name string) string {
 	t.Helper()
-	data, err := os.ReadFile(stores + name)
+	data, err := os.ReadFile(keyStores + name)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -37,13 +37,13 @@ func TestKeyStores(t *testing.T) {
 	oneLine := func(name string) string { return strings.ReplaceAll(storeContent(t, name), "\n", " ") }
 	for name, settings := range map[string][]string{
 		"JKS": {
-			"ssl.keystore.location=" + stores + "keytool.jks", "ssl.keystore.password=storepass", "ssl.key.password=keypass",
-			"ssl.truststore.location=" + stores + "trust.jks",
+			"ssl.keystore.location=" + keyStores + "keytool.jks", "ssl.keystore.password=storepass", "ssl.key.password=keypass",
+			"ssl.truststore.location=" + keyStores + "trust.jks",
 		},
 		"PKCS#12 under the default type, passwords from a provider": {
-			"config.providers=dir", "ssl.keystore.location=" + stores + "keytool.p12",
+			"config.providers=dir", "ssl.keystore.location=" + keyStores + "keytool.p12",
 			"ssl.keystore.password=${dir:" + filepath.Dir(tempFile(t, "\ufeffstorepass\r\n")) + ":file}",
-			"ssl.truststore.location=" + stores + "trust.p12", "ssl.truststore.password=trustpass ",
+			"ssl.truststore.location=" + keyStores + "trust.p12", "ssl.truststore.password=trustpass ",
 		},
 		"inline PEM with an encrypted key": {
 			"ssl.keystore.type=PEM", "ssl.keystore.certificate.chain=" + oneLine("chain.pem"), "ssl.keystore.key=" + oneLine("key-pbe.pem"),
@@ -81,7 +81,7 @@ func TestHostnameCheckOffStillChecksTheCA(t *testing.T) {
 	certificate, key, _ := selfSigned(t) // for 127.0.0.1 alone
 	_, address := startEncrypted(t, "kaas.ssl.certificate.file="+tempFile(t, "\ufeff"+certificate), "kaas.ssl.key.file="+tempFile(t, "\ufeff"+key))
 	address = strings.Replace(address, "127.0.0.1", "localhost", 1)
-	for trusted, code := range map[string]int{tempFile(t, certificate): exitOK, stores + "other.pem": exitFailed} {
+	for trusted, code := range map[string]int{tempFile(t, certificate): exitOK, keyStores + "other.pem": exitFailed} {
 		client := tempFile(t, "security.protocol=SSL\nssl.endpoint.identification.algorithm=\nssl.truststore.location="+trusted)
 		call(t, address, code, "", "users", "list", "--command-config", client)
 	}

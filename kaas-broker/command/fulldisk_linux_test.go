@@ -155,8 +155,13 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 			t.Errorf("commit: %v", kerr.ErrorForCode(code))
 		}
 		giveBack := fill(t, cluster)
-		eventually(t, "commits are refused", func() bool { return commitOffset(t, client, "orders") == kerr.CoordinatorNotAvailable.Code })
 		eventually(t, "healthz tells", func() bool { _, body := p.get(t, "/healthz"); return strings.Contains(body, `"storage_full": true`) })
+		if code := commitOffset(t, client, "orders"); code != 0 {
+			t.Errorf("commit with the reserve: %v", kerr.ErrorForCode(code))
+		}
+		_ = os.Remove(filepath.Join(cluster, ".kaas-reserve")) // unless the broker has
+		fill(t, filepath.Join(cluster, "__coordinator"))
+		eventually(t, "commits are refused", func() bool { return commitOffset(t, client, "orders") == kerr.CoordinatorNotAvailable.Code })
 		produce(t, client, "orders", "b")
 		giveBack()
 		eventually(t, "commits are taken again", func() bool { return commitOffset(t, client, "orders") == 0 })
@@ -198,4 +203,16 @@ func setConfig(t *testing.T, client *kgo.Client, topic, name, value string) {
 	if answer := response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0]; answer.ErrorCode != 0 {
 		t.Errorf("set %s: %v", name, kerr.ErrorForCode(answer.ErrorCode))
 	}
+}
+
+func TestSignalWhileWaitingForSpace(t *testing.T) {
+	t.Parallel()
+	dir := smallVolume(t)
+	arguments := []string{"--data-dir", dir, "--override", "kaas.storage.reserve.bytes=0"}
+	start(t, arguments...).stop(t)
+	fill(t, dir)
+	p := launch(t, append(freePorts(arguments), arguments...)...)
+	p.await(t, "kaas waits for free space")
+	p.signal(t, syscall.SIGTERM)
+	p.exits(t, exitFailed, "kaas cannot start", "no space left on device", "kaas free-space")
 }

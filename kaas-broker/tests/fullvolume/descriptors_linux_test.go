@@ -37,7 +37,6 @@ func TestAcceptedPartitionsFitTheFileLimit(t *testing.T) {
 		must(t, c.write("wide", 3, 5000))
 		c.expectRecords("wide")
 		must(t, c.write("wide", 1, 5000))
-		t.Logf("%d partitions: %v", accepted, last.Usage(t))
 		last.Kill(t)
 		last.Resume(t)
 	}

@@ -45,6 +45,8 @@ func withTwoTopics(t *testing.T, stop bool, test func(t *testing.T, v volume, b 
 				b.Kill(t)
 			}
 			e.take(v, t)
+			_ = os.Remove(filepath.Join(v.data(), ".kaas-reserve")) // as a broker does within a second
+			e.take(v, t)
 			test(t, v, b, c, o.Flags)
 		})
 	}
@@ -114,4 +116,32 @@ func TestStartOnAnExhaustedVolume(t *testing.T) {
 		inPod(kaas(t, "free-space", "--delete-topic", "junk")).Run(t)
 		c.expectJunkGone(v)
 	})
+}
+
+// On ext4 the claim of the cluster directory needs a block, before any volume is opened.
+func TestStartWithOnlyTheReserve(t *testing.T) {
+	t.Parallel()
+	v := newVolume(t, "ext4", 32*mib)
+	b := harness.Start(t, options(v))
+	c := newClient(t, b.Bootstrap())
+	c.create("orders", 2)
+	must(t, c.write("orders", 100, 64<<10))
+	b.Stop(t)
+	v.takeBytes(t)
+	b.Resume(t)
+	c.expectWayOut("orders")
+}
+
+// Deleting records on one volume frees nothing on another.
+func TestFreeSpaceBesideAnExhaustedClusterDirectory(t *testing.T) {
+	t.Parallel()
+	v, data := newVolume(t, "tmpfs", 8*mib), t.TempDir()
+	b := harness.Start(t, harness.Options{Dir: data, Flags: []string{"--cluster-dir", v.data()}, Overrides: map[string]string{reserveKey: "0"}})
+	c := newClient(t, b.Bootstrap())
+	c.create("orders", 1)
+	must(t, c.write("orders", 1, 100))
+	v.takeBytes(t)
+	result := kaas(t, "free-space", "--data-dir", data, "--cluster-dir", v.data(), "--delete-topic", "orders").Try(t)
+	must(t, contains(result.Errors, "nothing was deleted"))
+	c.expectRecords("orders")
 }

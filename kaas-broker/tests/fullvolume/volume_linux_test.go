@@ -35,37 +35,27 @@ func (v volume) fillTo(t *testing.T, percent int64) {
 	must(t, os.WriteFile(filepath.Join(string(v), "other"), make([]byte, max(free-total*(100-percent)/100, 0)), 0o600))
 }
 
-// takeBytes uses every byte as another program would, also those of the released reserve.
+// takeBytes uses every free byte, as another program would.
 func (v volume) takeBytes(t *testing.T) {
 	t.Helper()
 	file, err := os.OpenFile(filepath.Join(string(v), "other"), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	must(t, err)
 	defer file.Close()
-	v.take(func() {
-		for size := mib; size >= 1024; {
-			if _, err := file.Write(make([]byte, size)); err != nil {
-				size /= 4
-				_ = file.Sync() // ext4 gives back what it has set aside for delayed writes
-			}
+	for size := mib; size >= 1024; {
+		if _, err := file.Write(make([]byte, size)); err != nil {
+			size /= 4
+			_ = file.Sync() // ext4 gives back what it has set aside for delayed writes
 		}
-	})
+	}
 }
 
-// takeInodes is takeBytes for inodes.
+// takeInodes uses every free inode.
 func (v volume) takeInodes(*testing.T) {
-	v.take(func() {
-		for {
-			file, err := os.CreateTemp(string(v), "other")
-			if err != nil {
-				return
-			}
-			file.Close()
+	for {
+		file, err := os.CreateTemp(string(v), "other")
+		if err != nil {
+			return
 		}
-	})
-}
-
-func (v volume) take(all func()) {
-	all()
-	_ = os.Remove(filepath.Join(v.data(), ".kaas-reserve")) // as the broker does within a second
-	all()
+		file.Close()
+	}
 }
