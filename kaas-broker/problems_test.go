@@ -160,6 +160,9 @@ func TestDamageThatAReadFindsIsReported(t *testing.T) {
 	if took, err := d.fetch(1, maxWait); err != kerr.CorruptMessage || took < maxWait { //nolint:errorlint // a code
 		t.Errorf("fetch: %v after %v, want CORRUPT_MESSAGE after the wait", err, took)
 	}
+	if _, err := d.fetch(1, time.Hour); err != kerr.CorruptMessage { //nolint:errorlint // a code
+		t.Errorf("long poll: %v", err)
+	}
 	if p := d.expectDamage(0, 1)[0]; p.Offline || p.Topic != "orders" || !strings.Contains(p.Message, file) {
 		t.Errorf("%+v, want file %s", p, file)
 	}

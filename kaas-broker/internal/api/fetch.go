@@ -17,8 +17,8 @@ package api
 // Deviations:
 //   - A partition that has reached partition_max_bytes ends the wait, even below min_bytes (Kafka
 //     waits).
-//   - Damage is answered after max_wait_ms (Kafka: at once). It lasts until a repair, the partition
-//     keeps its leader, and clients would repeat the request without a backoff.
+//   - Damage is answered after damageBackoff, within max_wait_ms (Kafka: at once). It lasts until a
+//     repair, and a client that retries would do so in a tight loop.
 //   - From v13, a deleted topic gets UNKNOWN_TOPIC_ID also in a session (Kafka:
 //     UNKNOWN_TOPIC_OR_PARTITION), because a session keeps only its ID. Both make a client refresh
 //     its metadata.
@@ -125,12 +125,20 @@ func (c *fetchCall) begin() error {
 	return nil
 }
 
+const damageBackoff = 250 * time.Millisecond
+
 // poll reads until there is enough to answer, or max_wait is over.
 func (c *fetchCall) poll(ctx context.Context) error {
 	if c.read(ctx) || c.request.MaxWaitMillis <= 0 || len(c.rows) == 0 {
 		return c.confirmEmpty(ctx)
 	}
-	timer := time.NewTimer(time.Duration(c.request.MaxWaitMillis) * time.Millisecond)
+	wait := time.Duration(c.request.MaxWaitMillis) * time.Millisecond
+	for i := range c.rows {
+		if err := c.rows[i].err; err != nil && isDamage(err) {
+			wait = min(wait, damageBackoff)
+		}
+	}
+	timer := time.NewTimer(wait)
 	defer timer.Stop()
 	watch := newFetchWatch(c.rows)
 	defer func() { watch.end() }()

@@ -14,6 +14,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // serve runs a broker until the test ends or stop is called. It sends its controller terms to terms.
@@ -113,6 +114,10 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	ada := with("KAAS_CLIENT_USERNAME=ada", "KAAS_CLIENT_PASSWORD="+password)
 	ada.Await("topics describe orders secret", 1, "Topic: orders", "secret: TOPIC_AUTHORIZATION_FAILED")
 	ada.Await("status", 0, "Warning: the volumes were not checked")
+	b.SetProblems("test", []declare.Problem{{Topic: "orders", Message: "orders is odd"}, {Topic: "secret", Message: "secret is odd"}})
+	admin.Expect("acls create ada --allow 'describe,describe-configs cluster'", 0)
+	ada.Await("status", 1, "Problem: broker 0: orders is odd", "details need Describe on that topic", "!secret")
+	admin.Expect("acls delete ada --allow 'describe,describe-configs cluster'", 0)
 	ada.Expect("produce -t orders hello", 0)
 	ada.Expect("topics delete orders --dry-run", 0, "would be deleted")
 	admin.Expect("acls create ada --allow 'read topic secret' --allow 'read group billing'", 0)

@@ -1,6 +1,8 @@
 package cli_test
 
 import (
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -9,9 +11,22 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
+
+func TestFullVolumeIsNamed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	b, _ := serve(t, nil, config.Input{Args: []string{
+		"--data-dir", dir, "--override", "kaas.storage.reserve.bytes=0", "--override", "kaas.storage.min.free.bytes=9000000000000000000",
+	}})
+	sh, full := clitest.NewShell(t, b.Addr("PLAINTEXT").String()), "volume default ("+dir+") is full"
+	sh.Await("status", 1, "Problem: "+full, "!No problems", "!Warning")
+	sh.Await("produce -t orders a --timeout 1s", 1, "waiting: KAFKA_STORAGE_ERROR: "+full,
+		"acknowledge nothing for 1s: KAFKA_STORAGE_ERROR: "+full, "0 records written")
+}
 
 func TestProduceWithoutDescribeConfigs(t *testing.T) {
 	t.Parallel()
@@ -58,4 +73,36 @@ func TestConfigOfKeysThatAreListedOnlyByName(t *testing.T) {
 	sh.Expect("config unset -t orders compression.zstd.level", 0, "unchanged")
 	sh.Expect("config unset compression.zstd.level", 0, "unchanged")
 	sh.Expect("config set -t orders compression.zstd.level=5", 0, "3 -> 5")
+}
+
+func TestOfflineDamagedPartitionIsNamed(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	start := func() (*clitest.Shell, func()) {
+		b, stop := serve(t, nil, config.Input{Args: []string{"--data-dir", dir, "--override", "kaas.storage.reserve.bytes=0"}})
+		return clitest.NewShell(t, b.Addr("PLAINTEXT").String()), stop
+	}
+	sh, stop := start()
+	sh.Expect("produce -t orders a", 0)
+	stop()
+	segments, _ := filepath.Glob(filepath.Join(dir, "orders", "*", "0", "*.log"))
+	if err := os.Truncate(segments[0], 30); err != nil {
+		t.Fatal(err)
+	}
+	sh, _ = start()
+	want := []string{"partition orders-0 is damaged and offline", filepath.Base(segments[0]), "kaas repair-partition --dry-run orders 0"}
+	sh.Await("status", 1, want...)
+	sh.Await("produce -t orders b --timeout 300ms", 1, want...)
+}
+
+func TestConsumeNamesDamage(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t)
+	sh := clitest.NewShell(t, b.Addr())
+	sh.Expect("produce -t orders a", 0)
+	offline := b.Intercept(int16(kmsg.Fetch), -1, brokertest.Fail(kerr.KafkaStorageError.Code))
+	sh.Await("consume -t orders --from-beginning --timeout-ms 300", 0, "waiting: partition 0: KAFKA_STORAGE_ERROR")
+	offline.Stop()
+	b.Intercept(int16(kmsg.Fetch), -1, brokertest.Fail(kerr.CorruptMessage.Code))
+	sh.Expect("consume -t orders --from-beginning --timeout-ms 10000", 1, "read partition 0 of topic orders: CORRUPT_MESSAGE")
 }

@@ -75,6 +75,14 @@ func TestFailureSeparatesTwoRebalances(t *testing.T) {
 	equal(t, "sizes of the events", got, []int{2, 2, 1})
 }
 
+func TestDamagedPartitionIsListedOnce(t *testing.T) {
+	problems := brokerProblems(&health.Report{
+		PartitionsFailed:  []health.FailedPartition{{Partition: "orders-1"}, {Partition: "coordinator-2"}},
+		PartitionsDamaged: []health.DamagedPartition{{Topic: "orders", Partition: 1, Reason: "a"}, {Topic: "__coordinator", Partition: 2, Reason: "b"}},
+	}, 0)
+	equal(t, "problems", problems, []Problem{{alertPartitionDamaged, "Broker 0: a"}, {alertPartitionDamaged, "Broker 0: b"}})
+}
+
 func TestBrokerProblems(t *testing.T) {
 	failed := slices.Repeat([]health.FailedPartition{{Partition: "t-0", Reason: "broken\n"}}, 10_000)
 	problems := brokerProblems(&health.Report{

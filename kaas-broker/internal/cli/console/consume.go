@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
@@ -50,7 +51,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 	if c.Partition >= partitions {
 		return 0, fmt.Errorf("topic %s has no partition %d: its %d are counted from 0", c.Topic, c.Partition, partitions)
 	}
-	r := reader{consumption: c, scout: scout}
+	r := reader{consumption: c, scout: scout, unavailable: map[int32]bool{}}
 	joining, joined := context.WithCancel(ctx)
 	defer joined()
 	options, group := c.options(), &member{consumption: c, scout: scout, ready: joined}
@@ -63,12 +64,8 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 	defer r.Close()
 	if c.Group != "" {
 		defer group.leave(ctx, r.Client)
-		// Joining takes seconds, which do not count as idle.
-		if _, err := r.poll(joining, c.Patience); err != nil {
+		if err := r.join(joining); err != nil {
 			return r.count, err
-		}
-		if joining.Err() == nil {
-			c.Notice(fmt.Sprintf("group %s has not finished its rebalance after %v", c.Group, c.Patience))
 		}
 	}
 	return r.run(ctx)
@@ -83,7 +80,8 @@ func unlessInterrupted(err error) error {
 
 func (c *Consumption) options() []kgo.Opt {
 	// A group has to commit beyond transaction markers, or its lag would never reach 0.
-	options := []kgo.Opt{kgo.KeepControlRecords()}
+	// The client would retry storage errors and damage in silence.
+	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors()}
 	if c.Start.EpochOffset().Offset >= 0 {
 		// An offset outside of the log becomes the nearer bound. The default is always the start.
 		options = append(options, kgo.ConsumeResetOffset(c.Start))
@@ -101,6 +99,22 @@ type reader struct {
 	consumption *Consumption
 	scout       *connection
 	count       int
+	unavailable map[int32]bool // partitions whose storage error has been shown
+}
+
+// join polls until joining ends. A rebalance takes seconds, which must not count as idle time.
+func (r *reader) join(joining context.Context) error {
+	c := r.consumption
+	for deadline := time.Now().Add(c.Patience); joining.Err() == nil && !r.finished(); {
+		if !time.Now().Before(deadline) {
+			c.Notice(fmt.Sprintf("group %s has not finished its rebalance after %v", c.Group, c.Patience))
+			break
+		}
+		if _, err := r.poll(joining, time.Until(deadline)); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (r *reader) run(ctx context.Context) (count int, err error) {
@@ -152,6 +166,12 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 		switch {
 		case errors.As(failure.Err, &loss):
 			c.Notice(failure.Err.Error())
+		case errors.Is(failure.Err, kerr.KafkaStorageError):
+			if !r.unavailable[failure.Partition] {
+				r.unavailable[failure.Partition] = true
+				c.Notice(fmt.Sprintf("waiting: partition %d: KAFKA_STORAGE_ERROR: it is offline or damaged (kaas status says why)", failure.Partition))
+			}
+		case kerr.IsRetriable(failure.Err) && !errors.Is(failure.Err, kerr.CorruptMessage):
 		case !errors.Is(failure.Err, context.Canceled) && !errors.Is(failure.Err, context.DeadlineExceeded):
 			return true, fmt.Errorf("read partition %d of topic %s: %w", failure.Partition, c.Topic, failure.Err)
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clientconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // answerTime is how long one broker has for one answer.
@@ -48,7 +49,7 @@ func (c *connection) look(ctx context.Context, topic string, create bool) (parti
 	leaders := make(map[int32]bool)
 	for _, p := range row.Partitions {
 		if p.Leader < 0 {
-			return 0, obstaclef("partition %d of topic %s has no leader yet", p.Partition, topic)
+			return 0, c.leaderless(ctx, topic, p.Partition)
 		}
 		leaders[p.Leader] = true
 	}
@@ -63,6 +64,18 @@ func (c *connection) look(ctx context.Context, topic string, create bool) (parti
 		}
 	}
 	return int32(len(row.Partitions)), nil
+}
+
+// leaderless names damage as the cause, if the brokers report it.
+func (c *connection) leaderless(ctx context.Context, topic string, partition int32) *obstacle {
+	ctx, cancel := context.WithTimeout(ctx, maxBackoff) // a broker may be frozen
+	defer cancel()
+	for _, p := range c.admin().Problems(ctx) {
+		if p.Kind == declare.PartitionDamaged && p.Topic == topic && p.Partition == partition {
+			return &obstacle{text: strings.TrimSuffix(p.Message, ".")}
+		}
+	}
+	return obstaclef("partition %d of topic %s has no leader yet", partition, topic)
 }
 
 // ask asks one bootstrap server after the other for the topic. server is the one that has answered.
