@@ -2,6 +2,7 @@ package broker
 
 import (
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -22,5 +23,22 @@ func TestForwardedRequestsAreAuthorized(t *testing.T) {
 		if code := response.(*kmsg.CreateTopicsResponse).Topics[0].ErrorCode; code != kerr.TopicAuthorizationFailed.Code {
 			f.t.Errorf("a client without an ACL gets %v", kerr.ErrorForCode(code))
 		}
+	})
+}
+
+func TestReplacedControllerForwardsAnAutomaticCreation(t *testing.T) {
+	playFaulty(t, 3, nil, func(f *faulty) {
+		former, others := f.roles()
+		thaw := f.freeze(former)
+		time.Sleep(20 * time.Second)
+		if !former.cluster.IsController() {
+			f.t.Error("the frozen broker knows that it was replaced")
+		}
+		for _, other := range others {
+			f.network.Mend(former.host, other.host)
+		}
+		time.AfterFunc(time.Millisecond, thaw)
+		response := f.request(former, &kmsg.MetadataRequest{Version: 12, AllowAutoTopicCreation: true, Topics: []kmsg.MetadataRequestTopic{{Topic: new("new")}}})
+		succeed(f.t, kerr.ErrorForCode(response.(*kmsg.MetadataResponse).Topics[0].ErrorCode))
 	})
 }

@@ -36,7 +36,6 @@ var errLocal = errors.New("this broker is the controller")
 
 // locator finds the active controller.
 type locator interface {
-	IsController() bool
 	activeController() (session.Controller, bool)
 	Assignment() *assignment.Assignment
 }

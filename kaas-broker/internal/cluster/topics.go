@@ -25,9 +25,6 @@ type forwardedTopics struct {
 
 // CreateTopics expects that the caller has authorized the creation.
 func (t forwardedTopics) CreateTopics(ctx context.Context, topics []metastore.NewTopic, validateOnly bool) []metastore.Outcome {
-	if t.forwarder.cluster.IsController() {
-		return t.Access.CreateTopics(ctx, topics, validateOnly)
-	}
 	response, err := t.forwarder.sendInternal(ctx, createTopicsRequest(ctx, topics, validateOnly))
 	if errors.Is(err, errLocal) {
 		return t.Access.CreateTopics(ctx, topics, validateOnly)
