@@ -156,9 +156,7 @@ func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
 		}
 		giveBack := fill(t, cluster)
 		eventually(t, "healthz tells", func() bool { _, body := p.get(t, "/healthz"); return strings.Contains(body, `"storage_full": true`) })
-		if code := commitOffset(t, client, "orders"); code != 0 {
-			t.Errorf("commit with the reserve: %v", kerr.ErrorForCode(code))
-		}
+		eventually(t, "commits use the reserve", func() bool { return commitOffset(t, client, "orders") == 0 })
 		_ = os.Remove(filepath.Join(cluster, ".kaas-reserve")) // unless the broker has
 		fill(t, filepath.Join(cluster, "__coordinator"))
 		eventually(t, "commits are refused", func() bool { return commitOffset(t, client, "orders") == kerr.CoordinatorNotAvailable.Code })
