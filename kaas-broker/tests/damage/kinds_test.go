@@ -13,7 +13,7 @@ type kind struct {
 	pattern string // of its path
 	// blame is what an error must say, if the name of the file or of its partition is not enough.
 	blame string
-	// transient kinds exist only for a moment, so the workload need not leave one.
+	// transient kinds exist only for a moment or after a fault, so the workload need not leave one.
 	transient bool
 }
 
@@ -44,6 +44,9 @@ var kinds = append(append([]kind{
 	{name: "clock file", pattern: volume + `\.kaas-clock`},
 	{name: "reserve", pattern: volume + `\.kaas-reserve`},
 	{name: "storage trials", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-trials(?:/.*)?`, transient: true},
+	{name: "test for free space", pattern: `.*/\.kaas-(?:space\..*|reserve\.trial)`, transient: true},
+	{name: "deletion request", pattern: cluster + `delete\.[0-9a-f-]{36}`, transient: true},
+	{name: "saved bytes", pattern: `.*\.saved`, transient: true},
 	{name: "temporary file", pattern: `.*/\.[^/]+\.tmp(?:/.*)?`, transient: true},
 
 	{name: "cluster directory", pattern: `data/__cluster`, blame: `cluster directory`},
