@@ -23,7 +23,7 @@ type frozen struct {
 	segments  []*segment
 	producers []producer
 	epochs    leaderEpochs
-	dirty     int64
+	dirty     dirtyBytes
 }
 
 func (p *Partition) freeze() frozen {
@@ -44,7 +44,7 @@ func (p *Partition) freeze() frozen {
 		segments:  *p.segments.Load(),
 		producers: p.producers.snapshot(),
 		epochs:    slices.Clone(p.epochs),
-		dirty:     p.dirty.bytes,
+		dirty:     p.dirty,
 	}
 }
 
@@ -187,8 +187,9 @@ func (p *Partition) checkpointed(m *manifest, state frozen, size int) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.epochs = p.epochs.trim(m.LogStart)
-	p.dirty.bytes -= state.dirty
-	p.dirty.limit = max(checkpointBytes, 4*int64(size))
+	p.dirty.bytes -= state.dirty.bytes
+	p.indexedLocked(state.dirty.segments)
+	p.dirty.limit = max(p.volume.longestTail(), 4*int64(size))
 }
 
 // shortenTail moves the recovery point if the free space has become too small for the tail. On a

@@ -97,6 +97,7 @@ type ownEnd struct {
 type dirtyBytes struct {
 	bytes        int64
 	limit        int64
+	segments     int64     // that were begun
 	last         time.Time // of the last append
 	retryAt      time.Time // of a checkpoint that has found no space
 	checkpointed bool      // a checkpoint is under way
@@ -145,11 +146,11 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 	p.logStart.Store(t.manifest.LogStart)
 	p.logEnd.Store(t.tail.end)
 	p.watermark.Store(t.tail.end)
-	p.dirty.limit = checkpointBytes
+	p.dirty.limit = p.volume.longestTail()
 	if s := t.tail.last(); s != nil {
 		p.active = s
 		p.lastOwn = ownEnd{s, s.size}
-		p.dirty = dirtyBytes{bytes: t.tail.size(), limit: checkpointBytes, last: time.Now()}
+		p.dirty = dirtyBytes{bytes: t.tail.size(), limit: p.dirty.limit, last: time.Now()}
 	}
 	p.cleaned.Store(t.manifest.Cleaned)
 	p.journaling.home, p.journaling.path = t.home, o.Path
@@ -272,6 +273,7 @@ func (p *Partition) fail(err error) {
 		p.err = err
 		close(p.ended)
 		p.dropGroupsLocked(err)
+		p.indexedLocked(p.dirty.segments)
 		if p.unsynced.timer != nil {
 			p.unsynced.timer.Stop()
 		}
@@ -410,7 +412,7 @@ func (p *Partition) close() {
 func (p *Partition) addSegmentLocked(now time.Time) {
 	s := newSegment(p.dir, p.logEnd.Load(), p.claim.epoch, fileMissing)
 	s.created = now
-	p.volume.space.chargeFiles(filesOfSegment)
+	p.countSegmentLocked()
 	segments := append(*p.segments.Load(), s) // in place: who has the list does not see beyond its end
 	p.segments.Store(&segments)
 	p.active = s

@@ -165,7 +165,7 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 		wanted = addBytes(m.floor, m.margin)
 	}
 	whole := err == nil && entry.Size >= r.size
-	if unfinished := err == nil && !whole && entry.Size != r.size/2; !unfinished {
+	if unfinished := err == nil && !whole && entry.Size%2 == 0; !unfinished {
 		r.unfinished = time.Time{}
 	} else if r.unfinished.IsZero() {
 		r.unfinished = time.Now()
@@ -209,10 +209,11 @@ func tryWriting(root vfs.Dir, size int64) error {
 
 func removeReserve(root vfs.Dir) error { return removeNames(root, []string{reserveName, trialName}) }
 
-// halveReserve removes the file where it cannot be truncated.
+// halveReserve leaves an odd size, which tells it from a reserve that is still being written. It
+// removes the file where it cannot be truncated.
 func halveReserve(root vfs.Dir) error {
 	entry, err := root.Stat(reserveName)
-	if err != nil || truncate(root, reserveName, entry.Size/2) != nil {
+	if err != nil || truncate(root, reserveName, entry.Size/2|1) != nil {
 		return removeReserve(root)
 	}
 	return nil

@@ -36,7 +36,8 @@ type space struct {
 	last      atomic.Pointer[measurement]
 	admitted  atomic.Int64 // bytes
 	written   atomic.Int64 // those of them that the file system has counted, or never will
-	files     atomic.Int64 // that were made, or are about to be
+	files     atomic.Int64 // admitted
+	made      atomic.Int64 // those of them that the file system has counted, or never will
 	// journaled is the size of this process's journals. As many bytes of segments are unsynced, and
 	// NFS reserves no space for those, so they are subtracted from the free space.
 	journaled atomic.Int64
@@ -47,9 +48,9 @@ type space struct {
 
 // measurement is one answer of the file system, and the limits that follow from it.
 type measurement struct {
-	usage          vfs.Usage
-	free, inodes   int64 // that can be used
-	written, files int64 // the counters before the call
+	usage         vfs.Usage
+	free, inodes  int64 // that can be used
+	written, made int64 // the counters before the call
 
 	margin      int64 // bytes kept for takeovers, checkpoints and essential writes
 	floor       int64 // bytes below which appends stop; at least the margin
@@ -61,7 +62,7 @@ func (v *Volume) measure() (*measurement, error) {
 	s := &v.space
 	s.measuring.Lock()
 	defer s.measuring.Unlock()
-	m := &measurement{written: s.written.Load(), files: s.files.Load(), inodes: math.MaxInt64}
+	m := &measurement{written: s.written.Load(), made: s.made.Load(), inodes: math.MaxInt64}
 	usage, err := v.fs.Usage()
 	if err != nil {
 		return nil, &StorageError{Op: "measure free space", Path: ".", Err: vfs.MountError(err)}
@@ -84,7 +85,7 @@ func (v *Volume) measure() (*measurement, error) {
 func (p *Partition) measureIfDue() {
 	v := p.volume
 	m := v.space.last.Load()
-	bytes, files := v.space.written.Load()-m.written, v.space.files.Load()-m.files
+	bytes, files := v.space.written.Load()-m.written, v.space.made.Load()-m.made
 	if v.fs == nil || bytes <= max((m.free-m.floor)/8, m.margin/16) && files <= max(m.inodes-m.inodeMargin, 0)/8 {
 		return
 	}
@@ -110,7 +111,8 @@ func (s *space) count(partitions []*Partition) {
 // left returns the bytes and inodes that will be free when all that was admitted is written.
 func (s *space) left() (bytes, inodes int64, m *measurement) {
 	m = s.last.Load()
-	return m.free - (s.admitted.Load() - m.written), m.inodes - (s.files.Load() - m.files), m
+	files := s.files.Load() - m.made // each takes a block
+	return m.free - (s.admitted.Load() - m.written) - files*fileBlock, m.inodes - files, m
 }
 
 // charge counts bytes that are written at once.
@@ -119,10 +121,33 @@ func (s *space) charge(bytes int64) {
 	s.written.Add(bytes)
 }
 
-// chargeFiles counts new files, each with its first block.
+// chargeFiles counts files that are made at once.
 func (s *space) chargeFiles(files int64) {
 	s.files.Add(files)
-	s.charge(files * fileBlock)
+	s.made.Add(files)
+}
+
+// countSegmentLocked counts the files of a new segment. Only its checkpoint makes the indexes.
+func (p *Partition) countSegmentLocked() {
+	p.dirty.segments++
+	p.volume.space.files.Add(filesOfSegment)
+	p.volume.space.made.Add(1)
+}
+
+// indexedLocked says that the indexes of so many new segments are made, or never will be.
+func (p *Partition) indexedLocked(segments int64) {
+	segments = min(segments, p.dirty.segments)
+	p.dirty.segments -= segments
+	p.volume.space.made.Add(segments * (filesOfSegment - 1))
+}
+
+// longestTail is checkpointBytes, or what fits into the reserve with a manifest: under a quota that
+// is the only space that a takeover can count on. A much smaller reserve is only meant for manifests.
+func (v *Volume) longestTail() int64 {
+	if v.reserve.size < checkpointBytes/4 {
+		return checkpointBytes
+	}
+	return min(checkpointBytes, v.reserve.size/8*7)
 }
 
 // tailLimit is how many bytes a partition may have after its recovery point. A takeover copies

@@ -160,7 +160,7 @@ func TestFailedTakeoverRemovesItsCopyUnlessItsManifestMayHaveLanded(t *testing.T
 }
 
 func TestQuotaIsAFullVolume(t *testing.T) {
-	const quota = 12 << 20
+	const quota = 16 << 20
 	expectFull := func(f *fleet) {
 		f.t.Helper()
 		f.fill(1, 4*quota)
@@ -187,7 +187,7 @@ func TestQuotaIsAFullVolume(t *testing.T) {
 				return syscall.EDQUOT
 			}
 			return nil
-		}), storage.VolumeOptions{Reserve: 4 << 20}, 1, 3)
+		}), storage.VolumeOptions{Reserve: 8 << 20}, 1, 4)
 		expectFull(f)
 		f.expectWayOut()
 	})
@@ -282,6 +282,69 @@ func TestPreallocationTakesNoSpaceFromASmallVolume(t *testing.T) {
 	})
 }
 
+func TestPreallocatedBlocksAreFreed(t *testing.T) {
+	for name, leave := range map[string]func(f *fleet){
+		"roll": func(f *fleet) {
+			f.config.SegmentBytes = 1
+			f.logs[1].SetConfig(f.config)
+			must(f.t, f.append(f.logs[1], 1))
+		},
+		"handover": func(f *fleet) {
+			must(f.t, f.logs[1].Handover(f.t.Context()))
+			f.recover()
+		},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			disk := vfs.NewCrash(0)
+			f := newFleet(t, disk, storage.VolumeOptions{}, 1, 2)
+			f.fill(1, 9<<20)
+			before := usedBytes(t, disk)
+			leave(f)
+			synctest.Wait()
+			if after := usedBytes(t, disk); before < 16<<20 || after > 11<<20 {
+				t.Errorf("9 MiB took %d bytes, and then %d", before, after)
+			}
+			f.expectServed()
+		})
+	}
+}
+
+// Only a manifest fits: the tail cannot be copied, and the old records are what can be freed.
+func TestSuspendedPartitionDeletesUpToItsRecoveryPoint(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := newFaulty(64 << 20)
+		f := newFleet(t, disk, storage.VolumeOptions{}, 1, 2)
+		l := f.logs[1]
+		f.fill(1, 100<<10)
+		must(t, l.Handover(t.Context()))
+		f.recover()
+		recovered := l.Offsets().LogEnd
+		f.fill(2, 100<<10)
+		disk.set(func(op vfs.Op) error {
+			if op.Kind == vfs.OpSync && !strings.Contains(op.Name, "manifest") {
+				return syscall.EDQUOT
+			}
+			return nil
+		})
+		f.fill(3, 100<<10)
+		if _, err := l.DeleteRecords(t.Context(), -1); !errors.Is(err, storage.ErrStorageFull) || l.Offsets().LogStart != recovered {
+			t.Fatalf("log start %d, want %d: %v", l.Offsets().LogStart, recovered, err)
+		}
+		advance(time.Minute)
+		f.expectServed()
+		disk.set(func(vfs.Op) error { return nil })
+		advance(2 * time.Second)
+		if err := l.Err(); !errors.Is(err, storage.ErrStorageFull) {
+			t.Fatalf("the leadership, with space for a takeover: %v", err)
+		}
+		f.recover()
+		if start := l.Offsets().LogStart; start != recovered {
+			t.Errorf("log start %d after the takeover, want %d", start, recovered)
+		}
+		f.expectServed()
+	})
+}
+
 func TestTopicThatDoesNotFitIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := vfs.NewMem(0)
@@ -317,10 +380,10 @@ func TestUnfinishedReserveIsLeftToItsWriterForAWhile(t *testing.T) {
 		disk := vfs.NewMem(0)
 		root, err := disk.OpenDir(".")
 		must(t, err)
-		must(t, vfs.WriteFileAtomic(root, ".kaas-reserve", []byte("x")))
+		must(t, vfs.WriteFileAtomic(root, ".kaas-reserve", []byte("xx")))
 		v, err := storage.OpenVolume(disk, storage.VolumeOptions{Reserve: 64 << 10})
 		must(t, err)
-		for _, want := range []int64{1, 64 << 10} {
+		for _, want := range []int64{2, 64 << 10} {
 			must(t, v.Refresh())
 			if entry, _ := root.Stat(".kaas-reserve"); entry.Size != want || v.Full() {
 				t.Errorf("the reserve has %d bytes, want %d; full: %t", entry.Size, want, v.Full())
