@@ -140,7 +140,7 @@ func (p *Partition) mayAppendLocked(size int64, essential bool) error {
 		p.suspended.urgent = p.suspended.urgent || essential
 		return cmp.Or(p.volume.FullError(), p.suspended.err)
 	}
-	return p.volume.admit(size, essential)
+	return p.volume.admit(size, p.dirty.bytes, essential)
 }
 
 // duplicateLocked answers a retry with its original's offsets. It must wait for the original's

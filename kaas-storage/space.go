@@ -158,8 +158,8 @@ func (s *space) tailLimit() int64 {
 }
 
 // admit decides whether an append may be queued. Stopping here keeps the writes that are under way
-// from failing. An essential append may use half of the margin.
-func (v *Volume) admit(size int64, essential bool) error {
+// from failing. An essential append may use half of the margin. tail is the partition's.
+func (v *Volume) admit(size, tail int64, essential bool) error {
 	if full := v.FullError(); full != nil && !essential {
 		return full
 	}
@@ -172,9 +172,10 @@ func (v *Volume) admit(size int64, essential bool) error {
 		v.reserve.full.CompareAndSwap(nil, &err)
 		return err
 	}
-	// Other brokers have queued appends too, which no measurement shows.
-	if queued := v.space.admitted.Load() - v.space.written.Load(); bytes-2*queued < m.floor-m.margin/2 {
-		return fmt.Errorf("%w: volume %s has little free space, and %d bytes wait to be written", ErrStorageFull, v.id, queued)
+	// Other brokers have queued appends too, which no measurement shows. And a slow checkpoint must
+	// not let a tail outgrow the space for its copy.
+	if queued := v.space.admitted.Load() - v.space.written.Load(); bytes-2*queued < m.floor-m.margin/2 || tail > bytes/2 {
+		return fmt.Errorf("%w: volume %s has little free space, and earlier writes must finish first", ErrStorageFull, v.id)
 	}
 	return nil
 }

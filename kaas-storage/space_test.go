@@ -119,6 +119,25 @@ func TestLitteredVolumeNeedsSpaceForOneTail(t *testing.T) {
 	})
 }
 
+func TestSlowCheckpointLeavesSpaceForTheCopy(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk, slow := vfs.NewCrash(8<<20), make(chan struct{})
+		f := newFleet(t, vfs.NewFault(disk, func(op vfs.Op) error {
+			if strings.HasSuffix(op.Name, "index") {
+				<-slow
+			}
+			return nil
+		}), storage.VolumeOptions{}, 1, 2)
+		f.fill(1, 8<<20)
+		f.fs = disk.PowerCut(vfs.SurviveAll)
+		close(slow)
+		f.kill()
+		f.start(1)
+		f.recover()
+		f.expectServed()
+	})
+}
+
 func TestFailedTakeoverRemovesItsCopyUnlessItsManifestMayHaveLanded(t *testing.T) {
 	for name, c := range map[string]struct {
 		kind        vfs.OpKind
@@ -276,7 +295,7 @@ func TestPreallocationTakesNoSpaceFromASmallVolume(t *testing.T) {
 		disk := vfs.NewCrash(40 << 20)
 		f := newFleet(t, disk, storage.VolumeOptions{}, 1, 3)
 		f.fill(1, 18<<20)
-		if used := usedBytes(t, disk); used > 26<<20 {
+		if used := usedBytes(t, disk); used > 24<<20 {
 			t.Errorf("%d bytes are used for 18 MiB", used)
 		}
 	})

@@ -37,6 +37,9 @@ const nodeCost = 512
 
 // budget counts the bytes and inodes that a memory file system has handed out.
 type budget struct {
+	// blocks makes a file cost whole blocks of 4 KiB, as on a disk, instead of the memory it takes.
+	blocks bool
+
 	mu            sync.Mutex
 	limits        Limits
 	bytes, inodes int64

@@ -77,6 +77,9 @@ func (c *chunks) writeAt(space *budget, p []byte, off int64) (int, error) {
 		if err != nil {
 			return done, err
 		}
+		if err := c.growBlocks(space, off+int64(min(len(p), done+len(part)))); err != nil {
+			return done, err
+		}
 		done += copy(part, p[done:])
 		c.size = max(c.size, off+int64(done))
 	}
@@ -90,31 +93,52 @@ func (c *chunks) writable(space *budget, off int64) ([]byte, error) {
 		c.parts = append(c.parts, make([][]byte, index+1-len(c.parts))...)
 	}
 	if c.parts[index] == nil {
-		if err := space.take(length, 0); err != nil {
-			return nil, err
+		if !space.blocks {
+			if err := space.take(length, 0); err != nil {
+				return nil, err
+			}
+			c.allocated += length
 		}
 		c.parts[index] = make([]byte, length)
-		c.allocated += length
 	}
 	return c.parts[index][off-start:], nil
 }
 
+// growBlocks takes the blocks up to end, if the budget counts blocks.
+func (c *chunks) growBlocks(space *budget, end int64) error {
+	more := wholeBlocks(end) - c.allocated
+	if !space.blocks || more <= 0 {
+		return nil
+	}
+	if err := space.take(more, 0); err != nil {
+		return err
+	}
+	c.allocated += more
+	return nil
+}
+
+func wholeBlocks(size int64) int64 { return (size + firstChunk - 1) / firstChunk * firstChunk }
+
 // truncate cuts the file to a size that is not above its own, and gives whole chunks behind it
 // back.
 func (c *chunks) truncate(space *budget, size int64) {
+	var kept int64
 	for index, part := range c.parts {
 		start := startOf(index)
 		switch {
 		case part == nil || start+int64(len(part)) <= size:
 		case start >= size:
-			space.give(int64(len(part)), 0)
-			c.allocated -= int64(len(part))
 			c.parts[index] = nil
 		default:
 			clear(part[size-start:]) // what the file may grow over again reads as zeros
 		}
+		kept += int64(len(c.parts[index]))
 	}
-	c.size = size
+	if space.blocks {
+		kept = min(wholeBlocks(size), c.allocated)
+	}
+	space.give(c.allocated-kept, 0)
+	c.size, c.allocated = size, kept
 }
 
 // startOf returns the first offset of a chunk.

@@ -17,6 +17,7 @@ import (
 //     survive in pieces; its growth of the file can survive without its bytes
 //     (they read as zeros then). A rename or a truncation survives whole or not at all.
 //
+// A file costs whole blocks of 4 KiB, preallocated ones included.
 // Durable content is kept apart from the live one and does not count against the budget.
 type Crash struct {
 	mem *Mem
@@ -30,7 +31,7 @@ type Crash struct {
 func NewCrash(budgetBytes int64) *Crash {
 	c := &Crash{mem: NewMem(budgetBytes)}
 	c.mem.root.shadow = newShadowDir()
-	c.mem.journal = c
+	c.mem.journal, c.mem.space.blocks = c, true
 	return c
 }
 
@@ -87,7 +88,7 @@ type change struct {
 }
 
 // unlimited is the budget of durable content.
-func unlimited() *budget { return &budget{} }
+func unlimited() *budget { return &budget{blocks: true} }
 
 func (c *Crash) nextLocked() int64 {
 	c.sequence++

@@ -143,12 +143,8 @@ func (h *memFileHandle) Preallocate(off, size int64) error {
 	case !h.writable || off < 0 || size > largestMemFile-off:
 		return h.fail("preallocate", syscall.EINVAL)
 	}
-	for end := off + size; off < end; {
-		part, err := h.node.content.writable(h.node.space, off)
-		if err != nil {
-			return h.fail("preallocate", err)
-		}
-		off += int64(len(part))
+	if err := h.node.content.growBlocks(h.node.space, off+size); err != nil {
+		return h.fail("preallocate", err)
 	}
 	return nil
 }
