@@ -182,9 +182,11 @@ func TestQuotaIsAFullVolume(t *testing.T) {
 	const quota = 16 << 20
 	expectFull := func(f *fleet) {
 		f.t.Helper()
-		f.fill(1, 4*quota)
-		advance(15 * time.Second)
-		f.recover()
+		for seed := range uint64(3) { // trimmed journals free some of it
+			f.fill(seed, 4*quota)
+			advance(15 * time.Second)
+			f.recover()
+		}
 		for _, v := range f.volumes {
 			if err := v.FullError(); !errors.Is(err, storage.ErrStorageFull) || !strings.Contains(err.Error(), "quota") {
 				f.t.Fatalf("the volume says: %v", err)
