@@ -1,6 +1,7 @@
 package listeners_test
 
 import (
+	"context"
 	"crypto/ed25519"
 	"crypto/rand"
 	"crypto/x509"
@@ -14,13 +15,35 @@ import (
 	"testing/synctest"
 	"time"
 
-	"go.opentelemetry.io/otel/sdk/metric"
-	"go.opentelemetry.io/otel/sdk/metric/metricdata"
+	"go.opentelemetry.io/otel/metric"
+	"go.opentelemetry.io/otel/metric/noop"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
+
+// lastValue is a meter provider, its meter and its one gauge.
+type lastValue struct {
+	noop.MeterProvider
+	noop.Int64Gauge
+	value atomic.Int64
+}
+
+type meterOf struct {
+	noop.Meter
+	gauge *lastValue
+}
+
+func (v *lastValue) Meter(string, ...metric.MeterOption) metric.Meter { return meterOf{gauge: v} }
+
+func (v *lastValue) Record(_ context.Context, value int64, _ ...metric.RecordOption) {
+	v.value.Store(value)
+}
+
+func (m meterOf) Int64Gauge(string, ...metric.Int64GaugeOption) (metric.Int64Gauge, error) {
+	return m.gauge, nil
+}
 
 func certificateUntil(t *testing.T, expiry time.Time) []byte {
 	t.Helper()
@@ -36,10 +59,10 @@ func certificateUntil(t *testing.T, expiry time.Time) []byte {
 
 func TestExpiryIsMeasuredAndReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		file, reader := filepath.Join(t.TempDir(), "tls.pem"), metric.NewManualReader()
+		file, measured := filepath.Join(t.TempDir(), "tls.pem"), &lastValue{}
 		all := []config.Listener{{Name: "PLAIN"}, {Name: "SSL", TLS: &config.TLS{CertFile: file, KeyFile: file}}}
 		var problems atomic.Pointer[[]declare.Problem]
-		go listeners.WatchExpiry(t.Context(), all, metric.NewMeterProvider(metric.WithReader(reader)), func(p []declare.Problem) { problems.Store(&p) })
+		go listeners.WatchExpiry(t.Context(), all, measured, func(p []declare.Problem) { problems.Store(&p) })
 
 		first, second := time.Now().Add(15*time.Minute), time.Now().Add(time.Hour)
 		for _, step := range []struct {
@@ -53,16 +76,13 @@ func TestExpiryIsMeasuredAndReported(t *testing.T) {
 			{"renewed", certificateUntil(t, second), second, 0},
 		} {
 			synctest.Wait()
-			written := os.WriteFile(file, step.content, 0o600)
-			time.Sleep(10 * time.Minute)
-			synctest.Wait()
-			var collected metricdata.ResourceMetrics
-			if err := errors.Join(written, reader.Collect(t.Context(), &collected)); err != nil {
+			if err := os.WriteFile(file, step.content, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			points := collected.ScopeMetrics[0].Metrics[0].Data.(metricdata.Gauge[int64]).DataPoints
-			if len(points) != 1 || points[0].Value != step.expiry.Unix() {
-				t.Errorf("%s: measured %+v, want %d", step.when, points, step.expiry.Unix())
+			time.Sleep(10 * time.Minute)
+			synctest.Wait()
+			if got := measured.value.Load(); got != step.expiry.Unix() {
+				t.Errorf("%s: measured %d, want %d", step.when, got, step.expiry.Unix())
 			}
 			if got := *problems.Load(); len(got) != step.expired || len(got) > 0 && !strings.Contains(got[0].Message, "listener SSL expired") {
 				t.Errorf("%s: the problems are %+v", step.when, got)
