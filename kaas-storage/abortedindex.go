@@ -3,6 +3,7 @@ package storage
 import (
 	"encoding/binary"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"slices"
 	"sort"
@@ -35,6 +36,9 @@ type abortedIndex struct {
 	mu     sync.Mutex
 	stored int64 // how many entries the file holds
 	recent []AbortedTransaction
+
+	checksum uint32 // of the entries in the file
+	trust    abortedTrust
 }
 
 func (x *abortedIndex) add(a AbortedTransaction) {
@@ -56,6 +60,7 @@ func (x *abortedIndex) written(n int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.stored += int64(n)
+	x.checksum = crc32.Update(x.checksum, castagnoli, encodeAborted(x.recent[:n]))
 	x.recent = append([]AbortedTransaction(nil), x.recent[n:]...)
 }
 
@@ -165,6 +170,9 @@ func (s *segment) visitAborted(from int64, visit func(AbortedTransaction) bool) 
 const abortedChunk = 120
 
 func (s *segment) visitStored(stored, from int64, visit func(AbortedTransaction) bool) (more bool, err error) {
+	if err := s.verifyAborted(); err != nil {
+		return false, err
+	}
 	file, err := s.transactions.acquire()
 	if err != nil {
 		return false, s.fail("open transaction index", err)

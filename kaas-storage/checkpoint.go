@@ -173,6 +173,7 @@ func (p *Partition) nextManifest(state frozen) *manifest {
 	m.RecoveryPoint = state.end
 	m.LeaderEpochs = state.epochs
 	m.Producers = state.producers
+	m.Synced, m.Aborted = 0, abortedSums{}.add(state.segments, state.end)
 	if s := state.own.segment; s != nil {
 		m.RecoverySegment = s.base
 		m.Recovery = s.index.counts()

@@ -40,9 +40,9 @@ func (c *claim) check() error {
 }
 
 // explain returns why a file operation has failed. The next owner removes files, so one that is
-// gone may only mean that there is a next owner.
+// gone, or damage, may only mean that there is a next owner.
 func (c *claim) explain(err error) error {
-	if !isGone(err) {
+	if !isGone(err) && asDamage(err) == nil {
 		return err
 	}
 	if checked := c.check(); errors.Is(checked, ErrFenced) {
@@ -69,12 +69,13 @@ func (c *claim) close() { _ = c.held.Close() }
 // existed once and was lost would let two leaders share an epoch, and with it file names; therefore
 // the highest name of a directory is never removed by anybody. Without any manifest the directory
 // is not taken: it was never a partition, or lost its log, and an empty log would hide that.
-func makeClaim(dir vfs.Dir, atLeast Epoch) (*claim, error) {
+// Only a repair does without one.
+func makeClaim(dir vfs.Dir, atLeast Epoch, repair bool) (*claim, error) {
 	names, err := listPartition(dir)
 	if err != nil {
 		return nil, err
 	}
-	if err := names.mayTake(dir); err != nil {
+	if err := names.mayTake(dir); err != nil && !(repair && errors.Is(err, ErrNoManifest)) {
 		return nil, err
 	}
 	for epoch := max(names.highest+1, atLeast); epoch >= 0 && epoch < math.MaxInt32; epoch++ {

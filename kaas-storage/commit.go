@@ -235,6 +235,7 @@ func (p *Partition) publishWritten(g *commitGroup) {
 	}
 	p.publishLocked(g)
 	p.unsynced.unjournaled = true
+	g.segment.checks.until.Store(g.position + g.bytes) // no journal could replace these bytes
 	if p.unsynced.timer == nil {
 		p.unsynced.timer = time.AfterFunc(p.config.Load().syncDelay(), func() {
 			p.mu.Lock()

@@ -2,7 +2,6 @@ package storage
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
@@ -72,24 +71,6 @@ func (p *Partition) publishJournaled(g *commitGroup) {
 	p.publishLocked(g)
 	p.engine.metrics.commitPaths.Add(p.engine.ctx, 1, journaledPath...)
 	p.checkpointIfDueLocked()
-}
-
-// syncAfterFailedRead starts a checkpoint if the log cannot be read while records are durable in
-// the journal only. A crash of the file server may have lost them from the segment. The sync then
-// fails and ends the leadership, and the next takeover replays the journal.
-func (p *Partition) syncAfterFailedRead(err error) {
-	if err == nil || errors.Is(err, ErrOffsetOutOfRange) {
-		return
-	}
-	if found := (*CorruptionError)(nil); errors.As(err, &found) {
-		p.damage.CompareAndSwap(nil, found)
-	}
-	acknowledged := p.Offsets().HighWatermark
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.synced < acknowledged {
-		p.startCheckpointLocked()
-	}
 }
 
 // confirmByJournal is Confirm for a bound partition. If confirmed is false without an error, the

@@ -91,6 +91,7 @@ func (p *Partition) syncWritten(watch *watchdog) error {
 			return err
 		}
 		s.unpin()
+		s.synced.Store(s.written)
 		if s != p.lastWritten {
 			s.log.closeUnused() // as in leaveSegment
 		}

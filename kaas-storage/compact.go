@@ -128,6 +128,9 @@ func (r *compactionRun) carryOut(ctx context.Context) error {
 		if isGone(err) && !r.inputsLive() {
 			err = errInputsGone // and no file of the log is lost
 		}
+		if damage := (*CorruptionError)(nil); errors.As(err, &damage) {
+			err = r.p.failedRead(err)
+		}
 		return fmt.Errorf("compact %s: %w", r.p.label, asFull(err))
 	}
 	return nil
@@ -173,6 +176,7 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	err := p.checkpoint(ctx, func(m *manifest) {
 		r.named = true
 		m.replace(r.files(), r.cleaned)
+		m.Aborted.add(r.outputs, m.RecoveryPoint)
 	})
 	if err != nil {
 		r.named = r.named && !errors.Is(err, vfs.ErrNotReplaced)

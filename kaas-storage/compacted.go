@@ -109,13 +109,16 @@ func placeSegments(dir vfs.Dir, m *manifest, names *partitionNames) ([]*segment,
 		if modified, known := m.Modified[s.log.name.String()]; known {
 			s.modified.Store(modified)
 		}
+		if err := m.Aborted.expect(s); err != nil {
+			return nil, err
+		}
 	}
 	slices.SortFunc(segments, func(a, b *segment) int { return cmp.Compare(a.base, b.base) })
 	for i := len(segments) - 2; i >= 0; i-- {
 		// A file of compaction is younger than its records are.
 		segments[i].modified.Store(min(segments[i].modified.Load(), segments[i+1].modified.Load()))
 	}
-	return segments, m.joined(dir, segments)
+	return segments, cmp.Or(m.joined(dir, segments), m.keepsAborts(dir, segments, names))
 }
 
 // joined wants every offset from the log start to one's own first in a file: a gap would read as

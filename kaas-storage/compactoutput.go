@@ -53,7 +53,7 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment) error 
 		return s.fail("make segment", err)
 	}
 	defer s.log.release()
-	out := outputWriter{segment: s, file: file, partition: r.p, interval: r.p.Config().IndexInterval}
+	out := outputWriter{segment: s, file: file, volume: r.p.volume, essential: r.p.essential, interval: r.p.Config().IndexInterval}
 	for _, input := range group {
 		err := r.batches(ctx, input, func(b batch.Batch) error { return r.filterBatch(b, &out) })
 		if err != nil {
@@ -90,7 +90,8 @@ const outputChunk = 1 << 20
 type outputWriter struct {
 	segment   *segment
 	file      vfs.File
-	partition *Partition
+	volume    *Volume
+	essential bool // see TakeOptions.Essential
 	interval  int
 	written   int64
 	pending   []byte
@@ -113,7 +114,7 @@ func (w *outputWriter) flush() error {
 	if len(w.pending) == 0 {
 		return nil
 	}
-	if p := w.partition; !p.volume.spare(int64(len(w.pending)), p.essential) {
+	if !w.volume.spare(int64(len(w.pending)), w.essential) {
 		return w.segment.fail("write", ErrStorageFull)
 	}
 	if _, err := w.file.WriteAt(w.pending, w.written); err != nil {
@@ -137,6 +138,7 @@ func (w *outputWriter) finish(end int64) error {
 	if _, err := s.persistIndexes(end); err != nil {
 		return err
 	}
+	s.synced.Store(s.size)
 	s.reaching.Store(end)
 	s.committed.Store(s.size)
 	s.end.Store(end)

@@ -59,6 +59,16 @@ func (b *bench) flip(name string, position int64) {
 	must(b.t, err)
 }
 
+// tear loses the last bytes of a file, as a crash during a write does.
+func (b *bench) tear(name string) {
+	b.t.Helper()
+	dir := b.dir()
+	defer dir.Close()
+	data, err := vfs.ReadFile(dir, name, 1<<20)
+	must(b.t, err)
+	must(b.t, vfs.WriteFileAtomic(dir, name, data[:len(data)-3]))
+}
+
 // write makes a file of the partition's directory.
 func (b *bench) write(name, content string) {
 	b.t.Helper()
@@ -143,7 +153,7 @@ func TestDamagedHeaderBelowTheRecoveryPointIsAnError(t *testing.T) {
 	}
 }
 
-func TestDamagedTailIsCut(t *testing.T) {
+func TestTornTailIsCut(t *testing.T) {
 	b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
 	p := b.take()
 	for _, tag := range []string{"a", "b", "c"} {
@@ -151,7 +161,7 @@ func TestDamagedTailIsCut(t *testing.T) {
 	}
 	p.Abandon()
 	<-p.Closed()
-	b.flip(b.logs()[0], -1) // what was never made part of a recovery point ends at the first batch that is not whole
+	b.tear(b.logs()[0])
 	p = b.take()
 	if got := fmt.Sprint(readAll(t, p, 0)); got != "[a-0 b-0]" {
 		t.Fatalf("read %s", got)

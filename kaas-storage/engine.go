@@ -155,6 +155,9 @@ type TakeOptions struct {
 	// Path is the partition's directory, relative to JournalRoot. Without it the partition is never
 	// bound to a journal.
 	Path string
+	// Repair makes the takeover read the whole log and repair it, at the cost of what is damaged:
+	// see Repair and Engine.PlanRepair. It needs free space for the damaged segments.
+	Repair bool
 	// Entitled is asked once the claim is made, and before any other is removed: an error leaves
 	// the partition to its owner. A process that was told to own the partition and has been
 	// replaced since must answer with one, or it would fence its successor. May be nil.
@@ -207,17 +210,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	e.warnIfNotFencing(o.Volume)
 	e.metrics.takeover(ctx, time.Since(began))
-	if t.tail.stranded > 0 {
-		p.log.Error().Ctx(ctx).Int64("bytes", t.tail.stranded).Int64("log_end", t.tail.end).Str("journal", t.replayedFrom).
-			Msg("journal is damaged: the log ends at a gap, and acknowledged records after it may be lost")
-	}
-	if t.tail.replayed > 0 {
-		e.metrics.replayed.Add(ctx, t.tail.replayed)
-		p.log.Info().Ctx(ctx).Int64("records", t.tail.replayed).Str("journal", t.replayedFrom).Msg("recovered records from the journal")
-	} else if t.tail.ignored > 0 {
-		p.log.Warn().Ctx(ctx).Int64("bytes", t.tail.ignored).Int64("log_end", t.tail.end).
-			Msg("bytes behind the last valid batch are no part of the log: a write that a crash cut short, or damage")
-	}
+	p.reportRecovery(t)
 	p.log.Debug().Ctx(ctx).Int64("log_start", t.manifest.LogStart).Int64("log_end", t.tail.end).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
 }

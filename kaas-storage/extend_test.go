@@ -162,7 +162,7 @@ func TestLeftoversInFrontOfZeros(t *testing.T) {
 		t.Errorf("verify finds %v, the log ends at %d", found, end)
 	}
 	b.take().Abandon()
-	if !strings.Contains(logged.String(), "behind the last valid batch") {
+	if !strings.Contains(logged.String(), "after the last valid batch") {
 		t.Errorf("logged %q", &logged)
 	}
 }

@@ -86,6 +86,11 @@ func (r *headerReader) header(pos int64) (batch.Batch, int64, error) {
 	return view, size, nil
 }
 
+// hasWrongChecksum checks the batch of the last header, if all of it has been read.
+func (r *headerReader) hasWrongChecksum(pos, size int64) bool {
+	return pos+size <= r.at+int64(len(r.buf)) && !batch.Batch(r.buf[pos-r.at:][:size]).ValidCRC()
+}
+
 func (r *headerReader) fill(pos int64) error {
 	want := min(int64(cap(r.buf)), r.limit-pos)
 	n, err := r.file.ReadAt(r.buf[:want], pos)

@@ -44,6 +44,7 @@ type sparseIndex struct {
 	anyTime   bool
 	lastTime  int64 // timestamp of the newest entry that was added
 	anyAdded  bool
+	confirmed bool // newest was read from the log
 }
 
 // add notes a batch before it is written at position. interval is the distance in bytes between
@@ -52,7 +53,7 @@ func (x *sparseIndex) add(entry offsetEntry, timestamp, size int64, interval int
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	if !x.anyTime || timestamp > x.newest.timestamp {
-		x.newest, x.anyTime = timeEntry{timestamp, entry.relative}, true
+		x.newest, x.anyTime, x.confirmed = timeEntry{timestamp, entry.relative}, true, true
 	}
 	if x.sinceLast > int64(interval) {
 		x.offsets = append(x.offsets, entry)
@@ -150,26 +151,20 @@ func (x *sparseIndex) measure(handle *fileHandle, stored, limit *int64, entries 
 	return *stored, nil
 }
 
-// position returns where to begin the search for a batch that holds base+relative: at a batch that
-// ends at or before it.
-func (x *sparseIndex) position(relative uint32, file *fileHandle) (int64, error) {
+// atOrBefore returns the last entry for a batch that ends at or before base+relative.
+func (x *sparseIndex) atOrBefore(relative uint32, file *fileHandle) (offsetEntry, bool, error) {
 	x.mu.Lock()
 	i := sort.Search(len(x.offsets), func(i int) bool { return x.offsets[i].relative > relative })
 	if i > 0 {
 		defer x.mu.Unlock()
-		return int64(x.offsets[i-1].position), nil
+		return x.offsets[i-1], true, nil
 	}
 	x.mu.Unlock()
 	stored, err := x.storedOffsets(file)
 	if err != nil {
-		return 0, err
+		return offsetEntry{}, false, err
 	}
-	entry, found, err := searchFile(stored, offsetEntrySize, file, decodeOffsetEntry,
-		func(e offsetEntry) bool { return e.relative <= relative })
-	if err != nil || !found {
-		return 0, err
-	}
-	return int64(entry.position), nil
+	return searchFile(stored, offsetEntrySize, file, decodeOffsetEntry, func(e offsetEntry) bool { return e.relative <= relative })
 }
 
 // after returns the first entry for a batch at position or behind it.
@@ -238,6 +233,19 @@ func (x *sparseIndex) largest(file *fileHandle) (timeEntry, bool, error) {
 		x.newest, x.anyTime = entry, true
 	}
 	return x.newest, true, nil
+}
+
+// unconfirmed returns the entry with the largest timestamp, if only the index file vouches for it.
+func (x *sparseIndex) unconfirmed() (timeEntry, bool) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	return x.newest, x.anyTime && !x.confirmed
+}
+
+func (x *sparseIndex) confirm(newest timeEntry) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	x.newest, x.confirmed = newest, true
 }
 
 func decodeOffsetEntry(b []byte) offsetEntry {

@@ -28,6 +28,8 @@ type Inspection struct {
 	Garbage      []string        `json:"garbage"` // files that nobody reads any more
 
 	dir      vfs.Dir
+	journals vfs.Dir // nil without UseJournals
+	names    *partitionNames
 	manifest *manifest
 	segments []*segment
 }
@@ -63,7 +65,7 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	if err != nil {
 		return nil, err
 	}
-	i := &Inspection{dir: dir}
+	i := &Inspection{dir: dir, names: names}
 	for _, number := range names.claims {
 		i.Claims = append(i.Claims, claimName(number))
 	}
@@ -124,6 +126,11 @@ func (i *Inspection) findSegments(names *partitionNames) error {
 		s := newSegment(i.dir, base, i.manifest.Epoch, fileInherited)
 		if err := s.inheritOpen(i.dir, i.manifest, names); err != nil {
 			return err
+		}
+		if base <= i.manifest.RecoverySegment && i.manifest.RecoveryPoint > i.manifest.LogStart {
+			if err := i.manifest.Aborted.expect(s); err != nil {
+				return err
+			}
 		}
 		i.segments = append(i.segments, s)
 	}

@@ -94,7 +94,7 @@ func TestVerifyEndsAtATornTail(t *testing.T) {
 	}
 	p.Abandon()
 	<-p.Closed()
-	b.flip(b.logs()[0], -1)
+	b.tear(b.logs()[0])
 	found := b.findings()
 	if len(found) != 1 || found[0].Damage || !strings.Contains(found[0].What, "offset 2") {
 		t.Errorf("%+v is found", found)

@@ -11,8 +11,6 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/rs/zerolog"
-
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -300,7 +298,7 @@ func TestSparsePartitionStaysOpen(t *testing.T) {
 
 // Any partition's takeover creates the directory again. That must not make the lost journal count as
 // swept.
-func TestLostJournalStopsTakeoversUntilTheLossIsAccepted(t *testing.T) {
+func TestLostJournalStopsTakeoversUntilARepair(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server := newJournalServer()
 		a, b := newJournalBroker(t, server, "a", alwaysJournaled), newJournalBroker(t, server, "b", alwaysJournaled)
@@ -311,30 +309,9 @@ func TestLostJournalStopsTakeoversUntilTheLossIsAccepted(t *testing.T) {
 		if !isCorruption(err) {
 			t.Fatalf("the takeover gives %v", err)
 		}
-		_, origin, _ := strings.Cut(err.Error(), "creating the empty file "+storage.JournalDir+"/")
-		_, err = b.open(storage.JournalDir).Create(origin)
-		must(t, err)
-		b.take("p")
-	})
-}
-
-func TestDamageInTheLastJournalFileIsLogged(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		server := newJournalServer()
-		a := newJournalBroker(t, server, "a", alwaysJournaled)
-		p := a.take("p")
-		for range 3 {
-			appendDurable(t, p, records(t, "x", 1, 1))
-		}
-		dir := storage.JournalDir + "/" + a.boundTo("p")
-		file, err := a.open(dir).OpenWrite(a.list(dir)[0].Name)
-		must(t, err)
-		_, err = file.WriteAt([]byte{0xff}, 40)
-		must(t, errors.Join(err, file.Sync()))
-		var log strings.Builder
-		newJournalBroker(t, server, "b", storage.Options{Logger: zerolog.New(zerolog.SyncWriter(&log))}).take("p")
-		if synctest.Wait(); !strings.Contains(log.String(), "journal is damaged") {
-			t.Errorf("the log has:\n%s", log.String())
+		p, err := b.engine.Take(t.Context(), b.open("p"), storage.TakeOptions{Volume: b.volume, Config: storage.DefaultConfig(), Repair: true})
+		if must(t, err); !p.Repaired().EndUnknown {
+			t.Errorf("the repair gives %+v", p.Repaired())
 		}
 	})
 }

@@ -44,11 +44,17 @@ func (p journalPlace) parentPath() string { return path.Join(p.root, JournalDir)
 
 // fence returns the fenced journal, and a function that closes it.
 func (p journalPlace) fence(name string) (*journal.Fenced, func(), error) {
+	return p.openJournal(name, func(parent vfs.Dir) (*journal.Fenced, error) {
+		return journal.Fence(parent, name, p.volume.removeClaim)
+	})
+}
+
+func (p journalPlace) openJournal(name string, open func(parent vfs.Dir) (*journal.Fenced, error)) (*journal.Fenced, func(), error) {
 	parent, err := p.volume.OpenDir(p.parentPath())
 	if err != nil {
 		return nil, nil, p.explainMissing(name, err)
 	}
-	fenced, err := journal.Fence(parent, name, p.volume.removeClaim)
+	fenced, err := open(parent)
 	if err != nil {
 		_ = parent.Close()
 		return nil, nil, &StorageError{Op: "fence journal", Path: path.Join(p.parentPath(), name), Err: err}
@@ -64,16 +70,10 @@ func (p journalPlace) fence(name string) (*journal.Fenced, func(), error) {
 func (p journalPlace) explainMissing(name string, err error) error {
 	if isGone(err) {
 		if missing, _ := p.volume.lacks(p.parentPath()); missing {
-			return p.lostJournal(name)
+			return lostJournal(p.root, name)
 		}
 	}
 	return &StorageError{Op: "open journals", Path: p.parentPath(), Err: err}
-}
-
-func (p journalPlace) lostJournal(name string) error {
-	return &CorruptionError{Dir: p.root, File: JournalDir, Offset: -1, Cause: fmt.Sprintf(
-		"journal %s is missing, and may have held acknowledged records; restore the directory's contents, or accept the loss by creating the empty file %s",
-		name, path.Join(JournalDir, journal.Origin(name)))}
 }
 
 func (p journalPlace) withFenced(name string, use func(*journal.Fenced) error) error {
@@ -141,22 +141,11 @@ func (f *foreignJournals) load(name string, shared *sharedIndex) error {
 	if err != nil {
 		return err
 	}
-	lost, err := fenced.Lost()
-	if lost {
-		closeFenced()
-		return f.lostJournal(name)
-	}
-	if err == nil {
-		shared.index, err = fenced.Index()
-	}
-	if err != nil {
+	if shared.index, err = indexJournal(fenced, f.root, name); err != nil {
 		closeFenced()
 		return f.readError(name, err)
 	}
-	if file, position, found := shared.index.Damage(); found {
-		f.log.Error().Str("volume", f.volume.id).Str("journal", name).Str("file", file).Int64("position", position).
-			Msg("journal is damaged: the rest of the file cannot be read, and acknowledged records in it may be lost")
-	}
+	f.saveInvalid(name, shared.index)
 	shared.close = func() {
 		shared.index.Close()
 		closeFenced()
@@ -166,8 +155,8 @@ func (f *foreignJournals) load(name string, shared *sharedIndex) error {
 
 func (f *foreignJournals) readError(name string, err error) error {
 	switch {
-	case err == nil:
-		return nil
+	case err == nil, errors.As(err, new(*CorruptionError)):
+		return err
 	case errors.Is(err, journal.ErrFutureVersion):
 		return fmt.Errorf("%w: %w", err, ErrFutureVersion)
 	}

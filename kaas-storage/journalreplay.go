@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -20,15 +19,15 @@ var errNeedsVolume = errors.New("the partition is bound to a journal, which only
 //  2. Fence, then read: every acknowledged entry was synced before a check that succeeded.
 //  3. Read, then scan the segments. The old leader syncs a segment and then trims, so a record is in
 //     at least one of the two.
-func (t *takeover) readJournal(dir vfs.Dir, old *manifest) (batches []byte, err error) {
+func (t *takeover) readJournal(dir vfs.Dir, old *manifest) (records journal.Records, err error) {
 	if t.home == nil {
-		return nil, fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
+		return records, fmt.Errorf("%s: %w", dir.Path(), errNeedsVolume)
 	}
 	err = t.home.foreign.withIndex(old.Journal.Name, func(index *journal.Index) (err error) {
-		batches, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
+		records, err = index.Read(old.Journal.Partition, int32(old.Epoch), old.RecoveryPoint)
 		return err
 	})
-	return batches, err
+	return records, err
 }
 
 // listAfterFence replaces a listing that began before the journal was fenced: until then, the old
@@ -60,25 +59,6 @@ func (h *journalHome) fencedJournals() (names []string) {
 		}
 	}
 	return names
-}
-
-// replay continues the tail with batches from a journal: it skips those that the segments had, and
-// stops at a gap.
-func (t *tail) replay(dir vfs.Dir, batches []byte) error {
-	for {
-		b, rest, err := batch.Next(batches)
-		if err != nil || b.LastOffset() >= t.end {
-			break
-		}
-		batches = rest
-	}
-	reader, before := batchReader{unread: batches}, t.end
-	run, _ := reader.run(t.end)
-	if err := t.append(dir, run); err != nil {
-		return err
-	}
-	t.replayed, t.stranded = t.end-before, int64(len(batches)-len(run))
-	return nil
 }
 
 // BoundJournal returns the name of the journal that a partition is bound to, or "". The segments of

@@ -61,7 +61,7 @@ func (f *foreignJournals) sweep(ctx context.Context, dead func(owner string) boo
 func isFenced(parent vfs.Dir, name string) bool {
 	dir, err := parent.OpenDir(name)
 	if err != nil {
-		return false
+		return isGone(err) // only its witness is left
 	}
 	defer dir.Close()
 	_, open, err := journal.Files(dir)
@@ -91,9 +91,12 @@ func (f *foreignJournals) needed(ctx context.Context, name string) (needed bool,
 	partitions, known := f.unswept[name]
 	f.mu.Unlock()
 	if !known {
-		err := f.withIndex(name, func(index *journal.Index) error {
-			partitions = index.Partitions()
-			return nil
+		err := f.withIndex(name, func(index *journal.Index) (err error) {
+			if partitions = index.Partitions(); slices.ContainsFunc(index.Invalid(), journal.Invalid.OfAnyPartition) {
+				// Every partition that is bound to it must find the damage.
+				partitions, err = f.partitionsBelow(".")
+			}
+			return err
 		})
 		if err != nil {
 			return true, err

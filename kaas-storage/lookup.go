@@ -100,7 +100,11 @@ func (p *Partition) searchSegment(ctx context.Context, s *segment, ms, limit int
 	if entry, found, err := s.index.before(ms, &s.times); err != nil {
 		return noRecord, s.fail("read time index", err)
 	} else if found {
-		start = max(start, s.base+int64(entry.relative))
+		from, err := s.seekTimestamp(file, entry)
+		if err != nil {
+			return noRecord, err
+		}
+		start = max(start, from)
 	}
 	position, _, err := s.locate(file, start)
 	if errors.Is(err, io.EOF) {

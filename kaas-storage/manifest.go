@@ -64,6 +64,10 @@ type manifest struct {
 	RecoveryPoint   int64      `json:"recoveryPoint"`
 	RecoverySegment int64      `json:"recoverySegment"`
 	Recovery        indexState `json:"recovery"`
+	// Synced is the end of the takeover's copy. A log that ends before it is damaged, not torn.
+	// Earlier releases ignore this field and the next.
+	Synced  int64       `json:"synced,omitempty"`
+	Aborted abortedSums `json:"abortedSums,omitempty"`
 	// Modified says by the names of log files without timestamps when they were last appended to,
 	// in ms since 1970, where a move has made younger copies of them.
 	Modified     map[string]int64 `json:"modified,omitempty"`
@@ -89,7 +93,7 @@ type envelope struct {
 }
 
 func checksum(body []byte) string {
-	return fmt.Sprintf("%08x", crc32.Checksum(body, crc32.MakeTable(crc32.Castagnoli)))
+	return fmt.Sprintf("%08x", crc32.Checksum(body, castagnoli))
 }
 
 func (m *manifest) encode() ([]byte, error) {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -194,9 +195,10 @@ func FuzzNames(f *testing.F) {
 }
 
 // FuzzTail replaces what lies behind the recovery point: the log then ends at the last batch that
-// continues it, whatever the bytes are.
+// continues it, or a repair makes it sound, whatever the bytes are.
 func FuzzTail(f *testing.F) {
 	good := records(f, "t", 2, 1)
+	good.SetLeaderEpoch(5)
 	f.Add([]byte(good))
 	f.Add([]byte(good[:70]))
 	f.Add(make([]byte, 200))
@@ -208,15 +210,25 @@ func FuzzTail(f *testing.F) {
 		}
 		must(f, err)
 		b.SetBaseOffset(offset)
+		b.SetLeaderEpoch(5)
 		transactional = append(transactional, b...)
 	}
 	f.Add(transactional)
+	f.Add(slices.Concat(transactional[:100], []byte("xy"), transactional[102:]))
 	f.Add(transactional[:len(transactional)-20])
 	f.Fuzz(func(t *testing.T, content []byte) {
 		b := newBench(t, vfs.NewMem(8<<20), storage.Options{})
 		b.write("manifest.00000005", sealManifest(1, plainManifest))
 		b.write("00000000000000000000.00000005.log", string(content))
-		p := b.take()
+		p, err := b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config})
+		if isCorruption(err) {
+			_, err = b.engine.Take(t.Context(), b.dir(), storage.TakeOptions{Config: b.config, Repair: true})
+			if must(t, err); len(b.findings()) > 0 {
+				t.Fatalf("the repaired log has %v", b.findings())
+			}
+			return
+		}
+		must(t, err)
 		found, err := readLog(p)
 		must(t, err)
 		if end := p.Offsets().LogEnd; int64(len(found)) > end {

@@ -30,6 +30,7 @@ type metrics struct {
 	journalSize   metric.Int64UpDownCounter
 	journalClosed metric.Int64Counter
 	replayed      metric.Int64Counter
+	dropped       metric.Int64Counter
 }
 
 // Slices, so that passing them allocates nothing on the commit path.
@@ -51,7 +52,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	var m metrics
-	var errs [14]error
+	var errs [15]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time to take over a partition, from claim to service."))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
@@ -80,6 +81,8 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 		metric.WithDescription("Records that takeovers found only in a journal."))
 	m.freed, errs[13] = meter.Int64Counter("kaas.storage.retention.freed.bytes", metric.WithUnit("By"),
 		metric.WithDescription("Bytes of record batches that retention has deleted, by volume."))
+	m.dropped, errs[14] = meter.Int64Counter("kaas.storage.takeover.dropped.bytes", metric.WithUnit("By"),
+		metric.WithDescription("Bytes after the last valid batch that takeovers took for a torn write, and saved beside the log."))
 	return &m, errors.Join(errs[:]...)
 }
 

@@ -32,6 +32,7 @@ type Partition struct {
 
 	journaling journaling
 	damage     atomic.Pointer[CorruptionError] // the first that a read has found
+	repaired   *Repair
 
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]
@@ -133,6 +134,7 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		unverified:   make(map[int64]unverified),
 		watchers:     make(map[chan<- struct{}]struct{}),
 		manifest:     t.manifest,
+		repaired:     t.repaired,
 	}
 	p.commitWatch = watchdog{deadline: e.options.IODeadline, expired: func() {
 		p.fail(fmt.Errorf("commit of %s: %w", p.label, ErrStalled))

@@ -47,7 +47,7 @@ func (s *Section) End() (int64, error) {
 	case isGone(err): // replaced or removed meanwhile; the section's own file is kept
 	case err != nil:
 		return 0, s.segment.fail("read index", err)
-	case found:
+	case found && s.segment.agrees(newHeaderReader(s.file, s.segment.committed.Load()), next):
 		return s.segment.base + int64(next.relative), nil
 	}
 	return s.segment.end.Load(), nil
@@ -93,8 +93,7 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.read(offset, o)
 		if !isGone(err) || segments == p.segments.Load() {
-			p.syncAfterFailedRead(err)
-			return section, p.readError(offset, err)
+			return section, p.failedRead(p.readError(offset, err))
 		}
 	}
 }
@@ -136,8 +135,7 @@ func (p *Partition) unlessReplaced(look func() error) error {
 	for {
 		segments := p.segments.Load()
 		if err := look(); !isGone(err) || segments == p.segments.Load() {
-			p.syncAfterFailedRead(err)
-			return err
+			return p.failedRead(err)
 		}
 	}
 }
@@ -197,6 +195,10 @@ func (s *segment) read(offset, limit int64, o ReadOptions) (*Section, error) {
 		s.log.release()
 		return nil, nil
 	}
+	if err := s.checkSection(file, position, size, first); err != nil {
+		s.log.release()
+		return nil, err
+	}
 	return &Section{segment: s, file: file, offset: position, size: size, more: size < left}, nil
 }
 
@@ -208,9 +210,9 @@ func (s *segment) readable(file vfs.File, limit int64, committed bool) (int64, e
 	if !committed || s.reaching.Load() <= limit {
 		return bytes, nil
 	}
-	position, err := s.index.position(uint32(min(max(limit-s.base, 0), math.MaxUint32)), &s.offsets)
+	position, err := s.seek(newHeaderReader(file, bytes), limit)
 	if err != nil {
-		return 0, s.fail("read index", err)
+		return 0, err
 	}
 	err = s.scan(file, position, func(header batch.Batch, position, _ int64) bool {
 		if header.BaseOffset() < limit {

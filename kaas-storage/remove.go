@@ -112,7 +112,14 @@ func (s *segment) expired(age time.Duration, now time.Time) (bool, error) {
 	if newest == batch.NoTimestamp {
 		newest = s.modified.Load()
 	}
-	return now.UnixMilli()-newest > age.Milliseconds(), nil
+	old := now.UnixMilli()-newest > age.Milliseconds()
+	if claimed, unconfirmed := s.index.unconfirmed(); old && unconfirmed {
+		if err := s.confirmNewest(claimed); err != nil {
+			return false, err
+		}
+		return s.expired(age, now)
+	}
+	return old, nil
 }
 
 // moveLogStart records the new log start in the manifest, synced and checked, and only then shows

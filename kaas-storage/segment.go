@@ -29,8 +29,10 @@ type segment struct {
 	reaching  ordered      // end, set before committed: no batch within committed is at or behind it
 	committed atomic.Int64 // bytes that readers may see
 	end       atomic.Int64 // offset behind the last batch that readers may see
+	synced    atomic.Int64 // bytes of an own segment that are durable without a journal
 
 	readers headerReaders // of whoever looks for an offset
+	checks  sectionChecks
 
 	// The committer's own.
 	reserved  int64 // bytes of blocks that are reserved for the log
@@ -127,13 +129,11 @@ func (s *segment) locate(file vfs.File, offset int64) (position, size int64, err
 	if end <= offset {
 		return 0, 0, io.EOF
 	}
-	relative := max(offset-s.base, 0)
-	position, err = s.index.position(uint32(min(relative, math.MaxUint32)), &s.offsets)
-	if err != nil {
-		return 0, 0, s.fail("read index", err)
-	}
 	headers := s.readers.take(file, s.committed.Load())
 	defer s.readers.give(headers)
+	if position, err = s.seek(headers, offset); err != nil {
+		return 0, 0, err
+	}
 	for next := s.base; ; {
 		header, size, err := headers.header(position)
 		switch {
@@ -142,11 +142,13 @@ func (s *segment) locate(file vfs.File, offset int64) (position, size int64, err
 		case errors.Is(err, io.EOF):
 			return 0, 0, s.corrupt(position, fmt.Sprintf("no batch holds offset %d", offset))
 		case err != nil:
-			return 0, 0, s.fail("read log", err)
+			return 0, 0, s.readFailed(position, err)
 		case header.BaseOffset() < next:
 			return 0, 0, s.corrupt(position, fmt.Sprintf("batch at offset %d comes behind offset %d", header.BaseOffset(), next))
 		case header.LastOffset() >= offset && header.BaseOffset() > max(offset, s.base) && !s.compacted():
 			return 0, 0, s.corrupt(position, fmt.Sprintf("no batch holds offset %d", offset))
+		case header.LastOffset() >= offset && headers.hasWrongChecksum(position, size):
+			return 0, 0, s.wrongChecksum(position, header)
 		case header.LastOffset() >= offset:
 			return position, size, nil
 		}
@@ -163,7 +165,7 @@ func (s *segment) scan(file vfs.File, position int64, visit func(header batch.Ba
 		case errors.Is(err, io.EOF):
 			return nil
 		case err != nil:
-			return s.fail("read log", err)
+			return s.readFailed(position, err)
 		case !visit(header, position, size):
 			return nil
 		}

@@ -24,12 +24,9 @@ type tail struct {
 	segments     []*segment // one's own, none while nothing was copied
 	seen         int64
 	config       Config
-	ignored      int64 // bytes behind the last valid batch of a file
-	replayed     int64 // records that only the journal had
-	stranded     int64 // bytes of journaled batches after a gap, which only damage leaves
 }
 
-func newTail(old *manifest, epoch Epoch) tail {
+func newTail(old *manifest, epoch Epoch, config Config) tail {
 	producers := newProducerTable(old.Producers)
 	return tail{
 		epoch:        epoch,
@@ -38,80 +35,8 @@ func newTail(old *manifest, epoch Epoch) tail {
 		producers:    producers,
 		transactions: newTransactions(producers),
 		seen:         time.Now().UnixMilli(),
+		config:       config,
 	}
-}
-
-// copyFrom walks the last epoch's segments from the recovery point on. The walk ends at the first
-// gap or invalid batch: a commit syncs older segments before newer ones and appends nowhere twice,
-// so whatever was acknowledged lies before it, or in the journal.
-func (t *tail) copyFrom(dir vfs.Dir, old *manifest, names *partitionNames, config Config) error {
-	t.config = config
-	bases := names.bases(old.Epoch, old.RecoverySegment, math.MaxInt64)
-	if old.Recovery.ValidBytes > 0 && old.RecoveryPoint > old.LogStart && !slices.Contains(bases, old.RecoverySegment) {
-		name := segmentName{base: old.RecoverySegment, epoch: old.Epoch, suffix: logSuffix}
-		return &CorruptionError{Dir: dir.Path(), File: name.String(), Offset: -1, Cause: "segment of the recovery point is missing"}
-	}
-	for _, base := range bases {
-		from := int64(0)
-		switch base {
-		case old.RecoverySegment:
-			from = old.Recovery.ValidBytes
-		case t.end:
-		default:
-			return nil
-		}
-		err := t.copySegment(dir, segmentName{base: base, epoch: old.Epoch, suffix: logSuffix}, from)
-		if isGone(err) && base == old.RecoverySegment && old.RecoveryPoint <= old.LogStart {
-			continue // dead by the manifest: the old owner was still unlinking it when we listed
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return nil
-}
-
-// copySegment copies the valid batches of one file from a position on.
-func (t *tail) copySegment(dir vfs.Dir, name segmentName, from int64) error {
-	file, err := dir.Open(name.String())
-	if err != nil {
-		return &StorageError{Op: "open segment", Path: dir.Path() + "/" + name.String(), Err: err}
-	}
-	defer file.Close()
-	size, err := file.Size()
-	if err != nil {
-		return &StorageError{Op: "measure segment", Path: dir.Path() + "/" + name.String(), Err: err}
-	}
-	if size < from {
-		return &CorruptionError{Dir: dir.Path(), File: name.String(), Offset: size, Cause: "file is shorter than what was durable"}
-	}
-	reader := batchReader{file: file, position: from, size: size}
-	for {
-		run, err := reader.next(t.end)
-		if errors.Is(err, errEndOfBatches) {
-			return t.endSegment(dir, name, &reader)
-		}
-		if err != nil {
-			return &StorageError{Op: "read segment", Path: dir.Path() + "/" + name.String(), Err: err}
-		}
-		if err := t.append(dir, run); err != nil {
-			return err
-		}
-	}
-}
-
-// endSegment counts what is left of a file and no part of the log. Zeros are none of it: their
-// writer was ahead of its batches.
-func (t *tail) endSegment(dir vfs.Dir, name segmentName, reader *batchReader) error {
-	end := reader.position - int64(len(reader.unread))
-	zeros, err := onlyZeros(reader.file, end, reader.size)
-	if err != nil {
-		return &StorageError{Op: "read segment", Path: dir.Path() + "/" + name.String(), Err: err}
-	}
-	if !zeros {
-		t.ignored += reader.size - end
-	}
-	return nil
 }
 
 // append writes a run of batches in one call, or a tail of small ones would take longer to write
@@ -164,6 +89,7 @@ func (t *tail) sealSegment(s *segment, end int64) error {
 	if err := s.sync(); err != nil {
 		return err
 	}
+	s.synced.Store(s.size)
 	s.reaching.Store(end)
 	s.committed.Store(s.size)
 	s.end.Store(end)
@@ -266,6 +192,7 @@ type batchReader struct {
 	position int64
 	size     int64
 	unread   []byte
+	epoch    Epoch // no batch has a higher one
 }
 
 // next returns the batches from offset on that one read has brought, at least one. The view is
@@ -290,7 +217,7 @@ func (r *batchReader) run(offset int64) ([]byte, error) {
 	all := r.unread
 	for {
 		b, rest, err := batch.Next(r.unread)
-		if err == nil && (b.BaseOffset() != offset || !b.ValidCRC()) {
+		if err == nil && (b.BaseOffset() != offset || !hasEpochUpTo(b, r.epoch) || !b.ValidCRC()) {
 			err = errEndOfBatches
 		}
 		if err != nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -22,6 +23,9 @@ type takeover struct {
 	home         *journalHome // nil without a volume
 	journal      *ownJournal  // that the manifest names, or nil
 	replayedFrom string       // the journal that the old manifest named
+	replayed     int64        // records that only that journal had
+	dropped      []droppedPart
+	repaired     *Repair // nil without TakeOptions.Repair
 }
 
 // takeOver makes this process the leader of a partition, in five steps. Each needs the one before
@@ -42,7 +46,7 @@ type takeover struct {
 //	             before our manifest would scan the old chain. If there is one, the check fails,
 //	             and we never answered anybody.
 func takeOver(ctx context.Context, dir vfs.Dir, o TakeOptions, home *journalHome) (*takeover, error) {
-	c, err := makeClaim(dir, o.MinEpoch)
+	c, err := makeClaim(dir, o.MinEpoch, o.Repair)
 	if err != nil {
 		return nil, err
 	}
@@ -76,7 +80,7 @@ func (t *takeover) begin(ctx context.Context, dir vfs.Dir, o TakeOptions) error 
 			return fmt.Errorf("take %s: not entitled any more: %w", dir.Path(), err)
 		}
 	}
-	return t.succeed(ctx, dir, o)
+	return t.claim.explain(t.succeed(ctx, dir, o))
 }
 
 // succeed runs the steps from the second on.
@@ -86,6 +90,11 @@ func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) erro
 	if err != nil {
 		return err
 	}
+	if o.Repair {
+		if err := t.repair(ctx, dir, o); err != nil || t.manifest != nil {
+			return err
+		}
+	}
 	if err := names.mayTake(dir); err != nil {
 		return err
 	}
@@ -93,7 +102,10 @@ func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) erro
 	if err != nil {
 		return err
 	}
-	var journaled []byte
+	if err := missedManifest(dir, names, old.Epoch); err != nil {
+		return err
+	}
+	var journaled journal.Records
 	if old.Journal != nil {
 		if journaled, err = t.readJournal(dir, old); err != nil {
 			return err
@@ -105,28 +117,40 @@ func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) erro
 		}
 		t.replayedFrom = old.Journal.Name
 	}
-	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled)); err != nil {
+	if err := t.admitCopy(ctx, dir, o.Volume, old, names, len(journaled.Batches)); err != nil {
 		return err
 	}
-	t.tail = newTail(old, t.claim.epoch)
-	if err := t.tail.copyFrom(dir, old, names, o.Config); err != nil {
+	t.tail = newTail(old, t.claim.epoch, o.Config)
+	walk := newTailWalk(dir, old, names, func(run []byte) error { return t.tail.append(dir, run) })
+	if err := walk.segments(); err != nil {
 		return err
 	}
-	if err := t.tail.replay(dir, journaled); err != nil {
+	if err := walk.finish(journaled); err != nil {
 		return err
 	}
 	if err := t.tail.seal(dir); err != nil {
 		return err
 	}
+	t.manifest = succeedManifest(old, t.claim.epoch)
+	t.manifest.Synced, t.replayed = t.tail.end, walk.replayed
+	if err := t.commit(dir, o, names); err != nil {
+		return err
+	}
+	t.saveDropped(dir, walk.dropped())
+	t.freeReplaced(dir, old)
+	return nil
+}
+
+// commit is step 5.
+func (t *takeover) commit(dir vfs.Dir, o TakeOptions, names *partitionNames) error {
 	if t.home.admits(o.Path) {
 		t.journal = t.home.open()
 	}
-	t.manifest = succeedManifest(old, t.claim.epoch)
 	t.manifest.Journal = t.journal.reference(o.Path)
 	if err := t.listSegments(dir, names); err != nil {
 		return err
 	}
-	_, err = t.manifest.write(dir)
+	_, err := t.manifest.write(dir)
 	if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
 		return err
 	}
@@ -134,7 +158,6 @@ func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) erro
 		return err
 	}
 	t.garbage = names.garbage(t.manifest, t.segments)
-	t.freeReplaced(dir, old)
 	return nil
 }
 
@@ -153,6 +176,7 @@ func succeedManifest(old *manifest, epoch Epoch) *manifest {
 		Compacted:       slices.Clone(old.Compacted),
 		Cleaned:         old.Cleaned,
 		Modified:        old.Modified,
+		Aborted:         old.Aborted,
 	}
 	if last, found := old.lastSegment(); found && old.RecoveryPoint > old.LogStart {
 		m.Chain = append(m.Chain, chainEntry{Epoch: old.Epoch, First: old.OwnFirst, End: old.RecoveryPoint, LastSegment: last, indexState: old.Recovery})

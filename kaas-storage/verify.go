@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"path"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -21,8 +23,8 @@ type Finding struct {
 
 // Verify reads the whole log and compares checksums, offsets, the manifest's chain, leader epochs
 // and indexes. It changes nothing. report is called for each finding; the error is a *StorageError
-// when the reading failed. What lies behind the recovery point ends at the first batch that is not
-// valid, as for a takeover, and that is no damage.
+// when the reading failed. What lies after the recovery point is judged as by a takeover: it may end
+// in a torn write. See also UseJournals.
 func (i *Inspection) Verify(report func(Finding)) error {
 	v := &verifier{inspection: i, report: report, next: -1}
 	for _, s := range i.segments {
@@ -37,15 +39,56 @@ func (i *Inspection) Verify(report func(Finding)) error {
 	if v.next < m.RecoveryPoint && m.RecoveryPoint > m.LogStart {
 		v.damagedf(i.Manifest, -1, "the log ends at offset %d, below the recovery point %d", max(v.next, 0), m.RecoveryPoint)
 	}
-	return nil
+	err := i.walkTail()
+	if damage := (*CorruptionError)(nil); errors.As(err, &damage) {
+		if damage.Dir != i.dir.Path() {
+			damage.File = path.Join(damage.Dir, damage.File)
+		}
+		v.damagedf(damage.File, damage.Offset, "%s", damage.Cause)
+		return nil
+	}
+	if err == nil && v.torn != nil {
+		report(*v.torn)
+	}
+	return err
+}
+
+// UseJournals makes Verify read the partition's journal too, without a fence. parent is the
+// JournalDir of the partition's volume, and must stay open.
+func (i *Inspection) UseJournals(parent vfs.Dir) { i.journals = parent }
+
+// walkTail reads what a takeover would copy.
+func (i *Inspection) walkTail() (err error) {
+	if err := missedManifest(i.dir, i.names, i.manifest.Epoch); err != nil {
+		return err
+	}
+	var journaled journal.Records
+	if named := i.manifest.Journal; named != nil && i.journals != nil {
+		err := peekJournal(i.journals, named.Name, func(index *journal.Index) (err error) {
+			journaled, err = index.Read(named.Partition, int32(i.manifest.Epoch), i.manifest.RecoveryPoint)
+			return err
+		})
+		if errors.Is(err, journal.ErrFutureVersion) {
+			err = fmt.Errorf("%w: %w", err, ErrFutureVersion)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	walk := newTailWalk(i.dir, i.manifest, i.names, func([]byte) error { return nil })
+	if err := walk.segments(); err != nil {
+		return err
+	}
+	return walk.finish(journaled)
 }
 
 // verifier walks the log in order.
 type verifier struct {
 	inspection *Inspection
 	report     func(Finding)
-	next       int64 // offset that the next batch begins at; -1 before the first
-	ended      bool  // at a batch behind the recovery point that is not valid
+	next       int64    // offset that the next batch begins at; -1 before the first
+	ended      bool     // at a batch behind the recovery point that is not valid
+	torn       *Finding // says so, unless that turns out to be damage
 }
 
 func (v *verifier) damagedf(file string, offset int64, format string, values ...any) {
@@ -148,7 +191,7 @@ func (v *verifier) behindRecoveryPoint(s *segment, position int64) bool {
 
 func (v *verifier) tailEnds(file string, position int64, what string) {
 	v.ended = true
-	v.report(Finding{file, position, fmt.Sprintf("the log ends here, at offset %d: %s", max(v.next, 0), what), false})
+	v.torn = &Finding{file, position, fmt.Sprintf("the log ends here, at offset %d: %s", max(v.next, 0), what), false}
 }
 
 // aborted reads the transaction index, which no scan can replace.
@@ -160,6 +203,10 @@ func (v *verifier) aborted(s *segment) error {
 	}
 	if int64(len(entries)) < s.aborted.stored {
 		v.damagedf(name, -1, "holds %d entries of %d that were durable", len(entries), s.aborted.stored)
+	}
+	defer s.transactions.closeUnused()
+	if damage := asDamage(s.verifyAborted()); damage != nil && int64(len(entries)) == s.aborted.stored {
+		v.damagedf(name, -1, "%s", damage.Cause)
 	}
 	last := int64(-1)
 	for number, entry := range entries {

@@ -83,7 +83,7 @@ func (d *dumper) journal(path string, dir vfs.Dir) error {
 		case err != nil:
 			return err
 		case invalidAt >= 0:
-			fmt.Fprintf(d.out, "invalid entry at byte %d: a takeover reads no further in this file\n", invalidAt)
+			fmt.Fprintf(d.out, "invalid entry at byte %d: the dump reads no further in this file\n", invalidAt)
 		}
 	}
 	return nil
@@ -112,13 +112,11 @@ func (d *dumper) entry(e journal.Entry, at journal.Extent) error {
 	return nil
 }
 
-// verifyJournal returns an error only where the reading itself failed.
-func verifyJournal(dir vfs.Dir) (verdict, error) {
+// verifyJournal checks the journal at path, which may be missing but for its witness. It returns an
+// error only where the reading itself failed.
+func verifyJournal(path string) (verdict, error) {
 	v := verdict{Sound: true, IsJournal: true}
-	files, _, err := journal.Files(dir)
-	for i := 0; i < len(files) && err == nil; i++ {
-		err = v.verifyJournalFile(dir, files[i], i == len(files)-1)
-	}
+	err := withDir(filepath.Dir(path), func(parent vfs.Dir) error { return v.verifyJournal(parent, filepath.Base(path)) })
 	if err != nil {
 		v.Sound, v.Error = false, err.Error()
 	}
@@ -128,50 +126,63 @@ func verifyJournal(dir vfs.Dir) (verdict, error) {
 	return v, err
 }
 
-func (v *verdict) verifyJournalFile(dir vfs.Dir, name string, last bool) error {
-	invalidAt, err := scanJournalFile(dir, name, func(e journal.Entry, at journal.Extent) error {
-		if err := checkEntry(e); err != nil {
-			v.add(storage.Finding{File: name, Offset: at.Position, What: fmt.Sprintf("entry of %s: %v", e.Partition, err), Damage: true})
-		}
-		return nil
-	})
-	switch {
-	case invalidAt < 0:
-	case last && laterCommitFollows(dir, name, invalidAt):
-		v.add(storage.Finding{File: name, Offset: invalidAt, What: "invalid entry before those of a later commit", Damage: true})
-	case last:
-		v.add(storage.Finding{File: name, Offset: invalidAt, What: "the journal ends here in an invalid entry, as after a crash during a write"})
-	default: // a file is complete and synced before the next one is created
-		v.add(storage.Finding{File: name, Offset: invalidAt, What: "invalid entry in a file that is not the last", Damage: true})
-	}
-	return err
-}
-
-func laterCommitFollows(dir vfs.Dir, name string, invalidAt int64) bool {
-	file, err := dir.Open(name)
+func (v *verdict) verifyJournal(parent vfs.Dir, name string) error {
+	opened, err := journal.Peek(parent, name)
 	if err != nil {
-		return false // trimmed meanwhile
+		return err
 	}
-	defer file.Close()
-	damaged, _ := journal.Damaged(file, invalidAt)
-	return damaged
+	defer opened.Close()
+	index, err := opened.Index()
+	if err != nil {
+		return err
+	}
+	defer index.Close()
+	for _, invalid := range index.Invalid() {
+		what := "the journal ends here in an invalid entry, as after a crash during a write"
+		switch {
+		case invalid.Position < 0:
+			what = "the file is missing, and was not trimmed"
+		case invalid.Entry != nil:
+			what = "invalid entry of " + invalid.Entry.Partition
+		case invalid.Damaged:
+			what = "invalid entries, of unknown partitions"
+		}
+		v.add(storage.Finding{File: invalid.File, Offset: invalid.Position, What: what, Damage: invalid.Damaged})
+	}
+	return index.Scan(func(file string, e journal.Entry, at journal.Extent) {
+		if err := checkEntry(e); err != nil {
+			v.add(storage.Finding{File: file, Offset: at.Position, What: fmt.Sprintf("entry of %s: %v", e.Partition, err), Damage: true})
+		}
+	})
 }
 
-// requireJournal adds damage if the journal of the partition in dir is lost. A swept journal leaves
-// its origin file behind.
-func (v *verdict) requireJournal(dir string) {
-	dir, err := filepath.Abs(dir)
-	for ; err == nil; dir = filepath.Dir(dir) {
-		for _, name := range []string{v.BoundTo, journal.Origin(v.BoundTo)} {
+func withDir(path string, use func(vfs.Dir) error) error {
+	disk, err := vfs.OS(path)
+	if err != nil {
+		return err
+	}
+	defer disk.Close()
+	dir, err := disk.OpenDir(".")
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return use(dir)
+}
+
+// findJournals returns the directory of journals, above the partition in dir, that has the journal or
+// had it: a swept journal leaves its origin file behind.
+func findJournals(dir, name string) (found string, ok bool) {
+	for ; ; dir = filepath.Dir(dir) {
+		for _, name := range []string{name, journal.Origin(name)} {
 			if _, err := os.Stat(filepath.Join(dir, storage.JournalDir, name)); err == nil {
-				return
+				return filepath.Join(dir, storage.JournalDir), true
 			}
 		}
 		if dir == filepath.Dir(dir) {
-			break
+			return "", false
 		}
 	}
-	v.add(storage.Finding{File: storage.JournalDir, Offset: -1, What: "journal " + v.BoundTo + " is missing", Damage: true})
 }
 
 // checkEntry requires what a takeover requires: intact batches with consecutive offsets.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"hash/crc32"
 	"os"
 	"path/filepath"
@@ -112,32 +113,39 @@ func TestVerifyOfADamagedJournal(t *testing.T) {
 		}
 	}
 	for name, c := range map[string]struct {
-		file   int
-		change func(entry []byte)
-		code   int
-		says   string
+		file    int
+		change  func(entry []byte)
+		code    int
+		says    string
+		stopped int // partitions whose takeover would fail
 	}{
-		"torn last file": {3, flip, exitOK, "the journal ends here"},
-		"earlier file":   {1, flip, exitBad, "not the last"},
-		"batch checksum": {3, resealed(flip), exitBad, "checksum of the batch"},
-		"epoch":          {3, resealed(func(entry []byte) { entry[12]++ }), exitBad, "leader epoch 1, the entry says 2"},
-		"end offset":     {3, resealed(func(entry []byte) { entry[20]++ }), exitBad, "end at offset 2, the entry says 3"},
-		"later version":  {3, resealed(func(entry []byte) { entry[8]++ }), exitBad, "later version"},
+		"torn last file": {3, func(entry []byte) { copy(entry[8+binary.BigEndian.Uint32(entry):], entry[:40]) }, exitOK, "the journal ends here", 0},
+		"wrong bit":      {3, flip, exitBad, "invalid entry of t/", 0},
+		"earlier file":   {1, flip, exitBad, "invalid entry of t/", 0},
+		"batch checksum": {3, resealed(flip), exitBad, "checksum of the batch", 0},
+		"epoch":          {3, resealed(func(entry []byte) { entry[12]++ }), exitBad, "leader epoch 1, the entry says 2", 0},
+		"end offset":     {3, resealed(func(entry []byte) { entry[20]++ }), exitBad, "end at offset 2, the entry says 3", 1},
+		"later version":  {3, resealed(func(entry []byte) { entry[8]++ }), exitBad, "later version", 2},
 	} {
 		t.Run(name, func(t *testing.T) {
 			root, _, files := writeJournal(t)
 			data, err := os.ReadFile(files[c.file])
 			check(t, err)
+			data = append(data, make([]byte, 100)...)
 			c.change(data)
 			check(t, os.WriteFile(files[c.file], data, 0o600))
-			wantOutput(t, c.code, []string{"verify", root}, filepath.Base(files[c.file]), c.says, "2 partitions, 0 damaged")
+			wantOutput(t, c.code, []string{"verify", root}, filepath.Base(files[c.file]), c.says, fmt.Sprintf("2 partitions, %d damaged", c.stopped))
 		})
 	}
 }
 
 func TestVerifyNoticesALostJournal(t *testing.T) {
 	root, dir, _ := writeJournal(t)
-	check(t, os.RemoveAll(dir)) // as the sweeper does
+	check(t, os.RemoveAll(dir))
+	wantOutput(t, exitBad, []string{"verify", root}, "1 journals, 1 damaged", "2 partitions, 2 damaged", "was not trimmed")
+	witnesses, err := filepath.Glob(filepath.Join(filepath.Dir(dir), "*.22222222*"))
+	check(t, err)
+	check(t, os.Remove(witnesses[0])) // as the sweeper does
 	wantOutput(t, exitOK, []string{"verify", root}, "2 partitions, 0 damaged")
 	check(t, os.RemoveAll(filepath.Dir(dir)))
 	wantOutput(t, exitBad, []string{"verify", root}, "2 partitions, 2 damaged", "is missing")
@@ -149,7 +157,7 @@ func TestVerifyTellsDamageFromATornEnd(t *testing.T) {
 	check(t, err)
 	entry := data[:8+binary.BigEndian.Uint32(data)]
 	data = append(bytes.Clone(entry), entry...)
-	data[40] ^= 1
+	clear(data[:len(entry)])
 	check(t, os.WriteFile(files[3], data, 0o600))
-	wantOutput(t, exitBad, []string{"verify", root}, "before those of a later commit")
+	wantOutput(t, exitBad, []string{"verify", root}, "invalid entries, of unknown partitions")
 }

@@ -4,12 +4,14 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"os"
 	"path"
 	"path/filepath"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -27,8 +29,9 @@ files may vanish under the hands of this program, which it would report.
 
 A log that ends in a torn batch behind its recovery point is sound: that batch
 was never acknowledged, and the next owner leaves it out. So is a journal whose
-last file ends in a torn entry. The segments of a partition that is bound to a
-journal may lack acknowledged records; the report names that journal.
+last file ends in a torn entry. A whole batch with a wrong checksum is damage.
+A partition that is bound to a journal is read together with it, as a takeover
+does. "kaas repair-partition" repairs a damaged partition.
 
 Exit status: 0 all is sound, 1 something is damaged, 2 it could not be read.
 `
@@ -62,11 +65,12 @@ func verify(args []string, s streams) error {
 	defer disk.Close()
 	var verdicts []verdict
 	if err := eachLog(disk, root, ".", func(at string, dir vfs.Dir, check verifier) error {
-		v, err := check(dir)
-		v.Path = filepath.Join(root, at)
-		if v.BoundTo != "" {
-			v.requireJournal(v.Path)
+		absolute, err := filepath.Abs(filepath.Join(root, at))
+		if err != nil {
+			return err
 		}
+		v, err := check(dir, absolute)
+		v.Path = filepath.Join(root, at)
 		verdicts = append(verdicts, v)
 		if !*asJSON {
 			v.print(s)
@@ -128,12 +132,12 @@ func (v *verdict) print(s streams) {
 }
 
 // verifyPartition returns an error only where the reading itself failed.
-func verifyPartition(dir vfs.Dir) (verdict, error) {
+func verifyPartition(dir vfs.Dir, path string) (verdict, error) {
 	v := verdict{Sound: true}
 	inspection, err := storage.Inspect(dir)
 	if err == nil {
 		v.BoundTo = inspection.Journal
-		err = inspection.Verify(v.add)
+		err = v.verifyLog(inspection, path)
 	}
 	if err == nil {
 		return v, nil
@@ -146,8 +150,23 @@ func verifyPartition(dir vfs.Dir) (verdict, error) {
 	return v, err
 }
 
-// verifier is verifyPartition or verifyJournal.
-type verifier func(vfs.Dir) (verdict, error)
+func (v *verdict) verifyLog(inspection *storage.Inspection, path string) error {
+	if v.BoundTo == "" {
+		return inspection.Verify(v.add)
+	}
+	journals, found := findJournals(path, v.BoundTo)
+	if !found {
+		v.add(storage.Finding{File: storage.JournalDir, Offset: -1, What: "journal " + v.BoundTo + " is missing", Damage: true})
+		return inspection.Verify(v.add)
+	}
+	return withDir(journals, func(parent vfs.Dir) error {
+		inspection.UseJournals(parent)
+		return inspection.Verify(v.add)
+	})
+}
+
+// verifier checks a partition or a journal, whose absolute path it is given too.
+type verifier func(dir vfs.Dir, path string) (verdict, error)
 
 // eachLog visits the partitions and journals on disk, which is rooted at root, in order of their
 // paths.
@@ -174,7 +193,12 @@ func eachLog(disk vfs.FS, root, at string, visit func(at string, dir vfs.Dir, ch
 	case err != nil:
 		return err
 	case found:
-		return visit(at, dir, verifyJournal)
+		// A witness stands for its journal only if that is missing.
+		name := path.Join(path.Dir(at), journal.NameOf(path.Base(at)))
+		if _, err := os.Stat(filepath.Join(root, name)); err == nil && name != at {
+			return nil
+		}
+		return visit(name, dir, func(_ vfs.Dir, path string) (verdict, error) { return verifyJournal(path) })
 	}
 	for _, entry := range entries {
 		if !entry.IsDir {

@@ -28,10 +28,9 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 	if err != nil {
 		return nil, err
 	}
-	defer parent.Close()
 	origin, err := ensureOrigin(parent)
 	if err != nil {
-		return nil, err
+		return nil, errors.Join(err, parent.Close())
 	}
 	name := newName(owner, origin)
 	dir, claim, err := createIn(parent, name)
@@ -39,9 +38,11 @@ func Create(root vfs.Dir, owner string, o Options) (*Writer, error) {
 		// Best effort. The sweeper removes what is left when this process has ended.
 		_ = removeUnused(parent, temporaryName(name))
 		_ = removeUnused(parent, name)
-		return nil, err
+		return nil, errors.Join(err, parent.Close())
 	}
-	return newWriter(name, dir, claim, o), nil
+	w := newWriter(name, dir, claim, o)
+	w.witness = ownWitness{parent: parent, lock: make(chan struct{}, 1), current: witness{name, 1, 0}}
+	return w, nil
 }
 
 func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
@@ -51,6 +52,8 @@ func createIn(parent vfs.Dir, name string) (vfs.Dir, vfs.Claim, error) {
 	if err := parent.Rename(temporaryName(name), name); err != nil {
 		return nil, nil, err
 	}
+	// After the rename, or List would show a finished journal too early. It can do without a witness.
+	_ = parent.Mkdir(witness{name, 1, 0}.String())
 	if err := parent.Sync(); err != nil {
 		return nil, nil, err
 	}

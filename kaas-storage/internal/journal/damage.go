@@ -1,8 +1,13 @@
 package journal
 
 import (
+	"encoding/binary"
 	"errors"
+	"hash/crc32"
+	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/torn"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -13,34 +18,157 @@ const (
 	maxChecked = 1 << 30
 )
 
-// Damaged reports whether the invalid entry at which Scan has ended was once synced. That is so if
-// an entry of a later commit follows it, because a commit begins after the sync of the one before.
-// Damage in the last commit of a file cannot be told from a torn write.
-func Damaged(file vfs.File, valid int64) (bool, error) {
+// Invalid is a part of a journal file that holds no valid entry.
+type Invalid struct {
+	File     string
+	Position int64 // -1 if the file is missing
+	Data     []byte
+	// Damaged is set if no crash can have left it. Otherwise the file ends here in a torn write.
+	Damaged bool
+	// Entry is set if the damage is within one entry, and its header can be trusted. It has only the
+	// intact batches.
+	Entry *Entry
+}
+
+// examine reads the bytes at which a scan has ended a second time. The result is nil for zeros, and
+// for an entry that is valid now. next is where the scan continues, or -1. synced says that the
+// bytes at position are known to have been synced, unless they are the zeros after the last entry.
+func examine(file vfs.File, position int64, synced bool) (invalid *Invalid, next int64, err error) {
 	size, err := file.Size()
-	if err != nil || size <= valid {
-		return false, err
+	if err != nil || size <= position {
+		return nil, -1, err
 	}
-	rest := make([]byte, min(size-valid, damageWindow))
-	if err := readFull(file, rest, valid); err != nil {
-		return false, err
+	rest := make([]byte, min(size-position, damageWindow))
+	if err := readFull(file, rest, position); err != nil {
+		return nil, -1, err
 	}
 	if _, _, err := parseEntry(rest); err == nil {
-		return false, nil // a live owner has finished it since the scan
+		return nil, position, nil
 	}
-	for at, checked := 1, 0; at+headerSize < len(rest) && checked < maxChecked; at++ {
+	invalid, next = &Invalid{Position: position, Data: torn.TrimZeros(rest)}, -1
+	if len(invalid.Data) == 0 {
+		return nil, -1, nil
+	}
+	following, laterCommit := findEntries(rest, len(invalid.Data))
+	whole := wholeSize(rest)
+	if invalid.Damaged = synced || laterCommit || whole > 0 && !mayBeTorn(rest, position, whole); !invalid.Damaged {
+		return invalid, -1, nil
+	}
+	switch {
+	case whole > 0 && (whole >= len(invalid.Data) || isEntry(rest[whole:])):
+		following, invalid.Entry = whole, salvage(slices.Clone(rest[:whole]))
+	case following == 0 && len(rest) == damageWindow:
+		following = damageWindow - headerSize - maxBodySize // no entry that begins before this is cut off
+	}
+	if following > 0 {
+		invalid.Data, next = rest[:following], position+int64(following)
+	}
+	invalid.Data = slices.Clone(invalid.Data) // rest is large
+	return invalid, next, nil
+}
+
+func isEntry(data []byte) bool {
+	_, _, err := parseEntry(data)
+	return err == nil
+}
+
+// findEntries returns the position of the first valid entry in the used bytes of rest, or 0, and
+// whether one of a later commit follows. A commit begins after the sync of the one before.
+func findEntries(rest []byte, used int) (first int, laterCommit bool) {
+	for at, checked := 1, 0; at+headerSize < used && checked < maxChecked; at++ {
 		if rest[at] != 0 || rest[at+headerSize] != entryVersion {
 			continue // every length begins with a zero byte
 		}
 		entry, size, err := parseEntry(rest[at:])
-		switch {
-		case err == nil && int64(entry.CommitOffset) < int64(at):
-			return true, nil
-		case err == nil:
-			at += size - 1
-		case errors.Is(err, errInvalid):
+		if errors.Is(err, errInvalid) {
 			checked += size
 		}
+		if err != nil {
+			continue
+		}
+		if first == 0 {
+			first = at
+		}
+		if int64(entry.CommitOffset) < int64(at) {
+			return first, true
+		}
+		at += size - 1
 	}
-	return false, nil
+	return first, false
+}
+
+// wholeSize returns the size of the invalid entry that rest begins with, or 0 if rest does not hold
+// all of it. It corrects one wrong bit in the length.
+func wholeSize(rest []byte) int {
+	if len(rest) < headerSize {
+		return 0
+	}
+	fits := func(length uint32) bool { return length >= fixedSize && int64(length) <= int64(len(rest)-headerSize) }
+	length := binary.BigEndian.Uint32(rest)
+	for bit := range 32 {
+		if other := length ^ 1<<bit; fits(other) && hasChecksum(rest[:headerSize+other]) {
+			return headerSize + int(other)
+		}
+	}
+	if fits(length) {
+		return headerSize + int(length)
+	}
+	return 0
+}
+
+func storedChecksum(entry []byte) uint32 { return binary.BigEndian.Uint32(entry[4:]) }
+
+func hasChecksum(entry []byte) bool {
+	return crc32.Checksum(entry[headerSize:], castagnoli) == storedChecksum(entry)
+}
+
+func mayBeTorn(rest []byte, position int64, size int) bool {
+	// The sector before the entry's second one may be lost. The first byte is always zero.
+	if first := torn.ToSector(position); first > 1 && len(torn.TrimZeros(rest[:min(first, size)])) == 0 {
+		return true
+	}
+	return !hasChecksum(rest[:size]) &&
+		torn.Record{Data: rest, Position: position, Size: size, Covered: headerSize, Checksum: storedChecksum(rest)}.Possible()
+}
+
+// salvage returns the header and the intact batches of a damaged entry, or nil if the damage may
+// have changed which partition it names. It changes data.
+func salvage(data []byte) *Entry {
+	body := data[headerSize:]
+	bit, oneBit := torn.WrongBit(body, storedChecksum(data))
+	corrected := slices.Clone(body)
+	if oneBit && bit >= 0 {
+		corrected[bit/8] ^= 1 << (bit % 8)
+	}
+	entry, err := parseBody(corrected)
+	if err != nil {
+		return nil
+	}
+	// The batches stay uncorrected: other damage can look like one wrong bit.
+	damaged := body[len(body)-len(entry.Batches):]
+	intact, ordered := intactBatches(entry, damaged)
+	if !oneBit && !hasChecksum(data) && (!ordered || len(intact) == len(damaged)) {
+		return nil // the damage is not shown to be in the records
+	}
+	if entry.Batches = nil; ordered {
+		entry.Batches = intact
+	}
+	return &entry
+}
+
+// intactBatches returns the batches with a right checksum, and whether the headers of all batches
+// agree with the entry's.
+func intactBatches(e Entry, data []byte) (intact []byte, ordered bool) {
+	next := int64(-1)
+	for len(data) > 0 {
+		b, rest, err := batch.Next(data)
+		if err != nil || b.LeaderEpoch() != e.Epoch || next >= 0 && b.BaseOffset() != next {
+			return nil, false
+		}
+		if b.ValidCRC() {
+			intact = append(intact, b...)
+		}
+		next, data = b.LastOffset()+1, rest
+	}
+	return intact, next == e.End
 }

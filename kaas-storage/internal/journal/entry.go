@@ -84,18 +84,25 @@ func parseEntry(data []byte) (e Entry, size int, err error) {
 	if len(data) < size {
 		return Entry{}, size, errTruncated
 	}
-	body := data[headerSize:size]
-	switch {
-	case crc32.Checksum(body, castagnoli) != binary.BigEndian.Uint32(data[4:]):
+	if !hasChecksum(data[:size]) {
 		return Entry{}, size, errInvalid
+	}
+	if e, err = parseBody(data[headerSize:size]); err != nil {
+		return Entry{}, 0, err
+	}
+	return e, size, nil
+}
+
+func parseBody(body []byte) (Entry, error) {
+	switch {
 	case body[0] > entryVersion:
-		return Entry{}, 0, fmt.Errorf("%w: %d, this software knows %d", ErrFutureVersion, body[0], entryVersion)
+		return Entry{}, fmt.Errorf("%w: %d, this software knows %d", ErrFutureVersion, body[0], entryVersion)
 	case body[0] != entryVersion || len(body) < fixedSize:
-		return Entry{}, 0, errInvalid
+		return Entry{}, errInvalid
 	}
 	pathEnd := fixedSize + int(binary.BigEndian.Uint16(body[17:]))
 	if pathEnd > len(body) {
-		return Entry{}, 0, errInvalid
+		return Entry{}, errInvalid
 	}
 	return Entry{
 		Partition: string(body[fixedSize:pathEnd]),
@@ -104,5 +111,5 @@ func parseEntry(data []byte) (e Entry, size int, err error) {
 		Batches:   body[pathEnd:],
 
 		CommitOffset: binary.BigEndian.Uint32(body[13:]),
-	}, size, nil
+	}, nil
 }

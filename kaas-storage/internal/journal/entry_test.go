@@ -80,13 +80,25 @@ func TestDamageIsToldFromATornCommit(t *testing.T) {
 	first, second := sample, sample
 	first.CommitOffset, second.CommitOffset = 0, uint32(len(encode(first)))
 	commit := append(encode(first), encode(second)...)
-	for i := range len(encode(first)) {
-		torn := bytes.Clone(commit)
-		torn[i] ^= 0x40
-		for want, data := range map[bool][]byte{false: torn, true: append(bytes.Clone(torn), commit...)} {
-			if got, err := Damaged(fileOf(t, data), 0); got != want || err != nil {
-				t.Fatalf("byte %d: got %v, %v, want %v", i, got, err, want)
-			}
+	damaged := func(data []byte) bool {
+		invalid, _, err := examine(fileOf(t, data), 0, false)
+		if err != nil || invalid == nil {
+			t.Fatalf("got %v, %v", invalid, err)
+		}
+		return invalid.Damaged
+	}
+	torn := bytes.Clone(commit)
+	clear(torn[:len(encode(first))])
+	if damaged(torn) || damaged(commit[:len(encode(first))-1]) {
+		t.Error("a torn commit is taken for damage")
+	}
+	if !damaged(append(torn, commit...)) {
+		t.Error("zeros before a later commit are taken for a torn one")
+	}
+	for bit := range 8 * len(encode(first)) {
+		wrong := bytes.Clone(commit)
+		if wrong[bit/8] ^= 1 << (bit % 8); !damaged(wrong) {
+			t.Errorf("wrong bit %d is taken for a torn commit", bit)
 		}
 	}
 }
@@ -114,7 +126,7 @@ func FuzzScan(f *testing.F) {
 		if err != nil && !errors.Is(err, ErrFutureVersion) {
 			t.Fatal(err)
 		}
-		if _, err := Damaged(fileOf(t, data), valid); err != nil {
+		if _, _, err := examine(fileOf(t, data), valid, repair); err != nil {
 			t.Fatal(err)
 		}
 		var again []byte

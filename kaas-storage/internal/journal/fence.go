@@ -9,7 +9,7 @@ import (
 // fenceAttempts bounds the server crashes that one Fence outlasts.
 const fenceAttempts = 4
 
-// Fenced is a journal that acknowledges nothing more.
+// Fenced is a journal that acknowledges nothing more, unless Peek has opened it.
 type Fenced struct {
 	parent vfs.Dir
 	name   string
@@ -23,10 +23,22 @@ type Fenced struct {
 // Four questions: rmdir is the atomic step; it can be repeated; any process may do it; and the claim
 // is never made again.
 func Fence(parent vfs.Dir, name string, removeClaim func(dir vfs.Dir, name string) error) (*Fenced, error) {
+	return open(parent, name, func(dir vfs.Dir) ([]string, error) { return fence(dir, removeClaim) })
+}
+
+// Peek opens a journal without a fence, for checks that change nothing. Its owner may append more.
+func Peek(parent vfs.Dir, name string) (*Fenced, error) {
+	return open(parent, name, func(dir vfs.Dir) ([]string, error) {
+		files, _, err := Files(dir)
+		return files, err
+	})
+}
+
+func open(parent vfs.Dir, name string, list func(vfs.Dir) ([]string, error)) (*Fenced, error) {
 	f := &Fenced{parent: parent, name: name}
 	dir, err := parent.OpenDir(name)
 	if err == nil {
-		if f.files, err = fence(dir, removeClaim); err == nil {
+		if f.files, err = list(dir); err == nil {
 			f.dir = dir
 			return f, nil
 		}
@@ -65,8 +77,8 @@ func fence(dir vfs.Dir, removeClaim func(vfs.Dir, string) error) ([]string, erro
 // it; the fenced owner can still create a file, and then it fails and is repeated; the name is
 // never used again.
 func (f *Fenced) Remove() error {
-	if f.dir == nil {
-		return nil
+	if err := f.removeWitness(); err != nil || f.dir == nil {
+		return err
 	}
 	for _, name := range f.files {
 		if err := f.dir.Remove(name); err != nil && !isGone(err) {

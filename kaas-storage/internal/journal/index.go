@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 
 	"golang.org/x/sync/errgroup"
@@ -25,8 +26,7 @@ type indexedFile struct {
 	name    string
 	handle  vfs.File
 	entries map[string][]indexedEntry // by partition
-	damage  int64                     // position of a damaged entry, if damaged is set
-	damaged bool
+	invalid []Invalid
 }
 
 type indexedEntry struct {
@@ -34,10 +34,20 @@ type indexedEntry struct {
 	end      int64
 	size     int32
 	epoch    int32
+	damaged  *Invalid
 }
 
 // Index reads the whole journal. Close the result before f.
 func (f *Fenced) Index() (*Index, error) {
+	w, _, err := findWitness(f.parent, f.name)
+	if err != nil {
+		return nil, err
+	}
+	lost, err := f.lostFiles(w)
+	if err != nil {
+		return nil, err
+	}
+	witnessed := w.files()
 	x := &Index{journal: f, files: make([]*indexedFile, len(f.files))}
 	errs := make([]error, len(f.files))
 	var scans errgroup.Group
@@ -45,7 +55,7 @@ func (f *Fenced) Index() (*Index, error) {
 	for i, name := range f.files {
 		x.files[i] = &indexedFile{name: name}
 		scans.Go(func() error {
-			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir))
+			errs[i] = f.unlessTrimmed(name, x.files[i].load(f.dir, i+1 < len(f.files), slices.Contains(witnessed, name)))
 			return nil
 		})
 	}
@@ -54,39 +64,81 @@ func (f *Fenced) Index() (*Index, error) {
 		x.Close()
 		return nil, err
 	}
+	for _, name := range lost {
+		x.files = append(x.files, &indexedFile{name: name, invalid: []Invalid{{File: name, Position: -1, Damaged: true}}})
+	}
+	slices.SortFunc(x.files, func(a, b *indexedFile) int { return cmp.Compare(a.name, b.name) })
 	return x, nil
 }
 
-func (f *indexedFile) load(dir vfs.Dir) error {
-	handle, err := dir.Open(f.name)
-	if err != nil {
+// load indexes a file, also past damage. A finished file was synced before the next one was created,
+// and the first entry of a witnessed one was synced too.
+func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
+	if f.handle, err = dir.Open(f.name); err != nil {
 		return err
 	}
-	f.handle = handle
-	entries := make(map[string][]indexedEntry)
-	valid, err := Scan(handle, func(e Entry, at Extent) error {
-		entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch})
-		return nil
-	})
-	if err == nil {
-		f.damage = valid
-		f.damaged, err = Damaged(handle, valid)
+	entries, all := make(map[string][]indexedEntry), []Invalid(nil)
+	for position := int64(0); position >= 0; {
+		valid, err := scanFrom(f.handle, position, func(e Entry, at Extent) error {
+			entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch, nil})
+			return nil
+		})
+		var invalid *Invalid
+		if err == nil {
+			invalid, position, err = examine(f.handle, valid, finished || witnessed && valid == 0)
+		}
+		if err != nil {
+			return fmt.Errorf("read %s/%s: %w", dir.Path(), f.name, err)
+		}
+		if invalid == nil && position < 0 && valid == 0 && witnessed {
+			invalid = &Invalid{Damaged: true} // emptied
+		}
+		if invalid == nil {
+			continue
+		}
+		invalid.File = f.name
+		all = append(all, *invalid)
+		if e := invalid.Entry; e != nil {
+			entries[e.Partition] = append(entries[e.Partition], indexedEntry{valid, e.End, 0, e.Epoch, invalid})
+		}
 	}
-	if err != nil {
-		return fmt.Errorf("read %s/%s: %w", dir.Path(), f.name, err)
-	}
-	f.entries = entries
+	f.entries, f.invalid = entries, all
 	return nil
 }
 
-// Damage returns the first place where entries that were synced cannot be read; see Damaged.
-func (x *Index) Damage() (file string, position int64, found bool) {
+// Invalid returns the damaged parts of the journal, and a torn write at its end.
+func (x *Index) Invalid() (all []Invalid) {
 	for _, f := range x.files {
-		if f.damaged {
-			return f.name, f.damage, true
+		all = append(all, f.invalid...)
+	}
+	return all
+}
+
+// Scan visits the entries of each file up to its first invalid one.
+func (x *Index) Scan(visit func(file string, e Entry, at Extent)) error {
+	for _, f := range x.files {
+		if f.entries == nil {
+			continue // lost or trimmed
+		}
+		if _, err := Scan(f.handle, func(e Entry, at Extent) error { visit(f.name, e, at); return nil }); err != nil {
+			return err
 		}
 	}
-	return "", 0, false
+	return nil
+}
+
+// OfAnyPartition reports whether the part may have held acknowledged entries of any partition.
+func (i Invalid) OfAnyPartition() bool { return i.Damaged && i.Entry == nil }
+
+// LastEpoch returns the highest leader epoch in the entries of a partition, or -1.
+func (x *Index) LastEpoch(partition string) int32 {
+	epoch := int32(-1)
+	for _, f := range x.files {
+		for _, at := range f.entries[partition] {
+			epoch = max(epoch, at.epoch)
+		}
+	}
+	return epoch
 }
 
 // Partitions returns the sorted paths of the partitions that have entries.
@@ -99,39 +151,59 @@ func (x *Index) Partitions() []string {
 	return slices.Compact(paths)
 }
 
-// Read returns, in order, the batches of those entries of a partition and epoch that end after
-// offset from. It skips files that have been trimmed, so the caller must read the partition's
-// segments afterwards.
-func (x *Index) Read(partition string, epoch int32, from int64) ([]byte, error) {
-	var batches []byte
-	for _, f := range x.files {
-		var err error
-		batches, err = f.read(batches, partition, epoch, from)
-		if err := x.journal.unlessTrimmed(f.name, err); err != nil {
-			return nil, err
-		}
-	}
-	return batches, nil
+// Records is what a journal has of one partition.
+type Records struct {
+	Batches []byte   // intact and ascending, with gaps where commits were direct or entries are damaged
+	End     int64    // offset after the last entry, damaged ones included
+	Damage  *Invalid // the last damage that may have cost the partition records
+	// EndUnknown is set if that damage may have held entries after End.
+	EndUnknown bool
 }
 
-func (f *indexedFile) read(batches []byte, partition string, epoch int32, from int64) ([]byte, error) {
+// Read returns those entries of a partition and epoch that end after offset from. It skips files
+// that have been trimmed, so the caller must read the partition's segments afterwards.
+func (x *Index) Read(partition string, epoch int32, from int64) (Records, error) {
+	var r Records
+	for _, f := range x.files {
+		if err := x.journal.unlessTrimmed(f.name, f.read(&r, partition, epoch, from)); err != nil {
+			return Records{}, err
+		}
+	}
+	return r, nil
+}
+
+func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64) error {
 	var buffer []byte
+	last := int64(math.MinInt64)
 	for _, at := range f.entries[partition] {
-		if at.epoch != epoch || at.end <= from {
+		if at.epoch != epoch {
+			continue
+		}
+		// An entry after the damage shows what is missing: the log must reach its end.
+		if last, r.EndUnknown = at.position, false; at.end <= from {
+			continue
+		}
+		if at.damaged != nil {
+			r.Batches, r.End, r.Damage = append(r.Batches, at.damaged.Entry.Batches...), at.end, at.damaged
 			continue
 		}
 		buffer = slices.Grow(buffer[:0], int(at.size))[:at.size]
 		if err := readFull(f.handle, buffer, at.position); err != nil {
-			return batches, fmt.Errorf("read journal file %s at byte %d: %w", f.name, at.position, err)
+			return fmt.Errorf("read journal file %s at byte %d: %w", f.name, at.position, err)
 		}
 		// A server crash can have dropped an entry that was not synced yet.
 		entry, _, err := parseEntry(buffer)
 		if err != nil {
-			return batches, fmt.Errorf("journal file %s has changed at byte %d: %w", f.name, at.position, err)
+			return fmt.Errorf("journal file %s has changed at byte %d: %w", f.name, at.position, err)
 		}
-		batches = append(batches, entry.Batches...)
+		r.Batches, r.End = append(r.Batches, entry.Batches...), at.end
 	}
-	return batches, nil
+	for _, invalid := range f.invalid {
+		if invalid.OfAnyPartition() {
+			r.Damage, r.EndUnknown = &invalid, invalid.Position > last
+		}
+	}
+	return nil
 }
 
 // Close releases the files.

@@ -41,7 +41,8 @@ type Info struct {
 	Unfinished bool
 }
 
-// List returns the journals in parent, which is a Dir, from a fresh listing.
+// List returns the journals in parent, which is a Dir, from a fresh listing. That includes those of
+// which only the witness is left.
 func List(parent vfs.Dir) ([]Info, error) {
 	entries, err := parent.List()
 	if err != nil {
@@ -53,7 +54,10 @@ func List(parent vfs.Dir) ([]Info, error) {
 		unfinished := entry.Name == temporaryName(name)
 		if entry.IsDir && ValidName(name) && (unfinished || entry.Name == name) {
 			owner, _, _ := strings.Cut(name, ".")
-			journals = append(journals, Info{Name: entry.Name, Owner: owner, Unfinished: unfinished})
+			info := Info{Name: NameOf(entry.Name), Owner: owner, Unfinished: unfinished}
+			if !slices.Contains(journals, info) {
+				journals = append(journals, info)
+			}
 		}
 	}
 	return journals, nil

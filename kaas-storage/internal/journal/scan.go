@@ -20,9 +20,13 @@ type Extent struct {
 // after the last valid one. What follows it is a torn write or zeros. Entry.Batches is valid only
 // during the call.
 func Scan(file vfs.File, visit func(Entry, Extent) error) (valid int64, err error) {
+	return scanFrom(file, 0, visit)
+}
+
+func scanFrom(file vfs.File, valid int64, visit func(Entry, Extent) error) (int64, error) {
 	size, err := file.Size()
 	if err != nil {
-		return 0, err
+		return valid, err
 	}
 	var buffer, unread []byte
 	for {

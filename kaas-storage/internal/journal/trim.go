@@ -11,7 +11,7 @@ const maxTrimSyncs = 32
 
 // liveFile is a file that has not been trimmed.
 type liveFile struct {
-	name     string
+	number   int64
 	size     int64
 	ends     map[Source]int64 // the offset after each partition's last entry
 	finished bool             // nothing more is appended, so ends can be read without the mutex
@@ -75,7 +75,11 @@ func (w *Writer) trimOldest() bool {
 	if w.ctx.Err() != nil {
 		return false
 	}
-	if err := w.dir.Remove(file.name); err != nil && !isGone(err) {
+	err := w.witness.change(func(next *witness) { next.first = file.number + 1 })
+	if err == nil {
+		err = w.dir.Remove(fileName(file.number))
+	}
+	if err != nil && !isGone(err) {
 		w.Close(fmt.Errorf("trim journal: %w", err))
 		return false
 	}

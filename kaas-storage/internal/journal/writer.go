@@ -53,6 +53,7 @@ type Writer struct {
 	dir     vfs.Dir
 	claim   vfs.Claim
 	options Options
+	witness ownWitness
 
 	ctx     context.Context // its cause is why the writer is closed
 	cancel  context.CancelCauseFunc
@@ -163,9 +164,14 @@ func (w *Writer) Run() {
 		w.mu.Unlock()
 		if c != nil {
 			last = time.Now()
+			first := w.current == nil
 			if err := w.commit(c); err != nil {
 				w.Close(err)
 				return
+			}
+			if first {
+				// A failure only leaves a loss of the file undetected.
+				_ = w.witness.change(func(next *witness) { next.last = w.number })
 			}
 		}
 		if w.current != nil && (draining || w.current.size >= w.options.FileBytes) {
@@ -226,7 +232,7 @@ func (w *Writer) beginFile() error {
 	}
 	w.current = &appendFile{File: file}
 	w.mu.Lock()
-	w.files = append(w.files, &liveFile{name: name, ends: make(map[Source]int64)})
+	w.files = append(w.files, &liveFile{number: w.number, ends: make(map[Source]int64)})
 	w.mu.Unlock()
 	return w.dir.Sync()
 }
@@ -264,6 +270,7 @@ func (w *Writer) release() {
 	if w.current != nil {
 		_ = w.current.Close()
 	}
+	_ = w.witness.parent.Close()
 	_ = w.claim.Close()
 	_ = w.dir.Close()
 	w.mu.Lock()

@@ -140,7 +140,7 @@ func TestFailedJournalEndsNoLeadership(t *testing.T) {
 			directed(t, largeFiles(), func(w *world, a *broker) {
 				failed, injected := w.journalOf(a).Name, false
 				w.inject = func(c *call) error {
-					w.expect(!injected || !calls(a, vfs.OpWriteAt, failed)(c), "the failed journal is written again")
+					w.expect(!injected || !calls(a, vfs.OpWriteAt, failed+"/")(c), "the failed journal is written again")
 					if injected || !calls(a, kind, failed)(c) {
 						return nil
 					}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -106,7 +107,7 @@ func TestReplaySkipsWhatTheSegmentsHave(t *testing.T) {
 	}
 }
 
-// Only damage leaves a gap. The log must stay consecutive, and the operator must hear of the loss.
+// Only damage leaves a gap. The takeover must stop, and the operator must hear of it.
 func TestReplayStopsAtAGap(t *testing.T) {
 	s := largeFiles()
 	s.options.Journal.FileBytes = 1
@@ -114,12 +115,23 @@ func TestReplayStopsAtAGap(t *testing.T) {
 		w.do(a, acked(0), acked(0), acked(0))
 		a.powerOff(nothing)
 		j := w.journalOf(a)
+		var intact []byte
+		w.withDir(path.Join(storage.JournalDir, j.Name), func(dir vfs.Dir) (err error) {
+			intact, err = vfs.ReadFile(dir, j.files[1], 1<<20)
+			return err
+		})
 		w.damage(path.Join(storage.JournalDir, j.Name), j.files[1])
-		w.forgetPromises(0)
 		b := w.broker("b")
-		w.do(b, must(take(0)))
-		w.expect(w.watermark(b, 0) == 1, "the log ends at %d, want 1", w.watermark(b, 0))
+		w.do(b, step{"take with a gap", func(b *broker) error {
+			err := take(0).run(b)
+			w.expect(errors.As(err, new(*storage.CorruptionError)), "the takeover gives %v", err)
+			return err
+		}})
 		w.expect(w.reportsDamage, "the gap is not logged")
+		w.withDir(path.Join(storage.JournalDir, j.Name), func(dir vfs.Dir) error {
+			return vfs.WriteFileAtomic(dir, j.files[1], intact)
+		})
+		<-time.After(time.Minute) // until the index is read anew
 	})
 }
 

@@ -102,7 +102,7 @@ var readBeforeFence = []edit{
 var takeovers = []mutation{
 	{name: "the manifest is read before the claim is removed", test: "TestManifestIsReadAfterTheClaimIsRemoved", edits: []edit{
 		{engine + "takeover.go", "	names, err := t.claim.settle()\n", "	_, early, _ := readHighestManifest(dir)\n	names, err := t.claim.settle()\n"},
-		{engine + "takeover.go", "	var journaled []byte\n", "	old = early\n	var journaled []byte\n"},
+		{engine + "takeover.go", "	var journaled journal.Records\n", "	old = early\n	var journaled journal.Records\n"},
 	}},
 	{name: "the journal is not fenced", test: "TestTakeoverFencesTheJournal/at_once", edits: []edit{
 		{journal + "fence.go", "removeClaim(dir, claimName)", "error(nil)"},
@@ -116,18 +116,18 @@ var takeovers = []mutation{
 	one("the partition is not listed again", "TestOldLeaderWorksUntilTheFence/rolls",
 		engine+"takeover.go", "names, err = t.listAfterFence(dir)", "_, err = t.listAfterFence(dir)"),
 	{name: "another takeover's fence after the listing counts", test: "TestListingOlderThanAnotherTakeoversFence", edits: []edit{
-		{engine + "takeover.go", "	var journaled []byte\n", "	fenced = t.home.fencedJournals()\n	var journaled []byte\n"},
+		{engine + "takeover.go", "	var journaled journal.Records\n", "	fenced = t.home.fencedJournals()\n	var journaled journal.Records\n"},
 	}},
 	{name: "the segments are scanned before the journal", test: "TestOldLeaderWorksUntilTheFence/trims", edits: []edit{
 		{engine + "takeover.go", "	if old.Journal != nil {\n", "	if false {\n"},
-		{engine + "takeover.go", "	if err := t.tail.replay(", "	if old.Journal != nil {\njournaled, _ = t.readJournal(dir, old)\n}\n	if err := t.tail.replay("},
+		{engine + "takeover.go", "	if err := walk.finish(", "	if old.Journal != nil {\njournaled, _ = t.readJournal(dir, old)\n}\n	if err := walk.finish("},
 	}},
 	one("a replay does not skip what the segments have", "TestReplaySkipsWhatTheSegmentsHave",
-		engine+"journalreplay.go", "b.LastOffset() >= t.end", "b.LastOffset() >= 0"),
+		engine+"tailwalk.go", "b.LastOffset() >= w.end", "b.LastOffset() >= 0"),
 	one("a replay goes on after a gap", "TestReplayStopsAtAGap",
-		engine+"journalreplay.go", "	run, _ := reader.run(t.end)\n", "	run := reader.unread\n"),
+		engine+"tailwalk.go", "	run, _ := reader.run(w.end)\n", "	run := reader.unread\n"),
 	one("a replay takes entries of other epochs", "TestReplayIgnoresOtherEpochs",
-		journal+"index.go", "at.epoch != epoch || ", ""),
+		journal+"index.go", "at.epoch != epoch {", "false {"),
 	one("a deletion does not fence the journal", "TestDeletionFencesTheJournal/readable_manifest",
 		engine+"destroy.go", "case err == nil && m.Journal == nil:", "case err == nil:"),
 	one("a deletion fences nothing without a manifest", "TestDeletionFencesTheJournal/unreadable_manifest",

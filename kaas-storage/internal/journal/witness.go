@@ -1,0 +1,157 @@
+package journal
+
+import (
+	"cmp"
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// A missing file counts as trimmed, and a missing journal as swept, unless the journal's witness
+// says that the file has acknowledged entries. The witness is an empty directory beside the journal,
+// and its name holds the numbers of those files. It is renamed or removed, durably, before a file is.
+//
+// Releases that know no witnesses take one for an empty, fenced journal. Its name sorts before the
+// journal's, so their sweeper removes it first too. Such a name has no digit but 2 to 7, so the
+// numbers are written with the letters A to J.
+var witnessPattern = regexp.MustCompile(`^([A-Za-z0-9-]{1,64}\.)22222222([A-Z2-7]{26,36})([A-J]{10})([A-J]{10})$`)
+
+// maxWitnessed bounds the files that a damaged name can claim.
+const maxWitnessed = 1 << 16
+
+// witness says that the files from first to last exist.
+type witness struct {
+	journal     string
+	first, last int64
+}
+
+func (w witness) String() string {
+	numbers := shift(fmt.Sprintf("%010d%010d", w.first, w.last), 'A'-'0')
+	return strings.Replace(w.journal, ".", ".22222222", 1) + numbers
+}
+
+func parseWitness(name string) (w witness, is bool) {
+	parts := witnessPattern.FindStringSubmatch(name)
+	if parts == nil {
+		return w, false
+	}
+	w.journal = parts[1] + parts[2]
+	w.first, _ = strconv.ParseInt(shift(parts[3], '0'-'A'), 10, 64)
+	w.last, _ = strconv.ParseInt(shift(parts[4], '0'-'A'), 10, 64)
+	return w, true
+}
+
+func shift(text string, by rune) string {
+	return strings.Map(func(r rune) rune { return r + by }, text)
+}
+
+// NameOf returns the name of the journal that a directory in Dir is, or is the witness of.
+func NameOf(directory string) string {
+	if w, is := parseWitness(directory); is {
+		return w.journal
+	}
+	return directory
+}
+
+func (w witness) files() (names []string) {
+	for number := w.first; number <= w.last && len(names) < maxWitnessed; number++ {
+		names = append(names, fileName(number))
+	}
+	return names
+}
+
+// findWitness returns a witness of no files if there is none.
+func findWitness(parent vfs.Dir, journal string) (w witness, found bool, err error) {
+	entries, err := parent.List()
+	for _, entry := range entries {
+		if w, is := parseWitness(entry.Name); is && w.journal == journal {
+			return w, true, nil
+		}
+	}
+	return witness{journal, 1, 0}, false, err
+}
+
+// ownWitness is a Writer's. Commits raise its last number, and trimming its first.
+//
+// Four questions: the rename is atomic; a repeated one changes nothing; a sweeper removes the witness,
+// and a thawed owner then has nothing to rename; the numbers only rise, so no name is used again.
+type ownWitness struct {
+	parent vfs.Dir
+
+	lock    chan struct{} // holds a token during a change, which makes file calls
+	current witness
+}
+
+// change renames the witness. It does nothing if a sweeper has removed it.
+func (o *ownWitness) change(change func(*witness)) error {
+	o.lock <- struct{}{}
+	defer func() { <-o.lock }()
+	for range fenceAttempts {
+		next := o.current
+		change(&next)
+		var err error
+		if next != o.current {
+			err = o.parent.Rename(o.current.String(), next.String())
+		}
+		if err == nil || isGone(err) {
+			err = o.parent.Sync()
+		}
+		// A server crash before the sync undoes the rename, and one that has failed can have happened.
+		listed, found, listErr := findWitness(o.parent, next.journal)
+		if found {
+			o.current = listed
+		}
+		if err != nil || listErr != nil || !found || listed == next {
+			return cmp.Or(err, listErr)
+		}
+	}
+	return fmt.Errorf("the witness of journal %s keeps its old name", o.current.journal)
+}
+
+// lostFiles returns the files of a witness that are missing. A trim or a sweep can be under way, so a
+// file is lost only if the witness still has it after a listing has missed it.
+func (f *Fenced) lostFiles(w witness) ([]string, error) {
+	lost := without(w.files(), f.files)
+	if len(lost) == 0 {
+		return nil, nil
+	}
+	if f.dir != nil {
+		present, _, err := Files(f.dir)
+		if err != nil && !isGone(err) {
+			return nil, err
+		}
+		lost = without(lost, present)
+	}
+	w, _, err := findWitness(f.parent, f.name)
+	return without(lost, without(lost, w.files())), err
+}
+
+func without(names, others []string) []string {
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool { return slices.Contains(others, name) })
+}
+
+// removeWitness needs two listings in a row without it, the last after a sync: one listing can miss a
+// witness that its owner is renaming, and a server crash can undo a removal.
+func (f *Fenced) removeWitness() error {
+	missed := false
+	for range 2 * fenceAttempts {
+		w, found, err := findWitness(f.parent, f.name)
+		if err != nil || !found && missed {
+			return err
+		}
+		if missed = !found; found {
+			err = f.parent.Rmdir(w.String())
+		}
+		if err != nil && !isGone(err) {
+			return err
+		}
+		if err := f.parent.Sync(); err != nil {
+			return err
+		}
+	}
+	return fmt.Errorf("remove the witness of journal %s: %w", f.name, vfs.ErrNotEmpty)
+}

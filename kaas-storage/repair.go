@@ -1,0 +1,201 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Repair describes the repair of a partition; see TakeOptions.Repair.
+type Repair struct {
+	// Findings are what is damaged. Without any, the log is sound and nothing is changed.
+	Findings []Finding `json:"findings"`
+	// Lost are the offsets whose batches are damaged or missing.
+	Lost []OffsetRange `json:"lost"`
+	// EndUnknown says that records after the last intact one may be lost too. The log then continues
+	// far above it, so that no offset is used twice.
+	EndUnknown bool  `json:"endUnknown"`
+	NextOffset int64 `json:"nextOffset"` // of the next append
+	// Aborted are the transactions that the repair aborts, because their marker may be lost.
+	Aborted []AbortedTransaction `json:"aborted"`
+	// Saved are the files in the partition's directory that get the damaged bytes.
+	Saved []string `json:"saved"`
+}
+
+// OffsetRange is the offsets from First to Last, both included.
+type OffsetRange struct {
+	First int64 `json:"first"`
+	Last  int64 `json:"last"`
+}
+
+// Repaired returns what the takeover has repaired, or nil if it was made without TakeOptions.Repair.
+func (p *Partition) Repaired() *Repair { return p.repaired }
+
+// planAttempts bounds how often PlanRepair reads a log that keeps changing.
+const planAttempts = 4
+
+// PlanRepair reads the whole log, and returns what a takeover with TakeOptions.Repair would do now.
+// It makes no claim and changes nothing, so the partition can be led meanwhile. It closes directory.
+func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Repair, error) {
+	if o.Volume == nil {
+		o.Volume = e.unnamed
+	}
+	dir, home := o.Volume.guard(directory), e.journalHome(o.Volume, o.JournalRoot)
+	closeDir := func() { _ = dir.Close() }
+	var report *Repair
+	err := e.blocking(ctx, o.Volume, func() error {
+		// What a leader writes or removes meanwhile looks like damage, but not twice.
+		for range planAttempts {
+			plan, err := planRepair(ctx, dir, o, home, nil)
+			if err != nil {
+				return err
+			}
+			before := report
+			if report = &plan.report; len(report.Findings) == 0 || before != nil && slices.Equal(before.Findings, report.Findings) {
+				return nil
+			}
+		}
+		return errors.New("the log changed each time that it was read")
+	}, closeDir)
+	if err != nil {
+		return nil, fmt.Errorf("plan repair of %s: %w", o.Label, err)
+	}
+	closeDir()
+	return report, nil
+}
+
+// repairPlan is the result of reading a log: which files stay, and what replaces the others.
+type repairPlan struct {
+	report Repair
+
+	dir      vfs.Dir
+	config   Config
+	old      *manifest // made up if it is lost
+	rebuilt  bool      // it is
+	names    *partitionNames
+	sources  []*repairSource
+	journal  journal.Records
+	saved    []filePart
+	next     int64 // offset after the last batch that was accepted
+	epochs   leaderEpochs
+	outcomes transactionOutcomes
+}
+
+// planRepair fences the journal if it is given the claim of a takeover that has settled.
+func planRepair(ctx context.Context, dir vfs.Dir, o TakeOptions, home *journalHome, c *claim) (*repairPlan, error) {
+	r := &repairPlan{dir: dir, config: o.Config}
+	if err := r.readManifest(); err != nil {
+		return nil, err
+	}
+	if err := r.readJournals(home, o.Path, c != nil); err != nil {
+		return nil, err
+	}
+	var err error
+	if r.names, err = listPartition(dir); err != nil { // after the fence; see listAfterFence
+		return nil, err
+	}
+	if c != nil {
+		if err := c.giveWay(r.names); err != nil {
+			return nil, err
+		}
+	}
+	if r.rebuilt {
+		r.guessSources()
+	} else {
+		r.listSources()
+	}
+	return r, r.scan(ctx)
+}
+
+func (r *repairPlan) readManifest() error {
+	names, m, err := readHighestManifest(r.dir)
+	if names != nil {
+		if over := names.over(r.dir); over != nil {
+			return over
+		}
+	}
+	if m != nil {
+		if err = missedManifest(r.dir, names, m.Epoch); errors.As(err, new(*CorruptionError)) {
+			m, err = nil, nil
+		}
+	}
+	damage := (*CorruptionError)(nil)
+	switch {
+	case errors.As(err, &damage):
+		r.damagedf(damage.File, -1, "%s; it is rebuilt from the segments", damage.Cause)
+		r.save(filePart{damage.File, 0, maxExamined})
+		r.old, r.rebuilt = &manifest{Epoch: names.manifests[len(names.manifests)-1]}, true
+	case err != nil:
+		return err
+	case m == nil:
+		r.damagedf(manifestPrefix+"*", -1, "the manifest is missing; it is rebuilt from the segments")
+		r.old, r.rebuilt = &manifest{Epoch: max(names.highest, 0)}, true
+	default:
+		r.old = m
+	}
+	return nil
+}
+
+// readJournals reads the journal that the manifest names. Without a manifest that can be any.
+func (r *repairPlan) readJournals(home *journalHome, path string, fence bool) error {
+	switch {
+	case r.old.Journal != nil && home == nil:
+		return fmt.Errorf("%s: %w", r.dir.Path(), errNeedsVolume)
+	case r.old.Journal != nil:
+		return r.readJournal(home, *r.old.Journal, fence)
+	case !r.rebuilt || home == nil || path == "":
+		return nil
+	}
+	names, err := home.listJournals()
+	if err != nil {
+		return err
+	}
+	newest := int32(-1)
+	for _, name := range names {
+		err := home.foreign.read(name, fence, func(index *journal.Index) error {
+			epoch := index.LastEpoch(path)
+			records, err := index.Read(path, epoch, 0)
+			if epoch > newest || epoch == newest && records.End > r.journal.End {
+				r.journal, newest = records, epoch
+			}
+			return err
+		})
+		if err != nil && asDamage(err) == nil {
+			return err
+		}
+	}
+	if newest < 0 {
+		r.journal = journal.Records{}
+	}
+	return nil
+}
+
+func (r *repairPlan) readJournal(home *journalHome, named journalReference, fence bool) error {
+	err := home.foreign.read(named.Name, fence, func(index *journal.Index) (err error) {
+		r.journal, err = index.Read(named.Partition, int32(r.old.Epoch), r.old.LogStart)
+		return err
+	})
+	damage := (*CorruptionError)(nil)
+	if err == nil && r.journal.EndUnknown {
+		err = journalDamage(named.Name, r.journal.Damage)
+	}
+	if !errors.As(err, &damage) {
+		return err
+	}
+	r.damagedf(damage.Dir+"/"+damage.File, damage.Offset, "%s", damage.Cause)
+	r.report.EndUnknown = true
+	return nil
+}
+
+func (r *repairPlan) damagedf(file string, position int64, format string, values ...any) {
+	r.report.Findings = append(r.report.Findings, Finding{file, position, fmt.Sprintf(format, values...), true})
+}
+
+func (r *repairPlan) save(part filePart) {
+	r.saved = append(r.saved, part)
+	r.report.Saved = append(r.report.Saved, savedName(part.name, part.position))
+}

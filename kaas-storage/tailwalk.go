@@ -1,0 +1,194 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// tailWalk reads the batches after the recovery point, from the last epoch's segments and from its
+// journal. It changes nothing: a takeover copies what it finds, and a verification only looks.
+type tailWalk struct {
+	dir   vfs.Dir
+	old   *manifest
+	bases []int64 // of the last epoch's segments, from that of the recovery point on
+	visit func(run []byte) error
+
+	end      int64 // offset after the last batch
+	base     int64 // with position: where the old leader wrote the next batch, unless it rolled
+	position int64
+	invalid  bool  // bytes other than zeros follow there
+	replayed int64 // records that only the journal had
+}
+
+func newTailWalk(dir vfs.Dir, old *manifest, names *partitionNames, visit func(run []byte) error) *tailWalk {
+	return &tailWalk{
+		dir: dir, old: old, bases: names.bases(old.Epoch, old.RecoverySegment, math.MaxInt64), visit: visit,
+		end: old.RecoveryPoint, base: old.RecoverySegment, position: old.Recovery.ValidBytes,
+	}
+}
+
+func (w *tailWalk) name(base int64) segmentName {
+	return segmentName{base: base, epoch: w.old.Epoch, suffix: logSuffix}
+}
+
+// segments walks the segments up to the first gap or invalid batch. A commit syncs older segments
+// before newer ones and appends nowhere twice, so on sound storage whatever was acknowledged lies
+// before it, or in the journal.
+func (w *tailWalk) segments() error {
+	for {
+		if err := w.segment(); err != nil || !w.roll() {
+			return err
+		}
+	}
+}
+
+// roll moves on to the segment that begins at the next offset, if there is one.
+func (w *tailWalk) roll() bool {
+	_, found := slices.BinarySearch(w.bases, w.end)
+	if found = found && w.base != w.end; found {
+		w.base, w.position, w.invalid = w.end, 0, true // until it has been read
+	}
+	return found
+}
+
+// segment walks the current file from the current position on.
+func (w *tailWalk) segment() error {
+	name, durable := w.name(w.base), int64(0)
+	if w.base == w.old.RecoverySegment {
+		durable = w.old.Recovery.ValidBytes
+	}
+	dead := w.base == w.old.RecoverySegment && w.old.RecoveryPoint <= w.old.LogStart
+	w.invalid = false
+	if _, listed := slices.BinarySearch(w.bases, w.base); !listed {
+		if durable > 0 && !dead {
+			return w.corrupt(-1, "segment of the recovery point is missing")
+		}
+		return nil
+	}
+	file, size, err := openSized(w.dir, name)
+	if isGone(err) && dead {
+		return nil // the old leader was still unlinking it during the listing
+	}
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	if size < durable {
+		return w.corrupt(size, "file is shorter than what was durable")
+	}
+	reader := batchReader{file: file, position: min(w.position, size), size: size, epoch: w.old.Epoch}
+	for {
+		run, err := reader.next(w.end)
+		if errors.Is(err, errEndOfBatches) {
+			var zeros bool // their writer was ahead of its batches
+			zeros, err = onlyZeros(file, w.position, size)
+			if w.invalid = !zeros; err == nil {
+				return nil
+			}
+		}
+		if err != nil {
+			return &StorageError{Op: "read segment", Path: w.dir.Path() + "/" + name.String(), Err: err}
+		}
+		if err := w.pass(run); err != nil {
+			return err
+		}
+	}
+}
+
+// pass visits a run of valid batches, and moves past them.
+func (w *tailWalk) pass(run []byte) error {
+	for rest := run; len(rest) > 0; {
+		size := batchSize(rest)
+		w.roll()
+		w.end, w.position, rest = batch.Batch(rest).LastOffset()+1, w.position+size, rest[size:]
+	}
+	return w.visit(run)
+}
+
+// replay continues with the batches of a journal, and with the segments again wherever they have
+// what follows: commits of both kinds alternate. The journal has the same bytes as the segments, so
+// the position after a replayed batch is known without a search.
+func (w *tailWalk) replay(batches []byte) error {
+	for {
+		for {
+			b, rest, err := batch.Next(batches)
+			if err != nil || b.LastOffset() >= w.end {
+				break
+			}
+			batches = rest
+		}
+		reader, before := batchReader{unread: batches, epoch: w.old.Epoch}, w.end
+		run, _ := reader.run(w.end)
+		if len(run) == 0 {
+			return nil
+		}
+		if err := w.pass(run); err != nil {
+			return err
+		}
+		w.replayed += w.end - before
+		if w.roll() || w.invalid {
+			if err := w.segments(); err != nil {
+				return err
+			}
+		}
+	}
+}
+
+// finish follows segments. It replays the journal, and returns a *CorruptionError unless a crash
+// explains why the log ends where it does.
+func (w *tailWalk) finish(journaled journal.Records) error {
+	for before := int64(-1); w.end != before; {
+		before = w.end
+		if err := w.replay(journaled.Batches); err != nil {
+			return err
+		}
+		if !w.invalid {
+			break
+		}
+		// Only what is still invalid in a second read, with a new handle, counts.
+		before = w.end
+		if err := w.segments(); err != nil {
+			return err
+		}
+	}
+	if w.invalid {
+		rest, err := readRest(w.dir, w.name(w.base), w.position)
+		if err != nil {
+			return err
+		}
+		if _, cause := damagedBatch(rest, w.position, w.end, w.old.Epoch); cause != "" {
+			return w.corrupt(w.position, fmt.Sprintf("the batch at offset %d %s", w.end, cause))
+		}
+	}
+	switch {
+	case journaled.EndUnknown || journaled.End > w.end && journaled.Damage != nil:
+		return journalDamage(w.old.Journal.Name, journaled.Damage)
+	case max(journaled.End, w.old.Synced) > w.end:
+		return w.corrupt(w.position, fmt.Sprintf("no valid batch holds offset %d, but the log was durable up to offset %d",
+			w.end, max(journaled.End, w.old.Synced)-1))
+	}
+	return nil
+}
+
+// dropped returns the places after the end of the log that hold bytes.
+func (w *tailWalk) dropped() (parts []filePart) {
+	if w.invalid {
+		parts = append(parts, filePart{w.name(w.base).String(), w.position, math.MaxInt64})
+	}
+	for _, base := range w.bases {
+		if base > w.base {
+			parts = append(parts, filePart{w.name(base).String(), 0, math.MaxInt64})
+		}
+	}
+	return parts
+}
+
+func (w *tailWalk) corrupt(position int64, cause string) error {
+	return &CorruptionError{Dir: w.dir.Path(), File: w.name(w.base).String(), Offset: position, Cause: cause}
+}
