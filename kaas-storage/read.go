@@ -113,6 +113,7 @@ func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment, er
 		return nil, nil, nil
 	}
 	segments := p.segments.Load()
+	closePassed(*segments, offset)
 	for _, s := range segmentsFrom(*segments, offset) {
 		if s.base >= limit {
 			break
@@ -127,6 +128,17 @@ func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment, er
 		}
 	}
 	return nil, segments, nil
+}
+
+// closePassed closes the files of the segment that ends at offset, unless they are in use. A consumer
+// that catches up would otherwise keep all that it has read in the last two seconds open.
+func closePassed(segments []*segment, offset int64) {
+	i := sort.Search(len(segments), func(i int) bool { return segments[i].end.Load() >= offset })
+	if i < len(segments)-1 && segments[i].end.Load() == offset {
+		for _, file := range segments[i].files() {
+			file.closeUnused()
+		}
+	}
 }
 
 // unlessReplaced looks at files by way of the list of segments, and again when one of them has
