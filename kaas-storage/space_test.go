@@ -306,6 +306,7 @@ func TestPreallocationTakesNoSpaceFromASmallVolume(t *testing.T) {
 func TestPreallocatedBlocksAreFreed(t *testing.T) {
 	for name, leave := range map[string]func(f *fleet){
 		"roll": func(f *fleet) {
+			must(f.t, f.append(f.logs[1], 300<<10)) // past the zeros, which are cut off anyway
 			f.config.SegmentBytes = 1
 			f.logs[1].SetConfig(f.config)
 			must(f.t, f.append(f.logs[1], 1))
