@@ -164,6 +164,9 @@ func (c *Coordinator) complete(led *leadership, id string, decided txn.Transacti
 	defer led.Unlock()
 	// A decision leaves its state here only, so that it is still what it was.
 	step := decided.Complete(txn.Moment{Now: c.options.Stamp(), Next: led.slot.Next()})
+	if led.transactions[id].stale {
+		step.Next = c.retireProducer(led, id, step.Next)
+	}
 	_, err := c.storeTransaction(led, id, step.Next)
 	return err
 }

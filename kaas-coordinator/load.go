@@ -25,16 +25,29 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 	if err != nil {
 		return nil, err
 	}
-	if err := loaded.check(); err != nil {
-		opened.Close()
-		return nil, fmt.Errorf("replay %s: %w", p.Label(), err)
-	}
 	led.slot, led.epoch = opened, int32(p.Epoch())
 	led.ctx, led.cancel = context.WithCancel(context.Background())
+	if err := c.restore(led, &loaded); err != nil {
+		led.close()
+		return nil, fmt.Errorf("replay %s: %w", p.Label(), err)
+	}
+	return led, nil
+}
+
+// restore holds the lock throughout, so that trimming cannot remove a gap before it is dealt with.
+func (c *Coordinator) restore(led *leadership, loaded *replayed) error {
 	led.Lock()
 	defer led.Unlock()
-	led.fill(loaded, c.options.Clock.Now())
-	return led, nil
+	if err := c.dropAfterLoss(led.slot, loaded); err != nil {
+		return err
+	}
+	for id := range loaded.consumers {
+		if err := loaded.checkConsumers(id); err != nil {
+			return err
+		}
+	}
+	led.fill(*loaded, c.options.Clock.Now())
+	return c.retireStale(led)
 }
 
 // replayed is what a replay found.
@@ -91,15 +104,13 @@ func (r *replayed) applyConsumers(record slot.Record) error {
 	return err
 }
 
-// check refuses records that contradict each other.
-func (r *replayed) check() error {
-	for id, stored := range r.consumers {
-		if _, classic := r.groups[id]; classic {
-			return fmt.Errorf("group %q has records of both protocols: %w", id, slot.ErrCorrupt)
-		}
-		if err := stored.Check(); err != nil {
-			return fmt.Errorf("group %q: %w", id, err)
-		}
+// checkConsumers refuses a group of the consumer protocol whose records contradict each other.
+func (r *replayed) checkConsumers(id string) error {
+	if _, classic := r.groups[id]; classic {
+		return fmt.Errorf("group %q has records of both protocols: %w", id, slot.ErrCorrupt)
+	}
+	if err := r.consumers[id].Check(); err != nil {
+		return fmt.Errorf("group %q: %w", id, err)
 	}
 	return nil
 }

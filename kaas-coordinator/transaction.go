@@ -12,6 +12,7 @@ type transaction struct {
 	txn.Transaction
 	rests  slot.Pending // its last append
 	offset int64        // of that append in the slot's log
+	stale  bool         // a later state may have been lost, see retireProducer
 	// complete is closed when the markers of a decision are placed; nil unless it is decided.
 	complete chan struct{}
 	// open is since when it is open, by this process's monotonic clock: Start is a time of day,

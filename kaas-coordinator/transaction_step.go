@@ -114,6 +114,15 @@ func (l *leadership) transaction(id string) (txn.Transaction, slot.Pending) {
 // storeTransaction appends a transaction and then shows it. If it is decided, its markers are on
 // their way as soon as that is durable. The caller holds the lock.
 func (c *Coordinator) storeTransaction(led *leadership, id string, next txn.Transaction) (slot.Pending, error) {
+	rests, err := c.appendTransaction(led, id, next)
+	if err == nil && next.State.IsDecided() {
+		c.startDelivery(led, id, next, rests)
+	}
+	return rests, err
+}
+
+// appendTransaction is storeTransaction without the markers.
+func (c *Coordinator) appendTransaction(led *leadership, id string, next txn.Transaction) (slot.Pending, error) {
 	value, err := next.Encode()
 	if err != nil {
 		return slot.Pending{}, fmt.Errorf("encode transaction: %w", err)
@@ -130,8 +139,5 @@ func (c *Coordinator) storeTransaction(led *leadership, id string, next txn.Tran
 	known := newTransaction(next, offset, rests)
 	known.open = openSince(before, next)
 	led.transactions[id] = known
-	if next.State.IsDecided() {
-		c.startDelivery(led, id, next, rests)
-	}
 	return rests, nil
 }

@@ -15,13 +15,34 @@ const readBytes = 256 << 10
 // replay reads the whole log. What is there is durable and owned: the takeover saw to it.
 func (s *Slot) replay(ctx context.Context, apply func(Record, int64) error) error {
 	bounds := s.partition.Offsets()
+	next := bounds.LogStart
 	return s.scan(ctx, bounds.LogStart, bounds.HighWatermark, func(b batch.Batch) error {
+		if b.BaseOffset() > next {
+			s.gapEnd = b.BaseOffset()
+		}
+		next = b.LastOffset() + 1
 		s.live.log += int64(len(b))
 		return s.decode(b, bounds.LogStart, func(r Record, offset int64) error {
 			s.live.record(r, offset)
 			return apply(r, offset)
 		})
 	})
+}
+
+// KeysAfterLoss returns nil unless Open has found a gap in the log, which only the repair of a
+// damaged partition leaves. Then it returns every live key, with true if it was last written before
+// the last gap, so that a later value may be lost. The caller holds the slot's lock.
+//
+// Trimming removes the gap, so such a slot is not trimmed before its next Append.
+func (s *Slot) KeysAfterLoss() map[Key]bool {
+	if s.gapEnd == 0 {
+		return nil
+	}
+	keys := make(map[Key]bool, len(s.live.keys))
+	for key, at := range s.live.keys {
+		keys[key] = at.offset < s.gapEnd
+	}
+	return keys
 }
 
 // scan gives visit each batch that begins in [from, to). The batch is valid during the call.

@@ -45,6 +45,7 @@ type Slot struct {
 	log       zerolog.Logger
 	tripwires *batch.Tripwires
 	trimBytes int64
+	gapEnd    int64      // the offset after the last gap that the replay found; 0: none
 	trimming  sync.Mutex // one at a time; taken before mu
 
 	mu     sync.Mutex
@@ -83,7 +84,9 @@ func Open(ctx context.Context, p *storage.Partition, apply func(Record, int64) e
 	}
 	s.ctx, s.cancel = context.WithCancelCause(context.Background())
 	s.work.Go(s.trimWhenGrown)
-	s.noteGrowthLocked() // nobody else has the slot yet
+	if s.gapEnd == 0 {
+		s.noteGrowthLocked() // nobody else has the slot yet
+	}
 	return s, nil
 }
 
