@@ -29,6 +29,7 @@ Usage: kaas [flags]
        kaas apply -f FILE                      make topics and users what manifests say
        kaas volumes                            show volumes, and move topics between them
        kaas move-cluster-dir FROM TO           move the cluster directory
+       kaas repair-partition TOPIC PARTITION   repair a damaged partition
        kaas repair-volumes --data-dir DIR      make restored volumes agree
        kaas free-space --data-dir DIR          delete a topic from a volume without free space
        kaas check-storage DIR                  test whether a volume is safe

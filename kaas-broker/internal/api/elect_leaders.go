@@ -6,7 +6,8 @@ package api
 // broker can lead at the moment. A request for all topics returns each topic with its leaderless
 // partitions.
 //
-// Deviations: none.
+// Deviations:
+//   - A tagged field of kaas's own carries the request and the report of `kaas repair-partition`.
 
 import (
 	"context"
@@ -36,6 +37,9 @@ func (h *Handlers) electLeaders(ctx context.Context, r *protocol.Request, reques
 		refused = refuse(kerr.InvalidRequest, "unknown election type %d", request.ElectionType)
 	}
 	response.ErrorCode = codeOf(refused)
+	if refused == nil {
+		h.answerRepair(ctx, request, response)
+	}
 	snapshot := h.Catalog.Snapshot()
 	if request.Topics == nil && refused == nil {
 		for _, topic := range snapshot.Topics() {

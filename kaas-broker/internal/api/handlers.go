@@ -17,10 +17,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -35,6 +37,8 @@ type Partitions interface {
 	// Await is Partition, but waits while the partition is being taken over, until the first
 	// failure or the end of ctx.
 	Await(ctx context.Context, t *catalog.Topic, index int32) (*storage.Partition, error)
+	// Repair is ownership.Manager.Repair.
+	Repair(ctx context.Context, k office.Key, dryRun bool) (partitionrepair.Report, error)
 }
 
 // Topics creates and changes the topics of one request together, with one outcome for each; what it

@@ -58,7 +58,7 @@ func newRoot(p *Process) *cobra.Command {
 		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), volumesCommand(p),
 		explainFullVolume(p, statusCommand(p)), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
 		aclsCommand(p), quotasCommand(p), configCommand(p),
-		moveClusterDirCommand(p), repairVolumesCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
+		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
 		versionCommand(p), completionCommand(p),
 	)
 	root.SetFlagErrorFunc(flagError)

@@ -29,6 +29,7 @@ type entry struct {
 	retry     *time.Timer
 	taking    *taking // the takeover under way, nil if there is none
 	wanted    bool    // this broker shall lead it
+	repairing bool    // a call of Repair is under way
 	gone      bool
 	changed   chan struct{} // closed and replaced at each change
 	state     queueState

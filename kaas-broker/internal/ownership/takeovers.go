@@ -47,12 +47,22 @@ func (m *Manager) takeQueued(q *queue) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
-		done := make(chan struct{})
-		e.taking = &taking{cancel: cancel, done: done}
-		at, asked, t := e.place, e.followed, &term{home: e.home}
+		take := m.beginTakeoverLocked(e, cancel, false)
 		m.mu.Unlock()
+		_, _ = take(ctx) // the entry has the outcome
+	}
+}
+
+// beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
+// the mutex, with a context that cancel ends.
+func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair bool) func(context.Context) (*storage.Partition, error) {
+	done := make(chan struct{})
+	e.taking = &taking{cancel: cancel, done: done}
+	at, asked, t := e.place, e.followed, &term{home: e.home}
+	return func(ctx context.Context) (*storage.Partition, error) {
+		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
-		p, err := m.take(ctx, e, at, t, asked)
+		p, err := m.take(ctx, e, at, t, asked, repair)
 		if place, is := at.(topicPlace); is && isLost(err) {
 			err = m.search(ctx, place, t.home, err)
 		}
@@ -60,7 +70,7 @@ func (m *Manager) takeQueued(q *queue) {
 		m.reportUnsafe(e.key, t.home, err)
 		m.taken(ctx, e, t, p, err)
 		endSpan(span, p, err)
-		close(done)
+		return p, err
 	}
 }
 
@@ -74,7 +84,7 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 }
 
 // take opens a partition where it is thought to lie. asked says that its leader was asked to leave.
-func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked bool) (*storage.Partition, error) {
+func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked, repair bool) (*storage.Partition, error) {
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before Vacate: the present leader may have a sound mount
 	}
@@ -84,26 +94,27 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 	if m.options.Plan != nil && !asked {
 		m.options.Plan.Vacate(ctx, e.key)
 	}
-	volume, err := at.volume(t.home)
+	dir, o, err := openToTake(ctx, e, at, t.home)
 	if err != nil {
 		return nil, err
 	}
-	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, t.home) })
+	o.Repair = repair
+	o.Ended = func(err error) { m.ended(e, t, err) }
+	o.Entitled = func() error { return m.entitled(e.key, at, t.home) }
+	return m.options.Engine.Take(ctx, dir, o)
+}
+
+// openToTake opens a partition's directory, and describes the partition to the engine.
+func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (vfs.Dir, storage.TakeOptions, error) {
+	volume, err := at.volume(home)
 	if err != nil {
-		return nil, err
+		return nil, storage.TakeOptions{}, err
 	}
-	root, path := at.journal(t.home)
-	return m.options.Engine.Take(ctx, dir, storage.TakeOptions{
-		Label:  e.label,
-		Volume: volume,
-		Config: at.config(),
-		Ended:  func(err error) { m.ended(e, t, err) },
-
-		JournalRoot: root, Path: path,
-		Essential: e.key.IsSlot(), // consumers need their groups to work a full volume off
-
-		Entitled: func() error { return m.entitled(e.key, at, t.home) },
-	})
+	o := storage.TakeOptions{Label: e.label, Volume: volume, Config: at.config()}
+	o.Essential = e.key.IsSlot() // consumers need their groups to work a full volume off
+	o.JournalRoot, o.Path = at.journal(home)
+	dir, err := openDir(ctx, func() (vfs.Dir, error) { return at.open(volume, home) })
+	return dir, o, err
 }
 
 // entitled asks whether this broker may still take a partition, and in this home. Asking brings the

@@ -17,13 +17,15 @@ import (
 type Client struct {
 	raw *kgo.Client
 	adm *kadm.Client
+
+	timeoutMillis int32 // that the brokers get for each change
 }
 
 // New returns a client that gives the brokers the timeout for each change.
 func New(client *kgo.Client, timeout time.Duration) *Client {
-	adm := kadm.NewClient(client)
-	adm.SetTimeoutMillis(int32(min(timeout.Milliseconds(), math.MaxInt32)))
-	return &Client{raw: client, adm: adm}
+	c := &Client{raw: client, adm: kadm.NewClient(client), timeoutMillis: int32(min(timeout.Milliseconds(), math.MaxInt32))}
+	c.adm.SetTimeoutMillis(c.timeoutMillis)
+	return c
 }
 
 // Action is what happens to the subject of an Outcome.

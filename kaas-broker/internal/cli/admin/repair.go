@@ -1,0 +1,179 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// Repairs is the result of `kaas repair-partition`.
+type Repairs struct {
+	Partitions []Repair `json:"partitions"`
+	// Hanging are the transactions that a coordinator partition has lost.
+	Hanging []RepairedTransaction `json:"hangingTransactions,omitempty"`
+	// Errors say what could not be checked.
+	Errors []string `json:"errors,omitempty"`
+}
+
+// Repair is the result for one partition. See storage.Repair for its fields.
+type Repair struct {
+	Topic     string `json:"topic"`
+	Partition int32  `json:"partition"`
+	// Done is false in a dry run, and if the log is sound.
+	Done       bool                  `json:"done"`
+	Volume     string                `json:"volume,omitempty"`
+	Directory  string                `json:"directory,omitempty"`
+	Findings   []storage.Finding     `json:"findings,omitempty"`
+	Lost       []storage.OffsetRange `json:"lost,omitempty"`
+	EndUnknown bool                  `json:"endUnknown"`
+	NextOffset int64                 `json:"nextOffset"`
+	Aborted    []RepairedTransaction `json:"aborted,omitempty"`
+	Saved      []string              `json:"saved,omitempty"`
+	Error      string                `json:"error,omitempty"`
+}
+
+// assignmentTimeout is how long a partition may be assigned to no broker that answers.
+const assignmentTimeout = 30 * time.Second
+
+var errCannotRepair = errors.New("the broker cannot repair partitions: it is Apache Kafka or an older release of kaas")
+
+// RepairPartition repairs one partition, or only reports what that would do.
+func (c *Client) RepairPartition(ctx context.Context, topic string, partition int32, dryRun bool) Repairs {
+	return c.repair(ctx, []partitionrepair.Request{{Topic: topic, Partition: partition, DryRun: dryRun}})
+}
+
+// RepairDamaged is RepairPartition for each partition that a broker reports as damaged, in turn.
+func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error) {
+	checking, cancel := context.WithTimeout(ctx, assignmentTimeout)
+	defer cancel()
+	brokers, err := c.liveBrokers(checking)
+	if err != nil {
+		return Repairs{}, err
+	}
+	var requests []partitionrepair.Request
+	var unchecked []string
+	for _, id := range brokers {
+		reported, err := c.problemsOf(checking, id)
+		if err != nil {
+			unchecked = append(unchecked, fmt.Sprintf("broker %d did not list its damaged partitions: %v", id, err))
+		}
+		for _, p := range reported {
+			if p.Kind == declare.PartitionDamaged {
+				requests = append(requests, partitionrepair.Request{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun})
+			}
+		}
+	}
+	all := c.repair(ctx, requests)
+	all.Errors = append(all.Errors, unchecked...)
+	return all, nil
+}
+
+// repair looks at transactions last, because they need the coordinator partitions.
+func (c *Client) repair(ctx context.Context, requests []partitionrepair.Request) Repairs {
+	all, coordinator := Repairs{Partitions: []Repair{}}, false
+	for _, request := range requests {
+		report, err := c.requestRepair(ctx, request)
+		r := Repair{
+			Topic: request.Topic, Partition: request.Partition, Done: report.Done, Volume: report.Volume, Directory: report.Directory,
+			Findings: report.Findings, Lost: report.Lost, EndUnknown: report.EndUnknown, NextOffset: report.NextOffset, Saved: report.Saved,
+			Error: errorText(err),
+		}
+		if err != nil && ctx.Err() != nil {
+			r.Error = "stopped waiting for the broker. A repair that has begun continues: its report is in the broker's log"
+		}
+		for _, t := range report.Aborted {
+			r.Aborted = append(r.Aborted, RepairedTransaction{
+				Topic: r.Topic, Partition: r.Partition, ProducerID: t.ProducerID, FirstOffset: t.FirstOffset, Done: r.Done,
+			})
+		}
+		all.Partitions = append(all.Partitions, r)
+		coordinator = coordinator || err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic
+	}
+	c.settleTransactions(ctx, &all, coordinator)
+	return all
+}
+
+// requestRepair retries while the partition is between two brokers.
+func (c *Client) requestRepair(ctx context.Context, r partitionrepair.Request) (report partitionrepair.Report, err error) {
+	searching, cancel := context.WithTimeout(ctx, assignmentTimeout)
+	defer cancel()
+	err = retry(searching, func() (err error) {
+		report, err = c.askEachBroker(ctx, r)
+		return err
+	})
+	return report, err
+}
+
+// askEachBroker asks all brokers at once, because metadata does not say which one an offline
+// partition is assigned to. Only that one acts.
+func (c *Client) askEachBroker(ctx context.Context, r partitionrepair.Request) (partitionrepair.Report, error) {
+	brokers, err := c.liveBrokers(ctx)
+	if err != nil {
+		return partitionrepair.Report{}, err
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	type answer struct {
+		report partitionrepair.Report
+		err    error
+	}
+	answers := make(chan answer, len(brokers))
+	for _, id := range brokers {
+		go func() { // ends with ctx
+			report, err := c.askBroker(ctx, id, r)
+			answers <- answer{report, err}
+		}()
+	}
+	var failure error
+	elsewhere := withMessage(kerr.NotLeaderForPartition, "no broker that answers has the partition; see kaas status")
+	for range brokers {
+		switch a := <-answers; {
+		case a.err == nil:
+			return a.report, nil
+		case !errors.Is(a.err, kerr.NotLeaderForPartition) && (failure == nil || errors.Is(failure, errCannotRepair)):
+			failure = a.err
+		}
+	}
+	return partitionrepair.Report{}, cmp.Or(failure, elsewhere)
+}
+
+func (c *Client) askBroker(ctx context.Context, id int32, r partitionrepair.Request) (partitionrepair.Report, error) {
+	request := kmsg.NewPtrElectLeadersRequest()
+	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
+	request.TimeoutMillis = c.timeoutMillis
+	partitionrepair.Put(&request.UnknownTags, r)
+	response, err := request.RequestWith(ctx, c.raw.Broker(int(id)))
+	if err != nil {
+		return partitionrepair.Report{}, fmt.Errorf("broker %d: %w", id, err)
+	}
+	answer, found, err := partitionrepair.Get[partitionrepair.Response](&response.UnknownTags)
+	if err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), err); err == nil && !found {
+		err = errCannotRepair
+	}
+	return answer.Report, cmp.Or(err, errorOf(answer.ErrorCode, &answer.ErrorMessage))
+}
+
+func (c *Client) liveBrokers(ctx context.Context) ([]int32, error) {
+	live, err := c.responsiveBroker(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("list the brokers: %w", err)
+	}
+	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, live)
+	if err != nil {
+		return nil, fmt.Errorf("list the brokers: %w", err)
+	}
+	var ids []int32
+	for _, b := range cluster.Brokers {
+		ids = append(ids, b.NodeID)
+	}
+	return ids, nil
+}
