@@ -97,7 +97,7 @@ func (f *faulty) coordinatorOf(group string) *node {
 	return f.nodes[i]
 }
 
-// newRecords returns the keys of the records in the group's slot, live or not, that release d57227a
+// newRecords returns the keys of the records in the group's slot, live or not, that release v0.0.2
 // refuses.
 func (f *faulty) newRecords(leader *node) (keys []string) {
 	f.t.Helper()

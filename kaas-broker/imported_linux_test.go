@@ -8,7 +8,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 )
 
-// Release d57227a imports the topics, writes an assignment, and leaves the manifests in place.
+// Release v0.0.2 imports the topics, writes an assignment, and leaves the manifests in place.
 func TestManifestsBesideAnAssignmentAreSetAside(t *testing.T) {
 	for name, flags := range map[string][]string{"single": nil, "cluster": {"--node-id", "1", "--peer-listener", "0"}} {
 		t.Run(name, func(t *testing.T) {

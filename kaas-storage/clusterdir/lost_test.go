@@ -66,7 +66,7 @@ func TestNumbersAreNotReusedAfterALoss(t *testing.T) {
 	}{
 		"empty directories": {func(_ string, isDir bool) bool { return isDir }, true},
 		"empty files":       {func(_ string, isDir bool) bool { return !isDir }, true},
-		// This is also what is left of a directory that release 73daf552 wrote.
+		// This is also what is left of a directory that release v0.0.3 wrote.
 		"both":                     {func(string, bool) bool { return true }, false},
 		"the counters' contents":   {func(name string, _ bool) bool { return strings.Contains(name, "/") }, false},
 		"only the highest numbers": {func(name string, _ bool) bool { return strings.HasSuffix(name, "2") || strings.HasSuffix(name, "7") }, true},

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// manifestsName is the directory of topic manifests that release f1b8bb2 obeys.
+	// manifestsName is the directory of topic manifests that release v0.0.1 obeys.
 	manifestsName = "topics"
 	importedName  = "topics.imported"
 	volumeIDFile  = ".kaas-volume.json"
@@ -21,17 +21,17 @@ const (
 const guardText = `Topics are listed in assignment.*.json. Change them with a Kafka client or with kaas apply.
 Manifests from this place, if there were any, are in ` + importedName + ` and have no effect.
 
-Keep this file. It stops release f1b8bb2 of kaas, which cannot read the assignment, from starting
+Keep this file. It stops release v0.0.1 of kaas, which cannot read the assignment, from starting
 on this directory.
 `
 
 // SetAsideManifests renames the directory of topic manifests, logs the new name, and puts a file in
-// its place. Release f1b8bb2 refuses to start when it cannot open that directory. Otherwise it would
+// its place. Release v0.0.1 refuses to start when it cannot open that directory. Otherwise it would
 // apply outdated manifests, and delete records by their retention. A cluster directory without
 // manifests gets the file too, because that release would hide all of its topics. The caller holds
 // the claim, has written an assignment, and has not yet acknowledged a change of a topic.
 //
-// Atomic? The rename is, and so is writing the file. If f1b8bb2 starts between the two, it finds no
+// Atomic? The rename is, and so is writing the file. If v0.0.1 starts between the two, it finds no
 // manifest to apply. Repeatable? Yes: each controller does the steps that are missing. One writer?
 // A fenced controller may still run this, but it writes the same file, and can rename neither that
 // file nor newer manifests over a directory that has entries. Names again? Manifests that appear
