@@ -87,7 +87,7 @@ run: build ## Starts kaas on 127.0.0.1:9092, in memory; ARGS adds flags
 
 .PHONY: generate
 generate: ## Runs every generator: Go code, CRDs, chart keys, reference pages, tables and API lists
-	$(MAKE) generate-protos generate-crds
+	$(MAKE) generate-protos generate-crds generate-chart generate-tables reference update-api
 
 .PHONY: lint
 lint: lint-modules $(if $(MODULES),,lint-support) ## Checks formatting and runs the linters
