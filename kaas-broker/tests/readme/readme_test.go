@@ -151,6 +151,9 @@ func (n *newcomer) follow(t *testing.T, s step) {
 		s.command += "; while kill -0 " + pid + " 2>/dev/null; do sleep 0.02; done"
 	}
 	command := harness.Command{Program: "bash", Arguments: []string{"-c", s.command}, Dir: n.dir, Env: n.env}
+	if strings.HasPrefix(s.command, "go install ") {
+		command.Timeout = 15 * time.Minute // a new pin compiles every module
+	}
 	if strings.Contains(s.command, "curl ") {
 		// A cluster needs some seconds until its answer is that of the page.
 		for deadline := time.Now().Add(30 * time.Second); !s.matches(command.Try(t).Output) && time.Now().Before(deadline); {
