@@ -58,7 +58,7 @@ func expectCalls(t *testing.T, what, got, want string) {
 }
 
 // A file server's budget of calls bounds how fast a large topic is made: see DESIGN.md before adding
-// one.
+// one. A mount that is known to be remote saves the last sync of a takeover; see syncRemovals.
 func TestCallsOfANewPartition(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := newJournalBroker(t, newJournalServer(), "a", storage.Options{})
@@ -69,7 +69,7 @@ func TestCallsOfANewPartition(t *testing.T) {
 			"103 open directory, 102 mkdir, 100 rename, 100 create, 103 sync directory, 100 write, 100 sync, 100 close")
 		p, calls := b.takeCounted(topicdir.PartitionPath(topic, 0, 0))
 		expectCalls(t, "first takeover", calls,
-			"1 mkdir, 1 remove, 1 rename, 1 create, 1 open, 3 list, 2 sync directory, 1 hold, 2 check, "+
+			"1 mkdir, 1 remove, 1 rename, 1 create, 1 open, 3 list, 3 sync directory, 1 hold, 2 check, "+
 				"1 open parent, 1 read, 1 write, 1 sync, 1 size, 2 close")
 		expectCalls(t, "first record", b.tally(func() { appendDurable(t, p, records(t, "r", 1, 1)) }),
 			"1 create, 1 sync directory, 1 check, 1 open parent, 1 write vector, 1 sync")
@@ -129,7 +129,7 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 		b.takeCounted("p0")
 		p, calls := b.takeCounted("p1")
 		expectCalls(t, "takeover with one older segment and a tail", calls,
-			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 2 list, 1 stat, 4 sync directory, 2 hold, 3 check, "+
+			"1 mkdir, 1 rmdir, 2 remove, 1 rename, 2 create, 2 open, 2 list, 1 stat, 5 sync directory, 2 hold, 3 check, "+
 				"1 open parent, 2 read, 2 write, 2 sync, 2 size, 3 close")
 		if got := readAll(t, p, 0); len(got) != 20 {
 			t.Errorf("%d records, want 20", len(got))

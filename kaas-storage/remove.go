@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // DeleteRecords moves the log start to offset, or to the high watermark for -1 (KIP-107). The new
@@ -251,9 +252,25 @@ func (p *Partition) removeInheritedGarbage(names []string, dead []deadTail) {
 			}
 			p.volume.leave()
 		}
-		p.removeGarbage(names)
+		defer p.dir.closeUnused() // see reopenThrough
+		p.unlink(names)
+		p.syncRemovals()
 	case <-p.ended:
 	}
+}
+
+// syncRemovals keeps a power cut from bringing an older manifest back, which would hide the loss of
+// the newest one while that leader's records are only in the journal. A file server's removals are
+// durable when they return.
+func (p *Partition) syncRemovals() {
+	if !p.journaling.named.Load() {
+		return
+	}
+	if description, known := vfs.Describe(p.volume.fs); known && !description.Mount.Local() || p.Err() != nil || p.enterVolume() != nil {
+		return
+	}
+	defer p.volume.leave()
+	_ = p.dir.Sync() // a failure is sticky, and ends the leadership at the next sync
 }
 
 // removalChunk is how many files are unlinked in one slot of the volume.
@@ -263,6 +280,10 @@ const removalChunk = 64
 // the end of the leadership, leaves garbage for the next owner, nothing worse.
 func (p *Partition) removeGarbage(names []string) {
 	defer p.dir.closeUnused() // see reopenThrough
+	p.unlink(names)
+}
+
+func (p *Partition) unlink(names []string) {
 	for chunk := range slices.Chunk(names, removalChunk) {
 		if p.Err() != nil || p.enterVolume() != nil {
 			return

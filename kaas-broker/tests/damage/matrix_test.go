@@ -106,9 +106,6 @@ func (m *matrix) random(purpose string) *rand.Rand {
 }
 
 func (m *matrix) play(t *testing.T, c cell) {
-	if os.Getenv("KAAS_LONG") != "1" && c.is("manifest") && c.damage == deleted && c.stop == powerCut {
-		t.Skip("known failure: a takeover does not sync the removal of the older manifest, which then replaces the lost one")
-	}
 	random := m.random(c.String())
 	c.before, c.path = m.images[c.stop], c.paths[random.IntN(len(c.paths))]
 	var after image
