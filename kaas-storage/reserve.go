@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -38,8 +37,8 @@ type reserve struct {
 	full    atomic.Pointer[error] // why appends are refused
 	refused atomic.Bool           // a write has failed, so the reported free space proves nothing
 
-	mu         sync.Mutex // of the files, and of the rest
-	trials     int        // that have failed in a row
+	lock       chan struct{} // holds a token while the files, or the rest, are changed
+	trials     int           // that have failed in a row
 	retryAt    time.Time
 	unfinished time.Time // since when the file is shorter than it should be
 }
@@ -110,8 +109,8 @@ func (v *Volume) markRefused(cause error) {
 func (v *Volume) releaseReserve() error { return v.withReserve(removeReserve) }
 
 func (v *Volume) withReserve(change func(root vfs.Dir) error) error {
-	v.reserve.mu.Lock()
-	defer v.reserve.mu.Unlock()
+	v.reserve.lock <- struct{}{}
+	defer func() { <-v.reserve.lock }()
 	root, err := v.fs.OpenDir(".")
 	if err == nil {
 		defer root.Close()

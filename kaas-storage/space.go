@@ -3,7 +3,6 @@ package storage
 import (
 	"fmt"
 	"math"
-	"sync"
 	"sync/atomic"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -32,7 +31,7 @@ type space struct {
 	minFree int64
 	percent int
 
-	measuring sync.Mutex
+	measuring chan struct{} // holds a token during the file call
 	last      atomic.Pointer[measurement]
 	admitted  atomic.Int64 // bytes
 	written   atomic.Int64 // those of them that the file system has counted, or never will
@@ -60,8 +59,8 @@ type measurement struct {
 // measure asks the file system for its free space.
 func (v *Volume) measure() (*measurement, error) {
 	s := &v.space
-	s.measuring.Lock()
-	defer s.measuring.Unlock()
+	s.measuring <- struct{}{}
+	defer func() { <-s.measuring }()
 	m := &measurement{written: s.written.Load(), made: s.made.Load(), inodes: math.MaxInt64}
 	usage, err := v.fs.Usage()
 	if err != nil {

@@ -97,6 +97,7 @@ func newVolume(filesystem vfs.FS, id string, slots int) *Volume {
 	}
 	v := &Volume{fs: filesystem, id: id, slots: make(chan struct{}, slots), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
 	v.compactions, v.garbage = newCompactions(), make(chan struct{}, 1)
+	v.space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
 	v.space.last.Store(&measurement{free: math.MaxInt64, inodes: math.MaxInt64})
 	v.fencing.probed.Store(filesystem == nil)
 	return v
