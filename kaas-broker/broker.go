@@ -44,7 +44,7 @@ type Broker struct {
 	server     *protocol.Server
 	limiting   sync.Mutex // held while the server gets its limits
 	health     *health.Server
-	statusPage *statuspage.Page // nil when it is off
+	statusPage *statuspage.Page
 
 	// Access control.
 	policies       *access.Policies

@@ -67,9 +67,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 	if b.health != nil {
 		tasks["health"] = b.health.Run
 	}
-	if b.statusPage != nil {
-		tasks["status page"] = b.runStatusPage
-	}
+	tasks["status page"] = b.runStatusPage
 	maps.Copy(tasks, b.stores.Start())
 	maps.Copy(tasks, b.cluster.Tasks())
 	return tasks

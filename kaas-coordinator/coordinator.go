@@ -95,9 +95,11 @@ func (c *Coordinator) keep(ctx context.Context, number int) {
 			backoff.Reset()
 			continue
 		}
-		c.seats[number].Store(&seat{failure: err})
+		before := c.seats[number].Swap(&seat{failure: err})
 		delay := backoff.Next()
-		c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator slot could not be opened")
+		if before == nil || before.failure == nil || before.failure.Error() != err.Error() {
+			c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator slot could not be opened")
+		}
 		_ = retry.Sleep(ctx, delay)
 	}
 	c.seats[number].Store(nil)
