@@ -232,6 +232,9 @@
     - name: kaas.storage.journal.replayed.records
       advice: >-
         Normal after a broker's machine has failed.
+    - name: kaas.storage.takeover.dropped.bytes
+      advice: >-
+        A few after a crash. Many: records may be lost, and the log names the saved file.
     - name: kaas.storage.calls
       attributes: [volume, kind]
       advice: >-
