@@ -350,6 +350,7 @@ func TestRemovalOnAVolumeThatFills(t *testing.T) {
 			}
 			return kept
 		}
+		<-time.After(10 * time.Second) // for a checkpoint: a tail that the free space cannot copy stops appends
 		usage, err := filesystem.Usage()
 		must(t, err)
 		must(t, filesystem.MkdirAll("ballast"))
