@@ -26,8 +26,8 @@ partition is offline during the repair. Every intact batch keeps its offset, no 
 twice, and the damaged bytes are saved. TOPIC is __coordinator for a coordinator partition.
 The command needs Alter on the cluster.`,
 		Example: `See what a repair would lose, and repair:
-  kaas repair-partition orders 3 --dry-run
-  kaas repair-partition orders 3
+  kaas repair-partition shop.orders 3 --dry-run
+  kaas repair-partition shop.orders 3
 
 Repair each partition that kaas status reports as damaged:
   kaas repair-partition --all`,
