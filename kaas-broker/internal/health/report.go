@@ -37,7 +37,7 @@ type Report struct {
 
 	// Format level of the data directory.
 	FormatLevel int `json:"format_level"`
-	// Highest format level that this build supports.
+	// Highest format level that this release supports.
 	FormatLevelSupported int `json:"format_level_supported"`
 	// How to raise the format level, or what a change of it is waiting for.
 	FormatLevelNote string `json:"format_level_note,omitempty"`
