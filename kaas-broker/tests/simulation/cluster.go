@@ -18,7 +18,6 @@ import (
 	"github.com/rs/zerolog"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -39,37 +38,45 @@ type Cluster struct {
 	logger  zerolog.Logger
 	network *memnet.Network
 	servers map[string]*fileserver.Server // by the names of their volumes
-	witness vfs.FS                        // the data directory as nobody else sees it
 	running sync.WaitGroup                // of processes
 	journal journalCounters
+
+	settings  []string          // that override those of every cluster
+	output    io.Writer         // of the logger
+	witnesses map[string]vfs.FS // the volumes, through clients that no trouble meets
+	operator  *operator
 
 	conversions atomic.Int64 // of groups from one protocol to the other
 
 	mu      sync.Mutex
 	hosts   []string
-	cuts    map[link]int // how many troubles cut it
-	current []*process   // by node, the first at 1: the last one that was started
+	cuts    map[link]int             // how many troubles cut it
+	limits  map[string][]*vfs.Limits // by volume, one for each trouble
+	current []*process               // by node, the first at 1: the last one that was started
 	all     []*process
 	history []string
 }
 
 // New starts a cluster. The seed decides how long each file call and each message takes. With an
 // even seed the brokers have a commit interval, so they journal every small commit, and not only
-// those that overlap.
-func New(t Verdict, seed uint64, brokers int) *Cluster {
+// those that overlap. Each setting is KEY=VALUE.
+func New(t Verdict, seed uint64, brokers int, settings ...string) *Cluster {
 	c := &Cluster{
-		t: t, seed: seed, size: brokers, began: time.Now(), logger: zerolog.New(io.Discard).Level(zerolog.InfoLevel), network: memnet.New(), servers: map[string]*fileserver.Server{},
+		t: t, seed: seed, size: brokers, began: time.Now(), logger: zerolog.New(io.Discard).Level(zerolog.DebugLevel), network: memnet.New(), servers: map[string]*fileserver.Server{},
 		cuts: map[link]int{}, current: make([]*process, brokers+1),
+		settings: settings, output: io.Discard, witnesses: map[string]vfs.FS{}, limits: map[string][]*vfs.Limits{},
 	}
+	c.operator = newOperator(c)
 	if os.Getenv("KAAS_VERBOSE") != "" {
-		c.logger = zerolog.New(zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, FormatTimestamp: func(any) string { return c.now() }}).With().Timestamp().Logger()
+		c.output = zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, FormatTimestamp: func(any) string { return c.now() }}
+		c.logger = zerolog.New(c.output).With().Timestamp().Logger()
 	}
 	c.logger = c.logger.Hook(&c.journal, zerolog.HookFunc(c.countConversion))
 	for _, volume := range volumes {
 		// As on NFS, a write stays in its client's page cache until the file is synced or closed.
 		c.servers[volume] = fileserver.New(fileserver.Policy{Delay: func() bool { return true }, KeepUnsynced: true})
+		c.witnesses[volume] = c.servers[volume].Client("witness").Process("witness")
 	}
-	c.witness = c.servers[assignment.DefaultVolume].Client("witness").Process("witness")
 	for node := range brokers {
 		c.start(node + 1)
 	}
@@ -138,7 +145,7 @@ func (c *Cluster) start(node int) {
 // isVolumeTrouble reports whether a file call failed, as it may on a volume that is full or whose
 // server has crashed. A broker that cannot hand its partitions over for that says so, and ends.
 func isVolumeTrouble(err error) bool {
-	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ESTALE) || errors.Is(err, syscall.ENOSPC)
+	return errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ESTALE) || errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)
 }
 
 func (c *Cluster) addHostLocked(ip string) {
@@ -185,6 +192,10 @@ func clientIP(number int) string { return clients + strconv.Itoa(number) }
 
 // End stops everything in order. Troubles must have ended.
 func (c *Cluster) End() {
+	c.operator.end()
+	for _, p := range c.processes() {
+		c.operator.checkHealth(p)
+	}
 	c.mu.Lock()
 	for _, p := range c.all { // one that was replaced may not have noticed yet
 		p.stop()

@@ -9,6 +9,12 @@
 // the cluster directory for the others, as on CephFS; the mounts of a broker answer ENOENT to
 // everything; some machines have a clock that is eight days off. Partitions are sent to other
 // volumes, or all that lie on one, and something else goes wrong while they move.
+//
+// In two of five seeds a volume runs out of free space, inodes or quota for some seconds, often
+// while a broker fails or the file server crashes. In one of three a broker ends, and before the
+// takeover one synced bit of its segments or journals is flipped, or a journal file is deleted. An
+// operator then repairs each partition that /healthz names, and another consumer starts at offset 0.
+//
 // Meanwhile two idempotent producers send to a topic, two clients commit offsets of groups, one
 // makes, grows and deletes topics and makes them again, one gives users new passwords, and one
 // disconnects in the middle of its requests. Package exactlyonce runs transactions and a group that
@@ -43,6 +49,10 @@
 //   - A minute after the last trouble each partition lies on the volume that it was sent to.
 //   - A broker that ends in order has nothing to complain of.
 //   - No storage trial takes a volume for unsafe.
+//   - No log line and no /healthz names damage before any is injected. After that /healthz names
+//     only the damaged partition or, for a journal, partitions of topics.
+//   - A record may be missing only if a repair names its offset, and after a wrong bit in a segment
+//     only if it was in that batch. A named offset holds no record, and no offset is used twice.
 //   - In package exactlyonce: transactions are there as a whole or not at all, aborted ones are
 //     never read, and the copy has each record once.
 //
@@ -69,6 +79,11 @@
 //   - each change of a member's epoch and assignment is stored: 3
 //   - a commit is fenced by the member epoch: 1
 //   - a new coordinator restores the topics that a group knows: 5
+//   - a wrong checksum in a tail is damage: 19 at most
+//   - a torn write is no damage: 1 seed of TestPowerOffIsRecoveredFromTheJournal
+//   - a repair names the lost offsets: 11 at most
+//   - a repair skips the offsets that a lost journal may have used: 9 at most
+//   - a full volume takes appends again: 1
 //
 // TestFormatLevelChanges lowers the format level from 3 and raises it again, with the changing
 // groups and under the same faults.
@@ -77,5 +92,6 @@
 // effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes
 // up. All brokers have the same virtual clock for timeouts. Connections between a broker and itself
 // are never cut. The judge of groups assumes that a member's heartbeats take effect in the order in
-// which it sent them, as the protocol does.
+// which it sent them, as the protocol does. Damage spares the coordinator's slots, the cluster
+// directory, and a batch's offset and leader epoch, which no checksum covers.
 package simulation

@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"sync"
+
+	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // stamp is a record's value: who sent it, and as which of its records for that partition.
@@ -24,8 +26,9 @@ type ledger struct {
 	partitions int32
 
 	mu           sync.Mutex
-	acknowledged []map[int64]stamp // by partition and offset
-	seen         []map[int64]stamp // what any reader has read
+	acknowledged []map[int64]stamp       // by partition and offset
+	seen         []map[int64]stamp       // what any reader has read
+	skipped      [][]storage.OffsetRange // gaps that readers have passed
 }
 
 func newLedger(t Verdict, topic string, partitions int32) *ledger {
@@ -38,6 +41,7 @@ func newLedger(t Verdict, topic string, partitions int32) *ledger {
 func (l *ledger) grow(partitions int32) {
 	for ; l.partitions < partitions; l.partitions++ {
 		l.acknowledged, l.seen = append(l.acknowledged, map[int64]stamp{}), append(l.seen, map[int64]stamp{})
+		l.skipped = append(l.skipped, nil)
 	}
 }
 
@@ -69,24 +73,40 @@ func (l *ledger) count() (acknowledged int) {
 	return acknowledged
 }
 
-// judge compares with what is in a partition when all is quiet.
-func (l *ledger) judge(partition int, log []stamp) {
+// skip takes in that a reader got no records at some offsets.
+func (l *ledger) skip(partition int32, first, last int64) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.skipped[partition] = append(l.skipped[partition], storage.OffsetRange{First: first, Last: last})
+}
+
+// judge compares with what is in a partition when all is quiet. log is by offset.
+func (l *ledger) judge(partition int, log map[int64]stamp, lost losses) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for what, known := range map[string]map[int64]stamp{"acknowledged": l.acknowledged[partition], "read": l.seen[partition]} {
 		for _, offset := range slices.Sorted(maps.Keys(known)) {
-			if offset >= int64(len(log)) {
-				l.t.Errorf("%s-%d: lost: %v was %s at offset %d, the log ends at %d", l.topic, partition, known[offset], what, offset, len(log))
-			} else if log[offset] != known[offset] {
-				l.t.Errorf("%s-%d: offset %d was %s for %v, now it holds %v", l.topic, partition, offset, what, known[offset], log[offset])
+			if s, found := log[offset]; !found && !lost.excuses(offset) {
+				l.t.Errorf("%s-%d: lost: %v was %s at offset %d, the log has %d records", l.topic, partition, known[offset], what, offset, len(log))
+			} else if found && s != known[offset] {
+				l.t.Errorf("%s-%d: offset %d was %s for %v, now it holds %v", l.topic, partition, offset, what, known[offset], s)
 			}
 		}
 	}
-	last := map[int]int{}
-	for offset, s := range log {
+	last, next := map[int]int{}, int64(0)
+	for _, offset := range slices.Sorted(maps.Keys(log)) {
+		s := log[offset]
+		switch {
+		case offset != next && !lost.repaired:
+			l.t.Errorf("%s-%d: the log has no offsets from %d to %d", l.topic, partition, next, offset-1)
+		case lost.names(offset):
+			l.t.Errorf("%s-%d: a repair named offset %d as lost, but it holds %v", l.topic, partition, offset, s)
+		case slices.ContainsFunc(l.skipped[partition], func(r storage.OffsetRange) bool { return covers(r, offset) }):
+			l.t.Errorf("%s-%d: a reader did not get %v at offset %d", l.topic, partition, s, offset)
+		}
 		if before, known := last[s.producer]; known && s.number <= before {
 			l.t.Errorf("%s-%d: doubled or out of order: %v at offset %d after %v", l.topic, partition, s, offset, stamp{s.producer, before})
 		}
-		last[s.producer] = s.number
+		last[s.producer], next = s.number, offset+1
 	}
 }

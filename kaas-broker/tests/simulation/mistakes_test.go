@@ -37,6 +37,41 @@ func TestMistakesAreFound(t *testing.T) {
 	}, playSeed)
 }
 
+// The same for the rules about damage and full volumes.
+func TestStorageMistakesAreFound(t *testing.T) {
+	const engine = "../../../kaas-storage/"
+	bubble.Finds(t, 200, map[string]bubble.Change{
+		"a wrong checksum in a tail is taken for a crash": {
+			File: engine + "taildamage.go",
+			Old:  `return claimed, "has a wrong checksum"`,
+			New:  `return 0, ""`,
+		},
+		"a repair does not name the lost offsets": {
+			File: engine + "repairscan.go",
+			Old:  "s.old.LogStart); first <= last {",
+			New:  "s.old.LogStart); false {",
+		},
+		"a repair continues at an end that it does not know": {
+			File: engine + "repair.go",
+			Old:  "\tr.report.EndUnknown = true\n",
+		},
+		"a full volume never takes appends again": {
+			File: engine + "reserve.go",
+			Old:  "if v.Full() && (m.usage.Free",
+			New:  "if v.Full() || (m.usage.Free",
+		},
+	}, playSeed)
+}
+
+// A crash is never damage. Few random schedules tear a write, but these power failures do.
+func TestFalseDamageIsFound(t *testing.T) {
+	bubble.Finds(t, 20, map[string]bubble.Change{"a torn write is taken for damage": {
+		File: "../../../kaas-storage/tailwalk.go",
+		Old:  `w.old.Epoch); cause != "" {`,
+		New:  "w.old.Epoch); true {",
+	}}, playPowerOff)
+}
+
 // The same for the rules of the consumer group protocol.
 func TestGroupMistakesAreFound(t *testing.T) {
 	const coordinator = "../../../kaas-coordinator/"

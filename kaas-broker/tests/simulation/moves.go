@@ -94,7 +94,7 @@ func (c *Cluster) ask(request *kmsg.AlterReplicaLogDirsRequest) {
 
 // decided is what the newest controller has written down.
 func (c *Cluster) decided() (*assignment.Assignment, error) {
-	dir, err := c.witness.OpenDir("__cluster")
+	dir, err := c.witnesses[assignment.DefaultVolume].OpenDir("__cluster")
 	if err != nil {
 		return nil, err
 	}

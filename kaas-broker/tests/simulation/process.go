@@ -10,6 +10,7 @@ import (
 	"net"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
@@ -29,7 +30,8 @@ type process struct {
 	ip      string
 	host    *memnet.Host
 	stop    context.CancelFunc
-	mounts  map[string]*mount // by the names of their volumes
+	mounts  map[string]*mount             // by the names of their volumes
+	broker  atomic.Pointer[broker.Broker] // nil while it starts
 	ended   chan struct{}
 	err     error // once ended is closed
 
@@ -74,12 +76,15 @@ func (p *process) run(ctx context.Context) error {
 	if p.cluster.seed%2 == 0 {
 		args = append(args, "--override", "kaas.commit.interval.ms=1")
 	}
+	for _, setting := range p.cluster.settings {
+		args = append(args, "--override", setting)
+	}
 	c, err := config.Load(config.Input{Args: args})
 	if err != nil {
 		return err
 	}
 	b, err := broker.Open(ctx, broker.Options{
-		Config: c, Logger: p.cluster.logger.With().Str("process", p.name).Logger(),
+		Config: c, Logger: p.cluster.logger.Output(damageWatch{p}).With().Str("process", p.name).Logger(),
 		Memory: p.mounts[assignment.DefaultVolume].opened(), OpenVolume: p.openVolume, Listen: p.listen, Dial: p.dial,
 		WrapAPI: p.noteUnexpected,
 		Clock:   func() time.Time { return time.Now().Add(p.cluster.wrong(p.name)) },
@@ -90,6 +95,7 @@ func (p *process) run(ctx context.Context) error {
 	case err != nil:
 		return err
 	}
+	p.broker.Store(b)
 	defer func() {
 		// The file servers here are safe, whatever happens to them.
 		if unsafe := b.Report().VolumesUnsafe; len(unsafe) > 0 {

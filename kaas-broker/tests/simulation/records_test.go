@@ -91,7 +91,11 @@ func (r *run) observe(ctx context.Context) {
 	for ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
 			s, err := parseStamp(record.Value)
-			if err != nil || record.Offset != next[record.Partition] {
+			gap := record.Offset > next[record.Partition] && r.losses(steady, record.Partition).repaired
+			if gap {
+				r.records.skip(record.Partition, next[record.Partition], record.Offset-1)
+			}
+			if err != nil || record.Offset != next[record.Partition] && !gap {
 				r.t.Errorf("%s-%d: offset %d with %q where %d is next", steady, record.Partition, record.Offset, record.Value, next[record.Partition])
 			}
 			next[record.Partition] = record.Offset + 1
@@ -104,21 +108,46 @@ func (r *run) observe(ctx context.Context) {
 func (r *run) judge(l *ledger) {
 	client := r.reader(judge, l.topic, l.partitions)
 	defer client.Close()
-	logs := make([][]stamp, l.partitions)
+	logs, next := make([]map[int64]stamp, l.partitions), make([]int64, l.partitions)
+	for partition := range logs {
+		logs[partition] = map[int64]stamp{}
+	}
 	r.await("reading "+l.topic, func(ctx context.Context) {
 		ends := ends(ctx, client, l.topic, l.partitions)
+		if r.cluster.operator.injected() != nil {
+			ends = r.appendLast(ctx, client, l)
+		}
 		for partition := 0; partition < len(logs) && ctx.Err() == nil; {
-			if int64(len(logs[partition])) >= ends[partition] {
+			if next[partition] >= ends[partition] {
 				partition++
 				continue
 			}
 			client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
-				s, _ := parseStamp(record.Value)
-				logs[record.Partition] = append(logs[record.Partition], s)
+				if record.Offset < next[record.Partition] {
+					r.t.Errorf("%s-%d: offset %d where %d is next", l.topic, record.Partition, record.Offset, next[record.Partition])
+				}
+				logs[record.Partition][record.Offset], _ = parseStamp(record.Value)
+				next[record.Partition] = record.Offset + 1
 			})
 		}
-	}, func() {})
+	}, client.Close)
 	for partition, log := range logs {
-		l.judge(partition, log)
+		l.judge(partition, log, r.losses(l.topic, int32(partition)))
 	}
+}
+
+// appendLast ends each partition with a record, and returns the ends. A repaired log can end in a
+// gap, and the next record shows whether an offset is used twice.
+func (r *run) appendLast(ctx context.Context, client *kgo.Client, l *ledger) []int64 {
+	ends, s := make([]int64, l.partitions), stamp{judge, 0}
+	for partition := range l.partitions {
+		record, err := client.ProduceSync(ctx, &kgo.Record{Topic: l.topic, Partition: partition, Value: []byte(s.String())}).First()
+		if err != nil {
+			r.t.Errorf("%s-%d: the last record was not taken: %v", l.topic, partition, err)
+			continue
+		}
+		l.acknowledge(partition, record.Offset, s)
+		ends[partition] = record.Offset + 1
+	}
+	return ends
 }

@@ -3,6 +3,7 @@ package simulation
 import (
 	"context"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -54,7 +55,11 @@ func (c counts) String() string {
 }
 
 func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
-	r := &run{t: t, seed: seed, cluster: New(t, seed, brokers), records: newLedger(t, steady, partitions)}
+	var settings []string
+	if slices.ContainsFunc(schedule, func(t Trouble) bool { return t.Kind.isLimit() }) {
+		settings = append(settings, "kaas.storage.reserve.bytes=131072")
+	}
+	r := &run{t: t, seed: seed, cluster: New(t, seed, brokers, settings...), records: newLedger(t, steady, partitions)}
 	defer r.cluster.End()
 	if !r.createSteady() {
 		return r
@@ -78,6 +83,13 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	groups := startGroups(r, append(changingGroups(working, r), newFixedGroup(r))...)
 	work.Go(groups.configure)
 	watching.Go(func() { r.observe(observing) })
+	watching.Go(func() { // only a read finds damage below the recovery point
+		select {
+		case <-r.cluster.operator.damaged:
+			r.observe(observing)
+		case <-observing.Done():
+		}
+	})
 
 	r.cluster.Play(schedule)
 	r.cluster.Notef("quiet")

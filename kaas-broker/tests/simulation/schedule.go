@@ -33,6 +33,13 @@ const (
 	RollingChange Kind = "rolling restart"
 	MoveSome      Kind = "some partitions shall move there"
 	DrainVolume   Kind = "all partitions shall leave it"
+	NoSpace       Kind = "its free space runs out"
+	NoInodes      Kind = "its inodes run out"
+	NoQuota       Kind = "its quota runs out"
+	// A run may have one of these.
+	DamageSegment Kind = "a wrong bit in a segment, and a failover"
+	DamageJournal Kind = "a wrong bit in a journal, and a failover"
+	DeleteJournal Kind = "a journal file is deleted, and a failover"
 )
 
 // aboutVolume reports whether the trouble meets one volume, for all brokers.
@@ -41,9 +48,17 @@ func (k Kind) aboutVolume() bool {
 	case HangVolume, SlowVolume, FullVolume, CrashVolume, MoveSome, DrainVolume:
 		return true
 	default:
-		return false
+		return k.isLimit()
 	}
 }
+
+var (
+	limitKinds  = []Kind{NoSpace, NoInodes, NoQuota}
+	damageKinds = []Kind{DamageSegment, DamageJournal, DeleteJournal}
+)
+
+func (k Kind) isLimit() bool  { return slices.Contains(limitKinds, k) }
+func (k Kind) isDamage() bool { return slices.Contains(damageKinds, k) }
 
 var kinds = []Kind{
 	Kill, PowerOff, PowerOff, Stop, Freeze, Freeze, Replace, CutPeers, CutPeer, CutClients, CutAll, HangFiles, SlowFiles, HangVolume, SlowVolume, FullVolume, CrashVolume, RollingChange,
@@ -62,16 +77,27 @@ type Trouble struct {
 	Other int // a broker's number
 	// Volume is the name of the one that the trouble meets, if it is about volumes.
 	Volume string
+	// Spare is how many blocks or inodes are left when a limit begins.
+	Spare int64
+}
+
+func (t Trouble) subject() string {
+	switch {
+	case t.Kind.isDamage():
+		return "stored data"
+	case t.Kind.isLimit():
+		return fmt.Sprintf("volume %s with %d to spare", t.Volume, t.Spare)
+	case t.Kind.aboutVolume():
+		return "volume " + t.Volume
+	case t.Node == Controller:
+		return "the controller"
+	default:
+		return fmt.Sprintf("broker %d", t.Node)
+	}
 }
 
 func (t Trouble) String() string {
-	who := fmt.Sprintf("broker %d", t.Node)
-	if t.Node == Controller {
-		who = "the controller"
-	}
-	if t.Kind.aboutVolume() {
-		who = "volume " + t.Volume
-	}
+	who := t.subject()
 	if t.Kind == CutPeer {
 		who += fmt.Sprintf(" and broker %d", t.Other)
 	}
@@ -111,8 +137,42 @@ func NewSchedule(seed uint64, brokers int, length time.Duration) Schedule {
 		during.Begin = move.Begin + time.Duration(random.Int64N(int64(longMove)))
 		s = append(s, move, during)
 	}
+	s = slices.Concat(s, newLimits(seed, brokers, length), newDamage(seed, length))
 	slices.SortFunc(s, func(a, b Trouble) int { return int(a.Begin - b.Begin) })
 	return s
+}
+
+// newLimits lets volumes run out in two of five seeds, mostly together with a failure.
+func newLimits(seed uint64, brokers int, length time.Duration) (s Schedule) {
+	random := rand.New(rand.NewPCG(seed, 2))
+	for range max(0, random.IntN(5)-2) {
+		limit := NewTrouble(random, brokers, length/2)
+		limit.Kind, limit.Begin = limitKinds[random.IntN(len(limitKinds))], time.Duration(random.Int64N(int64(length)))
+		limit.For += time.Second // brokers measure their volumes that often
+		// Nothing, less than the brokers' margin, or about as much.
+		limit.Spare = random.Int64N([]int64{1, 16, 128}[random.IntN(3)])
+		s = append(s, limit)
+		for range random.IntN(3) {
+			failure := NewTrouble(random, brokers, length/4)
+			failure.Kind, failure.Volume = []Kind{Kill, PowerOff, Freeze, CrashVolume}[random.IntN(4)], limit.Volume
+			failure.Begin = limit.Begin + time.Duration(random.Int64N(int64(limit.For)))
+			s = append(s, failure)
+		}
+	}
+	return s
+}
+
+// newDamage damages a file in one of three seeds, once there are records.
+func newDamage(seed uint64, length time.Duration) Schedule {
+	random := rand.New(rand.NewPCG(seed, 3))
+	if random.IntN(3) > 0 {
+		return nil
+	}
+	return Schedule{{
+		Kind:  damageKinds[random.IntN(len(damageKinds))],
+		Begin: length/10 + time.Duration(random.Int64N(int64(length-length/10))),
+		For:   time.Duration(random.Int64N(int64(length / 4))),
+	}}
 }
 
 // NewTrouble chooses a trouble that begins at once.

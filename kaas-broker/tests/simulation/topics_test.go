@@ -113,6 +113,7 @@ func (t *topics) create(ctx context.Context) error {
 		return err
 	}
 	t.current = newLedger(t.run.t, t.name(), partitions)
+	t.run.cluster.operator.forget(t.name())
 	t.made++
 	return nil
 }

@@ -44,8 +44,8 @@ func (c *Cluster) Happen(t Trouble) {
 		c.Notef("the controller is %s", p.name)
 	}
 	who := p.name
-	if t.Kind.aboutVolume() {
-		who = "volume " + t.Volume
+	if t.Kind.aboutVolume() || t.Kind.isDamage() {
+		who = t.subject()
 	}
 	c.Notef("%s: %s, for %v", who, t.Kind, t.For)
 	switch t.Kind {
@@ -79,16 +79,10 @@ func (c *Cluster) Happen(t Trouble) {
 		})
 	case DeadMounts:
 		during(t.For, p.evict)
-	case SlowFiles:
-		together(slices.Collect(maps.Values(p.mounts)), func(m *mount) { m.slowFor(t.For) })
-	case HangVolume:
-		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.hold) })
-	case SlowVolume:
-		together(c.mounts(t.Volume), func(m *mount) { m.slowFor(t.For) })
-	case FullVolume:
-		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.fill) })
-	case CrashVolume:
-		c.servers[t.Volume].Crash(c.survives)
+	case SlowFiles, HangVolume, SlowVolume, FullVolume, NoSpace, NoInodes, NoQuota, CrashVolume:
+		c.disturbFiles(p, t)
+	case DamageSegment, DamageJournal, DeleteJournal:
+		c.damage(t)
 	case MoveSome, DrainVolume:
 		c.relocate(t)
 	case RollingChange:
@@ -97,6 +91,24 @@ func (c *Cluster) Happen(t Trouble) {
 		}
 	}
 	c.Notef("%s: %s, over", who, t.Kind)
+}
+
+func (c *Cluster) disturbFiles(p *process, t Trouble) {
+	switch t.Kind {
+	case SlowFiles:
+		together(slices.Collect(maps.Values(p.mounts)), func(m *mount) { m.slowFor(t.For) })
+	case HangVolume:
+		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.hold) })
+	case SlowVolume:
+		together(c.mounts(t.Volume), func(m *mount) { m.slowFor(t.For) })
+	case FullVolume:
+		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.fill) })
+	case NoSpace, NoInodes, NoQuota:
+		c.runOut(t)
+	case CrashVolume:
+		c.servers[t.Volume].Crash(c.survives)
+	default:
+	}
 }
 
 func during(d time.Duration, trouble func(bool)) {
@@ -174,7 +186,7 @@ func (c *Cluster) who(node int) *process {
 
 // controller is the node that the cluster directory names as controller; 0 if none.
 func (c *Cluster) controller() (node int) {
-	dir, err := c.witness.OpenDir("__cluster/signs")
+	dir, err := c.witnesses[assignment.DefaultVolume].OpenDir("__cluster/signs")
 	if err != nil {
 		return 0
 	}

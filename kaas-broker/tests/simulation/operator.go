@@ -1,0 +1,170 @@
+package simulation
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+)
+
+const (
+	repairer      = 97 // the operator's machine
+	repairTimeout = 10 * time.Second
+	healthPeriod  = 500 * time.Millisecond
+	// unknownEndJump is how far a repair moves the end of a log that may have lost later records.
+	unknownEndJump = 1_000_000_000
+)
+
+// operator judges reports of damage, and repairs the partitions that /healthz names. It never looks
+// for damage by itself: what no broker reports must be whole.
+type operator struct {
+	cluster *Cluster
+	damaged chan struct{} // closed once hit is set
+	hit     *target
+	stop    chan struct{}
+	running sync.WaitGroup
+
+	mu sync.Mutex
+	// lost has an entry for each partition whose repair was requested: the offsets that it names.
+	lost    map[partitionName][]storage.OffsetRange
+	repairs int
+}
+
+func newOperator(c *Cluster) *operator {
+	return &operator{cluster: c, damaged: make(chan struct{}), stop: make(chan struct{}), lost: map[partitionName][]storage.OffsetRange{}}
+}
+
+// expect tells the operator of the run's one damage.
+func (o *operator) expect(hit *target) {
+	o.hit = hit
+	close(o.damaged)
+	o.running.Go(func() {
+		for {
+			select {
+			case <-o.stop:
+				return
+			case <-time.After(healthPeriod):
+			}
+			for _, p := range o.cluster.processes() {
+				for _, name := range o.checkHealth(p) {
+					o.repair(p, name)
+				}
+			}
+		}
+	})
+}
+
+func (o *operator) end() {
+	close(o.stop)
+	o.running.Wait()
+}
+
+// injected returns the run's damage, or nil while there is none.
+func (o *operator) injected() *target {
+	select {
+	case <-o.damaged:
+		return o.hit
+	default:
+		return nil
+	}
+}
+
+// checkHealth returns the partitions that a process rightly reports as damaged.
+func (o *operator) checkHealth(p *process) (names []partitionName) {
+	b := p.broker.Load()
+	if b == nil || !p.lives() {
+		return nil
+	}
+	for _, d := range b.Report().PartitionsDamaged {
+		name, hit := partitionName{d.Topic, d.Partition}, o.injected()
+		if hit == nil || d.Topic == declare.CoordinatorTopic || !hit.inJournal() && hit.partition != name {
+			o.cluster.t.Errorf("broker %s reports damage that was not injected: %s", p.name, d.Reason)
+			continue
+		}
+		names = append(names, name)
+	}
+	return names
+}
+
+// damageWatch is the log of one process. A line that names damage before there is any fails the run.
+// It needs the debug level, at which failed takeovers are logged.
+type damageWatch struct{ process *process }
+
+var damageWords = [][]byte{[]byte("corrupt"), []byte("damaged"), []byte(storage.ErrNoManifest.Error())}
+
+func (w damageWatch) Write(line []byte) (int, error) {
+	c := w.process.cluster
+	names := slices.ContainsFunc(damageWords, func(word []byte) bool { return bytes.Contains(line, word) })
+	if names && c.operator.injected() == nil && !w.process.isKilled() {
+		c.t.Errorf("%s broker %s logs damage that was not injected: %s", c.now(), w.process.name, line)
+	}
+	return c.output.Write(line)
+}
+
+// repair follows the runbook: a dry run, then the repair. If the response to the repair is lost, the
+// dry run is all that an operator knows.
+func (o *operator) repair(p *process, name partitionName) {
+	c := o.cluster
+	client, err := kgo.NewClient(kgo.SeedBrokers(p.ip+":9092"), kgo.Dialer(c.Client(repairer)))
+	if err != nil {
+		c.t.Errorf("no client for repairs: %v", err)
+		return
+	}
+	defer client.Close()
+	earlier, _ := o.losses(name)
+	for _, dryRun := range []bool{true, false} {
+		report, err := requestRepair(client.SeedBrokers()[0], partitionrepair.Request{Topic: name.topic, Partition: name.index, DryRun: dryRun})
+		c.Notef("repair of %v by %s, dry run %t: %+v, %v", name, p.name, dryRun, report.Repair, err)
+		if err != nil {
+			return
+		}
+		lost := slices.Concat(earlier, report.Lost)
+		if end := report.NextOffset - 1; report.EndUnknown { // the repair's empty batch has that offset
+			lost = append(lost, storage.OffsetRange{First: end - unknownEndJump, Last: end - 1})
+		}
+		o.mu.Lock()
+		if o.lost[name] = lost; report.Done {
+			o.repairs++
+		}
+		o.mu.Unlock()
+	}
+}
+
+func requestRepair(broker kmsg.Requestor, r partitionrepair.Request) (partitionrepair.Report, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), repairTimeout)
+	defer cancel()
+	request := kmsg.NewPtrElectLeadersRequest()
+	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
+	partitionrepair.Put(&request.UnknownTags, r)
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return partitionrepair.Report{}, err
+	}
+	answer, found, err := partitionrepair.Get[partitionrepair.Response](&response.UnknownTags)
+	switch {
+	case !found:
+		err = cmp.Or(kerr.ErrorForCode(response.ErrorCode), errors.New("the response has no report"))
+	case answer.ErrorCode != 0:
+		err = errors.New(answer.ErrorMessage)
+	}
+	return answer.Report, err
+}
+
+// losses returns the offsets that repairs of a partition have named, and whether it had any repair.
+func (o *operator) losses(name partitionName) (lost []storage.OffsetRange, repaired bool) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	lost, repaired = o.lost[name]
+	return lost, repaired
+}
