@@ -23,6 +23,7 @@ func playHungVolume(t *testing.T, seed uint64) {
 	)
 	r := &run{t: t, seed: seed, cluster: New(t, seed, 3)}
 	defer r.cluster.End()
+	time.Sleep(5 * time.Second) // new partitions avoid a volume that the controller has not opened yet
 	if !r.createSteady() {
 		return
 	}
