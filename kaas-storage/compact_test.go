@@ -171,6 +171,8 @@ func TestCompactionLeavesRoomToAppends(t *testing.T) {
 		appendDurable(t, p, keyed(t, fmt.Sprintf("k%d=%s", i, strings.Repeat("x", 500<<10))))
 	}
 	must(t, v.Refresh())
+	_, err = p.DeleteRecords(t.Context(), 1) // a checkpoint, so that none adds indexes meanwhile
+	must(t, err)
 	names := b.names()
 	if err := p.Compact(context.Background()); !errors.Is(err, storage.ErrStorageFull) {
 		t.Errorf("compaction of what does not fit twice: %v", err)

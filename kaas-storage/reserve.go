@@ -138,7 +138,14 @@ func (v *Volume) Refresh() error {
 		return nil
 	}
 	// A full volume opens with more free space than it stopped at, so that it does not flap.
-	if v.Full() && (m.usage.Free < v.reopensAt() || m.inodes < m.inodeMargin+m.inodeMargin/2) {
+	if inodes := m.inodeMargin + m.inodeMargin/2; v.Full() && (m.usage.Free < v.reopensAt() || m.inodes < inodes) {
+		wanted := fmt.Sprint(v.reopensAt(), " free bytes")
+		if m.inodes < inodes {
+			wanted = fmt.Sprint(inodes, " free inodes")
+		}
+		if err := fmt.Errorf("%w: volume %s takes writes again from %s", ErrStorageFull, v.id, wanted); !v.reserve.refused.Load() {
+			v.reserve.full.Store(&err)
+		}
 		return nil
 	}
 	if v.reserve.size <= 0 && !v.reserve.refused.Load() {

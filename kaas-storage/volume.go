@@ -132,6 +132,10 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	if v.clock, err = openClock(root); err != nil {
 		return nil, err
 	}
+	// A larger reserve and its margin would leave a small volume full for ever.
+	if usage, err := filesystem.Usage(); err == nil && usage.Total > 0 {
+		v.reserve.size = min(v.reserve.size, usage.Total/3&^(fileBlock-1))
+	}
 	if err := v.Refresh(); err != nil {
 		return nil, err
 	}
