@@ -81,8 +81,10 @@ func (j *judge) checkSucceeded(o *Owner, claim string) {
 	if err != nil {
 		return
 	}
-	j.mu.Lock()
-	defer j.mu.Unlock()
+	if !o.judging.Load() { // else observe holds the mutex: a failed read checks the claim
+		j.mu.Lock()
+		defer j.mu.Unlock()
+	}
 	for _, l := range j.leaderships {
 		if uint64(l.epoch) > number {
 			j.violatedf("check of epoch %d by %s succeeds after %s published its takeover at epoch %d", number, o.name, l.owner.name, l.epoch)
