@@ -158,6 +158,9 @@ type TakeOptions struct {
 	// Repair makes the takeover read the whole log and repair it, at the cost of what is damaged:
 	// see Repair and Engine.PlanRepair. It needs free space for the damaged segments.
 	Repair bool
+	// Plan is what PlanRepair has returned, or nil. It holds the journal's copies of damaged batches,
+	// which a handover before the repair would release.
+	Plan *Repair
 	// Entitled is asked once the claim is made, and before any other is removed: an error leaves
 	// the partition to its owner. A process that was told to own the partition and has been
 	// replaced since must answer with one, or it would fence its successor. May be nil.

@@ -24,6 +24,9 @@ type Repair struct {
 	Aborted []AbortedTransaction `json:"aborted"`
 	// Saved are the files in the partition's directory that get the damaged bytes.
 	Saved []string `json:"saved"`
+
+	epoch     Epoch  // of the manifest that PlanRepair has read
+	journaled []byte // the batches that it has found in the journal
 }
 
 // OffsetRange is the offsets from First to Last, both included.
@@ -55,6 +58,7 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 				return err
 			}
 			before := report
+			plan.report.epoch, plan.report.journaled = plan.old.Epoch, plan.journal.Batches
 			if report = &plan.report; len(report.Findings) == 0 || before != nil && slices.Equal(before.Findings, report.Findings) {
 				return nil
 			}
@@ -93,6 +97,9 @@ func planRepair(ctx context.Context, dir vfs.Dir, o TakeOptions, home *journalHo
 	}
 	if err := r.readJournals(home, o.Path, c != nil); err != nil {
 		return nil, err
+	}
+	if o.Plan != nil && o.Plan.epoch == r.old.Epoch && len(r.journal.Batches) == 0 {
+		r.journal.Batches = o.Plan.journaled // within one epoch, an offset is written once
 	}
 	var err error
 	if r.names, err = listPartition(dir); err != nil { // after the fence; see listAfterFence
@@ -192,7 +199,10 @@ func (r *repairPlan) readJournal(home *journalHome, named journalReference, fenc
 }
 
 func (r *repairPlan) damagedf(file string, position int64, format string, values ...any) {
-	r.report.Findings = append(r.report.Findings, Finding{file, position, fmt.Sprintf(format, values...), true})
+	finding := Finding{file, position, fmt.Sprintf(format, values...), true}
+	if n := len(r.report.Findings); n == 0 || r.report.Findings[n-1] != finding {
+		r.report.Findings = append(r.report.Findings, finding)
+	}
 }
 
 func (r *repairPlan) save(part filePart) {

@@ -29,7 +29,7 @@ func (m *Manager) Repair(ctx context.Context, k office.Key, dryRun bool) (partit
 	if err != nil || dryRun || len(report.Findings) == 0 && !m.reportsDamage(e) {
 		return report, err
 	}
-	p, err := m.takeToRepair(ctx, e)
+	p, err := m.takeToRepair(ctx, e, new(report.Repair))
 	if err != nil {
 		m.options.Logger.Error().Ctx(ctx).Err(err).Str("partition", e.label).Msg("partition could not be repaired")
 		return partitionrepair.Report{}, err
@@ -104,7 +104,7 @@ func (m *Manager) planRepair(ctx context.Context, e *entry) (partitionrepair.Rep
 
 // takeToRepair becomes the entry's takeover under way, which keeps retries and moves from fencing it.
 // It has no timeout, because it reads the whole log, and no place in the queue.
-func (m *Manager) takeToRepair(ctx context.Context, e *entry) (*storage.Partition, error) {
+func (m *Manager) takeToRepair(ctx context.Context, e *entry, plan *storage.Repair) (*storage.Partition, error) {
 	if err := m.lockWhenIdle(ctx, e); err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (m *Manager) takeToRepair(ctx context.Context, e *entry) (*storage.Partitio
 	}
 	e.state = queuedNowhere
 	taking, cancel := context.WithCancel(m.ctx)
-	take := m.beginTakeoverLocked(e, cancel, true)
+	take := m.beginTakeoverLocked(e, cancel, plan)
 	m.mu.Unlock()
 	m.tell()
 	m.options.Logger.Info().Ctx(ctx).Str("partition", e.label).Msg("partition is offline for a repair")

@@ -47,7 +47,7 @@ func (m *Manager) takeQueued(q *queue) {
 			return
 		}
 		ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
-		take := m.beginTakeoverLocked(e, cancel, false)
+		take := m.beginTakeoverLocked(e, cancel, nil)
 		m.mu.Unlock()
 		_, _ = take(ctx) // the entry has the outcome
 	}
@@ -55,7 +55,7 @@ func (m *Manager) takeQueued(q *queue) {
 
 // beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
 // the mutex, with a context that cancel ends.
-func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair bool) func(context.Context) (*storage.Partition, error) {
+func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repair *storage.Repair) func(context.Context) (*storage.Partition, error) {
 	done := make(chan struct{})
 	e.taking = &taking{cancel: cancel, done: done}
 	at, asked, t := e.place, e.followed, &term{home: e.home}
@@ -84,7 +84,7 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 }
 
 // take opens a partition where it is thought to lie. asked says that its leader was asked to leave.
-func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked, repair bool) (*storage.Partition, error) {
+func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked bool, repair *storage.Repair) (*storage.Partition, error) {
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before Vacate: the present leader may have a sound mount
 	}
@@ -98,7 +98,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked, 
 	if err != nil {
 		return nil, err
 	}
-	o.Repair = repair
+	o.Repair, o.Plan = repair != nil, repair
 	o.Ended = func(err error) { m.ended(e, t, err) }
 	o.Entitled = func() error { return m.entitled(e.key, at, t.home) }
 	return m.options.Engine.Take(ctx, dir, o)

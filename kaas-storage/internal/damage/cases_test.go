@@ -20,6 +20,14 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { synctest.Test(t, test) })
 }
 
+// stride thins out the places that a test tries.
+func stride() int {
+	if testing.Short() {
+		return 13
+	}
+	return 1
+}
+
 func onlyLog(t *testing.T, fs vfs.FS) string { return find(t, fs, "p", ".log")[0] }
 
 // spoil overwrites the middle of a batch, which no correction of one bit undoes.
@@ -42,7 +50,7 @@ func TestEveryWrongBitInATailStopsTheTakeover(t *testing.T) {
 		name := onlyLog(t, image)
 		for _, offset := range []int64{0, 5, 11} {
 			from, to := place(t, read(t, image, name), offset)
-			for bit := 8 * from; bit < 8*to; bit++ {
+			for bit := 8 * from; bit < 8*to; bit += stride() {
 				if bit == 8*(from+15) {
 					continue // turns the leader epoch into the one before
 				}
@@ -74,7 +82,7 @@ func TestLostSectorsAreACrash(t *testing.T) {
 		image := b.stop(vfs.SurviveAll)
 		name := onlyLog(t, image)
 		whole := bytes.TrimRight(read(t, image, name), "\x00")
-		for from := 0; from < len(whole)-512; from += 512 {
+		for from := 0; from < len(whole)-512; from += 512 * stride() {
 			disk := image.PowerCut(vfs.SurviveAll)
 			rewrite(t, disk, name, func(data []byte) []byte { clear(data[from : from+512]); return data })
 			after := newBroker(t, disk, false)
@@ -153,7 +161,7 @@ func TestDamagedJournalEntryStopsOnlyItsPartition(t *testing.T) {
 		name := find(t, image, storage.JournalDir, ".journal")[0]
 		data := read(t, image, name)
 		to := bytes.LastIndex(data, []byte("other")) - 27 // of the last entry of p
-		for bit := 8 * (to - 8 - 19 - 1 - 90); bit < 8*to; bit += 3 {
+		for bit := 8 * (to - 8 - 19 - 1 - 90); bit < 8*to; bit += 3 * stride() {
 			disk := image.PowerCut(vfs.SurviveAll)
 			rewrite(t, disk, name, func(data []byte) []byte { data[bit/8] ^= 1 << (bit % 8); return data })
 			after := newBroker(t, disk, true)
@@ -312,6 +320,27 @@ func TestRepairOfALostMarker(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestRepairKeepsWhatItsPlanHasFoundInTheJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBroker(t, newDisk(), true)
+		p := b.create("p")
+		for range 20 {
+			b.produce(p, -1, 100)
+		}
+		want := mustConsume(t, p)
+		<-time.After(10 * time.Second) // for a checkpoint
+		spoil(t, b.fs, 10)
+		o := b.options("p")
+		o.Repair, o.Plan = true, b.plan("p")
+		must(t, p.Handover(t.Context()))
+		p, err := b.engine.Take(t.Context(), open(t, b.fs, "p"), o)
+		must(t, err)
+		if got := mustConsume(t, p); len(o.Plan.Findings) == 0 || !reflect.DeepEqual(got.values, want.values) {
+			t.Errorf("%d records are left; the plan finds %v", len(got.values), o.Plan.Findings)
+		}
+	})
 }
 
 func TestRepairSurvivesAPowerCutAtEveryCall(t *testing.T) {

@@ -3,11 +3,11 @@ package damage
 import (
 	"bytes"
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"math/rand/v2"
 	"os"
 	"path"
-	"reflect"
 	"slices"
 	"strconv"
 	"strings"
@@ -94,6 +94,9 @@ func TestMatrix(t *testing.T) {
 			image = b.stop(survives)
 		})
 		for number, name := range walk(t, image, ".") {
+			if testing.Short() && (number+len(stop))%8 != 0 {
+				continue
+			}
 			if strings.HasPrefix(name, ".kaas") || slices.Contains(partitions, strings.TrimSuffix(name, "/")) {
 				continue // the broker's matrix has these
 			}
@@ -166,11 +169,17 @@ func judge(b *broker, want map[string]view, mayBeSilent bool) {
 		}
 		planned = b.plan(name)
 		p = b.repair(name)
-		if !reflect.DeepEqual(planned, p.Repaired()) {
-			t.Errorf("%s: planned %+v, done %+v", name, planned, p.Repaired())
+		if a, b := asJSON(t, planned), asJSON(t, p.Repaired()); a != b {
+			t.Errorf("%s: planned %s, done %s", name, a, b)
 		}
 		judgeRepair(b, p, want[name], mayBeSilent)
 	}
+}
+
+func asJSON(t *testing.T, value any) string {
+	text, err := json.Marshal(value)
+	must(t, err)
+	return string(text)
 }
 
 func judgeRepair(b *broker, p *storage.Partition, want view, mayBeSilent bool) {
