@@ -5,6 +5,8 @@ import (
 	"io/fs"
 	"path"
 
+	"github.com/rs/zerolog"
+
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -69,14 +71,15 @@ func (f *foreignJournals) saveInvalid(name string, index *journal.Index) {
 				continue
 			}
 		}
-		event, message := f.log.Warn(), "dropped the end of a journal: a write that a crash cut short, or damage that looks like one"
+		level, message := zerolog.WarnLevel, "dropped the end of a journal: a write that a crash cut short, or damage that looks like one"
 		if invalid.Damaged {
-			event, message = f.log.Error(), "journal is damaged: partitions that may have lost records stay offline until they are repaired"
+			level, message = zerolog.ErrorLevel, "journal is damaged: partitions that may have lost records stay offline until they are repaired"
 		}
-		if len(invalid.Data) > 0 {
-			event.Str("saved_as", path.Join(f.parentPath(), saved))
+		fields := map[string]any{}
+		if len(invalid.Data) > 0 && err == nil {
+			fields["saved_as"] = path.Join(f.parentPath(), saved)
 		}
-		event.Str("volume", f.volume.id).Str("journal", name).Str("file", invalid.File).Int64("position", invalid.Position).
+		f.log.WithLevel(level).Fields(fields).Str("volume", f.volume.id).Str("journal", name).Str("file", invalid.File).Int64("position", invalid.Position).
 			AnErr("not_saved", err).Msg(message)
 	}
 }

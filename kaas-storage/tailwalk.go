@@ -144,7 +144,6 @@ func (w *tailWalk) replay(batches []byte) error {
 // explains why the log ends where it does.
 func (w *tailWalk) finish(journaled journal.Records) error {
 	for before := int64(-1); w.end != before; {
-		before = w.end
 		if err := w.replay(journaled.Batches); err != nil {
 			return err
 		}

@@ -126,7 +126,7 @@ func (d *Directories) checkUseful(t Topic) error {
 	for _, v := range d.config.AllVolumes() {
 		holds := slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Home().Volume == v.Name })
 		if holds && stores.CheckSpace(v.Path, stores.NoNode) != nil {
-			return nil
+			return nil //nolint:nilerr // the topic is on a full volume, as it should be
 		}
 	}
 	return fmt.Errorf("topic %s is not on the volume of the cluster directory, which is the full one; nothing was deleted: %w", t.Name, full)

@@ -37,7 +37,7 @@ const NoNode = -1
 func CheckSpace(path string, node int32) error {
 	root, err := openRoot(path)
 	if err != nil {
-		return nil //nolint:nilerr // not a matter of space
+		return nil // not a matter of space
 	}
 	defer root.Close()
 	if err := probeSpace(root, node); err != nil {

@@ -127,7 +127,11 @@ func (v *verdict) print(s streams) {
 		fmt.Fprintf(s.out, "          %s\n", boundNote(v.BoundTo))
 	}
 	for _, f := range v.Findings {
-		fmt.Fprintf(s.out, "          %s at byte %d: %s\n", printable.Text(f.File), f.Offset, printable.Text(f.What))
+		place := printable.Text(f.File)
+		if f.Offset >= 0 {
+			place += fmt.Sprint(" at byte ", f.Offset)
+		}
+		fmt.Fprintf(s.out, "          %s: %s\n", place, printable.Text(f.What))
 	}
 }
 

@@ -31,8 +31,8 @@ type Record struct {
 // Possible reports whether a crash can have left the record.
 func (r Record) Possible() bool {
 	data, unaligned := r.Data[:min(len(r.Data), r.Size+Sector)], false
-	for from, to := 0, 0; from < r.Size; from = to + 1 {
-		for to = from; to < len(data) && data[to] == 0; {
+	for from, to := 0, 0; from < r.Size; from, to = to+1, to+1 {
+		for to < len(data) && data[to] == 0 {
 			to++
 		}
 		if to == from || to >= r.Size && !r.endExplains(r.Size-from) {

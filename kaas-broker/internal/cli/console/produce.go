@@ -121,7 +121,7 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 					"convert text in another encoding first, as with iconv -f WINDOWS-1252 -t UTF-8", number))
 			}
 			if window.add(record) && (s.Flush(sending) != nil || sending.Err() != nil) {
-				return nil // run returns the cause
+				return nil //nolint:nilerr // run returns the cause
 			}
 			s.Produce(sending, record, s.answered(number, fail))
 		}
