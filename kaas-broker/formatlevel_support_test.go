@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -185,7 +186,10 @@ func storedOn(t *testing.T, volume vfs.FS) (s storedState) {
 			case below == ".kaas-volume.json":
 				s.stamp = versionOf(t, dir, e.Name)
 			case path.Base(at) == storage.JournalDir && e.IsDir:
-				s.journals = append(s.journals, below)
+				// A witness counts as its journal, also where it is left alone.
+				if name := witnessName.ReplaceAllString(below, ".$1"); !slices.Contains(s.journals, name) {
+					s.journals = append(s.journals, name)
+				}
 			case e.IsDir:
 				visit(below)
 			}
@@ -254,3 +258,5 @@ func (f *faulty) activeController() *node {
 	controller, _ := f.roles()
 	return controller
 }
+
+var witnessName = regexp.MustCompile(`\.22222222(\w+)[A-J]{20}$`)
