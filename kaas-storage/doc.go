@@ -3,7 +3,8 @@
 //
 // It owns the files of a partition and everything that keeps an acknowledged record from being
 // lost: claims, takeover, group commit, recovery point, removal. It knows record batches by their
-// headers and nothing of requests, topics or clusters. DESIGN.md walks through it.
+// headers, a cluster only by the id in a volume's stamp, and nothing of requests or topics.
+// DESIGN.md walks through it.
 //
 // # Life cycle
 //
@@ -11,7 +12,8 @@
 // prepares a directory once. [Engine.Take] makes this process its owner and returns a [Partition],
 // which ends for good when another owner takes over, when a file operation fails or hangs
 // ([Partition.Done], [Partition.Err]), or with [Partition.Handover] or [Partition.Abandon], one of
-// which must follow in any case. Then it can be taken again. [OpenLog] does all of it for one log.
+// which must follow in any case. Then it can be taken again. [OpenLog] does all of it for one log, and
+// [Engine.OpenLog] for each of several.
 //
 // # Concurrency
 //

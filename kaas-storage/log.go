@@ -8,14 +8,12 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Log is a partition with an engine of its own, for a program that wants a durable log and no
-// broker: records in, records out. Whoever needs several logs, tickets, or batches as they are,
-// uses Engine and Partition. It is safe for concurrent use.
+// Log is a partition for a program that wants a durable log and no broker: records in, records out.
+// For tickets, or batches as they are, use Partition. It is safe for concurrent use.
 type Log struct {
-	engine    *Engine
+	engine    *Engine // nil if the log shares one
 	partition *Partition
 	tripwires *batch.Tripwires
 }
@@ -27,61 +25,6 @@ type Record struct {
 	Key       []byte    // nil for none
 	Value     []byte    // nil for none
 	Headers   []batch.Header
-}
-
-// LogOption changes how OpenLog opens a log.
-type LogOption func(*logOptions)
-
-type logOptions struct {
-	engine Options
-	config Config
-}
-
-// WithOptions sets the options of the log's engine, such as its logger.
-func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = o } }
-
-// WithConfig replaces the log's configuration, which is DefaultConfig with a negative RetentionAge.
-// DefaultConfig itself keeps records for a week.
-func WithConfig(c Config) LogOption { return func(l *logOptions) { l.config = c } }
-
-// OpenLog opens the log in the directory path of a file system, and makes directory and log when
-// they do not exist. Another process that has it open is fenced: its next Append fails with
-// ErrFenced, and nothing that it acknowledged is lost.
-//
-// Records stay until Trim removes them, or retention where WithConfig sets it.
-//
-// Errors: ErrNoManifest where a log has been but its files are lost, ErrFutureVersion,
-// *CorruptionError, ErrFenced when somebody else opens it at the same time, *StorageError.
-func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOption) (*Log, error) {
-	o := logOptions{config: DefaultConfig()}
-	o.config.RetentionAge = -1
-	for _, opt := range opts {
-		opt(&o)
-	}
-	engine, err := NewEngine(o.engine)
-	if err != nil {
-		return nil, err
-	}
-	partition, err := openPath(ctx, engine, filesystem, path, o.config)
-	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open log %s: %w", path, err), engine.Close())
-	}
-	return &Log{engine: engine, partition: partition, tripwires: o.engine.Tripwires}, nil
-}
-
-func openPath(ctx context.Context, e *Engine, filesystem vfs.FS, path string, c Config) (*Partition, error) {
-	// Also when it is there: whoever made it may not have come to making its name durable.
-	if err := filesystem.MkdirAll(path); err != nil {
-		return nil, &StorageError{Op: "make directory", Path: path, Err: err}
-	}
-	dir, err := filesystem.OpenDir(path)
-	if err != nil {
-		return nil, &StorageError{Op: "open directory", Path: path, Err: err}
-	}
-	if err := InitPartition(dir, 0); err != nil {
-		return nil, errors.Join(err, dir.Close())
-	}
-	return e.Take(ctx, dir, TakeOptions{Label: path, Config: c})
 }
 
 // Append writes the records together and returns the offset of the first; the others follow it.
@@ -244,5 +187,9 @@ func (l *Log) Partition() *Partition { return l.partition }
 // repair; ctx bounds the wait. After an error the log is closed too, and what was acknowledged is
 // safe.
 func (l *Log) Close(ctx context.Context) error {
-	return errors.Join(l.partition.Handover(ctx), l.engine.Close())
+	err := l.partition.Handover(ctx)
+	if l.engine != nil {
+		err = errors.Join(err, l.engine.Close())
+	}
+	return err
 }

@@ -1,0 +1,109 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// DefaultLogConfig is the configuration of a Log: DefaultConfig, but records stay until they are
+// trimmed.
+func DefaultLogConfig() Config {
+	c := DefaultConfig()
+	c.RetentionAge = -1
+	return c
+}
+
+// LogOption changes how a log is opened.
+type LogOption func(*logOptions)
+
+type logOptions struct {
+	engine *Options
+	take   TakeOptions
+}
+
+func newLogOptions(path string, opts []LogOption) logOptions {
+	o := logOptions{take: TakeOptions{Label: path, Config: DefaultLogConfig()}}
+	for _, opt := range opts {
+		opt(&o)
+	}
+	return o
+}
+
+// WithOptions sets the options of the engine that OpenLog starts, such as its logger.
+func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = &o } }
+
+// WithConfig replaces the log's configuration. Begin with DefaultLogConfig: DefaultConfig deletes
+// records after a week.
+func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config = c } }
+
+// WithRepair reads the whole log, and gives up what is damaged instead of failing. The log may then
+// have gaps; Partition.Repaired says which.
+func WithRepair() LogOption { return func(l *logOptions) { l.take.Repair = true } }
+
+// OpenLog opens the log in the directory path of a file system, with an engine of its own, and
+// creates directory and log if they do not exist. Another process that has it open is fenced: its
+// next Append fails with ErrFenced, and nothing that it acknowledged is lost.
+//
+// Records stay until Trim removes them, or retention where WithConfig sets it.
+//
+// Errors: *CorruptionError and ErrNoManifest for a damaged log (see WithRepair), ErrFutureVersion,
+// ErrFenced if another process opens it at the same time, *StorageError.
+func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOption) (*Log, error) {
+	o := newLogOptions(path, opts)
+	if o.engine == nil {
+		o.engine = &Options{}
+	}
+	engine, err := NewEngine(*o.engine)
+	if err != nil {
+		return nil, err
+	}
+	log, err := engine.openLog(ctx, filesystem, path, o.take)
+	if err != nil {
+		return nil, errors.Join(err, engine.Close())
+	}
+	log.engine = engine
+	return log, nil
+}
+
+// OpenLog is the function of that name for one of several logs on a volume. They share this engine,
+// the volume's free space and, after EnableJournal, its journal. Close them before the engine.
+//
+// A log that a crash has left bound to a journal opens only through this method.
+func (e *Engine) OpenLog(ctx context.Context, v *Volume, path string, opts ...LogOption) (*Log, error) {
+	o := newLogOptions(path, opts)
+	if o.engine != nil {
+		return nil, fmt.Errorf("open log %s: WithOptions cannot change a running engine; pass them to NewEngine", path)
+	}
+	o.take.Volume, o.take.Path = v, path
+	return e.openLog(ctx, v.fs, path, o.take)
+}
+
+func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o TakeOptions) (*Log, error) {
+	dir, err := prepareLog(filesystem, path, o.Repair)
+	var partition *Partition
+	if err == nil {
+		partition, err = e.Take(ctx, dir, o)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open log %s: %w", path, err)
+	}
+	return &Log{partition: partition, tripwires: e.options.Tripwires}, nil
+}
+
+func prepareLog(filesystem vfs.FS, path string, repair bool) (vfs.Dir, error) {
+	// Also if it exists: its creator may have died before it synced the name.
+	if err := filesystem.MkdirAll(path); err != nil {
+		return nil, &StorageError{Op: "make directory", Path: path, Err: err}
+	}
+	dir, err := filesystem.OpenDir(path)
+	if err != nil {
+		return nil, &StorageError{Op: "open directory", Path: path, Err: err}
+	}
+	if err := InitPartition(dir, 0); err != nil && !(repair && errors.Is(err, ErrNoManifest)) {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return dir, nil
+}

@@ -1,0 +1,116 @@
+package storage_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Several logs on one engine, whose small appends share the syncs of a journal.
+func ExampleEngine_OpenLog() {
+	run := func(ctx context.Context, disk vfs.FS) (err error) {
+		volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
+		if err != nil {
+			return err
+		}
+		if err := volume.AllowJournals(true); err != nil {
+			return err
+		}
+		engine, err := storage.NewEngine(storage.Options{})
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, engine.Close()) }()
+		engine.EnableJournal("second-run") // a new name for each process
+
+		config := storage.DefaultLogConfig()
+		config.SegmentBytes = 64 << 20
+		for _, name := range []string{"orders", "payments"} {
+			log, err := engine.OpenLog(ctx, volume, name, storage.WithConfig(config))
+			if err != nil {
+				return err
+			}
+			defer log.Close(ctx)
+			offset, err := log.Append(ctx, storage.Record{Value: []byte("first")})
+			if err != nil {
+				return err
+			}
+			fmt.Println(name, offset)
+		}
+		// With all logs open, the journals of earlier processes can go.
+		_, err = engine.SweepJournals(ctx, volume, "", func(owner string) bool { return owner != "second-run" })
+		return err
+	}
+	if err := run(context.Background(), vfs.NewMem(64<<20)); err != nil {
+		fmt.Println(err)
+	}
+	// Output:
+	// orders 0
+	// payments 0
+}
+
+func TestLogsShareAnEngineAndItsJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := newJournalServer()
+		a := newJournalBroker(t, server, "a", alwaysJournaled)
+		closed, err := a.engine.OpenLog(t.Context(), a.volume, "closed")
+		must(t, err)
+		log, err := a.engine.OpenLog(t.Context(), a.volume, "open")
+		must(t, err)
+		must(t, closed.Close(t.Context()))
+		_, err = log.Append(t.Context(), storage.Record{Value: []byte("x")})
+		if must(t, err); a.boundTo("open") == "" || log.Partition().Config().RetentionAge >= 0 {
+			t.Errorf("the log is bound to %q, with %+v", a.boundTo("open"), log.Partition().Config())
+		}
+		b := newJournalBroker(t, server, "b", storage.Options{}) // another machine, without a's page cache
+		log, err = b.engine.OpenLog(t.Context(), b.volume, "open")
+		must(t, err)
+		if _, end := log.Bounds(); end != 1 {
+			t.Errorf("the log ends at %d", end)
+		}
+		if _, err := b.engine.OpenLog(t.Context(), b.volume, "other", storage.WithOptions(storage.Options{})); err == nil {
+			t.Error("options for a running engine are ignored")
+		}
+	})
+}
+
+func TestLogWithRepair(t *testing.T) {
+	for name, c := range map[string]struct {
+		harm func(*bench)
+		want string
+	}{
+		"wrong bit":   {func(b *bench) { b.flip(b.logs()[0], 69) }, "[1 2]"},
+		"no manifest": {func(b *bench) { b.remove("manifest.00000001") }, "[0 1 2]"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := newBench(t, vfs.NewMem(16<<20), storage.Options{})
+				p := b.take()
+				for range 3 {
+					appendDurable(t, p, records(t, "value", 1, 1))
+				}
+				synctest.Wait()
+				p.Abandon()
+				c.harm(b)
+				if _, err := storage.OpenLog(t.Context(), b.fs, "p"); err == nil {
+					t.Fatal("the damaged log opens")
+				}
+				log, err := storage.OpenLog(t.Context(), b.fs, "p", storage.WithRepair())
+				must(t, err)
+				var offsets []int64
+				for record, err := range log.Read(0) {
+					must(t, err)
+					offsets = append(offsets, record.Offset)
+				}
+				if must(t, log.Close(t.Context())); fmt.Sprint(offsets) != c.want {
+					t.Errorf("offsets %v, want %s", offsets, c.want)
+				}
+			})
+		})
+	}
+}
