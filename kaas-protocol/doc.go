@@ -13,4 +13,10 @@
 // Each connection has one reader goroutine, which runs [API].Start, and one writer goroutine, which
 // runs what Start returned, in request order. Nothing else runs handlers. DESIGN.md walks a request
 // through the files.
+//
+// # Memory
+//
+// The server bounds the memory of requests and responses by itself, so a simple handler can ignore
+// [Request.Charge], [Request.Refund], [Request.Forget], [Reply].Recycle and [Reply].Settle. They are
+// for handlers that build large responses, wait for other clients, or keep bytes of a request.
 package protocol

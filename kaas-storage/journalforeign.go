@@ -87,6 +87,8 @@ func (p journalPlace) withFenced(name string, use func(*journal.Fenced) error) e
 
 // FenceJournals fences every journal in the JournalDir of root, so that no leader acknowledges
 // anything more without a check of its partition's own claim.
+//
+// It is exported for the other packages of this module. Programs do not need it.
 func FenceJournals(root vfs.Dir) error {
 	parent, err := root.OpenDir(JournalDir)
 	if isGone(err) {

@@ -63,6 +63,8 @@ func (h *journalHome) fencedJournals() (names []string) {
 
 // BoundJournal returns the name of the journal that a partition is bound to, or "". The segments of
 // a bound partition can lack acknowledged records until it has been taken over.
+//
+// It is exported for kaas-broker. Programs that embed a log do not need it.
 func BoundJournal(dir vfs.Dir) (name string, err error) {
 	_, m, err := readHighestManifest(dir)
 	if err != nil || m == nil || m.Journal == nil {

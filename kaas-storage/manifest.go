@@ -274,6 +274,8 @@ func InitPartition(dir vfs.Dir, floor Epoch) error {
 // Mkdir has made. That Mkdir proves what the listing would: the directory was empty at one moment.
 // It also succeeds if another caller was faster since, and the partition's first leader has removed
 // this caller's temporary file as garbage.
+//
+// It is exported for the other packages of this module. Programs do not need it.
 func InitEmptyPartition(dir vfs.Dir, floor Epoch) error {
 	_, err := (&manifest{Epoch: floor}).write(dir)
 	if isGone(err) {

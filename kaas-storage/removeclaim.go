@@ -19,6 +19,8 @@ import (
 // Four questions: rmdir is the atomic step; it can be repeated; other new leaders may remove the
 // claim too, and its holder may rename it; and because the name may be used again, the verdict is
 // about the handle.
+//
+// It is exported for the other packages of this module. Programs do not need it.
 func RemoveClaim(dir vfs.Dir, name string) error {
 	held, err := dir.Hold(name)
 	switch {

@@ -8,6 +8,8 @@ import (
 
 // DirState is what the names in a partition's directory say about it. Restored volumes may hold
 // several directories of one partition, from different times.
+//
+// It is exported for kaas-broker. Programs that embed a log do not need it.
 type DirState struct {
 	// Highest is the highest epoch of any name, NoEpoch when there is none.
 	Highest Epoch
@@ -18,6 +20,8 @@ type DirState struct {
 }
 
 // ReadDirState lists a partition's directory. It changes nothing.
+//
+// It is exported for kaas-broker. Programs that embed a log do not need it.
 func ReadDirState(dir vfs.Dir) (DirState, error) {
 	names, err := listPartition(dir)
 	if err != nil {
@@ -34,6 +38,8 @@ func ReadDirState(dir vfs.Dir) (DirState, error) {
 //
 // Atomic? Yes, one rename. Repeatable? Yes, without a move it only syncs. Other writers? None: all
 // brokers must be stopped. Names again? The claim gets its name back, and its holder is gone.
+//
+// It is exported for kaas-broker. Programs that embed a log do not need it.
 func UndoMove(dir vfs.Dir) error {
 	names, err := listPartition(dir)
 	if err != nil {

@@ -1,6 +1,8 @@
 // Package printable makes text that others have chosen, such as the name of a user, safe to print.
 // It escapes line breaks, terminal escape codes, bidirectional controls and every other character
 // that is not graphic, so that such text cannot forge a line or change how its neighbors look.
+//
+// It is a utility for the other modules of kaas.
 package printable
 
 import (

@@ -1,4 +1,6 @@
 // Package userfile reads the files that operators give to a server or a client: settings,
 // passwords, certificates and keys. Every read has a size limit, and a file reads the same whatever
 // encoding and line ends its editor chose.
+//
+// It is a utility for the other modules of kaas.
 package userfile

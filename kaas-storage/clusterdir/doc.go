@@ -7,8 +7,8 @@
 //	producer_ids/<block>/   blocks of 1,000 producer ids that were given away
 //	incarnations/<number>/  numbers that processes of brokers have taken
 //
-// It does not know what else lies there: topics' manifests belong to the broker's metadata store,
-// coordinator slots to the log engine.
+// It does not know what else lies there: the assignment and the users belong to the controller,
+// and the coordinator's partitions to the log engine.
 //
 // Numbers that may only grow are names, not contents: a number is raised by making a directory of
 // that name, which is one atomic step and needs no reading before writing. The highest name is

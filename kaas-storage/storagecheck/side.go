@@ -28,7 +28,7 @@ func openSide(path string, check vfs.ClaimCheck) (side, error) {
 	if err != nil {
 		return side{}, err
 	}
-	disk, err := vfs.OSWithCheck(path, check)
+	disk, err := vfs.OSWith(path, vfs.OSOptions{Check: check})
 	if err != nil {
 		return side{}, err
 	}

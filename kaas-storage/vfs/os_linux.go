@@ -22,18 +22,13 @@ type osFS struct {
 // local one answers fs.ErrNotExist; only Claim.Check treats both alike.
 //
 // Claims get the check that the mount needs; see Mount.NeededCheck and Describe.
-func OS(root string) (FS, error) { return OSWithCheck(root, CheckAuto) }
+func OS(root string) (FS, error) { return OSWith(root, OSOptions{}) }
 
-// OSWithCheck is OS with a forced claim check. A weaker one than the mount needs can lose records.
-func OSWithCheck(root string, check ClaimCheck) (FS, error) {
-	return openOS(root, check, mountinfoPath)
-}
-
-// OSWithModes is OSWithCheck with other permissions for new files and directories.
-func OSWithModes(root string, check ClaimCheck, modes Modes) (FS, error) {
-	opened, err := OSWithCheck(root, check)
+// OSWith is OS with options.
+func OSWith(root string, o OSOptions) (FS, error) {
+	opened, err := openOS(root, o.Check, mountinfoPath)
 	if disk, is := opened.(*osFS); is {
-		disk.root.mount.modes = modes
+		disk.root.mount.modes = o.Modes
 	}
 	return opened, err
 }

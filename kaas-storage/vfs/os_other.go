@@ -10,11 +10,8 @@ func OS(root string) (FS, error) {
 	return nil, pathError("open", root, "", unsupportedError{system: runtime.GOOS})
 }
 
-// OSWithCheck answers ErrUnsupported, as OS does.
-func OSWithCheck(root string, _ ClaimCheck) (FS, error) { return OS(root) }
-
-// OSWithModes answers ErrUnsupported, as OS does.
-func OSWithModes(root string, _ ClaimCheck, _ Modes) (FS, error) { return OS(root) }
+// OSWith answers ErrUnsupported, as OS does.
+func OSWith(root string, _ OSOptions) (FS, error) { return OS(root) }
 
 type unsupportedError struct{ system string }
 

@@ -26,8 +26,8 @@ const (
 	Evicted
 )
 
-// Stale is one client of a shared file system, for tests. It runs the calls of a ClaimCheck, as OS
-// does, against a model of that client's cache. Several may share the file system below.
+// Stale is a test double for one client of a shared file system. It runs the calls of a ClaimCheck,
+// as OS does, against a model of that client's cache. Several may share the file system below.
 type Stale struct {
 	inner     *Fault
 	check     ClaimCheck

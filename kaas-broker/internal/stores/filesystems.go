@@ -112,7 +112,7 @@ func openDisk(c *config.Config, path string) (vfs.FS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return vfs.OSWithModes(path, check, fileModes(c))
+	return vfs.OSWith(path, vfs.OSOptions{Check: check, Modes: fileModes(c)})
 }
 
 // makeDirectory creates a directory and its missing parents, durably: acknowledged records must not
@@ -138,7 +138,7 @@ func makeDirectory(path string, modes vfs.Modes) error {
 	if err != nil || missing == "." {
 		return err
 	}
-	parent, err := vfs.OSWithModes(existing, vfs.CheckAuto, modes)
+	parent, err := vfs.OSWith(existing, vfs.OSOptions{Modes: modes})
 	if err != nil {
 		return err
 	}
