@@ -98,7 +98,7 @@ func (c *Coordinator) keep(ctx context.Context, number int) {
 		before := c.seats[number].Swap(&seat{failure: err})
 		delay := backoff.Next()
 		if before == nil || before.failure == nil || before.failure.Error() != err.Error() {
-			c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator slot could not be opened")
+			c.log.Error().Err(err).Int("slot", number).Dur("pause", delay).Msg("coordinator partition could not be opened")
 		}
 		_ = retry.Sleep(ctx, delay)
 	}
@@ -122,7 +122,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (bool, er
 		return false, err
 	}
 	c.serve(number, led)
-	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.count()).Dur("took", time.Since(began)).Msg("coordinator slot is served")
+	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.count()).Dur("took", time.Since(began)).Msg("coordinator partition is served")
 	select {
 	case <-p.Done():
 	case <-ctx.Done():
@@ -130,7 +130,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (bool, er
 	// Whoever comes from now on is sent away; those who wait are told by close.
 	c.seats[number].Store(nil)
 	led.close()
-	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator slot is no longer served")
+	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator partition is no longer served")
 	return true, nil
 }
 

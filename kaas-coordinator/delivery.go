@@ -126,7 +126,7 @@ func (c *Coordinator) place(ctx context.Context, m Marker, owed debts) (debts, e
 }
 
 var (
-	errNoDelivery = errors.New("nobody delivers markers")
+	errNoDelivery = errors.New("delivery of transaction markers is not configured")
 	errNoAnswer   = errors.New("not all was answered")
 )
 

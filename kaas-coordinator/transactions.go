@@ -69,7 +69,7 @@ func (c *Coordinator) stepProducer(
 	}
 }
 
-var errNoProducerIDs = errors.New("nobody gives out producer ids")
+var errNoProducerIDs = errors.New("no source of producer ids is configured")
 
 func (c *Coordinator) nextProducerID(ctx context.Context) (int64, error) {
 	if c.options.ProducerIDs == nil {

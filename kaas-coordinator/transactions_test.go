@@ -261,7 +261,7 @@ func TestListWhileLoading(t *testing.T) {
 	})
 }
 
-// Where nobody gives out producer ids or delivers markers, the zero options say so, and nothing is
+// Where no source of producer ids is configured or delivers markers, the zero options say so, and nothing is
 // lost.
 func TestWithoutProducerIDsOrDelivery(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

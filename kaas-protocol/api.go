@@ -97,7 +97,7 @@ func (r *Request) Mute(d time.Duration) {
 const chargePatience = 30 * time.Second
 
 // ErrNoRoom is that an answer has found no room beside others in time.
-var ErrNoRoom = errors.New("no room for so large an answer beside others")
+var ErrNoRoom = errors.New("not enough memory for so large a response beside the others")
 
 // Charge counts so many bytes of memory for the answer, until it has been sent, and waits for their
 // room among everything that is not records, for half a minute at most. It is for a handler whose

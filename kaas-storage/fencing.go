@@ -82,7 +82,7 @@ func probe(dir vfs.Dir, name string) error {
 	}
 	switch err := held.Check(); {
 	case err == nil:
-		return notFencing(dir, "a directory that was removed looks like before to whoever holds it")
+		return notFencing(dir, "a removed directory looks unchanged through an open handle")
 	case !errors.Is(err, vfs.ErrUnlinked):
 		return &StorageError{Op: "check removed probe", Path: dir.Path(), Err: err}
 	}

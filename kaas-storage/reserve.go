@@ -278,5 +278,5 @@ func (e *Engine) tellWhetherFull(v *Volume) {
 			Msg("volume is full: nothing is written until as much is free, reads go on")
 		return
 	}
-	e.options.Logger.Info().Str("volume", v.id).Msg("volume has room again: writing goes on")
+	e.options.Logger.Info().Str("volume", v.id).Msg("volume has free space again: writes resume")
 }

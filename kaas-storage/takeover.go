@@ -77,7 +77,7 @@ func (t *takeover) close() {
 func (t *takeover) begin(ctx context.Context, dir vfs.Dir, o TakeOptions) error {
 	if o.Entitled != nil {
 		if err := o.Entitled(); err != nil {
-			return fmt.Errorf("take %s: not entitled any more: %w", dir.Path(), err)
+			return fmt.Errorf("take %s: no longer assigned to this process: %w", dir.Path(), err)
 		}
 	}
 	return t.claim.explain(t.succeed(ctx, dir, o))

@@ -126,7 +126,7 @@ func (s *source) find(ctx context.Context, id string) ([]jose.JSONWebKey, error)
 		return found, nil
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, patience, errors.New("nobody fetches them"))
+	ctx, cancel := context.WithTimeoutCause(ctx, patience, errors.New("timed out waiting for the issuer's keys"))
 	defer cancel()
 	select {
 	case <-fetched:

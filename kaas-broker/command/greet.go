@@ -134,12 +134,12 @@ func whole(path string) string {
 	return path
 }
 
-// suggestion is a command for the first listener that needs neither certificates nor a login.
+// suggestion is a command for the first listener that needs neither certificates nor authentication.
 func suggestion(c *config.Config, b *broker.Broker) string {
 	for _, l := range c.Listeners {
 		if l.TLS == nil && l.SASL == nil {
 			address := b.Advertised(l.Name)
-			return fmt.Sprintf("echo hello | kcat -b %s -t test -P && kcat -b %s -t test -C -e", address, address)
+			return fmt.Sprintf("kaas produce -b %s -t test hello && kaas consume -b %[1]s -t test --from-beginning --max-messages 1", address)
 		}
 	}
 	return ""

@@ -33,7 +33,7 @@ func (b *builder) issuers(listener string, trusted func() (*x509.CertPool, error
 		issuer.URL, issuer.KeysURL, issuer.Prefix = names[i], urls[i], prefixes[i]
 		switch scheme, _, _ := strings.Cut(strings.ToLower(urls[i]), ":"); {
 		case scheme == "http" && !issuer.PlaintextKeys:
-			b.rejectListenerf("%s trusts keys from %s: whoever can change what travels there could be anybody. Use https, or allow this with %s=true",
+			b.rejectListenerf("%s trusts keys from %s: an attacker on the network could impersonate any user. Use https, or allow this with %s=true",
 				listener, urls[i], keyPlaintextKeys)
 			return nil
 		case caFiles[i] != "" && trusted != nil:

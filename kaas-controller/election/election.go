@@ -119,7 +119,7 @@ func (e *Election) Run(ctx context.Context) error {
 	stop()
 	work.Wait()
 	if left := own.remove(ctx); left != nil {
-		e.options.Logger.Warn().Err(left).Msg("this broker's sign of life is left behind")
+		e.options.Logger.Warn().Err(left).Msg("this broker's heartbeat file could not be removed")
 	}
 	if e.calls.drain(silence) {
 		_ = e.signs.Close()

@@ -15,7 +15,7 @@ var (
 // Why a term ended.
 var (
 	errSilent  = errors.New("the controller's sign could not be renewed")
-	errGivenUp = errors.New("the office was given up")
+	errGivenUp = errors.New("the active controller resigned")
 )
 
 // errHung is a file call that has not returned in time. It goes on, and may still have its effect.

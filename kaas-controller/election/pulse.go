@@ -43,7 +43,7 @@ func (p *pulse) beat(ctx context.Context, detail string) error {
 		err = p.calls.run(ctx, silence, func() error { return showAnew(p.dir, owner, to) })
 	}
 	if err != nil {
-		return fmt.Errorf("renew a sign of life: %w", err)
+		return fmt.Errorf("renew the heartbeat file: %w", err)
 	}
 	p.known = true
 	return nil
@@ -57,7 +57,7 @@ func (p *pulse) remove(ctx context.Context) error {
 		return removeSigns(p.dir, func(s sign) bool { return s.owner() == owner })
 	})
 	if err != nil {
-		return fmt.Errorf("remove a sign of life: %w", err)
+		return fmt.Errorf("remove a heartbeat file: %w", err)
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func (e *Election) clean(ctx context.Context, v view) {
 		}
 		err := e.calls.run(ctx, lookLimit, func() error { return e.signs.Rmdir(s.name()) })
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			e.options.Logger.Debug().Err(err).Msg("an old sign of life could not be removed")
+			e.options.Logger.Debug().Err(err).Msg("an old heartbeat file could not be removed")
 		}
 	}
 }
@@ -126,7 +126,7 @@ func (e *Election) attempt(ctx, claiming context.Context, before view) time.Dura
 	}
 	e.vain++
 	if e.vain == 1 || e.vain%10 == 0 {
-		logger.Warn().Err(err).Int("terms", e.vain).Msg("this broker has given up the office of the controller")
+		logger.Warn().Err(err).Int("terms", e.vain).Msg("this broker has resigned as active controller")
 	}
 	return retry.Delay(standBack, 8*standBack, e.vain)
 }

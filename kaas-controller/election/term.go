@@ -93,13 +93,13 @@ func (e *Election) show(ctx context.Context, own *pulse, renewed chan<- struct{}
 	}
 }
 
-// guard ends the term when another broker has claimed the office, or the mount is dead.
+// guard ends the term when another broker has become the active controller, or the mount is dead.
 func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc) {
 	for retry.Sleep(ctx, checkPause) == nil {
 		err := e.calls.run(ctx, silence, e.options.Dir.CheckClaim)
 		switch {
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):
-			end(fmt.Errorf("another broker has claimed the office: %w", err))
+			end(fmt.Errorf("another broker has become the active controller: %w", err))
 			return
 		case errors.Is(err, vfs.ErrMountLost):
 			end(err)

@@ -26,7 +26,7 @@ func read(cluster *clusterdir.Dir, signs vfs.Dir) (view, error) {
 	v := view{began: time.Now(), brokers: map[int32]sign{}}
 	entries, err := signs.List()
 	if err != nil {
-		return view{}, fmt.Errorf("read the signs of life: %w", err)
+		return view{}, fmt.Errorf("read the heartbeat files: %w", err)
 	}
 	for _, entry := range entries {
 		s, ok := parseSign(entry.Name)

@@ -110,7 +110,7 @@ func TestControllerCutOff(t *testing.T) {
 				w.takeOffice(office.Options{Settled: time.Now().Add(time.Minute)})
 				time.Sleep(59 * time.Second)
 				if err := w.outcome(); err != nil {
-					t.Errorf("the office was given up before it was settled: %v", err)
+					t.Errorf("the active controller resigned before it was settled: %v", err)
 				}
 				time.Sleep(2 * time.Second)
 				if err := w.outcome(); !errors.Is(err, c.want) {

@@ -30,7 +30,7 @@ func (s *Slot) trimWhenGrown() {
 		case <-s.grown:
 		}
 		if err := s.trimIfGrown(s.ctx); err != nil && !errors.Is(err, ErrClosed) && s.partition.Err() == nil {
-			s.log.Warn().Err(err).Str("partition", s.partition.Label()).Msg("coordinator slot could not be trimmed")
+			s.log.Warn().Err(err).Str("partition", s.partition.Label()).Msg("coordinator partition could not be trimmed")
 		}
 	}
 }

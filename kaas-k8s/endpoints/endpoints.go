@@ -64,7 +64,7 @@ func (w *watcher) look(ctx context.Context) {
 	if err != nil {
 		clear(w.missed)
 		if !w.trouble {
-			w.options.Logger.Warn().Err(err).Str("service", w.options.Service).Msg("nobody knows which fenced brokers are gone; they stay in the cluster")
+			w.options.Logger.Warn().Err(err).Str("service", w.options.Service).Msg("cannot tell which fenced brokers are gone; they stay in the cluster")
 		}
 		w.trouble = true
 		return

@@ -17,7 +17,7 @@ import (
 const callTimeout = 15 * time.Second
 
 // ErrPaused means that the API server is not asked for now. Pause tells for how long.
-var ErrPaused = errors.New("the Kubernetes API is away")
+var ErrPaused = errors.New("the Kubernetes API is unavailable")
 
 // Options describe a Source. All are required.
 type Options struct {

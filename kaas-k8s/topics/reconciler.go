@@ -88,7 +88,7 @@ func (r *reconciler) reconcile(ctx context.Context, topic string) error {
 			return errors.Join(fmt.Errorf("%s: %w", next.do, err), r.showTrouble(ctx, s, next.do, err))
 		}
 	}
-	return errors.New("somebody else changes it, too")
+	return errors.New("another client changes it too")
 }
 
 // showTrouble tells the author of a resource why it takes so long, when the cluster has failed

@@ -27,7 +27,7 @@ func (r *reconciler) write(ctx context.Context, s *situation, row *assignment.To
 		r.tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, fmt.Sprintf("the KafkaTopic was gone, but topic %s is protected from deletion "+
 			"and has a KafkaTopic again. To delete the topic, first remove the annotation %s", s.topic, v1alpha1.AnnotationDeletionProtection))
 	case wasLost:
-		r.tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, fmt.Sprintf("the KafkaTopic was gone, but nobody was seen deleting it: "+
+		r.tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, fmt.Sprintf("the KafkaTopic was gone, but its deletion was not observed: "+
 			"topic %s is served on, and has a KafkaTopic again. To delete the topic, delete this KafkaTopic", s.topic))
 	}
 	return r.view.Update(o)

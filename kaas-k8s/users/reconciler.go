@@ -68,7 +68,7 @@ func (r *reconciler) work(ctx context.Context) {
 		default:
 			r.queue.AddRateLimited(name)
 			if ctx.Err() == nil && r.queue.NumRequeues(name) == loggedAttempt {
-				r.options.Logger.Warn().Err(err).Str("resource", name).Msg("a KafkaUser is not carried out yet, trying again")
+				r.options.Logger.Warn().Err(err).Str("resource", name).Msg("a KafkaUser is not applied yet; retrying")
 			}
 		}
 		r.queue.Done(name)

@@ -37,7 +37,7 @@ func (h *Handlers) may(conn *protocol.Conn, operation auth.Operation, resource a
 	if !allowed {
 		// For who wonders which rule is missing. Another right may do instead, and lists ask much.
 		h.Logger.Trace().Str("principal", subject.Principal).Stringer("client", subject.Addr).
-			Stringer("operation", operation).Stringer("resource", resource).Str("name", name[:min(len(name), maxMessage)]).Msg("no right")
+			Stringer("operation", operation).Stringer("resource", resource).Str("name", name[:min(len(name), maxMessage)]).Msg("ACL denied the request")
 	}
 	return allowed
 }

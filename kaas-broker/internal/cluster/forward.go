@@ -80,7 +80,7 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 			case err == nil:
 				return protocol.Reply{Message: response, Throttle: throttle.Told(response)}, nil
 			case errors.Is(err, assignment.ErrUncertain) && ctx.Err() == nil:
-				f.log.Warn().Ctx(ctx).Err(err).Int16("api_key", r.Header.Key).Msg("nobody knows whether a change has happened")
+				f.log.Warn().Ctx(ctx).Err(err).Int16("api_key", r.Header.Key).Msg("outcome of a forwarded request is unknown")
 				return protocol.Reply{Message: route.Uncertain(r.Message)}, nil
 			default:
 				// This broker is the controller, or the request has timed out. The handler reports a

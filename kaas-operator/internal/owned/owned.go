@@ -26,7 +26,7 @@ const (
 )
 
 // ErrForeign means that an object of the wanted name exists and belongs to somebody else.
-var ErrForeign = errors.New("an object of this name belongs to somebody else")
+var ErrForeign = errors.New("an object of this name has another owner")
 
 // ErrStale means that a cache was behind the API server.
 var ErrStale = errors.New("the cache is out of date")

@@ -267,7 +267,7 @@ func (v *View) sort() {
 }
 
 // errNoAdministrator says who may look at volumes and move partitions.
-var errNoAdministrator = fmt.Errorf("only administrators may do this: log in as a super user or as somebody with rights to the cluster, "+
+var errNoAdministrator = fmt.Errorf("only administrators may do this: authenticate as a super user or as a user with ACLs on the cluster, "+
 	"or with --data-dir where the data of kaas is: %w", kerr.ClusterAuthorizationFailed)
 
 // refusal is the error of an answer or of one row of it, nil for none.

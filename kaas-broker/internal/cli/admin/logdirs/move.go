@@ -12,7 +12,7 @@ import (
 
 // ErrTryAgain says that a partition could not be sent to another volume now, because its leader
 // changes or cannot be asked.
-var ErrTryAgain = errors.New("nobody leads the partition for a moment")
+var ErrTryAgain = errors.New("the partition has no leader at the moment")
 
 // Send asks the brokers that lead partitions to move them, each to the volume that destinations
 // names, and does not wait until they have. There is an error for each partition that was refused.
