@@ -1,3 +1,6 @@
+// Some CAs issue certificates with a negative serial number, which Kafka accepts.
+//go:debug x509negativeserial=1
+
 // Command kaas is the broker: `kaas` keeps everything in memory, `kaas --data-dir DIR` on disk. See
 // `kaas --help`.
 //

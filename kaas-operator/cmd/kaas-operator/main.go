@@ -1,3 +1,6 @@
+// Some CAs issue certificates with a negative serial number, which Kafka accepts.
+//go:debug x509negativeserial=1
+
 // Command kaas-operator creates Secrets for the users of a kaas cluster, and Services, certificates
 // and routes for its listeners. The Helm chart runs it.
 package main
