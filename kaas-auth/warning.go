@@ -6,8 +6,11 @@ import (
 )
 
 // Warning says why a valid rule probably does not match what its author meant; it is empty for most.
-// Names are no patterns: only the literal name "*" is a wildcard.
+// Names are no patterns: only the literal name "*" is a wildcard. An empty principal is not checked.
 func (r Rule) Warning() string {
+	if warning := principalWarning(r.Principal); warning != "" {
+		return warning
+	}
 	if r.Resource == Cluster || r.Pattern == Literal && r.Name == Wildcard {
 		return ""
 	}
@@ -32,6 +35,23 @@ func (r Rule) Warning() string {
 		return fmt.Sprintf("%s %s: topic names have only ASCII letters, digits, '.', '_' and '-'", subject, effect)
 	}
 	return ""
+}
+
+// principalWarning knows the two types that authentication gives.
+func principalWarning(principal string) string {
+	kind, name, _ := strings.Cut(principal, ":")
+	meant := "User:" + principal
+	for _, known := range []string{"User", "Group"} {
+		switch {
+		case principal == "", principal == Everybody, kind == known && !strings.HasSuffix(name, Wildcard):
+			return ""
+		case kind == known:
+			return fmt.Sprintf("the principal %q matches only a name that ends in a star: only %s is a wildcard", principal, Everybody)
+		case strings.EqualFold(kind, known):
+			meant = known + ":" + name
+		}
+	}
+	return fmt.Sprintf("the principal %q matches no user, because its type %q is neither User nor Group: write %s", principal, kind, meant)
 }
 
 func illegalInTopic(c rune) bool {

@@ -7,6 +7,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
 
+func TestWarningOfAPrincipal(t *testing.T) {
+	for principal, want := range map[string]string{
+		"User:ada": "", "User:*": "", "Group:ops": "", "User:system:serviceaccount:shop:web": "",
+		"system:serviceaccount:shop:web": "write User:system:serviceaccount:shop:web",
+		"user:ada":                       "write User:ada",
+		"GROUP:ops":                      "write Group:ops",
+		"Group:*":                        "only User:* is a wildcard",
+		"User:app-*":                     "only User:* is a wildcard",
+	} {
+		got := auth.Rule{Principal: principal, Resource: auth.Cluster, Name: auth.ClusterName}.Warning()
+		if (got == "") != (want == "") || !strings.Contains(got, want) {
+			t.Errorf("%s: %q, want %q", principal, got, want)
+		}
+	}
+}
+
 func TestRuleWarning(t *testing.T) {
 	for _, test := range []struct {
 		resource auth.ResourceType

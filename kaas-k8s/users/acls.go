@@ -18,7 +18,7 @@ func aclWarning(o *v1alpha1.KafkaUser) string {
 	}
 	var texts []string
 	for i, acl := range o.Spec.Authorization.ACLs {
-		rule := auth.Rule{Name: acl.Resource.Name, Pattern: auth.Literal, Permission: auth.Allow}
+		rule := auth.Rule{Principal: o.Spec.Principal, Name: acl.Resource.Name, Pattern: auth.Literal, Permission: auth.Allow}
 		if rule.Resource.UnmarshalText([]byte(acl.Resource.Type)) != nil {
 			continue // the declaration is refused for that
 		}

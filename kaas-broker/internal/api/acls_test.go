@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -140,6 +141,16 @@ func TestDescribeACLsFilters(t *testing.T) {
 				t.Errorf("found %s, want %s", got, c.want)
 			}
 		})
+	}
+}
+
+func TestCreateACLsWarnsOfAPrincipalThatMatchesNoUser(t *testing.T) {
+	var log strings.Builder
+	b := newBench(t, ruled, func(s *setup) { s.logger = zerolog.New(&log) })
+	odd := sampleRule(func(r *auth.Rule) { r.Principal = "system:serviceaccount:shop:web" })
+	rows := ask[*kmsg.CreateACLsResponse](b, newRules(3, sampleRule(), odd)).Results
+	if rows[1].ErrorCode != 0 || strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "write User:system:") {
+		t.Errorf("error %d, and the log has %s", rows[1].ErrorCode, log.String())
 	}
 }
 

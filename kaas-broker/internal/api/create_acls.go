@@ -16,6 +16,8 @@ package api
 import (
 	"cmp"
 	"context"
+	"fmt"
+	"slices"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -35,6 +37,10 @@ func (h *Handlers) createACLs(ctx context.Context, r *protocol.Request, request 
 		}
 	}
 	failed := h.addRules(ctx, rules)
+	if i := slices.IndexFunc(rules, func(r auth.Rule) bool { return r.Warning() != "" }); i >= 0 && failed == nil {
+		// Kafka's clients show no message of a success.
+		h.Logger.Warn().Ctx(ctx).Str("warning", fmt.Sprintf("%.600s", rules[i].Warning())).Msg("a new ACL probably has no effect")
+	}
 	response := responseTo[*kmsg.CreateACLsResponse](request)
 	response.Results = make([]kmsg.CreateACLsResponseResult, len(errs))
 	for i, err := range errs {

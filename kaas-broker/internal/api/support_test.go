@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
@@ -89,6 +90,7 @@ func (p *policies) Change(_ context.Context, edit func(*policy.Policy) error) (*
 // setup is what a test may choose.
 type setup struct {
 	config config.Config
+	logger zerolog.Logger
 	fs     vfs.FS
 	wrap   func(*setup, api.Partitions) api.Partitions
 	// cluster is what the handlers know of other brokers; nil: there are none.
@@ -190,6 +192,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	handlers := api.New(api.Deps{
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires, Format: s.format,
+		Logger:  s.logger,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 	})

@@ -124,8 +124,8 @@ func createACLs(c *connection) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if kind, name, _ := strings.Cut(principal, ":"); kind+":" != userPrincipal && strings.EqualFold(kind+":", userPrincipal) {
-				return usagef("%s would match no user, because the type is case-sensitive: write %s%s", principal, userPrincipal, name)
+			if kind, _, _ := strings.Cut(principal, ":"); kind+":" != userPrincipal && kind != "Group" {
+				return usagef("%s", rules[0].Warning())
 			}
 			for _, warning := range users.Warnings(rules) {
 				c.process.notice(cmd)("warning: " + warning)

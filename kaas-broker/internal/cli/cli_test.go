@@ -99,6 +99,7 @@ func TestWrongUsage(t *testing.T) {
 		sh.Expect(line, 2, want, "--help")
 	}
 	sh.Expect("acls create user:bob --allow 'read topic a'", 2, "write User:bob")
+	sh.Expect("acls create system:serviceaccount:shop:web --deny 'read topic payroll'", 2, "write User:system:serviceaccount:shop:web")
 }
 
 func TestOfflineCommands(t *testing.T) {

@@ -80,6 +80,18 @@ func TestResourceSaysWhatToChange(t *testing.T) {
 	})
 }
 
+func TestPrincipalThatMatchesNoUser(t *testing.T) {
+	inCluster(t, func(c *cluster) {
+		spec := reads("orders")
+		spec.Authentication, spec.Principal = nil, "system:serviceaccount:shop:web"
+		c.apply("web", spec)
+		const want = "write User:system:serviceaccount:shop:web"
+		if got := c.condition("web", "Warning"); !strings.Contains(got, want) || !c.api.Told("NoEffect", want) {
+			t.Errorf("the condition or the event is missing: %s", got)
+		}
+	})
+}
+
 func TestStarInALiteralName(t *testing.T) {
 	inCluster(t, func(c *cluster) {
 		spec := reads("secret-*")
