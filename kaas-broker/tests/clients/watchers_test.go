@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -210,7 +211,9 @@ func TestKafkaPythonShowsTheCluster(t *testing.T) {
 				}, strings.Fields(arguments)...),
 			}
 			result := command.Try(t)
-			if result.Status != 0 || result.Errors != "" {
+			// On a busy machine the client warns of its own speed.
+			slow := regexp.MustCompile(`(?m)^WARNING:kafka\.net\.selector:Task .* It is blocking the event loop.*\n?`)
+			if result.Status != 0 || slow.ReplaceAllString(result.Errors, "") != "" {
 				t.Fatalf("status %d\n%s\n%s", result.Status, result.Output, result.Errors)
 			}
 			for _, words := range shown {
