@@ -57,8 +57,8 @@ func TestStorageMistakesAreFound(t *testing.T) {
 		},
 		"a full volume never takes appends again": {
 			File: engine + "reserve.go",
-			Old:  "if v.Full() && (m.usage.Free",
-			New:  "if v.Full() || (m.usage.Free",
+			Old:  "; v.Full() && (m.usage.Free",
+			New:  "; v.Full() || (m.usage.Free",
 		},
 	}, playSeed)
 }
