@@ -197,7 +197,7 @@ func TestLogTellsOfAFullVolume(t *testing.T) {
 		told("volume is full", 1)
 		_, err = p.DeleteRecords(context.Background(), -1)
 		must(t, err)
-		told("volume has room again", 1)
+		told("volume has free space again", 1)
 		appendDurable(t, p, records(t, "c", 1, 1))
 		told("volume is full", 1)
 		p.Abandon()
