@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"net"
 	"os"
@@ -12,17 +11,13 @@ import (
 )
 
 // kafkaVersion is the Apache Kafka that is raced.
-const kafkaVersion = "3.7.2"
-
-// kafka4Version takes its place in the works that need the protocols of Kafka 4.
-const kafka4Version = "4.3.1"
+const kafkaVersion = "4.3.1"
 
 // apacheLauncher runs Apache Kafka by the scripts in rigs/kafka, with the memory and garbage
 // collector of Apache's own launcher.
 type apacheLauncher struct {
 	scripts   string   // folder with start.sh
 	overrides []string // broker properties as key=value
-	version   string   // empty for kafkaVersion
 }
 
 // findScripts returns the folder of start.sh in the repository at root.
@@ -44,7 +39,7 @@ func (a apacheLauncher) launch(dir, address string) (process, error) {
 	}
 	arguments := append([]string{dir, port}, a.overrides...)
 	command := exec.Command(filepath.Join(a.scripts, "start.sh"), arguments...) //nolint:noctx // outlives the function; server ends the broker
-	command.Env = append(os.Environ(), "KAFKA_VERSION="+cmp.Or(a.version, kafkaVersion))
+	command.Env = append(os.Environ(), "KAFKA_VERSION="+kafkaVersion)
 	logged := filepath.Join(dir, "start.log")
 	log, err := os.Create(logged)
 	if err != nil {

@@ -1,4 +1,4 @@
-// Command bench races kaas against Apache Kafka 3.7.2 on one machine and writes what it found to
+// Command bench races kaas against Apache Kafka 4.3.1 on one machine and writes what it found to
 // .cache/bench. README.md says how to publish a run, compare two builds, and profile.
 //
 // Three contestants run the same works with the same client in rounds that are interleaved: kaas in
@@ -23,11 +23,11 @@
 //   - produce.go, single.go, offered.go, endtoend.go, fetch_*.go, commits.go, transactions.go,
 //     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go: one work each
 //   - settling.go, member.go, ownership.go, transaction_protocols.go: the works for the protocols
-//     of Kafka 4, in which Apache Kafka 4.3.1 takes the place of 3.7.2
+//     of Kafka 4
 //   - cluster.go, clusterlap.go, clusterreport.go, outage.go, application.go: three brokers each,
 //     some of which are struck down
 //   - filerplan.go, testbed.go, filer.go: the workloads of -filer, and what they run on
-//   - traffic.go, steady.go, saturate.go, takeover.go: their load
+//   - traffic.go, steady.go, saturate.go, perftest.go, takeover.go: their load
 //   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits

@@ -13,7 +13,6 @@ import (
 func consumerOptions(address string, from map[string]map[int32]kgo.Offset) []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers(address),
-		commonVersions(),
 		kgo.DisableClientMetrics(),
 		kgo.ConsumePartitions(from),
 		kgo.FetchMaxBytes(fetchBytes),

@@ -12,7 +12,9 @@ import (
 
 func TestFilerPlan(t *testing.T) {
 	for args, want := range map[string]string{
-		"-filer -works one,many":                        "kaas one many; kaas-interval many; kafka-cache one many; kafka-fsync one many",
+		"-filer -works one,many":                        "kaas one many; kaas-interval one many; kafka-cache one many; kafka-fsync one many",
+		"-filer -works one,java -baseline old":          "kaas one; baseline one; kaas java; baseline java",
+		"-filer -contestants kaas,baseline":             "the contestant baseline needs -baseline",
 		"-filer -works failover":                        "kaas failover",
 		"-filer -works local -contestants kaas-direct":  "kaas-direct local",
 		"-filer -works slow":                            "-works slow: choose from one, many",
@@ -50,9 +52,13 @@ func TestFilerPlan(t *testing.T) {
 
 func TestFilerVerdicts(t *testing.T) {
 	r := &filerReport{Measurements: []*measurement{
-		{Workload: workOne, Server: nameKaas, Seconds: 10, P50: 10, P99: 20},
-		{Workload: workMany, Server: nameKaas, Seconds: 10, P50: 15, P99: 31, Calls: map[string]int64{"all": 9000}, Journals: 3, Trimmed: 2},
-		{Workload: workBusy, Server: nameKaas, Seconds: 10, P50: 100, Calls: map[string]int64{"all": 9000}, Journals: 3, Trimmed: 3},
+		{Workload: workOne, Server: nameKaas, Seconds: 10, P50: 20, Floor: 10},
+		{Workload: workOne, Server: nameKaas, Seconds: 10, P50: 10, Floor: 8},
+		{Workload: workOne, Server: nameKaas, Seconds: 10, P50: 10, Floor: 10},
+		{Workload: workJava, Server: nameKaas, Seconds: 10, Records: 33000, Floor: 20},
+		{Workload: workTail, Server: nameKaas, Seconds: 10, P50: 16, P99: 44, ConsumerP50: 18, ConsumerP99: 194},
+		{Workload: workMany, Server: nameKaas, Seconds: 10, P50: 15, P99: 31, Floor: 10, Calls: map[string]int64{"all": 9000}, Journals: 3, Trimmed: 2},
+		{Workload: workBusy, Server: nameKaas, Seconds: 10, P50: 101, Calls: map[string]int64{"all": 9000}, Journals: 3, Trimmed: 3},
 		{Workload: workSparse, Server: nameKaas, Seconds: 10, Calls: map[string]int64{"all": 0}},
 		{Workload: workLocal, Server: nameKaas, Seconds: 10, P50: 1},
 	}}
@@ -61,14 +67,18 @@ func TestFilerVerdicts(t *testing.T) {
 		_, _, verdicts[target.workload+" "+target.server+" "+target.what] = target.judge(r)
 	}
 	for target, want := range map[string]string{
-		"many kaas p50, ms":            "met",
-		"many kaas p99, ms":            "**missed**",
-		"many kaas calls/s":            "too short to trim",
-		"busy kaas p50, ms":            "**missed**",
-		"busy kaas calls/s":            "met",
-		"busy kaas-interval calls/s":   "not measured",
-		"sparse kaas calls per record": "**missed**",   // no record was acknowledged
-		"local kaas p50, ms":           "not measured", // Kafka did not run
+		"one kaas p50 : floor":                     "met", // by the median of its rounds
+		"java kaas share of the limit":             "**missed**",
+		"tail kaas p50, consumer : acknowledgment": "met",
+		"tail kaas p99, consumer : acknowledgment": "**missed**",
+		"many kaas p50 : floor":                    "met",
+		"many kaas p99 : floor":                    "**missed**",
+		"many kaas calls/s":                        "too short to trim",
+		"busy kaas p50, ms":                        "**missed**",
+		"busy kaas calls/s":                        "met",
+		"busy kaas-interval calls/s":               "not measured",
+		"sparse kaas calls per record":             "**missed**",   // no record was acknowledged
+		"local kaas p50, ms":                       "not measured", // Kafka did not run
 	} {
 		if verdicts[target] != want {
 			t.Errorf("%s: %q, want %q", target, verdicts[target], want)
@@ -106,9 +116,9 @@ func TestJournalsTellTrimmingFromClosing(t *testing.T) {
 }
 
 func TestLatenciesAreOfRecordsDueInThePeriod(t *testing.T) {
-	s := &stream{}
+	s := &samples{}
 	for i := range 4 {
-		s.samples = append(s.samples, sample{due: time.Unix(int64(i), 0), latency: time.Duration(i) * time.Minute})
+		s.all = append(s.all, sample{due: time.Unix(int64(i), 0), latency: time.Duration(i) * time.Minute})
 	}
 	if got := s.latencies(time.Unix(1, 0), time.Unix(3, 0)); !slices.Equal(got, []time.Duration{time.Minute, 2 * time.Minute}) {
 		t.Errorf("latencies %v", got)

@@ -22,6 +22,8 @@ const (
 	workFailoverBusy = "failover-busy"
 	workFailover     = "failover"
 	workLocal        = "local"
+	workJava         = "java"
+	workTail         = "tail"
 	workSaturate     = "saturate"
 )
 
@@ -36,7 +38,8 @@ type workload struct {
 
 // stage is workloads that run in order on one testbed.
 type stage struct {
-	filer     []string // its options; nil for the local disk
+	brokers   int
+	filer     []string // its options; nil for the folder of -dir
 	workloads []workload
 }
 
@@ -45,20 +48,24 @@ func stages() []stage {
 	// Without -passthrough, so that bytes which are overwritten count too.
 	slowWrites := []string{"-profile", "cloud", "-write", "16ms"}
 	return []stage{
-		{cloud, []workload{
-			{workOne, "1 partition, 2,000 records/s", steady{1, 2000, false}.run, false},
-			{workMany, "300 partitions, 2,000 records/s", steady{300, 2000, true}.run, false},
+		{clusterSize, cloud, []workload{
+			{workOne, "1 partition, 2,000 records/s", steady{partitions: 1, rate: 2000, floor: true}.run, false},
+			{workMany, "300 partitions, 2,000 records/s", steady{partitions: 300, rate: 2000, floor: true, trim: true}.run, false},
 		}},
-		{cloud, []workload{
+		{clusterSize, cloud, []workload{
 			{workCreate, "a new topic of 1,000 partitions, until each has a record", runCreate, false},
-			{workIdle, "1,000 idle partitions, a consumer waiting", steady{thousand, 0, false}.run, false},
-			{workSparse, "1,000 partitions, 100 records/s", steady{thousand, 100, false}.run, false},
-			{workBusy, "1,000 partitions, 10,000 records/s", steady{thousand, 10000, true}.run, false},
+			{workIdle, "1,000 idle partitions, a consumer waiting", steady{partitions: thousand}.run, false},
+			{workSparse, "1,000 partitions, 100 records/s", steady{partitions: thousand, rate: 100}.run, false},
+			{workBusy, "1,000 partitions, 10,000 records/s", steady{partitions: thousand, rate: 10000, trim: true}.run, false},
 			{workFailoverBusy, "a broker killed right after `busy`", runFailoverBusy, true},
 		}},
-		{cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
-		{nil, []workload{{workLocal, "local disk, one broker, 1,000 partitions, 10,000 records/s", steady{thousand, 10000, false}.run, false}}},
-		{slowWrites, []workload{
+		{clusterSize, cloud, []workload{{workFailover, "one of three brokers killed, 1,000 partitions with a few records each", runFailover, true}}},
+		{1, append(cloud, "-write", "16ms"), []workload{
+			{workJava, "one broker, kafka-producer-perf-test with its defaults, 1 partition, writes of 16 ms", runPerfTest, false},
+		}},
+		{1, nil, []workload{{workTail, "one broker in the folder of -dir, 100 partitions, 2,000 records/s", steady{partitions: 100, rate: 2000}.run, false}}},
+		{1, nil, []workload{{workLocal, "local disk, one broker, 1,000 partitions, 10,000 records/s", steady{partitions: thousand, rate: 10000}.run, false}}},
+		{clusterSize, slowWrites, []workload{
 			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
 		}},
 	}
@@ -83,7 +90,8 @@ type lineup struct {
 	kind serverKind
 }
 
-// plan returns what -works and -contestants select. What the targets need comes first.
+// plan returns what -works and -contestants select. The servers take turns in each stage, so that
+// figures which are compared are close in time.
 func (f *flags) plan() ([]lineup, error) {
 	works, err := selected("-works", f.works, workloads(), func(w workload) string { return w.name })
 	if err != nil {
@@ -94,13 +102,13 @@ func (f *flags) plan() ([]lineup, error) {
 		return nil, err
 	}
 	var plan []lineup
-	for _, kind := range serverKinds() {
-		for _, s := range stages() {
+	for _, s := range stages() {
+		for _, kind := range serverKinds() {
 			left := slices.DeleteFunc(slices.Clone(s.workloads), func(w workload) bool {
 				return !slices.Contains(works, w.name) || w.kaasOnly && kind.kafka || kind.only != nil && !slices.Contains(kind.only, w.name)
 			})
 			if len(left) > 0 && slices.Contains(servers, kind.name) {
-				plan = append(plan, lineup{stage{s.filer, left}, kind})
+				plan = append(plan, lineup{stage{s.brokers, s.filer, left}, kind})
 			}
 		}
 	}
@@ -136,7 +144,7 @@ func runFiler(ctx context.Context, f *flags, r *race, stdout io.Writer) error {
 	}
 	r.profiles.length = f.duration
 	written := &filerReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Duration: f.duration}
-	for _, l := range plan {
+	for _, l := range slices.Repeat(plan, max(f.rounds, 1)) {
 		if err := l.run(ctx, f, r, written); err != nil {
 			r.sayf("  failed: %v", err)
 			written.Failures = append(written.Failures, fmt.Sprintf("%s: %v", l.kind.name, err))
@@ -162,8 +170,8 @@ func (l lineup) run(ctx context.Context, f *flags, r *race, written *filerReport
 	r.sayf("start %s", l.kind.name)
 	b := &testbed{race: r, flags: f, kind: l.kind}
 	dir := filepath.Join(r.dir, name)
-	defer func() { err = errors.Join(err, b.stop(ctx), keepLogs(dir, f.logs)) }()
-	if err := b.start(ctx, dir, l.filer); err != nil {
+	defer func() { err = errors.Join(err, b.stop(ctx), keepLogs(dir, f.logs), os.RemoveAll(dir)) }()
+	if err := b.start(ctx, dir, l.brokers, l.filer); err != nil {
 		return fmt.Errorf("start for %s: %w", l.workloads[0].name, err)
 	}
 	for _, w := range l.workloads {

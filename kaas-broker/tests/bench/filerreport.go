@@ -25,13 +25,16 @@ type filerReport struct {
 	Failures     []string       `json:"failures,omitempty"`
 }
 
-func (r *filerReport) find(workload, server string) *measurement {
+// median is that of a figure over the rounds.
+func (r *filerReport) median(workload, server string, of figure) (float64, bool) {
+	var values []float64
 	for _, m := range r.Measurements {
 		if m.Workload == workload && m.Server == server {
-			return m
+			values = append(values, of(m))
 		}
 	}
-	return nil
+	s, ok := summarize(values)
+	return s.Median, ok
 }
 
 func (r *filerReport) write(dir string) error {
@@ -64,16 +67,78 @@ func (r *filerReport) markdown() string {
 	}
 	targets := newTable("workload", "server", "what", "measured", "target", "verdict")
 	for _, t := range filerTargets() {
-		value, limit, verdict := t.judge(r)
-		targets.add(t.workload, t.server, t.what, value, limit, verdict)
+		if value, limit, verdict := t.judge(r); r.ran(t.workload, t.server) {
+			targets.add(t.workload, t.server, t.what, value, limit, verdict)
+		}
 	}
 	load, events, calls := r.tables()
-	text += fmt.Sprintf("\n%s\n## Targets\n\n%s\n## Under load\n\n%s\n## New topics and failover\n\n%s\n## Calls by kind\n\n%s\n## How it is measured\n\n%s",
-		names, targets, load, events, calls, r.method())
+	text += fmt.Sprintf("\n%s\n## Targets\n\n%s\n## Medians, with kaas : other in parentheses\n\n%s\n## Under load\n\n%s\n## New topics and failover\n\n%s\n## Calls by kind\n\n%s\n## How it is measured\n\n%s",
+		names, targets, r.ratios(), load, events, calls, r.method())
 	if len(r.Failures) > 0 {
 		text += "\n## What failed\n\n- " + strings.Join(r.Failures, "\n- ") + "\n"
 	}
 	return text
+}
+
+func (r *filerReport) ran(workload, server string) bool {
+	_, ok := r.median(workload, server, seconds)
+	return ok
+}
+
+// ratios sets the servers side by side.
+func (r *filerReport) ratios() *table {
+	var servers []string
+	for _, kind := range serverKinds() {
+		if slices.ContainsFunc(r.Measurements, func(m *measurement) bool { return m.Server == kind.name }) {
+			servers = append(servers, kind.name)
+		}
+	}
+	t := newTable(append([]string{"workload", "what"}, servers...)...)
+	for _, w := range workloads() {
+		for _, line := range comparedFigures(w.name) {
+			own, _ := r.median(w.name, nameKaas, line.of)
+			cells := []string{w.name, line.title}
+			for _, server := range servers {
+				value, _ := r.median(w.name, server, line.of)
+				cell := nonzero(value)
+				if server != nameKaas && own != 0 && cell != absent {
+					cell += " (" + number(own/value) + ")"
+				}
+				cells = append(cells, cell)
+			}
+			if slices.ContainsFunc(cells[2:], func(cell string) bool { return cell != absent }) {
+				t.add(cells...)
+			}
+		}
+	}
+	return t
+}
+
+type titledFigure struct {
+	title string
+	of    figure
+}
+
+func comparedFigures(workload string) []titledFigure {
+	calls := titledFigure{"calls/s", (*measurement).callsPerSecond}
+	switch workload {
+	case workCreate, workFailover, workFailoverBusy:
+		return []titledFigure{{"s", seconds}, {"calls", func(m *measurement) float64 { return float64(m.Calls["all"]) }}}
+	case workJava:
+		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
+	case workSaturate:
+		return []titledFigure{{"records/s", recordsPerSecond}, calls}
+	}
+	return []titledFigure{
+		{"floor, ms", floor},
+		{"p50, ms", p50},
+		{"p99, ms", p99},
+		{"p50 : floor", quotient(p50, floor)},
+		{"p99 : floor", quotient(p99, floor)},
+		{"p50 to the consumer, ms", consumerP50},
+		{"p99 to the consumer, ms", consumerP99},
+		calls,
+	}
 }
 
 func (r *filerReport) tables() (load, events, calls *table) {
@@ -106,7 +171,7 @@ func nonzero(value float64) string {
 	if value == 0 {
 		return absent
 	}
-	return number(value)
+	return finite(value)
 }
 
 // onFiler is a figure that only the filer can count.
@@ -145,8 +210,9 @@ func (m *measurement) callsText(per float64) string {
 
 // summary is the line of progress.
 func (m *measurement) summary() string {
-	return fmt.Sprintf("%s: %.1f s, p50 %s ms, p99 %s ms, %s calls/s, trimmed %s, cores %s",
-		m.Workload, m.Seconds, nonzero(m.P50), nonzero(m.P99), m.onFiler((*measurement).callsPerSecond), m.trimmedText(), m.coresText())
+	return fmt.Sprintf("%s: %.1f s, %.0f records/s, floor %s ms, p50/p99 %s/%s ms, to the consumer %s/%s ms, %s calls/s, trimmed %s, cores %s",
+		m.Workload, m.Seconds, recordsPerSecond(m), nonzero(m.Floor), nonzero(m.P50), nonzero(m.P99), nonzero(m.ConsumerP50), nonzero(m.ConsumerP99),
+		m.onFiler((*measurement).callsPerSecond), m.trimmedText(), m.coresText())
 }
 
 // method writes ~ for the backquote, which a raw string cannot hold.
@@ -165,12 +231,15 @@ func (r *filerReport) method() string {
 - One franz-go producer (idempotent, ~acks=all~, no linger) spreads records of %d bytes evenly, on
   a schedule that does not wait for acknowledgments. Latency counts from the time at which a record
   was due. One consumer reads the tail, and must receive as many records as were acknowledged.
-- A workload warms up for %v (~local~ for %v) and is measured for %v. That is short for Apache
+- A workload warms up for %v (~tail~ and ~local~ for %v) and is measured for %v. That is short for Apache
   Kafka's just-in-time compiler. Before ~many~ and ~busy~ the journals are filled to %d MiB, and
   the measurement lasts until each was trimmed, at most %v. That trim writes the records of
   the fill to the segments too, so these rows overstate the bytes and calls of a long run.
-- With the default duration, ~idle~ ends before the single checkpoint that follows a partition's
-  last record.
+- ~idle~ follows the first record of each partition. kaas checkpoints a partition about 5 s after
+  its last record, on a file server within a budget of calls, so ~idle~ includes those checkpoints.
+- The floor is the p50 of %d records a second to one partition of the same brokers: one commit.
+- ~java~ is limited by the producer's five batches of 16 records in flight for each floor. Its
+  records are counted by the consumer, after the warm-up.
 - In a failover the killed broker is not the controller. %d of its partitions get requests, and the
   slowest counts. All are led again when the health endpoints of the other brokers say so.
 - ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'
@@ -178,6 +247,6 @@ func (r *filerReport) method() string {
 - Where the cores add up to those of the machine, the processor bounds the result. Peak memory is
   that of the largest broker since its start. Kinds below 1 %% of the calls are only in
   ~%s.json~.
-`, asOnNFS()[0], asOnNFS()[1], recordSize, r.Duration/2, 2*r.Duration, r.Duration, fillBytes>>20, trimTimeout, waitingPartitions, bulkLinger, bufferedRecords, filerReportName)
+`, asOnNFS()[0], asOnNFS()[1], recordSize, r.Duration/2, 2*r.Duration, r.Duration, fillBytes>>20, trimTimeout, trickleRate, waitingPartitions, bulkLinger, bufferedRecords, filerReportName)
 	return strings.ReplaceAll(text, "~", "`")
 }

@@ -29,13 +29,13 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.SetOutput(stderr)
 	set.StringVar(&f.root, "root", ".", "folder of the repository")
 	set.StringVar(&f.binary, "kaas", "", "kaas's binary (default bin/kaas in the repository)")
-	set.StringVar(&f.baseline, "baseline", "", "another binary of kaas: compare with it, request by request, instead of with Apache Kafka")
+	set.StringVar(&f.baseline, "baseline", "", "another binary of kaas: compare with it, instead of with Apache Kafka; request by request, or with -filer as the contestant "+nameBaseline)
 	set.StringVar(&f.dir, "dir", "", "folder on the disk to be used (default .cache in the repository)")
 	set.StringVar(&f.out, "out", "", "folder for the report (default .cache/bench in the repository; none with -quick or -works)")
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
 	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+everybody()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
 	set.StringVar(&f.works, "works", "", "parts of the names of the works to run, with | between them; with -filer whole names, with commas (default all)")
-	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 5; 1 with -quick); on a cluster, how many brokers are struck down for each line (default 2)")
+	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 5; 1 with -quick or -filer); on a cluster, how many brokers are struck down for each line (default 2)")
 	set.BoolVar(&f.quick, "quick", false, "one short round, to see that everything works")
 	set.BoolVar(&f.idle, "idle", false, "measure 10,000 idle partitions of kaas, which may open 20,000 files, too")
 	set.BoolVar(&f.large, "large", false, "measure the recovery of 2 GB by kaas, too")
@@ -54,13 +54,15 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	if err == nil && set.NArg() > 0 {
 		err = fmt.Errorf("unexpected argument %q", set.Arg(0))
 	}
-	if err == nil && f.baseline != "" && (f.cluster || f.idle || f.large || f.works+f.out+f.profiles != "") {
+	if err == nil && f.baseline != "" && !f.filer && (f.cluster || f.idle || f.large || f.works+f.out+f.profiles != "") {
 		err = errors.New("-baseline prints a table of its own: leave out -cluster, -idle, -large, -works, -out and -profiles")
 	}
 	switch {
 	case err != nil:
-	case f.filer && (f.cluster || f.idle || f.large || f.rounds != 0 || f.baseline != ""):
-		err = errors.New("-filer has workloads of its own: leave out -cluster, -idle, -large, -rounds and -baseline")
+	case f.filer && (f.cluster || f.idle || f.large):
+		err = errors.New("-filer has workloads of its own: leave out -cluster, -idle and -large")
+	case f.baseline == "" && slices.Contains(strings.Split(f.contestants, ","), nameBaseline):
+		err = errors.New("the contestant " + nameBaseline + " needs -baseline")
 	case !f.filer && (f.duration != 0 || f.logs != "" || f.overrides != nil):
 		err = errors.New("-duration, -logs and -set need -filer")
 	case f.duration != 0 && f.duration < time.Second:
@@ -74,7 +76,7 @@ func (f *flags) complete() {
 	if f.binary == "" {
 		f.binary = filepath.Join(f.root, "bin", "kaas")
 	}
-	if f.baseline != "" {
+	if f.baseline != "" && !f.filer {
 		f.contestants = nameKaas
 	}
 	if f.duration == 0 {
@@ -89,6 +91,9 @@ func (f *flags) complete() {
 }
 
 func (f *flags) usualContestants() string {
+	if f.filer && f.baseline != "" {
+		return nameKaas + "," + nameBaseline
+	}
 	if f.filer {
 		return everybody() + "," + nameKaasInterval
 	}
@@ -160,6 +165,7 @@ func (f *flags) command() string {
 	add(f.rounds > 0, fmt.Sprintf("-rounds %d", f.rounds))
 	add(f.contestants != f.usualContestants(), "-contestants "+f.contestants)
 	add(f.works != "", "-works \""+f.works+"\"")
+	add(f.baseline != "", "-baseline "+f.baseline)
 	add(f.idle, "-idle")
 	add(f.large, "-large")
 	add(f.filer && f.duration != f.usualDuration(), "-duration "+f.duration.String())

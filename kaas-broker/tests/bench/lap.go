@@ -27,8 +27,8 @@ type work struct {
 	profiled bool
 	// alone works start brokers of their own, and nothing else may run beside them.
 	alone bool
-	// kafka4 works run alone, on a broker from freshKafka4, and warm it up themselves.
-	kafka4 bool
+	// ownWarmUp works run alone, and warm up their broker themselves.
+	ownWarmUp bool
 	// reads is the work whose records this one reads; empty when it needs none.
 	reads string
 	// memory is how much the work needs for the files that it writes; nil for littleMemory.
@@ -63,8 +63,8 @@ func works() []work {
 		{name: "10,000 rules", run: runRules, alone: true, wanted: func(l *lap) bool { return l.contestant.name == nameKaas }},
 		{name: "recovery", run: runRecovery, alone: true},
 		{name: "replay of 10,000 groups", run: runReplay, alone: true},
-		{name: "consumer protocol", run: runSettling, alone: true, kafka4: true},
-		{name: "second transaction protocol", run: runTransactionProtocols, alone: true, kafka4: true},
+		{name: "consumer protocol", run: runSettling, alone: true, ownWarmUp: true},
+		{name: "second transaction protocol", run: runTransactionProtocols, alone: true, ownWarmUp: true},
 		{name: "recovery of 2 GB", run: runLargeRecovery, alone: true, wanted: func(l *lap) bool { return l.settings.Large && l.contestant.name == nameKaas }},
 		{name: "10,000 idle partitions", run: runIdle, alone: true, wanted: func(l *lap) bool { return l.settings.Idle && l.contestant.name == nameKaas }},
 	}
@@ -120,7 +120,7 @@ func chosen(all []work, text string) []work {
 	named := func(w work) bool {
 		return slices.ContainsFunc(strings.Split(text, "|"), func(part string) bool { return strings.Contains(w.name, part) })
 	}
-	warm := !slices.ContainsFunc(all, named) || slices.ContainsFunc(all, func(w work) bool { return named(w) && !w.kafka4 })
+	warm := !slices.ContainsFunc(all, named) || slices.ContainsFunc(all, func(w work) bool { return named(w) && !w.ownWarmUp })
 	return slices.DeleteFunc(slices.Clone(all), func(w work) bool {
 		needed := w.name == nameWarmUp && warm || slices.ContainsFunc(all, func(other work) bool { return named(other) && other.reads == w.name })
 		return !named(w) && !needed
@@ -149,16 +149,16 @@ func (l *lap) freshBy(ctx context.Context, by launcher, name string) (*server, e
 	return s, s.start(ctx)
 }
 
-// freshKafka4 is fresh with further broker settings, and with kafka4Version for Apache Kafka. The
-// broker does not count towards the lap's peak memory. The caller kills it.
-func (l *lap) freshKafka4(ctx context.Context, name string, settings ...string) (*server, error) {
+// freshWith is fresh with further broker settings. The broker does not count towards the lap's peak
+// memory. The caller kills it.
+func (l *lap) freshWith(ctx context.Context, name string, settings ...string) (*server, error) {
 	by := l.contestant.launcher
 	switch launcher := by.(type) {
 	case kaasLauncher:
 		launcher.overrides = slices.Concat(launcher.overrides, settings)
 		by = launcher
 	case apacheLauncher:
-		launcher.overrides, launcher.version = slices.Concat(launcher.overrides, settings), kafka4Version
+		launcher.overrides = slices.Concat(launcher.overrides, settings)
 		by = launcher
 	}
 	s, err := l.freshBy(ctx, by, name)

@@ -26,6 +26,10 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	f.complete()
+	// rigs/kafka would run whatever is there instead of kafkaVersion.
+	if err := os.Unsetenv("KAFKA_HOME"); err != nil {
+		return err
+	}
 	// The client's garbage collector takes its time from the broker's cores.
 	debug.SetGCPercent(400)
 	r, err := newRace(f, stderr)
@@ -33,11 +37,11 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		return err
 	}
 	defer os.RemoveAll(r.dir)
-	if f.baseline != "" {
-		return runBaseline(ctx, &f, r, stdout)
-	}
 	if f.filer {
 		return runFiler(ctx, &f, r, stdout)
+	}
+	if f.baseline != "" {
+		return runBaseline(ctx, &f, r, stdout)
 	}
 	if f.cluster {
 		return runClusters(ctx, &f, r, stdout)

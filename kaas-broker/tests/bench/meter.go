@@ -19,6 +19,12 @@ type measurement struct {
 	Partitions int     `json:"partitions,omitempty"`
 	P50        float64 `json:"p50_ms,omitempty"`
 	P99        float64 `json:"p99_ms,omitempty"`
+	// ConsumerP50 and ConsumerP99 end when the consumer has the record, P50 and P99 when the
+	// producer has the acknowledgment.
+	ConsumerP50 float64 `json:"consumer_p50_ms,omitempty"`
+	ConsumerP99 float64 `json:"consumer_p99_ms,omitempty"`
+	// Floor is the p50 of a trickle on the same brokers.
+	Floor float64 `json:"floor_ms,omitempty"`
 	// WaitingSeconds is the failover time of partitions with a waiting request.
 	WaitingSeconds float64 `json:"waiting_seconds,omitempty"`
 	// Calls are by kind, with "all"; nil on the local disk.
@@ -34,8 +40,8 @@ type measurement struct {
 
 func (m *measurement) callsPerSecond() float64 { return float64(m.Calls["all"]) / m.Seconds }
 
-func (m *measurement) setLatencies(latencies []time.Duration) {
-	m.P50, m.P99 = milliseconds(percentile(latencies, 0.50)), milliseconds(percentile(latencies, 0.99))
+func p50AndP99(latencies []time.Duration) (p50, p99 float64) {
+	return milliseconds(percentile(latencies, 0.50)), milliseconds(percentile(latencies, 0.99))
 }
 
 // reading is the state of all counters at one time.

@@ -186,13 +186,7 @@ func fileServerTable(t *testing.T, file string) string {
 }
 
 func onFileServer(run filerReport, workload string, figure func(*measurement) float64) func(string) (float64, bool) {
-	return func(server string) (float64, bool) {
-		m := run.find(workload, server)
-		if m == nil {
-			return 0, false
-		}
-		return figure(m), true
-	}
+	return func(server string) (float64, bool) { return run.median(workload, server, figure) }
 }
 
 // readmeTable has the main wins, and the worst losses of latency against each Kafka.

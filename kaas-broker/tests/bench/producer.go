@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kversion"
 )
 
 // How the real client is tuned, for every contestant alike.
@@ -18,16 +17,11 @@ const (
 	bulkLinger      = 5 * time.Millisecond
 )
 
-// commonVersions limits a client to the request versions of kafkaVersion. Otherwise it would send
-// newer requests to kaas than to Kafka, and use another transaction protocol.
-func commonVersions() kgo.Opt { return kgo.MaxVersions(kversion.V3_7_0()) }
-
 // producerOptions are for a client that waits for all acknowledgments and chooses partitions
 // itself.
 func producerOptions(address string, idempotent bool, linger time.Duration) []kgo.Opt {
 	options := []kgo.Opt{
 		kgo.SeedBrokers(address),
-		commonVersions(),
 		kgo.DisableClientMetrics(),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()),
 		kgo.RequiredAcks(kgo.AllISRAcks()),

@@ -6,7 +6,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// recordSize is the size of every value; there are no keys.
+// recordSize is the size of every value.
 const recordSize = 1 << 10
 
 // payloads are values that cannot be compressed, made once and sent again and again.

@@ -96,8 +96,7 @@ func (r report) method() string {
 			"Memory per partition: growth of a broker that has served one record, when each partition holds one record.", gigabytes(s.CrashBytes)),
 		fmt.Sprintf("- 10,000 rules: two brokers of kaas run at once, one without an authorizer, and answer %d small requests of each kind in turn. "+
 			"The medians are compared. On a busy machine that takes many rounds.", ruledRequests),
-		fmt.Sprintf("- The client uses the request versions of Kafka %s with every broker, and so the first transaction protocol. "+
-			"The consumer group and the two transaction protocols run on Kafka %s instead.", kafkaVersion, kafka4Version),
+		"- The client negotiates request versions with each broker, as an application does, and so uses the second transaction protocol.",
 		fmt.Sprintf("- Consumer group: %d members on %d partitions, with a heartbeat interval of %v. The times are medians of %d leaves and as many joins, "+
 			"until all members have acknowledged the new epoch and a balanced assignment.", s.GroupMembers, s.GroupMembers*groupTopics, heartbeatInterval, s.GroupChanges),
 		fmt.Sprintf("- Transaction protocols: a producer of each takes turns on one broker, %d transactions at a time. The median turns are compared.", transactionsPerTurn),

@@ -23,7 +23,7 @@ func runSaturate(ctx context.Context, b *testbed, m *measurement) error {
 	if err := b.newTraffic(ctx, saturatePartitions); err != nil {
 		return err
 	}
-	t, s := b.traffic, &stream{}
+	t, s := b.traffic, &samples{}
 	sending, stop := context.WithCancel(ctx)
 	var producers sync.WaitGroup
 	defer producers.Wait()
@@ -65,6 +65,6 @@ func runSaturate(ctx context.Context, b *testbed, m *measurement) error {
 		return err
 	})
 	m.RecordBytes = m.Records * saturateRecordSize
-	m.setLatencies(s.latencies(time.Time{}, time.Now()))
+	m.P50, m.P99 = p50AndP99(s.latencies(time.Time{}, time.Now()))
 	return errors.Join(err, t.failed())
 }

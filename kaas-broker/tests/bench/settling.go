@@ -29,7 +29,7 @@ const (
 // time needs one interval.
 func runSettling(ctx context.Context, l *lap) (err error) {
 	interval := heartbeatInterval.Milliseconds()
-	s, err := l.freshKafka4(ctx, "consumer-protocol",
+	s, err := l.freshWith(ctx, "consumer-protocol",
 		fmt.Sprintf("group.consumer.heartbeat.interval.ms=%d", interval),
 		fmt.Sprintf("group.consumer.min.heartbeat.interval.ms=%d", interval))
 	if err != nil {

@@ -21,9 +21,16 @@ type steady struct {
 	partitions, rate int
 	// trim prolongs the measurement until each journal was trimmed.
 	trim bool
+	// floor measures the floor first.
+	floor bool
 }
 
-func (w steady) run(ctx context.Context, b *testbed, m *measurement) error {
+func (w steady) run(ctx context.Context, b *testbed, m *measurement) (err error) {
+	if w.floor {
+		if m.Floor, err = b.floor(ctx); err != nil {
+			return err
+		}
+	}
 	t, err := b.useTopic(ctx, w.partitions)
 	if err != nil {
 		return err
@@ -64,8 +71,33 @@ func (w steady) run(ctx context.Context, b *testbed, m *measurement) error {
 		return err
 	}
 	m.RecordBytes = m.Records * recordSize
-	m.setLatencies(s.latencies(from, until))
+	m.P50, m.P99 = p50AndP99(s.latencies(from, until))
+	m.ConsumerP50, m.ConsumerP99 = p50AndP99(t.arrivals.latencies(from, until))
 	return nil
+}
+
+// The trickle is so slow that no record waits for another one's commit.
+const (
+	trickleRate = 25
+	trickleTime = 3 * time.Second
+)
+
+// floor is the p50 of a trickle to one partition, in ms: the time of one commit. A testbed measures
+// it once, after a second of load that warms up the broker.
+func (b *testbed) floor(ctx context.Context) (float64, error) {
+	if b.floorP50 > 0 {
+		return b.floorP50, nil
+	}
+	t, err := b.useTopic(ctx, 1)
+	if err != nil {
+		return 0, err
+	}
+	if _, err := t.offer(ctx, offeredRate, time.Second); err != nil {
+		return 0, err
+	}
+	latencies, err := t.offer(ctx, trickleRate, trickleTime)
+	b.floorP50, _ = p50AndP99(latencies)
+	return b.floorP50, err
 }
 
 // fillJournals returns shortly before the journals are trimmed, and at once if there are none.

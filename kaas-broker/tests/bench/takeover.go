@@ -19,10 +19,7 @@ func runFailover(ctx context.Context, b *testbed, m *measurement) error {
 	if err != nil {
 		return err
 	}
-	s := t.startStream(ctx, offeredRate)
-	err = pause(ctx, b.flags.duration/2)
-	s.stop()
-	if err := errors.Join(err, t.drain(ctx)); err != nil {
+	if _, err := t.offer(ctx, offeredRate, b.flags.duration/2); err != nil {
 		return err
 	}
 	return b.killFollower(ctx, m)

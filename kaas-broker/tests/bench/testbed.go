@@ -32,7 +32,8 @@ type serverKind struct {
 func serverKinds() []serverKind {
 	return []serverKind{
 		{name: nameKaas},
-		{name: nameKaasInterval, settings: []string{"kaas.commit.interval.ms=20"}, only: []string{workMany, workBusy}},
+		{name: nameBaseline},
+		{name: nameKaasInterval, settings: []string{"kaas.commit.interval.ms=20"}, only: []string{workOne, workMany, workBusy}},
 		{name: nameKaasDirect, settings: []string{"kaas.journal.enable=false"}},
 		{name: nameKafkaCache, kafka: true},
 		{name: nameKafkaFsync, kafka: true, settings: []string{"log.flush.interval.messages=1"}},
@@ -45,7 +46,7 @@ func asOnNFS() []string {
 	return []string{"kaas.storage.claim.check=statx", "kaas.storage.allow.unsafe=true"}
 }
 
-// testbed is new brokers of one kind: three on a filer, or one on the local disk.
+// testbed is new brokers of one kind: on a filer, or in the folder of -dir.
 type testbed struct {
 	*race
 	flags   *flags
@@ -56,12 +57,13 @@ type testbed struct {
 	dataDir string
 	// traffic is that of the last topic.
 	traffic *traffic
+	// floorP50 is 0 until floor has measured it.
+	floorP50 float64
 }
 
 // start mounts a filer with these options, if there are any, and starts the brokers.
-func (b *testbed) start(ctx context.Context, dir string, filerOptions []string) (err error) {
+func (b *testbed) start(ctx context.Context, dir string, brokers int, filerOptions []string) (err error) {
 	b.cluster = &cluster{controller: toldController}
-	brokers := 1
 	b.dataDir = filepath.Join(dir, "1", "data")
 	if filerOptions != nil {
 		if b.profiles.dir != "" {
@@ -70,7 +72,7 @@ func (b *testbed) start(ctx context.Context, dir string, filerOptions []string) 
 		if b.filer, err = startFiler(ctx, filepath.Join(b.flags.root, "bin", "filer"), dir, filerOptions); err != nil {
 			return err
 		}
-		brokers, b.dataDir = clusterSize, filepath.Join(b.filer.store, "kaas")
+		b.dataDir = filepath.Join(b.filer.store, "kaas")
 	}
 	addresses, err := freeAddresses(brokers)
 	if err != nil {
@@ -89,6 +91,9 @@ func (b *testbed) start(ctx context.Context, dir string, filerOptions []string) 
 func (b *testbed) launcher(node int, addresses []string) (launcher, error) {
 	if !b.kind.kafka {
 		k := kaasLauncher{binary: b.flags.binary, health: true, profiles: b.profiles.dir != "", overrides: slices.Concat(b.kind.settings, b.flags.overrides)}
+		if b.kind.name == nameBaseline {
+			k.binary = b.flags.baseline
+		}
 		if b.filer != nil {
 			k.node, k.shared, k.overrides = node, filepath.Join(b.filer.mounts[node-1], "kaas"), append(asOnNFS(), k.overrides...)
 		}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"sync"
@@ -29,6 +30,9 @@ type traffic struct {
 	consumer   *kgo.Client
 	records    *slab
 	consuming  sync.WaitGroup
+	// A record's key says how long after began it was due, so that the consumer can time it.
+	began    time.Time
+	arrivals samples
 
 	acknowledged, consumed atomic.Int64
 	failure                atomic.Pointer[error] // the first one
@@ -38,7 +42,7 @@ type traffic struct {
 func (b *testbed) newTraffic(ctx context.Context, partitions int) (err error) {
 	b.closeTraffic()
 	topic := fmt.Sprintf("partitions-%d", partitions)
-	t := &traffic{topic: topic, partitions: partitions, records: &slab{topic: topic, values: b.values}}
+	t := &traffic{topic: topic, partitions: partitions, began: time.Now(), records: &slab{topic: topic, values: b.values}}
 	first := b.cluster.brokers[0]
 	t.producer, err = kgo.NewClient(append(producerOptions(first.address, true, 0),
 		kgo.MaxBufferedRecords(trafficBuffer), kgo.UnknownTopicRetries(-1), kgo.MetadataMinAge(trafficRetry),
@@ -52,7 +56,7 @@ func (b *testbed) newTraffic(ctx context.Context, partitions int) (err error) {
 		return fmt.Errorf("create %s: %w", topic, err)
 	}
 	for range partitions {
-		t.send(ctx, func() {})
+		t.send(ctx, time.Now(), func() {})
 	}
 	return t.flush(ctx)
 }
@@ -67,7 +71,7 @@ func (b *testbed) useTopic(ctx context.Context, partitions int) (*traffic, error
 	t := b.traffic
 	if t.consumer == nil {
 		var err error
-		t.consumer, err = kgo.NewClient(kgo.SeedBrokers(b.cluster.addresses()...), commonVersions(), kgo.DisableClientMetrics(),
+		t.consumer, err = kgo.NewClient(kgo.SeedBrokers(b.cluster.addresses()...), kgo.DisableClientMetrics(),
 			kgo.ConsumeTopics(t.topic), kgo.FetchMaxWait(500*time.Millisecond)) // the Java client's default
 		if err != nil {
 			return nil, err
@@ -99,6 +103,11 @@ func (t *traffic) consume(ctx context.Context) {
 		if err := fetches.Err(); err != nil {
 			t.fail(fmt.Errorf("consume: %w", err))
 		}
+		fetches.EachRecord(func(record *kgo.Record) {
+			if len(record.Key) == 8 {
+				t.arrivals.note(t.began.Add(time.Duration(binary.BigEndian.Uint64(record.Key))))
+			}
+		})
 		t.consumed.Add(int64(fetches.NumRecords()))
 	}
 }
@@ -113,9 +122,11 @@ func (t *traffic) failed() error {
 }
 
 // send produces a record to the next partition.
-func (t *traffic) send(ctx context.Context, acknowledged func()) {
+func (t *traffic) send(ctx context.Context, due time.Time, acknowledged func()) {
 	t.records.partition = int32(t.records.given % t.partitions)
-	t.producer.Produce(ctx, t.records.next(), func(_ *kgo.Record, err error) {
+	record := t.records.next()
+	record.Key = binary.BigEndian.AppendUint64(nil, uint64(due.Sub(t.began)))
+	t.producer.Produce(ctx, record, func(_ *kgo.Record, err error) {
 		if err != nil {
 			t.fail(fmt.Errorf("produce: %w", err))
 			return
@@ -154,9 +165,13 @@ func (t *traffic) drain(ctx context.Context) error {
 type stream struct {
 	stopped atomic.Bool
 	sending sync.WaitGroup
+	samples // of the acknowledgments
+}
 
-	mu      sync.Mutex
-	samples []sample
+// samples are latencies, each with the time at which its record was due.
+type samples struct {
+	mu  sync.Mutex
+	all []sample
 }
 
 type sample struct {
@@ -172,16 +187,25 @@ func (t *traffic) startStream(ctx context.Context, rate int) *stream {
 		for i := 0; rate > 0 && !s.stopped.Load(); i++ {
 			due := began.Add(time.Duration(i) * time.Second / time.Duration(rate))
 			time.Sleep(time.Until(due))
-			t.send(ctx, func() { s.note(due) })
+			t.send(ctx, due, func() { s.note(due) })
 		}
 	})
 	return s
 }
 
-func (s *stream) note(due time.Time) {
+// offer runs a stream for a time, drains it, and returns the latencies of its acknowledgments.
+func (t *traffic) offer(ctx context.Context, rate int, lasting time.Duration) ([]time.Duration, error) {
+	s := t.startStream(ctx, rate)
+	err := pause(ctx, lasting)
+	s.stop()
+	err = errors.Join(err, t.drain(ctx))
+	return s.latencies(time.Time{}, time.Now()), err
+}
+
+func (s *samples) note(due time.Time) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.samples = append(s.samples, sample{due, time.Since(due)})
+	s.all = append(s.all, sample{due, time.Since(due)})
 }
 
 func (s *stream) stop() {
@@ -190,11 +214,11 @@ func (s *stream) stop() {
 }
 
 // latencies are those of the records that were due in a period.
-func (s *stream) latencies(from, until time.Time) []time.Duration {
+func (s *samples) latencies(from, until time.Time) []time.Duration {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	var found []time.Duration
-	for _, sample := range s.samples {
+	for _, sample := range s.all {
 		if !sample.due.Before(from) && sample.due.Before(until) {
 			found = append(found, sample.latency)
 		}

@@ -19,12 +19,12 @@ const transactionsPerTurn = 10
 // runTransactionProtocols compares the two transaction protocols of KIP-890. A producer of each
 // takes turns on one broker, so that both meet the same noise.
 func runTransactionProtocols(ctx context.Context, l *lap) (err error) {
-	s, err := l.freshKafka4(ctx, "transaction-protocols")
+	s, err := l.freshWith(ctx, "transaction-protocols")
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.kill(ctx)) }()
-	first, err := l.newTransactor(ctx, s, "first", commonVersions())
+	first, err := l.newTransactor(ctx, s, "first", kgo.MaxVersions(kversion.V3_7_0()))
 	if err != nil {
 		return err
 	}
