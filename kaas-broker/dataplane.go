@@ -7,8 +7,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/producerids"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
@@ -34,7 +34,7 @@ func (b *Broker) ownershipOptions() ownership.Options {
 			Count: slots.Count(), Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot,
 			Path: stores.SlotPath, Open: slots.OpenSlot,
 		},
-		Parallel: openfiles.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
+		Parallel: limits.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
 		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
 	b.cluster.ConfigureOwnership(&o)

@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
 )
 
 // FileNeeds says how many open files a broker takes.
@@ -25,8 +25,8 @@ func (b *Broker) FileNeeds() FileNeeds {
 	return FileNeeds(b.fileBudget().Needs(b.catalog.Snapshot().Partitions()))
 }
 
-func (b *Broker) fileBudget() openfiles.Budget {
-	return openfiles.Budget{
+func (b *Broker) fileBudget() limits.FileBudget {
+	return limits.FileBudget{
 		Limit: b.options.OpenFiles, MaxConnections: b.config.Network.MaxConnections, PerPartition: b.config.Storage.FilesPerPartition,
 		InMemory: b.config.Mode == config.ModeDev, Slots: b.stores.Slots.Count,
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/memory"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
@@ -57,7 +57,7 @@ func (b *Broker) openEngine() error {
 		Tripwires:          b.tripwires,
 		IODeadline:         deadline,
 		RetentionInterval:  retention,
-		MaxProducers:       rememberedProducers(memory.Limit()),
+		MaxProducers:       rememberedProducers(limits.Memory()),
 		CompactionInterval: compaction.CompactionInterval,
 		CompactionMemory:   compaction.CompactionMemory,
 		CommitInterval:     b.config.Storage.CommitInterval,

@@ -7,7 +7,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -75,7 +75,7 @@ func (t *Term) Volumes() []config.Volume {
 // OutsideBinding counts the partitions of a topic that lie on a volume which its configuration does
 // not allow.
 func (t *Term) OutsideBinding(topic *assignment.Topic) int {
-	return binding.Outside(topic, t.Volumes())
+	return affinity.Outside(topic, t.Volumes())
 }
 
 // MoveTopic has all partitions of a topic moved to a volume. It returns as soon as that is decided.

@@ -143,7 +143,7 @@ func (p *Partition) syncDueLocked(g *commitGroup) bool {
 func (p *Partition) commit(watch *watchdog, g *commitGroup, sync bool) error {
 	defer watch.end()
 	if !sync {
-		if err := p.inSlot(watch, func() error { return p.writeDirect(watch, g) }); err != nil {
+		if err := p.withPermit(watch, func() error { return p.writeDirect(watch, g) }); err != nil {
 			return err
 		}
 		p.publishWritten(g)
@@ -159,7 +159,7 @@ func (p *Partition) commit(watch *watchdog, g *commitGroup, sync bool) error {
 // commitDirect syncs the segments. Unless j is nil, a shared check of its claim stands in for a
 // check of the partition's.
 func (p *Partition) commitDirect(watch *watchdog, j *ownJournal, g *commitGroup) error {
-	err := p.inSlot(watch, func() error {
+	err := p.withPermit(watch, func() error {
 		if err := p.writeDirect(watch, g); err != nil {
 			return err
 		}
@@ -171,7 +171,7 @@ func (p *Partition) commitDirect(watch *watchdog, j *ownJournal, g *commitGroup)
 	if err == nil && j != nil {
 		watch.end() // the journal has its own deadline
 		if j.Check(p.engine.ctx) != nil {
-			err = p.inSlot(watch, func() error { return p.checkClaim(watch) })
+			err = p.withPermit(watch, func() error { return p.checkClaim(watch) })
 		}
 	}
 	if err != nil {
@@ -205,8 +205,8 @@ func (p *Partition) checkClaim(watch *watchdog) error {
 	return nil
 }
 
-// inSlot makes file calls in a slot of the volume.
-func (p *Partition) inSlot(watch *watchdog, calls func() error) error {
+// withPermit makes file calls with a permit of the volume.
+func (p *Partition) withPermit(watch *watchdog, calls func() error) error {
 	watch.begin()
 	if err := p.enterVolume(); err != nil {
 		return err
@@ -215,10 +215,10 @@ func (p *Partition) inSlot(watch *watchdog, calls func() error) error {
 	return calls()
 }
 
-// enterVolume waits for a slot; the watchdog ends the wait by ending the leadership.
+// enterVolume waits for a permit; the watchdog ends the wait by ending the leadership.
 func (p *Partition) enterVolume() error {
 	select {
-	case p.volume.slots <- struct{}{}:
+	case p.volume.permits <- struct{}{}:
 		return nil
 	case <-p.ended:
 		return ErrClosed

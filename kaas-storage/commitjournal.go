@@ -43,7 +43,7 @@ func (p *Partition) mayJournal(g *commitGroup) bool {
 // commitJournaled writes the segment without a sync, and waits for the journal. If done is false
 // without an error, the journal has refused or failed, and the group is written but not synced.
 func (p *Partition) commitJournaled(watch *watchdog, j *ownJournal, g *commitGroup) (done bool, err error) {
-	if err := p.inSlot(watch, func() error { return p.writeGroup(watch, g, false) }); err != nil {
+	if err := p.withPermit(watch, func() error { return p.writeGroup(watch, g, false) }); err != nil {
 		return false, err
 	}
 	watch.end() // the journal has its own deadline

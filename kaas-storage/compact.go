@@ -136,7 +136,7 @@ func (r *compactionRun) carryOut(ctx context.Context) error {
 	return nil
 }
 
-// write is step 2, in a slot of the volume.
+// write is step 2, with a permit of the volume.
 func (r *compactionRun) write(ctx context.Context) error {
 	if err := r.p.volume.enter(ctx); err != nil {
 		return err

@@ -274,11 +274,11 @@ func (e *Engine) isClosed() bool {
 	return e.closed
 }
 
-// blocking runs f, which makes file calls, in a slot of the volume. When ctx ends first, f goes on
+// blocking runs f, which makes file calls, with a permit of the volume. When ctx ends first, f goes on
 // and discard runs after it; discard also runs after an error of f, so that it can close what f was
 // given.
 func (e *Engine) blocking(ctx context.Context, v *Volume, f func() error, discard ...func()) error {
-	call := vfs.BoundedCall{Slots: v.slots, Go: e.start}
+	call := vfs.BoundedCall{Slots: v.permits, Go: e.start}
 	if len(discard) > 0 {
 		call.Discard = func() {
 			for _, d := range discard {

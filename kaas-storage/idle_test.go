@@ -117,7 +117,7 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 			case vfs.OpRemove:
 				most.Store(max(most.Load(), open.dirs.Load()))
 			case vfs.OpHold:
-				time.Sleep(time.Second) // meanwhile all the others come to wait for the slot
+				time.Sleep(time.Second) // meanwhile all the others come to wait for the permit
 			}
 			return open.hook(op)
 		})
@@ -142,15 +142,15 @@ func TestTakeoversCloseTheirDirectory(t *testing.T) {
 		takers.Wait()
 		synctest.Wait()
 		if n := most.Load(); n < 1 || n > 2 { // the one before may still be closing its own
-			t.Errorf("%d directories are open while one slot is free to remove a file, of %d partitions", n, partitions)
+			t.Errorf("%d directories are open while one permit is free to remove a file, of %d partitions", n, partitions)
 		}
 		must(t, engine.Close())
 	})
 }
 
 // The files of any number of segments go at once. Whoever commits meanwhile does not wait for a
-// slot of the volume behind them.
-func TestRemovalsLeaveSlotsToCommits(t *testing.T) {
+// permit of the volume behind them.
+func TestRemovalsLeavePermitsToCommits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newFaulty(16 << 20)
 		b := newBench(t, f, storage.Options{RetentionInterval: -1})

@@ -271,7 +271,7 @@ func (m *mover) decide(ctx context.Context) error {
 	})
 }
 
-// call makes file calls in a slot of the volume. One that hangs is left behind, and ends the move;
+// call makes file calls with a permit of the volume. One that hangs is left behind, and ends the move;
 // nobody else waits for it.
 func (m *mover) call(ctx context.Context, v *Volume, f func() error, discard ...func()) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.p.engine.options.IODeadline, ErrStalled)

@@ -56,7 +56,7 @@ func (p *Partition) bytesBelow(offset int64) (size int64) {
 	return size
 }
 
-// lookForExpired reads index files, for which it takes a slot of the volume.
+// lookForExpired reads index files, for which it takes a permit of the volume.
 func (p *Partition) lookForExpired(now time.Time) (int64, error) {
 	if err := p.enterVolume(); err != nil {
 		return 0, err
@@ -224,7 +224,7 @@ func (p *Partition) discard(s *segment, released func()) {
 }
 
 // removeDiscarded unlinks what discard has left to it, until there is no more. One does so at a
-// time: a log may lose any number of files at once, and whoever commits must not wait for a slot of
+// time: a log may lose any number of files at once, and whoever commits must not wait for a permit of
 // the volume behind all of them.
 func (p *Partition) removeDiscarded() {
 	for {
@@ -273,7 +273,7 @@ func (p *Partition) syncRemovals() {
 	_ = p.dir.Sync() // a failure is sticky, and ends the leadership at the next sync
 }
 
-// removalChunk is how many files are unlinked in one slot of the volume.
+// removalChunk is how many files are unlinked with one permit of the volume.
 const removalChunk = 64
 
 // removeGarbage unlinks files that are dead by a manifest that is synced and checked. A failure, or

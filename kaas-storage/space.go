@@ -89,7 +89,7 @@ func (p *Partition) measureIfDue() {
 		return
 	}
 	defer p.commitWatch.end()
-	_ = p.inSlot(&p.commitWatch, func() error { // Refresh reports what fails
+	_ = p.withPermit(&p.commitWatch, func() error { // Refresh reports what fails
 		_, err := v.measure()
 		return err
 	})

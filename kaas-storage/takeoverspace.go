@@ -13,8 +13,8 @@ import (
 
 const (
 	// plentyOfSpace is the free space in bytes from which a takeover spends no file call on its
-	// space: a quarter of it holds a tail of four times checkpointBytes for each slot.
-	plentyOfSpace = 4 * defaultSlots * 4 * checkpointBytes
+	// space: a quarter of it holds a tail of four times checkpointBytes for each permit.
+	plentyOfSpace = 4 * defaultPermits * 4 * checkpointBytes
 	// copyOverhead is what a takeover needs beside its copy, in bytes: a manifest, and whole blocks.
 	copyOverhead = 64 << 10
 )
@@ -35,7 +35,7 @@ type copySpace struct {
 	named  bool    // a manifest that names the copy may be on the disk
 }
 
-// admitCopy waits until the tail of the old manifest may be copied. The caller has a slot of v.
+// admitCopy waits until the tail of the old manifest may be copied. The caller has a permit of v.
 func (t *takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *Volume, old *manifest, names *partitionNames, journaled int) error {
 	if v.hasPlenty() {
 		t.space.volume = v
@@ -48,7 +48,7 @@ func (t *takeover) admitCopy(ctx context.Context, dir vfs.Dir, v *Volume, old *m
 		}
 	}
 	free, _, _ := v.space.left()
-	t.space = copySpace{volume: v, bytes: size, scarce: size > 0 && (size > free/4/defaultSlots || v.reserve.refused.Load())}
+	t.space = copySpace{volume: v, bytes: size, scarce: size > 0 && (size > free/4/defaultPermits || v.reserve.refused.Load())}
 	return nil
 }
 
@@ -86,9 +86,9 @@ func (v *Volume) enterCopy(ctx context.Context, size int64) error {
 		}
 		changed := g.changed
 		g.mu.Unlock()
-		v.leave() // commits must not wait for a slot behind takeovers that wait here
+		v.leave() // commits must not wait for a permit behind takeovers that wait here
 		err := await(ctx, changed)
-		v.slots <- struct{}{}
+		v.permits <- struct{}{}
 		if err != nil {
 			return err
 		}

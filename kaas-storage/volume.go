@@ -56,7 +56,7 @@ type VolumeOptions struct {
 type Volume struct {
 	fs      vfs.FS
 	id      string
-	slots   chan struct{}
+	permits chan struct{}
 	lookups chan struct{}
 	decodes chan struct{}
 	garbage chan struct{} // holds a token while the garbage of a takeover is removed
@@ -79,23 +79,23 @@ type Volume struct {
 	toldBroken time.Time   // when the log said last that it does not answer; of whoever refreshes
 }
 
-// defaultSlots bounds blocking calls of one volume, so that a hung one cannot use up the process's
+// defaultPermits bounds blocking calls of one volume, so that a hung one cannot use up the process's
 // threads.
-const defaultSlots = 64
+const defaultPermits = 64
 
 const (
-	// maxLookups bounds the searches by time of one volume, which must leave its slots to others.
+	// maxLookups bounds the searches by time of one volume, which must leave its permits to others.
 	maxLookups = 4
 	// maxDecodes bounds those of them that decompress a batch: a few kilobytes become
 	// batch.DefaultLimit.
 	maxDecodes = 2
 )
 
-func newVolume(filesystem vfs.FS, id string, slots int) *Volume {
-	if slots <= 0 {
-		slots = defaultSlots
+func newVolume(filesystem vfs.FS, id string, permits int) *Volume {
+	if permits <= 0 {
+		permits = defaultPermits
 	}
-	v := &Volume{fs: filesystem, id: id, slots: make(chan struct{}, slots), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
+	v := &Volume{fs: filesystem, id: id, permits: make(chan struct{}, permits), lookups: make(chan struct{}, maxLookups), decodes: make(chan struct{}, maxDecodes)}
 	v.compactions, v.garbage = newCompactions(), make(chan struct{}, 1)
 	v.space.measuring, v.reserve.lock = make(chan struct{}, 1), make(chan struct{}, 1)
 	v.space.last.Store(&measurement{free: math.MaxInt64, inodes: math.MaxInt64})
@@ -247,17 +247,17 @@ func (v *Volume) Syncs() (count int64, took time.Duration) {
 	return v.syncs.Load(), time.Duration(v.syncNanos.Load())
 }
 
-// enter waits for a slot for blocking calls; leave gives it back.
+// enter waits for a permit for blocking calls; leave gives it back.
 func (v *Volume) enter(ctx context.Context) error {
 	select {
-	case v.slots <- struct{}{}:
+	case v.permits <- struct{}{}:
 		return nil
 	case <-ctx.Done():
 		return context.Cause(ctx)
 	}
 }
 
-func (v *Volume) leave() { <-v.slots }
+func (v *Volume) leave() { <-v.permits }
 
 // enterLookup waits for a place among the searches by time; leave gives it back, also if it is
 // called again.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/memory"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 )
 
 // garbagePercent is how much garbage there may be for each byte in use before it is collected. What
@@ -40,7 +40,7 @@ func tuneCollector(environ []string) (ours bool) {
 	if ours {
 		debug.SetGCPercent(garbagePercent)
 	}
-	if limit := memory.GroupLimit(); limit > 0 && !isSet(environ, "GOMEMLIMIT") {
+	if limit := limits.CgroupMemory(); limit > 0 && !isSet(environ, "GOMEMLIMIT") {
 		// The rest is for what the runtime does not count: the program's own pages, and the
 		// kernel's buffers.
 		debug.SetMemoryLimit(limit / 10 * 9)

@@ -17,7 +17,7 @@ type builder struct {
 	in     Input
 	values Values
 
-	image    *image   // nil unless the configuration was written for a Kafka image
+	image    *image
 	usedJAAS []string // the keys whose JAAS options took effect
 }
 
@@ -49,7 +49,7 @@ func (b *builder) build() *Config {
 	}
 	c.Health.Profiles = b.values.value(keyDebugProfiles).Bool()
 	c.Health.StatusPage = c.Health.Address != "" && b.values.value(keyStatusPage).Bool()
-	c.Health.MayMove = (c.Mode != ModeSingle || b.image != nil) && !b.values.Set(keyHealthAddr)
+	c.Health.MayMove = (c.Mode != ModeSingle || b.image.active) && !b.values.Set(keyHealthAddr)
 	c.Listeners = b.listeners()
 	c.Peers = b.peers(c)
 	return c

@@ -18,6 +18,9 @@ type image struct {
 	bitnami bool
 	// clients and brokers are the users of Bitnami's variables.
 	clients, brokers map[string]auth.Secret
+
+	builder *builder // receives the image's defaults; set by applyTo
+	active  bool     // the configuration was written for a Kafka image
 }
 
 // The data directories of the Kafka images when log.dirs is not set.
@@ -69,47 +72,48 @@ func (m *image) addTo(all *settings, own []setting) {
 	}))
 }
 
-// applyImage adds the defaults of the Kafka images, if the configuration was written for one.
-func (b *builder) applyImage(m *image) {
+// applyTo adds the defaults of the Kafka images, if the configuration was written for one.
+func (m *image) applyTo(b *builder) {
+	m.builder = b
 	if len(m.variables.followed) == 0 && m.file == "" {
-		b.applyBareImage()
+		m.applyBare()
 		return
 	}
-	b.image = m
+	m.active = true
 	fallback := confluentDataDir
 	if m.bitnami {
 		fallback = bitnamiDataDir
-		b.fallBack("controller.listener.names", "CONTROLLER", Origin{})
+		m.fallBack("controller.listener.names", "CONTROLLER", Origin{})
 	}
-	b.imageDataDir(fallback)
-	b.imageListeners()
+	m.applyDataDir(fallback)
+	m.applyListeners()
 	for _, name := range []string{"CLUSTER_ID", "KAFKA_KRAFT_CLUSTER_ID", "KAFKA_CLUSTER_ID"} {
-		if id := b.scriptValue(name); id.raw != "" {
-			b.fallBack(keyClusterID, strings.TrimRight(id.raw, "="), id.origin) // a UUID in base64
+		if id := m.scriptValue(name); id.raw != "" {
+			m.fallBack(keyClusterID, strings.TrimRight(id.raw, "="), id.origin) // a UUID in base64
 		}
 	}
-	b.refuseQuorum()
+	m.refuseQuorum()
 }
 
-// applyBareImage serves a container without any settings as Apache's image does. The default
+// applyBare serves a container without any settings as Apache's image does. The default
 // listener on the loopback address could not be reached through a published port.
-func (b *builder) applyBareImage() {
-	configured := slices.ContainsFunc(b.settings.names(), func(key string) bool { return key != keyLogLevel && key != keyLogFormat })
-	if !b.in.KafkaImage || !b.in.Container || configured {
+func (m *image) applyBare() {
+	configured := slices.ContainsFunc(m.builder.settings.names(), func(key string) bool { return key != keyLogLevel && key != keyLogFormat })
+	if !m.builder.in.KafkaImage || !m.builder.in.Container || configured {
 		return
 	}
-	b.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
-	b.fallBack("advertised.listeners", "PLAINTEXT://localhost:9092", Origin{})
-	b.imageDataDir("")
+	m.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
+	m.fallBack("advertised.listeners", "PLAINTEXT://localhost:9092", Origin{})
+	m.applyDataDir("")
 }
 
-// imageDataDir prefers a directory on a volume to the fallback. The variables cannot tell Apache's
+// applyDataDir prefers a directory on a volume to the fallback. The variables cannot tell Apache's
 // image from Confluent's, and data outside of a volume is lost with the container.
-func (b *builder) imageDataDir(fallback string) {
-	if b.anySet(keyDataDir, "log.dirs", "log.dir") {
+func (m *image) applyDataDir(fallback string) {
+	if m.anySet(keyDataDir, "log.dirs", "log.dir") {
 		return
 	}
-	mounts, _ := b.in.ReadFile("/proc/self/mountinfo") // without it, nothing counts as mounted
+	mounts, _ := m.builder.in.ReadFile("/proc/self/mountinfo") // without it, nothing counts as mounted
 	chosen := ""
 	for _, paths := range dataDirs {
 		mounted := slices.ContainsFunc(paths, func(path string) bool { return isMountPoint(string(mounts), path) })
@@ -121,7 +125,7 @@ func (b *builder) imageDataDir(fallback string) {
 		chosen = fallback
 	}
 	if chosen != "" {
-		b.fallBack("log.dirs", chosen, Origin{})
+		m.fallBack("log.dirs", chosen, Origin{})
 	}
 }
 
@@ -135,41 +139,41 @@ func isMountPoint(mountinfo, path string) bool {
 	return false
 }
 
-// imageListeners binds the advertised ports, as Apache's and Confluent's images do, or else Kafka's
+// applyListeners binds the advertised ports, as Apache's and Confluent's images do, or else Kafka's
 // default.
-func (b *builder) imageListeners() {
+func (m *image) applyListeners() {
 	const key = "advertised.listeners"
-	advertised, err := parseEndpoints(b.text(key))
-	if err != nil || b.image.bitnami && len(advertised) == 1 && advertised[0].name == string(ProtocolPlaintext) {
-		b.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
+	advertised, err := parseEndpoints(m.builder.text(key))
+	if err != nil || m.bitnami && len(advertised) == 1 && advertised[0].name == string(ProtocolPlaintext) {
+		m.fallBack("listeners", "PLAINTEXT://:9092", Origin{})
 		return
 	}
 	bound := make([]string, len(advertised))
 	for i, end := range advertised {
 		bound[i] = endpoint{end.name, "0.0.0.0", end.port}.String()
 	}
-	b.fallBack("listeners", strings.Join(bound, ","), b.origin(key))
+	m.fallBack("listeners", strings.Join(bound, ","), m.builder.origin(key))
 }
 
 // refuseQuorum refuses a node of a Kafka cluster. Each container would become a cluster of its own,
 // and clients would find different data depending on the broker that they ask first.
-func (b *builder) refuseQuorum() {
+func (m *image) refuseQuorum() {
 	for _, key := range []string{"controller.quorum.voters", "controller.quorum.bootstrap.servers"} {
-		if nodes := len(splitList(b.text(key))); nodes > 1 && !b.anySet(keyNodeID) {
-			b.reject(b.origin(key), fmt.Errorf("%w: %s names %d nodes. The brokers of a kaas cluster share one data directory, and each has its own %s",
+		if nodes := len(splitList(m.builder.text(key))); nodes > 1 && !m.anySet(keyNodeID) {
+			m.builder.reject(m.builder.origin(key), fmt.Errorf("%w: %s names %d nodes. The brokers of a kaas cluster share one data directory, and each has its own %s",
 				ErrNotServed, key, nodes, Variable(keyNodeID)))
 		}
 	}
 }
 
-func (b *builder) anySet(keys ...string) bool {
-	return slices.ContainsFunc(keys, func(key string) bool { _, set := b.winners[key]; return set })
+func (m *image) anySet(keys ...string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool { _, set := m.builder.winners[key]; return set })
 }
 
 // fallBack sets a key that no source has set.
-func (b *builder) fallBack(key, text string, origin Origin) {
-	if !b.anySet(key) {
-		b.winners[key] = setting{key, text, origin}
-		b.tell(key, text)
+func (m *image) fallBack(key, text string, origin Origin) {
+	if !m.anySet(key) {
+		m.builder.winners[key] = setting{key, text, origin}
+		m.builder.tell(key, text)
 	}
 }

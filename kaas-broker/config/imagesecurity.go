@@ -18,45 +18,45 @@ const secretsDir = "/etc/kafka/secrets/"
 // jaasProperty finds the JAAS file among the options of the JVM.
 var jaasProperty = regexp.MustCompile(`-Djava\.security\.auth\.login\.config==?["']?(?:file:(?://)?)?([^\s"']+)`)
 
-// imageSecurity follows the variables that the start scripts of the Kafka images turn into TLS and
+// applySecurity follows the variables that the start scripts of the Kafka images turn into TLS and
 // SASL settings. Like the scripts, it reads no file that no listener needs.
-func (b *builder) imageSecurity(listeners []Listener) {
-	if b.image == nil {
+func (m *image) applySecurity(listeners []Listener) {
+	if !m.active {
 		return
 	}
 	has := func(is func(Protocol) bool) bool {
 		return slices.ContainsFunc(listeners, func(l Listener) bool { return is(l.Protocol) })
 	}
 	if has(Protocol.encrypted) {
-		b.imageStores()
-		if b.image.bitnami {
-			b.bitnamiStores()
+		m.applyStores()
+		if m.bitnami {
+			m.applyBitnamiStores()
 		}
 	} else {
-		b.warnUnused("no listener has TLS", "KAFKA_SSL_KEYSTORE_FILENAME", "KAFKA_SSL_TRUSTSTORE_FILENAME", "KAFKA_CERTIFICATE_PASSWORD")
+		m.warnUnused("no listener has TLS", "KAFKA_SSL_KEYSTORE_FILENAME", "KAFKA_SSL_TRUSTSTORE_FILENAME", "KAFKA_CERTIFICATE_PASSWORD")
 	}
-	if b.image.bitnami && has(func(p Protocol) bool { return p == ProtocolSSL }) {
-		b.fallBack(keyClientAuth, string(ClientAuthRequired), Origin{})
+	if m.bitnami && has(func(p Protocol) bool { return p == ProtocolSSL }) {
+		m.fallBack(keyClientAuth, string(ClientAuthRequired), Origin{})
 	}
 	if has(Protocol.login) {
-		b.imageSASL()
+		m.applySASL()
 	} else {
-		b.warnUnused("no listener has SASL", "KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS")
+		m.warnUnused("no listener has SASL", "KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS")
 	}
 }
 
-func (b *builder) warnUnused(reason string, variables ...string) {
+func (m *image) warnUnused(reason string, variables ...string) {
 	for _, name := range variables {
-		if given, set := b.image.variables.script[name]; set {
-			b.warn(given.origin, name, "has no effect: "+reason)
+		if given, set := m.variables.script[name]; set {
+			m.builder.warn(given.origin, name, "has no effect: "+reason)
 		}
 	}
 }
 
 // checkClientVariables accepts a setting of clients only if it describes a listener. Otherwise its
 // author expects a protection that is not there.
-func (b *builder) checkClientVariables(listeners []Listener) {
-	if b.image == nil {
+func (m *image) checkClientVariables(listeners []Listener) {
+	if !m.active {
 		return
 	}
 	offered := map[string][]string{}
@@ -67,16 +67,16 @@ func (b *builder) checkClientVariables(listeners []Listener) {
 		}
 	}
 	for _, key := range []string{keyClientProtocol, keyClientMechanism} {
-		if given, set := b.image.variables.script[key]; set && !slices.Contains(offered[key], strings.ToUpper(strings.TrimSpace(given.raw))) {
-			b.reject(given.origin, fmt.Errorf("%w: %s is a setting of clients, and no listener has %.40q", ErrListener, key, given.raw))
+		if given, set := m.variables.script[key]; set && !slices.Contains(offered[key], strings.ToUpper(strings.TrimSpace(given.raw))) {
+			m.builder.reject(given.origin, fmt.Errorf("%w: %s is a setting of clients, and no listener has %.40q", ErrListener, key, given.raw))
 		}
 	}
 }
 
-// imageStores follows KAFKA_SSL_*_FILENAME and KAFKA_SSL_*_CREDENTIALS. The scripts read them only
+// applyStores follows KAFKA_SSL_*_FILENAME and KAFKA_SSL_*_CREDENTIALS. The scripts read them only
 // if the name of an advertised listener ends in SSL, and then prefer them to the plain settings.
-func (b *builder) imageStores() {
-	preferred := strings.Contains(b.text("advertised.listeners"), "SSL://")
+func (m *image) applyStores() {
+	preferred := strings.Contains(m.builder.text("advertised.listeners"), "SSL://")
 	for _, variable := range []struct{ name, key string }{
 		{"KAFKA_SSL_KEYSTORE_FILENAME", "ssl.keystore.location"},
 		{"KAFKA_SSL_KEYSTORE_CREDENTIALS", "ssl.keystore.password"},
@@ -84,88 +84,88 @@ func (b *builder) imageStores() {
 		{"KAFKA_SSL_TRUSTSTORE_FILENAME", "ssl.truststore.location"},
 		{"KAFKA_SSL_TRUSTSTORE_CREDENTIALS", "ssl.truststore.password"},
 	} {
-		given, set := b.image.variables.script[variable.name]
-		if origin := b.origin(variable.key); set && preferred && origin.Layer != LayerFlag && !strings.HasPrefix(origin.Name, variablePrefix) {
-			delete(b.winners, variable.key)
+		given, set := m.variables.script[variable.name]
+		if origin := m.builder.origin(variable.key); set && preferred && origin.Layer != LayerFlag && !strings.HasPrefix(origin.Name, variablePrefix) {
+			delete(m.builder.winners, variable.key)
 		}
-		if !set || b.anySet(variable.key) {
+		if !set || m.anySet(variable.key) {
 			continue
 		}
 		value := secretsDir + given.raw
 		if strings.HasSuffix(variable.key, ".password") {
-			value = b.readSecret(value, given.origin)
+			value = m.readSecret(value, given.origin)
 		}
-		b.fallBack(variable.key, value, given.origin)
+		m.fallBack(variable.key, value, given.origin)
 	}
 }
 
-// bitnamiStores finds the stores under the fixed names of Bitnami's image.
-func (b *builder) bitnamiStores() {
-	given := b.scriptValue("KAFKA_TLS_TYPE")
+// applyBitnamiStores finds the stores under the fixed names of Bitnami's image.
+func (m *image) applyBitnamiStores() {
+	given := m.scriptValue("KAFKA_TLS_TYPE")
 	kind := strings.ToUpper(cmp.Or(given.raw, "JKS"))
 	if kind != "JKS" && kind != "PEM" {
-		b.reject(given.origin, fmt.Errorf("%w: stores of type %q; use JKS or PEM", ErrNotServed, given.raw))
+		m.builder.reject(given.origin, fmt.Errorf("%w: stores of type %q; use JKS or PEM", ErrNotServed, given.raw))
 		return
 	}
-	find := func(name string) string { return firstFile(b.in, bitnamiConfigDirs, "certs/kafka."+name) }
+	find := func(name string) string { return firstFile(m.builder.in, bitnamiConfigDirs, "certs/kafka."+name) }
 	extension, passwords := "."+strings.ToLower(kind), []string{"ssl.key.password"}
 	switch store := find("keystore" + extension); {
-	case store == "" || b.anySet(keyCertificateFile, "ssl.keystore.location", "ssl.keystore.key"):
+	case store == "" || m.anySet(keyCertificateFile, "ssl.keystore.location", "ssl.keystore.key"):
 	case kind == "PEM":
-		b.fallBack(keyCertificateFile, store, given.origin)
-		b.fallBack(keyPrivateKeyFile, strings.TrimSuffix(store, extension)+".key", given.origin)
+		m.fallBack(keyCertificateFile, store, given.origin)
+		m.fallBack(keyPrivateKeyFile, strings.TrimSuffix(store, extension)+".key", given.origin)
 	default:
-		b.fallBack("ssl.keystore.location", store, given.origin)
+		m.fallBack("ssl.keystore.location", store, given.origin)
 	}
-	if store := cmp.Or(b.scriptValue("KAFKA_TLS_TRUSTSTORE_FILE").raw, find("truststore"+extension)); store != "" && !b.anySet("ssl.truststore.certificates") {
-		b.fallBack("ssl.truststore.location", store, given.origin)
+	if store := cmp.Or(m.scriptValue("KAFKA_TLS_TRUSTSTORE_FILE").raw, find("truststore"+extension)); store != "" && !m.anySet("ssl.truststore.certificates") {
+		m.fallBack("ssl.truststore.location", store, given.origin)
 	}
-	b.fallBack("ssl.keystore.type", kind, given.origin)
-	b.fallBack("ssl.truststore.type", kind, given.origin)
+	m.fallBack("ssl.keystore.type", kind, given.origin)
+	m.fallBack("ssl.truststore.type", kind, given.origin)
 	if kind == "JKS" {
 		passwords = append(passwords, "ssl.keystore.password", "ssl.truststore.password")
 	}
-	if password := b.scriptValue("KAFKA_CERTIFICATE_PASSWORD"); password.raw != "" {
+	if password := m.scriptValue("KAFKA_CERTIFICATE_PASSWORD"); password.raw != "" {
 		for _, key := range passwords {
-			b.fallBack(key, password.raw, password.origin)
+			m.fallBack(key, password.raw, password.origin)
 		}
 	}
 }
 
-func (b *builder) imageSASL() {
+func (m *image) applySASL() {
 	// Kafka sends passwords without TLS if it is told to. checkReadable warns of this default.
-	b.fallBack(keyReadable, strings.Join(readable, ","), Origin{})
-	options := b.image.variables.script["KAFKA_OPTS"]
+	m.fallBack(keyReadable, strings.Join(readable, ","), Origin{})
+	options := m.variables.script["KAFKA_OPTS"]
 	if matches := jaasProperty.FindAllStringSubmatch(options.raw, -1); matches != nil {
-		b.fallBack(keyJAASFile, matches[len(matches)-1][1], options.origin)
+		m.fallBack(keyJAASFile, matches[len(matches)-1][1], options.origin)
 	}
-	if !b.image.bitnami {
+	if !m.bitnami {
 		return
 	}
-	b.fallBack(keyMechanisms, strings.Join([]string{MechanismPlain, auth.ScramSHA256, auth.ScramSHA512}, ","), Origin{})
-	if file := firstFile(b.in, bitnamiConfigDirs, "kafka_jaas.conf"); file != "" {
-		b.fallBack(keyJAASFile, file, Origin{Layer: LayerFile, Name: file})
+	m.fallBack(keyMechanisms, strings.Join([]string{MechanismPlain, auth.ScramSHA256, auth.ScramSHA512}, ","), Origin{})
+	if file := firstFile(m.builder.in, bitnamiConfigDirs, "kafka_jaas.conf"); file != "" {
+		m.fallBack(keyJAASFile, file, Origin{Layer: LayerFile, Name: file})
 	}
-	b.image.clients = b.bitnamiUsers("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS", ",; ")
-	b.image.brokers = b.bitnamiUsers("KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "")
-	if len(b.image.clients) == 0 && !b.anySet(keyJAASFile) {
-		b.warn(Origin{}, "KAFKA_CLIENT_PASSWORDS", "is not set, and kaas has no default password")
+	m.clients = m.bitnamiUsers("KAFKA_CLIENT_USERS", "KAFKA_CLIENT_PASSWORDS", ",; ")
+	m.brokers = m.bitnamiUsers("KAFKA_INTER_BROKER_USER", "KAFKA_INTER_BROKER_PASSWORD", "")
+	if len(m.clients) == 0 && !m.anySet(keyJAASFile) {
+		m.builder.warn(Origin{}, "KAFKA_CLIENT_PASSWORDS", "is not set, and kaas has no default password")
 	}
 }
 
 // bitnamiUsers pairs a list of users with a list of passwords. Bitnami's default user is followed,
 // its well-known default password is not.
-func (b *builder) bitnamiUsers(usersVariable, passwordsVariable, separators string) map[string]auth.Secret {
+func (m *image) bitnamiUsers(usersVariable, passwordsVariable, separators string) map[string]auth.Secret {
 	split := func(text string) []string {
 		return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
 	}
-	named, secret := b.scriptValue(usersVariable), b.scriptValue(passwordsVariable)
+	named, secret := m.scriptValue(usersVariable), m.scriptValue(passwordsVariable)
 	if secret.raw == "" && (named.raw == "" || separators == "") {
 		return nil
 	}
 	names, passwords := split(cmp.Or(named.raw, "user")), split(secret.raw)
 	if len(names) != len(passwords) {
-		b.reject(cmp.Or(named.origin, secret.origin), fmt.Errorf("%w: %s has %d users, and %s has %d passwords",
+		m.builder.reject(cmp.Or(named.origin, secret.origin), fmt.Errorf("%w: %s has %d users, and %s has %d passwords",
 			ErrConflict, usersVariable, len(names), passwordsVariable, len(passwords)))
 		return nil
 	}
@@ -176,39 +176,39 @@ func (b *builder) bitnamiUsers(usersVariable, passwordsVariable, separators stri
 	return users
 }
 
-// imageUsers returns the users that Bitnami's variables give a listener.
-func (b *builder) imageUsers(listener string) map[string]auth.Secret {
+// users returns the users that Bitnami's variables give a listener.
+func (m *image) users(listener string) map[string]auth.Secret {
 	users := map[string]auth.Secret{}
-	if b.image == nil {
+	if !m.active {
 		return users
 	}
-	if strings.EqualFold(listener, cmp.Or(b.text("inter.broker.listener.name"), "INTERNAL")) {
-		maps.Copy(users, b.image.brokers)
+	if strings.EqualFold(listener, cmp.Or(m.builder.text("inter.broker.listener.name"), "INTERNAL")) {
+		maps.Copy(users, m.brokers)
 	}
-	maps.Copy(users, b.image.clients)
+	maps.Copy(users, m.clients)
 	return users
 }
 
 // scriptValue returns a variable of the start scripts, or the content of the file that its
 // companion with the suffix _FILE names.
-func (b *builder) scriptValue(name string) setting {
-	given, inFile := b.image.variables.script[name+"_FILE"]
+func (m *image) scriptValue(name string) setting {
+	given, inFile := m.variables.script[name+"_FILE"]
 	if !inFile {
-		return b.image.variables.script[name]
+		return m.variables.script[name]
 	}
-	given.raw = b.readSecret(given.raw, given.origin)
+	given.raw = m.readSecret(given.raw, given.origin)
 	return given
 }
 
-func (b *builder) readSecret(path string, named Origin) string {
-	data, err := b.in.ReadFile(path)
+func (m *image) readSecret(path string, named Origin) string {
+	data, err := m.builder.in.ReadFile(path)
 	if err != nil {
-		b.reject(named, err)
+		m.builder.reject(named, err)
 		return ""
 	}
 	text, err := userfile.Text(data)
 	if err != nil {
-		b.reject(named, fmt.Errorf("%s: %w", path, err))
+		m.builder.reject(named, fmt.Errorf("%s: %w", path, err))
 	}
 	return strings.TrimSpace(text)
 }

@@ -32,7 +32,7 @@ func (b *builder) listeners() []Listener {
 	}
 	b.checkUnique(listeners)
 	b.advertise(listeners)
-	b.imageSecurity(listeners)
+	b.image.applySecurity(listeners)
 	for i := range listeners {
 		b.limit(&listeners[i])
 		if listeners[i].Protocol.encrypted() {
@@ -46,7 +46,7 @@ func (b *builder) listeners() []Listener {
 	b.checkJAASKeys(listeners, scopes)
 	b.checkRestrictions(listeners)
 	b.checkClientAuth(listeners)
-	b.checkClientVariables(listeners)
+	b.image.checkClientVariables(listeners)
 	return listeners
 }
 

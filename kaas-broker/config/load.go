@@ -63,8 +63,8 @@ func Load(in Input) (*Config, error) {
 	all.warnings = append(all.warnings, variables.warnings...)
 
 	resolved := all.resolve(in)
-	b := &builder{settings: all, in: in, values: Values{given: all.parse()}}
-	b.applyImage(replaced)
+	b := &builder{settings: all, in: in, image: replaced, values: Values{given: all.parse()}}
+	replaced.applyTo(b)
 	config := b.build()
 	all.redact(resolved)
 	if err := all.err(); err != nil {

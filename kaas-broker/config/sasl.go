@@ -55,7 +55,7 @@ func (b *builder) sasl(l Listener) *SASL {
 			s.MaxSession[name] = most
 		}
 		b.checkReadable(l, name)
-		options, users := b.jaas(l.Name, name), b.imageUsers(l.Name)
+		options, users := b.jaas(l.Name, name), b.image.users(l.Name)
 		maps.Copy(users, options.users)
 		if name == MechanismOAuth {
 			s.Issuers, s.KeyRefresh = b.issuers(l.Name, options.issuerCAs), b.ofTokens(l.Name, keyKeysRefresh).Milliseconds()

@@ -41,8 +41,8 @@ func appendCompressed(dst, records []byte, codec Compression, levels Levels) ([]
 
 func appendZstd(dst, records []byte, level zstd.EncoderLevel) []byte {
 	if level == zstd.SpeedBestCompression {
-		bestZstdSlots <- struct{}{}
-		defer func() { <-bestZstdSlots }()
+		bestZstdPermits <- struct{}{}
+		defer func() { <-bestZstdPermits }()
 	}
 	encoder := take(&pools.zstdWriters[level], func() *zstd.Encoder { return newZstdWriter(level) })
 	defer pools.zstdWriters[level].Put(encoder)

@@ -28,9 +28,9 @@ var pools struct {
 	zstdWriters [zstd.SpeedBestCompression + 1]sync.Pool
 }
 
-// bestZstdSlots bounds the pool of the strongest zstd encoders, which take over 32 MiB each. More
+// bestZstdPermits bounds the pool of the strongest zstd encoders, which take over 32 MiB each. More
 // of them than there are processors would not compress faster.
-var bestZstdSlots = make(chan struct{}, runtime.GOMAXPROCS(0))
+var bestZstdPermits = make(chan struct{}, runtime.GOMAXPROCS(0))
 
 // take returns what the pool holds or makes one.
 func take[T any](pool *sync.Pool, fresh func() T) T {

@@ -12,17 +12,17 @@ const maxCalls = 16
 
 // calls makes file calls, each of which may hang for ever, without waiting for them for ever.
 type calls struct {
-	slots chan struct{} // one is taken for as long as a call is under way
+	permits chan struct{} // one is taken for as long as a call is under way
 }
 
-func newCalls() *calls { return &calls{slots: make(chan struct{}, maxCalls)} }
+func newCalls() *calls { return &calls{permits: make(chan struct{}, maxCalls)} }
 
 // run returns the call's error, or errHung after the deadline, or why the context ended. In the
 // latter cases the call goes on, and its result is dropped.
 func (c *calls) run(ctx context.Context, deadline time.Duration, call func() error) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, deadline, errHung)
 	defer cancel()
-	return vfs.BoundedCall{Slots: c.slots}.Run(ctx, call)
+	return vfs.BoundedCall{Slots: c.permits}.Run(ctx, call)
 }
 
 // limit is run for calls with a value, which is zero after any error.
@@ -43,9 +43,9 @@ func limit[T any](ctx context.Context, c *calls, deadline time.Duration, call fu
 func (c *calls) drain(patience time.Duration) bool {
 	timer := time.NewTimer(patience)
 	defer timer.Stop()
-	for range cap(c.slots) {
+	for range cap(c.permits) {
 		select {
-		case c.slots <- struct{}{}:
+		case c.permits <- struct{}{}:
 		case <-timer.C:
 			return false
 		}

@@ -38,19 +38,19 @@ func (a *arrivals) take() [][]office.Led {
 }
 
 // move has a partition's leader report another home.
-func (w *world) move(key office.Key, home assignment.Home) {
+func (w *world) move(key assignment.Key, home assignment.Home) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.homes[key] = home
 }
 
-func homeOf(a *assignment.Assignment, key office.Key) assignment.Home {
+func homeOf(a *assignment.Assignment, key assignment.Key) assignment.Home {
 	row := rows(a)[key]
 	return row.Home()
 }
 
 // settleIn writes a home into the assignment.
-func settleIn(key office.Key, home assignment.Home) func(*assignment.Draft) {
+func settleIn(key assignment.Key, home assignment.Home) func(*assignment.Draft) {
 	return func(d *assignment.Draft) {
 		t, _ := d.Topic(key.Topic)
 		t = t.Clone()
@@ -68,7 +68,7 @@ func TestArrivals(t *testing.T) {
 		if told := heard.take(); len(told) > 0 {
 			t.Fatalf("nothing has moved, and it told %v", told)
 		}
-		moved := office.Key{Topic: w.ledger.Current().Topics()[1].ID, Partition: 4}
+		moved := assignment.Key{Topic: w.ledger.Current().Topics()[1].ID, Partition: 4}
 		home := assignment.Home{Volume: "bulk", Copy: 7}
 		w.move(moved, home)
 		time.Sleep(3500 * time.Millisecond)
@@ -191,7 +191,7 @@ func TestNextControllerKeepsHomes(t *testing.T) {
 		}
 		var newest atomic.Int32
 		topic := &assignment.Topic{Name: "orders", ID: uuid.New(), State: assignment.Live, Partitions: unled(2)}
-		key := office.Key{Topic: topic.ID, Partition: 1}
+		key := assignment.Key{Topic: topic.ID, Partition: 1}
 		home, later := assignment.Home{Volume: "bulk", Copy: 7}, assignment.Home{Volume: "premium", Copy: 8}
 		expect := func(who string, a *assignment.Assignment, want assignment.Home) {
 			t.Helper()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -16,9 +17,9 @@ import (
 func TestAssign(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		id := uuid.NewSHA1(uuid.NameSpaceDNS, []byte("topic-0"))
-		wanted := map[office.Key]int32{}
+		wanted := map[assignment.Key]int32{}
 		for p := range int32(3) {
-			wanted[office.Key{Topic: id, Partition: p}] = 2
+			wanted[assignment.Key{Topic: id, Partition: p}] = 2
 		}
 		assigned := func() (count int) {
 			for key := range wanted {
@@ -70,7 +71,7 @@ func TestAssignWithoutOffice(t *testing.T) {
 		w.takeOffice(office.Options{})
 		ended, cancel := context.WithCancel(t.Context())
 		cancel()
-		if err := w.present().Assign(ended, map[office.Key]int32{{Partition: 0}: 99}); err != nil && !errors.Is(err, context.Canceled) {
+		if err := w.present().Assign(ended, map[assignment.Key]int32{{Partition: 0}: 99}); err != nil && !errors.Is(err, context.Canceled) {
 			t.Errorf("a client that has left: %v", err)
 		}
 	})

@@ -51,7 +51,7 @@ type schedule struct {
 	*world
 	*rand.Rand
 	controller int32
-	seen       map[office.Key]int32 // epochs
+	seen       map[assignment.Key]int32 // epochs
 }
 
 // event does one thing to a broker that is not the controller, or replaces the controller.
@@ -110,7 +110,7 @@ func (s *schedule) watch(d time.Duration) {
 			}
 		}
 		s.mu.Unlock()
-		s.seen = map[office.Key]int32{}
+		s.seen = map[assignment.Key]int32{}
 		for key, row := range all {
 			s.seen[key] = row.Epoch
 		}

@@ -30,7 +30,7 @@ func TestSlotsStayWhileBrokersDo(t *testing.T) {
 				w.ledger.Tell(func(d *assignment.Draft) { d.Remove(topics[at]) })
 				topics = slices.Delete(topics, at, at+1)
 			case choice < 9:
-				if err := w.present().Assign(t.Context(), map[office.Key]int32{{Topic: topics[0]}: random.Int32N(3)}); err != nil {
+				if err := w.present().Assign(t.Context(), map[assignment.Key]int32{{Topic: topics[0]}: random.Int32N(3)}); err != nil {
 					t.Fatal(err)
 				}
 			default:

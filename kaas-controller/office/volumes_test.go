@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 func (p *process) use(volumes ...string) {
@@ -31,7 +30,7 @@ func TestVolumeOfSomeBrokers(t *testing.T) {
 		})
 		led := func(by int32) (count int) {
 			for i := range int32(12) {
-				if rows(w.ledger.Current())[office.Key{Topic: id, Partition: i}].Leader == by {
+				if rows(w.ledger.Current())[assignment.Key{Topic: id, Partition: i}].Leader == by {
 					count++
 				}
 			}

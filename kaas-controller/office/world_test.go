@@ -85,11 +85,11 @@ type world struct {
 	resign  func() // ends the office
 	result  error  // of its Run, when it has ended
 	options office.Options
-	claims  map[office.Key]claim
-	homes   map[office.Key]assignment.Home // of partitions that were moved
-	brokers map[int32]*process             // the newest of each node id
-	started []*process                     // all of them
-	ctx     context.Context                // of the test
+	claims  map[assignment.Key]claim
+	homes   map[assignment.Key]assignment.Home // of partitions that were moved
+	brokers map[int32]*process                 // the newest of each node id
+	started []*process                         // all of them
+	ctx     context.Context                    // of the test
 }
 
 type claim struct {
@@ -104,7 +104,7 @@ const slots = 4
 func newWorld(t *testing.T, topics, brokers int) *world {
 	w := &world{
 		t: t, ctx: t.Context(), ledger: &ledger{t: t, current: assignment.Empty(), watchers: map[*chan<- struct{}]chan<- struct{}{}},
-		claims: map[office.Key]claim{}, homes: map[office.Key]assignment.Home{}, brokers: map[int32]*process{},
+		claims: map[assignment.Key]claim{}, homes: map[assignment.Key]assignment.Home{}, brokers: map[int32]*process{},
 	}
 	w.ledger.Tell(func(d *assignment.Draft) { d.SetSlots(unled(slots)) })
 	for i := range topics {
@@ -256,14 +256,14 @@ func (w *world) leaders() (count map[int32]int, agrees bool) {
 	return count, agrees
 }
 
-func rows(a *assignment.Assignment) map[office.Key]assignment.Partition {
-	all := map[office.Key]assignment.Partition{}
+func rows(a *assignment.Assignment) map[assignment.Key]assignment.Partition {
+	all := map[assignment.Key]assignment.Partition{}
 	for i, row := range a.Slots {
 		all[office.Slot(int32(i))] = row
 	}
 	for _, t := range a.Topics() {
 		for p, row := range t.Partitions {
-			all[office.Key{Topic: t.ID, Partition: int32(p)}] = row
+			all[assignment.Key{Topic: t.ID, Partition: int32(p)}] = row
 		}
 	}
 	return all

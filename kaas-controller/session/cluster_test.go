@@ -63,8 +63,8 @@ func TestClusterLosesABroker(t *testing.T) {
 // newLeader is a broker that leads what it shall, at once.
 func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 	var mu sync.Mutex
-	leads, changed := map[office.Key]int32{}, make(chan struct{}, 1)
-	lead := func(key office.Key, p assignment.Partition) {
+	leads, changed := map[assignment.Key]int32{}, make(chan struct{}, 1)
+	lead := func(key assignment.Key, p assignment.Partition) {
 		_, does := leads[key]
 		if shall := p.Assigned == node; shall && !does {
 			leads[key] = p.Epoch + 1
@@ -85,7 +85,7 @@ func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 			}
 			for _, t := range a.Topics() {
 				for number, p := range t.Partitions {
-					lead(office.Key{Topic: t.ID, Partition: int32(number)}, p)
+					lead(assignment.Key{Topic: t.ID, Partition: int32(number)}, p)
 				}
 			}
 			select {

@@ -15,7 +15,7 @@ import (
 )
 
 // led is what a broker leads: what the other side knows of it already.
-type led map[office.Key]leadership
+type led map[assignment.Key]leadership
 
 type leadership struct {
 	epoch int32
@@ -24,7 +24,7 @@ type leadership struct {
 
 // unmoved is the home that is not sent: where partitions lie unless they were placed elsewhere, or
 // moved. Slots have none.
-func unmoved(key office.Key) assignment.Home {
+func unmoved(key assignment.Key) assignment.Home {
 	if key.IsSlot() {
 		return assignment.Home{}
 	}
@@ -54,7 +54,7 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 	if len(known) == len(r.Led) {
 		return m // nothing that was known is missing
 	}
-	leads := make(map[office.Key]bool, len(r.Led))
+	leads := make(map[assignment.Key]bool, len(r.Led))
 	for _, l := range r.Led {
 		leads[l.Key] = true
 	}
@@ -68,7 +68,7 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 }
 
 // appendLed adds a partition, to the last row if that is of the same topic.
-func appendLed(rows []*controllerv1.Led, key office.Key) []*controllerv1.Led {
+func appendLed(rows []*controllerv1.Led, key assignment.Key) []*controllerv1.Led {
 	var topic []byte
 	if !key.IsSlot() {
 		topic = key.Topic[:]
@@ -94,7 +94,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 			return office.Report{}, err
 		}
 		for _, partition := range row.GetPartitions() {
-			delete(r.known, office.Key{Topic: topic, Partition: partition})
+			delete(r.known, assignment.Key{Topic: topic, Partition: partition})
 		}
 	}
 	for _, row := range m.GetLed() {
@@ -106,11 +106,11 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 			return office.Report{}, fmt.Errorf("%w: %d partitions, %d epochs", errMessage, len(row.GetPartitions()), len(row.GetEpochs()))
 		}
 		for i, partition := range row.GetPartitions() {
-			key := office.Key{Topic: topic, Partition: partition}
+			key := assignment.Key{Topic: topic, Partition: partition}
 			r.known[key] = leadership{row.GetEpochs()[i], unmoved(key)}
 		}
 		for _, home := range row.GetHomes() {
-			key := office.Key{Topic: topic, Partition: home.GetPartition()}
+			key := assignment.Key{Topic: topic, Partition: home.GetPartition()}
 			l, found := r.known[key]
 			if !found {
 				return office.Report{}, fmt.Errorf("%w: partition %d has a home, and is not led", errMessage, key.Partition)

@@ -24,7 +24,7 @@ const maxRequest = 16 << 20
 type Office interface {
 	Join(hello office.Hello) (office.Member, error)
 	Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error)
-	Moves(key office.Key) []office.Move
+	Moves(key assignment.Key) []office.Move
 }
 
 // Controller is who is controller, as far as a broker knows.

@@ -112,7 +112,7 @@ func TestReportsArriveWhole(t *testing.T) {
 			for _, id := range topics {
 				for partition := range int32(4) {
 					if random.IntN(3) > 0 {
-						l := office.Led{Key: office.Key{Topic: id, Partition: partition}, Epoch: random.Int32N(3)}
+						l := office.Led{Key: assignment.Key{Topic: id, Partition: partition}, Epoch: random.Int32N(3)}
 						if id != uuid.Nil {
 							l.Home = assignment.Home{Volume: []string{assignment.DefaultVolume, "bulk"}[random.IntN(2)], Copy: random.Int32N(2)}
 						}

@@ -90,7 +90,7 @@ func (c *controller) Confirm(context.Context, int32, int64) (assignment.Version,
 	return c.current.Version, c.refuse
 }
 
-func (c *controller) Moves(key office.Key) []office.Move {
+func (c *controller) Moves(key assignment.Key) []office.Move {
 	return []office.Move{{Time: time.Unix(1, 0), From: 1, To: 0, Reason: fmt.Sprintf("partition %d was tired", key.Partition)}}
 }
 

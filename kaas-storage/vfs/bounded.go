@@ -12,15 +12,15 @@ import (
 //
 // An abandoned call may still take effect, at any later time.
 type BoundedCall struct {
-	// Slots is a semaphore that limits concurrent calls. An abandoned call keeps its slot until it
+	// Slots is a semaphore that limits concurrent calls. An abandoned call keeps its permit until it
 	// returns, so calls that hang cannot pile up. A call is not made if the context ends while it
-	// waits for a slot. nil: no limit.
+	// waits for a permit. nil: no limit.
 	Slots chan struct{}
 	// Go starts the goroutine, for an owner that waits for it at shutdown. Run returns its error
 	// without making the call. nil: a go statement.
 	Go func(func()) error
 	// Discard releases what the call was given or has opened. It runs exactly once if Run returns an
-	// error, and never otherwise. It runs after the call has returned and freed its slot, which for
+	// error, and never otherwise. It runs after the call has returned and freed its permit, which for
 	// an abandoned call is after Run has returned. May be nil.
 	Discard func()
 	// Grace is how long Run still waits after the context has ended, for calls that watch the
@@ -52,7 +52,7 @@ func (b BoundedCall) Run(ctx context.Context, call func() error) error {
 
 func (b BoundedCall) start(ctx context.Context, call func() error, result chan<- error, abandoned <-chan struct{}) error {
 	work := func() {
-		err := b.inSlot(ctx, call)
+		err := b.withPermit(ctx, call)
 		if err != nil {
 			b.discard()
 		}
@@ -71,7 +71,7 @@ func (b BoundedCall) start(ctx context.Context, call func() error, result chan<-
 	return nil
 }
 
-func (b BoundedCall) inSlot(ctx context.Context, call func() error) error {
+func (b BoundedCall) withPermit(ctx context.Context, call func() error) error {
 	if b.Slots != nil {
 		select {
 		case b.Slots <- struct{}{}:

@@ -75,7 +75,7 @@ func TestBoundedCallDeliversOrDiscardsWhenBothEndTogether(t *testing.T) {
 	})
 }
 
-func TestAbandonedCallKeepsItsSlot(t *testing.T) {
+func TestAbandonedCallKeepsItsPermit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var made, discarded atomic.Int32
 		bounds := vfs.BoundedCall{Slots: make(chan struct{}, 1), Discard: func() { discarded.Add(1) }}
@@ -96,7 +96,7 @@ func TestAbandonedCallKeepsItsSlot(t *testing.T) {
 		}
 		close(server)
 		if err := run(); err != nil || made.Load() != 2 || discarded.Load() != 3 || len(bounds.Slots) != 0 {
-			t.Errorf("afterwards: %v, %d made, %d discarded, %d slots taken", err, made.Load(), discarded.Load(), len(bounds.Slots))
+			t.Errorf("afterwards: %v, %d made, %d discarded, %d permits taken", err, made.Load(), discarded.Load(), len(bounds.Slots))
 		}
 	})
 }

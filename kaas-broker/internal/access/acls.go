@@ -6,7 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -21,7 +21,7 @@ type ACLs struct {
 
 // SuperUsers are the configured super users and the cluster owner.
 func SuperUsers(c config.Authorization) []string {
-	return append([]string{owner.Principal}, c.SuperUsers...)
+	return append([]string{adminauth.Principal}, c.SuperUsers...)
 }
 
 // NewACLs starts without any ACL.

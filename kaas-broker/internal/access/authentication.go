@@ -13,7 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/plain"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 )
 
 // storedUsers looks up credentials in the current policy, so a new password is valid at once.
@@ -36,8 +36,8 @@ type Authentication struct {
 func NewAuthentication(listeners []config.Listener, policies *Policies, log zerolog.Logger) (*Authentication, error) {
 	known := storedUsers{policies}
 	a := &Authentication{mechanisms: make(map[string][]auth.Mechanism)}
-	verifiers := owner.NewVerifiers(known, known.salt)
-	passwords := owner.Mechanism(plain.New(verifiers)) // one for all: it bounds how many passwords are hashed at once
+	verifiers := adminauth.NewVerifiers(known, known.salt)
+	passwords := adminauth.Mechanism(plain.New(verifiers)) // one for all: it bounds how many passwords are hashed at once
 	for _, listener := range listeners {
 		if listener.SASL == nil {
 			continue
@@ -56,7 +56,7 @@ func NewAuthentication(listeners []config.Listener, policies *Policies, log zero
 				mechanism = passwords
 			default:
 				if mechanism, err = scram.New(name, verifiers, known.salt); err == nil {
-					mechanism = owner.Mechanism(mechanism)
+					mechanism = adminauth.Mechanism(mechanism)
 				}
 			}
 			if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/plain"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 )
 
 // configuredUsers are the users that the configuration names for one mechanism of a listener. They
@@ -25,7 +25,7 @@ func withConfiguredUsers(name string, passwords map[string]auth.Secret, stored s
 		c.mechanism, c.stored = auth.ScramSHA512, nil
 	}
 	for user, password := range passwords {
-		if user == owner.User {
+		if user == adminauth.User {
 			return nil, fmt.Errorf("the user name %s is reserved", user)
 		}
 		verifier, err := scram.NewVerifier(c.mechanism, password, 0)
@@ -37,11 +37,11 @@ func withConfiguredUsers(name string, passwords map[string]auth.Secret, stored s
 	if name == config.MechanismPlain {
 		return plain.New(c), nil
 	}
-	mechanism, err := scram.New(name, owner.NewVerifiers(c, stored.salt), stored.salt)
+	mechanism, err := scram.New(name, adminauth.NewVerifiers(c, stored.salt), stored.salt)
 	if err != nil {
 		return nil, err
 	}
-	return owner.Mechanism(mechanism), nil
+	return adminauth.Mechanism(mechanism), nil
 }
 
 // Verifier implements auth.Verifiers.

@@ -25,13 +25,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // reassignment is one partition of a request.
 type reassignment struct {
-	key      office.Key
+	key      assignment.Key
 	to       int32
 	replicas []int32 // nil cancels a move
 	err      error
@@ -78,12 +77,12 @@ func (h *Handlers) alterPartitionReassignments(
 // checkReassignment finds the partition, and the broker that shall lead it.
 func (h *Handlers) checkReassignment(
 	snapshot *catalog.Snapshot, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition, allowFactorChange bool,
-) (key office.Key, to int32, err error) {
+) (key assignment.Key, to int32, err error) {
 	topic, err := findPartition(snapshot, name, wanted.Partition)
 	if err != nil {
 		return key, NoBroker, err
 	}
-	key = office.Key{Topic: topic.ID, Partition: wanted.Partition}
+	key = assignment.Key{Topic: topic.ID, Partition: wanted.Partition}
 	if wanted.Replicas == nil {
 		led := h.Cluster.Leader(topic, wanted.Partition)
 		if !led.moves() {
@@ -102,7 +101,7 @@ func (h *Handlers) checkReassignment(
 
 // reassign carries out everything that nothing speaks against, as one change.
 func (h *Handlers) reassign(ctx context.Context, client patience, all []*reassignment) {
-	leaders := map[office.Key]int32{}
+	leaders := map[assignment.Key]int32{}
 	var lists []metastore.ReplicaList
 	for _, one := range all {
 		if one.err != nil {

@@ -25,7 +25,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -89,8 +89,8 @@ func credentialChanges(request *kmsg.AlterUserSCRAMCredentialsRequest) (changes 
 			err = refuse(kerr.DuplicateResource, "A user credential cannot be altered twice in the same request")
 		case user == "":
 			err = refuse(kerr.UnacceptableCredential, "Username must not be empty")
-		case user == owner.User:
-			err = refuse(kerr.UnacceptableCredential, "%s is who can read the cluster's data, and has no other password", owner.User)
+		case user == adminauth.User:
+			err = refuse(kerr.UnacceptableCredential, "%s is who can read the cluster's data, and has no other password", adminauth.User)
 		case change.name == "":
 			err = refuse(kerr.UnsupportedSaslMechanism, "Unknown SCRAM mechanism")
 		default:

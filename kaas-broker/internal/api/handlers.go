@@ -22,7 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/softdelete"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -38,7 +38,7 @@ type Partitions interface {
 	// failure or the end of ctx.
 	Await(ctx context.Context, t *catalog.Topic, index int32) (*storage.Partition, error)
 	// Repair is ownership.Manager.Repair.
-	Repair(ctx context.Context, k office.Key, dryRun bool) (partitionrepair.Report, error)
+	Repair(ctx context.Context, k assignment.Key, dryRun bool) (partitionrepair.Report, error)
 }
 
 // Topics creates and changes the topics of one request together, with one outcome for each; what it
@@ -141,7 +141,7 @@ type Handlers struct {
 
 	workDir  string // that relative paths of volumes begin at
 	sessions *fetchsession.Cache
-	decodes  decodeSlots
+	decodes  decodeLimiter
 	timers   timers
 	surveys  surveys
 	latest   atomic.Pointer[policyValues]
@@ -175,6 +175,6 @@ func New(d Deps) *Handlers {
 		Deps:     d,
 		workDir:  workDir,
 		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
-		decodes:  newDecodeSlots(),
+		decodes:  newDecodeLimiter(),
 	}
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -83,27 +83,27 @@ const (
 )
 
 // copied is how far the copies are that this broker makes.
-func (h *Handlers) copied() map[office.Key]ownership.Move {
+func (h *Handlers) copied() map[assignment.Key]ownership.Move {
 	if h.Moves == nil {
 		return nil
 	}
 	moves := h.Moves.Moves()
-	all := make(map[office.Key]ownership.Move, len(moves))
+	all := make(map[assignment.Key]ownership.Move, len(moves))
 	for _, m := range moves {
-		all[office.Key{Topic: m.Topic, Partition: m.Partition}] = m
+		all[assignment.Key{Topic: m.Topic, Partition: m.Partition}] = m
 	}
 	return all
 }
 
 // held describes a partition, nil if it is for another broker to tell of.
-func (h *Handlers) held(topic *catalog.Topic, index int32, copied map[office.Key]ownership.Move) *heldPartition {
+func (h *Handlers) held(topic *catalog.Topic, index int32, copied map[assignment.Key]ownership.Move) *heldPartition {
 	if !topic.HasPartition(index) {
 		return nil
 	}
 	if p, err := h.partition(topic, index); err == nil && leads(p) {
 		held := &heldPartition{topic: topic, index: index, size: p.Size()}
 		held.copied = held.size // it has arrived, and the controller does not know yet
-		if move, moves := copied[office.Key{Topic: topic.ID, Partition: index}]; moves {
+		if move, moves := copied[assignment.Key{Topic: topic.ID, Partition: index}]; moves {
 			offsets := p.Offsets()
 			held.copied, held.lag = move.Copied, lagOf(move, offsets.HighWatermark-offsets.LogStart)
 		}

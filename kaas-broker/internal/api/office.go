@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -13,7 +14,7 @@ type Office interface {
 	// Quorum tells how far each living broker follows the controller.
 	Quorum() (office.Quorum, error)
 	// Assign gives partitions to brokers that live, and returns when all brokers know it.
-	Assign(ctx context.Context, leaders map[office.Key]int32) error
+	Assign(ctx context.Context, leaders map[assignment.Key]int32) error
 	// Remove forgets a dead broker that will not come back. office.ErrNeeded: it lives.
 	Remove(node int32) error
 }

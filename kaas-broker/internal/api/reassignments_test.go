@@ -19,14 +19,14 @@ import (
 // desk is an office that writes down what it is asked for.
 type desk struct {
 	quorum   office.Quorum
-	assigned map[office.Key]int32
+	assigned map[assignment.Key]int32
 	removed  []int32
 	err      error
 }
 
 func (d *desk) Quorum() (office.Quorum, error) { return d.quorum, d.err }
 
-func (d *desk) Assign(_ context.Context, leaders map[office.Key]int32) error {
+func (d *desk) Assign(_ context.Context, leaders map[assignment.Key]int32) error {
 	if d.err == nil {
 		d.assigned = leaders
 	}
@@ -80,9 +80,9 @@ func TestReassignments(t *testing.T) {
 			d.assigned = nil
 			row := ask[*kmsg.AlterPartitionAssignmentsResponse](b, reassign(test.partition, test.replicas)).Topics[0].Partitions[0]
 			expectCode(t, test.name, row.ErrorCode, test.want)
-			var want map[office.Key]int32
+			var want map[assignment.Key]int32
 			if test.want == nil {
-				want = map[office.Key]int32{{Topic: topic.ID, Partition: test.partition}: test.to}
+				want = map[assignment.Key]int32{{Topic: topic.ID, Partition: test.partition}: test.to}
 			}
 			if !maps.Equal(d.assigned, want) {
 				t.Errorf("the office was asked for %v, want %v", d.assigned, want)

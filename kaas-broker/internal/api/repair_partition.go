@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
@@ -39,7 +40,7 @@ func (h *Handlers) repair(ctx context.Context, r partitionrepair.Request) (parti
 		if err != nil {
 			return partitionrepair.Report{}, err
 		}
-		k = office.Key{Topic: topic.ID, Partition: r.Partition}
+		k = assignment.Key{Topic: topic.ID, Partition: r.Partition}
 	}
 	report, err := h.Partitions.Repair(ctx, k, r.DryRun)
 	if errors.Is(err, ownership.ErrRepairing) {

@@ -106,7 +106,7 @@ type State interface {
 	// the order of takeovers.
 	Leader(topic *catalog.Topic, partition int32) int32
 	// Moves are the recent leader changes of a partition. Only the active controller knows them.
-	Moves(office.Key) []office.Move
+	Moves(assignment.Key) []office.Move
 	// PeerClient authenticates this broker on the peer ports of others; nil for a single broker.
 	PeerClient() *http.Client
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.

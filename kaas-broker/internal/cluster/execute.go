@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -38,7 +38,7 @@ func (f *forwarder) execute(ctx context.Context, r peer.Request) ([]byte, error)
 	var start protocol.StartFunc
 	switch route := f.handlers.Load().Find(r.Key); {
 	case r.Own:
-		start, r.Subject = route.Internal, auth.Subject{Principal: owner.Principal}
+		start, r.Subject = route.Internal, auth.Subject{Principal: adminauth.Principal}
 	case route.OnController != nil:
 		start = route.Start
 	}

@@ -24,11 +24,11 @@ const (
 type incumbency struct {
 	elected    func() bool
 	checkClaim func() error
-	slots      chan struct{}
+	permits    chan struct{}
 }
 
 func newIncumbency(elected func() bool, checkClaim func() error) incumbency {
-	return incumbency{elected: elected, checkClaim: checkClaim, slots: make(chan struct{}, maxClaimChecks)}
+	return incumbency{elected: elected, checkClaim: checkClaim, permits: make(chan struct{}, maxClaimChecks)}
 }
 
 // holds reports whether this broker is elected and has not lost its claim. A check that fails for
@@ -37,7 +37,7 @@ func (i incumbency) holds(ctx context.Context) bool {
 	if !i.elected() {
 		return false
 	}
-	err := vfs.BoundedCall{Slots: i.slots, OverdueAfter: termPoll, Overdue: i.awaitCheck}.Run(ctx, i.checkClaim)
+	err := vfs.BoundedCall{Slots: i.permits, OverdueAfter: termPoll, Overdue: i.awaitCheck}.Run(ctx, i.checkClaim)
 	return !errors.Is(err, clusterdir.ErrFenced) && !errors.Is(err, clusterdir.ErrNotClaimed) && i.elected()
 }
 

@@ -81,7 +81,7 @@ func (m *membership) Leader(topic *catalog.Topic, partition int32) int32 {
 	return m.view.Leader(topic, partition).Leader
 }
 
-func (m *membership) Moves(k office.Key) []office.Move {
+func (m *membership) Moves(k assignment.Key) []office.Move {
 	if o := m.office.current.Load(); o != nil {
 		return o.Moves(k)
 	}

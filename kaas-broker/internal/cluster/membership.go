@@ -69,7 +69,7 @@ func (m *membership) connect() {
 	m.view = clusterview.New(clusterview.Options{
 		Node: node, Advertised: o.Advertised.Lookup, Assignment: m.placement.Current,
 		Own: func(topic uuid.UUID, partition int32) (int32, bool) {
-			return o.DataPlane.Own(office.Key{Topic: topic, Partition: partition})
+			return o.DataPlane.Own(assignment.Key{Topic: topic, Partition: partition})
 		},
 	})
 	m.election = election.New(election.Options{

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -24,7 +25,7 @@ func (o soleOffice) Quorum() (office.Quorum, error) {
 	}, nil
 }
 
-func (soleOffice) Assign(context.Context, map[office.Key]int32) error { return nil }
+func (soleOffice) Assign(context.Context, map[assignment.Key]int32) error { return nil }
 
 func (soleOffice) Remove(int32) error { return office.ErrNeeded }
 
@@ -41,7 +42,7 @@ func (a *activeOffice) Quorum() (office.Quorum, error) {
 	return o.Quorum(), nil
 }
 
-func (a *activeOffice) Assign(ctx context.Context, leaders map[office.Key]int32) error {
+func (a *activeOffice) Assign(ctx context.Context, leaders map[assignment.Key]int32) error {
 	o := a.current.Load()
 	if o == nil {
 		return metastore.ErrNoController

@@ -11,8 +11,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
@@ -48,7 +48,7 @@ func (p *peerClient) clientTLS(node int32) *tls.Config { return p.trust.Load().C
 func (p *peerClient) at(address string) peer.Service { return p.client.Load().At(address) }
 
 // release asks a leader to hand a partition over.
-func (p *peerClient) release(ctx context.Context, address string, k office.Key, epoch int32) error {
+func (p *peerClient) release(ctx context.Context, address string, k assignment.Key, epoch int32) error {
 	return p.at(address).Release(ctx, k, epoch)
 }
 

@@ -51,13 +51,13 @@ func (s *singleState) Assignment() *assignment.Assignment {
 }
 
 func (s *singleState) Leader(topic *catalog.Topic, partition int32) int32 {
-	if _, leads := s.partitions.Own(office.Key{Topic: topic.ID, Partition: partition}); leads {
+	if _, leads := s.partitions.Own(assignment.Key{Topic: topic.ID, Partition: partition}); leads {
 		return s.options.Config.BrokerID
 	}
 	return api.NoBroker
 }
 
-func (*singleState) Moves(office.Key) []office.Move { return nil }
+func (*singleState) Moves(assignment.Key) []office.Move { return nil }
 
 func (*singleState) PeerClient() *http.Client { return nil }
 

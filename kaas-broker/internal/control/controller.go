@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/openfiles"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -34,7 +34,7 @@ type Options struct {
 	Settings  *access.Settings
 	Format    *formatlevel.Broker
 	DataPlane *dataplane.Ref
-	Files     openfiles.Budget
+	Files     limits.FileBudget
 	// Elected runs during each term, until its context ends.
 	Elected func(context.Context, *Term)
 	// MissingData is broker.Options.MissingData.

@@ -12,7 +12,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
@@ -62,7 +62,7 @@ func (r *Ref) Await(ctx context.Context) (*Plane, error) {
 }
 
 // Own is ownership.Manager.Own. A broker without a Plane has never led anything.
-func (r *Ref) Own(k office.Key) (epoch int32, leads bool) {
+func (r *Ref) Own(k assignment.Key) (epoch int32, leads bool) {
 	if p := r.plane.Load(); p != nil {
 		return p.Partitions.Own(k)
 	}

@@ -34,12 +34,12 @@ type Unbinder struct {
 	// Slots is the number of coordinator slots.
 	Slots int
 
-	finished sync.Map // of office.Key
+	finished sync.Map // of assignment.Key
 }
 
 // partition is a partition of a topic, or a coordinator slot, as one assignment shows it.
 type partition struct {
-	key   office.Key
+	key   assignment.Key
 	topic *assignment.Topic // nil for a slot
 	row   assignment.Partition
 }
@@ -130,7 +130,7 @@ func partitionsIn(a *assignment.Assignment, state assignment.TopicState) []parti
 			continue
 		}
 		for i, row := range t.Partitions {
-			all = append(all, partition{office.Key{Topic: t.ID, Partition: int32(i)}, t, row})
+			all = append(all, partition{assignment.Key{Topic: t.ID, Partition: int32(i)}, t, row})
 		}
 	}
 	return all

@@ -17,9 +17,9 @@ type Growth struct {
 	Total int32 // how many it shall have; more than now
 	// Replicas are a manual assignment of the new partitions, as in NewTopic.
 	Replicas [][]int32
-	// binding is the configuration that says which volumes are for the new partitions; nil: the
+	// affinity is the configuration that says which volumes are for the new partitions; nil: the
 	// topic's.
-	binding map[string]string
+	affinity map[string]string
 	// declared says that the topic's declarer asks for it, whom no guard stops.
 	declared bool
 }
@@ -85,7 +85,7 @@ func (c *checks) growth(g Growth) (*assignment.Topic, []string, error) {
 	if err := cmp.Or(c.partitions(g.Total), c.room(g.Total-present)); err != nil {
 		return nil, nil, err
 	}
-	config := g.binding
+	config := g.affinity
 	if config == nil {
 		config = row.Config
 	}

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -14,12 +14,12 @@ type checks struct {
 	store  *Store
 	draft  *assignment.Draft
 	total  int               // partitions of all topics
-	load   binding.Load      // the same by volume
+	load   affinity.Load     // the same by volume
 	folded map[string]string // topic name by catalog.Fold of it
 }
 
 func (s *Store) checksOf(draft *assignment.Draft) *checks {
-	c := &checks{store: s, draft: draft, load: binding.Load{}, folded: map[string]string{}}
+	c := &checks{store: s, draft: draft, load: affinity.Load{}, folded: map[string]string{}}
 	for _, t := range draft.Topics() {
 		if t.HoldsName() {
 			c.total += len(t.Partitions)

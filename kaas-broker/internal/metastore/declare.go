@@ -90,7 +90,7 @@ func (s *Store) declarePartitions(ctx context.Context, row *assignment.Topic, d 
 	present := int32(len(row.Partitions))
 	switch {
 	case d.Partitions > present:
-		growth := Growth{Topic: row.Name, Total: d.Partitions, binding: merge(row.Config, row.Declared, d), declared: true}
+		growth := Growth{Topic: row.Name, Total: d.Partitions, affinity: merge(row.Config, row.Declared, d), declared: true}
 		return s.CreatePartitions(ctx, []Growth{growth}, false)[0].Err
 	case d.Partitions == present || d.Partitions == 0 || row.Declared != nil && row.Declared.Partitions == d.Partitions:
 		return nil

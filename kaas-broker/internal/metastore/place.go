@@ -5,13 +5,13 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 // eligible names the volumes that new partitions of a topic with this configuration can be made on.
 func (s *Store) eligible(config map[string]string) ([]string, error) {
-	names, err := binding.Of(config).Eligible(s.options.Volumes.Members())
+	names, err := affinity.Of(config).Eligible(s.options.Volumes.Members())
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidVolumeBinding, err)
 	}
@@ -53,11 +53,11 @@ func (c *checks) choose(config map[string]string, present []assignment.Partition
 	if err != nil {
 		return nil, err
 	}
-	own := binding.Load{}
+	own := affinity.Load{}
 	for i := range present {
 		own[present[i].Home().Volume]++
 	}
-	return binding.Spread(eligible, own, c.load, int(n)), nil
+	return affinity.Spread(eligible, own, c.load, int(n)), nil
 }
 
 // settle records volumes for the last partitions of a row.
@@ -70,7 +70,7 @@ func settle(row *assignment.Topic, volumes []string) {
 // checkBinding judges another configuration of a topic. One that says the same of volumes as before
 // is not refused because a volume has gone since.
 func (s *Store) checkBinding(row *assignment.Topic, config map[string]string) error {
-	if !slices.ContainsFunc(binding.Keys(), func(key string) bool { return row.Config[key] != config[key] }) {
+	if !slices.ContainsFunc(affinity.Keys(), func(key string) bool { return row.Config[key] != config[key] }) {
 		return nil
 	}
 	_, err := s.eligible(config)

@@ -106,13 +106,13 @@ func TestPartitionsAreSpreadOverVolumes(t *testing.T) {
 	p := startPooled(t)
 	free, err := p.create("free", 5, nil)
 	must(t, err)
-	expect(t, "without a binding", p.homes(t, free), map[string]int{"default": 3, "bulk": 2})
+	expect(t, "without an affinity", p.homes(t, free), map[string]int{"default": 3, "bulk": 2})
 	bound, err := p.create("bound", 2, map[string]string{"kaas.volumes": "premium"})
 	must(t, err)
 	expect(t, "on a reserved volume", p.homes(t, bound), map[string]int{"premium": 2})
 
 	must(t, p.set("bound", "kaas.volumes", "bulk,premium"))
-	expect(t, "after another binding", p.homes(t, bound), map[string]int{"premium": 2})
+	expect(t, "after another affinity", p.homes(t, bound), map[string]int{"premium": 2})
 	must(t, p.grow("bound", 6))
 	expect(t, "grown", p.homes(t, bound), map[string]int{"premium": 3, "bulk": 3})
 

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
@@ -109,7 +109,7 @@ func (s *Store) Size(ctx context.Context, t *assignment.Topic) (int64, error) {
 // Outside counts the partitions of a topic that lie on volumes which its configuration does not
 // allow: it was changed after they were made, or they were moved.
 func (s *Store) Outside(t *assignment.Topic) int {
-	return binding.Outside(t, s.options.Volumes.Members())
+	return affinity.Outside(t, s.options.Volumes.Members())
 }
 
 // volumesOf names the volumes that the partitions of a topic lie on, in order.

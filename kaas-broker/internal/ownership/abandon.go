@@ -6,7 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -36,7 +36,7 @@ func (m *Manager) dropLocked(topic *catalog.Topic) {
 	var closings []<-chan struct{}
 	var open []*storage.Partition
 	for index := range topic.Partitions {
-		k := office.Key{Topic: topic.ID, Partition: index}
+		k := assignment.Key{Topic: topic.ID, Partition: index}
 		e := m.entries[k]
 		if e == nil {
 			continue

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -15,8 +14,8 @@ import (
 // Of a takeover in the queue, a takeover under way and a retry that is timed there is at most one,
 // and none while the partition is led: taking over a partition that is led well would fence it.
 type entry struct {
-	key   office.Key // never changes
-	label string     // never changes
+	key   assignment.Key // never changes
+	label string         // never changes
 
 	place     place
 	home      assignment.Home    // where to look for it: the latest that anybody told of, see later
@@ -50,7 +49,7 @@ type taking struct {
 	done   chan struct{} // closed when it has returned, and what it opened for an entry that is gone is closed
 }
 
-func newEntry(k office.Key, label string, at place) *entry {
+func newEntry(k assignment.Key, label string, at place) *entry {
 	return &entry{key: k, label: label, place: at, home: at.home(), wanted: true, changed: make(chan struct{})}
 }
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -23,7 +23,7 @@ type Health struct {
 
 // Damage is corrupt data that a takeover or a read has found.
 type Damage struct {
-	Key     office.Key
+	Key     assignment.Key
 	Topic   string // empty for a slot
 	Offline bool   // the partition is among the failed ones
 	Err     error

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -88,7 +89,7 @@ type Manager struct {
 
 	mu        sync.Mutex
 	closed    bool
-	entries   map[office.Key]*entry
+	entries   map[assignment.Key]*entry
 	topics    map[uuid.UUID]*catalog.Topic
 	departing map[uuid.UUID]chan struct{} // topics whose files are being closed; see depart
 	unbinding map[uuid.UUID]chan struct{} // topics whose partitions are not abandoned yet; see giveUp
@@ -116,7 +117,7 @@ func New(o Options) *Manager {
 		o.Tracer = noop.Tracer{}
 	}
 	m := &Manager{
-		options: o, entries: make(map[office.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
+		options: o, entries: make(map[assignment.Key]*entry), topics: make(map[uuid.UUID]*catalog.Topic), departing: make(map[uuid.UUID]chan struct{}),
 		arrived: make(chan struct{}), queues: make(map[string]*queue), lines: make(map[string]*line), littered: make(map[uuid.UUID]struct{}),
 		moved: make(chan struct{}, 1), litter: make(chan struct{}, 1), unbinding: make(map[uuid.UUID]chan struct{}),
 	}
@@ -175,7 +176,7 @@ func (m *Manager) follow() {
 func (m *Manager) adoptLocked(topic *catalog.Topic) {
 	m.topics[topic.ID] = topic
 	for index := range topic.Partitions {
-		k := office.Key{Topic: topic.ID, Partition: index}
+		k := assignment.Key{Topic: topic.ID, Partition: index}
 		m.steerLocked(k, func() string { return labelOf(topic, index) }, m.placeOf(topic, index))
 	}
 }
@@ -210,7 +211,7 @@ func (m *Manager) Await(ctx context.Context, topic *catalog.Topic, index int32) 
 		}
 		m.mu.Unlock()
 		if errors.Is(err, ErrElsewhere) {
-			return nil, errors.Join(err, m.options.Plan.AwaitLeader(ctx, office.Key{Topic: topic.ID, Partition: index}))
+			return nil, errors.Join(err, m.options.Plan.AwaitLeader(ctx, assignment.Key{Topic: topic.ID, Partition: index}))
 		}
 		if !errors.Is(err, ErrTakingOver) {
 			return p, err
@@ -234,7 +235,7 @@ func wait(ctx context.Context, e *entry, changed <-chan struct{}) error {
 // entryLocked finds the entry. A topic that was published a moment ago may not have one yet: it is
 // made here.
 func (m *Manager) entryLocked(topic *catalog.Topic, index int32) (*entry, error) {
-	k := office.Key{Topic: topic.ID, Partition: index}
+	k := assignment.Key{Topic: topic.ID, Partition: index}
 	if e := m.entries[k]; e != nil {
 		return e, nil
 	}

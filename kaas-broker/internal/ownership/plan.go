@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -14,31 +15,33 @@ import (
 // log engine decide who may write.
 type Plan interface {
 	// Shall reports whether this broker shall lead a partition or slot. It never blocks.
-	Shall(k office.Key) bool
+	Shall(k assignment.Key) bool
 	// Epoch is the newest at which anybody is known to have led a partition or slot. It never
 	// blocks.
-	Epoch(k office.Key) int32
+	Epoch(k assignment.Key) int32
 	// Watch sends to ch after each change of the plan, without ever waiting for it.
 	Watch(ch chan<- struct{}) (stop func())
 	// Vacate asks the present leader, if there is one, to hand a partition over. It returns when
 	// that is done, or when it is time to take the partition without it.
-	Vacate(ctx context.Context, k office.Key)
+	Vacate(ctx context.Context, k assignment.Key)
 	// Entitled asks the controller whether this broker may still take a partition, see
 	// storage.TakeOptions.
-	Entitled(k office.Key) error
+	Entitled(k assignment.Key) error
 	// AwaitLeader returns when the partition is led, by whomever, or when ctx ends.
-	AwaitLeader(ctx context.Context, k office.Key) error
+	AwaitLeader(ctx context.Context, k assignment.Key) error
 }
 
 // ErrElsewhere means that another broker leads the partition, or shall lead it.
 var ErrElsewhere = errors.New("partition is led by another broker")
 
 // shall reports whether this broker shall lead a partition.
-func (m *Manager) shall(k office.Key) bool { return m.options.Plan == nil || m.options.Plan.Shall(k) }
+func (m *Manager) shall(k assignment.Key) bool {
+	return m.options.Plan == nil || m.options.Plan.Shall(k)
+}
 
 // steerLocked makes the entry of a partition follow the plan. What is led and shall be led by
 // another broker is served until that one asks for it, or takes it.
-func (m *Manager) steerLocked(k office.Key, label func() string, at place) *entry {
+func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *entry {
 	shall, e := m.shall(k), m.entries[k]
 	switch {
 	case e == nil && shall:
@@ -88,7 +91,7 @@ func (m *Manager) evictLocked(e *entry) {
 }
 
 // announceArrivalLocked wakes those who wait for a slot that was led elsewhere.
-func (m *Manager) announceArrivalLocked(k office.Key) {
+func (m *Manager) announceArrivalLocked(k assignment.Key) {
 	if k.IsSlot() {
 		close(m.arrived)
 		m.arrived = make(chan struct{})
@@ -99,7 +102,7 @@ func (m *Manager) announceArrivalLocked(k office.Key) {
 // leadership that it knows: any other is refused with ErrElsewhere, because it speaks of one that
 // has ended. A move to another volume ends: the next leader takes the partition wherever it is
 // then.
-func (m *Manager) Release(ctx context.Context, k office.Key, epoch storage.Epoch) error {
+func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.Epoch) error {
 	m.mu.Lock()
 	e := m.entries[k]
 	if m.closed || e == nil || !e.led() || e.partition.Epoch() != epoch {
@@ -150,7 +153,7 @@ func (m *Manager) Led() []office.Led {
 
 // Own is the epoch of this broker's newest leadership of a partition, -1 if none is known, and
 // whether it has not ended.
-func (m *Manager) Own(k office.Key) (epoch int32, leads bool) {
+func (m *Manager) Own(k assignment.Key) (epoch int32, leads bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e := m.entries[k]

@@ -10,7 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -20,21 +20,21 @@ var errNotEntitled = errors.New("another broker shall lead it by now")
 // plan assigns partitions to this broker as the test says.
 type plan struct {
 	mu       sync.Mutex
-	mine     map[office.Key]bool
+	mine     map[assignment.Key]bool
 	epoch    int32 // of whoever leads, as far as is known
 	refused  bool  // by Entitled
 	moved    bool  // Entitled finds out that another broker shall lead by now
-	vacated  []office.Key
+	vacated  []assignment.Key
 	watchers []chan<- struct{}
 }
 
-func (p *plan) Shall(k office.Key) bool {
+func (p *plan) Shall(k assignment.Key) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.mine[k]
 }
 
-func (p *plan) Epoch(office.Key) int32 {
+func (p *plan) Epoch(assignment.Key) int32 {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.epoch
@@ -47,17 +47,17 @@ func (p *plan) Watch(ch chan<- struct{}) (stop func()) {
 	return func() {}
 }
 
-func (p *plan) Vacate(_ context.Context, k office.Key) {
+func (p *plan) Vacate(_ context.Context, k assignment.Key) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.vacated = append(p.vacated, k)
 }
 
-func (p *plan) Entitled(office.Key) error {
+func (p *plan) Entitled(assignment.Key) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.moved {
-		p.mine = map[office.Key]bool{}
+		p.mine = map[assignment.Key]bool{}
 	}
 	if p.refused || p.moved {
 		return errNotEntitled
@@ -65,10 +65,10 @@ func (p *plan) Entitled(office.Key) error {
 	return nil
 }
 
-func (p *plan) AwaitLeader(context.Context, office.Key) error { return nil }
+func (p *plan) AwaitLeader(context.Context, assignment.Key) error { return nil }
 
 // assign changes who shall lead a partition, and returns when the manager has acted on it.
-func (p *plan) assign(k office.Key, mine bool) {
+func (p *plan) assign(k assignment.Key, mine bool) {
 	p.mu.Lock()
 	p.mine[k] = mine
 	for _, ch := range p.watchers {
@@ -81,13 +81,13 @@ func (p *plan) assign(k office.Key, mine bool) {
 	synctest.Wait()
 }
 
-func key(topic *catalog.Topic, partition int32) office.Key {
-	return office.Key{Topic: topic.ID, Partition: partition}
+func key(topic *catalog.Topic, partition int32) assignment.Key {
+	return assignment.Key{Topic: topic.ID, Partition: partition}
 }
 
 func planned(t *testing.T, test func(b *bench, p *plan)) {
 	t.Helper()
-	p := &plan{mine: map[office.Key]bool{}}
+	p := &plan{mine: map[assignment.Key]bool{}}
 	bubble(t, ownership.Options{Plan: p}, func(b *bench) { test(b, p) })
 }
 

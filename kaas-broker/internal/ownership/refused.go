@@ -5,12 +5,11 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 // refusal says why nothing may be acknowledged in a partition's home, or is nil.
-func (m *Manager) refusal(k office.Key, home assignment.Home) error {
+func (m *Manager) refusal(k assignment.Key, home assignment.Home) error {
 	if k.IsSlot() {
 		return m.options.Volumes.Refusal(home.Volume, volumes.ClusterDir)
 	}
@@ -34,7 +33,7 @@ func (m *Manager) abandonRefusedLocked(e *entry) (abandoned bool) {
 }
 
 // reportUnsafe passes on a takeover's proof that its volume does not fence.
-func (m *Manager) reportUnsafe(k office.Key, home assignment.Home, err error) {
+func (m *Manager) reportUnsafe(k assignment.Key, home assignment.Home, err error) {
 	switch {
 	case m.options.Unsafe == nil || !errors.Is(err, storage.ErrNotFencing):
 	case k.IsSlot():

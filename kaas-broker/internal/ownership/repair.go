@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -19,7 +19,7 @@ var ErrRepairing = errors.New("a repair of the partition is under way")
 //
 // Errors: ErrElsewhere, ErrUnknownPartition for a slot that does not exist, ErrRepairing, and those
 // of storage.Engine.Take.
-func (m *Manager) Repair(ctx context.Context, k office.Key, dryRun bool) (partitionrepair.Report, error) {
+func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (partitionrepair.Report, error) {
 	e, err := m.beginRepair(k)
 	if err != nil {
 		return partitionrepair.Report{}, err
@@ -42,7 +42,7 @@ func (m *Manager) Repair(ctx context.Context, k office.Key, dryRun bool) (partit
 	return report, nil
 }
 
-func (m *Manager) beginRepair(k office.Key) (*entry, error) {
+func (m *Manager) beginRepair(k assignment.Key) (*entry, error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	e, slots := m.entries[k], m.options.Slots

@@ -11,14 +11,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // damaged returns a served topic whose first batch of three is damaged.
-func (b *bench) damaged() (*catalog.Topic, office.Key) {
+func (b *bench) damaged() (*catalog.Topic, assignment.Key) {
 	topic := b.publish("t", 1)
 	for range 3 {
 		must(b.t, write(b.t, b.led(topic, 0)))
@@ -33,7 +33,7 @@ func (b *bench) damaged() (*catalog.Topic, office.Key) {
 	defer file.Close()
 	_, err = file.WriteAt([]byte("!"), 70)
 	must(b.t, err)
-	return topic, office.Key{Topic: topic.ID}
+	return topic, assignment.Key{Topic: topic.ID}
 }
 
 func TestRepairOutlastsItsClientAndTheTakeoverTimeout(t *testing.T) {

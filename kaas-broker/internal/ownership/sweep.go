@@ -9,7 +9,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -116,7 +115,7 @@ func (m *Manager) settledOf(topic *catalog.Topic) map[int32]settled {
 	defer m.mu.Unlock()
 	all := make(map[int32]settled)
 	for index := range topic.Partitions {
-		e := m.entries[office.Key{Topic: topic.ID, Partition: index}]
+		e := m.entries[assignment.Key{Topic: topic.ID, Partition: index}]
 		if e != nil && e.led() && e.place.home() == e.term.home {
 			all[index] = settled{e.term.home, e.partition.Epoch()}
 		}

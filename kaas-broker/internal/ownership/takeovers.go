@@ -12,7 +12,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -119,7 +118,7 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 
 // entitled asks whether this broker may still take a partition, and in this home. Asking brings the
 // catalog up to date.
-func (m *Manager) entitled(k office.Key, at place, home assignment.Home) error {
+func (m *Manager) entitled(k assignment.Key, at place, home assignment.Home) error {
 	var err error
 	if m.options.Plan != nil {
 		err = m.options.Plan.Entitled(k)

@@ -8,7 +8,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // Leaders is a placement for those who deliver markers to partitions and slots.
@@ -16,7 +15,7 @@ type Leaders struct {
 	*Placement
 	// Own is the epoch of this broker's newest leadership of a partition, and whether it still
 	// leads.
-	Own func(k office.Key) (epoch int32, leads bool)
+	Own func(k assignment.Key) (epoch int32, leads bool)
 }
 
 var _ delivery.Leaders = Leaders{}

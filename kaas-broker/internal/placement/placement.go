@@ -12,7 +12,6 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const (
@@ -40,7 +39,7 @@ type Options struct {
 	Session Session
 	Read    func() (*assignment.Assignment, error) // the newest file
 	// Release asks the broker at an address for peers to hand a partition over.
-	Release func(ctx context.Context, address string, k office.Key, epoch int32) error
+	Release func(ctx context.Context, address string, k assignment.Key, epoch int32) error
 	// Apply shows an assignment to the rest of the broker, before anybody is told of it here.
 	Apply  func(*assignment.Assignment)
 	Logger zerolog.Logger
@@ -151,7 +150,7 @@ func (p *Placement) Await(ctx context.Context, done func(*assignment.Assignment)
 }
 
 // Row finds what an assignment says of a partition or slot.
-func Row(a *assignment.Assignment, k office.Key) (assignment.Partition, bool) {
+func Row(a *assignment.Assignment, k assignment.Key) (assignment.Partition, bool) {
 	rows := a.Slots
 	if !k.IsSlot() {
 		t, known := a.Topic(k.Topic)
@@ -167,7 +166,7 @@ func Row(a *assignment.Assignment, k office.Key) (assignment.Partition, bool) {
 }
 
 // Leader is who leads a partition, and is alive.
-func Leader(a *assignment.Assignment, k office.Key) (leader assignment.Broker, epoch int32, found bool) {
+func Leader(a *assignment.Assignment, k assignment.Key) (leader assignment.Broker, epoch int32, found bool) {
 	row, known := Row(a, k)
 	if !known {
 		return leader, 0, false
@@ -177,13 +176,13 @@ func Leader(a *assignment.Assignment, k office.Key) (leader assignment.Broker, e
 }
 
 // Shall reports whether this broker shall lead a partition.
-func (p *Placement) Shall(k office.Key) bool {
+func (p *Placement) Shall(k assignment.Key) bool {
 	row, known := Row(p.Current(), k)
 	return known && row.Assigned == p.options.Node
 }
 
 // Epoch is the newest at which anybody is known to have led a partition, -1 if it is unknown.
-func (p *Placement) Epoch(k office.Key) int32 {
+func (p *Placement) Epoch(k assignment.Key) int32 {
 	row, known := Row(p.Current(), k)
 	if !known {
 		return -1
@@ -194,7 +193,7 @@ func (p *Placement) Epoch(k office.Key) int32 {
 // Vacate asks the present leader to hand a partition over. It returns after a second at most, after
 // a refusal, and when there is nobody to ask: then the partition is taken without it, which is as
 // safe.
-func (p *Placement) Vacate(ctx context.Context, k office.Key) {
+func (p *Placement) Vacate(ctx context.Context, k assignment.Key) {
 	leader, epoch, found := Leader(p.Current(), k)
 	if !found || leader.ID == p.options.Node || leader.Peer == "" {
 		return
@@ -209,7 +208,7 @@ func (p *Placement) Vacate(ctx context.Context, k office.Key) {
 
 // Entitled reports whether this broker may still take a partition. With a session the controller is
 // asked, which checks its own claim first: one that was frozen must not entitle anybody.
-func (p *Placement) Entitled(k office.Key) error {
+func (p *Placement) Entitled(k assignment.Key) error {
 	var err error
 	if p.options.Session.InSession() {
 		ctx, cancel := context.WithTimeout(context.Background(), confirmPatience)
@@ -228,7 +227,7 @@ func (p *Placement) Entitled(k office.Key) error {
 }
 
 // AwaitLeader returns when a living broker leads the partition.
-func (p *Placement) AwaitLeader(ctx context.Context, k office.Key) error {
+func (p *Placement) AwaitLeader(ctx context.Context, k assignment.Key) error {
 	return p.Await(ctx, func(a *assignment.Assignment) bool {
 		_, _, found := Leader(a, k)
 		return found

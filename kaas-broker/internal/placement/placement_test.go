@@ -12,14 +12,13 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const self, other = 1, 2
 
 var (
 	topicID = uuid.MustParse("00000000-0000-0000-0000-000000000001")
-	first   = office.Key{Topic: topicID}
+	first   = assignment.Key{Topic: topicID}
 	errCut  = errors.New("the controller does not answer")
 )
 
@@ -54,7 +53,7 @@ func start(s *session, choose func(*placement.Options)) *placement.Placement {
 	o := placement.Options{
 		Node: self, Session: s, Apply: func(*assignment.Assignment) {},
 		Read:    func() (*assignment.Assignment, error) { return assignment.Empty(), nil },
-		Release: func(context.Context, string, office.Key, int32) error { return nil },
+		Release: func(context.Context, string, assignment.Key, int32) error { return nil },
 	}
 	choose(&o)
 	return placement.New(o)
@@ -145,7 +144,7 @@ func TestVacateAsksTheLivingLeader(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var asked []string
 		p := start(&session{}, func(o *placement.Options) {
-			o.Release = func(ctx context.Context, address string, _ office.Key, epoch int32) error {
+			o.Release = func(ctx context.Context, address string, _ assignment.Key, epoch int32) error {
 				if epoch != 4 {
 					t.Errorf("asked to release epoch %d, want 4", epoch)
 				}

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionset"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 )
 
@@ -57,7 +57,7 @@ func (s *snapshot) memberRows(group string) []memberRow {
 	for i, c := range s.consumers[group] {
 		rows[i] = memberRow{
 			ID: c.ID, Instance: c.Instance, Client: c.Client, Epoch: c.Epoch, Reconciling: c.Reconciling,
-			Assignment: displayName(partitionset.Set(c.Assignment).String()),
+			Assignment: displayName(display.PartitionSet(c.Assignment).String()),
 		}
 		for topic, partitions := range c.Assignment {
 			rows[i].Partitions += len(partitions)

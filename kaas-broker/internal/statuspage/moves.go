@@ -45,9 +45,9 @@ func (m partitionMove) label() string {
 }
 
 // recentMoves summarizes the controller's history of leader changes, the newest first.
-func recentMoves(a *assignment.Assignment, history func(office.Key) []office.Move) []Move {
+func recentMoves(a *assignment.Assignment, history func(assignment.Key) []office.Move) []Move {
 	var all []partitionMove
-	collect := func(topic *assignment.Topic, key office.Key, partitions []assignment.Partition) {
+	collect := func(topic *assignment.Topic, key assignment.Key, partitions []assignment.Partition) {
 		for i, p := range partitions {
 			if p.Moved == nil {
 				continue
@@ -62,7 +62,7 @@ func recentMoves(a *assignment.Assignment, history func(office.Key) []office.Mov
 	}
 	for _, t := range a.Topics() {
 		if t.State == assignment.Live {
-			collect(t, office.Key{Topic: t.ID}, t.Partitions)
+			collect(t, assignment.Key{Topic: t.ID}, t.Partitions)
 		}
 	}
 	collect(nil, office.Slot(0), a.Slots)

@@ -50,7 +50,7 @@ func TestMovesAreGroupedByCause(t *testing.T) {
 		{Name: "t", ID: uuid.UUID{1}, State: assignment.Live, Partitions: moved},
 		{Name: "deleted", ID: uuid.UUID{2}, State: assignment.Deleting, Partitions: moved},
 	})
-	got := recentMoves(a, func(k office.Key) []office.Move {
+	got := recentMoves(a, func(k assignment.Key) []office.Move {
 		if k.IsSlot() {
 			return []office.Move{{Time: at(900), From: 1, To: 2, Reason: "draining"}}
 		}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -13,17 +12,17 @@ import (
 
 // monitorMounts watches the two directories that the broker opens only once. Other volumes are
 // opened again by their path when their mount dies, and need no restart.
-func (s *Stores) monitorMounts() *liveness.Monitor {
+func (s *Stores) monitorMounts() *mountMonitor {
 	c := s.options.Config
-	mounts := []liveness.Mount{{Path: c.DataDir, Check: s.Data.CheckMounted}}
+	mounts := []monitoredMount{{Path: c.DataDir, Check: s.Data.CheckMounted}}
 	if s.Slots.Volume != s.Data { // else both are on one mount
-		mounts = append(mounts, liveness.Mount{Path: c.ClusterDir, Check: s.Cluster.CheckMounted})
+		mounts = append(mounts, monitoredMount{Path: c.ClusterDir, Check: s.Cluster.CheckMounted})
 	}
-	return liveness.NewMonitor(s.options.Logger, mounts...)
+	return newMountMonitor(s.options.Logger, mounts...)
 }
 
 // DeadMount says which of the data and cluster directories has lost its mount, or is nil.
-func (s *Stores) DeadMount() error { return s.liveness.Err() }
+func (s *Stores) DeadMount() error { return s.monitor.Err() }
 
 // Fault is why this broker should lead no partitions at all, or nil.
 func (s *Stores) Fault() error {

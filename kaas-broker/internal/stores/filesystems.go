@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/memory"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -155,7 +155,7 @@ func memoryBudget(c *config.Config) int64 {
 	if c.Storage.MemoryBytes > 0 {
 		return c.Storage.MemoryBytes
 	}
-	if total := memory.Limit(); total > 0 {
+	if total := limits.Memory(); total > 0 {
 		return min(total/4, maxMemory)
 	}
 	return fallbackMemory

@@ -10,7 +10,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/journals"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -40,7 +39,7 @@ type Stores struct {
 
 	options     Options
 	fileSystems fileSystems
-	liveness    *liveness.Monitor
+	monitor     *mountMonitor
 	// reopenCluster opens a new handle to the cluster directory.
 	reopenCluster func() (vfs.Dir, error)
 }
@@ -89,7 +88,7 @@ func (s *Stores) open(ctx context.Context) error {
 			return s.ClusterDirError(err)
 		}
 	}
-	s.liveness = s.monitorMounts()
+	s.monitor = s.monitorMounts()
 	if c.Mode == config.ModeDev {
 		return nil
 	}
@@ -190,7 +189,7 @@ func (s *Stores) Start() map[string]func(context.Context) error {
 	s.fileSystems.mounts.beginLogging()
 	tasks := map[string]func(context.Context) error{"volumes": s.Volumes.Run}
 	if c := s.options.Config; c.Mode != config.ModeDev {
-		tasks["mounts"] = s.liveness.Run
+		tasks["mounts"] = s.monitor.Run
 		if c.Storage.GroupAccess && s.options.Memory == nil {
 			tasks["file modes"] = s.options.shareFiles
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionset"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 )
 
 // GroupMember is a member with its partitions.
@@ -17,14 +17,14 @@ type GroupMember struct {
 	// empty if the broker does not say.
 	Type string `json:"type"`
 	// Lag is the sum over the assigned partitions whose lag is known.
-	Lag        int64            `json:"lag"`
-	Assignment partitionset.Set `json:"assignment"`
+	Lag        int64                `json:"lag"`
+	Assignment display.PartitionSet `json:"assignment"`
 
 	// Only members of a group of the type "consumer" have the fields below.
-	Epoch            *int32           `json:"epoch,omitempty"`
-	TargetAssignment partitionset.Set `json:"targetAssignment,omitzero"`
-	SubscribedTopics []string         `json:"subscribedTopics,omitempty"`
-	SubscribedRegex  string           `json:"subscribedRegex,omitempty"`
+	Epoch            *int32               `json:"epoch,omitempty"`
+	TargetAssignment display.PartitionSet `json:"targetAssignment,omitzero"`
+	SubscribedTopics []string             `json:"subscribedTopics,omitempty"`
+	SubscribedRegex  string               `json:"subscribedRegex,omitempty"`
 }
 
 // members lists the members. With a topic, it leaves out the partitions of other topics.
@@ -64,8 +64,8 @@ func consumerMember(m *kadm.ConsumerGroupMember, topic string) GroupMember {
 	return member
 }
 
-func partitionSet(topics kadm.TopicsSet, only string) partitionset.Set {
-	set := partitionset.Set{}
+func partitionSet(topics kadm.TopicsSet, only string) display.PartitionSet {
+	set := display.PartitionSet{}
 	for topic, partitions := range topics {
 		if len(partitions) > 0 && (only == "" || topic == only) {
 			set[topic] = slices.Sorted(maps.Keys(partitions))

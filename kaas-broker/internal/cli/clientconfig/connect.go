@@ -13,7 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/sasl"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 )
 
 // Cluster is a Kafka, and how to reach it.
@@ -145,8 +145,8 @@ func (c Cluster) ownerLogin(ctx context.Context) ([]sasl.Mechanism, error) {
 	ctx, cancel := context.WithTimeout(ctx, startTime)
 	defer cancel()
 	for {
-		login, err := owner.Login(c.DataDir)
-		if !errors.Is(err, owner.ErrNoUsers) {
+		login, err := adminauth.Credentials(c.DataDir)
+		if !errors.Is(err, adminauth.ErrNoUsers) {
 			return login, err
 		}
 		select {

@@ -116,7 +116,7 @@ func TestCheckpointSyncsJournaledRecords(t *testing.T) {
 	})
 }
 
-func TestWaitingForTheJournalHoldsNoSlot(t *testing.T) {
+func TestWaitingForTheJournalHoldsNoPermit(t *testing.T) {
 	s := largeFiles()
 	s.slots = 1
 	directed(t, s, func(w *world, a *broker) {

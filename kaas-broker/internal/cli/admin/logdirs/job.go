@@ -12,7 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
@@ -194,22 +194,22 @@ func (j *Job) destinations(ctx context.Context, view *View, resting []Partition)
 			fresh = append(fresh, p)
 		}
 	}
-	bindings := make(map[string]binding.Binding)
-	wanted := binding.Of(map[string]string{topicconfig.Volumes: strings.Join(j.To, ",")})
+	affinities := make(map[string]affinity.Affinity)
+	wanted := affinity.Of(map[string]string{topicconfig.Volumes: strings.Join(j.To, ",")})
 	var topics []string
 	for _, p := range fresh {
-		if _, known := bindings[p.Topic]; !known {
-			bindings[p.Topic] = wanted
+		if _, known := affinities[p.Topic]; !known {
+			affinities[p.Topic] = wanted
 			topics = append(topics, p.Topic)
 		}
 	}
 	if len(j.To) == 0 {
 		var err error
-		if bindings, err = Bindings(ctx, j.Cluster, topics); err != nil {
+		if affinities, err = Affinities(ctx, j.Cluster, topics); err != nil {
 			return nil, err
 		}
 	}
-	chosen, err := view.Spread(fresh, bindings)
+	chosen, err := view.Spread(fresh, affinities)
 	if err != nil {
 		return nil, err
 	}

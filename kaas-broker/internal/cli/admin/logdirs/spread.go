@@ -12,12 +12,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
-// Bindings asks where topics may lie.
-func Bindings(ctx context.Context, cluster *kgo.Client, topics []string) (map[string]binding.Binding, error) {
+// Affinities asks where topics may lie.
+func Affinities(ctx context.Context, cluster *kgo.Client, topics []string) (map[string]affinity.Affinity, error) {
 	if len(topics) == 0 {
 		return nil, nil
 	}
@@ -32,7 +32,7 @@ func Bindings(ctx context.Context, cluster *kgo.Client, topics []string) (map[st
 	if err != nil {
 		return nil, fmt.Errorf("ask where topics may lie: %w", err)
 	}
-	bindings := make(map[string]binding.Binding, len(topics))
+	affinities := make(map[string]affinity.Affinity, len(topics))
 	for _, row := range response.Resources {
 		values := make(map[string]string, len(row.Configs))
 		for _, c := range row.Configs {
@@ -40,15 +40,15 @@ func Bindings(ctx context.Context, cluster *kgo.Client, topics []string) (map[st
 				values[c.Name] = *c.Value
 			}
 		}
-		bindings[row.ResourceName] = binding.Of(values) // a topic that is gone has none, and does not move
+		affinities[row.ResourceName] = affinity.Of(values) // a topic that is gone has none, and does not move
 	}
-	return bindings, nil
+	return affinities, nil
 }
 
 // Spread chooses a volume for each partition: of those that its topic may lie on, without the one
 // where it is, the one with the most room. Large partitions choose first. The error says which
 // partition has no place.
-func (v *View) Spread(partitions []Partition, bindings map[string]binding.Binding) (map[Place]string, error) {
+func (v *View) Spread(partitions []Partition, affinities map[string]affinity.Affinity) (map[Place]string, error) {
 	members := make([]config.Volume, len(v.Volumes))
 	for i := range v.Volumes {
 		members[i] = v.Volumes[i].Volume
@@ -57,7 +57,7 @@ func (v *View) Spread(partitions []Partition, bindings map[string]binding.Bindin
 	sorted := slices.SortedStableFunc(slices.Values(partitions), func(a, b Partition) int { return cmp.Compare(b.Size, a.Size) })
 	destinations := make(map[Place]string, len(partitions))
 	for _, p := range sorted {
-		eligible, err := bindings[p.Topic].Eligible(members)
+		eligible, err := affinities[p.Topic].Eligible(members)
 		if err != nil {
 			return nil, fmt.Errorf("partition %s has nowhere to go: %w", p.Place, err)
 		}

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
 )
 
@@ -55,7 +55,7 @@ func TestSpread(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			key, value, _ := strings.Cut(test.wish, "=")
-			chosen, err := view.Spread(test.partitions, map[string]binding.Binding{"t": binding.Of(map[string]string{key: value})})
+			chosen, err := view.Spread(test.partitions, map[string]affinity.Affinity{"t": affinity.Of(map[string]string{key: value})})
 			var got []string
 			for place, volume := range chosen {
 				got = append(got, fmt.Sprintf("%s:%s", place, volume))

@@ -1,4 +1,4 @@
-package owner
+package adminauth
 
 import (
 	"errors"
@@ -16,9 +16,9 @@ import (
 // ErrNoUsers means that a directory lacks what brokers write there when they start.
 var ErrNoUsers = errors.New("has no file users.*.json: it is no data directory of kaas, or no broker has run there yet")
 
-// Login returns the ways to log in as the owner of the cluster whose data or cluster directory this
-// is. It only reads. Errors wrap ErrNoUsers.
-func Login(dataDir string) ([]sasl.Mechanism, error) {
+// Credentials returns the SASL mechanisms that authenticate a client as the administrator of the
+// cluster with this data or cluster directory. It only reads. Errors wrap ErrNoUsers.
+func Credentials(dataDir string) ([]sasl.Mechanism, error) {
 	decided, err := read(dataDir)
 	if err != nil {
 		return nil, fmt.Errorf("log in as the owner of the data: %w", err)

@@ -1,4 +1,4 @@
-package owner_test
+package adminauth_test
 
 import (
 	"context"
@@ -11,7 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/owner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminauth"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -41,7 +41,7 @@ func logIn(t *testing.T, server auth.Mechanism, user sasl.Mechanism) string {
 func TestOwner(t *testing.T) {
 	decided := policy.New()
 	decided.Users = map[string]map[string]auth.Verifier{}
-	for _, user := range []string{"ada", owner.User} {
+	for _, user := range []string{"ada", adminauth.User} {
 		verifier, err := scram.NewVerifier(auth.ScramSHA512, "secret", 0)
 		if err != nil {
 			t.Fatal(err)
@@ -49,17 +49,17 @@ func TestOwner(t *testing.T) {
 		decided.Users[user] = map[string]auth.Verifier{auth.ScramSHA512: verifier}
 	}
 	secret := func() []byte { return decided.Salt }
-	mechanism, err := scram.New(auth.ScramSHA512, owner.NewVerifiers(decided, secret), secret)
+	mechanism, err := scram.New(auth.ScramSHA512, adminauth.NewVerifiers(decided, secret), secret)
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := owner.Mechanism(mechanism)
+	server := adminauth.Mechanism(mechanism)
 
-	login, err := owner.Login(write(t, decided))
+	login, err := adminauth.Credentials(write(t, decided))
 	if err != nil {
 		t.Fatal(err)
 	}
-	stranger, err := owner.Login(write(t, policy.New()))
+	stranger, err := adminauth.Credentials(write(t, policy.New()))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,10 +67,10 @@ func TestOwner(t *testing.T) {
 		user sasl.Mechanism
 		want string
 	}{
-		"owner":                    {login[0], owner.Principal},
+		"owner":                    {login[0], adminauth.Principal},
 		"owner of another cluster": {stranger[0], ""},
 		"user":                     {client.Auth{User: "ada", Pass: "secret"}.AsSha512Mechanism(), "User:ada"},
-		"user of the owner's name": {client.Auth{User: owner.User, Pass: "secret"}.AsSha512Mechanism(), ""},
+		"user of the owner's name": {client.Auth{User: adminauth.User, Pass: "secret"}.AsSha512Mechanism(), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			if got := logIn(t, server, c.user); got != c.want {

@@ -1,6 +1,4 @@
-// Package openfiles divides the file descriptors of a process between partitions and connections,
-// and refuses partitions that could not all be in use at once.
-package openfiles
+package limits
 
 import (
 	"cmp"
@@ -31,8 +29,8 @@ const (
 	partitionShare, leastForPartitions = 4, 364
 )
 
-// Budget is the limit of one process, and what it needs besides the topics' partitions.
-type Budget struct {
+// FileBudget is the limit of one process, and what it needs besides the topics' partitions.
+type FileBudget struct {
 	Limit          int64      // 0: unknown
 	MaxConnections int        // 0: no limit
 	PerPartition   int        // what to plan for each; 0: enough for producers and consumers at once
@@ -44,7 +42,7 @@ type Budget struct {
 type Needs struct{ Partitions, Least, Ample int }
 
 // Needs estimates the descriptors for that many partitions. Check accepts them with a limit of Ample.
-func (b Budget) Needs(partitions int) Needs {
+func (b FileBudget) Needs(partitions int) Needs {
 	idle, busy := b.files(partitions)
 	return Needs{
 		Partitions: partitions,
@@ -54,7 +52,7 @@ func (b Budget) Needs(partitions int) Needs {
 }
 
 // files is what all but the connections need, with the partitions idle and with all in use.
-func (b Budget) files(partitions int) (idle, busy int) {
+func (b FileBudget) files(partitions int) (idle, busy int) {
 	if b.InMemory {
 		return filesOfProcess, filesOfProcess
 	}
@@ -64,7 +62,7 @@ func (b Budget) files(partitions int) (idle, busy int) {
 }
 
 // Check refuses a number of partitions that the broker could not serve all at once.
-func (b Budget) Check(partitions int) error {
+func (b FileBudget) Check(partitions int) error {
 	if b.Limit <= 0 || b.InMemory {
 		return nil
 	}
@@ -78,7 +76,7 @@ func (b Budget) Check(partitions int) error {
 
 // Connections is how many the broker accepts beside that many partitions. A flood of them would
 // otherwise make appends fail.
-func (b Budget) Connections(partitions int) int {
+func (b FileBudget) Connections(partitions int) int {
 	if b.Limit <= 0 {
 		return b.MaxConnections
 	}
@@ -87,11 +85,11 @@ func (b Budget) Connections(partitions int) int {
 	return b.atMostConfigured(max(left, b.leastConnections()))
 }
 
-func (b Budget) leastConnections() int { return max(b.limit()/connectionShare, fewConnections) }
+func (b FileBudget) leastConnections() int { return max(b.limit()/connectionShare, fewConnections) }
 
-func (b Budget) limit() int { return int(min(b.Limit, math.MaxInt32)) }
+func (b FileBudget) limit() int { return int(min(b.Limit, math.MaxInt32)) }
 
-func (b Budget) atMostConfigured(connections int) int {
+func (b FileBudget) atMostConfigured(connections int) int {
 	if b.MaxConnections <= 0 {
 		return connections
 	}
@@ -100,7 +98,7 @@ func (b Budget) atMostConfigured(connections int) int {
 
 // OpenPartitions is how many idle partitions keep their active segment open. They get a quarter of
 // the limit at most, so that claims and connections keep the rest.
-func (b Budget) OpenPartitions() int {
+func (b FileBudget) OpenPartitions() int {
 	const assumedLimit, most = 1024, 1 << 16
 	limit := b.Limit
 	if limit <= 0 {

@@ -1,4 +1,4 @@
-package binding_test
+package affinity_test
 
 import (
 	"math/rand/v2"
@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/binding"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -24,7 +24,7 @@ func TestEligible(t *testing.T) {
 		want       string
 		err        string
 	}{
-		"no binding":         {"kaas.volumes", "", "default,bulk", ""},
+		"no affinity":        {"kaas.volumes", "", "default,bulk", ""},
 		"reserved by name":   {"kaas.volumes", "premium, bulk", "bulk,premium", ""},
 		"reserved by label":  {"kaas.volume.selector", "class=premium", "premium", ""},
 		"cordoned left out":  {"kaas.volume.selector", "class=standard", "bulk", ""},
@@ -34,13 +34,13 @@ func TestEligible(t *testing.T) {
 		"a value of nothing": {"kaas.volume.selector", "nonsense", "default,bulk", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
-			got, err := binding.Of(map[string]string{c.key: c.value}).Eligible(members)
+			got, err := affinity.Of(map[string]string{c.key: c.value}).Eligible(members)
 			if strings.Join(got, ",") != c.want || (err == nil) != (c.err == "") || err != nil && !strings.Contains(err.Error(), c.err) {
 				t.Errorf("%v, %v; want %q, %q", got, err, c.want, c.err)
 			}
 		})
 	}
-	if _, err := binding.Of(nil).Eligible(members[3:]); err == nil {
+	if _, err := affinity.Of(nil).Eligible(members[3:]); err == nil {
 		t.Error("a reserved volume took a topic that does not ask for it")
 	}
 }
@@ -49,7 +49,7 @@ func TestOutside(t *testing.T) {
 	topic := &assignment.Topic{Partitions: []assignment.Partition{{}, {Volume: "old"}, {Volume: "premium"}, {Volume: "gone"}}}
 	for volumes, want := range map[string]int{"": 2, "premium": 3, "default,old": 2} {
 		topic.Config = map[string]string{"kaas.volumes": volumes}
-		if got := binding.Outside(topic, members); got != want {
+		if got := affinity.Outside(topic, members); got != want {
 			t.Errorf("%d partitions are outside of %q, want %d", got, volumes, want)
 		}
 	}
@@ -63,17 +63,17 @@ func TestSpreadIsEven(t *testing.T) {
 	volumes := []string{"default", "a", "b", "c", "d"}
 	for range 200 {
 		eligible := volumes[:1+random.IntN(len(volumes))]
-		all := binding.Load{}
+		all := affinity.Load{}
 		for range 10 {
-			n, before := 1+random.IntN(20), binding.Load{}
-			own, again, sums := binding.Load{}, binding.Load{}, binding.Load{}
+			n, before := 1+random.IntN(20), affinity.Load{}
+			own, again, sums := affinity.Load{}, affinity.Load{}, affinity.Load{}
 			for volume, count := range all {
 				before[volume], sums[volume] = count, count
 			}
-			first := binding.Spread(eligible, own, all, n)
+			first := affinity.Spread(eligible, own, all, n)
 			// Growth goes on as if all had been made at once.
 			part := random.IntN(n + 1)
-			second := append(binding.Spread(eligible, again, sums, part), binding.Spread(eligible, again, sums, n-part)...)
+			second := append(affinity.Spread(eligible, again, sums, part), affinity.Spread(eligible, again, sums, n-part)...)
 			if !slices.Equal(first, second) {
 				t.Fatalf("%d at once %v, in two steps %v; before %v", n, first, second, before)
 			}
@@ -87,7 +87,7 @@ func TestSpreadIsEven(t *testing.T) {
 	}
 }
 
-func span(volumes []string, load binding.Load) (least, most int) {
+func span(volumes []string, load affinity.Load) (least, most int) {
 	counts := make([]int, len(volumes))
 	for i, volume := range volumes {
 		counts[i] = load[volume]

@@ -9,7 +9,7 @@ import (
 
 // Compressed records that have to be looked into take memory that their client decides on: a few
 // kilobytes become 128 MiB. So only so many are looked into at the same time. Those of a usual size
-// have slots of their own, so that they do not wait behind the others.
+// have permits of their own, so that they do not wait behind the others.
 const (
 	smallDecodes = 16
 	largeDecodes = 2
@@ -17,18 +17,18 @@ const (
 	smallDecoded = 8 << 20
 )
 
-// decodeSlots bounds the memory that compressed records take when they are decompressed.
-type decodeSlots struct {
+// decodeLimiter bounds the memory that compressed records take when they are decompressed.
+type decodeLimiter struct {
 	small, large chan struct{}
 }
 
-func newDecodeSlots() decodeSlots {
-	return decodeSlots{small: make(chan struct{}, smallDecodes), large: make(chan struct{}, largeDecodes)}
+func newDecodeLimiter() decodeLimiter {
+	return decodeLimiter{small: make(chan struct{}, smallDecodes), large: make(chan struct{}, largeDecodes)}
 }
 
 // validate is batch.Validate. Records that turn out not to be small are decompressed a second time
-// when a large slot is free. The error is also that of ctx.
-func (d decodeSlots) validate(ctx context.Context, records []byte, rules batch.Rules, tripwires *batch.Tripwires) (batch.Batch, error) {
+// when a large permit is free. The error is also that of ctx.
+func (d decodeLimiter) validate(ctx context.Context, records []byte, rules batch.Rules, tripwires *batch.Tripwires) (batch.Batch, error) {
 	if !rules.Decompresses(records) {
 		return batch.Validate(records, rules, tripwires)
 	}
@@ -50,15 +50,15 @@ func (d decodeSlots) validate(ctx context.Context, records []byte, rules batch.R
 	return batch.Validate(records, rules, tripwires)
 }
 
-// takeLarge waits for a slot in which records may become as large as package batch lets them.
-func (d decodeSlots) takeLarge(ctx context.Context) (release func(), err error) {
+// takeLarge waits for a permit in which records may become as large as package batch lets them.
+func (d decodeLimiter) takeLarge(ctx context.Context) (release func(), err error) {
 	return take(ctx, d.large)
 }
 
-func take(ctx context.Context, slots chan struct{}) (release func(), err error) {
+func take(ctx context.Context, permits chan struct{}) (release func(), err error) {
 	select {
-	case slots <- struct{}{}:
-		return func() { <-slots }, nil
+	case permits <- struct{}{}:
+		return func() { <-permits }, nil
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}

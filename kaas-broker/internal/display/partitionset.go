@@ -1,6 +1,4 @@
-// Package partitionset formats the partitions of a group member for the command line and the status
-// page.
-package partitionset
+package display
 
 import (
 	"maps"
@@ -9,11 +7,11 @@ import (
 	"strings"
 )
 
-// Set lists partitions by topic name, in ascending order.
-type Set map[string][]int32
+// PartitionSet lists partitions by topic name, in ascending order.
+type PartitionSet map[string][]int32
 
 // String returns one word such as "clicks:1;orders:0,3-5", and "" for an empty set.
-func (s Set) String() string {
+func (s PartitionSet) String() string {
 	var topics []string
 	for _, topic := range slices.Sorted(maps.Keys(s)) {
 		if len(s[topic]) > 0 {

@@ -1,4 +1,4 @@
-package owner
+package adminauth
 
 import (
 	"bytes"

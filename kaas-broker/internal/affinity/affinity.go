@@ -1,8 +1,8 @@
-// Package binding says which volumes the partitions of a topic may lie on, and chooses among them.
+// Package affinity says which volumes the partitions of a topic may lie on, and chooses among them.
 //
 // A topic names volumes, selects them by their labels, or leaves the choice to the cluster. That
 // counts when a partition is made. Later it moves nothing, and what lies elsewhere is only counted.
-package binding
+package affinity
 
 import (
 	"fmt"
@@ -15,27 +15,27 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Binding is what a topic's configuration says of volumes. The zero value leaves the choice to the
+// Affinity is what a topic's configuration says of volumes. The zero value leaves the choice to the
 // cluster: all but the reserved ones.
-type Binding struct {
+type Affinity struct {
 	volumes []string          // by name
 	labels  map[string]string // that a volume must have
 }
 
-// Keys are the topic configurations that make the binding.
+// Keys are the topic configurations that make the affinity.
 func Keys() []string { return []string{topicconfig.Volumes, topicconfig.VolumeSelector} }
 
-// Of reads the binding from the overrides of a topic, by Kafka's dotted names.
-func Of(overrides map[string]string) Binding {
-	b := Binding{volumes: list(overrides, topicconfig.Volumes)}
+// Of reads the affinity from the overrides of a topic, by Kafka's dotted names.
+func Of(overrides map[string]string) Affinity {
+	a := Affinity{volumes: list(overrides, topicconfig.Volumes)}
 	for _, element := range list(overrides, topicconfig.VolumeSelector) {
-		if b.labels == nil {
-			b.labels = map[string]string{}
+		if a.labels == nil {
+			a.labels = map[string]string{}
 		}
 		label, value, _ := strings.Cut(element, "=")
-		b.labels[label] = value
+		a.labels[label] = value
 	}
-	return b
+	return a
 }
 
 // list leaves out a value that is not valid, as everything that reads configurations does.
@@ -53,27 +53,27 @@ func list(overrides map[string]string, name string) []string {
 
 // Allows reports whether the partitions of the topic may lie on a volume. One that takes no further
 // partitions may keep those that it has.
-func (b Binding) Allows(v config.Volume) bool {
-	if len(b.volumes) > 0 {
-		return slices.Contains(b.volumes, v.Name)
+func (a Affinity) Allows(v config.Volume) bool {
+	if len(a.volumes) > 0 {
+		return slices.Contains(a.volumes, v.Name)
 	}
-	for label, value := range b.labels {
+	for label, value := range a.labels {
 		if has, labeled := v.Labels[label]; !labeled || has != value {
 			return false
 		}
 	}
-	return len(b.labels) > 0 || !v.Reserved
+	return len(a.labels) > 0 || !v.Reserved
 }
 
 // Eligible names the volumes that new partitions can be made on, in the order of members. The error
 // tells people why there are none, or which name is wrong.
-func (b Binding) Eligible(members []config.Volume) ([]string, error) {
-	for _, name := range b.volumes {
+func (a Affinity) Eligible(members []config.Volume) ([]string, error) {
+	for _, name := range a.volumes {
 		if !slices.ContainsFunc(members, func(v config.Volume) bool { return v.Name == name }) {
 			return nil, fmt.Errorf("%s names %q, and the volumes are %s", topicconfig.Volumes, name, names(members))
 		}
 	}
-	allowed := slices.DeleteFunc(slices.Clone(members), func(v config.Volume) bool { return !b.Allows(v) })
+	allowed := slices.DeleteFunc(slices.Clone(members), func(v config.Volume) bool { return !a.Allows(v) })
 	var eligible []string
 	for _, v := range allowed {
 		if !v.Cordoned {
@@ -85,7 +85,7 @@ func (b Binding) Eligible(members []config.Volume) ([]string, error) {
 		return eligible, nil
 	case len(allowed) > 0:
 		return nil, fmt.Errorf("the topic may only lie on %s, and no further partitions are taken there (cordoned)", names(allowed))
-	case len(b.labels) > 0:
+	case len(a.labels) > 0:
 		return nil, fmt.Errorf("no volume has all labels of %s, and the volumes are %s", topicconfig.VolumeSelector, labeled(members))
 	default:
 		return nil, fmt.Errorf("all volumes are reserved for topics that name them: set %s", topicconfig.Volumes)
@@ -116,11 +116,11 @@ func labeled(members []config.Volume) string {
 	return strings.Join(all, ", ")
 }
 
-// Outside counts the partitions of a topic that lie on a volume which its binding does not allow.
+// Outside counts the partitions of a topic that lie on a volume which its affinity does not allow.
 func Outside(t *assignment.Topic, members []config.Volume) int {
-	b, allowed := Of(t.Config), map[string]bool{}
+	a, allowed := Of(t.Config), map[string]bool{}
 	for _, v := range members {
-		allowed[v.Name] = b.Allows(v)
+		allowed[v.Name] = a.Allows(v)
 	}
 	count := 0
 	for i := range t.Partitions {

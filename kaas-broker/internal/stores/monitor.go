@@ -1,6 +1,4 @@
-// Package liveness notices that a mount without which the broker cannot work has died, as after a
-// CephFS eviction or the end of a FUSE process. Only a new mount and a restart help then.
-package liveness
+package stores
 
 import (
 	"context"
@@ -32,29 +30,30 @@ func isDead(err error) bool {
 	return slices.ContainsFunc(deadAnswers, func(answer error) bool { return errors.Is(err, answer) })
 }
 
-// Mount is a directory without which the broker cannot work.
-type Mount struct {
+// monitoredMount is a directory without which the broker cannot work.
+type monitoredMount struct {
 	Path  string       // for messages
 	Check func() error // opens a file that always exists
 }
 
-// Monitor watches mounts. One that hangs is not dead: a restart would not help there. It is safe
+// mountMonitor notices a dead mount, as after a CephFS eviction or the end of a FUSE process. Only a
+// new mount and a restart help then. A mount that hangs is not dead. The monitor is safe
 // for concurrent use.
-type Monitor struct {
-	mounts []Mount
+type mountMonitor struct {
+	mounts []monitoredMount
 	log    zerolog.Logger
 
 	mu   sync.Mutex
 	dead []error // by the index in mounts
 }
 
-// NewMonitor returns a monitor that takes all mounts for alive until Run finds otherwise.
-func NewMonitor(log zerolog.Logger, mounts ...Mount) *Monitor {
-	return &Monitor{mounts: mounts, log: log, dead: make([]error, len(mounts))}
+// newMountMonitor returns a monitor that takes all mounts for alive until Run finds otherwise.
+func newMountMonitor(log zerolog.Logger, mounts ...monitoredMount) *mountMonitor {
+	return &mountMonitor{mounts: mounts, log: log, dead: make([]error, len(mounts))}
 }
 
 // Err says which mount is dead, and is nil while none is. It makes no file call.
-func (m *Monitor) Err() error {
+func (m *mountMonitor) Err() error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, err := range m.dead {
@@ -66,7 +65,7 @@ func (m *Monitor) Err() error {
 }
 
 // Run checks the mounts until ctx ends.
-func (m *Monitor) Run(ctx context.Context) error {
+func (m *mountMonitor) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	for i := range m.mounts {
 		work.Go(func() { m.watch(ctx, i) })
@@ -75,7 +74,7 @@ func (m *Monitor) Run(ctx context.Context) error {
 	return nil
 }
 
-func (m *Monitor) watch(ctx context.Context, i int) {
+func (m *mountMonitor) watch(ctx context.Context, i int) {
 	mount := m.mounts[i]
 	for failures := 0; retry.Sleep(ctx, checkInterval) == nil; {
 		switch err := mount.check(ctx); {
@@ -95,14 +94,14 @@ func (m *Monitor) watch(ctx context.Context, i int) {
 	}
 }
 
-func (m *Monitor) set(i int, err error) {
+func (m *mountMonitor) set(i int, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.dead[i] = err
 }
 
 // check leaves a call that hangs behind when ctx ends.
-func (m Mount) check(ctx context.Context) error {
+func (m monitoredMount) check(ctx context.Context) error {
 	return vfs.BoundedCall{}.Run(ctx, func() error {
 		if err := m.Check(); err != nil {
 			return fmt.Errorf("%s: %w", m.Path, err)

@@ -1,4 +1,4 @@
-package memory
+package limits
 
 import (
 	"bytes"
@@ -12,10 +12,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Limit is what the machine has, or the lowest limit of the control groups that the process is in;
+// Memory is what the machine has, or the lowest limit of the control groups that the process is in;
 // in bytes, 0 when it is unknown.
-func Limit() int64 {
-	limit := GroupLimit()
+func Memory() int64 {
+	limit := CgroupMemory()
 	var info unix.Sysinfo_t
 	if err := unix.Sysinfo(&info); err != nil {
 		return limit
@@ -27,14 +27,14 @@ func Limit() int64 {
 	return min(limit, physical)
 }
 
-// GroupLimit is the lowest memory limit, in bytes, of the process's control group and those above
+// CgroupMemory is the lowest memory limit, in bytes, of the process's control group and those above
 // it; 0 when there is none.
-func GroupLimit() int64 {
-	return groupLimit(os.DirFS("/"))
+func CgroupMemory() int64 {
+	return cgroupMemory(os.DirFS("/"))
 }
 
-// groupLimit looks below a root directory.
-func groupLimit(root fs.FS) int64 {
+// cgroupMemory looks below a root directory.
+func cgroupMemory(root fs.FS) int64 {
 	text, err := fs.ReadFile(root, "proc/self/cgroup")
 	if err != nil {
 		return 0

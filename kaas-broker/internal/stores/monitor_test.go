@@ -1,4 +1,4 @@
-package liveness_test
+package stores
 
 import (
 	"context"
@@ -10,7 +10,6 @@ import (
 
 	"github.com/rs/zerolog"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/liveness"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -49,7 +48,7 @@ func TestMonitor(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				m := liveness.NewMonitor(zerolog.Nop(), liveness.Mount{Path: "/data", Check: volume.CheckMounted})
+				m := newMountMonitor(zerolog.Nop(), monitoredMount{Path: "/data", Check: volume.CheckMounted})
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				go func() { _ = m.Run(ctx) }()

@@ -1,11 +1,11 @@
-package memory
+package limits
 
 import (
 	"testing"
 	"testing/fstest"
 )
 
-func TestGroupLimit(t *testing.T) {
+func TestCgroupMemory(t *testing.T) {
 	files := func(pairs ...string) fstest.MapFS {
 		root := fstest.MapFS{}
 		for i := 0; i < len(pairs); i += 2 {
@@ -33,15 +33,15 @@ func TestGroupLimit(t *testing.T) {
 		"nonsense": {files("proc/self/cgroup", "x\n0::/\n:\n", "sys/fs/cgroup/memory.max", "-5\n"), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if got := groupLimit(c.root); got != c.want {
+			if got := cgroupMemory(c.root); got != c.want {
 				t.Errorf("limit %d, want %d", got, c.want)
 			}
 		})
 	}
 }
 
-func TestLimitOfThisMachine(t *testing.T) {
-	if limit := Limit(); limit < 16<<20 {
+func TestMemoryOfThisMachine(t *testing.T) {
+	if limit := Memory(); limit < 16<<20 {
 		t.Errorf("limit %d", limit)
 	}
 }

@@ -1,9 +1,9 @@
-package partitionset
+package display
 
 import "testing"
 
 func TestString(t *testing.T) {
-	for want, set := range map[string]Set{
+	for want, set := range map[string]PartitionSet{
 		"":                      {"orders": nil},
 		"orders:7":              {"orders": {7}},
 		"orders:0-1,3":          {"orders": {0, 1, 3}},

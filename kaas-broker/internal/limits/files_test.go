@@ -1,4 +1,4 @@
-package openfiles
+package limits
 
 import (
 	"math"
@@ -20,7 +20,7 @@ func TestNeeds(t *testing.T) {
 		"connections are bound": {10, 0, 20, Needs{10, 134, 154}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := Budget{MaxConnections: test.connections, Slots: func() int { return test.slots }}
+			b := FileBudget{MaxConnections: test.connections, Slots: func() int { return test.slots }}
 			if got := b.Needs(test.partitions); got != test.want {
 				t.Errorf("%+v, want %+v", got, test.want)
 			}
@@ -43,7 +43,7 @@ func TestCheck(t *testing.T) {
 		"a higher one": {config.ModeSingle, 100_000, 10_000, true},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := Budget{Limit: test.files, InMemory: test.mode == config.ModeDev, Slots: func() int { return 4 }}
+			b := FileBudget{Limit: test.files, InMemory: test.mode == config.ModeDev, Slots: func() int { return 4 }}
 			err := b.Check(test.partitions)
 			if (err == nil) != test.fits || err != nil && !strings.Contains(err.Error(), "ulimit -n") {
 				t.Error(err)
@@ -56,7 +56,7 @@ func TestCheck(t *testing.T) {
 func TestAcceptedPartitionsKeepTheirFiles(t *testing.T) {
 	for _, perPartition := range []int{1, filesPerBusy} {
 		for partitions := 1; partitions < 100_000; partitions = partitions*3/2 + 1 {
-			b := Budget{PerPartition: perPartition, Slots: func() int { return 16 }}
+			b := FileBudget{PerPartition: perPartition, Slots: func() int { return 16 }}
 			b.Limit = int64(b.Needs(partitions).Ample)
 			if err := b.Check(partitions); err != nil {
 				t.Error(err)
