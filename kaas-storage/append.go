@@ -126,7 +126,7 @@ func (p *Partition) addLocked(b batch.Batch, marker *batch.Marker, config *Confi
 	p.epochs = p.epochs.note(p.claim.epoch, result.BaseOffset)
 	p.logEnd.Store(result.LastOffset + 1)
 	p.dirty.last = now
-	p.startCommitterLocked()
+	p.committer.startLocked()
 	return Ticket{result: result, group: group}
 }
 
@@ -146,16 +146,9 @@ func (p *Partition) mayAppendLocked(size int64, essential bool) error {
 // duplicateLocked answers a retry with its original's offsets. It must wait for the original's
 // commit: until then the original may still be lost.
 func (p *Partition) duplicateLocked(m batchMark) Ticket {
-	t := Ticket{result: AppendResult{
+	return Ticket{group: p.committer.groupOfLocked(m.LastOffset), result: AppendResult{
 		BaseOffset: m.BaseOffset, LastOffset: m.LastOffset, LogStartOffset: p.logStart.Load(), AppendTime: m.Timestamp, Duplicate: true,
 	}}
-	for _, g := range p.groups {
-		if m.LastOffset < g.end {
-			t.group = g
-			break
-		}
-	}
-	return t
 }
 
 // stampLocked writes what the leader decides into the batch's header, all of it outside the
@@ -187,7 +180,7 @@ func (p *Partition) rollLocked(b batch.Batch, config *Config, now time.Time) {
 func (p *Partition) enqueueLocked(b batch.Batch, config *Config, o AppendOptions) *commitGroup {
 	s := p.active
 	size := int64(len(b))
-	g := p.openGroupLocked(s, size)
+	g := p.committer.openGroupLocked(s, size)
 	g.buffers = append(g.buffers, b)
 	g.bytes += size
 	g.records += int64(b.Count())

@@ -104,7 +104,7 @@ func (p *Partition) startCheckpointLocked() {
 // persistOrFail.
 func (p *Partition) checkpoint(ctx context.Context, change func(*manifest)) error {
 	state := p.freeze()
-	if err := p.syncTo(ctx, state.end); err != nil {
+	if err := p.committer.syncTo(ctx, state.end); err != nil {
 		return err
 	}
 	return p.persistOrFail(state, change)

@@ -7,70 +7,56 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 )
 
-// commitBound commits for a bound partition: through the journal if that saves calls, and else
-// directly. shared says that another partition of the journal is committing too.
-func (p *Partition) commitBound(watch *watchdog, j *ownJournal, g *commitGroup) error {
-	shared := j.committing.Add(1) > 1
-	defer j.committing.Add(-1)
-	o := &p.engine.options
-	if (shared || o.Journal.Always || o.CommitInterval > 0) && p.mayJournal(g) {
-		if done, err := p.commitJournaled(watch, j, g); done || err != nil {
-			return err
-		}
+// chooseLocked decides how a commit that must be durable ends: through the journal if that saves
+// calls, and else directly. It counts the partition in ownJournal.committing.
+func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
+	// Loaded under the mutex: a rebind that clears it from now on waits for this commit.
+	b, o := c.p.journaling.binding.Load(), &c.p.engine.options
+	if b == nil || b.journal.Err() != nil {
+		return ownClaim, nil
 	}
-	if !shared && !j.remote {
-		j = nil // a check that asks no server is cheaper than sharing one
+	shared := b.journal.committing.Add(1) > 1
+	switch {
+	case (shared || o.Journal.Always || o.CommitInterval > 0) && c.mayJournalLocked(g):
+		return journaled, b.journal
+	case shared || b.journal.remote:
+		return journalClaim, b.journal
 	}
-	return p.commitDirect(watch, j, g)
+	return ownClaim, b.journal // a check that asks no server is cheaper than sharing one
 }
 
-// mayJournal reports whether g may be acknowledged without a sync of its segment.
-func (p *Partition) mayJournal(g *commitGroup) bool {
+// mayJournalLocked reports whether g may be acknowledged without a sync of its segment.
+func (c *committer) mayJournalLocked(g *commitGroup) bool {
+	p := c.p
 	if g == nil || g.bytes > p.engine.options.Journal.MaxGroupBytes {
 		return false
 	}
 	// A roll syncs, so that one segment at most waits for a trim, and so that compaction, which only
 	// reads below synced offsets, can take the segment before.
-	if g.position == 0 && (p.lastWritten != nil || p.config.Load().Compact) {
+	if g.position == 0 && (c.lastWritten != nil || p.config.Load().Compact) {
 		return false
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
 	// A replay stops at the first record that is neither synced nor journaled.
-	return !p.unsynced.unjournaled && len(p.syncWaits) == 0 && p.volume.hasJournalRoom()
+	return !c.unsynced.unjournaled && len(c.syncWaits) == 0 && p.volume.hasJournalRoom()
 }
 
 // commitJournaled writes the segment without a sync, and waits for the journal. If done is false
 // without an error, the journal has refused or failed, and the group is written but not synced.
-func (p *Partition) commitJournaled(watch *watchdog, j *ownJournal, g *commitGroup) (done bool, err error) {
-	if err := p.withPermit(watch, func() error { return p.writeGroup(watch, g, false) }); err != nil {
+func (c *committer) commitJournaled(next commit) (done bool, err error) {
+	p, g := c.p, next.group
+	if err := c.withPermit(c.watch, func() error { return c.writeGroup(g, false) }); err != nil {
 		return false, err
 	}
-	watch.end() // the journal has its own deadline
 	entry := journal.Entry{Partition: p.journaling.path, Epoch: int32(p.claim.epoch), End: g.end}
-	commit := j.Append(journalSource{p}, entry, g.buffers)
-	p.releaseBuffers(g) // only now: a producer with acks=1 reuses them
+	commit := next.journal.Append(journalSource{p}, entry, g.buffers)
+	c.releaseBuffers(g) // only now: a producer with acks=1 reuses them
 	if commit == nil {
 		return false, nil
 	}
 	if done = commit.Wait() == nil; done {
-		p.publishJournaled(g)
+		c.publish(next)
 	}
 	return done, nil
-}
-
-// publishJournaled moves the watermark, but not Partition.synced: checkpoints, removal, compaction,
-// moves and trimming all need the segment itself to be durable.
-func (p *Partition) publishJournaled(g *commitGroup) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.err != nil {
-		return
-	}
-	p.unsynced.bytes, p.unsynced.records = 0, 0
-	p.publishLocked(g)
-	p.engine.metrics.commitPaths.Add(p.engine.ctx, 1, journaledPath...)
-	p.checkpointIfDueLocked()
 }
 
 // confirmByJournal is Confirm for a bound partition. If confirmed is false without an error, the
@@ -93,12 +79,12 @@ type journalSource struct{ p *Partition }
 func (s journalSource) Synced() int64 {
 	s.p.mu.Lock()
 	defer s.p.mu.Unlock()
-	return s.p.synced
+	return s.p.committer.synced
 }
 
 func (s journalSource) SyncTo(ctx context.Context, offset int64) error {
 	// A partition that was handed over has synced everything, and then ended.
-	if err := s.p.syncTo(ctx, offset); err != nil && s.Synced() < offset {
+	if err := s.p.committer.syncTo(ctx, offset); err != nil && s.Synced() < offset {
 		return err
 	}
 	return nil

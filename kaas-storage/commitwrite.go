@@ -6,8 +6,9 @@ import "time"
 // assigned under the mutex, and after a failed write only the same group may follow. A new file is
 // made here, by exclusive creation, not at the roll: a segment without a batch has no file.
 // zerosAhead is for a write that is synced at once.
-func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool) error {
-	if err := p.leaveSegment(watch, g.segment); err != nil {
+func (c *committer) writeGroup(g *commitGroup, zerosAhead bool) error {
+	p := c.p
+	if err := c.leaveSegment(g.segment); err != nil {
 		return err
 	}
 	g.newFile = g.newFile || g.segment.log.missing()
@@ -22,7 +23,7 @@ func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool)
 			g.segment.log.release()
 		}
 	}()
-	watch.begin()
+	c.watch.begin()
 	config := p.config.Load()
 	g.segment.preallocate(p.volume, file, g.position, g.bytes, config.SegmentBytes)
 	if _, err := file.WriteVec(g.buffers, g.position); err != nil {
@@ -36,9 +37,9 @@ func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool)
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.unsynced.directory = p.unsynced.directory || g.newFile
-	if n := len(p.unsynced.segments); n == 0 || p.unsynced.segments[n-1] != g.segment {
-		p.unsynced.segments = append(p.unsynced.segments, g.segment)
+	c.unsynced.directory = c.unsynced.directory || g.newFile
+	if n := len(c.unsynced.segments); n == 0 || c.unsynced.segments[n-1] != g.segment {
+		c.unsynced.segments = append(c.unsynced.segments, g.segment)
 		// Only the handle that wrote is told of a failed write-back, so it stays open until the sync.
 		g.segment.pinned, pinned = true, true
 	}
@@ -46,9 +47,9 @@ func (p *Partition) writeGroup(watch *watchdog, g *commitGroup, zerosAhead bool)
 }
 
 // releaseBuffers tells producers with acks=1 that the group is written.
-func (p *Partition) releaseBuffers(g *commitGroup) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
+func (c *committer) releaseBuffers(g *commitGroup) {
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
 	g.forget()
 	g.written.reach(nil)
 }
@@ -63,13 +64,13 @@ func (s *segment) unpin() {
 
 // leaveSegment completes the segment that was written last, before a next one has a file, and
 // closes it if it is synced: there may be any number of these.
-func (p *Partition) leaveSegment(watch *watchdog, next *segment) error {
-	last := p.lastWritten
-	p.lastWritten = next
+func (c *committer) leaveSegment(next *segment) error {
+	last := c.lastWritten
+	c.lastWritten = next
 	if last == nil || last == next {
 		return nil
 	}
-	watch.begin()
+	c.watch.begin()
 	if err := last.cutZeros(); err != nil {
 		return err
 	}
@@ -80,24 +81,25 @@ func (p *Partition) leaveSegment(watch *watchdog, next *segment) error {
 // syncWritten syncs every segment written since the last sync, oldest first, and the directory if a
 // segment is new: a walk over the segments after a crash ends at the first gap, so a newer segment
 // must not survive an older one.
-func (p *Partition) syncWritten(watch *watchdog) error {
+func (c *committer) syncWritten() error {
+	p := c.p
 	p.mu.Lock()
-	segments, directory := p.unsynced.segments, p.unsynced.directory
+	segments, directory := c.unsynced.segments, c.unsynced.directory
 	p.mu.Unlock()
 	began := time.Now()
 	for _, s := range segments {
-		watch.begin()
+		c.watch.begin()
 		if err := s.sync(); err != nil {
 			return err
 		}
 		s.unpin()
 		s.synced.Store(s.written)
-		if s != p.lastWritten {
+		if s != c.lastWritten {
 			s.log.closeUnused() // as in leaveSegment
 		}
 	}
 	if directory {
-		watch.begin()
+		c.watch.begin()
 		if err := p.dir.Sync(); err != nil {
 			return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
 		}

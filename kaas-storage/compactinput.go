@@ -39,7 +39,7 @@ func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 
 func (p *Partition) findCompactable(now time.Time) (compactionCandidate, error) {
 	p.mu.Lock()
-	synced, last := p.synced, p.lastOwn.segment
+	synced, last := p.committer.synced, p.lastOwn.segment
 	p.mu.Unlock()
 	cleaned := p.cleaned.Load()
 	c := compactionCandidate{firstDirty: max(cleaned, p.logStart.Load())}

@@ -86,10 +86,9 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		return
 	}
 	idle := time.Since(p.dirty.last) >= p.engine.options.IdleAfter
-	settled := idle && !p.committing && len(p.unsynced.segments) == 0
-	if idle && !keepOpen && len(p.unsynced.segments) > 0 {
-		p.unsynced.due = true // the file can be closed only after its sync
-		p.startCommitterLocked()
+	settled := idle && !p.committer.running && len(p.committer.unsynced.segments) == 0
+	if idle && !keepOpen && len(p.committer.unsynced.segments) > 0 {
+		p.committer.syncSoonLocked() // the file can be closed only after its sync
 	}
 	quiet := *p.segments.Load()
 	if (keepOpen || !settled) && len(quiet) > 0 && quiet[len(quiet)-1] == p.active {

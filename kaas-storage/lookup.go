@@ -171,7 +171,7 @@ func (p *Partition) searchBatch(ctx context.Context, s *segment, file vfs.File, 
 // doneWith closes the files of a segment that nobody writes and nothing waits to sync.
 func (p *Partition) doneWith(s *segment) {
 	p.mu.Lock()
-	settled := s != p.active && s.end.Load() <= p.synced
+	settled := s != p.active && s.end.Load() <= p.committer.synced
 	p.mu.Unlock()
 	if settled {
 		for _, file := range s.files() {

@@ -90,9 +90,16 @@ func (m *metrics) takeover(ctx context.Context, d time.Duration) {
 	m.takeovers.Record(ctx, d.Seconds())
 }
 
-func (m *metrics) commit(ctx context.Context, d time.Duration, size int64) {
+func (m *metrics) commit(ctx context.Context, kind commitKind, d time.Duration, size int64) {
 	m.commits.Record(ctx, d.Seconds())
 	m.bytes.Add(ctx, size)
+	switch kind {
+	case ownClaim, journalClaim:
+		m.commitPaths.Add(ctx, 1, directPath...)
+	case journaled:
+		m.commitPaths.Add(ctx, 1, journaledPath...)
+	case withoutSync:
+	}
 }
 
 func (m *metrics) sync(ctx context.Context, v *Volume, d time.Duration) {

@@ -197,7 +197,7 @@ func (m *mover) copyRest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxPause, errLongPause)
 	defer cancel()
 	state := m.p.freeze()
-	if err := m.p.syncTo(ctx, state.end); err != nil {
+	if err := m.p.committer.syncTo(ctx, state.end); err != nil {
 		return err
 	}
 	for _, s := range state.segments {

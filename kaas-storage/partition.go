@@ -52,15 +52,7 @@ type Partition struct {
 	transactions *transactions
 	unverified   map[int64]unverified // by producer
 	epochs       leaderEpochs
-	groups       []*commitGroup // queued, the first may be under way
-	committing   bool
-	committer    func()    // runs commitQueued
-	commitWatch  watchdog  // of the committer
-	lastWritten  *segment  // the committer's own
-	lastCommit   time.Time // when it began; the committer's own
-	unsynced     unsynced
-	synced       int64 // behind the last record that is synced and checked
-	syncWaits    []syncWait
+	committer    *committer
 	lastOwn      ownEnd
 	dirty        dirtyBytes
 	watchers     map[chan<- struct{}]struct{}
@@ -130,19 +122,12 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		producers:    t.tail.producers,
 		transactions: t.tail.transactions,
 		epochs:       t.tail.epochs,
-		synced:       t.tail.end,
 		unverified:   make(map[int64]unverified),
 		watchers:     make(map[chan<- struct{}]struct{}),
 		manifest:     t.manifest,
 		repaired:     t.repaired,
 	}
-	p.commitWatch = watchdog{deadline: e.options.IODeadline, expired: func() {
-		p.fail(fmt.Errorf("commit of %s: %w", p.label, ErrStalled))
-	}}
-	p.committer = func() {
-		defer p.work.Done()
-		p.commitQueued()
-	}
+	p.committer = newCommitter(p, t.tail.end)
 	p.config.Store(&o.Config)
 	p.segments.Store(&t.segments)
 	p.logStart.Store(t.manifest.LogStart)
@@ -274,12 +259,8 @@ func (p *Partition) fail(err error) {
 	if first {
 		p.err = err
 		close(p.ended)
-		p.dropGroupsLocked(err)
+		p.committer.failLocked(err)
 		p.indexedLocked(p.dirty.segments)
-		if p.unsynced.timer != nil {
-			p.unsynced.timer.Stop()
-		}
-		p.finishSyncWaitsLocked(err)
 		p.notifyLocked()
 	}
 	p.mu.Unlock()
@@ -399,7 +380,7 @@ func (p *Partition) behindRecoveryPoint() bool {
 // are released.
 func (p *Partition) close() {
 	p.work.Wait()
-	for _, s := range p.unsynced.segments {
+	for _, s := range p.committer.unsynced.segments {
 		s.unpin()
 	}
 	for _, s := range *p.segments.Load() {

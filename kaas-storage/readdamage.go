@@ -74,7 +74,7 @@ func (p *Partition) isUnsynced(err error) bool {
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	for _, s := range p.unsynced.segments {
+	for _, s := range p.committer.unsynced.segments {
 		if synced := s.synced.Load(); at.File == s.log.name.String() && synced < s.committed.Load() {
 			return at.Offset < 0 || at.Offset >= synced
 		}

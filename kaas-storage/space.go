@@ -81,15 +81,14 @@ func (v *Volume) measure() (*measurement, error) {
 // measureIfDue measures after this process has used an eighth of what was left above the floor.
 // Other brokers see the same free space, and within a second each could use all of it. A volume
 // that is far from full never gets here.
-func (p *Partition) measureIfDue() {
-	v := p.volume
+func (c *committer) measureIfDue() {
+	v := c.p.volume
 	m := v.space.last.Load()
 	bytes, files := v.space.written.Load()-m.written, v.space.made.Load()-m.made
 	if v.fs == nil || bytes <= max((m.free-m.floor)/8, m.margin/16) && files <= max(m.inodes-m.inodeMargin, 0)/8 {
 		return
 	}
-	defer p.commitWatch.end()
-	_ = p.withPermit(&p.commitWatch, func() error { // Refresh reports what fails
+	_ = c.withPermit(c.watch, func() error { // Refresh reports what fails
 		_, err := v.measure()
 		return err
 	})

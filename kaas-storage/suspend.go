@@ -19,18 +19,21 @@ type suspension struct {
 
 // commitWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
 // refused is repeated, with the same bytes at the same position; a sync never is.
-func (p *Partition) commitWhenFull(g *commitGroup, sync bool, err error) error {
+func (c *committer) commitWhenFull(failed commit, err error) error {
+	p, g := c.p, failed.group
 	p.volume.noteRefusal(err)
-	if !p.mayWriteAgain(g) {
+	if !c.mayWriteAgain(g) {
 		return err
 	}
 	if p.essential {
 		_ = p.volume.releaseReserve() // after an error the write fails again
 	}
 	g.refused = false
-	if err = p.commit(&p.commitWatch, g, sync); isFull(err) && p.mayWriteAgain(g) {
-		defer p.commitWatch.end()
-		if err := p.commitDirect(&p.commitWatch, nil, nil); err != nil { // syncs the earlier groups
+	if failed.kind == journaled {
+		failed.kind = journalClaim // a full volume has no space for a second copy
+	}
+	if err = c.commit(failed); isFull(err) && c.mayWriteAgain(g) {
+		if err := c.commit(commit{kind: ownClaim}); err != nil { // syncs the earlier groups
 			return err
 		}
 	}
@@ -39,14 +42,14 @@ func (p *Partition) commitWhenFull(g *commitGroup, sync bool, err error) error {
 
 // mayWriteAgain reports whether only the write of g has failed. An NFS client also reports the loss
 // of earlier unsynced writes that way, and only once.
-func (p *Partition) mayWriteAgain(g *commitGroup) bool {
+func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	if g == nil || !g.refused {
 		return false
 	}
-	description, known := vfs.Describe(p.volume.fs)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return !known || description.Mount.Local() || len(p.unsynced.segments) == 0
+	description, known := vfs.Describe(c.p.volume.fs)
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
+	return !known || description.Mount.Local() || len(c.unsynced.segments) == 0
 }
 
 // suspend fails the appends that are queued. It reports false if the leadership must end instead:
@@ -54,13 +57,12 @@ func (p *Partition) mayWriteAgain(g *commitGroup) bool {
 func (p *Partition) suspend(cause error) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !isFull(cause) || p.volume.fs == nil || p.err != nil || p.synced < p.watermark.Load() {
+	if !isFull(cause) || p.volume.fs == nil || p.err != nil || p.committer.synced < p.watermark.Load() {
 		return false
 	}
 	err := asFull(cause)
-	p.suspended, p.committing = suspension{err: err, urgent: p.essential}, false
-	p.dropGroupsLocked(err)
-	p.finishSyncWaitsLocked(err)
+	p.suspended, p.committer.running = suspension{err: err, urgent: p.essential}, false
+	p.committer.failLocked(err)
 	p.log.Warn().Err(cause).Msg("partition serves only reads until its volume has free space")
 	return true
 }
