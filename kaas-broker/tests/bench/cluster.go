@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -14,6 +13,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
 )
 
 // clusterSize is how many brokers a cluster has. Their node ids begin with 1.
@@ -58,9 +59,7 @@ func (f *flags) clusterOf(name, dir string) (*cluster, error) {
 func clusterProperties(node int, addresses []string) []string {
 	var voters []string
 	for i, address := range addresses {
-		host, port, _ := net.SplitHostPort(address)
-		number, _ := strconv.Atoi(port)
-		voters = append(voters, fmt.Sprintf("%d@%s", i+1, net.JoinHostPort(host, strconv.Itoa(number+controllerPorts))))
+		voters = append(voters, fmt.Sprintf("%d@%s", i+1, launch.Shift(address, launch.ControllerOffset)))
 	}
 	return []string{
 		fmt.Sprintf("node.id=%d", node), "controller.quorum.voters=" + strings.Join(voters, ","), "default.replication.factor=3", "min.insync.replicas=2",

@@ -1,15 +1,10 @@
 package main
 
 import (
-	"errors"
-	"fmt"
-	"net"
-	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
 )
 
 // kaasLauncher runs the broker of this repository with its defaults, in single mode unless it has a
@@ -28,87 +23,26 @@ type kaasLauncher struct {
 	shared string
 }
 
-func (k kaasLauncher) launch(dir, address string) (process, error) {
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return nil, err
-	}
-	health := []string{"--health-addr", "off"}
+func (k kaasLauncher) launch(dir, address string) (*launch.Process, error) {
+	health := "off"
 	if k.health || k.profiles {
-		health = []string{"--health-addr", healthAddress(address), "--override", "kaas.debug.pprof=" + strconv.FormatBool(k.profiles)}
+		health = healthAddress(address)
+		k.overrides = append([]string{"kaas.debug.pprof=" + strconv.FormatBool(k.profiles)}, k.overrides...)
 	}
 	data := []string{"--data-dir", filepath.Join(dir, "data")}
 	if k.node > 0 {
 		data = []string{"--data-dir", k.shared, "--node-id", strconv.Itoa(k.node)}
 	}
-	arguments := slices.Concat(data, []string{"--listeners", "PLAINTEXT://" + address}, health)
-	for _, setting := range k.overrides {
-		arguments = append(arguments, "--override", setting)
-	}
-	program := k.binary
-	if k.files > 0 {
-		arguments = append([]string{"-c", fmt.Sprintf(`ulimit -n %d && exec "$0" "$@"`, k.files), k.binary}, arguments...)
-		program = "sh"
-	}
-	command := exec.Command(program, arguments...) //nolint:noctx // outlives the function; server ends it
-	command.Env = slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
-	// Most of the 10,000 partitions are idle. A variable, because earlier builds refuse an unknown flag.
-	command.Env = append(command.Env, "KAAS_OPEN_FILES_PER_PARTITION=1")
-	logged := filepath.Join(dir, "server.log")
-	log, err := os.OpenFile(logged, os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	defer log.Close()
-	command.Stdout, command.Stderr = log, log
-	if err := command.Start(); err != nil {
-		return nil, fmt.Errorf("start kaas: %w", err)
-	}
-	return waitFor(command, logged), nil
+	return launch.Kaas{
+		Binary: k.binary, Settings: k.overrides, OpenFiles: k.files,
+		Flags: append(data, "--listeners", "PLAINTEXT://"+address, "--health-addr", health),
+		// Most of the 10,000 partitions are idle. A variable, because earlier builds refuse an unknown flag.
+		Env: []string{"KAAS_OPEN_FILES_PER_PARTITION=1"},
+	}.Start(filepath.Join(dir, "server.log"))
 }
 
-// healthAddress is where a kaas that is watched serves its health: the same port in the next
-// thousand.
-func healthAddress(address string) string {
-	host, port, _ := net.SplitHostPort(address)
-	number, _ := strconv.Atoi(port)
-	return net.JoinHostPort(host, strconv.Itoa(number+1000))
-}
-
-// kaasProcess is a child of this process.
-type kaasProcess struct {
-	command *exec.Cmd
-	logged  string
-	ended   chan struct{}
-}
-
-func waitFor(command *exec.Cmd, logged string) *kaasProcess {
-	p := &kaasProcess{command, logged, make(chan struct{})}
-	go func() {
-		defer close(p.ended)
-		_ = command.Wait()
-	}()
-	return p
-}
-
-func (p *kaasProcess) pid() (int, error) { return p.command.Process.Pid, nil }
-
-func (p *kaasProcess) failed() error {
-	select {
-	case <-p.ended:
-		return errors.New("kaas ended: " + tail(p.logged))
-	default:
-		return nil
-	}
-}
-
-func (p *kaasProcess) release() { <-p.ended }
+// healthAddress is where a kaas that is watched serves its health, below the ports of all brokers.
+func healthAddress(address string) string { return launch.Shift(address, -launch.Ports) }
 
 // tail is the end of a log file, for an error message.
-func tail(path string) string {
-	const most = 2000
-	text, err := os.ReadFile(path)
-	if err != nil {
-		return err.Error()
-	}
-	return string(text[max(len(text)-most, 0):])
-}
+func tail(path string) string { return launch.Tail(path, 2000) }

@@ -6,12 +6,13 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
 	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // runProduceBare sends one prepared request again and again on each of eight connections, to show
@@ -75,7 +76,7 @@ func preparedProduce(topic string, partition int32, batch []byte) []byte {
 	part.Records = batch
 	asked.Partitions = append(asked.Partitions, part)
 	request.Topics = append(request.Topics, asked)
-	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("bench")).AppendRequest(nil, request, 1)
+	return rawconn.Encode(request, "bench", 1)
 }
 
 // repeat sends a request so many times on one connection, with at most inFlight unanswered.
@@ -119,6 +120,7 @@ func (w *wire) readAnswers(count int, window chan struct{}) error {
 
 // produce sends a prepared request and waits for its answer.
 func (w *wire) produce(request []byte) error {
+	_ = w.socket.SetWriteDeadline(time.Now().Add(wireTimeout)) // the write reports a closed connection
 	if _, err := w.socket.Write(request); err != nil {
 		return err
 	}
@@ -126,20 +128,12 @@ func (w *wire) produce(request []byte) error {
 }
 
 func (w *wire) readProduced() error {
-	if err := w.socket.SetDeadline(time.Now().Add(wireTimeout)); err != nil {
-		return err
-	}
-	size, err := w.begin()
+	frame, err := w.socket.Receive(wireTimeout)
 	if err != nil {
 		return err
 	}
-	body := make([]byte, size)
-	if _, err := io.ReadFull(w.reader, body); err != nil {
-		return err
-	}
-	response := kmsg.NewPtrProduceResponse()
-	response.Version = produceVersion
-	if err := response.ReadFrom(body); err != nil {
+	response := &kmsg.ProduceResponse{Version: produceVersion}
+	if _, err := rawconn.Decode(frame, response); err != nil {
 		return err
 	}
 	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {

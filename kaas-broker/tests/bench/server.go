@@ -3,25 +3,16 @@ package main
 import (
 	"context"
 	"fmt"
-	"net"
 	"syscall"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
 )
 
 // launcher starts one kind of broker. It returns before the broker answers.
 type launcher interface {
 	// launch starts a broker with its data in dir, which may hold data already.
-	launch(dir, address string) (process, error)
-}
-
-// process is a broker that was launched.
-type process interface {
-	// pid is known once the broker answers.
-	pid() (int, error)
-	// failed is why the broker will never answer, nil as long as it may.
-	failed() error
-	// release waits for what the launch left behind, after the broker has ended.
-	release()
+	launch(dir, address string) (*launch.Process, error)
 }
 
 // server is a broker under test.
@@ -29,7 +20,7 @@ type server struct {
 	launcher launcher
 	dir      string
 	address  string
-	process  process
+	process  *launch.Process
 	number   int // its process id
 	running  bool
 	peak     int64         // bytes, over all its processes that have ended
@@ -37,11 +28,8 @@ type server struct {
 	patience time.Duration // how long await tries
 }
 
-// Times that are far longer than anything a broker should need.
-const (
-	startTimeout = 3 * time.Minute
-	stopTimeout  = time.Minute
-)
+// startTimeout is far longer than a broker should need.
+const startTimeout = 3 * time.Minute
 
 // newServer does not start it.
 func newServer(l launcher, dir string) (*server, error) {
@@ -52,31 +40,21 @@ func newServer(l launcher, dir string) (*server, error) {
 	return &server{launcher: l, dir: dir, address: addresses[0], patience: startTimeout}, nil
 }
 
-// controllerPorts is how much higher the port is on which the controller of an Apache Kafka
-// listens.
-const controllerPorts = 10000
+// firstPort keeps the benchmark's brokers apart from those of the tests.
+const firstPort = 16000
 
-// freeAddresses are such that nothing listens on now, there and where Kafka's controller would.
+// freeAddresses are different from each other, and unused now.
 func freeAddresses(count int) ([]string, error) {
-	var addresses []string
-	for port := 19092; port < 19292 && len(addresses) < count; port++ {
-		address := fmt.Sprintf("127.0.0.1:%d", port)
-		if free(address) && free(fmt.Sprintf("127.0.0.1:%d", port+controllerPorts)) {
-			addresses = append(addresses, address)
+	addresses := make([]string, count)
+	for i := range addresses {
+		address, reservation, err := launch.Reserve(firstPort)
+		if err != nil {
+			return nil, err
 		}
-	}
-	if len(addresses) < count {
-		return nil, fmt.Errorf("%d free ports wanted between 19092 and 19292", count)
+		defer reservation.Close()
+		addresses[i] = address
 	}
 	return addresses, nil
-}
-
-func free(address string) bool {
-	listener, err := net.Listen("tcp", address) //nolint:noctx // is closed at once
-	if err != nil {
-		return false
-	}
-	return listener.Close() == nil
 }
 
 // launch starts the broker without waiting until it answers.
@@ -119,19 +97,9 @@ func (s *server) restart(ctx context.Context, answers func() error) (time.Durati
 func (s *server) await(ctx context.Context, attempt func(*wire) error) error {
 	ctx, cancel := context.WithTimeout(ctx, s.patience)
 	defer cancel()
-	for {
-		err := s.try(attempt)
-		if err == nil {
-			s.number, err = s.process.pid()
-			return err
-		}
-		if failure := s.process.failed(); failure != nil {
-			return failure
-		}
-		if ended := pause(ctx, 2*time.Millisecond); ended != nil {
-			return fmt.Errorf("broker on %s does not answer: %w", s.address, err)
-		}
-	}
+	err := s.process.Await(ctx, 2*time.Millisecond, func() error { return s.try(attempt) })
+	s.number = s.process.PID()
+	return err
 }
 
 func (s *server) try(attempt func(*wire) error) error {
@@ -146,26 +114,17 @@ func (s *server) try(attempt func(*wire) error) error {
 // kill ends the broker by SIGKILL, if it runs, and waits for its end.
 func (s *server) kill(ctx context.Context) error { return s.end(ctx, syscall.SIGKILL) }
 
-// end sends a signal that ends the broker, if it runs, and waits for its end.
-func (s *server) end(ctx context.Context, signal syscall.Signal) error {
+// end sends a signal that ends the broker, if it runs, and waits for its end. It ignores the
+// context: an interrupted benchmark must still end its brokers.
+func (s *server) end(_ context.Context, signal syscall.Signal) error {
 	if !s.running {
 		return nil
 	}
-	// The benchmark that was interrupted must still end its brokers.
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTimeout)
-	defer cancel()
-	if s.number == 0 {
-		number, err := s.process.pid()
-		if err != nil {
-			return fmt.Errorf("end broker on %s: %w", s.address, err)
-		}
-		s.number = number
-	}
+	s.number = s.process.PID()
 	s.notePeak()
-	if err := end(ctx, s.number, signal); err != nil {
-		return err
+	if _, err := s.process.End(signal); err != nil {
+		return fmt.Errorf("end broker on %s: %w", s.address, err)
 	}
-	s.process.release()
 	s.running = false
 	return nil
 }

@@ -2,14 +2,14 @@ package main
 
 import (
 	"bufio"
-	"encoding/binary"
 	"fmt"
-	"io"
 	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // Versions of bare requests: the newest ones whose headers and bodies have no tagged fields, so
@@ -41,47 +41,44 @@ const wireTimeout = 2 * time.Minute
 
 // wire is one connection without a client library. One goroutine at a time may use it.
 type wire struct {
-	socket      net.Conn
-	reader      *bufio.Reader
-	formatter   *kmsg.RequestFormatter
-	correlation int32
-	frame       []byte
-	patience    time.Duration // for one request and its answer
+	socket   *rawconn.Conn
+	reader   *bufio.Reader // the buffer through which socket reads
+	patience time.Duration // for a request, and for its answer
 }
 
+// buffered is a connection that reads through a buffer.
+type buffered struct {
+	net.Conn
+	reader *bufio.Reader
+}
+
+func (b buffered) Read(p []byte) (int, error) { return b.reader.Read(p) }
+
 func dial(address string) (*wire, error) {
-	socket, err := net.DialTimeout("tcp", address, wireTimeout) //nolint:noctx // the timeout is enough
+	socket, err := rawconn.Dial(address, "bench", wireTimeout)
 	if err != nil {
 		return nil, err
 	}
-	return &wire{
-		socket:    socket,
-		reader:    bufio.NewReaderSize(socket, readBuffer),
-		formatter: kmsg.NewRequestFormatter(kmsg.FormatterClientID("bench")),
-		patience:  wireTimeout,
-	}, nil
+	reader := bufio.NewReaderSize(socket.Conn, readBuffer)
+	socket.Conn = buffered{socket.Conn, reader}
+	return &wire{socket: socket, reader: reader, patience: wireTimeout}, nil
 }
 
 func (w *wire) close() { _ = w.socket.Close() }
 
 // send writes one request.
 func (w *wire) send(request kmsg.Request) error {
-	w.correlation++
-	w.frame = w.formatter.AppendRequest(w.frame[:0], request, w.correlation)
-	if err := w.socket.SetDeadline(time.Now().Add(w.patience)); err != nil {
-		return err
-	}
-	_, err := w.socket.Write(w.frame)
-	return err
+	_ = w.socket.SetWriteDeadline(time.Now().Add(w.patience)) // the write reports a closed connection
+	return w.socket.Send(request)
 }
 
 // begin reads the size and correlation id of an answer and returns how many bytes follow.
 func (w *wire) begin() (int, error) {
-	var prefix [8]byte
-	if _, err := io.ReadFull(w.reader, prefix[:]); err != nil {
-		return 0, err
+	size, err := w.socket.ReadSize(w.patience)
+	if err == nil {
+		_, err = w.reader.Discard(4)
 	}
-	return int(binary.BigEndian.Uint32(prefix[:])) - 4, nil
+	return size - 4, err
 }
 
 // ask sends a request and reads its whole answer.
@@ -89,20 +86,8 @@ func (w *wire) ask(request kmsg.Request) (kmsg.Response, error) {
 	if err := w.send(request); err != nil {
 		return nil, err
 	}
-	size, err := w.begin()
-	if err != nil {
-		return nil, err
-	}
-	body := make([]byte, size)
-	if _, err := io.ReadFull(w.reader, body); err != nil {
-		return nil, err
-	}
-	if request.IsFlexible() {
-		body = body[min(1, len(body)):] // the header's tagged fields: none
-	}
-	response := request.ResponseKind()
-	response.SetVersion(request.GetVersion())
-	return response, response.ReadFrom(body)
+	response, _, err := w.socket.Response(request, w.patience)
+	return response, err
 }
 
 // metadata asks for topics; nil asks for the brokers alone.

@@ -14,12 +14,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // frame puts the size before a request.
 func frame(parts ...[]byte) []byte {
-	body := slices.Concat(parts...)
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(body))), body...)
+	return rawconn.Sized(slices.Concat(parts...))
 }
 
 // header is a request header of version 1 with the client id "raw".
@@ -108,23 +108,21 @@ func alive(t *testing.T, address, topic string) {
 // client can read it.
 func TestApiVersionsAboveOursAnswersInTheOldestLayout(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
-	connection, err := net.Dial("tcp", broker.Bootstrap())
+	connection, err := rawconn.Dial(broker.Bootstrap(), "raw", 10*time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer connection.Close()
-	_ = connection.SetDeadline(time.Now().Add(10 * time.Second))
 	if _, err := connection.Write(frame(header(18, 99), []byte{0, 2, 'x', 2, 'y', 0})); err != nil {
 		t.Fatal(err)
 	}
-	answer := readFrame(t, connection)
-	if got := binary.BigEndian.Uint32(answer); got != 7 {
-		t.Fatalf("correlation id %d, want 7", got)
-	}
-	response := kmsg.NewPtrApiVersionsResponse()
-	if err := response.ReadFrom(answer[4:]); err != nil {
+	connection.Correlation = 7 // that of header
+	oldest := kmsg.NewPtrApiVersionsRequest()
+	answer, _, err := connection.Response(oldest, 10*time.Second)
+	if err != nil {
 		t.Fatal(err)
 	}
+	response := answer.(*kmsg.ApiVersionsResponse)
 	if response.ErrorCode != kerr.UnsupportedVersion.Code {
 		t.Errorf("error %d, want 35", response.ErrorCode)
 	}
@@ -132,25 +130,9 @@ func TestApiVersionsAboveOursAnswersInTheOldestLayout(t *testing.T) {
 		t.Errorf("the answer does not say which versions of ApiVersions there are: %+v", response.ApiKeys)
 	}
 	// The connection is good for another try.
-	if _, err := connection.Write(frame(header(18, 0))); err != nil {
-		t.Fatal(err)
+	if answer, err := connection.Call(oldest, 10*time.Second); err != nil || answer.(*kmsg.ApiVersionsResponse).ErrorCode != 0 {
+		t.Errorf("the second try: %v, %+v", err, answer)
 	}
-	if err := response.ReadFrom(readFrame(t, connection)[4:]); err != nil || response.ErrorCode != 0 {
-		t.Errorf("the second try: %v, error %d", err, response.ErrorCode)
-	}
-}
-
-func readFrame(t *testing.T, connection net.Conn) []byte {
-	t.Helper()
-	var size [4]byte
-	if _, err := io.ReadFull(connection, size[:]); err != nil {
-		t.Fatal(err)
-	}
-	answer := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(connection, answer); err != nil {
-		t.Fatal(err)
-	}
-	return answer
 }
 
 func TestTopicNamesThatAreRefused(t *testing.T) {

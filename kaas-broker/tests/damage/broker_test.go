@@ -12,6 +12,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -76,7 +77,7 @@ func start(on volumes, log *warnings, overrides ...string) (*running, error) {
 	if err != nil {
 		return nil, errors.Join(err, r.stop())
 	}
-	r.client = &client{conn}
+	r.client = &client{rawconn.New(conn, "damage")}
 	return r, nil
 }
 

@@ -7,8 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"hash/crc32"
-	"io"
-	"net"
 	"reflect"
 	"time"
 
@@ -16,11 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // client sends single requests over one connection. A client library would hide errors behind its
 // retries, and holds locks that stop virtual time.
-type client struct{ conn net.Conn }
+type client struct{ conn *rawconn.Conn }
 
 const (
 	timeoutMillis = 5000
@@ -63,23 +63,7 @@ func retry(attempt func() (done bool, err error)) error {
 func (c *client) send(request kmsg.Request) (kmsg.Response, error) {
 	version, _ := versions.LookupMaxKeyVersion(request.Key())
 	request.SetVersion(version)
-	_ = c.conn.SetReadDeadline(time.Now().Add(time.Minute))
-	if _, err := c.conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
-		return nil, err
-	}
-	var size uint32
-	if err := binary.Read(c.conn, binary.BigEndian, &size); err != nil {
-		return nil, err
-	}
-	body := make([]byte, size)
-	if _, err := io.ReadFull(c.conn, body); err != nil {
-		return nil, err
-	}
-	response, header := request.ResponseKind(), 4
-	if response.IsFlexible() {
-		header++
-	}
-	return response, response.ReadFrom(body[header:])
+	return c.conn.Call(request, time.Minute)
 }
 
 // firstError looks at the fields named ErrorCode, at any depth.

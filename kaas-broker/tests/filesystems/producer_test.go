@@ -2,14 +2,12 @@ package filesystems
 
 import (
 	"context"
-	"encoding/binary"
-	"fmt"
-	"io"
 	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -18,16 +16,18 @@ import (
 type rawProducer struct {
 	address   string
 	partition int32
-	conn      net.Conn
+	conn      *rawconn.Conn
 }
 
 // produce sends one record with acks=all, without a retry. It returns the record's offset, or -1
 // if the broker answered with an error code.
 func (p *rawProducer) produce(ctx context.Context, value string) (offset int64, err error) {
 	if p.conn == nil {
-		if p.conn, err = new(net.Dialer).DialContext(ctx, "tcp", p.address); err != nil {
+		conn, err := new(net.Dialer).DialContext(ctx, "tcp", p.address)
+		if err != nil {
 			return -1, err
 		}
+		p.conn = rawconn.New(conn, "producer")
 	}
 	conn := p.conn
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
@@ -47,22 +47,11 @@ func (p *rawProducer) exchange(value string) (int64, error) {
 	request := &kmsg.ProduceRequest{Version: 8, Acks: -1, TimeoutMillis: int32(timeout.Milliseconds()), Topics: []kmsg.ProduceRequestTopic{{
 		Topic: topic, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: p.partition, Records: records}},
 	}}}
-	if _, err := p.conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+	response, err := p.conn.Call(request, time.Hour) // only the context may end the wait for a frozen broker
+	if err != nil {
 		return -1, err
 	}
-	var header struct{ Size, CorrelationID int32 }
-	if err := binary.Read(p.conn, binary.BigEndian, &header); err != nil {
-		return -1, err
-	}
-	body := make([]byte, header.Size-4)
-	if _, err := io.ReadFull(p.conn, body); err != nil {
-		return -1, err
-	}
-	response := kmsg.ProduceResponse{Version: request.Version}
-	if err := response.ReadFrom(body); err != nil {
-		return -1, fmt.Errorf("read the response: %w", err)
-	}
-	if result := response.Topics[0].Partitions[0]; result.ErrorCode == 0 {
+	if result := response.(*kmsg.ProduceResponse).Topics[0].Partitions[0]; result.ErrorCode == 0 {
 		return result.BaseOffset, nil
 	}
 	return -1, nil

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 )
@@ -50,10 +51,8 @@ type Options struct {
 // process is a broker that the harness controls.
 type process interface {
 	start(t testing.TB)
-	kill(t testing.TB)
-	terminate(t testing.TB)
-	// wait returns the exit status, or false when the process still runs after that time.
-	wait(patience time.Duration) (int, bool)
+	end(t testing.TB, signal syscall.Signal)
+	Wait(timeout time.Duration) (status int, exited bool)
 	log() string
 }
 
@@ -154,7 +153,7 @@ func (b *Broker) Kill(t testing.TB) {
 	t.Helper()
 	b.needProcess(t)
 	b.checkOpacity(t)
-	b.process.kill(t)
+	b.process.end(t, syscall.SIGKILL)
 	b.running = false
 	b.frozen.Store(false)
 }
@@ -164,7 +163,7 @@ func (b *Broker) Stop(t testing.TB) {
 	t.Helper()
 	b.needProcess(t)
 	b.checkOpacity(t)
-	b.process.terminate(t)
+	b.process.end(t, syscall.SIGTERM)
 	b.running = false
 }
 
@@ -182,7 +181,7 @@ func (b *Broker) Resume(t testing.TB) {
 func (b *Broker) WaitLeft(t testing.TB, patience time.Duration) int {
 	t.Helper()
 	b.needProcess(t)
-	status, left := b.process.wait(patience)
+	status, left := b.process.Wait(patience)
 	if !left {
 		t.Fatalf("the broker still runs after %v", patience)
 	}
@@ -207,10 +206,10 @@ func (b *Broker) needProcess(t testing.TB) {
 
 // end ends the broker in the way that the options say. One that has left by itself is done with.
 func (b *Broker) end(t testing.TB) {
-	if _, left := b.process.wait(0); !left && b.options.Orderly {
-		b.process.terminate(t)
+	if _, left := b.process.Wait(0); !left && b.options.Orderly {
+		b.process.end(t, syscall.SIGTERM)
 	} else {
-		b.process.kill(t)
+		b.process.end(t, syscall.SIGKILL)
 	}
 }
 

@@ -4,8 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"sync"
 	"testing"
 )
@@ -71,10 +69,4 @@ func Missing(t testing.TB, message string) {
 		t.Fatal(message)
 	}
 	t.Skip(message)
-}
-
-// environment is the test's own environment without what belongs to the tests, which kaas would
-// take for settings of its own.
-func environment() []string {
-	return slices.DeleteFunc(os.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
 }

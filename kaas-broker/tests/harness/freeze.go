@@ -36,7 +36,7 @@ func (k *kaas) thaw(t testing.TB) { k.send(t, syscall.SIGCONT) }
 
 func (k *kaas) send(t testing.TB, signal syscall.Signal) {
 	t.Helper()
-	if err := k.command.Process.Signal(signal); err != nil {
+	if err := k.Signal(signal); err != nil {
 		t.Errorf("%v: %v", signal, err)
 	}
 }

@@ -1,8 +1,10 @@
 package harness
 
 import (
-	"errors"
+	"context"
 	"fmt"
+	"math"
+	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
 )
 
 // kaas is the broker of this repository as a process.
@@ -19,9 +23,8 @@ type kaas struct {
 	address string
 	health  string // address of the health port, another one at each start
 	options Options
-	output  *output
-	command *exec.Cmd
-	left    chan struct{}
+	logFile string
+	*launch.Process
 }
 
 // Binary is bin/kaas, built anew once in a test run when the sources have changed. KAAS_BIN names
@@ -68,97 +71,54 @@ func newKaas(t testing.TB, address string, options Options) *kaas {
 	if options.Binary == "" {
 		options.Binary = Binary(t)
 	}
-	return &kaas{binary: options.Binary, address: address, options: options, output: &output{}}
-}
-
-func (k *kaas) arguments() []string {
-	// The profiles tell how many goroutines there are.
-	listeners := append([]string{"PLAINTEXT://" + k.address}, k.options.Listeners...)
-	arguments := []string{"--listeners", strings.Join(listeners, ","), "--override", "kaas.debug.pprof=true"}
-	if k.options.Mode == Single {
-		arguments = append(arguments, "--data-dir", k.options.Dir)
-	}
-	for _, setting := range k.options.settings() {
-		arguments = append(arguments, "--override", setting)
-	}
-	return append(arguments, k.options.Flags...)
+	return &kaas{binary: options.Binary, address: address, options: options, logFile: filepath.Join(t.TempDir(), "kaas.log")}
 }
 
 func (k *kaas) start(t testing.TB) {
 	t.Helper()
-	// Not bound to the test's context: cleanup functions run after that has ended, and a broker
-	// must outlive them.
-	k.command = exec.Command(k.binary, k.arguments()...) //nolint:noctx // see above
-	k.health = freeAddress(t, firstHealthPort)
-	k.command.Env = append(environment(), "KAAS_HEALTH_ADDR="+k.health)
-	k.command.Env = append(k.command.Env, k.options.Env...)
-	k.command.Stdout = k.output
-	k.command.Stderr = k.output
-	if err := k.command.Start(); err != nil {
-		t.Fatalf("start kaas: %v", err)
+	listeners := append([]string{"PLAINTEXT://" + k.address}, k.options.Listeners...)
+	flags := []string{"--listeners", strings.Join(listeners, ",")}
+	if k.options.Mode == Single {
+		flags = append(flags, "--data-dir", k.options.Dir)
 	}
-	left := make(chan struct{})
-	k.left = left
-	go func() {
-		defer close(left)
-		_ = k.command.Wait()
-	}()
-	waitForPort(t, k.address, k.left, k.log)
+	k.health = FreeAddress(t)
+	process, err := launch.Kaas{
+		Binary: k.binary, Flags: append(flags, k.options.Flags...),
+		Settings: append([]string{"kaas.debug.pprof=true"}, k.options.settings()...), // to count goroutines
+		Env:      append([]string{"KAAS_HEALTH_ADDR=" + k.health}, k.options.Env...),
+	}.Start(k.logFile)
+	k.await(t, process, err, 20*time.Millisecond, func() error {
+		connection, err := (&net.Dialer{Timeout: time.Second}).Dial("tcp", k.address)
+		if err == nil {
+			_ = connection.Close()
+		}
+		return err
+	})
 }
 
-func (k *kaas) kill(t testing.TB) {
+// await takes the result of a start, and waits until the probe succeeds.
+func (k *kaas) await(t testing.TB, process *launch.Process, err error, interval time.Duration, probe func() error) {
 	t.Helper()
-	k.signal(t, syscall.SIGKILL)
+	if err == nil {
+		k.Process = process
+		ctx, cancel := context.WithTimeout(context.Background(), Patient(time.Minute))
+		defer cancel()
+		if err = process.Await(ctx, interval, probe); err != nil {
+			_, _ = process.End(syscall.SIGKILL)
+		}
+	}
+	if err != nil {
+		t.Fatalf("start kaas on %s: %v", k.address, err)
+	}
 }
 
-func (k *kaas) terminate(t testing.TB) {
+func (k *kaas) end(t testing.TB, signal syscall.Signal) {
 	t.Helper()
-	k.signal(t, syscall.SIGTERM)
-	if code := k.command.ProcessState.ExitCode(); code != 0 {
-		t.Errorf("kaas left with status %d after SIGTERM", code)
+	if status, err := k.End(signal); err != nil {
+		t.Error(err)
+	} else if signal == syscall.SIGTERM && status != 0 {
+		t.Errorf("kaas exited with status %d after SIGTERM", status)
 	}
 }
 
-func (k *kaas) signal(t testing.TB, signal syscall.Signal) {
-	t.Helper()
-	if err := k.command.Process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
-		t.Errorf("signal kaas: %v", err)
-	}
-	select {
-	case <-k.left:
-	case <-time.After(60 * time.Second):
-		_ = k.command.Process.Kill()
-		t.Errorf("kaas did not leave within a minute after %v", signal)
-	}
-}
-
-func (k *kaas) wait(patience time.Duration) (int, bool) {
-	select {
-	case <-k.left:
-		return k.command.ProcessState.ExitCode(), true
-	case <-time.After(patience):
-		return 0, false
-	}
-}
-
-func (k *kaas) log() string { return k.output.String() }
-
-// output collects what a process writes.
-type output struct {
-	mutex sync.Mutex
-	text  strings.Builder
-}
-
-// Write adds a piece.
-func (o *output) Write(p []byte) (int, error) {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	return o.text.Write(p)
-}
-
-// String is everything so far.
-func (o *output) String() string {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	return o.text.String()
-}
+func (k *kaas) log() string { return launch.Tail(k.logFile, math.MaxInt) }

@@ -45,7 +45,7 @@ func (b *Broker) markStart(t testing.TB) {
 	for deadline := time.Now().Add(startPatience); ; time.Sleep(10 * time.Millisecond) {
 		now, err := k.holdings()
 		late := time.Now().After(deadline)
-		switch _, left := k.wait(0); {
+		switch _, left := k.Wait(0); {
 		case left:
 			return
 		case err == nil && (late || k.ready() && now.Goroutines <= before.Goroutines):
@@ -79,7 +79,7 @@ func (b *Broker) checkLeaks(t testing.TB) {
 	for deadline := time.Now().Add(leakPatience); ; time.Sleep(50 * time.Millisecond) {
 		now, err := k.holdings()
 		if err != nil {
-			if _, left := k.wait(5 * time.Second); !left { // it may be on its way out
+			if _, left := k.Wait(5 * time.Second); !left { // it may be on its way out
 				t.Errorf("what the broker holds at the end: %v", err)
 			}
 			return
@@ -118,7 +118,7 @@ func (k *kaas) holdings() (Holdings, error) {
 		return Holdings{}, err
 	}
 	held := Holdings{Goroutines: int(number(string(goroutines), "goroutine profile: total "))}
-	folder := filepath.Join("/proc", strconv.Itoa(k.command.Process.Pid), "fd")
+	folder := filepath.Join("/proc", strconv.Itoa(k.PID()), "fd")
 	entries, err := os.ReadDir(folder)
 	if err != nil {
 		return Holdings{}, err

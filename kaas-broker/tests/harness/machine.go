@@ -8,8 +8,11 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
 )
 
 // RigVariable names the folder of a rig of virtual machines that is up: a file server and clients
@@ -131,7 +134,7 @@ func (r *Rig) run(t testing.TB, client int, options Options) *Broker {
 	port := r.port(t, client)
 	b := &Broker{address: fmt.Sprintf("127.0.0.1:%d", port), options: options}
 	m := &machine{rig: r, name: fmt.Sprintf("c%d", client)}
-	m.kaas = &kaas{binary: r.binary, address: b.address, health: fmt.Sprintf("127.0.0.1:%d", port+1), options: options, output: &output{}}
+	m.kaas = &kaas{binary: r.binary, address: b.address, health: fmt.Sprintf("127.0.0.1:%d", port+1), options: options, logFile: filepath.Join(t.TempDir(), "kaas.log")}
 	m.options.Flags = append([]string{
 		"--data-dir", options.Dir, "--health-addr", fmt.Sprintf("0.0.0.0:%d", port+1),
 		"--listeners", fmt.Sprintf("PLAINTEXT://0.0.0.0:%d", port), "--advertised-listeners", "PLAINTEXT://" + b.address,
@@ -202,54 +205,25 @@ func (m *machine) start(t testing.TB) {
 		m.rig.Do(t, "put", m.name, m.binary, "/bin/kaas") // a machine keeps nothing but what is on the file server
 		m.isOff = false
 	}
-	arguments := []string{"exec", m.name, "--", "kaas"}
-	for _, setting := range m.options.settings() {
-		arguments = append(arguments, "--override", setting)
-	}
-	m.command = m.rig.command(append(arguments, m.options.Flags...)...)
-	m.command.Stdout, m.command.Stderr = m.output, m.output
-	if err := m.command.Start(); err != nil {
-		t.Fatal(err)
-	}
-	command, left := m.command, make(chan struct{})
-	m.left = left
-	go func() {
-		defer close(left)
-		_ = command.Wait()
-	}()
-	// Ports are open here before anybody listens in the machine.
-	for deadline := time.Now().Add(Patient(time.Minute)); m.askHealth(&struct{}{}) != nil; time.Sleep(100 * time.Millisecond) {
-		if _, ended := m.wait(0); ended || time.Now().After(deadline) {
-			t.Fatalf("the broker in %s does not start:\n%s", m.name, tail(m.log(), 8<<10))
+	arguments := launch.Kaas{Settings: m.options.settings(), Flags: m.options.Flags}.Arguments()
+	process, err := launch.Start(m.rig.command(append([]string{"exec", m.name, "--", "kaas"}, arguments...)...), m.logFile)
+	// Ports are open here before the broker listens in the machine.
+	m.await(t, process, err, 100*time.Millisecond, func() error { return m.askHealth(&struct{}{}) })
+}
+
+func (m *machine) end(t testing.TB, signal syscall.Signal) {
+	t.Helper()
+	name := map[syscall.Signal]string{syscall.SIGKILL: "KILL", syscall.SIGTERM: "TERM"}[signal]
+	if _, left := m.Wait(0); !left {
+		if text, err := m.rig.try("exec", "-t", "1m", m.name, "--", "killall", "-"+name, "kaas"); err != nil {
+			t.Errorf("end kaas in %s: %v\n%s", m.name, err, text)
 		}
 	}
-}
-
-func (m *machine) kill(t testing.TB) {
-	t.Helper()
-	m.end(t, "KILL")
-}
-
-func (m *machine) terminate(t testing.TB) {
-	t.Helper()
-	m.end(t, "TERM")
-	if code := m.command.ProcessState.ExitCode(); code != 0 {
-		t.Errorf("kaas in %s left with status %d after SIGTERM", m.name, code)
-	}
-}
-
-func (m *machine) end(t testing.TB, signal string) {
-	t.Helper()
-	if _, left := m.wait(0); left {
-		return
-	}
-	if text, err := m.rig.try("exec", "-t", "1m", m.name, "--", "killall", "-"+signal, "kaas"); err != nil {
-		t.Errorf("end kaas in %s: %v\n%s", m.name, err, text)
-	}
-	if _, left := m.wait(Patient(time.Minute)); !left {
-		t.Errorf("kaas in %s did not leave after SIG%s", m.name, signal)
-		_ = m.command.Process.Kill()
-		<-m.left
+	if status, left := m.Wait(Patient(time.Minute)); !left {
+		t.Errorf("kaas in %s did not leave after SIG%s", m.name, name)
+		m.kaas.end(t, syscall.SIGKILL)
+	} else if signal == syscall.SIGTERM && status != 0 {
+		t.Errorf("kaas in %s left with status %d after SIGTERM", m.name, status)
 	}
 }
 
@@ -268,7 +242,9 @@ func (b *Broker) PowerOff(t testing.TB) {
 	t.Helper()
 	m := b.machine(t)
 	m.rig.Do(t, "crash", m.name)
-	<-m.left
+	if _, left := m.Wait(rigPatience); !left {
+		t.Fatalf("kaas in %s outlives its machine", m.name)
+	}
 	m.isOff, b.running = true, false
 }
 

@@ -32,7 +32,7 @@ func (u Usage) String() string {
 // Pid is the process id of a broker that this package has started, 0 of another one.
 func (b *Broker) Pid() int {
 	if k, is := b.process.(*kaas); is {
-		return k.command.Process.Pid
+		return k.PID()
 	}
 	return 0
 }
@@ -150,5 +150,5 @@ func (b *Broker) Left() (status int, left bool) {
 	if b.process == nil {
 		return 0, false
 	}
-	return b.process.wait(0)
+	return b.process.Wait(0)
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -134,3 +135,23 @@ func (p *Process) Succeeded(t testing.TB) {
 
 // Errors is what the program has written to standard error so far.
 func (p *Process) Errors() string { return p.errors.String() }
+
+// output collects what a process writes.
+type output struct {
+	mutex sync.Mutex
+	text  strings.Builder
+}
+
+// Write adds a piece.
+func (o *output) Write(p []byte) (int, error) {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	return o.text.Write(p)
+}
+
+// String is everything so far.
+func (o *output) String() string {
+	o.mutex.Lock()
+	defer o.mutex.Unlock()
+	return o.text.String()
+}

@@ -96,7 +96,7 @@ func TestCompressionBombs(t *testing.T) {
 			made := bomb(t, tested.codec, bombBytes, tested.records)
 			t.Logf("a batch of %d KiB that becomes %d MiB, from %d clients", len(made)>>10, bombBytes>>20, clients)
 			together(t, clients, func(int) error {
-				_, err := dial(t, broker.Bootstrap()).call(produceRequest(tested.version, "bombed", -1, made), time.Minute)
+				_, err := dial(t, broker.Bootstrap()).Call(produceRequest(tested.version, "bombed", -1, made), time.Minute)
 				return err
 			})
 		})
@@ -114,7 +114,7 @@ func TestStoredCompressionBombs(t *testing.T) {
 	broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"down-convert", "timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1, "max.message.bytes", "10000000")
 	for _, made := range [][]byte{bomb(t, batch.Gzip, 1000*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1), bomb(t, batch.Gzip, bombBytes-40*mib, 1_000_000)} {
-		dial(t, broker.Bootstrap()).store(t, "bombed", made)
+		store(t, dial(t, broker.Bootstrap()), "bombed", made)
 	}
 	for name, request := range map[string]func() kmsg.Request{
 		"converted down":   func() kmsg.Request { return fetchRequest(2, "bombed", 0) },
@@ -124,7 +124,7 @@ func TestStoredCompressionBombs(t *testing.T) {
 			watch(t, broker, bombBound)
 			runBeside(t, broker.Bootstrap())
 			together(t, clients, func(int) error {
-				_, err := dial(t, broker.Bootstrap()).call(request(), time.Minute)
+				_, err := dial(t, broker.Bootstrap()).Call(request(), time.Minute)
 				return err
 			})
 		})

@@ -1,7 +1,6 @@
 package hostile
 
 import (
-	"encoding/binary"
 	"errors"
 	"io"
 	"net"
@@ -12,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // newClient is a franz-go client that is closed with the test.
@@ -49,24 +50,19 @@ func createTopic(t *testing.T, address, topic string, partitions int32, settings
 	}
 }
 
-// raw is a connection without a client library on it.
-type raw struct {
-	*net.TCPConn
-	correlation int32
-}
-
 // connect opens a connection that vanishes without a farewell when it is closed.
-func connect(address string) (*raw, error) {
-	connection, err := net.DialTimeout("tcp", address, 10*time.Second)
+func connect(address string) (*rawconn.Conn, error) {
+	c, err := rawconn.Dial(address, "hostile", 10*time.Second)
 	if err != nil {
 		return nil, err
 	}
-	r := &raw{TCPConn: connection.(*net.TCPConn)}
-	return r, r.SetLinger(0)
+	return c, tcp(c).SetLinger(0)
 }
 
+func tcp(c *rawconn.Conn) *net.TCPConn { return c.Conn.(*net.TCPConn) }
+
 // dial is connect until the test ends.
-func dial(t testing.TB, address string) *raw {
+func dial(t testing.TB, address string) *rawconn.Conn {
 	t.Helper()
 	r, err := connect(address)
 	if err != nil {
@@ -78,48 +74,7 @@ func dial(t testing.TB, address string) *raw {
 
 // encode is a request with its size and header.
 func encode(request kmsg.Request, correlation int32) []byte {
-	return kmsg.NewRequestFormatter(kmsg.FormatterClientID("hostile")).AppendRequest(nil, request, correlation)
-}
-
-// sized puts the size before a frame.
-func sized(frame []byte) []byte {
-	return append(binary.BigEndian.AppendUint32(nil, uint32(len(frame))), frame...)
-}
-
-// send writes a request without waiting for its answer.
-func (r *raw) send(request kmsg.Request) error {
-	r.correlation++
-	_, err := r.Write(encode(request, r.correlation))
-	return err
-}
-
-// receive reads one response, without its size.
-func (r *raw) receive(patience time.Duration) ([]byte, error) {
-	_ = r.SetReadDeadline(time.Now().Add(patience))
-	var size [4]byte
-	if _, err := io.ReadFull(r, size[:]); err != nil {
-		return nil, err
-	}
-	answer := make([]byte, binary.BigEndian.Uint32(size[:]))
-	_, err := io.ReadFull(r, answer)
-	return answer, err
-}
-
-// call sends a request and fills in its response.
-func (r *raw) call(request kmsg.Request, patience time.Duration) (kmsg.Response, error) {
-	if err := r.send(request); err != nil {
-		return nil, err
-	}
-	answer, err := r.receive(patience)
-	if err != nil {
-		return nil, err
-	}
-	response := request.ResponseKind()
-	head := 4
-	if response.IsFlexible() && response.Key() != 18 {
-		head = 5
-	}
-	return response, response.ReadFrom(answer[head:])
+	return rawconn.Encode(request, "hostile", correlation)
 }
 
 func isTimeout(err error) bool {

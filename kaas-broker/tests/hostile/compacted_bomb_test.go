@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -27,13 +28,13 @@ func TestCompactedBombs(t *testing.T) {
 			runBeside(t, broker.Bootstrap())
 			createTopic(t, broker.Bootstrap(), "bombed", 1, "segment.ms", "1", "min.cleanable.dirty.ratio", "0", "max.message.bytes", "10000000")
 			connection := dial(t, broker.Bootstrap())
-			connection.store(t, "bombed", keyedBomb(t, codec, 1000*mib, "above the limit"))
+			store(t, connection, "bombed", keyedBomb(t, codec, 1000*mib, "above the limit"))
 			for round := range rounds {
-				connection.store(t, "bombed", keyedBomb(t, codec, size, "again", fmt.Sprint("once ", round)))
+				store(t, connection, "bombed", keyedBomb(t, codec, size, "again", fmt.Sprint("once ", round)))
 			}
 			// Each takes longer to make than segment.ms, and so begins a segment: the last one
 			// closes those before.
-			connection.store(t, "bombed", keyedBomb(t, codec, size, "filler"))
+			store(t, connection, "bombed", keyedBomb(t, codec, size, "filler"))
 			alterTopic(t, connection, "bombed", "cleanup.policy", "compact")
 			for deadline := time.Now().Add(2 * time.Minute); ; time.Sleep(100 * time.Millisecond) {
 				records := recordsAt(t, connection, "bombed")
@@ -72,14 +73,14 @@ func keyedBomb(t *testing.T, codec batch.Compression, size int, keys ...string) 
 }
 
 // alterTopic sets one configuration of a topic.
-func alterTopic(t *testing.T, connection *raw, topic, name, value string) {
+func alterTopic(t *testing.T, connection *rawconn.Conn, topic, name, value string) {
 	t.Helper()
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.Resources = []kmsg.IncrementalAlterConfigsRequestResource{{
 		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: topic,
 		Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Value: &value}},
 	}}
-	response, err := connection.call(request, time.Minute)
+	response, err := connection.Call(request, time.Minute)
 	if err == nil {
 		err = kerr.ErrorForCode(response.(*kmsg.IncrementalAlterConfigsResponse).Resources[0].ErrorCode)
 	}
@@ -89,11 +90,11 @@ func alterTopic(t *testing.T, connection *raw, topic, name, value string) {
 }
 
 // recordsAt is how many records each batch has, by its base offset.
-func recordsAt(t *testing.T, connection *raw, topic string) map[int64]int32 {
+func recordsAt(t *testing.T, connection *rawconn.Conn, topic string) map[int64]int32 {
 	t.Helper()
 	counts := map[int64]int32{}
 	for next := int64(0); ; {
-		response, err := connection.call(fetchRequest(12, topic, next), time.Minute)
+		response, err := connection.Call(fetchRequest(12, topic, next), time.Minute)
 		if err != nil {
 			t.Fatal(err)
 		}

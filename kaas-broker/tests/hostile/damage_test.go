@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -143,7 +144,7 @@ func mutated(random *rand.Rand, frame []byte) []byte {
 // advertised is what ApiVersions says.
 func advertised(t *testing.T, address string) []kmsg.ApiVersionsResponseApiKey {
 	t.Helper()
-	response, err := dial(t, address).call(kmsg.NewPtrApiVersionsRequest(), 10*time.Second)
+	response, err := dial(t, address).Call(kmsg.NewPtrApiVersionsRequest(), 10*time.Second)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,7 +154,7 @@ func advertised(t *testing.T, address string) []kmsg.ApiVersionsResponseApiKey {
 // sender sends frames on one connection for as long as the broker leaves it open.
 type sender struct {
 	address    string
-	connection *raw
+	connection *rawconn.Conn
 }
 
 // fence is the correlation id of the request behind each frame, whose answer says that the frame
@@ -171,7 +172,7 @@ func (s *sender) try(frame []byte) (reached bool, err error) {
 			return false, err
 		}
 	}
-	message := append(sized(frame), encode(kmsg.NewPtrApiVersionsRequest(), fence)...)
+	message := append(rawconn.Sized(frame), encode(kmsg.NewPtrApiVersionsRequest(), fence)...)
 	if _, err := s.connection.Write(message); err != nil {
 		s.hangUp()
 		return false, nil //nolint:nilerr // closed already, by what came before
@@ -181,7 +182,7 @@ func (s *sender) try(frame []byte) (reached bool, err error) {
 		if mayWait(frame) {
 			patience = 2 * time.Second
 		}
-		answer, err := s.connection.receive(patience)
+		answer, err := s.connection.Receive(patience)
 		switch {
 		case isTimeout(err) && mayWait(frame):
 			s.hangUp()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // denseBound is what requests may take that become as much larger in memory as the broker lets
@@ -70,10 +71,10 @@ func TestDenseRequests(t *testing.T) {
 				return err
 			}
 			defer connection.Close()
-			if _, err := connection.Write(sized(frame)); err != nil {
+			if _, err := connection.Write(rawconn.Sized(frame)); err != nil {
 				return nil // closed: it was refused
 			}
-			if _, err := connection.receive(60 * time.Second); isTimeout(err) {
+			if _, err := connection.Receive(60 * time.Second); isTimeout(err) {
 				return err
 			}
 			return nil

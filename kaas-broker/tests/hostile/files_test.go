@@ -22,7 +22,7 @@ func produceCode(t *testing.T, address, topic string) int16 {
 	t.Helper()
 	connection := dial(t, address)
 	defer connection.Close()
-	response, err := connection.call(produceRequest(8, topic, -1, records(t, 0)), 40*time.Second)
+	response, err := connection.Call(produceRequest(8, topic, -1, records(t, 0)), 40*time.Second)
 	if err != nil {
 		t.Fatalf("produce to %s: %v", topic, err)
 	}
@@ -34,7 +34,7 @@ func fetched(t *testing.T, address, topic string) kmsg.FetchResponseTopicPartiti
 	t.Helper()
 	connection := dial(t, address)
 	defer connection.Close()
-	response, err := connection.call(fetchRequest(11, topic, 0), 40*time.Second)
+	response, err := connection.Call(fetchRequest(11, topic, 0), 40*time.Second)
 	if err != nil {
 		t.Fatalf("fetch %s: %v", topic, err)
 	}
@@ -260,7 +260,7 @@ func TestDirectoriesRemovedUnderTheBroker(t *testing.T) {
 			}
 			connection, err := connect(broker.Bootstrap())
 			if err == nil {
-				response, err := connection.call(produceRequest(8, "hurt", -1, records(t, 0)), 40*time.Second)
+				response, err := connection.Call(produceRequest(8, "hurt", -1, records(t, 0)), 40*time.Second)
 				if err == nil {
 					code := response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode
 					t.Logf("produce answers %d", code)
@@ -304,7 +304,7 @@ func TestManyProcessesOnOneDirectory(t *testing.T) {
 					if err != nil {
 						return // it has left
 					}
-					response, err := connection.call(produceRequest(8, "shared", -1, records(t, 0)), 20*time.Second)
+					response, err := connection.Call(produceRequest(8, "shared", -1, records(t, 0)), 20*time.Second)
 					connection.Close()
 					if err == nil && response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode == 0 {
 						mutex.Lock()

@@ -46,13 +46,13 @@ func TestProducersThatNeverPause(t *testing.T) {
 		defer connection.Close()
 		go func() {
 			for range requests {
-				if connection.send(produceRequest(8, "flooded", -1, made)) != nil {
+				if connection.Send(produceRequest(8, "flooded", -1, made)) != nil {
 					return
 				}
 			}
 		}()
 		for number := range requests {
-			answer, err := connection.receive(60 * time.Second)
+			answer, err := connection.Receive(60 * time.Second)
 			if err != nil {
 				return fmt.Errorf("answer %d: %w", number, err)
 			}

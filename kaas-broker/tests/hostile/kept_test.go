@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -25,9 +26,9 @@ func seal(b []byte) []byte {
 }
 
 // store produces one batch and fails the test if it is refused.
-func (r *raw) store(t *testing.T, topic string, records []byte) {
+func store(t *testing.T, r *rawconn.Conn, topic string, records []byte) {
 	t.Helper()
-	response, err := r.call(produceRequest(8, topic, -1, records), time.Minute)
+	response, err := r.Call(produceRequest(8, topic, -1, records), time.Minute)
 	if err == nil {
 		err = kerr.ErrorForCode(response.(*kmsg.ProduceResponse).Topics[0].Partitions[0].ErrorCode)
 	}
@@ -55,20 +56,20 @@ func TestPromisedTimestamps(t *testing.T) {
 	binary.BigEndian.PutUint64(made[35:], math.MaxInt64)
 	connection := dial(t, broker.Bootstrap())
 	for range pick(50, 500) {
-		connection.store(t, "bombed", seal(made))
+		store(t, connection, "bombed", seal(made))
 	}
 	watch(t, broker, bombBound)
 	runBeside(t, broker.Bootstrap())
 	for range pick(100, 1000) {
 		hasty := dial(t, broker.Bootstrap())
-		if err := hasty.send(listOffsetsRequest("bombed", math.MaxInt64-1)); err != nil {
+		if err := hasty.Send(listOffsetsRequest("bombed", math.MaxInt64-1)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(20 * time.Millisecond)
 		hasty.Close()
 	}
 	began := time.Now()
-	response, err := connection.call(listOffsetsRequest("bombed", math.MaxInt64-1), time.Minute)
+	response, err := connection.Call(listOffsetsRequest("bombed", math.MaxInt64-1), time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +89,7 @@ func TestCommitsOfALongGroup(t *testing.T) {
 		request := kmsg.NewPtrOffsetCommitRequest()
 		request.Version, request.Group, request.Generation, request.RetentionTimeMillis = 2, strings.Repeat("g", math.MaxInt16), -1, -1
 		request.Topics = []kmsg.OffsetCommitRequestTopic{{Topic: "committed", Partitions: make([]kmsg.OffsetCommitRequestTopicPartition, rows)}}
-		response, err := dial(t, broker.Bootstrap()).call(request, time.Minute)
+		response, err := dial(t, broker.Bootstrap()).Call(request, time.Minute)
 		if err != nil {
 			t.Fatalf("%d offsets: %v", rows, err)
 		}
@@ -119,7 +120,7 @@ func TestAskedAgainAndAgain(t *testing.T) {
 		groups.Groups = append(groups.Groups, "joined")
 	}
 	connection := dial(t, broker.Bootstrap())
-	response, err := connection.call(offsets, time.Minute)
+	response, err := connection.Call(offsets, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -135,7 +136,7 @@ func TestAskedAgainAndAgain(t *testing.T) {
 	if told < 100 || told > 200 || told+refused != again {
 		t.Errorf("OffsetFetch: %d groups are told of, %d refused", told, refused)
 	}
-	if response, err = connection.call(groups, time.Minute); err != nil {
+	if response, err = connection.Call(groups, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	told, refused = 0, 0
@@ -167,17 +168,17 @@ func fillGroups(t *testing.T, address string) {
 	join.SessionTimeoutMillis, join.RebalanceTimeoutMillis = 60_000, 60_000
 	join.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "p", Metadata: make([]byte, mib)}}
 	connection := dial(t, address)
-	response, err := connection.call(commit, time.Minute)
+	response, err := connection.Call(commit, time.Minute)
 	if err != nil || response.(*kmsg.OffsetCommitResponse).Topics[0].Partitions[99].ErrorCode != 0 {
 		t.Fatalf("commit: %v, %+v", err, response)
 	}
-	if response, err = connection.call(join, time.Minute); err != nil || response.(*kmsg.JoinGroupResponse).ErrorCode != 0 {
+	if response, err = connection.Call(join, time.Minute); err != nil || response.(*kmsg.JoinGroupResponse).ErrorCode != 0 {
 		t.Fatalf("join: %v, %+v", err, response)
 	}
 	joined := response.(*kmsg.JoinGroupResponse)
 	sync := kmsg.NewPtrSyncGroupRequest()
 	sync.Version, sync.Group, sync.MemberID, sync.Generation = 2, "joined", joined.MemberID, joined.Generation
-	if response, err = connection.call(sync, time.Minute); err != nil || response.(*kmsg.SyncGroupResponse).ErrorCode != 0 {
+	if response, err = connection.Call(sync, time.Minute); err != nil || response.(*kmsg.SyncGroupResponse).ErrorCode != 0 {
 		t.Fatalf("sync: %v, %+v", err, response)
 	}
 }
@@ -198,18 +199,18 @@ func TestMadeUpProducerIDs(t *testing.T) {
 	for sent, received := 0, 0; received < count; received++ {
 		for ; sent < count && sent-received < inFlight; sent++ {
 			binary.BigEndian.PutUint64(made[43:], uint64(sent))
-			if err := connection.send(produceRequest(8, "ids", 1, seal(made))); err != nil {
+			if err := connection.Send(produceRequest(8, "ids", 1, seal(made))); err != nil {
 				t.Fatal(err)
 			}
 		}
-		if _, err := connection.receive(time.Minute); err != nil {
+		if _, err := connection.Receive(time.Minute); err != nil {
 			t.Fatalf("batch %d: %v", received, err)
 		}
 	}
 	time.Sleep(2 * time.Second)
 	describe := kmsg.NewPtrDescribeProducersRequest()
 	describe.Topics = []kmsg.DescribeProducersRequestTopic{{Topic: "ids", Partitions: make([]int32, 100)}}
-	response, err := connection.call(describe, time.Minute)
+	response, err := connection.Call(describe, time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,7 +37,7 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 				if _, err := client.Write(frame); err != nil {
 					return err
 				}
-				_, err := client.receive(3 * time.Minute)
+				_, err := client.Receive(3 * time.Minute)
 				return err
 			})
 		})
@@ -60,12 +60,12 @@ func TestManyOfTheLargestAnswers(t *testing.T) {
 	}
 	clients := pick(12, 100)
 	for range clients {
-		if err := dial(t, broker.Bootstrap()).send(request); err != nil {
+		if err := dial(t, broker.Bootstrap()).Send(request); err != nil {
 			t.Fatal(err)
 		}
 	}
 	together(t, clients, func(int) error {
-		_, err := dial(t, broker.Bootstrap()).call(request, 3*time.Minute)
+		_, err := dial(t, broker.Bootstrap()).Call(request, 3*time.Minute)
 		return err
 	})
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // The many connections come from a process of their own, which is this test program with these
@@ -38,14 +39,14 @@ func TestMain(m *testing.M) {
 // crowd opens connections, asks once on each, says that it is ready, and asks again on each when a
 // line comes.
 func crowd(address string, size int) error {
-	connections := make([]*raw, size)
+	connections := make([]*rawconn.Conn, size)
 	for i := range connections {
 		connection, err := connect(address)
 		if err != nil {
 			return fmt.Errorf("connection %d: %w", i, err)
 		}
 		connections[i] = connection
-		if _, err := connection.call(kmsg.NewPtrApiVersionsRequest(), 30*time.Second); err != nil {
+		if _, err := connection.Call(kmsg.NewPtrApiVersionsRequest(), 30*time.Second); err != nil {
 			return fmt.Errorf("first answer on connection %d: %w", i, err)
 		}
 	}
@@ -54,7 +55,7 @@ func crowd(address string, size int) error {
 		return err
 	}
 	for i, connection := range connections {
-		if _, err := connection.call(metadataRequest("beside"), 30*time.Second); err != nil {
+		if _, err := connection.Call(metadataRequest("beside"), 30*time.Second); err != nil {
 			return fmt.Errorf("second answer on connection %d: %w", i, err)
 		}
 	}
@@ -125,14 +126,14 @@ func TestMoreConnectionsThanDescriptors(t *testing.T) {
 	made := bomb(t, 0, 1000, 1)
 	first := dial(t, broker.Bootstrap())
 	for range 800 {
-		_ = dial(t, broker.Bootstrap()).send(kmsg.NewPtrApiVersionsRequest())
+		_ = dial(t, broker.Bootstrap()).Send(kmsg.NewPtrApiVersionsRequest())
 	}
 	time.Sleep(time.Second)
 	codes := map[int16]int{}
 	for number := range 40 {
 		request := produceRequest(8, "before", -1, made)
 		request.Topics[0].Partitions[0].Partition = int32(number % 20)
-		response, err := first.call(request, 60*time.Second)
+		response, err := first.Call(request, 60*time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -10,11 +10,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // seated is one member of a large group.
 type seated struct {
-	connection *raw
+	connection *rawconn.Conn
 	id         string
 	leader     bool
 	everybody  []kmsg.JoinGroupResponseMember // of the leader
@@ -90,7 +91,7 @@ func (s *seated) join() error {
 		request.Group, request.ProtocolType, request.MemberID = largeGroup, "consumer", s.id
 		request.SessionTimeoutMillis, request.RebalanceTimeoutMillis = 60_000, 60_000
 		request.Protocols = []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: make([]byte, 200)}}
-		answer, err := s.connection.call(request, memberPatience)
+		answer, err := s.connection.Call(request, memberPatience)
 		if err != nil {
 			return fmt.Errorf("join: %w", err)
 		}
@@ -117,7 +118,7 @@ func (s *seated) sync() error {
 	for _, member := range s.everybody {
 		request.GroupAssignment = append(request.GroupAssignment, kmsg.SyncGroupRequestGroupAssignment{MemberID: member.MemberID, MemberAssignment: []byte(member.MemberID)})
 	}
-	answer, err := s.connection.call(request, memberPatience)
+	answer, err := s.connection.Call(request, memberPatience)
 	if err != nil {
 		return fmt.Errorf("sync: %w", err)
 	}
@@ -135,7 +136,7 @@ func (s *seated) beat() error {
 	request := kmsg.NewPtrHeartbeatRequest()
 	request.Version = 3
 	request.Group, request.MemberID, request.Generation = largeGroup, s.id, s.generation
-	answer, err := s.connection.call(request, memberPatience)
+	answer, err := s.connection.Call(request, memberPatience)
 	if err != nil {
 		return fmt.Errorf("heartbeat: %w", err)
 	}
@@ -146,7 +147,7 @@ func (s *seated) leave() error {
 	request := kmsg.NewPtrLeaveGroupRequest()
 	request.Version = 3
 	request.Group, request.Members = largeGroup, []kmsg.LeaveGroupRequestMember{{MemberID: s.id}}
-	answer, err := s.connection.call(request, memberPatience)
+	answer, err := s.connection.Call(request, memberPatience)
 	if err != nil {
 		return fmt.Errorf("leave: %w", err)
 	}

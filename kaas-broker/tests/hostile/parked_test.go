@@ -25,7 +25,7 @@ func TestJoinsThatWait(t *testing.T) {
 	waiting, refused := 0, 0
 	for number := range 40 {
 		connection := dial(t, broker.Bootstrap())
-		response, err := connection.call(offering(fmt.Sprintf("large-%d", number), 15*mib), 300*time.Millisecond)
+		response, err := connection.Call(offering(fmt.Sprintf("large-%d", number), 15*mib), 300*time.Millisecond)
 		switch {
 		case isTimeout(err):
 			waiting++
@@ -42,7 +42,7 @@ func TestJoinsThatWait(t *testing.T) {
 		t.Errorf("%d joins of 15 MiB wait and %d are refused, want 8 within 128 MiB and 32", waiting, refused)
 	}
 	connection := dial(t, broker.Bootstrap())
-	if _, err := connection.call(offering("usual", 1000), 300*time.Millisecond); !isTimeout(err) {
+	if _, err := connection.Call(offering("usual", 1000), 300*time.Millisecond); !isTimeout(err) {
 		t.Errorf("the join of a usual member does not wait for others: %v", err)
 	}
 	asking := dial(t, broker.Bootstrap())
@@ -51,7 +51,7 @@ func TestJoinsThatWait(t *testing.T) {
 		wide[i] = fmt.Sprintf("a-topic-that-does-not-exist-%d", i)
 	}
 	began := time.Now()
-	if _, err := asking.call(metadataRequest(wide...), 30*time.Second); err != nil {
+	if _, err := asking.Call(metadataRequest(wide...), 30*time.Second); err != nil {
 		t.Fatal(err)
 	}
 	if took := time.Since(began); took > 5*time.Second {

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // Producers and consumers with settings that nobody chooses.
@@ -131,10 +132,10 @@ func TestThousandsOfNamesInOneRequest(t *testing.T) {
 	for _, request := range []kmsg.Request{metadata, configs, alter, list, offsets, fetch, remove} {
 		began := time.Now()
 		connection := dial(t, broker.Bootstrap())
-		if err := connection.send(request); err != nil {
+		if err := connection.Send(request); err != nil {
 			t.Fatal(err)
 		}
-		answer, err := connection.receive(20 * time.Second)
+		answer, err := connection.Receive(20 * time.Second)
 		t.Logf("%s: %d KiB in %v, %v", kmsg.NameForKey(request.Key()), len(answer)>>10, time.Since(began).Round(time.Millisecond), err)
 		if err != nil {
 			t.Errorf("%s: %v", kmsg.NameForKey(request.Key()), err)
@@ -167,7 +168,7 @@ func TestTenThousandPartitions(t *testing.T) {
 		}
 		defer connection.Close()
 		for _, request := range []kmsg.Request{metadata, fetch, list} {
-			response, err := connection.call(request, 30*time.Second)
+			response, err := connection.Call(request, 30*time.Second)
 			if err != nil {
 				return fmt.Errorf("%s: %w", kmsg.NameForKey(request.Key()), err)
 			}
@@ -179,7 +180,7 @@ func TestTenThousandPartitions(t *testing.T) {
 	})
 	request := kmsg.NewPtrDeleteTopicsRequest()
 	request.Version, request.TimeoutMillis, request.TopicNames = 5, 60_000, []string{"wide"}
-	response, err := dial(t, broker.Bootstrap()).call(request, 60*time.Second)
+	response, err := dial(t, broker.Bootstrap()).Call(request, 60*time.Second)
 	if err != nil || response.(*kmsg.DeleteTopicsResponse).Topics[0].ErrorCode != 0 {
 		t.Errorf("delete: %v, %+v", err, response)
 	}
@@ -211,7 +212,7 @@ func TestHostileValuesOfSettings(t *testing.T) {
 					ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: "set",
 					Configs: []kmsg.IncrementalAlterConfigsRequestResourceConfig{{Name: name, Op: operation, Value: &value}},
 				}}
-				response, err := connection.call(request, 20*time.Second)
+				response, err := connection.Call(request, 20*time.Second)
 				if err != nil {
 					t.Fatalf("%.40q=%.40q operation %d: %v", name, value, operation, err)
 				}
@@ -219,7 +220,7 @@ func TestHostileValuesOfSettings(t *testing.T) {
 			}
 		}
 		made := produceRequest(8, "set", -1, records(t, 0))
-		response, err := connection.call(made, 20*time.Second)
+		response, err := connection.Call(made, 20*time.Second)
 		if err != nil {
 			t.Fatalf("produce after %.40q: %v", name, err)
 		}
@@ -245,10 +246,10 @@ func TestClientIdentifiers(t *testing.T) {
 		frame = binary.BigEndian.AppendUint16(frame, uint16(len(id)))
 		frame = append(append(frame, id...), 0, 0, 0, 0)
 		connection := dial(t, broker.Bootstrap())
-		if _, err := connection.Write(sized(frame)); err != nil {
+		if _, err := connection.Write(rawconn.Sized(frame)); err != nil {
 			t.Fatal(err)
 		}
-		if answer, err := connection.receive(10 * time.Second); err != nil || binary.BigEndian.Uint32(answer) != 9 {
+		if answer, err := connection.Receive(10 * time.Second); err != nil || binary.BigEndian.Uint32(answer) != 9 {
 			t.Errorf("client id of %d bytes: %x, %v", len(id), answer, err)
 		}
 	}

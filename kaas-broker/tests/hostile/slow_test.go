@@ -37,7 +37,7 @@ func TestHalfOpenAndForeignClients(t *testing.T) {
 			}
 			_ = gone.Close()
 			_, _ = finished.Write([]byte(sent))
-			_ = finished.CloseWrite()
+			_ = tcp(finished).CloseWrite()
 			closedWithin(t, finished, 10*time.Second)
 		}
 	}
@@ -73,7 +73,7 @@ func TestOneByteNowAndThen(t *testing.T) {
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
-		answer, err := connection.receive(10 * time.Second)
+		answer, err := connection.Receive(10 * time.Second)
 		if err == nil && binary.BigEndian.Uint32(answer) != 7 {
 			err = fmt.Errorf("answer %x", answer)
 		}
@@ -93,14 +93,14 @@ func TestClientsThatNeverRead(t *testing.T) {
 	clients := int64(pick(100, 500))
 	for number := range clients {
 		connection := dial(t, broker.Bootstrap())
-		_ = connection.SetReadBuffer(4 << 10)
+		_ = tcp(connection).SetReadBuffer(4 << 10)
 		for range 200 {
 			var request kmsg.Request = fetchRequest(11, "much", 0)
 			if number%2 == 0 {
 				request = metadataRequest("wide")
 			}
 			_ = connection.SetWriteDeadline(time.Now().Add(10 * time.Millisecond))
-			if connection.send(request) != nil {
+			if connection.Send(request) != nil {
 				break
 			}
 		}
@@ -125,7 +125,7 @@ func fillTopic(t *testing.T, address, topic string, megabytes int) {
 	connection := dial(t, address)
 	defer connection.Close()
 	for range megabytes {
-		response, err := connection.call(produceRequest(8, topic, 1, made), 30*time.Second)
+		response, err := connection.Call(produceRequest(8, topic, 1, made), 30*time.Second)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -158,13 +158,13 @@ func TestThousandsOfPipelinedRequests(t *testing.T) {
 				case 7:
 					request = metadataRequest("pipelined")
 				}
-				if connection.send(request) != nil {
+				if connection.Send(request) != nil {
 					return
 				}
 			}
 		}()
 		for number := range requests {
-			answer, err := connection.receive(30 * time.Second)
+			answer, err := connection.Receive(30 * time.Second)
 			if err != nil {
 				return fmt.Errorf("answer %d: %w", number, err)
 			}
@@ -201,7 +201,7 @@ func TestClientsThatVanish(t *testing.T) {
 			_, _ = connection.Write(requests[(number+i)%len(requests)])
 			time.Sleep(time.Duration(i%5) * time.Millisecond)
 			if i%2 == 0 {
-				_ = connection.SetLinger(-1)
+				_ = tcp(connection).SetLinger(-1)
 			}
 			connection.Close()
 		}

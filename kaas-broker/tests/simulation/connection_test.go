@@ -2,15 +2,15 @@ package simulation
 
 import (
 	"context"
-	"encoding/binary"
 	"fmt"
-	"io"
 	"math/rand/v2"
 	"net"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // connection sends requests to the coordinator of a group. Unlike a client library it never repeats
@@ -21,7 +21,7 @@ type connection struct {
 	dial      func(ctx context.Context, network, address string) (net.Conn, error)
 	random    *rand.Rand
 	timeout   time.Duration
-	conn      net.Conn // nil until the coordinator is found
+	conn      *rawconn.Conn // nil until the coordinator is found
 }
 
 func (r *run) connect(group string, random *rand.Rand) *connection {
@@ -48,7 +48,9 @@ func (c *connection) open() bool {
 func (c *connection) dialTo(address string) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	c.conn, _ = c.dial(ctx, "tcp", address)
+	if conn, err := c.dial(ctx, "tcp", address); err == nil {
+		c.conn = rawconn.New(conn, "member")
+	}
 	return c.conn != nil
 }
 
@@ -74,28 +76,13 @@ func (c *connection) moved(code int16) bool {
 // exchange sends a request on an open connection and reads its response. An error closes the
 // connection.
 func exchange[R kmsg.Response](c *connection, request kmsg.Request, timeout time.Duration) (response R, err error) {
-	defer func() {
-		if err != nil {
-			c.close()
-		}
-	}()
-	if err := c.conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+	_ = c.conn.SetWriteDeadline(time.Now().Add(timeout))
+	answer, err := c.conn.Call(request, timeout)
+	if err != nil {
+		c.close()
 		return response, err
 	}
-	if _, err := c.conn.Write(kmsg.NewRequestFormatter(kmsg.FormatterClientID("member")).AppendRequest(nil, request, 0)); err != nil {
-		return response, err
-	}
-	var size [4]byte
-	if _, err := io.ReadFull(c.conn, size[:]); err != nil {
-		return response, err
-	}
-	frame := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(c.conn, frame); err != nil {
-		return response, err
-	}
-	const header = 5 // the correlation id and no tagged fields: all versions used here are flexible
-	response = request.ResponseKind().(R)
-	return response, response.ReadFrom(frame[header:])
+	return answer.(R), nil
 }
 
 // randomDuration is at least low and below high.

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // leaving is the machine of clients that do not wait for their answers.
@@ -22,7 +24,7 @@ func (c *Cluster) sendAndLeave(node int, request kmsg.Request, after time.Durati
 	if err != nil {
 		return err
 	}
-	_, err = conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1))
+	err = rawconn.New(conn, "leaver").Send(request)
 	time.Sleep(after)
 	return errors.Join(err, conn.Close())
 }

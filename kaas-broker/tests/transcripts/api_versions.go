@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // otherKeys hides the APIs that no script is about.
@@ -32,9 +34,9 @@ func apiVersionsScript(t *Talk) {
 		t.Ask("software "+software.name+"/"+software.version, 3, request, otherKeys...)
 	}
 	for _, version := range []int16{5, 99, -1, -32768} {
-		frame := requestHeader(keyAPIVersions, version, 1, new(clientID), true)
-		t.frame("a version that does not exist", keyAPIVersions, version, 0, sized(append(frame, "whatever"...)), otherKeys)
+		frame := requestHeader(keyAPIVersions, version, 1, true)
+		t.frame("a version that does not exist", keyAPIVersions, version, 0, rawconn.Sized(append(frame, "whatever"...)), otherKeys)
 	}
-	frame := requestHeader(keyAPIVersions, 5, 1, new(clientID), false)
-	t.frame("a version that does not exist, without tags", keyAPIVersions, 5, 0, sized(frame), otherKeys)
+	frame := requestHeader(keyAPIVersions, 5, 1, false)
+	t.frame("a version that does not exist, without tags", keyAPIVersions, 5, 0, rawconn.Sized(frame), otherKeys)
 }

@@ -16,7 +16,7 @@
 //   - consumer_member.go and consumer_classic.go are the clients of the scripts about the consumer
 //     group protocol. consumer_random.go and consumer_uniform.go send seeded random sequences;
 //     TestRandomHeartbeatsLive compares more seeds with a running Apache Kafka.
-//   - connection.go sends and receives frames, batches.go makes records to produce.
+//   - batches.go makes records to produce.
 //   - render.go writes an answer down, mask.go hides what differs from run to run, records.go does
 //     it for record batches.
 //   - recording.go keeps exchanges in a file, compare.go finds what differs, deviations.go what

@@ -1,11 +1,14 @@
 package transcripts
 
 import (
+	"encoding/binary"
 	"math"
 	"strconv"
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 const (
@@ -28,12 +31,12 @@ func plainMetadata() []byte { return int32Bytes(0) }
 
 func framesOfUnknownKeys(t *Talk) {
 	for _, key := range []int16{999, -1, 32767, 93} {
-		frame := requestHeader(key, 0, 1, new(clientID), false)
-		t.Frame("key "+strconv.Itoa(int(key)), keyAPIVersions, 0, sized(frame))
+		frame := requestHeader(key, 0, 1, false)
+		t.Frame("key "+strconv.Itoa(int(key)), keyAPIVersions, 0, rawconn.Sized(frame))
 	}
 	for _, key := range []int16{4, 5, 6, 7, 52, 53, 54, 56, 58, 59, 62, 63, 67, 70, 73} {
-		frame := requestHeader(key, 0, 1, new(clientID), false)
-		t.Frame("a key between brokers, "+kmsg.NameForKey(key), keyAPIVersions, 0, sized(append(frame, make([]byte, 64)...)))
+		frame := requestHeader(key, 0, 1, false)
+		t.Frame("a key between brokers, "+kmsg.NameForKey(key), keyAPIVersions, 0, rawconn.Sized(append(frame, make([]byte, 64)...)))
 	}
 }
 
@@ -41,15 +44,15 @@ func framesOfUnknownVersions(t *Talk) {
 	for _, c := range []struct{ key, largest int16 }{{0, 13}, {1, 18}, {2, 11}, {3, 13}, {19, 7}, {20, 6}, {21, 2}, {22, 5}, {23, 4}, {32, 4}, {37, 3}, {44, 1}} {
 		request := kmsg.RequestForKey(c.key)
 		for _, version := range []int16{c.largest + 1, -1, math.MaxInt16} {
-			frame := requestHeader(c.key, version, 1, new(clientID), version >= 0)
+			frame := requestHeader(c.key, version, 1, version >= 0)
 			request.SetVersion(max(min(version, request.MaxVersion()), 0))
-			t.Frame("a version that does not exist", c.key, version, sized(request.AppendTo(frame)))
+			t.Frame("a version that does not exist", c.key, version, rawconn.Sized(request.AppendTo(frame)))
 		}
 	}
 }
 
 func framesOfWrongSize(t *Talk) {
-	good := sized(append(requestHeader(keyMetadata, 1, 1, new(clientID), false), plainMetadata()...))
+	good := rawconn.Sized(append(requestHeader(keyMetadata, 1, 1, false), plainMetadata()...))
 	for _, c := range []struct {
 		name  string
 		bytes []byte
@@ -87,7 +90,7 @@ func framesOfOddHeaders(t *Talk) {
 		{"no client id", header(nil)},
 		{"bytes behind the request", joined(header(int16Bytes(0)), plainMetadata(), []byte("more"))},
 	} {
-		t.Frame(c.name, keyMetadata, 1, sized(c.frame))
+		t.Frame(c.name, keyMetadata, 1, rawconn.Sized(c.frame))
 	}
 	flexible := func(tags ...byte) []byte {
 		return joined(int16Bytes(keyMetadata), int16Bytes(12), int32Bytes(7), int16Bytes(0), tags)
@@ -107,12 +110,12 @@ func framesOfOddHeaders(t *Talk) {
 		{"an unknown tag in the body", joined(flexible(0), []byte{1, 0, 0, 1, 9, 2, 'x', 'y'})},
 		{"a tag of the body longer than the frame", joined(flexible(0), []byte{1, 0, 0, 1, 9, 0xff, 0xff, 3})},
 	} {
-		t.Frame(c.name, keyMetadata, 12, sized(c.frame))
+		t.Frame(c.name, keyMetadata, 12, rawconn.Sized(c.frame))
 	}
 }
 
 func framesOfHostileLengths(t *Talk) {
-	header := func(key, version int16) []byte { return requestHeader(key, version, 1, new(clientID), false) }
+	header := func(key, version int16) []byte { return requestHeader(key, version, 1, false) }
 	for _, c := range []struct {
 		name         string
 		key, version int16
@@ -132,19 +135,19 @@ func framesOfHostileLengths(t *Talk) {
 		{"records of length -2", keyProduce, 3, joined(int16Bytes(-1), int16Bytes(1), int32Bytes(1000), int32Bytes(1), int16Bytes(1), []byte("t"),
 			int32Bytes(1), int32Bytes(0), int32Bytes(-2))},
 	} {
-		t.Frame(c.name, c.key, c.version, sized(joined(header(c.key, c.version), c.body)), "-Topics[*")
+		t.Frame(c.name, c.key, c.version, rawconn.Sized(joined(header(c.key, c.version), c.body)), "-Topics[*")
 	}
 }
 
 // framesInPieces sends frames that come together or apart: the first answer is that to the first
 // request.
 func framesInPieces(t *Talk) {
-	first := sized(joined(requestHeader(keyMetadata, 1, 1, new(clientID), false), plainMetadata()))
-	second := sized(requestHeader(keyAPIVersions, 0, 2, new(clientID), false))
+	first := rawconn.Sized(joined(requestHeader(keyMetadata, 1, 1, false), plainMetadata()))
+	second := rawconn.Sized(requestHeader(keyAPIVersions, 0, 2, false))
 	t.Frame("two requests at once", keyMetadata, 1, joined(first, second))
 	t.Frame("a request and the beginning of another", keyMetadata, 1, joined(first, second[:6]))
 	t.Frame("a request and a frame of size -1", keyMetadata, 1, joined(first, int32Bytes(-1)))
-	t.Frame("an unknown key before a request", keyMetadata, 1, joined(sized(requestHeader(999, 0, 1, new(clientID), false)), first))
+	t.Frame("an unknown key before a request", keyMetadata, 1, joined(rawconn.Sized(requestHeader(999, 0, 1, false)), first))
 }
 
 // framesCutShort sends requests whose last byte is missing, and ones that end behind the header.
@@ -168,10 +171,22 @@ func framesCutShort(t *Talk) {
 	} {
 		for _, version := range c.versions {
 			c.request.SetVersion(version)
-			header := requestHeader(c.request.Key(), version, 1, new(clientID), c.request.IsFlexible())
+			header := requestHeader(c.request.Key(), version, 1, c.request.IsFlexible())
 			whole := c.request.AppendTo(header)
-			t.Frame("the last byte is missing", c.request.Key(), version, sized(whole[:len(whole)-1]))
-			t.Frame("nothing behind the header", c.request.Key(), version, sized(header))
+			t.Frame("the last byte is missing", c.request.Key(), version, rawconn.Sized(whole[:len(whole)-1]))
+			t.Frame("nothing behind the header", c.request.Key(), version, rawconn.Sized(header))
 		}
 	}
+}
+
+// requestHeader begins a frame whose key or version need not exist.
+func requestHeader(key, version int16, correlation int32, flexible bool) []byte {
+	header := binary.BigEndian.AppendUint16(nil, uint16(key))
+	header = binary.BigEndian.AppendUint16(header, uint16(version))
+	header = binary.BigEndian.AppendUint32(header, uint32(correlation))
+	header = append(binary.BigEndian.AppendUint16(header, uint16(len(clientID))), clientID...)
+	if flexible {
+		header = append(header, 0)
+	}
+	return header
 }

@@ -1,6 +1,10 @@
 package transcripts
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
+)
 
 // restrictedSettings are those of a broker that allows little.
 func restrictedSettings() map[string]string {
@@ -42,7 +46,7 @@ func restrictedScript(t *Talk) {
 	first := opened(t, "the only session", 11, fetchTopic(name, id, 1, 0))
 	t.Ask("a session too many", 12, session(0, 0, fetchTopic(name, id, 1, 0), fetchTopic(name, id, 2, 0)))
 	t.Ask("the only session goes on", 11, session(first, 1))
-	large := joined(requestHeader(keyMetadata, 1, 1, new(clientID), false), plainMetadata(), make([]byte, 9990))
-	t.Frame("a request larger than allowed", keyMetadata, 1, sized(large))
-	t.Frame("a request as large as allowed", keyMetadata, 1, sized(large[:10000]))
+	large := joined(requestHeader(keyMetadata, 1, 1, false), plainMetadata(), make([]byte, 9990))
+	t.Frame("a request larger than allowed", keyMetadata, 1, rawconn.Sized(large))
+	t.Frame("a request as large as allowed", keyMetadata, 1, rawconn.Sized(large[:10000]))
 }

@@ -5,6 +5,8 @@ import (
 	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // versionScripts are about the request versions that are newer than Kafka 3.7.
@@ -30,13 +32,13 @@ func apiVersionsV4Script(t *Talk) {
 	t.AskEach("the features", 3, 4, request, "-ApiKeys[*", "-*Features[eligible.*", "-*Features[kraft.*", "-*Features[share.*", "-*Features[streams.*")
 	request.ClientSoftwareName = "two words"
 	t.Ask("invalid software name", 4, request)
-	header := requestHeader(keyAPIVersions, 5, 1, new(clientID), true)
-	t.frame("a version that does not exist", keyAPIVersions, 5, 0, sized(append(header, "whatever"...)), nil)
+	header := requestHeader(keyAPIVersions, 5, 1, true)
+	t.frame("a version that does not exist", keyAPIVersions, 5, 0, rawconn.Sized(append(header, "whatever"...)), nil)
 	for _, c := range []struct{ key, largest int16 }{{10, 6}, {35, 5}, {45, 1}, {55, 2}} {
 		tooNew := kmsg.RequestForKey(c.key)
 		tooNew.SetVersion(c.largest)
-		header := requestHeader(c.key, c.largest+1, 1, new(clientID), true)
-		t.Frame("a version that does not exist", c.key, c.largest+1, sized(tooNew.AppendTo(header)))
+		header := requestHeader(c.key, c.largest+1, 1, true)
+		t.Frame("a version that does not exist", c.key, c.largest+1, rawconn.Sized(tooNew.AppendTo(header)))
 	}
 }
 

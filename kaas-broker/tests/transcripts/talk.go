@@ -3,6 +3,7 @@ package transcripts
 import (
 	"errors"
 	"fmt"
+	"os"
 	"strconv"
 	"strings"
 	"testing"
@@ -12,10 +13,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // clientID is the client id of every request that does not choose another.
 const clientID = "transcripts"
+
+// answerTimeout is how long a script waits for bytes, far longer than any wait it asks for.
+const answerTimeout = 20 * time.Second
+
+const keyAPIVersions = int16(kmsg.ApiVersions)
 
 // What a broker did instead of answering.
 const (
@@ -44,7 +51,7 @@ func (e Exchange) Title() string { return fmt.Sprintf("%s · %s v%d", e.Name, e.
 type Talk struct {
 	test       testing.TB
 	address    string
-	connection *connection
+	connection *rawconn.Conn
 	exchanges  []Exchange
 	titles     map[string]bool
 	masks      masks
@@ -88,15 +95,14 @@ func (t *Talk) AskUnanswered(name string, version int16, request kmsg.Request) {
 	t.test.Helper()
 	request.SetVersion(version)
 	c := t.open()
-	frame := c.frameOf(request, new(clientID))
-	probe := kmsg.NewPtrApiVersionsRequest()
-	_ = c.send(append(frame, c.frameOf(probe, new(clientID))...))
+	c.Correlation += 2
+	_, _ = c.Write(append(rawconn.Encode(request, clientID, c.Correlation-1), rawconn.Encode(kmsg.NewPtrApiVersionsRequest(), clientID, c.Correlation)...))
 	exchange := t.exchange(name, request.Key(), version)
-	received, err := c.receive(answerTimeout)
-	switch correlation, _, broken := bodyOf(received, keyAPIVersions, false); {
+	received, err := c.Receive(answerTimeout)
+	switch {
 	case err != nil:
 		exchange.Answer = answerOf(err)
-	case broken == nil && correlation == c.correlation:
+	case rawconn.Correlation(received) == c.Correlation:
 		exchange.Answer = noAnswer
 	default:
 		exchange.Answer = "an answer"
@@ -117,18 +123,15 @@ func (t *Talk) frame(name string, key, version, decodeAs int16, bytes []byte, ma
 	t.Hangup()
 	defer t.Hangup()
 	c := t.open()
-	_ = c.send(bytes) // a broker that has closed already is told by the read
-	received, err := c.receive(answerTimeout)
+	_, _ = c.Write(bytes) // a broker that has closed already is told by the read
+	received, err := c.Receive(answerTimeout)
 	exchange := t.exchange(name, key, version)
 	if exchange.Answer = answerOf(err); err == nil {
 		response := kmsg.ResponseForKey(key)
 		response.SetVersion(decodeAs)
-		_, body, err := bodyOf(received, key, response.IsFlexible())
-		if err == nil {
-			err = response.ReadFrom(body)
-		}
+		body, err := rawconn.Decode(received, response)
 		if err != nil {
-			t.test.Fatalf("%s: %v: %x", exchange.Title(), err, received)
+			t.test.Fatalf("%s: %v", exchange.Title(), err)
 		}
 		exchange.Lines = counted(t.masks.linesOf(response, body), append([]string{ownSettings}, masks...))
 	}
@@ -216,15 +219,15 @@ func (t *Talk) Settle() { harness.Settle() }
 // Hangup closes the connection; the next request opens another.
 func (t *Talk) Hangup() {
 	if t.connection != nil {
-		t.connection.close()
+		_ = t.connection.Close()
 		t.connection = nil
 	}
 }
 
-func (t *Talk) open() *connection {
+func (t *Talk) open() *rawconn.Conn {
 	t.test.Helper()
 	if t.connection == nil {
-		c, err := dial(t.address)
+		c, err := rawconn.Dial(t.address, clientID, answerTimeout)
 		if err != nil {
 			t.test.Fatal(err)
 		}
@@ -236,29 +239,21 @@ func (t *Talk) open() *connection {
 // roundTrip returns the response and the bytes of its body. After an error the connection is gone.
 func (t *Talk) roundTrip(request kmsg.Request) (kmsg.Response, []byte, error) {
 	t.test.Helper()
-	c := t.open()
-	_ = c.send(c.frameOf(request, new(clientID))) // a broker that has closed already is told by the read
+	_ = t.open().Send(request) // a broker that has closed already is told by the read
 	return t.answerTo(request)
 }
 
 // answerTo receives the answer to a request that was sent.
 func (t *Talk) answerTo(request kmsg.Request) (kmsg.Response, []byte, error) {
 	t.test.Helper()
-	c := t.connection
-	frame, err := c.receive(answerTimeout)
+	response, body, err := t.connection.Response(request, answerTimeout)
+	if errors.Is(err, rawconn.ErrMalformed) {
+		t.test.Fatalf("%s v%d: %v", kmsg.NameForKey(request.Key()), request.GetVersion(), err)
+	}
 	if err != nil {
 		t.Hangup()
-		return nil, nil, err
 	}
-	response := request.ResponseKind()
-	correlation, body, err := bodyOf(frame, request.Key(), response.IsFlexible())
-	if err == nil {
-		err = response.ReadFrom(body)
-	}
-	if err != nil || correlation != c.correlation {
-		t.test.Fatalf("%s v%d: correlation id %d instead of %d, %v: %x", kmsg.NameForKey(request.Key()), request.GetVersion(), correlation, c.correlation, err, frame)
-	}
-	return response, body, nil
+	return response, body, err
 }
 
 func (t *Talk) exchange(name string, key, version int16) Exchange {
@@ -275,9 +270,9 @@ func answerOf(err error) string {
 	switch {
 	case err == nil:
 		return ""
-	case errors.Is(err, errSilent):
+	case errors.Is(err, os.ErrDeadlineExceeded):
 		return noAnswer
-	case errors.Is(err, errOther):
+	case errors.Is(err, rawconn.ErrNoFrame):
 		return noFrame
 	default:
 		return closed

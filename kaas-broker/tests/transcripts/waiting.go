@@ -4,6 +4,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // Waiting is a request on a connection of its own whose answer comes later.
@@ -11,18 +13,18 @@ type Waiting struct {
 	talk    *Talk
 	name    string
 	request kmsg.Request
-	own     *connection
+	own     *rawconn.Conn
 }
 
 // Begin sends a request that the broker answers after others. End records the answer.
 func (t *Talk) Begin(name string, version int16, request kmsg.Request) *Waiting {
 	t.test.Helper()
-	c, err := dial(t.address)
+	c, err := rawconn.Dial(t.address, clientID, answerTimeout)
 	if err != nil {
 		t.test.Fatal(err)
 	}
 	request.SetVersion(version)
-	_ = c.send(c.frameOf(request, new(clientID))) // a broker that has closed already is told by the read
+	_ = c.Send(request) // a broker that has closed already is told by the read
 	time.Sleep(arrival)
 	return &Waiting{talk: t, name: name, request: request, own: c}
 }
