@@ -47,7 +47,7 @@ func newBallast() (*ballast, error) {
 }
 
 // leave takes everything that is free, and gives back what is wanted, and some to spare. Nothing
-// that the kernel has cached goes for it.
+// that the kernel has cached goes for it. If nothing is wanted, nothing is given back.
 func (b *ballast) leave(wanted int64) error {
 	if b == nil {
 		return nil
@@ -61,7 +61,10 @@ func (b *ballast) leave(wanted int64) error {
 	for i := b.held; i < until; i += page {
 		b.memory[i] = 1
 	}
-	b.held = max(until-wanted-b.spare, 0) / page * page
+	if wanted > 0 {
+		wanted += b.spare
+	}
+	b.held = max(until-wanted, 0) / page * page
 	if b.held == until {
 		return nil
 	}

@@ -27,7 +27,7 @@ func TestBallastIsGivenBack(t *testing.T) {
 		t.Skipf("%d bytes are free, %v", free, err)
 	}
 	b := &ballast{memory: mapped(t, 72<<20), spare: 8 << 20}
-	for _, c := range []struct{ wanted, held int64 }{{16 << 20, 48 << 20}, {48 << 20, 16 << 20}, {0, 64 << 20}, {1 << 30, 0}} {
+	for _, c := range []struct{ wanted, held int64 }{{16 << 20, 48 << 20}, {48 << 20, 16 << 20}, {0, 72 << 20}, {1 << 30, 0}} {
 		if err := b.leave(c.wanted); err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,7 @@ func (m metric) ofDisk() metric { return m + "_of_disk_beside" }
 // not equally fast all the time, and the one that was probed minutes ago says little about the one
 // that the work has met.
 func (l *lap) besideDisk(m metric, probe, work func() (float64, error)) error {
-	before, err := l.alike(2*l.settings.BesideBytes, probe)
+	before, err := l.alike(min(l.memory, 2*l.settings.BesideBytes), probe)
 	if err != nil {
 		return fmt.Errorf("probe the disk: %w", err)
 	}
@@ -23,7 +23,7 @@ func (l *lap) besideDisk(m metric, probe, work func() (float64, error)) error {
 	if err != nil {
 		return err
 	}
-	after, err := l.alike(2*l.settings.BesideBytes, probe)
+	after, err := l.alike(min(l.memory, 2*l.settings.BesideBytes), probe)
 	if err != nil {
 		return fmt.Errorf("probe the disk: %w", err)
 	}

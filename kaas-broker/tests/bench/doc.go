@@ -31,7 +31,8 @@
 //   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits
-//   - ballast.go: the memory that works find
+//   - ballast.go, reporting.go: the memory that works find, and the stalls that freeing it causes
 //   - metric.go, target.go, statistics.go, table.go, report.go: what is measured, wanted and
 //     written
+//   - reportfile.go: reports as files, and -resume
 package main

@@ -22,7 +22,8 @@ func TestFilerPlan(t *testing.T) {
 		"-filer -works idle -contestants kaas-interval": "none of these",
 		"-filer -cluster":                               "-filer has workloads of its own",
 		"-filer -duration 10ms":                         "-duration must be",
-		"-set a=b":                                      "-duration, -logs and -set need -filer",
+		"-set a=b":                                      "-logs and -set need -filer",
+		"-filer -resume":                                "-resume needs -out",
 	} {
 		f, err := parse(strings.Fields(args), io.Discard)
 		var plan []lineup

@@ -143,8 +143,12 @@ func runFiler(ctx context.Context, f *flags, r *race, stdout io.Writer) error {
 		return err
 	}
 	r.profiles.length = f.duration
-	written := &filerReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Duration: f.duration}
-	for _, l := range slices.Repeat(plan, max(f.rounds, 1)) {
+	var earlier filerReport
+	if err := f.resumed(filerReportName, &earlier); err != nil {
+		return err
+	}
+	written := &filerReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Duration: f.duration, Measurements: earlier.Measurements}
+	for _, l := range earlier.lacking(plan, max(f.rounds, 1)) {
 		if err := l.run(ctx, f, r, written); err != nil {
 			r.sayf("  failed: %v", err)
 			written.Failures = append(written.Failures, fmt.Sprintf("%s: %v", l.kind.name, err))
@@ -165,8 +169,25 @@ func runFiler(ctx context.Context, f *flags, r *race, stdout io.Writer) error {
 	return ctx.Err()
 }
 
+// lacking is the rounds of a plan, without the lineups that the report has measured to their end.
+func (r *filerReport) lacking(plan []lineup, rounds int) (left []lineup) {
+	for round := range rounds {
+		for _, l := range plan {
+			if len(r.values(l.workloads[len(l.workloads)-1].name, l.kind.name, seconds)) <= round {
+				left = append(left, l)
+			}
+		}
+	}
+	return left
+}
+
 func (l lineup) run(ctx context.Context, f *flags, r *race, written *filerReport) (err error) {
 	name := l.kind.name + "-" + l.workloads[0].name
+	if !f.quick { // the previous brokers' memory was just freed
+		if err := r.awaitQuietHost(ctx); err != nil {
+			return err
+		}
+	}
 	r.sayf("start %s", l.kind.name)
 	b := &testbed{race: r, flags: f, kind: l.kind}
 	dir := filepath.Join(r.dir, name)

@@ -2,11 +2,8 @@ package main
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -25,31 +22,23 @@ type filerReport struct {
 	Failures     []string       `json:"failures,omitempty"`
 }
 
-// median is that of a figure over the rounds.
-func (r *filerReport) median(workload, server string, of figure) (float64, bool) {
-	var values []float64
+// values are those of a figure, one for each round.
+func (r *filerReport) values(workload, server string, of figure) (values []float64) {
 	for _, m := range r.Measurements {
 		if m.Workload == workload && m.Server == server {
 			values = append(values, of(m))
 		}
 	}
-	s, ok := summarize(values)
+	return values
+}
+
+func (r *filerReport) median(workload, server string, of figure) (float64, bool) {
+	s, ok := summarize(r.values(workload, server, of))
 	return s.Median, ok
 }
 
 func (r *filerReport) write(dir string) error {
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return err
-	}
-	raw, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	base := filepath.Join(dir, filerReportName)
-	if err := os.WriteFile(base+".json", append(raw, '\n'), 0o600); err != nil {
-		return err
-	}
-	return os.WriteFile(base+".md", []byte(r.markdown()), 0o600)
+	return writeReport(dir, filerReportName, r, r.markdown())
 }
 
 func (r *filerReport) markdown() string {
@@ -67,7 +56,7 @@ func (r *filerReport) markdown() string {
 	}
 	targets := newTable("workload", "server", "what", "measured", "target", "verdict")
 	for _, t := range filerTargets() {
-		if value, limit, verdict := t.judge(r); r.ran(t.workload, t.server) {
+		if value, limit, verdict := t.judge(r); r.values(t.workload, t.server, seconds) != nil {
 			targets.add(t.workload, t.server, t.what, value, limit, verdict)
 		}
 	}
@@ -78,11 +67,6 @@ func (r *filerReport) markdown() string {
 		text += "\n## What failed\n\n- " + strings.Join(r.Failures, "\n- ") + "\n"
 	}
 	return text
-}
-
-func (r *filerReport) ran(workload, server string) bool {
-	_, ok := r.median(workload, server, seconds)
-	return ok
 }
 
 // ratios sets the servers side by side.
@@ -235,8 +219,8 @@ func (r *filerReport) method() string {
   Kafka's just-in-time compiler. Before ~many~ and ~busy~ the journals are filled to %d MiB, and
   the measurement lasts until each was trimmed, at most %v. That trim writes the records of
   the fill to the segments too, so these rows overstate the bytes and calls of a long run.
-- ~idle~ follows the first record of each partition. kaas checkpoints a partition about 5 s after
-  its last record, on a file server within a budget of calls, so ~idle~ includes those checkpoints.
+- ~idle~ follows one record to each partition. kaas checkpoints such a short tail after about 5 s,
+  but on a file server only within a budget of calls, so ~idle~ includes a few of those checkpoints.
 - The floor is the p50 of %d records a second to one partition of the same brokers: one commit.
 - ~java~ is limited by the producer's five batches of 16 records in flight for each floor. Its
   records are counted by the consumer, after the warm-up.

@@ -15,10 +15,10 @@ import (
 type flags struct {
 	root, binary, baseline, dir, out, profiles, contestants, works string
 	rounds                                                         int
-	quick, idle, large, cluster, filer                             bool
+	quick, idle, large, cluster, filer, resume                     bool
+	duration                                                       time.Duration
 
 	// Only for -filer.
-	duration  time.Duration
 	overrides []string
 	logs      string
 }
@@ -35,13 +35,14 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.StringVar(&f.profiles, "profiles", "", "folder for profiles of kaas, which make it slower")
 	set.StringVar(&f.contestants, "contestants", "", "who runs (default "+everybody()+"; with -filer also "+nameKaasInterval+", and on request "+nameKaasDirect+")")
 	set.StringVar(&f.works, "works", "", "parts of the names of the works to run, with | between them; with -filer whole names, with commas (default all)")
-	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 5; 1 with -quick or -filer); on a cluster, how many brokers are struck down for each line (default 2)")
+	set.IntVar(&f.rounds, "rounds", 0, "how many rounds (default 3; 1 with -quick or -filer); on a cluster, how many brokers are struck down for each line (default 2)")
+	set.BoolVar(&f.resume, "resume", false, "keep the report in -out, and run only the rounds that it lacks")
 	set.BoolVar(&f.quick, "quick", false, "one short round, to see that everything works")
 	set.BoolVar(&f.idle, "idle", false, "measure 10,000 idle partitions of kaas, which may open 20,000 files, too")
 	set.BoolVar(&f.large, "large", false, "measure the recovery of 2 GB by kaas, too")
 	set.BoolVar(&f.cluster, "cluster", false, "compare clusters of three brokers instead of single ones")
 	set.BoolVar(&f.filer, "filer", false, "measure many partitions on the model of a file server; needs root and bin/filer")
-	set.DurationVar(&f.duration, "duration", 0, "with -filer, how long a workload is measured at least (default 10s; 2s with -quick)")
+	set.DurationVar(&f.duration, "duration", 0, "how long steady load is measured at least (default 10s; 2s with -quick)")
 	set.StringVar(&f.logs, "logs", "", "with -filer, folder for the logs of the brokers")
 	set.Func("set", "with -filer, a further setting of kaas as `KEY=VALUE`; may be repeated", func(setting string) error {
 		f.overrides = append(f.overrides, setting)
@@ -63,8 +64,10 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 		err = errors.New("-filer has workloads of its own: leave out -cluster, -idle and -large")
 	case f.baseline == "" && slices.Contains(strings.Split(f.contestants, ","), nameBaseline):
 		err = errors.New("the contestant " + nameBaseline + " needs -baseline")
-	case !f.filer && (f.duration != 0 || f.logs != "" || f.overrides != nil):
-		err = errors.New("-duration, -logs and -set need -filer")
+	case !f.filer && (f.logs != "" || f.overrides != nil):
+		err = errors.New("-logs and -set need -filer")
+	case f.resume && (f.out == "" || f.cluster):
+		err = errors.New("-resume needs -out, and does not work with -cluster")
 	case f.duration != 0 && f.duration < time.Second:
 		err = errors.New("-duration must be at least 1s")
 	}
@@ -111,6 +114,9 @@ func (f *flags) settings() settings {
 	s := fullSettings()
 	if f.quick {
 		s = quickSettings()
+	}
+	if f.duration > 0 {
+		s.OfferedTime = f.duration
 	}
 	if f.rounds > 0 {
 		s.Rounds = f.rounds
@@ -168,7 +174,7 @@ func (f *flags) command() string {
 	add(f.baseline != "", "-baseline "+f.baseline)
 	add(f.idle, "-idle")
 	add(f.large, "-large")
-	add(f.filer && f.duration != f.usualDuration(), "-duration "+f.duration.String())
+	add(f.duration != 0 && f.duration != f.usualDuration(), "-duration "+f.duration.String())
 	for _, setting := range f.overrides {
 		add(true, "-set "+setting)
 	}

@@ -17,6 +17,7 @@ type lap struct {
 	server     *server   // of the works that share one broker
 	servers    []*server // all of this lap
 	memory     int64     // what the work under way needs
+	short      bool      // leaves out the slowInKafka works
 }
 
 // work is one thing that is measured.
@@ -29,6 +30,9 @@ type work struct {
 	alone bool
 	// ownWarmUp works run alone, and warm up their broker themselves.
 	ownWarmUp bool
+	// slowInKafka works take Apache Kafka many times as long as kaas, mostly to start and to create
+	// partitions. It runs them in the first round only.
+	slowInKafka bool
 	// reads is the work whose records this one reads; empty when it needs none.
 	reads string
 	// memory is how much the work needs for the files that it writes; nil for littleMemory.
@@ -51,19 +55,19 @@ func works() []work {
 		{name: nameProduceEight, run: runProduceEight, profiled: true, memory: eightMemory},
 		{name: "produce, 8 producers, idempotent", run: runProduceIdempotent, memory: eightMemory},
 		{name: "produce, bare requests", run: runProduceBare, profiled: true, memory: eightMemory},
-		{name: "one record at a time", run: runSingle, profiled: true},
-		{name: "offered load", run: runOffered, profiled: true},
-		{name: "end to end", run: runEndToEnd},
+		{name: "one record at a time", run: runSingle, profiled: true, memory: noMemory},
+		{name: "offered load", run: runOffered, profiled: true, memory: noMemory},
+		{name: "end to end", run: runEndToEnd, memory: noMemory},
 		{name: "fetch, bare requests", run: runFetchBare, profiled: true, reads: nameProduceEight},
 		{name: "fetch, real client", run: runFetchClient, reads: nameProduceEight},
-		{name: "commits of groups", run: runCommits, profiled: true},
-		{name: "transactions", run: runTransactions, profiled: true},
-		{name: "memory per partition", run: runPartitions, alone: true},
-		{name: "changes of topics", run: runChanges, alone: true},
+		{name: "commits of groups", run: runCommits, profiled: true, memory: noMemory},
+		{name: "transactions", run: runTransactions, profiled: true, memory: noMemory},
+		{name: "memory per partition", run: runPartitions, alone: true, slowInKafka: true},
+		{name: "changes of topics", run: runChanges, alone: true, slowInKafka: true},
 		{name: "10,000 rules", run: runRules, alone: true, wanted: func(l *lap) bool { return l.contestant.name == nameKaas }},
-		{name: "recovery", run: runRecovery, alone: true},
-		{name: "replay of 10,000 groups", run: runReplay, alone: true},
-		{name: "consumer protocol", run: runSettling, alone: true, ownWarmUp: true},
+		{name: "recovery", run: runRecovery, alone: true, slowInKafka: true},
+		{name: "replay of 10,000 groups", run: runReplay, alone: true, slowInKafka: true},
+		{name: "consumer protocol", run: runSettling, alone: true, slowInKafka: true, ownWarmUp: true},
 		{name: "second transaction protocol", run: runTransactionProtocols, alone: true, ownWarmUp: true},
 		{name: "recovery of 2 GB", run: runLargeRecovery, alone: true, wanted: func(l *lap) bool { return l.settings.Large && l.contestant.name == nameKaas }},
 		{name: "10,000 idle partitions", run: runIdle, alone: true, wanted: func(l *lap) bool { return l.settings.Idle && l.contestant.name == nameKaas }},
@@ -74,6 +78,10 @@ func works() []work {
 func withRoom(bytes int64) int64 { return bytes / 8 * 9 }
 
 func eightMemory(s settings) int64 { return withRoom(s.EightBytes) }
+
+// noMemory is for works that measure a p99: memory that is freed for them would stall the disk. See
+// awaitReportingEnd.
+func noMemory(settings) int64 { return 0 }
 
 // littleMemory is enough for works that write little, and for what clients fill before their
 // collector runs.
@@ -88,7 +96,7 @@ func (l *lap) run(ctx context.Context) (err error) {
 		}
 	}
 	for _, w := range todo {
-		if w.wanted != nil && !w.wanted(l) {
+		if w.wanted != nil && !w.wanted(l) || w.slowInKafka && l.short {
 			continue
 		}
 		if w.alone && l.server != nil {
@@ -169,7 +177,7 @@ func (l *lap) freshWith(ctx context.Context, name string, settings ...string) (*
 }
 
 // close ends every broker of the lap and notes the most memory that any of its processes took,
-// those of the optional works left out.
+// those of the optional works left out. That of a short lap would not be comparable.
 func (l *lap) close(ctx context.Context) error {
 	var errs []error
 	var peak int64
@@ -179,7 +187,7 @@ func (l *lap) close(ctx context.Context) error {
 			peak = max(peak, s.peak)
 		}
 	}
-	if peak > 0 {
+	if peak > 0 && !l.short {
 		l.note(peakMemory, float64(peak)/1e6)
 	}
 	return errors.Join(errs...)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
 	"runtime/debug"
@@ -46,6 +47,17 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	if f.cluster {
 		return runClusters(ctx, &f, r, stdout)
 	}
+	return runRace(ctx, &f, r, stdout)
+}
+
+// runRace measures single brokers, and writes the report after each round.
+func runRace(ctx context.Context, f *flags, r *race, stdout io.Writer) (err error) {
+	var earlier report
+	if err := f.resumed(reportName, &earlier); err != nil {
+		return err
+	}
+	maps.Copy(r.results, earlier.Results)
+	r.failures = earlier.Failures
 	if !f.quick { // the first use of all free memory takes longer than a quick race
 		if r.ballast, err = newBallast(); err != nil {
 			return err
@@ -61,7 +73,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 		}
 		return written.write(f.out)
 	}
-	if err := r.run(ctx); err != nil {
+	if err := r.run(ctx, earlier.Settings.Rounds); err != nil {
 		return err
 	}
 	fmt.Fprintln(stdout, written.markdown())

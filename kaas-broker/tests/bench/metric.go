@@ -15,6 +15,11 @@ const (
 	singleP99        metric = "one_record_at_a_time_p99_ms"
 	offeredP50       metric = "offered_2000_per_s_p50_ms"
 	offeredP99       metric = "offered_2000_per_s_p99_ms"
+	offeredMax       metric = "offered_2000_per_s_max_ms"
+	offeredReports   metric = "offered_2000_per_s_free_page_reports"
+	bareP50          metric = "bare_sync_2000_per_s_p50_ms"
+	bareP99          metric = "bare_sync_2000_per_s_p99_ms"
+	bareMax          metric = "bare_sync_2000_per_s_max_ms"
 	endToEndP50      metric = "end_to_end_p50_ms"
 	endToEndP99      metric = "end_to_end_p99_ms"
 	fetchBare        metric = "fetch_bare_requests_mb_per_s"
@@ -95,6 +100,11 @@ func rows() []row {
 		{singleP99, "one record at a time, p99", "ms", "", nil},
 		{offeredP50, "2,000 records/s offered, p50", "ms", "", targetOfferedP50()},
 		{offeredP99, "2,000 records/s offered, p99", "ms", "", targetOfferedP99()},
+		{offeredMax, "2,000 records/s offered, maximum", "ms", "", nil},
+		{bareP50, "the same load on a bare write and sync, right after, p50", "ms", "", nil},
+		{bareP99, "the same, p99", "ms", "", nil},
+		{bareMax, "the same, maximum", "ms", "", nil},
+		{offeredReports, "reports of free pages to the host during both, which stall the disk", "", "", nil},
 		{endToEndP50, "end to end at that rate, p50", "ms", "", nil},
 		{endToEndP99, "end to end at that rate, p99", "ms", "", targetEndToEnd()},
 		{fetchBare, "fetch, bare requests", "MB/s", loopback, targetFetchBare()},

@@ -2,7 +2,10 @@ package main
 
 import (
 	"context"
+	"fmt"
+	"os"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -14,7 +17,8 @@ const offeredRate = 2000
 // offeredWarm is how long the load runs before anything counts.
 const offeredWarm = time.Second
 
-// runOffered measures from Produce to acknowledgment under a steady load.
+// runOffered measures from Produce to acknowledgment under a steady load, and then the same load
+// without a broker.
 func runOffered(ctx context.Context, l *lap) error {
 	const topic = "offered"
 	client, records, err := l.newTopic(ctx, topic)
@@ -22,7 +26,7 @@ func runOffered(ctx context.Context, l *lap) error {
 		return err
 	}
 	defer client.Close()
-	load := newLoad(l.settings.OfferedTime)
+	load, reports := newLoad(l.settings.OfferedTime), pageReports()
 	latencies := make([]time.Duration, load.count)
 	err = load.offer(ctx, client, func(int) *kgo.Record { return records.next() },
 		func(i int, began time.Time) { latencies[i] = time.Since(began) })
@@ -31,6 +35,14 @@ func runOffered(ctx context.Context, l *lap) error {
 	}
 	l.note(offeredP50, milliseconds(percentile(latencies[load.warm:], 0.50)))
 	l.note(offeredP99, milliseconds(percentile(latencies[load.warm:], 0.99)))
+	l.note(offeredMax, milliseconds(percentile(latencies[load.warm:], 1)))
+	if latencies, err = load.offerBare(ctx, l.race.dir, l.values); err != nil {
+		return fmt.Errorf("probe the disk: %w", err)
+	}
+	l.note(bareP50, milliseconds(percentile(latencies[load.warm:], 0.50)))
+	l.note(bareP99, milliseconds(percentile(latencies[load.warm:], 0.99)))
+	l.note(bareMax, milliseconds(percentile(latencies[load.warm:], 1)))
+	l.note(offeredReports, float64(pageReports()-reports))
 	return nil
 }
 
@@ -71,4 +83,39 @@ func (o load) offer(ctx context.Context, client *kgo.Client, record func(i int) 
 	}
 	waiting.Wait()
 	return failure
+}
+
+// offerBare appends whatever records are due to a file in dir, syncs it, and repeats. It returns
+// the latency of each record, not of each sync: a stall is one sync among thousands, but delays
+// every record that arrives meanwhile, as it does in a broker.
+func (o load) offerBare(ctx context.Context, dir string, values payloads) ([]time.Duration, error) {
+	file, err := os.CreateTemp(dir, "probe")
+	if err != nil {
+		return nil, err
+	}
+	defer os.Remove(file.Name())
+	defer file.Close()
+	began := time.Now()
+	due := func(i int) time.Time { return began.Add(time.Duration(i) * time.Second / offeredRate) }
+	latencies := make([]time.Duration, 0, o.count)
+	var group []byte
+	for len(latencies) < o.count {
+		next := len(latencies)
+		if err := pause(ctx, time.Until(due(next))); err != nil {
+			return nil, err
+		}
+		for group = group[:0]; next < o.count && !due(next).After(time.Now()); next++ {
+			group = append(group, values[next%len(values)]...)
+		}
+		if _, err := file.Write(group); err != nil {
+			return nil, err
+		}
+		if err := syscall.Fdatasync(int(file.Fd())); err != nil {
+			return nil, err
+		}
+		for len(latencies) < next {
+			latencies = append(latencies, time.Since(due(len(latencies))))
+		}
+	}
+	return latencies, nil
 }

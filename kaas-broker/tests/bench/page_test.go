@@ -17,10 +17,10 @@ const docsDir = "../../../docs"
 // `make generate` writes them anew.
 func TestPerformancePage(t *testing.T) {
 	checkTables(t, "performance.md", map[string]string{
-		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json"),
+		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json").String(),
 		"benchmarks/filer.json":      fileServerTable(t, "filer.json"),
 		"benchmarks/kafka4.json":     protocolTable(t, "kafka4.json"),
-		"benchmarks/glusterfs.json":  brokerTable(t, "glusterfs.json"),
+		"benchmarks/glusterfs.json":  glusterTable(t),
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -63,6 +63,13 @@ func readRun(t *testing.T, file string, into any) {
 	}
 }
 
+func readRunIfPublished(t *testing.T, file string, into any) {
+	t.Helper()
+	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
+		readRun(t, file, into)
+	}
+}
+
 // direction says which of two figures is the better one.
 type direction float64
 
@@ -96,6 +103,13 @@ func (c comparison) compare(title string, better direction, figure func(server s
 	c.add(cells...)
 }
 
+// compareIfMeasured leaves out a line that the published run does not have.
+func (c comparison) compareIfMeasured(title string, better direction, figure func(server string) (float64, bool)) {
+	if _, measured := figure(nameKaas); measured {
+		c.compare(title, better, figure)
+	}
+}
+
 // pageRow is a line of a table of single brokers.
 type pageRow struct {
 	title  string
@@ -103,23 +117,23 @@ type pageRow struct {
 	better direction
 }
 
-func medianTable(run report, rows []pageRow) string {
+func medianTable(run report, rows []pageRow) comparison {
 	c := newComparison()
 	for _, line := range rows {
 		c.compare(line.title, line.better, medianOf(run, line.metric))
 	}
-	return c.String()
+	return c
 }
 
 func medianOf(run report, m metric) func(string) (float64, bool) {
 	return func(server string) (float64, bool) { return run.Results.median(server, m) }
 }
 
-func brokerTable(t *testing.T, file string) string {
+func brokerTable(t *testing.T, file string) comparison {
 	t.Helper()
 	var run report
 	readRun(t, file, &run)
-	return medianTable(run, []pageRow{
+	c := medianTable(run, []pageRow{
 		{"produce, 1 partition, MB/s", produceOne, higher},
 		{"produce, 8 partitions, MB/s", produceEight, higher},
 		{"consume, MB/s", fetchClient, higher},
@@ -135,15 +149,33 @@ func brokerTable(t *testing.T, file string) string {
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
 	})
+	for _, line := range []pageRow{
+		{"2,000 records/s, maximum ms", offeredMax, lower},
+		{"bare write and sync at that rate, p99 ms", bareP99, neither},
+		{"the same, maximum ms", bareMax, neither},
+	} {
+		c.compareIfMeasured(line.title, line.better, medianOf(run, line.metric))
+	}
+	return c
+}
+
+func glusterTable(t *testing.T) string {
+	t.Helper()
+	c := brokerTable(t, "glusterfs.json")
+	var run filerReport
+	readRunIfPublished(t, "glusterfs-tail.json", &run)
+	c.compareIfMeasured("100 partitions, 2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
+	c.compareIfMeasured("the same, p99 ms", lower, onFileServer(run, workTail, p99))
+	c.compareIfMeasured("the same, end-to-end p50 ms", lower, onFileServer(run, workTail, consumerP50))
+	c.compareIfMeasured("the same, end-to-end p99 ms", lower, onFileServer(run, workTail, consumerP99))
+	return c.String()
 }
 
 // protocolTable has only dashes as long as no run is published.
 func protocolTable(t *testing.T, file string) string {
 	t.Helper()
 	var run report
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
-		readRun(t, file, &run)
-	}
+	readRunIfPublished(t, file, &run)
 	return medianTable(run, []pageRow{
 		{"group settles after a join, ms", settleJoin, lower},
 		{"group settles after a leave, ms", settleLeave, lower},
@@ -153,40 +185,48 @@ func protocolTable(t *testing.T, file string) string {
 		{"transaction, first protocol, ms", firstProtocol, lower},
 		{"transaction, second protocol, ms", secondProtocol, lower},
 		{"second : first protocol", protocolRatio, neither},
-	})
+	}).String()
 }
 
 func fileServerTable(t *testing.T, file string) string {
 	t.Helper()
 	var run filerReport
 	readRun(t, file, &run)
-	p50 := func(m *measurement) float64 { return m.P50 }
-	p99 := func(m *measurement) float64 { return m.P99 }
-	seconds := func(m *measurement) float64 { return m.Seconds }
 	c := newComparison()
 	for _, line := range []struct {
 		title, workload string
 		figure          func(*measurement) float64
 		better          direction
 	}{
+		{"floor: 1 partition, 25 records/s, p50 ms", "one", floor, lower},
 		{"1 partition, 2,000 records/s, p50 ms", "one", p50, lower},
+		{"the same : floor", "one", quotient(p50, floor), neither},
+		{"the same, end-to-end p50 ms", "one", consumerP50, lower},
 		{"300 partitions, 2,000 records/s, p50 ms", "many", p50, lower},
+		{"the same : floor", "many", quotient(p50, floor), neither},
 		{"the same, p99 ms", "many", p99, lower},
+		{"the same, end-to-end p50 ms", "many", consumerP50, lower},
+		{"the same, end-to-end p99 ms", "many", consumerP99, lower},
 		{"the same, file calls/s", "many", (*measurement).callsPerSecond, lower},
 		{"1,000 partitions, 100 records/s, p50 ms", "sparse", p50, lower},
 		{"1,000 partitions, 10,000 records/s, p50 ms", "busy", p50, lower},
 		{"1,000 idle partitions, file calls/s", "idle", (*measurement).callsPerSecond, lower},
 		{"produce, 16 partitions, MB/s", "saturate", func(m *measurement) float64 { return float64(m.RecordBytes) / 1e6 / m.Seconds }, higher},
+		{"Java producer, 1 partition, records/s", "java", recordsPerSecond, higher},
+		{"the same, share of its limit", "java", shareOfLimit, neither},
 		{"create 1,000 partitions, s", "create", seconds, lower},
 		{"failover of 334 partitions, s", "failover", seconds, lower},
 	} {
-		c.compare(line.title, line.better, onFileServer(run, line.workload, line.figure))
+		c.compareIfMeasured(line.title, line.better, onFileServer(run, line.workload, line.figure))
 	}
 	return c.String()
 }
 
 func onFileServer(run filerReport, workload string, figure func(*measurement) float64) func(string) (float64, bool) {
-	return func(server string) (float64, bool) { return run.median(workload, server, figure) }
+	return func(server string) (float64, bool) {
+		value, ok := run.median(workload, server, figure)
+		return value, ok && nonzero(value) != absent
+	}
 }
 
 // readmeTable has the main wins, and the worst losses of latency against each Kafka.
@@ -197,7 +237,6 @@ func readmeTable(t *testing.T) string {
 	readRun(t, "filer.json", &filer)
 	readRun(t, "local-disk.json", &disk)
 	readRun(t, "glusterfs.json", &gluster)
-	p50 := func(m *measurement) float64 { return m.P50 }
 	c := newComparison()
 	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
 	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))

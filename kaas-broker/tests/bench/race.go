@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -32,13 +33,15 @@ type race struct {
 	afterRound func(complete int) error
 }
 
-// run probes the machine, lets every contestant run one lap in each round, and probes again after
-// each round.
-func (r *race) run(ctx context.Context) error {
-	if err := r.probe(ctx); err != nil {
-		return err
+// run probes the machine, lets every contestant run one lap in each round that is not complete, and
+// probes again after each round.
+func (r *race) run(ctx context.Context, complete int) error {
+	if complete == 0 {
+		if err := r.probe(ctx); err != nil {
+			return err
+		}
 	}
-	for round := range r.settings.Rounds {
+	for round := complete; round < r.settings.Rounds; round++ {
 		for i := range r.contestants {
 			// Another one begins in each round, so that nobody always follows the same neighbor.
 			c := r.contestants[(round+i)%len(r.contestants)]
@@ -60,7 +63,7 @@ func (r *race) lap(ctx context.Context, c contestant, round int) error {
 	dir := filepath.Join(r.dir, fmt.Sprintf("%s-%d", c.name, round+1))
 	defer os.RemoveAll(dir)
 	r.sayf("round %d of %d: %s", round+1, r.settings.Rounds, c.title)
-	l := &lap{race: r, contestant: c, dir: dir}
+	l := &lap{race: r, contestant: c, dir: dir, short: round > 0 && c.name != nameKaas}
 	return l.run(ctx)
 }
 
@@ -70,9 +73,12 @@ func (r *race) probe(ctx context.Context) error {
 }
 
 // settle lets the kernel write what the last work left dirty, so that the next one does not pay for
-// it, and then leaves so much memory for the next.
+// it, and then leaves so much memory for the next. With 0 it frees none, and waits for a quiet host.
 func (r *race) settle(ctx context.Context, memory int64) error {
 	syscall.Sync()
+	if memory == 0 {
+		return errors.Join(r.ballast.leave(0), pause(ctx, r.settings.Rest/2), r.awaitQuietHost(ctx))
+	}
 	if err := pause(ctx, r.settings.Rest); err != nil {
 		return err
 	}

@@ -1,10 +1,7 @@
 package main
 
 import (
-	"encoding/json"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 )
 
@@ -25,18 +22,7 @@ type report struct {
 
 // write puts the tables and the raw numbers into dir.
 func (r report) write(dir string) error {
-	if err := os.MkdirAll(dir, 0o750); err != nil {
-		return err
-	}
-	raw, err := json.MarshalIndent(r, "", "  ")
-	if err != nil {
-		return err
-	}
-	base := filepath.Join(dir, reportName)
-	if err := os.WriteFile(base+".json", append(raw, '\n'), 0o600); err != nil {
-		return err
-	}
-	return os.WriteFile(base+".md", []byte(r.markdown()), 0o600)
+	return writeReport(dir, reportName, r, r.markdown())
 }
 
 func (r report) markdown() string {
@@ -83,14 +69,16 @@ func (r report) method() string {
 		"- kaas runs in single mode with its defaults: nothing is acknowledged or shown before it is synced and its claim was checked. Honest fsync is " +
 			"Apache Kafka with `log.flush.interval.messages=1`; page cache is Apache Kafka with its defaults. Apache Kafka has a heap of 1 GiB and the settings of its own launcher.",
 		fmt.Sprintf("- Every lap has fresh directories and warms up with %s. Dirty pages are written before each work. On a virtual machine "+
-			"whose host takes free memory away, the benchmark holds what is free and gives back what the next work needs, or it would pay for getting it from the host again, depending on what ran before.", gigabytes(4*s.WarmBytes)),
+			"whose host takes free memory away, the benchmark holds what is free and gives back what the next work needs, or it would pay for getting it from the host again, depending on what ran before. "+
+			"Such a host stalls the disk while it takes memory, so works that measure a p99 wait until it has stopped.", gigabytes(4*s.WarmBytes)),
 		fmt.Sprintf("- The disk is probed right before and right after each work that is compared with it (%s in blocks of 1 MiB, or %d blocks of 4 KiB); the limit is the mean of both, "+
 			"and the ratio to the limit the median of the rounds' ratios. The probes of the machine, before the first round and after each, are longer.", gigabytes(s.BesideBytes), s.BesideAppends),
 		fmt.Sprintf("- Records are %d bytes that cannot be compressed. The client is franz-go with batches of up to 1 MB, acks from all, %d requests in flight, "+
 			"a linger of %v where throughput is measured and none where latency is. Bare requests are prepared once, or read and thrown away.", recordSize, inFlight, bulkLinger),
 		fmt.Sprintf("- One producer writes %s; eight write %s to a partition each, and both kinds of consumers read the latter from the page cache, bare requests over one connection.",
 			gigabytes(s.OneBytes), gigabytes(s.EightBytes)),
-		fmt.Sprintf("- One record at a time: %d records. Offered load and end to end: %v each, after one second that does not count.", s.Singles, s.OfferedTime),
+		fmt.Sprintf("- One record at a time: %d records. Offered load and end to end: %v each, after one second that does not count. "+
+			"The offered load is then repeated without a broker: one loop appends the records that are due to a file, and syncs it.", s.Singles, s.OfferedTime),
 		"- MB and GB are 10^6 and 10^9 bytes. CPU is user and system time of the broker. Memory is resident memory; the peak is that of all processes of a lap.",
 		fmt.Sprintf("- Recovery: %s in one partition; the time runs from the signal until a fetch returns the last record, the ends and starts of the processes included. "+
 			"Memory per partition: growth of a broker that has served one record, when each partition holds one record.", gigabytes(s.CrashBytes)),
@@ -100,6 +88,7 @@ func (r report) method() string {
 		fmt.Sprintf("- Consumer group: %d members on %d partitions, with a heartbeat interval of %v. The times are medians of %d leaves and as many joins, "+
 			"until all members have acknowledged the new epoch and a balanced assignment.", s.GroupMembers, s.GroupMembers*groupTopics, heartbeatInterval, s.GroupChanges),
 		fmt.Sprintf("- Transaction protocols: a producer of each takes turns on one broker, %d transactions at a time. The median turns are compared.", transactionsPerTurn),
+		"- Apache Kafka runs the works that restart it or create thousands of partitions in the first round only, and its peak memory is of that round.",
 		"- The raw numbers are in `" + reportName + ".json`.",
 	}, "\n")
 }

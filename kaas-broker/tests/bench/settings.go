@@ -31,7 +31,7 @@ type settings struct {
 // fullSettings are for figures that are meant to be read.
 func fullSettings() settings {
 	return settings{
-		Rounds: 5, WarmBytes: 512e6, OneBytes: 2e9, EightBytes: 4e9, Singles: 3000, OfferedTime: 10 * time.Second, CommitTime: 5 * time.Second, Transactions: 200,
+		Rounds: 3, WarmBytes: 512e6, OneBytes: 2e9, EightBytes: 4e9, Singles: 3000, OfferedTime: 10 * time.Second, CommitTime: 5 * time.Second, Transactions: 200,
 		CrashBytes: 0.4e9, LargeBytes: 2e9, ProbeAppends: 1000, ProbeBytes: 1 << 30, BesideBytes: 256 << 20, BesideAppends: 300, Rest: 2 * time.Second,
 		GroupMembers: 1000, GroupChanges: 7,
 	}

@@ -75,7 +75,7 @@ func TestReportIsWritten(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, want := range []string{"    make bench\n", "5 interleaved rounds", "2 cores", "not quiet", "| fetch, bare requests |", "- kaas, recovery: no answer\n"} {
+	for _, want := range []string{"    make bench\n", "3 interleaved rounds", "2 cores", "not quiet", "| fetch, bare requests |", "- kaas, recovery: no answer\n"} {
 		if !strings.Contains(string(text), want) {
 			t.Errorf("no %q in\n%s", want, text)
 		}

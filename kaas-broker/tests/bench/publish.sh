@@ -1,0 +1,33 @@
+#!/usr/bin/env bash
+# publish.sh [PART...]: measures what docs/performance.md shows, copies the data to docs/benchmarks,
+# and regenerates the tables. Needs root. Run again on the same commit, it continues where it
+# stopped. ROUNDS replaces the number of rounds of each part.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+runs=.cache/bench/$(git rev-parse --short HEAD)
+works='1 producer|one record|offered|end to end|fetch|commits of|transactions|recovery'
+servers=kaas,kafka-fsync,kafka-cache
+
+# measure TARGET ROUNDS FLAGS
+measure() {
+  local began=$SECONDS
+  make "$1" BENCH="-resume -out $runs/$part -rounds ${ROUNDS:-$2} $3"
+  cp "$runs/$part"/*.json "docs/benchmarks/$part.json"
+  echo "$part took $((SECONDS - began)) s"
+}
+
+(($#)) || set -- filer glusterfs glusterfs-tail kafka4 local-disk
+for part; do
+  case $part in
+  filer) measure bench-filer 1 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
+  glusterfs) measure bench-gluster 1 "-duration 10s -works '$works'" ;;
+  glusterfs-tail) measure bench-gluster 1 "-quick=false -filer -contestants $servers -works tail" ;;
+  kafka4) measure bench 1 "-contestants kaas,kafka-cache -works protocol" ;;
+  local-disk) measure bench 3 "-works '$works|changes of'" ;;
+  *)
+    echo "usage: publish.sh [filer|glusterfs|glusterfs-tail|kafka4|local-disk]..." >&2
+    exit 2
+    ;;
+  esac
+done
+make generate-tables
