@@ -82,10 +82,12 @@ func (o *Office) dial(ctx context.Context) {
 }
 
 // listenAnew gives everybody time to be heard. The controller's process stood still: that it heard
-// nobody says nothing.
+// nobody says nothing. A fenced broker is left out, or its old report would make it alive again.
 func (o *Office) listenAnew(now time.Time) {
 	for _, b := range o.brokers {
-		b.heard = now
+		if b.leads() {
+			b.heard = now
+		}
 	}
 }
 

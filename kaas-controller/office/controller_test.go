@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -144,4 +145,29 @@ func TestControllerStoodStill(t *testing.T) {
 			t.Errorf("the office ended with %v, or partitions have moved", err)
 		}
 	})
+}
+
+// A pause of the controller is no heartbeat: a fenced broker stays fenced and gets no partitions.
+func TestFencedWhileTheControllerStandsStill(t *testing.T) {
+	for name, fail := range map[string]func(*process){
+		"frozen":  func(p *process) { p.set(frozen, true) },
+		"cut off": func(p *process) { p.set(cut, true); p.set(unreached, true) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			play(t, 4, 3, func(t *testing.T, w *world) {
+				fail(w.broker(2))
+				time.Sleep(10 * time.Second)
+				w.addTopic("new", 6)
+				w.ledger.mu.Lock()
+				w.ledger.hang = 2 * time.Second // when the controller assigns the new partitions
+				w.ledger.mu.Unlock()
+				for i := range 100 {
+					time.Sleep(100 * time.Millisecond)
+					if state := w.state(2); state != assignment.Fenced {
+						t.Fatalf("the broker is %s after %d ms", state, 100*(i+1))
+					}
+				}
+			})
+		})
+	}
 }
