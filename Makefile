@@ -159,6 +159,10 @@ test-chart: ## Renders the Helm chart with valid and invalid values, and tests i
 test-kubernetes: $(KAFKA)/.complete ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
 	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh -test.skip "$$(scripts/skipped.sh kubernetes)"
 
+.PHONY: test-kubernetes-nodes
+test-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers; says when it is skipped
+	@scripts/test-kubernetes.sh nodes
+
 .PHONY: test-install
 test-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
 	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...

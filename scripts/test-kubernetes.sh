@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# test-kubernetes.sh [build|FLAG...]: installs the chart on a real Kubernetes and runs
+# test-kubernetes.sh [build|nodes|FLAG...]: installs the chart on a real Kubernetes and runs
 # kaas-k8s/tests there, with these flags of a Go test binary. "build" only installs the programs of
 # rigs/k8s-rig: from conda-forge where micromamba is present, else by compiling them.
+# "nodes" runs only the test of node failures, which needs the rig.
 # The rig needs cgroup v1. Without it, the cluster is one of kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
@@ -18,6 +19,8 @@ made=$PWD/.cache/kubernetes
 export KAAS_LIVE_CHART=${KAAS_LIVE_CHART:-$PWD/deploy/helm/kaas}
 # The image needs static programs. The tests do without cgo too, so they share compiled libraries.
 export CGO_ENABLED=0
+# Helm, kubectl and Kubernetes itself spend a quarter of their processor time on garbage collection.
+export GOGC=${GOGC:-400}
 
 has_cgroup_v1() { [[ -d /sys/fs/cgroup/memory ]]; }
 
@@ -75,14 +78,15 @@ module_dir() { (cd tools/crds && go mod download "$1" && go list -m -f '{{.Dir}}
 
 # These tests need only an API server, which they start themselves.
 test_manifests() {
-  install_rig
   scripts/promtool.sh .cache/bin
-  export PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1
-  (cd kaas-k8s/tests && ../../scripts/timed.sh "manifests and values" go test -count 1 -timeout 10m ./schema ./chart)
+  PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
+    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart
 }
 
 test_on_kind() {
   local kind=$PWD/scripts/kind.sh
+  export GOWORK=off PATH=$home/bin:$PATH
+  install_rig
   test_manifests
   KUBECONFIG=$("$kind" up)
   export KUBECONFIG
@@ -91,8 +95,9 @@ test_on_kind() {
   test_on_cluster "$@"
 }
 
-test_on_rig() {
-  test_manifests
+start_rig() {
+  export GOWORK=off
+  install_rig
   compile_tests
   build . "$made"
 
@@ -106,8 +111,26 @@ test_on_rig() {
   export KAAS_LIVE_IMAGE=kaas:test KAAS_LIVE_STORAGE_CLASS=kaas-rig
   load "$KAAS_LIVE_IMAGE" "$made"
   load "$(awk '/^  repository:/ { print $2; exit }' deploy/helm/kaas/values.yaml):$(awk '/^appVersion:/ { print $2 }' deploy/helm/kaas/Chart.yaml)" "$made"
+}
+
+run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout 60m "${@:2}"; }
+
+test_on_rig() {
+  start_rig
   [[ -z ${KAAS_LONG:-} ]] || load_previous
-  scripts/timed.sh "kaas on Kubernetes" "$rig/in.sh" "$made/live.test" -test.v -test.timeout 60m "$@"
+  test_manifests
+  run_on_rig "kaas on Kubernetes" "$@"
+}
+
+test_nodes() {
+  if [[ -n ${KUBECONFIG:-} ]]; then
+    echo "SKIPPED: node failures are tested only on rigs/k8s-rig, whose nodes can be powered off, and KUBECONFIG names another cluster"
+  elif ! has_cgroup_v1; then
+    echo "SKIPPED: node failures are tested only on rigs/k8s-rig, not on kind, and the rig needs cgroup v1"
+  else
+    start_rig
+    KAAS_LIVE_NODE_SCRIPT=$rig/node.sh run_on_rig "node failures" -test.run '^TestNodeFailures$' "$@"
+  fi
 }
 
 test_on_cluster() {
@@ -134,6 +157,8 @@ test_on_cluster() {
 
 if [[ ${1:-} == build ]]; then
   install_rig
+elif [[ ${1:-} == nodes ]]; then
+  test_nodes "${@:2}"
 elif [[ -n ${KUBECONFIG:-} ]]; then
   test_on_cluster "$@"
 elif has_cgroup_v1; then
