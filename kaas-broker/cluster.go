@@ -23,7 +23,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			MissingData: b.options.MissingData,
 		},
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,
-		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems),
+		StatusService: b.statusPage.PeerHandler, Unstored: reportUnstored(b.observed.Problems), CheckPlatform: b.options.CheckPlatform,
 	})
 	if err != nil {
 		return err
@@ -39,8 +39,11 @@ func reportUnstored(board *problems.Board) func(bool) {
 	return func(unstored bool) {
 		var all []declare.Problem
 		if unstored {
-			all = []declare.Problem{{Message: "revoked ACLs or passwords are only in memory, because the volume of the cluster directory is full: " +
-				"free space there before the brokers restart"}}
+			all = []declare.Problem{{
+				Kind: declare.RevocationPending,
+				Message: "revoked ACLs or passwords are only in memory, because the volume of the cluster directory is full: " +
+					"free space there before the brokers restart",
+			}}
 		}
 		board.Set("revocations", all)
 	}

@@ -50,6 +50,10 @@ type Options struct {
 	// Elected is called each time this broker has become the controller of its cluster, and works
 	// beside it until ctx ends. nil: topics are only what clients make of them.
 	Elected func(ctx context.Context, term *Term)
+	// CheckPlatform returns nil if this broker reaches what Elected works with, such as the
+	// Kubernetes API server. Each broker of a cluster calls it every 5 s, with a timeout in ctx. An
+	// active controller whose checks fail resigns if those of another broker succeed. nil: no checks.
+	CheckPlatform func(ctx context.Context) error
 	// MissingData names the topics that are declared for data which the volume lacks. The active
 	// controller reports them, and does not create them automatically; while known is false, it
 	// creates no topic automatically. It must not block. nil: no data is missing.

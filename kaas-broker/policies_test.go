@@ -38,6 +38,7 @@ type ruled struct {
 	// beforeCall may delay a call to the data volume. It is set before a broker starts.
 	beforeCall func(vfs.Op)
 	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
+	adjust     func(node int, o *Options)          // changes a broker's options; may be nil
 	settings   []string                            // further arguments
 	instant    bool                                // file calls take no time
 	single     bool                                // the only broker runs without a node id
@@ -88,7 +89,7 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 	var ctx context.Context
 	ctx, n.stop = context.WithCancel(context.Background())
 	number, beforeCall := len(r.nodes), r.beforeCall
-	n.Broker, err = Open(ctx, Options{
+	options := Options{
 		OpenVolume: func(config.Volume) (vfs.FS, error) { return r.bulk(number), nil },
 		Config:     c, Memory: r.server.Client(ip).Process(ip), Listen: n.host.Listen, Dial: n.host.Dial,
 		Elected: func(_ context.Context, term *Term) { n.term.Store(term) },
@@ -113,7 +114,11 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 				return nil
 			})
 		},
-	})
+	}
+	if r.adjust != nil {
+		r.adjust(id, &options)
+	}
+	n.Broker, err = Open(ctx, options)
 	if err != nil {
 		r.t.Fatal(err)
 	}

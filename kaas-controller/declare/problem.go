@@ -11,6 +11,8 @@ const (
 	VolumeFull ProblemKind = "VolumeFull"
 	// PartitionDamaged means that stored data of a partition is corrupt or missing.
 	PartitionDamaged ProblemKind = "PartitionDamaged"
+	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
+	RevocationPending ProblemKind = "RevocationPending"
 	// OtherProblem is described by its message alone.
 	OtherProblem ProblemKind = "Other"
 )

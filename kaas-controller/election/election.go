@@ -46,6 +46,10 @@ type Options struct {
 	PeerHeartbeat func() time.Time
 	// Eligible reports whether this broker may become controller. It must not block. nil: it may.
 	Eligible func() bool
+	// LastInLine reports whether this broker lets all others claim first after a controller has
+	// resigned or stopped. It never delays the replacement of one that has failed. It must not block.
+	// nil: brokers claim in the order of their node ids.
+	LastInLine func() bool
 	// Unsafe is called when a claim has shown that the cluster directory does not fence, with an
 	// error that matches storage.ErrNotFencing. It must not block. May be nil.
 	Unsafe func(error)

@@ -76,7 +76,8 @@ func (e *Election) consider(ctx context.Context, c *candidate, v view) time.Dura
 	if e.options.InSession() || !e.isAble() || e.options.Eligible != nil && !e.options.Eligible() {
 		return lookPause
 	}
-	remaining := max(c.office.remaining(e.self, e.isRefused(v.controller), e.Lives()), time.Until(c.notBefore))
+	lastInLine := e.options.LastInLine != nil && e.options.LastInLine()
+	remaining := max(c.office.remaining(e.self, e.isRefused(v.controller), lastInLine, e.Lives()), time.Until(c.notBefore))
 	if remaining > 0 || !c.office.again {
 		return min(max(remaining, 0), lookPause)
 	}

@@ -69,8 +69,8 @@ func (v *vacancy) note(now view) (alive bool) {
 
 // remaining is for how long the office must look vacant still; 0 or less: it may be claimed, if
 // again is set. The controller's former place refuses connections, or says that it is not
-// controller, when refused is set.
-func (v *vacancy) remaining(self sign, refused bool, brokers []Life) time.Duration {
+// controller, when refused is set. lastInLine is Options.LastInLine.
+func (v *vacancy) remaining(self sign, refused, lastInLine bool, brokers []Life) time.Duration {
 	last := v.last
 	patience, place := silence, placeOf(self.node, last, brokers)
 	switch {
@@ -78,6 +78,9 @@ func (v *vacancy) remaining(self sign, refused bool, brokers []Life) time.Durati
 		patience = max(silence<<v.overtaken, slowReads*last.took)
 	case !last.shown:
 		patience = 0
+		if lastInLine { // one more turn, because brokers do not read at the same moment
+			place += len(brokers) + 1
+		}
 	case last.controller.node != self.node:
 		if refused {
 			patience = refusal

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/rs/zerolog"
+	coordinationv1 "k8s.io/api/coordination/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
@@ -81,11 +82,16 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 			"set automountServiceAccountToken")
 		return nil
 	}
-	p.api, o.Elected, o.MissingData = api, p.elected, p.missingData
+	p.api, o.Elected, o.MissingData, o.CheckPlatform = api, p.elected, p.missingData, p.checkAPIServer
 	if p.NoReadinessGate {
 		o.DelayReady = p.pacer.Err
 	}
 	return nil
+}
+
+// checkAPIServer is broker.Options.CheckPlatform. It reads the Lease, as a new controller does first.
+func (p *pod) checkAPIServer(ctx context.Context) error {
+	return client.IgnoreNotFound(p.api.Get(ctx, client.ObjectKey{Namespace: p.Namespace, Name: lease.Name}, &coordinationv1.Lease{}))
 }
 
 // export starts the exporters with the names of this pod, and measures its calls to the API server.

@@ -111,6 +111,20 @@ func TestBrokerInAPod(t *testing.T) {
 	})
 }
 
+func TestAPIServerCheck(t *testing.T) {
+	back := make(chan struct{})
+	p := &pod{Pod: &identity.Pod{Namespace: "data"}, api: kubernetes(t, back)}
+	expired, cancel := context.WithCancel(t.Context())
+	cancel()
+	if p.checkAPIServer(expired) == nil {
+		t.Error("an API server that hangs passes")
+	}
+	close(back)
+	if err := p.checkAPIServer(t.Context()); err != nil {
+		t.Errorf("without a Lease: %v", err)
+	}
+}
+
 func TestPodSaysThatItsVolumeIsFull(t *testing.T) {
 	if platform([]string{"POD_NAME=kaas-0"}).Waiting == nil {
 		t.Error("the platform does not report a waiting broker")

@@ -39,6 +39,8 @@ type Options struct {
 	Fenced chan<- error
 	// Unstored is told each second of a term whether revocations are only in memory. It must not block.
 	Unstored func(bool)
+	// CheckPlatform is broker.Options.CheckPlatform. May be nil.
+	CheckPlatform func(context.Context) error
 	// StatusService returns the handler that gives other brokers this one's part of the status page.
 	StatusService func() (path string, handler http.Handler)
 }

@@ -69,7 +69,11 @@ func (m *Member) Route(table api.Table) api.Table {
 
 // Tasks implements Lifecycle.
 func (m *Member) Tasks() map[string]func(context.Context) error {
-	return map[string]func(context.Context) error{"cluster": m.tasks.awaitFailure, "storage trials": infallible(m.runTrials)}
+	tasks := map[string]func(context.Context) error{"cluster": m.tasks.awaitFailure, "storage trials": infallible(m.runTrials)}
+	if m.options.CheckPlatform != nil {
+		tasks["platform checks"] = infallible(m.handover.run)
+	}
+	return tasks
 }
 
 func (m *Member) runTrials(ctx context.Context) {

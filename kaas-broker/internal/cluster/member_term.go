@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -126,17 +127,28 @@ func (b *clusterBrokers) ConfigureFormat(t *formatlevel.Term) {
 	t.Dead = func(owner string) bool { return journals.IsDead(b.assignments.Current(), owner) }
 }
 
-// Run also ends when the cluster directory turns out not to fence on this broker.
+// Run also ends when the cluster directory turns out not to fence on this broker, or for a handover.
 func (b *clusterBrokers) Run(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
-	defer cancel()
+	defer cancel(nil)
 	watching.Go(func() {
 		b.self.options.Stores.AwaitClusterDirRefusal(ctx)
-		cancel()
+		cancel(nil)
 	})
-	return b.office.Run(ctx)
+	watching.Go(func() {
+		select {
+		case <-b.self.handover.resign:
+			cancel(errPlatformLost)
+		case <-ctx.Done():
+		}
+	})
+	err := b.office.Run(ctx)
+	if errors.Is(context.Cause(ctx), errPlatformLost) {
+		return errPlatformLost
+	}
+	return err
 }
 
 func (b *clusterBrokers) Close() {

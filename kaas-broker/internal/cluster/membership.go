@@ -37,6 +37,7 @@ type membership struct {
 	peers      *peerClient
 	reporter   *reporter
 	trials     *trial.Prover
+	handover   *handover
 	tasks      *taskGroup
 
 	joined   atomic.Bool               // an assignment has named this process
@@ -49,6 +50,7 @@ func (m *membership) connect() {
 	controllerChanged := make(chan struct{}, 1)
 	m.peers = &peerClient{dial: o.Dial}
 	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
+	m.handover = &handover{membership: m, resign: make(chan struct{})}
 	m.trials = o.Stores.NewProver(m.trialPeers)
 	m.controller = control.New(o.Options, m)
 	m.sessions = session.NewServer(session.ServerOptions{
@@ -80,6 +82,7 @@ func (m *membership) connect() {
 		Serve:         m.serveTerm,
 		PeerHeartbeat: m.office.peerHeartbeat,
 		Eligible:      func() bool { return o.Stores.ClusterDirRefusal() == nil },
+		LastInLine:    m.handover.outranked.Load,
 		Unsafe:        func(err error) { m.trials.Fail(volumes.ClusterDir, err) },
 		Logger:        o.Logger,
 	})

@@ -27,6 +27,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))
+	mux.Handle(onlyBrokers(candidatePath, m.handover))
 	return session.Serve(ctx, m.listener, mux, m.peers.trust.Load().ServerTLS(), m.options.Logger)
 }
 

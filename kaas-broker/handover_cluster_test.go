@@ -1,0 +1,117 @@
+package broker
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// platform is an API server that each broker may lose, by node id.
+type platform [4]atomic.Bool
+
+// connect gives the brokers a platform check. The nodes in older have none, like older releases.
+func (p *platform) connect(older ...int) func(*faulty) {
+	return func(f *faulty) {
+		f.adjust = func(node int, o *Options) {
+			if slices.Contains(older, node) {
+				return
+			}
+			o.CheckPlatform = func(ctx context.Context) error {
+				if p[node].Load() {
+					<-ctx.Done() // packets are dropped
+				}
+				return ctx.Err()
+			}
+		}
+	}
+}
+
+func (p *platform) setLost(lost bool, nodes ...*node) {
+	for _, n := range nodes {
+		p[n.config.BrokerID].Store(lost)
+	}
+}
+
+func partitionEpochs(nodes []*node) (epochs [testPartitions][2]int32) {
+	for _, n := range nodes {
+		for _, led := range n.partitions.Leading() {
+			epochs[led.Index] = [2]int32{n.config.BrokerID, int32(led.Partition.Epoch())}
+		}
+	}
+	return epochs
+}
+
+func TestControllerMovesToTheBrokerThatReachesThePlatform(t *testing.T) {
+	var api platform
+	playFaulty(t, 3, api.connect(), func(f *faulty) {
+		before := partitionEpochs(f.nodes)
+		for range 2 { // the second time, the role returns to a broker that has resigned
+			former, others := f.roles()
+			epoch := former.member().Assignment().Epoch
+			successor := slices.DeleteFunc(others, func(n *node) bool { return n == f.nodes[1] })[0]
+			api.setLost(true, former, f.nodes[1]) // the next in turn has lost it too
+			time.Sleep(25 * time.Second)
+			if !successor.cluster.IsController() || successor.member().Assignment().Epoch != epoch+1 {
+				f.t.Fatalf("want one change, to broker %d: %s", successor.config.BrokerID, leaderships(f.nodes...))
+			}
+			f.expectUnchanged(20*time.Second, f.nodes...)
+			api.setLost(false, f.nodes...)
+			f.expectUnchanged(20*time.Second, f.nodes...)
+		}
+		if after := partitionEpochs(f.nodes); after != before {
+			f.t.Errorf("leaders and epochs: %v, before: %v", after, before)
+		}
+	})
+}
+
+func TestControllerStaysWhenAllBrokersLoseThePlatform(t *testing.T) {
+	var api platform
+	playFaulty(t, 3, api.connect(), func(f *faulty) {
+		// The controller is the first to notice the outage, and the last to notice its end.
+		controller, others := f.roles()
+		api.setLost(true, controller)
+		f.expectUnchanged(5*time.Second, f.nodes...)
+		api.setLost(true, others...)
+		f.expectUnchanged(2*time.Minute, f.nodes...)
+		api.setLost(false, others...)
+		f.expectUnchanged(10*time.Second, f.nodes...)
+		api.setLost(false, controller)
+		f.expectUnchanged(20*time.Second, f.nodes...)
+	})
+}
+
+func TestControllerStaysWithoutACandidate(t *testing.T) {
+	for name, prepare := range map[string]func(*platform, *faulty){
+		"older releases": func(api *platform, f *faulty) { api.connect(1)(f) },
+		"a full volume": func(api *platform, f *faulty) {
+			api.connect()(f)
+			f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var api platform
+			playFaulty(t, 2, func(f *faulty) { prepare(&api, f) }, func(f *faulty) {
+				controller, _ := f.roles()
+				api.setLost(true, controller)
+				f.expectUnchanged(time.Minute, f.nodes...)
+			})
+		})
+	}
+}
+
+// The other brokers still take the failed controller for a candidate.
+func TestLostPlatformDoesNotDelayAFailover(t *testing.T) {
+	var api platform
+	playFaulty(t, 3, api.connect(), func(f *faulty) {
+		former, others := f.roles()
+		api.setLost(true, others...)
+		time.Sleep(20 * time.Second)
+		f.block(20*time.Second, anyCall, former)
+		time.Sleep(5 * time.Second)
+		if !others[0].cluster.IsController() {
+			f.t.Errorf("no new controller: %s", leaderships(f.nodes...))
+		}
+	})
+}
