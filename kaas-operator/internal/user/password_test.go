@@ -2,6 +2,7 @@ package user_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -9,7 +10,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
@@ -111,6 +114,54 @@ func TestProblemKeepsNoRevokedPasswordAlive(t *testing.T) {
 			t.Error("the password of a deleted Secret stays in force")
 		}
 	})
+}
+
+// refusingSecrets is an API server whose admission webhook for Secrets has no pod.
+type refusingSecrets struct{ client.Client }
+
+var errWebhook = apierrors.NewInternalError(errors.New("failed calling webhook"))
+
+func (refusingSecrets) Create(context.Context, client.Object, ...client.CreateOption) error {
+	return errWebhook
+}
+
+func (refusingSecrets) Update(context.Context, client.Object, ...client.UpdateOption) error {
+	return errWebhook
+}
+
+func TestRefusedSecretWriteShowsInTheStatus(t *testing.T) {
+	for name, test := range map[string]struct {
+		happens func(n *namespace)
+		revoked bool
+	}{
+		"the Secret is deleted": {func(n *namespace) { n.must(n.Admin.Delete(n.t.Context(), n.secret("ada"))) }, true},
+		"the password changes":  {func(n *namespace) { n.put("mine", "key", "third") }, false},
+		"the overlap ends":      {func(*namespace) { time.Sleep(overlap) }, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				n := newNamespace(t, operatortest.New(t))
+				n.put("mine", "key", "first")
+				n.create(fromSecret("mine"))
+				n.put("mine", "key", "second")
+				n.settle()
+				n.reconciler.Client = refusingSecrets{n.Client}
+				test.happens(n)
+				_, err := n.reconciler.Reconcile(t.Context(), reconcile.Request{NamespacedName: client.ObjectKeyFromObject(n.ada())})
+				if got := n.condition(); !errors.Is(err, errWebhook) || !strings.HasPrefix(got, "False ReconcileFailed") || !strings.Contains(got, "webhook") {
+					t.Errorf("%s; error %v", got, err)
+				}
+				if revision := n.ada().Status.PasswordRevision; (revision == "") != test.revoked {
+					t.Errorf("the revision is %q", revision)
+				}
+				n.reconciler.Client = n.Client
+				n.settle()
+				if n.publishedPasswordWorks(); !strings.HasPrefix(n.condition(), "True") {
+					t.Errorf("afterwards: %s", n.condition())
+				}
+			})
+		})
+	}
 }
 
 // staleUser is a cache that has the present Secrets and an earlier user.

@@ -25,6 +25,7 @@ const (
 	reasonSecretMissing = "SecretMissing"
 	reasonForeignSecret = "ForeignSecret"
 	reasonInvalid       = "Invalid"
+	reasonFailed        = "ReconcileFailed"
 
 	reasonAddressPending = "AddressPending"
 )
@@ -78,15 +79,11 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	changed := user.DeepCopy()
 	status := &changed.Status
 	done, err := r.provide(ctx, user)
-	if p, is := errors.AsType[*problemError](err); is {
-		if status.PasswordRevision, err = r.keepPassword(ctx, user); err != nil {
-			return requeueAt(time.Time{}, err)
-		}
-		failed := condition.False(v1alpha1.ConditionCredentialsReady, p.reason, p.message)
-		return requeueAt(time.Now().Add(problemRetry), r.Reporter.Report(ctx, user, changed, &status.Conditions, failed))
+	if owned.IsStale(err) {
+		return requeueAt(time.Time{}, err)
 	}
 	if err != nil {
-		return requeueAt(time.Time{}, err)
+		return requeueAt(time.Now().Add(problemRetry), r.reportFailure(ctx, user, err))
 	}
 	status.Secret, status.PasswordRevision = done.secret, done.revision
 	if !user.Spec.Authentication.NeedsOperator() {
@@ -98,6 +95,29 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		ready.Status = metav1.ConditionUnknown
 	}
 	return requeueAt(done.due, r.Reporter.Report(ctx, user, changed, &status.Conditions, ready))
+}
+
+// reportFailure writes the status of a user whose credentials could not be provided. The status
+// revokes the password of a deleted Secret, even while no Secret can be written. The result includes
+// cause unless that is a problemError.
+func (r *Reconciler) reportFailure(ctx context.Context, user *v1alpha1.KafkaUser, cause error) error {
+	failed := condition.False(v1alpha1.ConditionCredentialsReady, reasonFailed, fmt.Sprintf("%.2000v", cause))
+	if p, is := errors.AsType[*problemError](cause); is {
+		failed.Reason, failed.Message, cause = p.reason, p.message, nil
+	}
+	revision, err := r.keepPassword(ctx, user)
+	if owned.IsStale(err) {
+		return err
+	}
+	if err != nil {
+		revision = user.Status.PasswordRevision
+	}
+	if err != nil && revision == "" { // a False condition without a revision would revoke the password
+		return errors.Join(cause, err)
+	}
+	changed := user.DeepCopy()
+	changed.Status.PasswordRevision = revision
+	return errors.Join(cause, err, r.Reporter.Report(ctx, user, changed, &changed.Status.Conditions, failed))
 }
 
 func (r *Reconciler) provide(ctx context.Context, user *v1alpha1.KafkaUser) (outcome, error) {

@@ -32,6 +32,12 @@ const (
 
 type queue = workqueue.TypedRateLimitingInterface[reconcile.Request]
 
+// retries bounds the backoff after errors, which is 17 minutes by default. A revocation may be
+// waiting for the retry.
+func retries() workqueue.TypedRateLimiter[reconcile.Request] {
+	return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, problemRetry)
+}
+
 // AddTo registers three controllers: for users, for the shared verifiers, and for the users' CA.
 func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
 	usersOfSecret := func(ctx context.Context, secret client.Object) []reconcile.Request {
@@ -43,7 +49,7 @@ func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
 		builder.ControllerManagedBy(m).For(&v1alpha1.KafkaUser{}).
 			Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(usersOfSecret)).
 			Watches(&v1alpha1.KafkaCluster{}, handler.EnqueueRequestsFromMapFunc(allUsers)).
-			WithOptions(controller.Options{MaxConcurrentReconciles: workers}).Complete(traced.Reconciler("kafkauser", r)),
+			WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: retries()}).Complete(traced.Reconciler("kafkauser", r)),
 		onAnySecret(m, "verifiers", r.ReconcileVerifiers),
 		onAnySecret(m, "clients-ca", r.ReconcileCA),
 	)
@@ -82,7 +88,7 @@ func (r *Reconciler) requests(ctx context.Context, selection ...client.ListOptio
 // onAnySecret runs a function at the start, and shortly after Secrets have changed.
 func onAnySecret(m manager.Manager, name string, run reconcile.Func) error {
 	soon := func(q queue) { q.AddAfter(reconcile.Request{}, batchDelay) }
-	return builder.ControllerManagedBy(m).Named(name).
+	return builder.ControllerManagedBy(m).Named(name).WithOptions(controller.Options{RateLimiter: retries()}).
 		WatchesRawSource(source.Func(func(_ context.Context, q queue) error {
 			q.Add(reconcile.Request{})
 			return nil
