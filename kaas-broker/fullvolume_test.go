@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -71,7 +72,9 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 		f.expect("", f.nodes...)
 		f.expectRecords(last, 1)
 		reported := func() bool {
-			return strings.Contains(strings.Join(controller.Report().Problems, " "), "only in memory")
+			problems, _ := last.ClusterProblems(f.t.Context())
+			return strings.Contains(strings.Join(controller.Report().Problems, " "), "only in memory") &&
+				slices.ContainsFunc(problems, func(p declare.Problem) bool { return p.Kind == declare.RevocationPending })
 		}
 		if !reported() || f.storedACLs(last) != 2 {
 			f.t.Errorf("%d ACLs are stored, and the problems are %q", f.storedACLs(last), controller.Report().Problems)

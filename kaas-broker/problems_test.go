@@ -229,6 +229,21 @@ func (gaugeObserver) ObserveFloat64(metric.Float64Observable, float64, ...metric
 func (o gaugeObserver) ObserveInt64(gauge metric.Int64Observable, value int64, options ...metric.ObserveOption) {
 	if named, is := gauge.(namedGauge); is && named.name == o.name {
 		set := metric.NewObserveConfig(options).Attributes()
-		o.values[set.ToSlice()[0].Value.String()] = value
+		key := ""
+		if first, has := set.Get(0); has {
+			key = first.Value.String()
+		}
+		o.values[key] = value
+	}
+}
+
+func TestPendingRevocationIsAMetric(t *testing.T) {
+	d := &damageable{t: t, dir: t.TempDir()}
+	d.start()
+	for kind, want := range map[declare.ProblemKind]int64{declare.RevocationPending: 1, declare.OtherProblem: 0} {
+		d.SetProblems("test", []declare.Problem{{Kind: kind, Message: "one"}, {Kind: kind, Message: "two"}})
+		if got := d.gauges.read("kaas.revocations.pending"); len(got) != 1 || got[""] != want {
+			t.Errorf("%s: %v, want %d", kind, got, want)
+		}
 	}
 }

@@ -18,7 +18,7 @@ import (
 // maxNamed bounds the topics or problems that one condition names.
 const maxNamed = 5
 
-// describeFaults sets a condition for each kind of storage fault, and removes it when the fault is
+// describeFaults sets a condition for each kind of fault, and removes it when the fault is
 // known to be over.
 func (w *writer) describeFaults(ctx context.Context, c *v1alpha1.KafkaCluster) {
 	if w.MissingData != nil {
@@ -34,16 +34,19 @@ func (w *writer) describeFaults(ctx context.Context, c *v1alpha1.KafkaCluster) {
 		return
 	}
 	problems, complete := w.Problems(ctx)
-	var full, damaged []string
+	var full, damaged, pending []string
 	for _, p := range problems {
 		if p.Kind == declare.VolumeFull {
 			full = append(full, p.Message)
 		} else if p.Kind == declare.PartitionDamaged && p.Topic == declare.CoordinatorTopic {
 			damaged = append(damaged, p.Message)
+		} else if p.Kind == declare.RevocationPending {
+			pending = append(pending, p.Message)
 		}
 	}
 	setFault(c, v1alpha1.ConditionVolumeFull, abridged(full, " | "), complete)
 	setFault(c, v1alpha1.ConditionCoordinatorDamaged, abridged(damaged, " | "), complete)
+	setFault(c, v1alpha1.ConditionRevocationPending, abridged(pending, " | "), complete)
 }
 
 func setFault(c *v1alpha1.KafkaCluster, kind, message string, complete bool) {
@@ -67,7 +70,8 @@ func abridged(all []string, separator string) string {
 func (w *writer) announceFaults(ctx context.Context, before, stored *v1alpha1.KafkaCluster) {
 	for _, c := range stored.Status.Conditions {
 		old := meta.FindStatusCondition(before.Status.Conditions, c.Type)
-		if !slices.Contains(v1alpha1.FaultConditions(), c.Type) || old != nil && old.Message == c.Message {
+		isFault := c.Type == v1alpha1.ConditionRevocationPending || slices.Contains(v1alpha1.FaultConditions(), c.Type)
+		if !isFault || old != nil && old.Message == c.Message {
 			continue
 		}
 		if err := event.Write(ctx, w.Client, "KafkaCluster", stored, corev1.EventTypeWarning, c.Reason, c.Message); err != nil {

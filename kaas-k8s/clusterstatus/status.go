@@ -46,6 +46,8 @@ type Options struct {
 	// MissingData is topics.Controller.MissingData, and Problems is broker.Broker.ClusterProblems.
 	MissingData func() (topics []string, known bool)
 	Problems    func(context.Context) (problems []declare.Problem, complete bool)
+	// OperatorDown is told every 5 s whether no operator has renewed its Lease for 30 s.
+	OperatorDown func(bool)
 }
 
 // Run keeps the status current until ctx ends. It writes only what has changed.
@@ -86,8 +88,12 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	}
 	changed := read.DeepCopy()
 	w.describe(&changed.Status)
+	operatorDown := w.operatorIsGone(ctx)
+	if w.OperatorDown != nil {
+		w.OperatorDown(operatorDown)
+	}
 	w.describeFaults(ctx, changed)
-	if w.operatorIsGone(ctx) && meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
+	if operatorDown && meta.IsStatusConditionTrue(read.Status.Conditions, v1alpha1.ConditionReady) {
 		meta.SetStatusCondition(&changed.Status.Conditions, metav1.Condition{
 			Type: v1alpha1.ConditionReady, Status: metav1.ConditionUnknown, ObservedGeneration: read.Generation,
 			Reason:  v1alpha1.ReasonNoOperator,

@@ -183,6 +183,7 @@ func TestFaultsAreConditionsWithOneEvent(t *testing.T) {
 			{Kind: declare.VolumeFull, Volume: "bulk", Message: "volume bulk is full"},
 			{Kind: declare.PartitionDamaged, Topic: "orders", Message: "orders-0 is damaged"},
 			{Kind: declare.PartitionDamaged, Topic: declare.CoordinatorTopic, Message: "slot 3 is damaged"},
+			{Kind: declare.RevocationPending, Message: "ada keeps her ACLs"},
 			{Kind: declare.OtherProblem, Message: "something else"},
 		}})
 		w.after(time.Minute)
@@ -191,12 +192,13 @@ func TestFaultsAreConditionsWithOneEvent(t *testing.T) {
 		w.must(w.api.List(w.t.Context(), events))
 		for kind, want := range map[string]string{
 			"DataMissing": "the volume lacks the data of the topics a, b, c, d, e and 2 more", "VolumeFull": "volume bulk is full", "CoordinatorDamaged": "slot 3 is damaged",
+			"RevocationPending": "ada keeps her ACLs",
 		} {
 			c := meta.FindStatusCondition(conditions, kind)
 			if c == nil || !strings.HasPrefix(c.Message, want) {
 				w.t.Fatalf("%s is %+v, want %q", kind, c, want)
 			}
-			if len(events.Items) != 3 || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == kind && e.Message == c.Message }) {
+			if len(events.Items) != 4 || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == kind && e.Message == c.Message }) {
 				w.t.Errorf("%s: the events are %+v", kind, events.Items)
 			}
 		}

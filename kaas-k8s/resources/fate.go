@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -17,8 +18,10 @@ import (
 // deletions that the kind itself is being deleted, and somebody may make the kind anew a second
 // later, as `kubectl replace --force` does.
 const (
-	checks     = 20
-	checkPause = 100 * time.Millisecond
+	checkPeriod = 2 * time.Second
+	checkPause  = 100 * time.Millisecond
+	// quickProbeTimeout bounds the wait for an admission webhook under Options.ListDecides.
+	quickProbeTimeout = 3 * time.Second
 	// lastCheckPause is the longest time between attempts to get an answer.
 	lastCheckPause = time.Minute
 )
@@ -36,11 +39,13 @@ const (
 // that somebody meant them. Deleting a CRD, or a namespace, first deletes every resource, one by
 // one, as people do. It asks until there is an answer; known is false when ctx ended before.
 func (s *Source) Outlive(ctx context.Context) (meant, known bool) {
+	began := time.Now()
 	found := s.fate(ctx)
-	for check := 1; check < checks && found == alive; check++ {
+	for last := false; !last && found == alive; {
 		if !Sleep(ctx, checkPause) {
 			return false, false
 		}
+		last = time.Since(began) >= checkPeriod
 		found = s.fate(ctx)
 	}
 	return found == alive, found != unknown && ctx.Err() == nil
@@ -73,13 +78,11 @@ func (s *Source) fate(ctx context.Context) fate {
 	backoff := retry.Backoff{Initial: time.Second, Max: lastCheckPause}
 	for {
 		pause := backoff.Next()
-		probe := s.options.New()
-		probe.SetGenerateName("kaas-check-")
-		probe.SetNamespace(s.options.Namespace)
-		asked, cancel := context.WithTimeout(ctx, callTimeout)
-		err := s.options.Client.Create(asked, probe, client.DryRunAll)
-		cancel()
-		if found := fateBy(err); found != unknown {
+		found, err := s.fateByCreate(ctx)
+		if found == unknown && s.options.ListDecides {
+			found, err = s.fateByList(ctx)
+		}
+		if found != unknown {
 			return found
 		}
 		if ctx.Err() == nil {
@@ -89,6 +92,35 @@ func (s *Source) fate(ctx context.Context) fate {
 		if !Sleep(ctx, pause) {
 			return unknown
 		}
+	}
+}
+
+// fateByCreate makes a dry run. Unlike a list, it shows that the kind or the namespace is still
+// being deleted.
+func (s *Source) fateByCreate(ctx context.Context) (fate, error) {
+	timeout := callTimeout
+	if s.options.ListDecides {
+		timeout = quickProbeTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	probe := s.options.New()
+	probe.SetGenerateName("kaas-check-")
+	probe.SetNamespace(s.options.Namespace)
+	err := s.options.Client.Create(ctx, probe, client.DryRunAll)
+	return fateBy(err), err
+}
+
+func (s *Source) fateByList(ctx context.Context) (fate, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	switch err := s.options.Client.List(ctx, s.options.NewList(), s.selection(metav1.ListOptions{Limit: 1})); {
+	case err == nil:
+		return alive, nil
+	case isGone(err):
+		return going, err
+	default:
+		return unknown, err
 	}
 }
 
@@ -110,7 +142,9 @@ func fateBy(err error) fate {
 }
 
 // isGone reports whether an error says that there is no such kind or namespace, or not for long.
+// Depending on its version, the API server answers 405 or 403 while it deletes a CRD.
 func isGone(err error) bool {
 	return apierrors.IsNotFound(err) || apierrors.IsMethodNotSupported(err) || meta.IsNoMatchError(err) ||
-		apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause)
+		apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) ||
+		apierrors.IsForbidden(err) && strings.Contains(err.Error(), "custom resource definition is terminating")
 }

@@ -25,6 +25,7 @@ func TestFate(t *testing.T) {
 		"refused by a policy":   {apierrors.NewForbidden(kind, "x", errors.New("the label team is missing")), alive},
 		"refused by the schema": {apierrors.NewInvalid(schema.GroupKind{}, "x", nil), alive},
 		"kind terminating":      {apierrors.NewMethodNotSupported(kind, "create"), going},
+		"kind terminating, 403": {apierrors.NewForbidden(kind, "x", errors.New("create not allowed while custom resource definition is terminating")), going},
 		"kind gone":             {apierrors.NewGenericServerResponse(404, "post", kind, "", "", 0, true), going},
 		"kind never known":      {&meta.NoKindMatchError{}, going},
 		"namespace terminating": {terminating, going},

@@ -3,6 +3,7 @@ package resources
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -19,7 +20,7 @@ const callTimeout = 15 * time.Second
 // ErrPaused means that the API server is not asked for now. Pause tells for how long.
 var ErrPaused = errors.New("the Kubernetes API is unavailable")
 
-// Options describe a Source. All are required.
+// Options describe a Source. All but ListDecides are required.
 type Options struct {
 	// Client reads and writes without a cache.
 	Client    client.WithWatch
@@ -31,13 +32,18 @@ type Options struct {
 	NewList func() client.ObjectList
 	// Unharmed tells people what does not suffer while the API server is away: "Topics work on".
 	Unharmed string
-	Logger   zerolog.Logger
+	// ListDecides makes deletions count as meant if the kind can be listed, when the dry run that
+	// checks them gets no answer. Then a refused write cannot hold them up, but a slow deletion of
+	// the CRD may be mistaken for them.
+	ListDecides bool
+	Logger      zerolog.Logger
 }
 
 // Source is where the resources of one kind are read and written. It is safe for concurrent use.
 type Source struct {
 	options Options
 	outage  outage
+	readErr atomic.Pointer[error]
 }
 
 // NewSource returns a Source. It calls nobody.
@@ -47,6 +53,14 @@ func NewSource(o Options) *Source {
 
 // Pause is how long the API server is not asked; 0 or less: it is.
 func (s *Source) Pause() time.Duration { return s.outage.left() }
+
+// ReadError is the error of Follow's last list or watch, or nil.
+func (s *Source) ReadError() error {
+	if err := s.readErr.Load(); err != nil {
+		return *err
+	}
+	return nil
+}
 
 // Call writes to the API server, unless that is known to be away: the error is ErrPaused then.
 func (s *Source) Call(ctx context.Context, write func(ctx context.Context) error) error {

@@ -112,6 +112,7 @@ func (s *Source) checkVersion(ctx context.Context, version string) error {
 }
 
 func (s *Source) noteRead(ctx context.Context, err error) {
+	s.readErr.Store(&err)
 	switch {
 	case err == nil:
 		s.outage.over()

@@ -63,7 +63,7 @@ require (
 	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261226164709-f62257caa428 // indirect
 	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20261226164709-f62257caa428
 	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261226164709-f62257caa428 // indirect
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226164709-f62257caa428 // indirect
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261226164709-f62257caa428
 	github.com/klauspost/compress v1.20.4 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect

@@ -45,7 +45,9 @@ type Options struct {
 	// Restricted keeps resources from allowing operations on the cluster, and from being a principal
 	// that may do them, such as a super user.
 	Restricted bool
-	Logger     zerolog.Logger
+	// Report is told the pending revocations every 10 s, and nil when Run ends. May be nil.
+	Report func([]declare.Problem)
+	Logger zerolog.Logger
 }
 
 // Controller follows KafkaUser resources while this process is the cluster's controller.
@@ -66,13 +68,14 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 			Client: c.options.Client, Namespace: c.options.Namespace, Kind: v1alpha1.KindKafkaUser,
 			New:      func() client.Object { return &v1alpha1.KafkaUser{} },
 			NewList:  func() client.ObjectList { return &v1alpha1.KafkaUserList{} },
-			Unharmed: "Rights and quotas stay as they are", Logger: c.options.Logger,
+			Unharmed: "Rights and quotas stay as they are", ListDecides: true, Logger: c.options.Logger,
 		}),
 	}
 	r.view.declared = r.declaredUIDs
 	var work sync.WaitGroup
 	work.Go(func() { r.source.Follow(ctx, r.view) })
 	work.Go(func() { r.checkDeletions(ctx) })
+	work.Go(func() { r.audit(ctx) })
 	for range workers {
 		work.Go(func() { r.work(ctx) })
 	}

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -38,44 +40,85 @@ func isRevoked(o *v1alpha1.KafkaUser) bool {
 
 // newPassword returns the credential that the cluster lacks for a user, or nil.
 func (r *reconciler) newPassword(ctx context.Context, o *v1alpha1.KafkaUser) (*auth.Credential, error) {
-	if !r.lacksPassword(o) {
-		return nil, nil
+	if c, _ := r.credentials.last(o.Name); r.lacksPassword(o) && (c == nil || c.Revision != o.Status.PasswordRevision) {
+		r.credentials.refresh(ctx)
 	}
-	return r.credentials.find(ctx, o.Name, o.Status.PasswordRevision)
+	c, err := r.credentials.last(o.Name)
+	if !r.isNewPassword(o, c) {
+		return nil, err
+	}
+	return c, nil
 }
 
-// credentials reads the operator's Secrets on demand. A user's status says when there is something
-// new, so brokers need no right to list or watch Secrets. It is safe for concurrent use.
+// isNewPassword reports whether the cluster should take a credential from the shared Secrets. The
+// password in force came from there, so a different one is newer, and replaces it even if the
+// operator cannot write the status. A user without a password gets only the announced one: any other
+// may be revoked, or belong to a deleted user of the same name.
+func (r *reconciler) isNewPassword(o *v1alpha1.KafkaUser, c *auth.Credential) bool {
+	applied := r.term.PasswordRevision(o.Name)
+	return c != nil && c.Revision != applied && o.Spec.Authentication.HasPassword() && !isRevoked(o) &&
+		(applied != "" || c.Revision == o.Status.PasswordRevision)
+}
+
+// pollCredentials finds passwords that have changed without a change of the user's status.
+func (r *reconciler) pollCredentials(ctx context.Context) {
+	names := slices.DeleteFunc(r.term.DeclaredUsers(), func(name string) bool { return r.term.PasswordRevision(name) == "" })
+	if !r.options.Operator || len(names) == 0 {
+		return
+	}
+	r.credentials.refresh(ctx)
+	for _, name := range names {
+		c, _ := r.credentials.last(name)
+		if o, _, _ := r.view.find(name); o != nil && r.isNewPassword(o, c) {
+			r.queue.Add(name)
+		}
+	}
+}
+
+// credentials reads the operator's Secrets by name, so brokers need no right to list or watch
+// Secrets. It is safe for concurrent use.
 type credentials struct {
 	options Options
 
-	turn    chan struct{} // has an element while the fields below are in use
-	entries map[string][]byte
-	readAt  time.Time
-	readErr error
+	turn   chan struct{} // has an element during a read
+	latest atomic.Pointer[credentialsRead]
+}
+
+type credentialsRead struct {
+	entries map[string][]byte // of the last read that succeeded
+	at      time.Time
+	err     error
 }
 
 func newCredentials(o Options) *credentials {
-	return &credentials{options: o, turn: make(chan struct{}, 1)}
+	c := &credentials{options: o, turn: make(chan struct{}, 1)}
+	c.latest.Store(&credentialsRead{})
+	return c
 }
 
-// find returns a revision of a user's credential, or nil if it is not there yet.
-func (c *credentials) find(ctx context.Context, name, revision string) (*auth.Credential, error) {
+// refresh reads the Secrets, unless that has just been done.
+func (c *credentials) refresh(ctx context.Context) {
 	c.turn <- struct{}{}
 	defer func() { <-c.turn }()
-	if c.lookup(name, revision) == nil && time.Since(c.readAt) >= readInterval {
-		c.entries, c.readErr = c.read(ctx)
-		c.readAt = time.Now()
+	before := c.latest.Load()
+	if time.Since(before.at) < readInterval {
+		return
 	}
-	return c.lookup(name, revision), c.readErr
+	entries, err := c.read(ctx)
+	if err != nil {
+		entries = before.entries
+	}
+	c.latest.Store(&credentialsRead{entries: entries, at: time.Now(), err: err})
 }
 
-func (c *credentials) lookup(name, revision string) *auth.Credential {
+// last returns a user's credential or nil, and the error of the last read. It never blocks.
+func (c *credentials) last(name string) (*auth.Credential, error) {
+	latest := c.latest.Load()
 	var credential auth.Credential
-	if json.Unmarshal(c.entries[name], &credential) == nil && credential.Revision == revision {
-		return &credential
+	if json.Unmarshal(latest.entries[name], &credential) != nil || credential.Revision == "" {
+		return nil, latest.err
 	}
-	return nil
+	return &credential, latest.err
 }
 
 func (c *credentials) read(ctx context.Context) (map[string][]byte, error) {

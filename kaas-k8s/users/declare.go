@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
@@ -37,7 +38,8 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	case errors.Is(err, declare.ErrRefused):
 		r.queue.AddAfter(o.Name, refusedPause)
 		became := refused(strings.TrimPrefix(err.Error(), declare.ErrRefused.Error()+": "))
-		return errors.Join(r.restrictFormer(ctx, o.Name), r.show(ctx, o, became))
+		revokePassword := isRevoked(o) || !o.Spec.Authentication.HasPassword()
+		return errors.Join(r.keepFormer(ctx, o, password, revokePassword), r.show(ctx, o, became))
 	case err == nil && dropped != "":
 		became := forbidden(dropped)
 		became.principal = principal
@@ -65,24 +67,20 @@ func (r *reconciler) declareSpec(ctx context.Context, spec *v1alpha1.KafkaUserSp
 	return r.term.DeclareUser(ctx, d)
 }
 
-// pause leaves a user as it was declared last. What a deleted resource of the same name gave is
-// revoked all the same.
+// pause leaves a user as it was declared last.
 func (r *reconciler) pause(ctx context.Context, o *v1alpha1.KafkaUser) error {
-	apply := r.restrictFormer
-	if former, known := r.term.DeclaredUser(o.Name); known && former.UID != string(o.UID) {
-		apply = r.undeclare
-	}
-	if err := apply(ctx, o.Name); err != nil {
+	if err := r.keepFormer(ctx, o, nil, false); err != nil {
 		return err
 	}
 	return r.show(ctx, o, paused())
 }
 
-// restrictFormer applies Options.Restricted to the declaration that stays in force while a resource
-// is paused or refused. It may be from before the restriction.
-func (r *reconciler) restrictFormer(ctx context.Context, name string) error {
-	former, known := r.term.DeclaredUser(name)
-	if !known || !r.options.Restricted {
+// keepFormer maintains the declaration that stays in force while a resource is paused or refused. It
+// revokes that of a deleted resource of the same name, replaces or revokes the password, and applies
+// Options.Restricted, which may be newer than the declaration.
+func (r *reconciler) keepFormer(ctx context.Context, o *v1alpha1.KafkaUser, password *auth.Credential, revokePassword bool) error {
+	former, known := r.term.DeclaredUser(o.Name)
+	if !known {
 		return nil
 	}
 	var spec v1alpha1.KafkaUserSpec
@@ -90,9 +88,10 @@ func (r *reconciler) restrictFormer(ctx context.Context, name string) error {
 		return fmt.Errorf("read the former spec: %w", err)
 	}
 	switch {
-	case r.forbiddenPrincipal(name, &spec) != "":
-		return r.undeclare(ctx, name)
-	case r.dropClusterACLs(&spec) != "":
+	case former.UID != string(o.UID), r.forbiddenPrincipal(o.Name, &spec) != "":
+		return r.undeclare(ctx, o.Name)
+	case r.dropClusterACLs(&spec) != "", password != nil, revokePassword:
+		former.Password, former.RevokePassword = password, revokePassword
 		_, err := r.declareSpec(ctx, &spec, former)
 		return err
 	}

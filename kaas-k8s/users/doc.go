@@ -7,12 +7,16 @@
 // and quotas, and resources are not changed when they are.
 //
 // Passwords come from the operator. It names a revision in the resource's status and puts the
-// verifier into a shared Secret. The Controller takes exactly that revision and confirms it in the
-// status. A verifier that is missing from the Secret never takes a password away.
+// verifier into a shared Secret. The Controller takes that revision and confirms it in the status.
+// It also polls the Secret, so a password is replaced while the status cannot be written. A verifier
+// that is missing from the Secret never takes a password away.
 //
 // A user is revoked when its resource is deleted or missing from a complete list, while KafkaUser and
 // the namespace live. Resources that this process saw vanish with their kind or their namespace are
 // lost: rights stay, and the resource is written again, so that somebody can delete it.
+//
+// The Controller revokes without any write to the API server. It audits the access in force every
+// 10 s, and reports what should have ended.
 //
 // Concurrency: each resource has one worker at a time. The view has a lock of its own, which is
 // never held during a call to the API server or the cluster.

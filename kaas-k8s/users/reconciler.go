@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -35,6 +36,7 @@ type reconciler struct {
 	source  *resources.Source
 
 	credentials *credentials
+	failures    sync.Map // name of a resource to the error of its last attempt
 }
 
 // declaredUIDs returns the UIDs of the resources that the cluster follows, by name.
@@ -63,9 +65,11 @@ func (r *reconciler) work(ctx context.Context) {
 		switch {
 		case err == nil:
 			r.queue.Forget(name)
+			r.failures.Delete(name)
 		case errors.Is(err, resources.ErrPaused):
 			r.queue.AddAfter(name, r.source.Pause())
 		default:
+			r.failures.Store(name, err)
 			r.queue.AddRateLimited(name)
 			if ctx.Err() == nil && r.queue.NumRequeues(name) == loggedAttempt {
 				r.options.Logger.Warn().Err(err).Str("resource", name).Msg("a KafkaUser is not applied yet; retrying")

@@ -65,7 +65,7 @@ require (
 	github.com/go-logr/stdr v1.2.2 // indirect
 	github.com/google/uuid v1.6.0 // indirect
 	github.com/grpc-ecosystem/grpc-gateway/v2 v2.30.0 // indirect
-	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261226164709-f62257caa428 // indirect
+	github.com/kaas-rs/kaas/kaas-auth v0.0.0-20261226164709-f62257caa428
 	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261226164709-f62257caa428 // indirect
 	github.com/kaas-rs/kaas/kaas-controller v0.0.0-20261226164709-f62257caa428
 	github.com/kaas-rs/kaas/kaas-coordinator v0.0.0-20261226164709-f62257caa428 // indirect

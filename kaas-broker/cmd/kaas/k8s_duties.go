@@ -6,6 +6,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
@@ -61,6 +62,7 @@ func (p *pod) problems(ctx context.Context) (problems []declare.Problem, complet
 // followUsers gives users the passwords, rights and quotas that KafkaUser resources declare.
 func (p *pod) followUsers(ctx context.Context, term *broker.Term) {
 	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Restricted: p.RestrictUsers, Logger: p.log}
+	o.Report = func(pending []declare.Problem) { p.setProblems("users", pending) }
 	users.New(o).Run(ctx, term)
 }
 
@@ -69,9 +71,11 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 	if !p.Operator {
 		return // there is no KafkaCluster
 	}
+	defer p.reportOperator(term, false)
 	clusterstatus.Run(ctx, clusterstatus.Options{
 		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
 		Pod: p.Name, Version: p.version, Logger: p.log, MissingData: p.missingData, Problems: p.problems,
+		OperatorDown: func(down bool) { p.reportOperator(term, down) },
 	}, term)
 }
 
@@ -79,7 +83,15 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 func (p *pod) elected(ctx context.Context, term *broker.Term) {
 	_, incarnation := term.Controller()
 	holder := fmt.Sprintf("%s_%d", p.Name, incarnation)
+	var (
+		working   atomic.Bool
+		reporting sync.WaitGroup
+	)
+	defer reporting.Wait()
+	reporting.Go(func() { p.reportIdle(ctx, term, working.Load) })
 	p.leaseOf(term.ClusterID()).Hold(ctx, holder, term.Epoch(), func(ctx context.Context) {
+		working.Store(true)
+		defer working.Store(false)
 		var work sync.WaitGroup
 		for _, duty := range p.duties() {
 			work.Go(func() { duty(ctx, term) })

@@ -25,7 +25,7 @@ type Gauges struct {
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
 	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
-	controllerChanges, damaged                        metric.Int64Observable
+	controllerChanges, damaged, revocations           metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -61,6 +61,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.partitions, "kaas.partitions", "{partition}", "Partitions assigned to this broker, by state: led, recovering (being taken over) or failed."},
 		{&g.slots, "kaas.coordinator.slots", "{slot}", "Coordinator partitions (slots) assigned to this broker, by state: led, recovering or failed."},
 		{&g.damaged, "kaas.partitions.damaged", "{partition}", "Partitions and coordinator partitions of this broker with damaged data, by state: offline or serving."},
+		{&g.revocations, "kaas.revocations.pending", "", "1 while revoked access may still be in force, or is revoked only in memory."},
 		{&g.stalled, "kaas.storage.stalled", "", "1 while a partition is out of service because a file operation timed out."},
 		{&g.brokers, "kaas.cluster.brokers", "{broker}", "Brokers by state: alive, draining or fenced (dead or cut off). Reported by the active controller."},
 		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics in the cluster. Reported by the active controller."},
@@ -129,7 +130,7 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	if controller {
 		g.observeCluster(o)
 	}
-	g.observeDamage(o)
+	g.observeProblems(o)
 	g.observeVolumes(o)
 	g.observeMoves(o)
 	g.observeCalls(o)
@@ -153,13 +154,15 @@ func (g *Gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, 
 	}
 }
 
-func (g *Gauges) observeDamage(o metric.Observer) {
-	var offline, all int64
+func (g *Gauges) observeProblems(o metric.Observer) {
+	var offline, all, pending int64
 	for _, p := range g.broker.Problems.List() {
+		pending |= oneIf(p.Kind == declare.RevocationPending)
 		if p.Kind == declare.PartitionDamaged {
 			offline, all = offline+oneIf(p.Offline), all+1
 		}
 	}
+	o.ObserveInt64(g.revocations, pending)
 	o.ObserveInt64(g.damaged, offline, attributes(attribute.String("state", "offline")))
 	o.ObserveInt64(g.damaged, all-offline, attributes(attribute.String("state", "serving")))
 }

@@ -23,6 +23,7 @@ const (
 	alertSlotsNotServed   Alert = "KaasCoordinatorSlotsNotServed"
 	alertBrokerGone       Alert = "KaasBrokerGone"
 	alertACLsStale        Alert = "KaasACLsStale"
+	alertRevocation       Alert = "KaasRevocationPending"
 	alertStorageStalled   Alert = "KaasStorageStalled"
 	alertPartitionDamaged Alert = "KaasPartitionDamaged"
 	alertVolumeFull       Alert = "KaasVolumeFull"
@@ -132,6 +133,8 @@ func alertOf(text string) Alert {
 	switch {
 	case strings.HasPrefix(text, "ACLs "):
 		return alertACLsStale
+	case strings.HasPrefix(text, "revocation"), strings.HasPrefix(text, "revoked "):
+		return alertRevocation
 	case strings.HasPrefix(text, "coordinator slot "):
 		return alertSlotsNotServed
 	default:

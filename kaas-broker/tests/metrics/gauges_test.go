@@ -89,6 +89,7 @@ func TestStateIsMeasured(t *testing.T) {
 		{"kaas.log.dir.moves", "state=failed,volume=default", 0},
 		{"kaas.log.dir.moves.left", "volume=default", 0},
 		{"kaas.storage.stalled", "", 0},
+		{"kaas.revocations.pending", "", 0},
 	} {
 		if got, there := found[want.name][want.attributes]; !there || got != want.value {
 			t.Errorf("%s{%s} = %v (%t), want %v", want.name, want.attributes, got, there, want.value)

@@ -27,6 +27,11 @@ const (
 	ConditionCoordinatorDamaged = "CoordinatorDamaged"
 )
 
+// ConditionRevocationPending is True on a KafkaCluster while revoked access may still be in force,
+// and absent otherwise. Clients are served meanwhile, so it does not change ConditionReady. It is
+// also the reason of events.
+const ConditionRevocationPending = "RevocationPending"
+
 // FaultConditions lists the conditions that make a KafkaCluster not ready, the gravest first.
 func FaultConditions() []string {
 	return []string{ConditionDataMissing, ConditionVolumeFull, ConditionCoordinatorDamaged}

@@ -47,26 +47,36 @@ func (c *cluster) iterations(user string) int32 {
 	return 0
 }
 
+// handOver puts a verifier of ada into the shared Secrets, as the operator does.
+func (c *cluster) handOver(secrets *withSecrets, revision string, iterations int) {
+	verifier, err := scram.NewVerifier(auth.ScramSHA512, "pencil", iterations)
+	c.must(err)
+	entry, err := json.Marshal(auth.Credential{Revision: revision, Mechanism: auth.ScramSHA512, Verifier: verifier})
+	c.must(err)
+	secrets.data.Store("kaas-credentials", map[string][]byte{"other": []byte("garbage")})
+	secrets.data.Store("kaas-credentials-1", map[string][]byte{"ada": entry})
+}
+
+// announce writes the operator's part of ada's status.
+func (c *cluster) announce(revision string, status metav1.ConditionStatus) {
+	c.api.Edit("ada", func(o *v1alpha1.KafkaUser) {
+		o.Status.PasswordRevision = revision
+		meta.SetStatusCondition(&o.Status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionCredentialsReady, Status: status, Reason: "Its",
+			ObservedGeneration: o.Generation + 1, // Edit raises it
+		})
+	})
+}
+
+func (s *withSecrets) connect(o *users.Options) {
+	s.WithWatch, o.Client, o.Operator = o.Client, s, true
+}
+
 func TestPasswordComesFromTheOperator(t *testing.T) {
 	secrets := &withSecrets{}
 	inCluster(t, func(c *cluster) {
-		handOver := func(revision string, iterations int) {
-			verifier, err := scram.NewVerifier(auth.ScramSHA512, "pencil", iterations)
-			c.must(err)
-			entry, err := json.Marshal(auth.Credential{Revision: revision, Mechanism: auth.ScramSHA512, Verifier: verifier})
-			c.must(err)
-			secrets.data.Store("kaas-credentials", map[string][]byte{"other": []byte("garbage")})
-			secrets.data.Store("kaas-credentials-1", map[string][]byte{"ada": entry})
-		}
-		announce := func(revision string, status metav1.ConditionStatus) {
-			c.api.Edit("ada", func(o *v1alpha1.KafkaUser) {
-				o.Status.PasswordRevision = revision
-				meta.SetStatusCondition(&o.Status.Conditions, metav1.Condition{
-					Type: v1alpha1.ConditionCredentialsReady, Status: status, Reason: "Its",
-					ObservedGeneration: o.Generation + 1, // Edit raises it
-				})
-			})
-		}
+		handOver := func(revision string, iterations int) { c.handOver(secrets, revision, iterations) }
+		announce := c.announce
 		spec := reads("orders")
 		spec.Authentication = &v1alpha1.UserAuthentication{Type: v1alpha1.AuthenticationScramSHA512}
 		for _, step := range []struct {
@@ -95,5 +105,5 @@ func TestPasswordComesFromTheOperator(t *testing.T) {
 				c.t.Errorf("%s: %s, revision %q, %d iterations", step.name, ready, applied, got)
 			}
 		}
-	}, func(o *users.Options) { secrets.WithWatch, o.Client, o.Operator = o.Client, secrets, true })
+	}, secrets.connect)
 }

@@ -6,6 +6,8 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -20,10 +22,12 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const namespace = "kafka"
@@ -35,6 +39,10 @@ type cluster struct {
 	t      *testing.T
 	api    *fakeapi.Server[v1alpha1.KafkaUser, *v1alpha1.KafkaUser]
 	client *kgo.Client
+	gate   *gate
+	broker *broker.Broker
+	// readOnly makes writes of the policy fail.
+	readOnly atomic.Bool
 	// pause ends the Controller; another one begins, as a new term does, when resume is called.
 	pause func() (resume func())
 }
@@ -45,7 +53,10 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{t: t, api: fakeapi.New[v1alpha1.KafkaUser]("kafkausers")}
-		o := users.Options{Client: c.api, Namespace: namespace, Cluster: "kaas"}
+		c.gate = &gate{WithWatch: c.api}
+		o := users.Options{Client: c.gate, Namespace: namespace, Cluster: "kaas"}
+		var opened atomic.Pointer[broker.Broker]
+		o.Report = func(pending []declare.Problem) { opened.Load().SetProblems("users", pending) }
 		for _, change := range with {
 			change(&o)
 		}
@@ -67,8 +78,18 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 		b, err := broker.Open(t.Context(), broker.Options{
 			Config: loaded, Listen: network.Host("10.0.0.1").Listen,
 			Elected: func(ctx context.Context, term *broker.Term) { followInTurns(ctx, &o, term, pauses, resumes) },
+			WrapFS: func(inner vfs.FS) vfs.FS {
+				return vfs.NewFault(inner, func(op vfs.Op) error {
+					if c.readOnly.Load() && op.Kind.Mutating() && strings.Contains(op.Name, "users.") {
+						return syscall.EROFS
+					}
+					return nil
+				})
+			},
 		})
 		c.must(err)
+		c.broker = b
+		opened.Store(b)
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(ctx) }()
@@ -85,7 +106,7 @@ func inCluster(t *testing.T, test func(c *cluster), with ...func(*users.Options)
 			}
 			time.Sleep(time.Minute) // connections that nobody waits for end, too
 		}()
-		c.settle()
+		time.Sleep(5 * time.Second)
 		test(c)
 	})
 }

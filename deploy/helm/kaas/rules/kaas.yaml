@@ -57,6 +57,13 @@ groups:
         annotations:
           summary: 'A broker has not refreshed its ACLs and users for {{ $value | humanizeDuration }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasaclsstale
+      - alert: KaasRevocationPending
+        expr: max by (job, namespace) (kaas_revocations_pending) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Revoked access may still be in force. kaas status says why'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasrevocationpending
       - alert: KaasStorageStalled
         expr: kaas_storage_stalled > 0
         for: 1m

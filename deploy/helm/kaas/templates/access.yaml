@@ -57,7 +57,7 @@ rules:
     resources: [leases]
     resourceNames: [kaas-controller]
     verbs:
-      - get # see who was controller before
+      - get # see who was controller before, and whether the API server answers
       - update # show who is controller
   - apiGroups: [""]
     resources: [events]

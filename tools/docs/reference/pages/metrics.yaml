@@ -36,6 +36,9 @@
       advice: >-
         About a second at most in a healthy cluster. Above 10, the broker is cut off and may honor
         [revoked ACLs](../security/acls.md#when-a-change-takes-effect).
+    - name: kaas.revocations.pending
+      advice: >-
+        At 1: `kaas status` names the user and the cause.
     - name: kaas.storage.stalled
       advice: >-
         1: check the file server and the network to it.

@@ -13,6 +13,7 @@ tests:
       - {series: 'kaas_coordinator_slots{job="kaas", namespace="kafka", pod="kaas-0", state="failed"}', values: '0x600'}
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x600'}
       - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x600'}
+      - {series: 'kaas_revocations_pending{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x600'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x600'}
       - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-0", state="offline"}', values: '0x600'}
       - {series: 'kaas_log_dir_full{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '0x600'}
@@ -48,6 +49,7 @@ tests:
       - {series: 'kaas_coordinator_slots{job="kaas", namespace="kafka", pod="kaas-0", state="failed"}', values: '0x420 1x100'}
       - {series: 'kaas_cluster_brokers{job="kaas", namespace="kafka", pod="kaas-0", state="fenced"}', values: '0x420 1x100'}
       - {series: 'kaas_acls_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '1x420 60+60x100'}
+      - {series: 'kaas_revocations_pending{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 1x100'}
       - {series: 'kaas_storage_stalled{job="kaas", namespace="kafka", pod="kaas-0"}', values: '0x420 1x100'}
       - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-0", state="offline"}', values: '0x420 2x100'}
       - {series: 'kaas_partitions_damaged{job="kaas", namespace="kafka", pod="kaas-1", state="serving"}', values: '0x420 1x100'}
@@ -80,6 +82,7 @@ tests:
           - {labels: '{alertname="KaasCoordinatorSlotsNotServed"}', value: 1}
           - {labels: '{alertname="KaasBrokerGone"}', value: 1}
           - {labels: '{alertname="KaasACLsStale"}', value: 1}
+          - {labels: '{alertname="KaasRevocationPending"}', value: 1}
           - {labels: '{alertname="KaasStorageStalled"}', value: 1}
           - {labels: '{alertname="KaasPartitionDamaged"}', value: 1}
           - {labels: '{alertname="KaasVolumeFull"}', value: 1}
