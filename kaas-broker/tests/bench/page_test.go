@@ -63,13 +63,6 @@ func readRun(t *testing.T, file string, into any) {
 	}
 }
 
-func readRunIfPublished(t *testing.T, file string, into any) {
-	t.Helper()
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
-		readRun(t, file, into)
-	}
-}
-
 // direction says which of two figures is the better one.
 type direction float64
 
@@ -120,7 +113,7 @@ type pageRow struct {
 func medianTable(run report, rows []pageRow) comparison {
 	c := newComparison()
 	for _, line := range rows {
-		c.compare(line.title, line.better, medianOf(run, line.metric))
+		c.compareIfMeasured(line.title, line.better, medianOf(run, line.metric))
 	}
 	return c
 }
@@ -133,7 +126,7 @@ func brokerTable(t *testing.T, file string) comparison {
 	t.Helper()
 	var run report
 	readRun(t, file, &run)
-	c := medianTable(run, []pageRow{
+	return medianTable(run, []pageRow{
 		{"produce, 1 partition, MB/s", produceOne, higher},
 		{"produce, 8 partitions, MB/s", produceEight, higher},
 		{"consume, MB/s", fetchClient, higher},
@@ -141,6 +134,9 @@ func brokerTable(t *testing.T, file string) comparison {
 		{"single records, p50 ms", singleP50, lower},
 		{"2,000 records/s, p50 ms", offeredP50, lower},
 		{"2,000 records/s, p99 ms", offeredP99, lower},
+		{"the same, maximum ms", offeredMax, lower},
+		{"bare write and sync right after, p99 ms", bareP99, neither},
+		{"the same, maximum ms", bareMax, neither},
 		{"end-to-end, p99 ms", endToEndP99, lower},
 		{"offset commits/s", commitRate, higher},
 		{"transactions/s", transactionRate, higher},
@@ -149,21 +145,16 @@ func brokerTable(t *testing.T, file string) comparison {
 		{"crash recovery, s", recovery, lower},
 		{"peak memory, MB", peakMemory, lower},
 	})
-	for _, line := range []pageRow{
-		{"2,000 records/s, maximum ms", offeredMax, lower},
-		{"bare write and sync at that rate, p99 ms", bareP99, neither},
-		{"the same, maximum ms", bareMax, neither},
-	} {
-		c.compareIfMeasured(line.title, line.better, medianOf(run, line.metric))
-	}
-	return c
 }
 
 func glusterTable(t *testing.T) string {
 	t.Helper()
 	c := brokerTable(t, "glusterfs.json")
 	var run filerReport
-	readRunIfPublished(t, "glusterfs-tail.json", &run)
+	const file = "glusterfs-tail.json"
+	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
+		readRun(t, file, &run)
+	}
 	c.compareIfMeasured("100 partitions, 2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
 	c.compareIfMeasured("the same, p99 ms", lower, onFileServer(run, workTail, p99))
 	c.compareIfMeasured("the same, end-to-end p50 ms", lower, onFileServer(run, workTail, consumerP50))
@@ -171,11 +162,10 @@ func glusterTable(t *testing.T) string {
 	return c.String()
 }
 
-// protocolTable has only dashes as long as no run is published.
 func protocolTable(t *testing.T, file string) string {
 	t.Helper()
 	var run report
-	readRunIfPublished(t, file, &run)
+	readRun(t, file, &run)
 	return medianTable(run, []pageRow{
 		{"group settles after a join, ms", settleJoin, lower},
 		{"group settles after a leave, ms", settleLeave, lower},
