@@ -3,6 +3,7 @@ package broker_test
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"strings"
@@ -107,9 +108,11 @@ func (d *damageable) fetch(offset int64, maxWait time.Duration) (time.Duration, 
 // expectDamage checks that the report, the log and the metric show so many damaged partitions.
 func (d *damageable) expectDamage(offline, serving int) []declare.Problem {
 	d.t.Helper()
-	for ctx := within(d.t); len(d.Report().PartitionsDamaged) < offline+serving; time.Sleep(10 * time.Millisecond) {
+	// A coordinator partition is reported as serving until the failed read has taken it offline.
+	want := map[string]int64{"offline": int64(offline), "serving": int64(serving)}
+	for ctx := within(d.t); !maps.Equal(d.gauges.read("kaas.partitions.damaged"), want); time.Sleep(10 * time.Millisecond) {
 		if ctx.Err() != nil {
-			d.t.Fatalf("report: %+v", d.Report())
+			d.t.Fatalf("metric: %v, report: %+v", d.gauges.read("kaas.partitions.damaged"), d.Report())
 		}
 	}
 	report := d.Report()
@@ -122,9 +125,6 @@ func (d *damageable) expectDamage(offline, serving int) []declare.Problem {
 				d.t.Fatalf("the log lacks %s", p.Reason)
 			}
 		}
-	}
-	if got := d.gauges.read("kaas.partitions.damaged"); got["offline"] != int64(offline) || got["serving"] != int64(serving) {
-		d.t.Errorf("metric: %v", got)
 	}
 	problems, _ := d.ClusterProblems(d.t.Context())
 	return problems
