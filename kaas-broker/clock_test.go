@@ -16,6 +16,7 @@ import (
 // time is right takes over those of a machine that was behind. In a cluster one such machine is
 // enough.
 func TestOffsetsAreNotExpiredByAWrongClock(t *testing.T) {
+	t.Parallel()
 	const wrong = 10 * 24 * time.Hour
 	for name, clocks := range map[string][2]time.Duration{"ahead": {0, wrong}, "behind": {-wrong, 0}} {
 		t.Run(name, func(t *testing.T) { takeOffsetsOver(t, clocks[0], clocks[1]) })

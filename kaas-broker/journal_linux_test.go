@@ -37,6 +37,7 @@ func crashWithBoundSlots(t *testing.T, o broker.Options, clusterDir string) {
 }
 
 func TestSlotsFindTheirJournalWhereverTheClusterDirIs(t *testing.T) {
+	t.Parallel()
 	options := func(t *testing.T, data string, more ...string) broker.Options {
 		t.Helper()
 		return broker.Options{Config: load(t, append(more, "--health-addr", "off", "--data-dir", data, "--override", "kaas.storage.reserve.bytes=0")...)}
@@ -67,6 +68,7 @@ func TestSlotsFindTheirJournalWhereverTheClusterDirIs(t *testing.T) {
 
 // The slots' journal is the only one here, so a repair that looks in the data directory's root fails.
 func TestRepairReadsTheSlotsJournal(t *testing.T) {
+	t.Parallel()
 	data := t.TempDir()
 	o := broker.Options{Config: load(t, "--health-addr", "off", "--data-dir", data, "--override", "kaas.storage.reserve.bytes=0")}
 	crashWithBoundSlots(t, o, filepath.Join(data, "__cluster"))

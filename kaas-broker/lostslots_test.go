@@ -38,6 +38,7 @@ func (f *failingSlots) hook(op vfs.Op) error {
 // by itself: what the one asks of the other while it is not there is asked again, and the client,
 // which never hears of it, has turned each input into one output.
 func TestTransactionsOutliveLostSlots(t *testing.T) {
+	t.Parallel()
 	disk := &failingSlots{}
 	b := open(t, broker.Options{WrapFS: func(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, disk.hook) }})
 	serve(t, b)

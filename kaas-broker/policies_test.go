@@ -73,6 +73,8 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 		r.network.Cut(n.host, other.host)
 	}
 	arguments := []string{"--listeners", "PLAINTEXT://" + ip + ":9092", "--health-addr", "off", "--data-dir", "/in-memory"}
+	// The simulated file server copies a file at each write, so the default reserve would dominate.
+	arguments = append(arguments, "--override", "kaas.storage.reserve.bytes=65536")
 	if !r.single {
 		arguments = append(arguments, "--node-id", fmt.Sprint(id))
 	}

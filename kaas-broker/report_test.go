@@ -55,6 +55,7 @@ func TestReadyMeansServed(t *testing.T) {
 
 // A partition that cannot be taken over is told, and does not hold the broker back.
 func TestFailedPartitionIsToldAndReady(t *testing.T) {
+	t.Parallel()
 	memory := vfs.NewMem(16 << 20)
 	before := open(t, broker.Options{Memory: memory})
 	stop := serve(t, before)

@@ -41,6 +41,7 @@ func configure(t *testing.T, client *kgo.Client, kind kmsg.ConfigResourceType, n
 
 // What all topics inherit changes at once for those that there are, and is still so after a restart.
 func TestTopicsInheritSettingsOfARunningBroker(t *testing.T) {
+	t.Parallel()
 	plain := kgo.ProducerBatchCompression(kgo.NoCompression())
 	memory := vfs.NewMem(256 << 20)
 	b := open(t, broker.Options{Memory: memory})

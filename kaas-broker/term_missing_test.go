@@ -13,6 +13,7 @@ import (
 
 // Only the active controller knows which data is missing, so it also judges what others forward.
 func TestNoBrokerCreatesATopicWithMissingData(t *testing.T) {
+	t.Parallel()
 	var known atomic.Bool
 	var brokers []*broker.Broker
 	dir := t.TempDir()

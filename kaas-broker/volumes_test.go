@@ -13,6 +13,7 @@ import (
 
 // A volume that is missing is told, and holds nothing up; it is used as soon as it is there.
 func TestMissingVolume(t *testing.T) {
+	t.Parallel()
 	var mounted atomic.Bool
 	bulk := vfs.NewMem(16 << 20)
 	b := open(t, broker.Options{
