@@ -165,7 +165,8 @@ test-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig 
 
 .PHONY: test-install
 test-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
-	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist GOWORK=off ../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
+	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist KAAS_SAMPLE_RELEASE=$(if $(FULL),,1) GOWORK=off \
+		../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
 
 .PHONY: test-packaged-chart
 test-packaged-chart: ## Installs the chart and the image that test-install has built on Kubernetes

@@ -9,6 +9,8 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"runtime"
+	"slices"
 	"strings"
 )
 
@@ -22,8 +24,17 @@ type platform struct{ os, arch string }
 
 func (p platform) env() []string { return []string{"GOOS=" + p.os, "GOARCH=" + p.arch} }
 
+// archivePlatforms are the targets of a release. Each takes minutes to compile, so the test of each
+// change sets KAAS_SAMPLE_RELEASE to get one of each archive format.
 func archivePlatforms() []platform {
+	if os.Getenv("KAAS_SAMPLE_RELEASE") == "1" {
+		return []platform{{"linux", runtime.GOARCH}, {"windows", "amd64"}}
+	}
 	return []platform{{"linux", "amd64"}, {"linux", "arm64"}, {"darwin", "amd64"}, {"darwin", "arm64"}, {"windows", "amd64"}}
+}
+
+func imagePlatforms() []platform {
+	return slices.DeleteFunc(archivePlatforms(), func(p platform) bool { return p.os != "linux" })
 }
 
 // dist builds the files of one release.

@@ -92,15 +92,15 @@ func checkImage(t *testing.T, archive string) {
 	must(t, err)
 	listed, err = index.IndexManifest()
 	must(t, err)
-	var architectures []string
+	var platforms []platform
 	for _, m := range listed.Manifests {
-		architectures = append(architectures, m.Platform.Architecture)
+		platforms = append(platforms, platform{m.Platform.OS, m.Platform.Architecture})
 		image, err := index.Image(m.Digest)
 		must(t, err)
 		checkRoot(t, tar.NewReader(mutate.Extract(image)), platform{m.Platform.OS, m.Platform.Architecture})
 	}
-	if !slices.Equal(architectures, []string{"amd64", "arm64"}) {
-		t.Errorf("images for %v", architectures)
+	if len(platforms) == 0 || !slices.Equal(platforms, imagePlatforms()) {
+		t.Errorf("images for %v", platforms)
 	}
 }
 

@@ -22,11 +22,11 @@ const (
 	writableDir = "writable"
 )
 
-// writeImage writes the image of the Dockerfile for both platforms as one OCI archive. It needs no
+// writeImage writes the image of the Dockerfile for each Linux platform as one OCI archive. It needs no
 // container engine, because the image has no base.
 func (d *dist) writeImage(ctx context.Context, w io.Writer) error {
 	index := mutate.IndexMediaType(empty.Index, types.OCIImageIndex)
-	for _, p := range []platform{{"linux", "amd64"}, {"linux", "arm64"}} {
+	for _, p := range imagePlatforms() {
 		image, err := d.image(ctx, p)
 		if err != nil {
 			return err
