@@ -73,7 +73,7 @@ precommit: tools ## Prepares a change: generates, formats, lints and tests the m
 
 .PHONY: test
 test: dependencies ## Runs the unit tests; MODULES=kaas-storage selects modules, RACE=1 adds the race detector
-	$(if $(RACE),scripts/each-module.sh $(if $(FULL),units,portable) race,scripts/test.sh)
+	JOBS=2 $(if $(RACE),scripts/each-module.sh $(if $(FULL),units,portable) race,scripts/test.sh)
 
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log

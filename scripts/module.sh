@@ -28,17 +28,22 @@ if [[ $PWD == */kaas-k8s/tests ]]; then tested=(./topics ./users); fi
 # compile fills the build cache for test, and links nothing.
 compile() { go list -tags "$tags" -deps -test -export "${tested[@]}" >/dev/null; }
 
-# vet is a step of its own. Within go test it would first analyze every dependency.
+# vet is a step of its own. Within go test it would first analyze every dependency. Most parallel
+# tests wait for disks and timeouts, so more of them run than there are cores.
 test() {
   local short=true
   [[ ${FULL:-} != 1 ]] || short=false
-  go test -tags "$tags" -vet off -p 2 -timeout 20m -short="$short" -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
+  go test -tags "$tags" -vet off -p 3 -parallel 6 -timeout 20m -short="$short" -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
 }
 
 # Races need few schedules, and the race detector makes each ten times as slow.
 race() {
-  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -timeout 20m -race -short \
-    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "${tested[@]}"
+  local packages
+  packages=$(go list -tags "$tags" "${tested[@]}")
+  packages=$(grep -Ev "$("$root/scripts/skipped.sh" race-packages)" <<<"$packages") || return 0
+  # shellcheck disable=SC2086 # one argument for each package
+  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -parallel 4 -timeout 20m -race -short \
+    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" $packages
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
