@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"math"
-	"slices"
 	"sort"
 	"sync"
 
@@ -229,7 +228,7 @@ func (s *segment) abortedEntry(b []byte, number int64) (AbortedTransaction, erro
 // write, so a file that is not among them is not there.
 func (s *segment) inheritAborted(dir vfs.Dir, names *partitionNames, counted int64) error {
 	found := int64(0)
-	if slices.Contains(names.segments, s.transactions.name) {
+	if names.has(s.transactions.name) {
 		bytes, err := sizeOf(dir, s.transactions.name)
 		if err != nil {
 			return &StorageError{Op: "measure transaction index", Path: dir.Path(), Err: err}

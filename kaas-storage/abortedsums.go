@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"hash/crc32"
 	"maps"
@@ -69,10 +70,9 @@ func (sums abortedSums) expect(s *segment) error {
 // fails its own reads, but this one would show earlier aborted records to read_committed consumers.
 func (m *manifest) keepsAborts(dir vfs.Dir, live []*segment, names *partitionNames) error {
 	for _, name := range slices.Concat(m.Aborted.names(), names.segments) {
-		inChain := func(c chainEntry) bool {
-			return c.Epoch == name.epoch && name.base >= max(c.First, m.LogStart) && name.base < c.LastSegment
-		}
-		if name.suffix != abortedSuffix || name.generation > 0 || !slices.ContainsFunc(m.Chain, inChain) || m.replaced(name.base) {
+		i, found := slices.BinarySearchFunc(m.Chain, name.epoch, func(c chainEntry, e Epoch) int { return cmp.Compare(c.Epoch, e) })
+		inChain := found && name.base >= max(m.Chain[i].First, m.LogStart) && name.base < m.Chain[i].LastSegment
+		if name.suffix != abortedSuffix || name.generation > 0 || !inChain || m.replaced(name.base) {
 			continue
 		}
 		if found := segmentsFrom(live, name.base); len(found) == 0 || found[0].base != name.base {

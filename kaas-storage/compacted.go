@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"slices"
+	"sort"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -58,21 +59,15 @@ func (m *manifest) replace(outputs []compactedFile, cleaned int64) {
 // replaced reports whether a compacted file stands for the file that begins at base. Compaction
 // replaces whole files.
 func (m *manifest) replaced(base int64) bool {
-	for _, c := range m.Compacted {
-		if base < c.End {
-			return base >= c.Base
-		}
-	}
-	return false
+	i := sort.Search(len(m.Compacted), func(i int) bool { return base < m.Compacted[i].End })
+	return i < len(m.Compacted) && base >= m.Compacted[i].Base
 }
 
 // untilCompacted is where the next compacted file begins, if that is before end: the file that
 // another one was followed by may be gone.
 func (m *manifest) untilCompacted(base, end int64) int64 {
-	for _, c := range m.Compacted {
-		if c.Base > base {
-			return min(c.Base, end)
-		}
+	if i := sort.Search(len(m.Compacted), func(i int) bool { return m.Compacted[i].Base > base }); i < len(m.Compacted) {
+		return min(m.Compacted[i].Base, end)
 	}
 	return end
 }

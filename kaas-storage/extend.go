@@ -80,7 +80,7 @@ func (s *segment) cutZeros() error {
 // onlyZeros reports whether the file holds only zeros between two positions, as the space that is
 // reserved ahead of its batches does.
 func onlyZeros(file vfs.File, from, until int64) (bool, error) {
-	buffer := make([]byte, 64<<10)
+	buffer := make([]byte, min(max(until-from, 0), 64<<10))
 	for from < until {
 		piece := buffer[:min(int64(len(buffer)), until-from)]
 		if n, err := file.ReadAt(piece, from); n < len(piece) {

@@ -3,7 +3,6 @@ package storage
 import (
 	"errors"
 	"math"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -64,10 +63,10 @@ func sizeOf(dir vfs.Dir, name segmentName) (int64, error) {
 // inheritIndexes bounds the entries that may be read, without a file call. Searches do without an
 // index that is lost, and scan the log.
 func (s *segment) inheritIndexes(names *partitionNames, counts indexState) {
-	if slices.Contains(names.segments, s.offsets.name) {
+	if names.has(s.offsets.name) {
 		s.index.inherited.OffsetEntries = counts.OffsetEntries
 	}
-	if slices.Contains(names.segments, s.times.name) {
+	if names.has(s.times.name) {
 		s.index.inherited.TimeEntries = counts.TimeEntries
 	}
 }

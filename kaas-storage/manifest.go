@@ -298,12 +298,12 @@ func HighestEpoch(dir vfs.Dir) (Epoch, error) {
 // partitionNames is one listing of a partition's directory. Entries that are not ours (lost+found,
 // .snapshot, .nfs…) are left out.
 type partitionNames struct {
-	claims    []uint32    // ascending
-	moved     *MovedError // where the partition has moved to, nil while it is here
-	manifests []Epoch     // ascending
-	segments  []segmentName
-	highest   Epoch // of all names but the claim of a deletion
-	written   Epoch // of the files among them: somebody led at this epoch
+	claims    []uint32      // ascending
+	moved     *MovedError   // where the partition has moved to, nil while it is here
+	manifests []Epoch       // ascending
+	segments  []segmentName // ascending by segmentName.compare
+	highest   Epoch         // of all names but the claim of a deletion
+	written   Epoch         // of the files among them: somebody led at this epoch
 
 	temporaries []temporary
 }
@@ -329,7 +329,18 @@ func listPartition(dir vfs.Dir) (*partitionNames, error) {
 	}
 	slices.Sort(names.claims)
 	slices.Sort(names.manifests)
+	slices.SortFunc(names.segments, segmentName.compare)
 	return names, nil
+}
+
+// find returns the position that name has in segments, or would have.
+func (n *partitionNames) find(name segmentName) (at int, found bool) {
+	return slices.BinarySearchFunc(n.segments, name, segmentName.compare)
+}
+
+func (n *partitionNames) has(name segmentName) bool {
+	_, found := n.find(name)
+	return found
 }
 
 func (n *partitionNames) add(entry vfs.Entry) {

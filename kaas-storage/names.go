@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"strconv"
@@ -94,6 +95,13 @@ func (s segmentName) String() string {
 		return fmt.Sprintf("%020d.%08x.%08x%s", s.base, uint32(s.epoch), s.generation, s.suffix)
 	}
 	return fmt.Sprintf("%020d.%08x%s", s.base, uint32(s.epoch), s.suffix)
+}
+
+func (s segmentName) compare(other segmentName) int {
+	if s.base != other.base {
+		return cmp.Compare(s.base, other.base)
+	}
+	return cmp.Or(cmp.Compare(s.epoch, other.epoch), cmp.Compare(s.generation, other.generation), cmp.Compare(s.suffix, other.suffix))
 }
 
 func parseSegment(name string) (segmentName, bool) {

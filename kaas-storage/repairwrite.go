@@ -98,8 +98,8 @@ func (r *repairPlan) rewrite(ctx context.Context, source *repairSource, s *segme
 	source.counts = s.index.counts()
 	source.counts.ValidBytes, source.counts.AbortedEntries = s.size, s.aborted.count()
 	for _, file := range s.files() {
-		if !file.missing() {
-			r.names.segments = append(r.names.segments, file.name)
+		if at, listed := r.names.find(file.name); !listed && !file.missing() {
+			r.names.segments = slices.Insert(r.names.segments, at, file.name)
 		}
 	}
 	return nil

@@ -244,12 +244,15 @@ func chainSegments(dir vfs.Dir, entry chainEntry, names *partitionNames, m *mani
 // bases lists the bases of an epoch's log files as it appended them, within bounds, ascending.
 func (n *partitionNames) bases(epoch Epoch, first, last int64) []int64 {
 	var bases []int64
-	for _, s := range n.segments {
-		if s.suffix == logSuffix && s.generation == 0 && s.epoch == epoch && s.base >= first && s.base <= last {
+	from, _ := n.find(segmentName{base: first})
+	for _, s := range n.segments[from:] {
+		if s.base > last {
+			break
+		}
+		if s.suffix == logSuffix && s.generation == 0 && s.epoch == epoch {
 			bases = append(bases, s.base)
 		}
 	}
-	slices.Sort(bases)
 	return bases
 }
 
@@ -257,16 +260,16 @@ func (n *partitionNames) bases(epoch Epoch, first, last int64) []int64 {
 // that we copied, what zombies left. Only epochs below one's own are named: the listing was made
 // before the check that followed our synced manifest.
 func (n *partitionNames) garbage(m *manifest, live []*segment) []string {
-	keep := make(map[string]bool, 3*len(live))
+	keep := make(map[segmentName]bool, 4*len(live))
 	for _, s := range live {
 		for _, file := range s.files() {
-			keep[file.name.String()] = true
+			keep[file.name] = true
 		}
 	}
 	var names []string
 	for _, s := range n.segments {
-		if name := s.String(); s.epoch < m.Epoch && !keep[name] {
-			names = append(names, name)
+		if s.epoch < m.Epoch && !keep[s] {
+			names = append(names, s.String())
 		}
 	}
 	for _, e := range n.manifests {

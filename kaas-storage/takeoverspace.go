@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"slices"
 	"sync"
 	"syscall"
 
@@ -169,15 +168,16 @@ func (t *takeover) freeReplaced(dir vfs.Dir, old *manifest) {
 	defer t.space.release()
 	v := t.space.volume
 	v.space.chargeFiles(int64(len(t.tail.segments)))
-	v.space.charge(max(t.tail.size()-t.space.bytes, 0))
+	copied := t.tail.size()
+	v.space.charge(max(copied-t.space.bytes, 0))
 	least := max(min(v.space.tailLimit(), checkpointBytes)/256, fileBlock)
 	for _, c := range t.manifest.Chain {
 		name := segmentName{base: c.LastSegment, epoch: c.Epoch, suffix: logSuffix}
-		switch {
-		case !slices.ContainsFunc(t.segments, func(s *segment) bool { return s.log.name == name }):
-		case c.Epoch == old.Epoch && c.ValidBytes+t.tail.size() >= preallocated: // no size shows those blocks
+		switch live := segmentsFrom(t.segments, name.base); {
+		case len(live) == 0 || live[0].log.name != name:
+		case c.Epoch == old.Epoch && c.ValidBytes+copied >= preallocated: // no size shows those blocks
 			t.dead = append(t.dead, deadTail{name.String(), c.ValidBytes, 0})
-		case t.tail.size() >= least || !v.hasPlenty():
+		case copied >= least || !v.hasPlenty():
 			t.dead = append(t.dead, deadTail{name.String(), c.ValidBytes, least})
 		}
 	}
