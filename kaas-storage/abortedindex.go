@@ -35,6 +35,7 @@ type abortedIndex struct {
 	mu     sync.Mutex
 	stored int64 // how many entries the file holds
 	recent []AbortedTransaction
+	after  int64 // offset after the last marker in the file; 0 unless this leadership wrote it
 
 	checksum uint32 // of the entries in the file
 	trust    abortedTrust
@@ -59,6 +60,9 @@ func (x *abortedIndex) written(n int) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	x.stored += int64(n)
+	if n > 0 {
+		x.after = x.recent[n-1].LastOffset + 1
+	}
 	x.checksum = crc32.Update(x.checksum, castagnoli, encodeAborted(x.recent[:n]))
 	x.recent = append([]AbortedTransaction(nil), x.recent[n:]...)
 }
@@ -69,10 +73,14 @@ func (x *abortedIndex) count() int64 {
 	return x.stored
 }
 
-// view returns what the file holds and what it does not.
-func (x *abortedIndex) view() (stored int64, recent []AbortedTransaction) {
+// view returns what the file holds and what it does not. It leaves the file out if all its markers
+// are known to be below from, so that a consumer at the tail does not read it.
+func (x *abortedIndex) view(from int64) (stored int64, recent []AbortedTransaction) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if x.after > 0 && from >= x.after {
+		return 0, x.recent
+	}
 	return x.stored, x.recent // its elements never change
 }
 
@@ -150,7 +158,7 @@ func abortedIn(segments []*segment, from, to int64) ([]AbortedTransaction, error
 // visitAborted calls visit for each entry whose marker is at from or behind, until it returns
 // false.
 func (s *segment) visitAborted(from int64, visit func(AbortedTransaction) bool) error {
-	stored, recent := s.aborted.view()
+	stored, recent := s.aborted.view(from)
 	if stored > 0 {
 		more, err := s.visitStored(stored, from, visit)
 		if err != nil || !more {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/clock"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/tailcache"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -41,6 +42,9 @@ type Options struct {
 	// of an unbound partition. It trades latency for fewer file calls.
 	CommitInterval time.Duration
 	Journal        JournalOptions
+	// TailCacheBytes bounds the memory for copies of recent batches, which serve consumers at the end
+	// of a partition without a file call. 0 means no cache.
+	TailCacheBytes int64
 
 	CompactionInterval time.Duration // between passes over compacted logs; 0 means 15 s, negative means never [log.cleaner.backoff.ms]
 	CompactionMemory   int           // bytes for the keys of the one compaction that runs on a volume; 0 means 16 MiB [log.cleaner.dedupe.buffer.size]
@@ -86,6 +90,7 @@ type Engine struct {
 
 	compaction compactionLimits
 	journals   journals
+	tailCache  *tailcache.Cache // nil without Options.TailCacheBytes
 
 	mu         sync.Mutex
 	closed     bool
@@ -102,6 +107,9 @@ func NewEngine(o Options) (*Engine, error) {
 	}
 	e := &Engine{options: o, metrics: m, partitions: make(map[*Partition]struct{}), unnamed: newVolume(nil, "", 0)}
 	e.journals.homes, e.journals.takeovers = map[journalPlace]*journalHome{}, map[chan struct{}]struct{}{}
+	if o.TailCacheBytes > 0 {
+		e.tailCache = tailcache.New(o.TailCacheBytes)
+	}
 	e.SetCompaction(o.CompactionInterval, o.CompactionMemory)
 	e.ctx, e.stop = context.WithCancel(context.Background())
 	e.work.Go(e.housekeep)

@@ -31,12 +31,17 @@ type metrics struct {
 	journalClosed metric.Int64Counter
 	replayed      metric.Int64Counter
 	dropped       metric.Int64Counter
+
+	cacheReads metric.Int64Counter
+	cacheSize  metric.Int64UpDownCounter
 }
 
 // Slices, so that passing them allocates nothing on the commit path.
 var (
 	directPath    = []metric.AddOption{metric.WithAttributes(attribute.String("path", "direct"))}
 	journaledPath = []metric.AddOption{metric.WithAttributes(attribute.String("path", "journaled"))}
+	cacheHit      = []metric.AddOption{metric.WithAttributes(attribute.String("result", "hit"))}
+	cacheMiss     = []metric.AddOption{metric.WithAttributes(attribute.String("result", "miss"))}
 )
 
 func volumeAttribute(v *Volume) metric.AddOption {
@@ -52,7 +57,7 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 	// milliseconds.
 	seconds := metric.WithExplicitBucketBoundaries(.0005, .001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 30, 60)
 	var m metrics
-	var errs [15]error
+	var errs [17]error
 	m.takeovers, errs[0] = meter.Float64Histogram("kaas.storage.takeover.duration", metric.WithUnit("s"), seconds,
 		metric.WithDescription("Time to take over a partition, from claim to service."))
 	m.commits, errs[1] = meter.Float64Histogram("kaas.storage.commit.duration", metric.WithUnit("s"), seconds,
@@ -83,6 +88,10 @@ func newMetrics(provider metric.MeterProvider) (*metrics, error) {
 		metric.WithDescription("Bytes of record batches that retention has deleted, by volume."))
 	m.dropped, errs[14] = meter.Int64Counter("kaas.storage.takeover.dropped.bytes", metric.WithUnit("By"),
 		metric.WithDescription("Bytes after the last valid batch that takeovers took for a torn write, and saved beside the log."))
+	m.cacheReads, errs[15] = meter.Int64Counter("kaas.storage.tail.cache.reads", metric.WithUnit("{read}"),
+		metric.WithDescription("Reads of a partition that found records, by result: hit (from the tail cache) or miss (from the file)."))
+	m.cacheSize, errs[16] = meter.Int64UpDownCounter("kaas.storage.tail.cache.size", metric.WithUnit("By"),
+		metric.WithDescription("Memory of the tail cache, which holds recent batches for consumers at the end of a partition."))
 	return &m, errors.Join(errs[:]...)
 }
 

@@ -40,6 +40,7 @@ type Partition struct {
 	logStart  atomic.Int64
 	watermark atomic.Int64 // durable and fenced; behind the last record that anybody may see
 	logEnd    atomic.Int64 // written under mu
+	toCache   atomic.Int64 // bytes of further writes that go to the tail cache; see cachedAfterRead
 
 	mu           sync.Mutex
 	err          error         // why the leadership ended

@@ -20,6 +20,15 @@ type ReadOptions struct {
 	Committed       bool // nothing at or behind the last stable offset (read_committed); what is aborted is left in, see Partition.AbortedIn
 }
 
+// cut returns the size of a section, given the bytes that are readable and those of its first batch.
+func (o ReadOptions) cut(readable, first int64) int64 {
+	size := min(readable, int64(max(o.MaxBytes, 0)), math.MaxInt32)
+	if o.AtLeastOneBatch {
+		return max(size, first)
+	}
+	return size
+}
+
 // Section is a run of bytes of one log file: whole batches, except that the last may be cut by
 // ReadOptions.MaxBytes. Its bytes never change. Release must be called, once; until then the file
 // is kept.
@@ -30,6 +39,8 @@ type Section struct {
 	size     int64
 	more     bool
 	released atomic.Bool
+
+	cachedEnd int64 // End, if the section was found in the tail cache; otherwise 0
 }
 
 // Size is the section's length in bytes.
@@ -42,6 +53,9 @@ func (s *Section) More() bool { return s.more }
 // End is an offset that no batch of the section reaches. Where the index is sparse it may lie
 // behind some batches that follow. The error is a *StorageError.
 func (s *Section) End() (int64, error) {
+	if s.cached() {
+		return s.cachedEnd, nil
+	}
 	next, found, err := s.segment.index.after(s.offset+s.size, &s.segment.offsets)
 	switch {
 	case isGone(err): // replaced or removed meanwhile; the section's own file is kept
@@ -62,16 +76,22 @@ func (s *Section) ReadAt(p []byte, offset int64) (int, error) {
 	if short {
 		p = p[:s.size-offset]
 	}
-	n, err := s.file.ReadAt(p, s.offset+offset)
+	n, err := len(p), error(nil)
+	if !s.cached() || !s.segment.cached.Load().Copy(p, s.offset+offset) {
+		n, err = s.file.ReadAt(p, s.offset+offset)
+	}
 	if err == nil && short {
 		err = io.EOF
 	}
 	return n, err
 }
 
-// File returns the section's file and position for sendfile; ok is false when it has no descriptor.
+// File returns the section's file and position for sendfile; ok is false when it has no descriptor,
+// or when ReadAt is cheaper because the section is in the tail cache.
 func (s *Section) File() (file *os.File, offset int64, ok bool) {
-	file = s.file.OSFile()
+	if !s.cached() {
+		file = s.file.OSFile()
+	}
 	return file, s.offset, file != nil
 }
 
@@ -92,6 +112,9 @@ func (s *Section) Release() {
 func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.read(offset, o)
+		if err == nil {
+			p.noteRead(section)
+		}
 		if !isGone(err) || segments == p.segments.Load() {
 			return section, p.failedRead(p.readError(offset, err))
 		}
@@ -182,6 +205,9 @@ func (s *segment) read(offset, limit int64, o ReadOptions) (*Section, error) {
 	if err != nil {
 		return nil, s.fail("open segment", err)
 	}
+	if section := s.readCached(file, offset, limit, o); section != nil {
+		return section, nil
+	}
 	position, first, err := s.locate(file, offset)
 	if err != nil {
 		s.log.release()
@@ -199,10 +225,7 @@ func (s *segment) read(offset, limit int64, o ReadOptions) (*Section, error) {
 		s.log.release()
 		return nil, nil // compaction has taken all from offset to limit
 	}
-	size := min(left, int64(max(o.MaxBytes, 0)), math.MaxInt32)
-	if size < first && o.AtLeastOneBatch {
-		size = first
-	}
+	size := o.cut(left, first)
 	if size <= 0 {
 		s.log.release()
 		return nil, nil

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/tailcache"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -33,6 +34,7 @@ type segment struct {
 
 	readers headerReaders // of whoever looks for an offset
 	checks  sectionChecks
+	cached  atomic.Pointer[tailcache.File] // nil until a write is copied; see readcache.go
 
 	// The committer's own.
 	reserved  int64 // bytes of blocks that are reserved for the log

@@ -1,0 +1,73 @@
+package storage
+
+import "github.com/kaas-rs/kaas/kaas-storage/vfs"
+
+const (
+	// maxCached is the size in bytes of the largest write that is copied to the tail cache, and of
+	// the largest section that is served from it. Larger ones are cheaper with sendfile.
+	maxCached = 256 << 10
+	// cachedAfterRead is how many bytes of a partition are copied after a read has reached its end.
+	// A partition without a consumer at the tail then costs no copy.
+	cachedAfterRead = 4 * maxCached
+)
+
+// cacheWritten copies a group that has been written, before its buffers are reused. Only the
+// committer calls it. The group may never be committed: segment.committed hides it, as in the file.
+func (p *Partition) cacheWritten(g *commitGroup) {
+	e, s := p.engine, g.segment
+	if e.tailCache == nil || p.toCache.Add(-g.bytes) < 0 || g.bytes > maxCached {
+		return
+	}
+	if s.cached.Load() == nil {
+		s.cached.Store(e.tailCache.NewFile())
+	}
+	e.metrics.cacheSize.Add(e.ctx, s.cached.Load().Add(g.position, g.buffers))
+}
+
+// noteRead counts a successful read, whose section is nil if it has found no record.
+func (p *Partition) noteRead(section *Section) {
+	e := p.engine
+	if e.tailCache == nil {
+		return
+	}
+	if section == nil || !section.more {
+		p.toCache.Store(cachedAfterRead)
+	}
+	switch {
+	case section == nil:
+	case section.cached():
+		e.metrics.cacheReads.Add(e.ctx, 1, cacheHit...)
+	default:
+		e.metrics.cacheReads.Add(e.ctx, 1, cacheMiss...)
+	}
+}
+
+// readCached is segment.read without a file call, or nil if the cache lacks any of the section.
+//
+// The section holds the open file like any other. Removal and compaction therefore wait for it, a
+// deposed leader that has closed the file serves nothing, and an eviction before the section is sent
+// only costs a read. No checksum is verified: these are the bytes that Append was given.
+func (s *segment) readCached(file vfs.File, offset, limit int64, o ReadOptions) *Section {
+	cached := s.cached.Load()
+	if cached == nil {
+		return nil
+	}
+	position, first, found := cached.Find(offset)
+	until := s.committed.Load()
+	if found && o.Committed && s.reaching.Load() > limit {
+		var unstable int64
+		unstable, _, found = cached.Find(limit)
+		until = min(until, unstable)
+	}
+	size := o.cut(until-position, first)
+	if !found || size > maxCached {
+		return nil
+	}
+	end, held := cached.Holds(position, size)
+	if !held {
+		return nil
+	}
+	return &Section{segment: s, file: file, offset: position, size: size, more: size < until-position, cachedEnd: end}
+}
+
+func (s *Section) cached() bool { return s.cachedEnd > 0 }
