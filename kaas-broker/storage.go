@@ -48,6 +48,10 @@ func (b *Broker) openEngine() error {
 	if deadline == 0 {
 		deadline = math.MaxInt64
 	}
+	tailCache := b.config.Storage.TailCacheBytes
+	if b.config.Mode == config.ModeDev {
+		tailCache = 0 // the log itself is in memory
+	}
 	var err error
 	compaction := b.settings.Values().Storage()
 	b.engine, err = storage.NewEngine(storage.Options{
@@ -61,6 +65,7 @@ func (b *Broker) openEngine() error {
 		CompactionInterval: compaction.CompactionInterval,
 		CompactionMemory:   compaction.CompactionMemory,
 		CommitInterval:     b.config.Storage.CommitInterval,
+		TailCacheBytes:     tailCache,
 		CheckpointAfter:    checkpointAfter,
 		CheckpointEarly:    true,
 		MaxOpenPartitions:  b.fileBudget().OpenPartitions(),

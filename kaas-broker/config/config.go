@@ -208,6 +208,8 @@ type Storage struct {
 	DisableJournal bool
 	// CommitInterval is the least time between two commits of small appends.
 	CommitInterval time.Duration
+	// TailCacheBytes bounds the cache for consumers at the end of a partition; 0 means no cache.
+	TailCacheBytes int64
 	// MemoryBytes is the budget of dev mode; 0 lets the broker choose by the machine's memory.
 	MemoryBytes int64
 }

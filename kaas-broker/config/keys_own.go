@@ -37,6 +37,7 @@ const (
 	keyFormatLevel     = "kaas.format.level"
 	keyJournal         = "kaas.journal.enable"
 	keyCommitInterval  = "kaas.commit.interval.ms"
+	keyTailCacheBytes  = "kaas.tail.cache.bytes"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
 	keyPrivateKeyFile  = "kaas.ssl.key.file"
@@ -99,6 +100,8 @@ var ownKeys = append([]Key{
 		"Commits small appends to many partitions with one write to a journal. It needs format level 2 or higher."),
 	served(keyCommitInterval, configdef.TypeInt, "0", static, configdef.Between(0, 1000),
 		"Minimum time between two commits of small appends. It adds up to that much latency, and saves calls to the file server."),
+	served(keyTailCacheBytes, configdef.TypeLong, "33554432", static, configdef.AtLeast(0),
+		"Memory for recent batches, from which consumers at the end of a partition are served without a file call. 0 disables the cache."),
 	served(keyMemoryBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Memory for records when there is no data directory. 0 means a quarter of the machine's memory, at most 1 GiB."),
 	served(keyCertificateFile, configdef.TypeString, null, static, nil,

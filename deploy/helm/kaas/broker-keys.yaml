@@ -155,6 +155,7 @@ keys:
   - kaas.storage.min.free.bytes
   - kaas.storage.min.free.percent
   - kaas.storage.reserve.bytes
+  - kaas.tail.cache.bytes
   - kaas.volume.move.bytes.per.second
   - kafka.metrics.polling.interval.secs
   - kafka.metrics.reporters

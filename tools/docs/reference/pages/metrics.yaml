@@ -223,6 +223,14 @@
       advice: >-
         Only `direct` with small batches on many partitions: the journal is off or full, or the
         format level is too low.
+    - name: kaas.storage.tail.cache.reads
+      attributes: [result]
+      advice: >-
+        Misses are normal for consumers that are behind and for bulk data. If consumers at the end of
+        their partitions miss too, raise `kaas.tail.cache.bytes`.
+    - name: kaas.storage.tail.cache.size
+      advice: >-
+        Grows to `kaas.tail.cache.bytes` while consumers read at the end of their partitions, and stays there.
     - name: kaas.storage.journal.size
       attributes: [volume]
       advice: >-
