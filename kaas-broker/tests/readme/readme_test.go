@@ -58,9 +58,22 @@ func pinnedClone(t *testing.T) string {
 	return clone
 }
 
+// The tutorial runs in an empty folder, with only kaas and a few standard programs on the path.
 func TestTutorialPage(t *testing.T) {
-	harness.Find(t, "kcat")
-	read(t, "docs/start/tutorial.md", "PATH="+harness.ShellTools(t, "3.7.2")+":"+os.Getenv("PATH"), "KAFKA_JIT=1", "KAFKA_HEAP=256m")
+	const page = "docs/start/tutorial.md"
+	needPorts(t, page)
+	path := t.TempDir()
+	programs := map[string]string{"kaas": harness.Binary(t)}
+	for _, name := range []string{"cat", "sleep", "sort"} {
+		programs[name] = harness.Find(t, name)
+	}
+	for name, program := range programs {
+		if err := os.Symlink(program, filepath.Join(path, name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	person := &newcomer{page: page, dir: t.TempDir(), env: append(plainEnvironment(), "PATH="+path)}
+	person.followPage(t, harness.Root(t))
 }
 
 func TestSingleBrokerPage(t *testing.T) { read(t, "docs/operate/single-broker.md") }
@@ -83,10 +96,7 @@ func TestVolumesPage(t *testing.T) {
 // read follows a page on a clean clone.
 func read(t *testing.T, page string, env ...string) {
 	t.Helper()
-	harness.NeedKaas(t)
-	if listening := listening(cluster); len(listening) > 0 {
-		t.Fatalf("%s is about %s, but somebody listens there already", page, listening)
-	}
+	needPorts(t, page)
 	// Each page gets a new clone at the same path, so Go's build cache compiles kaas once.
 	parent := filepath.Join(os.TempDir(), "kaas-readme-"+strconv.Itoa(os.Getpid()))
 	if err := os.Mkdir(parent, 0o700); err != nil {
@@ -99,14 +109,15 @@ func read(t *testing.T, page string, env ...string) {
 	})
 	clone := filepath.Join(parent, "kaas")
 	harness.Command{Program: "git", Arguments: []string{"clone", "-q", "file://" + harness.Root(t), clone}}.Run(t)
-	text, err := os.ReadFile(filepath.Join(clone, page))
-	if err != nil {
-		t.Fatal(err)
-	}
 	person := &newcomer{page: page, dir: clone, env: append(plainEnvironment(), env...)}
-	t.Cleanup(func() { person.stopBroker(t) })
-	for _, s := range steps(string(text)) {
-		person.follow(t, s)
+	person.followPage(t, clone)
+}
+
+func needPorts(t *testing.T, page string) {
+	t.Helper()
+	harness.NeedKaas(t)
+	if listening := listening(cluster); len(listening) > 0 {
+		t.Fatalf("%s needs %s, which is in use", page, listening)
 	}
 }
 
@@ -126,21 +137,38 @@ type newcomer struct {
 	page   string // that is read
 	dir    string
 	env    []string
-	broker *exec.Cmd // make, which has started one or all
-	// left is closed when make has left.
+	broker *exec.Cmd // make or a shell, which has started one or all
+	// left is closed when that command has exited.
 	left chan struct{}
+}
+
+// followPage runs the commands of the page in the repository at root.
+func (n *newcomer) followPage(t *testing.T, root string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(root, n.page))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { n.stopBroker(t) })
+	for _, s := range steps(string(text)) {
+		n.follow(t, s)
+	}
 }
 
 func (n *newcomer) follow(t *testing.T, s step) {
 	t.Helper()
 	switch {
-	case strings.HasPrefix(s.command, "make run"), s.command == "kaas":
+	case strings.HasPrefix(s.command, "make run"), s.command == "kaas", strings.HasPrefix(s.command, "kaas --data-dir "):
 		n.stopBroker(t)
 		n.startBroker(t, s.command, alone)
 		return
 	case strings.HasPrefix(s.command, "make cluster"):
 		n.stopBroker(t)
 		n.startBroker(t, s.command, cluster)
+		return
+	case strings.Contains(s.command, "; do kaas --data-dir "):
+		n.stopBroker(t)
+		n.startBroker(t, s.command+"; wait", cluster)
 		return
 	case strings.HasPrefix(s.command, "kill "):
 		// The controller writes down who leads what a second after it has told so, and people type
