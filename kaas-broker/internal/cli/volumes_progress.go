@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 )
 
 // progressDisplay shows how far partitions are on their way: in one line of a terminal, elsewhere
@@ -58,9 +59,9 @@ func (d *progressDisplay) end(succeeded bool) {
 }
 
 func progressText(p logdirs.Progress) string {
-	text := fmt.Sprintf("%d of %d partitions left, %s to copy", p.Partitions, p.Total, logdirs.Bytes(p.Bytes))
+	text := fmt.Sprintf("%d of %d partitions left, %s to copy", p.Partitions, p.Total, display.Bytes(p.Bytes))
 	if p.Rate > 0 {
-		text += fmt.Sprintf(", %s/s, %s left", logdirs.Bytes(p.Rate), max(p.Left.Round(time.Second), time.Second))
+		text += fmt.Sprintf(", %s/s, %s left", display.Bytes(p.Rate), max(p.Left.Round(time.Second), time.Second))
 	}
 	if len(p.Silent) > 0 {
 		text += fmt.Sprintf("; no answer from brokers %v", p.Silent)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 )
 
 // volumeResult is a volume as `kaas volumes` prints it. Its JSON is what programs read.
@@ -63,7 +64,7 @@ func showPlan(out io.Writer, format string, moves []moveResult) error {
 	}
 	var text page
 	for _, m := range moves {
-		text.linef("%s-%d would move to %s: %s", m.Topic, m.Partition, m.To, logdirs.Bytes(m.Bytes))
+		text.linef("%s-%d would move to %s: %s", m.Topic, m.Partition, m.To, display.Bytes(m.Bytes))
 	}
 	text.linef("%s would move (dry run)", counted(len(moves), "partition"))
 	_, err := io.WriteString(out, text.text.String())
@@ -86,7 +87,7 @@ func showVolumes(out io.Writer, format string, view *logdirs.View) error {
 	fmt.Fprintln(table, "VOLUME\tPARTITIONS\tSIZE\tFREE\tTOTAL\tPATH\t")
 	for i := range volumes {
 		v := &volumes[i]
-		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", printable.Text(v.Name), v.Partitions, logdirs.Bytes(v.Bytes), known(v.FreeBytes), known(v.TotalBytes),
+		fmt.Fprintf(table, "%s\t%d\t%s\t%s\t%s\t%s\t%s\n", printable.Text(v.Name), v.Partitions, display.Bytes(v.Bytes), known(v.FreeBytes), known(v.TotalBytes),
 			printable.Text(v.Path), printable.Text(v.remarks()))
 	}
 	if err := table.Flush(); err != nil {
@@ -106,7 +107,7 @@ func known(bytes int64) string {
 	if bytes < 0 {
 		return "?"
 	}
-	return logdirs.Bytes(bytes)
+	return display.Bytes(bytes)
 }
 
 // remarks are what is special about a volume.
@@ -134,6 +135,6 @@ func (v *volumeResult) describeMoves(text io.Writer) {
 			fmt.Fprintf(text, "and %d more from %s\n", len(v.Moves)-i, v.Name)
 			return
 		}
-		fmt.Fprintf(text, "%s-%d moves from %s to %s: %s of %s copied\n", m.Topic, m.Partition, v.Name, m.To, logdirs.Bytes(m.Copied), logdirs.Bytes(m.Bytes))
+		fmt.Fprintf(text, "%s-%d moves from %s to %s: %s of %s copied\n", m.Topic, m.Partition, v.Name, m.To, display.Bytes(m.Copied), display.Bytes(m.Bytes))
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -41,23 +42,25 @@ type overview struct {
 }
 
 type brokerRow struct {
-	ID         int32                  `json:"id"`
-	State      assignment.BrokerState `json:"state"`
-	Controller bool                   `json:"controller"`
-	Address    string                 `json:"address"`
-	Rack       string                 `json:"rack"`
-	Leads      int                    `json:"leads"`
-	Reported   bool                   `json:"reported"` // false: the fields below are unknown
-	Version    string                 `json:"version"`
-	UptimeMs   int64                  `json:"uptime_ms"`
-	BytesIn    Series                 `json:"bytes_in"`
-	BytesOut   float64                `json:"bytes_out"`
+	ID         int32   `json:"id"`
+	State      string  `json:"state"`
+	Controller bool    `json:"controller"`
+	Address    string  `json:"address"`
+	Rack       string  `json:"rack"`
+	Leads      int     `json:"leads"`
+	Reported   bool    `json:"reported"` // false: the fields below are unknown
+	Version    string  `json:"version"`
+	UptimeMs   int64   `json:"uptime_ms"`
+	BytesIn    Series  `json:"bytes_in"`
+	BytesOut   float64 `json:"bytes_out"`
 }
 
 type volumeRow struct {
 	Volume
-	Partitions int    `json:"partitions"`
-	SyncMs     Series `json:"sync_ms"`
+	UsedPercent int64  `json:"used_percent"` // -1: unknown
+	AlmostFull  bool   `json:"almost_full"`
+	Partitions  int    `json:"partitions"`
+	SyncMs      Series `json:"sync_ms"`
 }
 
 type problemRow struct {
@@ -128,7 +131,10 @@ func (c *cluster) brokers(leads map[int32]int) []brokerRow {
 	controller := c.controller()
 	rows := make([]brokerRow, len(c.Brokers))
 	for i, b := range c.Brokers {
-		row := brokerRow{ID: b.ID, State: b.State, Controller: b.ID == controller, Rack: b.Rack, Leads: leads[b.ID]}
+		row := brokerRow{ID: b.ID, State: string(b.State), Controller: b.ID == controller, Rack: b.Rack, Leads: leads[b.ID]}
+		if b.State == assignment.Alive {
+			row.State = display.BrokerUp
+		}
 		if len(b.Listeners) > 0 {
 			row.Address = net.JoinHostPort(b.Listeners[0].Host, strconv.Itoa(int(b.Listeners[0].Port)))
 		}
@@ -156,7 +162,11 @@ func (c *cluster) volumes(partitions map[string]int) []volumeRow {
 	}
 	var rows []volumeRow
 	for _, name := range slices.Sorted(maps.Keys(merged)) {
-		rows = append(rows, volumeRow{merged[name], partitions[name], syncs[name].meanMs()})
+		v := merged[name]
+		rows = append(rows, volumeRow{
+			Volume: v, Partitions: partitions[name], SyncMs: syncs[name].meanMs(),
+			UsedPercent: display.UsedPercent(v.FreeBytes, v.TotalBytes), AlmostFull: display.AlmostFull(v.FreeBytes, v.TotalBytes),
+		})
 	}
 	return rows
 }

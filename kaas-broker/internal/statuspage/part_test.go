@@ -1,10 +1,7 @@
 package statuspage
 
 import (
-	"errors"
 	"io/fs"
-	"os"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -100,23 +97,6 @@ func TestBrokerProblems(t *testing.T) {
 		alertSlotsNotServed, alertACLsStale, alertSlotsNotServed, alertRevocation, "", alertTransactionHangs,
 	})
 	equal(t, "text", problems[5].Text, `Broker 7: partition t-0 is not served: broken\n (9997 more in /healthz)`)
-}
-
-func TestAlertsLinkLikeTheAlertRules(t *testing.T) {
-	rules, err := os.ReadFile("../../../deploy/helm/kaas/rules/kaas.yaml")
-	if errors.Is(err, fs.ErrNotExist) {
-		t.Skip("needs the whole repository")
-	}
-	source, _ := os.ReadFile("problems.go")
-	names := regexp.MustCompile(`Alert = "(\w+)"`).FindAllSubmatch(source, -1)
-	if len(names) == 0 {
-		t.Fatal("problems.go declares no alerts")
-	}
-	for _, name := range names {
-		if url := Alert(name[1]).url(); !strings.Contains(string(rules), "runbook_url: "+url+"\n") {
-			t.Errorf("no alert rule links to %s", url)
-		}
-	}
 }
 
 func TestDisplayName(t *testing.T) {

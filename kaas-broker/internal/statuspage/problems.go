@@ -41,11 +41,11 @@ func (a Alert) url() string {
 	return runbookURL + "#" + strings.ToLower(string(a))
 }
 
-// critical reports whether clients are failing, or records are at risk.
+// critical reports whether the alert rule has that severity.
 func (a Alert) critical() bool {
 	switch a {
 	case alertNoController, alertLeaderless, alertSlotsNotServed, alertStorageStalled, alertVolumeFull, alertVolumeAway, alertVolumeUnsafe,
-		alertPartitionDamaged:
+		alertPartitionDamaged, alertACLsStale:
 		return true
 	default:
 		return false
@@ -54,7 +54,6 @@ func (a Alert) critical() bool {
 
 // The thresholds of the alert rules.
 const (
-	almostFull      = 0.1 // free share of a volume
 	slowSyncMs      = 1000
 	hungTransaction = time.Hour
 )
@@ -135,7 +134,7 @@ func alertOf(text string) Alert {
 		return alertACLsStale
 	case strings.HasPrefix(text, "revocation"), strings.HasPrefix(text, "revoked "):
 		return alertRevocation
-	case strings.HasPrefix(text, "coordinator slot "):
+	case strings.HasPrefix(text, "coordinator partition "):
 		return alertSlotsNotServed
 	default:
 		return ""
@@ -149,21 +148,21 @@ func clusterProblems(o *overview, hasController bool) []Problem {
 		problems = append(problems, Problem{alert, fmt.Sprintf(format, arguments...)})
 	}
 	if !hasController {
-		add(alertNoController, "The cluster has no active controller")
+		add(alertNoController, "There is no active controller")
 	}
 	if o.Leaderless > 0 {
 		add(alertLeaderless, "Partitions without a leader: %d", o.Leaderless)
 	}
 	for _, b := range o.Brokers {
-		if b.State == assignment.Fenced {
-			add(alertBrokerGone, "Broker %d is fenced", b.ID)
+		if b.State == string(assignment.Fenced) {
+			add(alertBrokerGone, "Broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", b.ID)
 		}
 	}
 	for _, v := range o.Volumes {
 		if v.Full {
 			add(alertVolumeFull, "Volume %s is full, and producers are stopped", v.Name)
-		} else if v.TotalBytes > 0 && float64(v.FreeBytes) < almostFull*float64(v.TotalBytes) {
-			add(alertVolumeAlmostFull, "Volume %s has %d%% free", v.Name, 100*v.FreeBytes/v.TotalBytes)
+		} else if v.AlmostFull {
+			add(alertVolumeAlmostFull, "Volume %s (%s) is %d%% full", v.Name, v.Path, v.UsedPercent)
 		}
 		if ms := v.SyncMs.last(); ms > slowSyncMs {
 			add(alertCommitsSlow, "Syncs on volume %s take %.1f s", v.Name, ms/1000)

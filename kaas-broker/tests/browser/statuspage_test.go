@@ -60,7 +60,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.see("#brokers tbody", `controller`)
 	b.await(`[...document.querySelectorAll("#brokers td:nth-child(4)")].map((leads) => leads.innerText)`, `^2,2,2$`)
 	b.see("#volumes tbody", `default 6 partitions.* \d+% .* free of`)
-	b.see("#topics tbody", `^orders 6 [1-9][\d.,]* (Ki)?B `)
+	b.see("#topics tbody", `^orders 6 [1-9][\d.,]* k?B `)
 	b.see("#groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
 	b.click("#groups .link")
 	b.see("#details", regexp.QuoteMeta(markup)+`.* orders-0 3 10 7 .* orders-5 3 10 7$`)
@@ -72,6 +72,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 		}
 	}
 	expectPartIsForBrokersOnly(t, controller)
+	expectSameAsCommandLine(t, b, cluster.Bootstrap(), markup)
 
 	// The group takes up the consumer protocol.
 	consumer, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup),

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -47,7 +48,7 @@ type BrokerStatus struct {
 }
 
 const (
-	brokerUp          = "up"
+	brokerUp          = display.BrokerUp
 	brokerUnreachable = "unreachable"
 	brokerFenced      = "fenced"
 )

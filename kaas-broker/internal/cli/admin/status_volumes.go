@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -27,13 +28,9 @@ type VolumeStatus struct {
 	Error      string `json:"error,omitempty"` // why some broker cannot use it
 }
 
-const (
-	// fullBytes is the free space below which a volume counts as full although no broker
-	// reports it, as with Apache Kafka.
-	fullBytes = 8 << 20
-	// warnPercent is the fill level from which a volume gets a warning.
-	warnPercent = 90
-)
+// fullBytes is the free space below which a volume counts as full although no broker reports it, as
+// with Apache Kafka.
+const fullBytes = 8 << 20
 
 func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declare.Problem) {
 	switch {
@@ -51,19 +48,14 @@ func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declar
 		case v.TotalBytes <= 0 || v.FreeBytes < 0:
 		case v.FreeBytes < min(fullBytes, v.TotalBytes/100):
 			s.problemf("volume %s (%s) is full", v.Name, v.Path)
-		case v.UsedPercent() >= warnPercent:
+		case display.AlmostFull(v.FreeBytes, v.TotalBytes):
 			s.warnf("volume %s (%s) is %d%% full", v.Name, v.Path, v.UsedPercent())
 		}
 	}
 }
 
 // UsedPercent is the fill level of the volume's file system, -1 if it is unknown.
-func (v *VolumeStatus) UsedPercent() int64 {
-	if v.TotalBytes <= 0 || v.FreeBytes < 0 {
-		return -1
-	}
-	return int64(100 * float64(v.TotalBytes-v.FreeBytes) / float64(v.TotalBytes))
-}
+func (v *VolumeStatus) UsedPercent() int64 { return display.UsedPercent(v.FreeBytes, v.TotalBytes) }
 
 // brokersError is the failure of a check on some brokers.
 type brokersError struct {

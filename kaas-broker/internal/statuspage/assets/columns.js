@@ -14,11 +14,9 @@ import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } 
  * @property {Map<string, number[]>} lags The recent lag of the visible groups.
  */
 
-const ALMOST_FULL = 0.9;
-
 /** @type {Record<string, string>} */
 const TONES = {
-  alive: "good",
+  up: "good",
   draining: "warning",
   fenced: "critical",
   Stable: "good",
@@ -29,8 +27,7 @@ const TONES = {
 };
 
 /** @param {string} name */
-const state = (name) =>
-  html("span", { class: `state ${TONES[name] ?? ""}`, title: name }, name.endsWith("Rebalance") ? "Rebalancing" : name);
+const state = (name) => html("span", { class: `state ${TONES[name] ?? ""}` }, name);
 
 /** @param {string} text @param {string} tone */
 const tag = (text, tone) => html("span", { class: `tag ${tone}` }, text);
@@ -77,12 +74,11 @@ export const brokerColumns = (context) => [
 
 /** @param {Volume} v */
 function fillLevel(v) {
-  if (v.total_bytes === 0) return UNKNOWN;
-  const share = 1 - v.free_bytes / v.total_bytes;
-  const tone = share > ALMOST_FULL ? "warning" : "accent";
+  if (v.used_percent < 0) return UNKNOWN;
+  const tone = v.almost_full ? "warning" : "accent";
   return [
-    bar(share, v.full ? "critical" : tone),
-    `${Math.round(100 * share)}%`,
+    bar(v.used_percent / 100, v.full ? "critical" : tone),
+    `${v.used_percent}%`,
     detail(`${bytes(v.free_bytes)} free of ${bytes(v.total_bytes)}`),
   ];
 }
@@ -112,7 +108,7 @@ export const topicColumns = (context) => [
     style: "name",
     cell: (t) => [
       opener("topic", t.name),
-      t.leaderless > 0 ? tag(`${count(t.leaderless)} leaderless`, "critical") : "",
+      t.leaderless > 0 ? tag(`${count(t.leaderless)} without a leader`, "critical") : "",
     ],
   },
   { title: "Partitions", sort: "partitions", style: "number optional", cell: (t) => count(t.partitions) },
@@ -126,7 +122,7 @@ export const topicColumns = (context) => [
 /** @param {Context} context @returns {Column<Group>[]} */
 export const groupColumns = (context) => [
   { title: "Group", sort: "name", style: "name", cell: (g) => opener("group", g.name, g.type) },
-  { title: "Type", sort: "type", style: "optional", cell: (g) => g.type },
+  { title: "Group type", sort: "type", style: "optional", cell: (g) => g.type },
   { title: "State", sort: "state", cell: (g) => state(g.state) },
   { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
   {
@@ -153,7 +149,7 @@ export const moveColumns = (context) => [
   { title: "Brokers", cell: (m) => `${m.from} → ${m.to.join(", ")}` },
   { title: "Reason", style: "text", cell: (m) => m.reason },
   { title: "Partitions", sort: "partitions", style: "number optional", cell: (m) => count(m.partitions) },
-  { title: "Coordinator slots", style: "number optional", cell: (m) => quietZero(m.slots, count) },
+  { title: "Coordinator partitions", style: "number optional", cell: (m) => quietZero(m.slots, count) },
   {
     title: "Including",
     style: "name optional examples",
@@ -166,13 +162,8 @@ export const partitionColumns = [
   { title: "Partition", sort: "partition", cell: (p) => String(p.partition) },
   { title: "Leader", sort: "leader", cell: (p) => (p.leader < 0 ? tag("none", "critical") : String(p.leader)) },
   { title: "Volume", sort: "volume", style: "optional", cell: (p) => p.volume },
-  {
-    title: "Start offset",
-    sort: "start",
-    style: "number optional",
-    cell: (p) => (p.reported ? count(p.start) : UNKNOWN),
-  },
-  { title: "End offset", sort: "end", style: "number", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
+  { title: "Start", sort: "start", style: "number optional", cell: (p) => (p.reported ? count(p.start) : UNKNOWN) },
+  { title: "End", sort: "end", style: "number", cell: (p) => (p.reported ? count(p.end) : UNKNOWN) },
   { title: "Size", sort: "bytes", style: "number", cell: (p) => (p.reported ? bytes(p.bytes) : UNKNOWN) },
 ];
 
@@ -187,7 +178,7 @@ export const memberColumns = [
   { title: "State", style: "optional", cell: (m) => state(m.reconciling ? "Reconciling" : "Stable") },
   { title: "Epoch", sort: "epoch", style: "number", cell: (m) => String(m.epoch) },
   {
-    title: "Partitions",
+    title: "Assignment",
     sort: "partitions",
     style: "name optional examples",
     cell: (m) => [count(m.partitions), detail(m.assignment)],
@@ -199,6 +190,6 @@ export const memberColumns = [
 export const offsetColumns = [
   { title: "Partition", sort: "partition", style: "text", cell: (o) => `${o.topic}-${o.partition}` },
   { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
-  { title: "End offset", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
+  { title: "End", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
   { title: "Lag", sort: "lag", style: "number", cell: (o) => (o.reported ? count(o.lag) : UNKNOWN) },
 ];

@@ -25,11 +25,17 @@ export function decimal(n) {
   return (n < 100 ? short : whole).format(n);
 }
 
-/** @param {number} n */
+/**
+ * Formats a size as display.Bytes does for the command line.
+ * @param {number} n
+ */
 export function bytes(n) {
-  const units = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"];
-  const power = Math.min(Math.floor(Math.log2(Math.max(n, 1)) / 10), units.length - 1);
-  return `${decimal(n / 1024 ** power)} ${units[power]}`;
+  const units = "kMGTPE";
+  if (n < 999.5) return `${decimal(n)} B`;
+  let value = n / 1000;
+  let unit = 0;
+  for (; value >= 999.95 && unit < units.length - 1; unit++) value /= 1000;
+  return `${(Math.round(10 * value) / 10).toFixed(1)} ${units[unit]}B`;
 }
 
 /** @param {number} n */

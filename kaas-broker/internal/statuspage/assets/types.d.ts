@@ -44,6 +44,8 @@ export interface Volume {
   file_system: string;
   total_bytes: number;
   free_bytes: number;
+  used_percent: number;
+  almost_full: boolean;
   full: boolean;
   offline: boolean;
   partitions: number;

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 )
 
@@ -30,7 +31,7 @@ func Affinities(ctx context.Context, cluster *kgo.Client, topics []string) (map[
 	}
 	response, err := request.RequestWith(ctx, cluster)
 	if err != nil {
-		return nil, fmt.Errorf("ask where topics may lie: %w", err)
+		return nil, fmt.Errorf("describe the topics' volume settings: %w", err)
 	}
 	affinities := make(map[string]affinity.Affinity, len(topics))
 	for _, row := range response.Resources {
@@ -69,9 +70,9 @@ func (v *View) Spread(partitions []Partition, affinities map[string]affinity.Aff
 		}
 		switch {
 		case best == "":
-			return nil, fmt.Errorf("partition %s has nowhere to go: its topic may only lie on %s; drain --to names another volume all the same", p.Place, strings.Join(eligible, ", "))
+			return nil, fmt.Errorf("partition %s has nowhere to go: its topic is restricted to %s; drain --to overrides that", p.Place, strings.Join(eligible, ", "))
 		case room[best] < p.Size:
-			return nil, fmt.Errorf("partition %s takes %s, and the volume with the most room for it, %s, has %s left", p.Place, Bytes(p.Size), best, Bytes(max(room[best], 0)))
+			return nil, fmt.Errorf("partition %s takes %s, and the volume with the most free space for it, %s, has %s left", p.Place, display.Bytes(p.Size), best, display.Bytes(max(room[best], 0)))
 		}
 		room[best] -= p.Size
 		destinations[p.Place] = best
@@ -89,7 +90,7 @@ func (v *View) Stuck(partitions []Partition) string {
 		case target.Away != nil:
 			return fmt.Sprintf("partition %s waits: %s cannot be used now", p.Place, target.Name)
 		case target.Free >= 0 && target.Free < needs:
-			return fmt.Sprintf("partition %s waits: it needs %s more, and %s has %s left", p.Place, Bytes(needs), target.Name, Bytes(target.Free))
+			return fmt.Sprintf("partition %s waits: it needs %s more, and %s has %s left", p.Place, display.Bytes(needs), target.Name, display.Bytes(target.Free))
 		}
 	}
 	return ""
@@ -124,17 +125,4 @@ func (v *View) room() map[string]int64 {
 		}
 	}
 	return room
-}
-
-// Bytes is a number of bytes as people read it, in units of 1000.
-func Bytes(n int64) string {
-	const units = "kMGTPE"
-	if n < 1000 {
-		return fmt.Sprintf("%d B", n)
-	}
-	value, unit := float64(n)/1000, 0
-	for value >= 999.95 && unit < len(units)-1 {
-		value, unit = value/1000, unit+1
-	}
-	return fmt.Sprintf("%.1f %cB", value, units[unit])
 }

@@ -3,7 +3,6 @@ package logdirs_test
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -51,7 +50,7 @@ func TestSpread(t *testing.T) {
 		"nowhere else":              {all, "kaas.volumes=old", "partition t-1 has nowhere to go: its topic may only lie on old; drain --to"},
 		"only a cordoned one":       {all, "kaas.volumes=shut", "partition t-1 has nowhere to go: the topic may only lie on shut"},
 		"only one that is away":     {all, "kaas.volumes=away", "partition t-1 has nowhere to go: its topic may only lie on away"},
-		"without room":              {[]logdirs.Partition{partition("t", 1, 2000)}, "", "partition t-1 takes 2.0 kB, and the volume with the most room for it, a, has 1.0 kB left"},
+		"without room":              {[]logdirs.Partition{partition("t", 1, 2000)}, "", "partition t-1 takes 2.0 kB, and the volume with the most free space for it, a, has 1.0 kB left"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			key, value, _ := strings.Cut(test.wish, "=")
@@ -68,15 +67,6 @@ func TestSpread(t *testing.T) {
 				t.Errorf("got %s, want %s", text, test.want)
 			}
 		})
-	}
-}
-
-func TestBytes(t *testing.T) {
-	numbers := map[int64]string{0: "0 B", 999: "999 B", 1000: "1.0 kB", 999_949: "999.9 kB", 999_951: "1.0 MB", 5_250_000_000: "5.2 GB", 1 << 62: "4.6 EB"}
-	for _, n := range slices.Sorted(maps.Keys(numbers)) {
-		if got := logdirs.Bytes(n); got != numbers[n] {
-			t.Errorf("%d bytes are %q, want %q", n, got, numbers[n])
-		}
 	}
 }
 
