@@ -200,7 +200,7 @@ func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
 		f.kill(leader)
 		time.Sleep(30 * time.Second)
 		left := without(f.nodes, leader)
-		if err := f.updateLevel(left[0], downgrade, 2, false); err == nil || !strings.Contains(err.Error(), "cannot be checked: slot 0") {
+		if err := f.updateLevel(left[0], downgrade, 2, false); err == nil || !strings.Contains(err.Error(), "cannot be checked: coordinator partition 0") {
 			f.t.Errorf("a safe downgrade without slot 0: %v", err)
 		}
 		f.expectProtocols(true, left...)

@@ -77,7 +77,7 @@ func TestBrokerWithoutItsVolumeIsNotReady(t *testing.T) {
 		}
 		time.Sleep(time.Minute)
 		expectReady(t, brokers[0], "")
-		expectReady(t, brokers[1], "taken this broker's partitions away")
+		expectReady(t, brokers[1], "reassigned this broker's partitions")
 		disks[1].held.Store(nil)
 		close(hang)
 		time.Sleep(20 * time.Second)

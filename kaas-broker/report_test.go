@@ -141,7 +141,7 @@ func TestSlotThatCannotBeReplayedIsTold(t *testing.T) {
 		}
 	}
 	report := after.Report()
-	if told := report.Problems[0]; report.Status != "degraded" || !strings.Contains(told, fmt.Sprintf("slot %d", slot.Of("g", slot.DefaultCount))) || !strings.Contains(told, "group record has version 2") {
+	if told := report.Problems[0]; report.Status != "degraded" || !strings.Contains(told, fmt.Sprintf("coordinator partition %d", slot.Of("g", slot.DefaultCount))) || !strings.Contains(told, "group record has version 2") {
 		t.Errorf("%s: %q", report.Status, report.Problems)
 	}
 }

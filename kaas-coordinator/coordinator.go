@@ -160,7 +160,7 @@ type Problem struct {
 
 // String is the problem as one line.
 func (p Problem) String() string {
-	return fmt.Sprintf("coordinator slot %d cannot be opened: %v", p.Slot, p.Err)
+	return fmt.Sprintf("coordinator partition %d cannot be opened: %v", p.Slot, p.Err)
 }
 
 // Problems lists the slots that could not be opened when they were last tried, for a health page.

@@ -145,11 +145,11 @@ func (c *Coordinator) forgetTopic(ctx context.Context, number int, topic string,
 	arrived := time.Now()
 	led, err := c.findSlot(number)
 	if err != nil {
-		return fmt.Errorf("slot %d: %w", number, err)
+		return fmt.Errorf("coordinator partition %d: %w", number, err)
 	}
 	var failure error
 	if err := led.settled(ctx, arrived, func() { failure = led.deleteTopic(topic, id) }); err != nil {
-		return fmt.Errorf("slot %d: %w", number, err)
+		return fmt.Errorf("coordinator partition %d: %w", number, err)
 	}
 	return failure
 }

@@ -32,7 +32,7 @@ func (t *trouble) tell(log zerolog.Logger, failure error, slots int) {
 	case failure != nil && !t.told:
 		log.Warn().Err(failure).Int("slots", slots).Msg("transactions that timed out cannot be aborted")
 	case failure == nil && t.told:
-		log.Info().Msg("no transaction that timed out is kept open any more")
+		log.Info().Msg("timed-out transactions can be aborted again")
 	}
 	t.told = failure != nil
 }

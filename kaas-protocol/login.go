@@ -15,11 +15,11 @@ import (
 const leastBetweenLogins = time.Second
 
 var (
-	errLogin        = errors.New("login failed")
+	errLogin        = errors.New("authentication failed")
 	errMechanism    = errors.New("mechanism is not enabled")
-	errLoginOrder   = errors.New("request out of order in a login")
-	errNoLoginNow   = errors.New("no login is possible now")
-	errOtherRequest = errors.New("another request within a login")
+	errLoginOrder   = errors.New("request out of order during authentication")
+	errNoLoginNow   = errors.New("authentication is not possible now")
+	errOtherRequest = errors.New("unexpected request during authentication")
 	errSessionEnded = errors.New("request after the end of the session")
 )
 

@@ -48,7 +48,7 @@ var (
 	ErrForeignVolume = errors.New("volume belongs to another cluster")
 	// ErrUnstamped: this is not the volume that was stamped, but what lies where it should be, such
 	// as the directory that it was mounted on.
-	ErrUnstamped = errors.New("volume has no stamp")
+	ErrUnstamped = errors.New("volume has no identity file")
 	// ErrNotFencing: on this file system the owner of a log would not notice that another has taken
 	// over. Nothing is kept on it.
 	ErrNotFencing = errors.New("this file system cannot fence")

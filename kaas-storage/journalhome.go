@@ -26,7 +26,7 @@ const (
 
 var (
 	errJournalDisabled    = errors.New("journal is disabled")
-	errJournalsNotAllowed = errors.New("the volume's stamp does not allow journals")
+	errJournalsNotAllowed = errors.New("the volume's identity file does not allow journals")
 )
 
 // journalHome is the engine's own journals in one place: the one that partitions bind to, and

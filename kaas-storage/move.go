@@ -31,7 +31,7 @@ type MovedError struct {
 }
 
 func (e *MovedError) Error() string {
-	return fmt.Sprintf("%v: it lies on volume %s since epoch %d", ErrMoved, e.Volume, e.Epoch)
+	return fmt.Sprintf("%v: it has been on volume %s since epoch %d", ErrMoved, e.Volume, e.Epoch)
 }
 
 // Is reports whether target is ErrMoved.

@@ -167,7 +167,7 @@ func IsStamped(filesystem vfs.FS) (bool, error) {
 		err = nil
 	}
 	if err := errors.Join(err, root.Close()); err != nil {
-		return false, &StorageError{Op: "look for volume stamp", Path: ".", Err: err}
+		return false, &StorageError{Op: "look for the volume's identity file", Path: ".", Err: err}
 	}
 	return stamped, nil
 }
@@ -183,7 +183,7 @@ func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
 	case err != nil:
 		return false, err
 	case s.ClusterID != o.ClusterID || s.VolumeID != o.ID:
-		return false, fmt.Errorf("%s is stamped for cluster %s volume %s, expected %s %s: %w",
+		return false, fmt.Errorf("%s belongs to cluster %s volume %s, expected %s %s: %w",
 			root.Path(), s.ClusterID, s.VolumeID, o.ClusterID, o.ID, ErrForeignVolume)
 	}
 	return true, nil
@@ -209,7 +209,7 @@ func readStamp(root vfs.Dir) (stamp, error) {
 func readStampOnce(root vfs.Dir) (stamp, error) {
 	data, err := vfs.ReadFile(root, stampName, 1<<16)
 	if err != nil {
-		return stamp{}, &StorageError{Op: "read volume stamp", Path: root.Path(), Err: err}
+		return stamp{}, &StorageError{Op: "read the volume's identity file", Path: root.Path(), Err: err}
 	}
 	var s stamp
 	if err := json.Unmarshal(data, &s); err != nil {
@@ -226,10 +226,10 @@ func readStampOnce(root vfs.Dir) (stamp, error) {
 func (s stamp) write(root vfs.Dir) error {
 	data, err := json.Marshal(s)
 	if err != nil {
-		return fmt.Errorf("encode volume stamp: %w", err)
+		return fmt.Errorf("encode the volume's identity file: %w", err)
 	}
 	if err := vfs.WriteFileAtomic(root, stampName, data); err != nil {
-		return &StorageError{Op: "write volume stamp", Path: root.Path(), Err: err}
+		return &StorageError{Op: "write the volume's identity file", Path: root.Path(), Err: err}
 	}
 	return nil
 }

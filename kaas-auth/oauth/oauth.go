@@ -30,7 +30,7 @@ type exchange struct {
 // that these could not be had: the client should try again.
 func (e *exchange) Step(ctx context.Context, token []byte) ([]byte, *auth.Login, error) {
 	if e.ended {
-		return nil, nil, fmt.Errorf("%w: the login has ended", auth.ErrRefused)
+		return nil, nil, fmt.Errorf("%w: the SASL exchange has ended", auth.ErrRefused)
 	}
 	if e.refusal != nil {
 		e.ended = true

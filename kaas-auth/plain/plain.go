@@ -46,7 +46,7 @@ type exchange struct {
 // Step waits for its turn. The error is the context's when that ends first.
 func (e *exchange) Step(ctx context.Context, token []byte) ([]byte, *auth.Login, error) {
 	if e.ended {
-		return nil, nil, fmt.Errorf("%w: the login has ended", auth.ErrRefused)
+		return nil, nil, fmt.Errorf("%w: the SASL exchange has ended", auth.ErrRefused)
 	}
 	e.ended = true
 	user, password, err := parse(string(token))

@@ -25,7 +25,7 @@ type exchange struct {
 
 func (e *exchange) Step(_ context.Context, token []byte) ([]byte, *auth.Login, error) {
 	if e.ended {
-		return nil, nil, fmt.Errorf("%w: the login has ended", auth.ErrRefused)
+		return nil, nil, fmt.Errorf("%w: the SASL exchange has ended", auth.ErrRefused)
 	}
 	if e.answer == "" {
 		answer, err := e.begin(string(token))

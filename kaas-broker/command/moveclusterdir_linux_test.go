@@ -25,7 +25,7 @@ func TestMoveClusterDir(t *testing.T) {
 	launch(t, with(apart, "ours")...).exits(t, exitFailed, "another cluster directory", "kaas move-cluster-dir")
 
 	launch(t, "move-cluster-dir", inside).exits(t, exitUsage, "two directories")
-	launch(t, "move-cluster-dir", inside, filepath.Join(inside, "below")).exits(t, exitFailed, "lies in the other")
+	launch(t, "move-cluster-dir", inside, filepath.Join(inside, "below")).exits(t, exitFailed, "is inside the other")
 	launch(t, "move-cluster-dir", inside, apart).exits(t, exitOK)
 
 	launch(t, with(inside, "ours")...).exits(t, exitFailed, "has been moved")

@@ -83,7 +83,7 @@ func TestFirstUser(t *testing.T) {
 	mention(t, "without a login", said, []string{"cannot ask the Kafka at " + server, "--data-dir"})
 
 	_, said = call(t, started.Listeners["PLAINTEXT"], exitFailed, "", "users", "list", "--data-dir", dir)
-	mention(t, "where nobody logs in", said, []string{"takes no logins", "leave out --data-dir"})
+	mention(t, "where nobody logs in", said, []string{"does not use SASL", "leave out --data-dir"})
 
 	login, _ := call(t, server, exitOK, "", "users", "add", "ada", "--data-dir", dir, "-o", "properties", "--allow", "write,create topic orders")
 	file := filepath.Join(t.TempDir(), "ada.properties")

@@ -38,7 +38,7 @@ func (b *builder) authorization() Authorization {
 	}
 	for _, key := range []string{keySuperUsers, keyAllowUnruled} {
 		if class == "" && b.values.Set(key) {
-			b.warn(b.origin(key), key, "has no effect without "+keyAuthorizer+": everybody may do everything")
+			b.warn(b.origin(key), key, "has no effect without "+keyAuthorizer+": every client is allowed every operation")
 		}
 	}
 	return Authorization{Enabled: class != "", SuperUsers: b.superUsers(), AllowUnruled: b.values.value(keyAllowUnruled).Bool()}

@@ -33,7 +33,7 @@ func TestAuthorization(t *testing.T) {
 			if got.Enabled != c.want.Enabled || got.AllowUnruled != c.want.AllowUnruled || !slices.Equal(got.SuperUsers, c.want.SuperUsers) {
 				t.Errorf("%+v", got)
 			}
-			warned := slices.ContainsFunc(loaded.Warnings, func(w config.Warning) bool { return strings.Contains(w.Message, "everybody may do everything") })
+			warned := slices.ContainsFunc(loaded.Warnings, func(w config.Warning) bool { return strings.Contains(w.Message, "allowed every operation") })
 			if warned != c.warns || len(loaded.Warnings) > 0 != c.warns {
 				t.Errorf("warnings %v", loaded.Warnings)
 			}

@@ -98,7 +98,7 @@ func (b *builder) clusterDir(dataDir string) string {
 		b.rejectValue(keyClusterDir, set, "It needs a data directory beside it")
 		return ""
 	case set != "" && amongTopics(dataDir, filepath.Clean(set)):
-		b.rejectValue(keyClusterDir, set, "It must not lie where the data directory keeps topics; inside the data directory only "+ClusterName+" is free")
+		b.rejectValue(keyClusterDir, set, "It must not be where the data directory keeps topics; inside the data directory only "+ClusterName+" is free")
 		return ""
 	case set != "":
 		return filepath.Clean(set)

@@ -118,7 +118,7 @@ func (e *environment) other(name, value string, keyOf map[string]string) {
 	case name == "MY_POD_NAME":
 		e.reject(name, fmt.Errorf("%w: it asks for a cluster of several brokers", ErrNotServed))
 	case name == "KAAS_REQUIRE_SASL" && !strings.EqualFold(value, "false"):
-		e.reject(name, fmt.Errorf("%w: give the listeners a protocol with a login instead, such as SASL_SSL", ErrNotServed))
+		e.reject(name, fmt.Errorf("%w: give the listeners a protocol with authentication instead, such as SASL_SSL", ErrNotServed))
 	case name == "KAAS_AUTHORIZATION_TYPE" && value == "simple":
 		e.add(setting{keyAuthorizer, StandardAuthorizer, Origin{Layer: LayerEnvironment, Name: name}})
 	case name == "KAAS_AUTHORIZATION_TYPE":

@@ -64,7 +64,7 @@ func (b *builder) sasl(l Listener) *SASL {
 		}
 	}
 	if len(s.Mechanisms) == 0 && len(b.problems) == 0 {
-		b.rejectListenerf("%s has no mechanism to log in by: set %s", l.Name, keyMechanisms)
+		b.rejectListenerf("%s has no SASL mechanism: set %s", l.Name, keyMechanisms)
 	}
 	return s
 }
@@ -91,7 +91,7 @@ func (b *builder) checkReadable(l Listener, mechanism string) {
 		return
 	}
 	b.reject(b.origin(b.listenerKey(l.Name, keyMechanisms)), fmt.Errorf(
-		"%w: %s on listener %s, which has no TLS: everybody on the way could read what clients log in with. Give it protocol SASL_SSL, or allow this with %s=%s",
+		"%w: %s on listener %s, which has no TLS: clients would send their credentials unencrypted. Give it protocol SASL_SSL, or allow this with %s=%s",
 		ErrListener, mechanism, l.Name, keyReadable, mechanism))
 }
 

@@ -118,15 +118,15 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	case b.gone != "":
 		return assignment.Fenced, b.gone
 	case b.left && b.said.Draining:
-		return assignment.Fenced, "it has ended"
+		return assignment.Fenced, "it has stopped"
 	case b.silent:
 		return o.judgeSilent(b)
 	case !b.reported:
 		return b.State, b.why
 	case b.said.Stalled && o.desk.signs.pulse(b.ID) == still:
-		return assignment.Fenced, "a file call of it hangs"
+		return assignment.Fenced, "one of its file calls hangs"
 	case b.said.Draining:
-		return assignment.Draining, "it is about to end"
+		return assignment.Draining, "it is shutting down"
 	default:
 		return assignment.Alive, "it has joined"
 	}
@@ -140,7 +140,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 	case b.State == assignment.Fenced:
 		return b.State, b.why
 	case pulse == gone:
-		return assignment.Fenced, "it has ended"
+		return assignment.Fenced, "it has stopped"
 	case sign.Incarnation > b.Incarnation:
 		return assignment.Fenced, "a newer process has its node id, and has not joined"
 	case pulse == still:

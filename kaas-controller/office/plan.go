@@ -164,7 +164,7 @@ func (o *Office) reason(from int32, row assignment.Partition) string {
 	case row.Pinned:
 		return fmt.Sprintf("an administrator chose broker %d", row.Assigned)
 	case b == nil:
-		return "no broker had it"
+		return "it had no leader"
 	case b.State == assignment.Alive && !b.uses(row.Home().Volume):
 		return fmt.Sprintf("broker %d cannot use volume %s", from, row.Home().Volume)
 	case b.State == assignment.Alive:

@@ -19,12 +19,12 @@ import (
 
 // ErrMissing says that the assignment names a policy and that there is no file. To go on without it
 // would let in whom a rule keeps out.
-var ErrMissing = errors.New(`the file users.*.json, which has the users and their rights, is missing: ` +
+var ErrMissing = errors.New(`the file users.*.json, which has the users and ACLs, is missing: ` +
 	`restore it from a backup; to begin without any, write {"version":1} into users.00000001.json`)
 
 // ErrNotWritten says that a change could not be written, for lack of room or another reason. Nothing
 // was changed, and the ledger goes on.
-var ErrNotWritten = errors.New("users, rights, quotas and settings cannot be written; nothing was changed")
+var ErrNotWritten = errors.New("users, ACLs, quotas and settings cannot be written; nothing was changed")
 
 // ErrNotStored says that a revocation was published although the volume is full. The next change
 // that can be written stores it, also one that changes nothing. The text reaches clients, whose
@@ -91,7 +91,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		return nil, err
 	}
 	if err := l.save(next, data); err != nil {
-		return nil, fmt.Errorf("write users and rights: %w", err)
+		return nil, fmt.Errorf("write users and ACLs: %w", err)
 	}
 	l.removal.Go(func() { // nobody waits for it, as in assignment.Open
 		if err := files.RemoveOlder(dir, o.Epoch); err != nil {

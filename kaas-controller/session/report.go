@@ -113,7 +113,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 			key := assignment.Key{Topic: topic, Partition: home.GetPartition()}
 			l, found := r.known[key]
 			if !found {
-				return office.Report{}, fmt.Errorf("%w: partition %d has a home, and is not led", errMessage, key.Partition)
+				return office.Report{}, fmt.Errorf("%w: partition %d is reported with a volume, but not as led", errMessage, key.Partition)
 			}
 			l.home = assignment.Home{Volume: home.GetVolume(), Copy: home.GetCopy()}
 			r.known[key] = l

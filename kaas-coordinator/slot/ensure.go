@@ -38,7 +38,7 @@ func DirName(slot int) string { return strconv.Itoa(slot) }
 // storage.InitPartition and the file system's.
 func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 	if count < 1 || count > MaxCount {
-		return 0, fmt.Errorf("%d slots, not 1 to %d", count, MaxCount)
+		return 0, fmt.Errorf("%d coordinator partitions, not 1 to %d", count, MaxCount)
 	}
 	// Only a successful listing shows that there is no stamp: a dead mount answers ENOENT to
 	// every call.
@@ -55,7 +55,7 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 	}
 	for i := range count {
 		if err := ensureSlot(dir, DirName(i), floor); err != nil {
-			return 0, fmt.Errorf("prepare slot %d: %w", i, err)
+			return 0, fmt.Errorf("prepare coordinator partition %d: %w", i, err)
 		}
 	}
 	// The names must be durable before the stamp says that they are there.
@@ -68,10 +68,10 @@ func EnsureSlots(dir vfs.Dir, count int, floor storage.Epoch) (int, error) {
 func writeStamp(dir vfs.Dir, count int) error {
 	text, err := json.Marshal(stamp{Version: stampVersion, Slots: count})
 	if err != nil {
-		return fmt.Errorf("encode stamp: %w", err)
+		return fmt.Errorf("encode the number of coordinator partitions: %w", err)
 	}
 	if err := vfs.WriteFileAtomic(dir, stampName, append(jsonsum.Add(text), '\n')); err != nil {
-		return fmt.Errorf("write stamp: %w", err)
+		return fmt.Errorf("write the number of coordinator partitions: %w", err)
 	}
 	return nil
 }
@@ -90,7 +90,7 @@ func readStamp(dir vfs.Dir) (int, error) {
 		return 0, &VersionError{What: stampName, Version: read.Version}
 	}
 	if read.Slots < 1 || read.Slots > MaxCount {
-		return 0, fmt.Errorf("%s with %d slots: %w", stampName, read.Slots, ErrCorrupt)
+		return 0, fmt.Errorf("%s with %d coordinator partitions: %w", stampName, read.Slots, ErrCorrupt)
 	}
 	return read.Slots, nil
 }
@@ -106,13 +106,13 @@ func checkSlots(dir vfs.Dir, count int) error {
 	}
 	for i := range count {
 		if !found[DirName(i)] {
-			return fmt.Errorf("slot %d of %s: %w; restore it from a backup, or accept the loss of its offsets and transactions: "+
+			return fmt.Errorf("coordinator partition %d of %s: %w; restore it from a backup, or accept the loss of its offsets and transactions: "+
 				"create it as an empty directory, remove %s, and run kaas repair-volumes", i, dir.Path(), ErrIncomplete, stampName)
 		}
 	}
 	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.
 	if found[DirName(count)] {
-		return fmt.Errorf("%s names %d slots, and %s has more: %w", stampName, count, dir.Path(), ErrCorrupt)
+		return fmt.Errorf("%s names %d coordinator partitions, and %s has more: %w", stampName, count, dir.Path(), ErrCorrupt)
 	}
 	return nil
 }

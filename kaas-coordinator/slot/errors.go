@@ -10,7 +10,7 @@ import (
 // What a caller branches on, beside the errors of package storage.
 var (
 	// ErrClosed: the slot was closed here. The partition may be led on.
-	ErrClosed = errors.New("coordinator slot is closed")
+	ErrClosed = errors.New("coordinator partition is closed")
 	// ErrIncomplete: a slot's directory is missing although all had been made. Its records are
 	// lost, which an empty one would hide.
 	ErrIncomplete = errors.New("coordinator directory is incomplete")

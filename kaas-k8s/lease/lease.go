@@ -140,9 +140,9 @@ func (l *Lease) tell(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if err != nil && !l.trouble {
-		l.options.Logger.Warn().Err(err).Str("lease", Name).Msg("the Lease cannot be kept; clients notice nothing of that")
+		l.options.Logger.Warn().Err(err).Str("lease", Name).Msg("cannot renew the Lease; clients are not affected")
 	} else if err == nil && l.trouble {
-		l.options.Logger.Info().Str("lease", Name).Msg("the Lease is kept again")
+		l.options.Logger.Info().Str("lease", Name).Msg("the Lease is renewed again")
 	}
 	l.trouble = err != nil
 }

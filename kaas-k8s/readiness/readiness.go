@@ -93,7 +93,7 @@ func (r *reporter) look(ctx context.Context) {
 	switch {
 	case err == nil:
 		if r.failures > 0 {
-			r.options.Logger.Info().Msg("the pod's condition is kept again")
+			r.options.Logger.Info().Msg("the pod's condition is updated again")
 		}
 		r.told, r.toldAt, r.failures = now, time.Now(), 0
 		return

@@ -69,5 +69,5 @@ func unavailable(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string)
 }
 
 func missingVolumeText(volume string) string {
-	return fmt.Sprintf("partitions lie on the volume %s, which the brokers do not have: put it back, under the same name", volume)
+	return fmt.Sprintf("partitions are on the volume %s, which the brokers do not have: put it back, under the same name", volume)
 }

@@ -44,7 +44,7 @@ func (r *reconciler) tellKept(ctx context.Context, o *v1alpha1.KafkaTopic, row *
 func (r *reconciler) sizeOf(ctx context.Context, row *assignment.Topic) string {
 	size, err := r.term.Size(ctx, row)
 	if err != nil {
-		r.options.Logger.Debug().Err(err).Msg("cannot tell the size of a topic")
+		r.options.Logger.Debug().Err(err).Msg("cannot determine the size of a topic")
 		return ""
 	}
 	const mebibyte = 1 << 20

@@ -37,7 +37,7 @@ func TestWarningsAboutMoves(t *testing.T) {
 		{"bulk", "bulk", "", "all partitions are on the volume bulk: remove the annotation"},
 		{"old", "old", "", "all partitions are on the volume old: remove the annotation"},
 		{"old", "", "", "the volume old is cordoned and takes no partitions"},
-		{"bulk", "gone", "bulk", "partitions lie on the volume gone, which the brokers do not have"},
+		{"bulk", "gone", "bulk", "partitions are on the volume gone, which the brokers do not have"},
 		{"blk", "", "", `there is no volume "blk": correct the annotation kaas.rs/migrate-to-volume. There are default, bulk, premium, old (cordoned)`},
 	} {
 		row := placed(rowOf(liveID, assignment.Live, "a"), test.volume, test.target)

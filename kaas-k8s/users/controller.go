@@ -68,7 +68,7 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 			Client: c.options.Client, Namespace: c.options.Namespace, Kind: v1alpha1.KindKafkaUser,
 			New:      func() client.Object { return &v1alpha1.KafkaUser{} },
 			NewList:  func() client.ObjectList { return &v1alpha1.KafkaUserList{} },
-			Unharmed: "Rights and quotas stay as they are", ListDecides: true, Logger: c.options.Logger,
+			Unharmed: "ACLs and quotas are unchanged", ListDecides: true, Logger: c.options.Logger,
 		}),
 	}
 	r.view.declared = r.declaredUIDs

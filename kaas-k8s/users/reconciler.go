@@ -52,7 +52,7 @@ func (r *reconciler) declaredUIDs() map[string]string {
 
 // checkDeletions finds out which deletions are meant.
 func (r *reconciler) checkDeletions(ctx context.Context) {
-	resources.CheckDeletions(ctx, r.source, r.view.reported, r.view.unchecked, r.view.settle, "rights and quotas stay")
+	resources.CheckDeletions(ctx, r.source, r.view.reported, r.view.unchecked, r.view.settle, "ACLs and quotas stay")
 }
 
 func (r *reconciler) work(ctx context.Context) {
@@ -104,7 +104,7 @@ func (r *reconciler) undeclare(ctx context.Context, name string) error {
 	if err := r.term.UndeclareUser(ctx, name); err != nil {
 		return err
 	}
-	r.source.Tell(ctx, r.named(former), corev1.EventTypeNormal, reasonTakenAway, "the password, rights and quotas that this KafkaUser gave are taken away")
+	r.source.Tell(ctx, r.named(former), corev1.EventTypeNormal, reasonTakenAway, "the password, ACLs and quotas of this KafkaUser are revoked")
 	return nil
 }
 
@@ -124,7 +124,7 @@ func (r *reconciler) writeBack(ctx context.Context, name string) error {
 		return fmt.Errorf("write the KafkaUser again: %w", err)
 	}
 	r.source.Tell(ctx, o, corev1.EventTypeWarning, reasonWrittenBack, "the KafkaUser was deleted together with its CRD: "+
-		"its rights and quotas stay, and it is there again. To take them away, delete this KafkaUser")
+		"its ACLs and quotas stay, and it is there again. To revoke them, delete this KafkaUser")
 	return r.view.Update(o)
 }
 

@@ -79,7 +79,7 @@ func (r *reconciler) showApplied(ctx context.Context, o *v1alpha1.KafkaUser, pri
 		return nil
 	case operator == nil || operator.ObservedGeneration != o.Generation:
 		became.ready, became.reason = metav1.ConditionUnknown, reasonNoOperator
-		became.message = "rights and quotas are applied, but the operator has not checked the credentials yet; " +
+		became.message = "ACLs and quotas are applied, but the operator has not checked the credentials yet; " +
 			"if this lasts, look at the Deployment " + r.options.Cluster + "-operator"
 	case operator.Status != metav1.ConditionTrue:
 		became.ready, became.reason, became.message = operator.Status, operator.Reason, operator.Message

@@ -21,11 +21,11 @@ var ErrNoUsers = errors.New("has no file users.*.json: it is no data directory o
 func Credentials(dataDir string) ([]sasl.Mechanism, error) {
 	decided, err := read(dataDir)
 	if err != nil {
-		return nil, fmt.Errorf("log in as the owner of the data: %w", err)
+		return nil, fmt.Errorf("authenticate as the owner of the data: %w", err)
 	}
 	own, err := password(decided.Salt)
 	if err != nil {
-		return nil, fmt.Errorf("log in as the owner of the data in %s: %w", dataDir, err)
+		return nil, fmt.Errorf("authenticate as the owner of the data in %s: %w", dataDir, err)
 	}
 	auth := client.Auth{User: User, Pass: string(own)}
 	return []sasl.Mechanism{auth.AsSha512Mechanism(), auth.AsSha256Mechanism()}, nil

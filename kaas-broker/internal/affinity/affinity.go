@@ -84,7 +84,7 @@ func (a Affinity) Eligible(members []config.Volume) ([]string, error) {
 	case len(eligible) > 0:
 		return eligible, nil
 	case len(allowed) > 0:
-		return nil, fmt.Errorf("the topic may only lie on %s, and no further partitions are taken there (cordoned)", names(allowed))
+		return nil, fmt.Errorf("the topic is restricted to %s, where no new partitions are placed (cordoned)", names(allowed))
 	case len(a.labels) > 0:
 		return nil, fmt.Errorf("no volume has all labels of %s, and the volumes are %s", topicconfig.VolumeSelector, labeled(members))
 	default:

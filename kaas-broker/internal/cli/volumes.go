@@ -55,7 +55,7 @@ func (f *volumesFlags) run(ctx context.Context, stdout io.Writer, notice func(te
 	display := newProgressDisplay(f, stdout)
 	job.Cluster, job.Every, job.Patience, job.Show = cluster, lookInterval, f.timeout, display.show
 	if v := view.Volume(f.from); v != nil && !v.Cordoned && f.output == formatText {
-		notice(fmt.Sprintf("%s is not cordoned, so new partitions may come to it; --help tells how to change that", v.Name))
+		notice(fmt.Sprintf("%s is not cordoned, so it may get new partitions; see --help to change that", v.Name))
 	}
 	if f.dryRun {
 		return f.plan(ctx, stdout, job, view)

@@ -16,7 +16,7 @@ import (
 // Why a member is not ready.
 var (
 	errNotJoined = errors.New("the broker has not joined its cluster yet")
-	errFenced    = errors.New("the controller has taken this broker's partitions away, because it could not serve them")
+	errFenced    = errors.New("the controller has reassigned this broker's partitions, because it could not serve them")
 )
 
 // Assignment is the newest assignment that this broker knows; never nil.

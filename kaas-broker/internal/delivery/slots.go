@@ -29,9 +29,9 @@ func (s Slots) address(number int) (string, error) {
 	leader, known := s.Leaders.Leader(peer.Key{Partition: int32(number)})
 	switch {
 	case known && leader.Node == s.Self:
-		return "", fmt.Errorf("slot %d is not served yet: %w", number, coordinator.ErrNotCoordinator)
+		return "", fmt.Errorf("coordinator partition %d is not served yet: %w", number, coordinator.ErrNotCoordinator)
 	case !known || leader.Node < 0 || leader.Address == "":
-		return "", fmt.Errorf("slot %d: %w", number, errNoLeader)
+		return "", fmt.Errorf("coordinator partition %d: %w", number, errNoLeader)
 	}
 	return leader.Address, nil
 }

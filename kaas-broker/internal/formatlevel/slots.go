@@ -27,7 +27,7 @@ const (
 	maxRetireTimeout   = 10 * time.Minute
 )
 
-var errSlotUnavailable = errors.New("a coordinator slot is unavailable")
+var errSlotUnavailable = errors.New("a coordinator partition is unavailable")
 
 // retirement is the progress of one lowering in the coordinator slots.
 type retirement struct {
@@ -123,7 +123,7 @@ func (c *controller) eachSlot(done []bool, call func(leader slotService, slot in
 			// A release without these calls can only run if level 3 has not been written: a raise
 			// that found it was called off.
 			if err != nil && connect.CodeOf(err) != connect.CodeUnimplemented {
-				return fmt.Errorf("slot %d: %w", slot, err)
+				return fmt.Errorf("coordinator partition %d: %w", slot, err)
 			}
 			done[slot] = true
 			return nil

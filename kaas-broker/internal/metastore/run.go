@@ -177,7 +177,7 @@ func (s *Store) clear(ctx context.Context, deleted []*assignment.Topic) {
 	errs := make([]error, len(deleted))
 	inTurns(len(deleted), func(i int) { errs[i] = s.clearTopic(ctx, deleted[i]) })
 	for i, t := range deleted {
-		s.note(ctx, t, "deleted topic cannot be cleared away yet", errs[i])
+		s.note(ctx, t, "deleted topic cannot be removed yet", errs[i])
 	}
 	now := time.Now()
 	_, _ = s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error { // what fails is done again, which changes nothing

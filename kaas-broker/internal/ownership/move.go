@@ -195,7 +195,7 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 	}
 	size := a.partition.Size()
 	if usage := volume.Usage(); volume.Full() || usage.Total > 0 && usage.Free < size {
-		return fmt.Errorf("the partition has %d bytes, volume %s has room for %d: %w", size, a.to, usage.Free, storage.ErrStorageFull)
+		return fmt.Errorf("the partition has %d bytes, volume %s has free space for %d: %w", size, a.to, usage.Free, storage.ErrStorageFull)
 	}
 	if a.term.moved {
 		// An error leaves it abandoned, which is as good for the next leadership.

@@ -44,13 +44,13 @@ func (m *Manager) slotLocked(slot int) *entry {
 // ErrTakingOver when ctx ends.
 func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, error) {
 	if slots := m.options.Slots; slots == nil || slot < 0 || slot >= slots.Count {
-		return nil, fmt.Errorf("coordinator slot %d: %w", slot, ErrUnknownPartition)
+		return nil, fmt.Errorf("coordinator partition %d: %w", slot, ErrUnknownPartition)
 	}
 	for {
 		m.mu.Lock()
 		if m.closed {
 			m.mu.Unlock()
-			return nil, fmt.Errorf("coordinator slot %d: %w", slot, storage.ErrClosed)
+			return nil, fmt.Errorf("coordinator partition %d: %w", slot, storage.ErrClosed)
 		}
 		e := m.slotLocked(slot)
 		if e == nil {
@@ -60,7 +60,7 @@ func (m *Manager) Acquire(ctx context.Context, slot int) (*storage.Partition, er
 			case <-arrived:
 				continue
 			case <-ctx.Done():
-				return nil, fmt.Errorf("coordinator slot %d: %w: %w", slot, ErrElsewhere, context.Cause(ctx))
+				return nil, fmt.Errorf("coordinator partition %d: %w: %w", slot, ErrElsewhere, context.Cause(ctx))
 			}
 		}
 		p, changed := e.partition, e.changed

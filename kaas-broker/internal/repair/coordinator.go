@@ -34,7 +34,7 @@ func readSlots(ctx context.Context, partitions []*storage.Partition) (*coordinat
 		var err error
 		if s.log, err = slot.Open(ctx, p, s.apply, slot.Options{}); err != nil {
 			state.close()
-			return nil, fmt.Errorf("read coordinator slot %d: %w", number, err)
+			return nil, fmt.Errorf("read coordinator partition %d: %w", number, err)
 		}
 		state.slots = append(state.slots, s)
 		for _, t := range s.transactions {

@@ -124,7 +124,7 @@ func takeSlots(ctx context.Context, s *stores.Stores, engine *storage.Engine) ([
 			})
 		}
 		if err != nil {
-			return nil, fmt.Errorf("coordinator slot %d: %w", number, err)
+			return nil, fmt.Errorf("coordinator partition %d: %w", number, err)
 		}
 	}
 	return slots, nil

@@ -19,7 +19,7 @@ import (
 // It creates the target directory if that is missing.
 func MoveClusterDir(ctx context.Context, from, to string) error {
 	if contains(from, to) || contains(to, from) {
-		return errors.New("one directory lies in the other")
+		return errors.New("one directory is inside the other")
 	}
 	source, err := openRoot(from)
 	if err != nil {

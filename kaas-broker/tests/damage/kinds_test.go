@@ -40,7 +40,7 @@ const (
 )
 
 var kinds = append(append([]kind{
-	{name: "volume stamp", pattern: volume + `\.kaas-volume\.json`, blame: `stamp`},
+	{name: "volume stamp", pattern: volume + `\.kaas-volume\.json`, blame: `identity file`},
 	{name: "clock file", pattern: volume + `\.kaas-clock`},
 	{name: "reserve", pattern: volume + `\.kaas-reserve`},
 	{name: "storage trials", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-trials(?:/.*)?`, transient: true},
@@ -145,7 +145,7 @@ func (k kind) blames(warnings, name string) bool {
 	if match := inTopic.FindStringSubmatch(name); match != nil {
 		names = []string{match[1] + `-0`}
 	} else if match := inSlot.FindStringSubmatch(name); match != nil {
-		names = []string{`(coordinator[-/]|slot\W+)` + match[1] + `\b`}
+		names = []string{`(coordinator(?:[-/]| partition )|slot\W+)` + match[1] + `\b`}
 	}
 	if k.blame != "" {
 		names = append(names, k.blame)

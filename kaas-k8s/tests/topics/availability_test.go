@@ -50,7 +50,7 @@ func TestTopicWithoutItsVolumeIsNotReady(t *testing.T) {
 		for _, step := range []struct {
 			removed bool
 			want    string
-		}{{true, "False VolumeMissing: partitions lie on the volume bulk"}, {false, "True"}} {
+		}{{true, "False VolumeMissing: partitions are on the volume bulk"}, {false, "True"}} {
 			c.poolRemoved.Store(step.removed)
 			c.restart()
 			c.settle()

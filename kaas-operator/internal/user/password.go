@@ -139,7 +139,7 @@ func passwordOutcome(state passwordState, secret string) outcome {
 		done.message = "the Secret " + secret + " has the new password; the previous one works until " +
 			state.OverlapEnd.Format(time.RFC3339)
 	default:
-		done.reason, done.message = reasonReady, "the Secret "+secret+" has the user's login"
+		done.reason, done.message = reasonReady, "the Secret "+secret+" has the user's credentials"
 	}
 	return done
 }

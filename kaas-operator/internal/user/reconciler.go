@@ -155,7 +155,7 @@ func username(user *v1alpha1.KafkaUser) (string, error) {
 	case user.Spec.Principal == "":
 		return "CN=" + user.Name, nil
 	case !isUser || name == "*":
-		return "", problemf(reasonInvalid, "%s is not a single user and cannot log in; remove spec.authentication",
+		return "", problemf(reasonInvalid, "%s is not a single user and cannot authenticate; remove spec.authentication",
 			user.Spec.Principal)
 	}
 	return name, nil

@@ -48,7 +48,7 @@ func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 	client, err := firstToAnswer(ctx, clients)
 	if err != nil {
 		if c.DataDir != "" && errors.Is(err, kerr.IllegalSaslState) {
-			return nil, fmt.Errorf("the listener at %s takes no logins: leave out --data-dir, or name another one with --bootstrap-server", strings.Join(c.Servers, ", "))
+			return nil, fmt.Errorf("the listener at %s does not use SASL: leave out --data-dir, or name another one with --bootstrap-server", strings.Join(c.Servers, ", "))
 		}
 		return nil, fmt.Errorf("cannot ask the Kafka at %s: %w (%s)", strings.Join(c.Servers, ", "), err, c.advice(err))
 	}
@@ -115,9 +115,9 @@ func firstToAnswer(ctx context.Context, clients []*kgo.Client) (winner *kgo.Clie
 }
 
 func (c Cluster) advice(err error) string {
-	text := cmp.Or(Advice(err), "--bootstrap-server names another; --command-config says how to log in")
+	text := cmp.Or(Advice(err), "--bootstrap-server names another; --command-config supplies credentials")
 	if c.DataDir == "" {
-		text += "; where the data of kaas is, --data-dir logs in without a password"
+		text += "; with access to the data directory of kaas, --data-dir needs no password"
 	}
 	return text
 }

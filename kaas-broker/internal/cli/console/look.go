@@ -101,7 +101,7 @@ func (c *connection) ask(ctx context.Context, topic string, create bool) (server
 	servers := strings.Join(failures, ", ")
 	switch {
 	case found.lasts:
-		found.text = fmt.Sprintf("refused by %s: %s", servers, cmp.Or(advice, "--command-config says how to log in"))
+		found.text = fmt.Sprintf("refused by %s: %s", servers, cmp.Or(advice, "--command-config supplies credentials"))
 	case advice != "":
 		found.text = fmt.Sprintf("cannot ask the Kafka at %s: %s", servers, advice)
 	default:

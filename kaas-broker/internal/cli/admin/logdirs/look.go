@@ -243,7 +243,7 @@ func (v *View) add(t tale) {
 }
 
 // errUntold: no broker has said anything of a volume that one is configured with.
-var errUntold = errors.New("no broker tells of it")
+var errUntold = errors.New("no broker reports it")
 
 // findBlind adds the brokers that are configured without a volume.
 func (v *View) findBlind() {
