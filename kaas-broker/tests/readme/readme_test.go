@@ -73,6 +73,14 @@ func TestTutorialPage(t *testing.T) {
 		}
 	}
 	person := &newcomer{page: page, dir: t.TempDir(), env: append(plainEnvironment(), "PATH="+path)}
+	t.Cleanup(func() {
+		logs, _ := filepath.Glob(filepath.Join(person.dir, "*.log"))
+		for _, name := range logs {
+			if text, _ := os.ReadFile(name); t.Failed() {
+				t.Logf("%s:\n%s", filepath.Base(name), text)
+			}
+		}
+	})
 	person.followPage(t, harness.Root(t))
 }
 
