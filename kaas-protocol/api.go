@@ -10,9 +10,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// API is one row of the dispatch table: the handler of one Kafka request key, for every version
-// that is offered (see MaxVersion). Only keys with a row are advertised, and those that belong to
-// this package and need none: SaslHandshake (17), ApiVersions (18) and SaslAuthenticate (36).
+// API is the handler of one Kafka request key, for every version that is offered (see MaxVersion).
+// The server advertises the configured APIs and its built-in ones: SaslHandshake (17), ApiVersions
+// (18) and SaslAuthenticate (36).
 type API struct {
 	// Key is the Kafka API key.
 	Key int16
@@ -26,33 +26,34 @@ type API struct {
 	//
 	// Deprecated: Set Listener.Mechanisms, and the server answers both requests.
 	BeforeAuth bool
-	// Grace keeps the context of the FinishFunc alive for so long after the connection has ended,
-	// unless the server stops. It is for requests that change something: Kafka carries out a
-	// request that it has read, whether or not the client waits for the response.
+	// Grace keeps the context of the FinishFunc alive for this long after the connection has ended,
+	// unless the server stops. It is for requests that change something: Kafka executes a request
+	// that it has read, whether or not the client waits for the response.
 	Grace time.Duration
 	// Start begins the request.
 	Start StartFunc
-	// MaxVersion returns the highest version that is offered now, or a negative number while the API
-	// is not offered. Versions above those of codec.Latest are never offered. nil offers the versions
-	// of codec.Lookup, and is an error for a key that only codec.Latest has.
+	// MaxVersion returns the highest version that is offered now, or a negative number while the
+	// API is not offered. Versions above those of codec.Latest are never offered. nil offers the
+	// versions of codec.Lookup, and is an error for a key that only codec.Latest has.
 	//
-	// It is called concurrently, for every request of the API and for ApiVersions, and must not block.
-	// A request above the result closes its connection, even if the version was offered when the
-	// connection was opened; clients then reconnect and negotiate again.
+	// It is called concurrently, for every request of the API and for ApiVersions, and must not
+	// block. A request above the result closes its connection, even if the version was offered when
+	// the connection was opened; clients then reconnect and negotiate again.
 	MaxVersion func() int16
 }
 
-// StartFunc begins a request on the connection's reader goroutine: while it runs nothing more is
-// read from that connection. Long waits and long work belong into the function it returns, which
+// StartFunc begins a request on the connection's reader goroutine, so nothing more is read from
+// that connection while it runs. Do slow work and waiting in the function that it returns, which
 // must not be nil.
 //
 // The context ends when the connection ends or the server stops.
 type StartFunc func(ctx context.Context, r *Request) FinishFunc
 
-// FinishFunc completes a request on the connection's writer goroutine, when every earlier response
-// has been sent. It is called exactly once, also when the connection has ended meanwhile: then its
-// context is already canceled (but see API.Grace), and its reply is released and settled instead of
-// sent. An error closes the connection and is logged, unless it is the context's.
+// FinishFunc completes a request on the connection's writer goroutine, after every earlier response
+// has been sent. It is called exactly once, even if the connection has ended. Its context is then
+// already canceled (but see API.Grace), and the server releases the reply's sections and calls
+// Reply.Settle without sending anything. An error closes the connection, and is logged unless it is
+// the context's.
 type FinishFunc func(ctx context.Context) (Reply, error)
 
 // Request is one decoded request.
@@ -72,10 +73,10 @@ type Request struct {
 	exchange *exchange // nil outside of a server
 }
 
-// Forget gives back what the request is charged for, its frame and what decoding it took, before it
-// is answered. It is for a request whose answer may wait for other clients, as long as these like
-// (JoinGroup, SyncGroup): what is kept of it meanwhile is the handler's to bound, and no byte of
-// Message may be among that. Only a FinishFunc may call it, on its own goroutine.
+// Forget removes the request's frame and decoded message from the server's memory accounting before
+// the response is ready. It is for requests that may wait indefinitely for other clients, such as
+// JoinGroup and SyncGroup. The handler must then drop all references to Message's bytes, and limit
+// what it keeps itself. Only a FinishFunc may call it, on its own goroutine.
 func (r *Request) Forget() {
 	r.Message = nil
 	if x := r.exchange; x != nil {
@@ -84,8 +85,9 @@ func (r *Request) Forget() {
 	}
 }
 
-// Mute keeps the connection's next requests in the socket for d. It never shortens a mute. The
-// StartFunc of a pipelined API needs it: more requests are read before Reply.Throttle is known.
+// Mute stops reading requests from the connection for d. It never shortens an earlier mute. The
+// StartFunc of a pipelined API needs it, because more requests are read before Reply.Throttle is
+// known.
 func (r *Request) Mute(d time.Duration) {
 	if x := r.exchange; x != nil && d > 0 {
 		x.pipeline.mute(time.Now().Add(d))
@@ -96,15 +98,13 @@ func (r *Request) Mute(d time.Duration) {
 // (request.timeout.ms).
 const chargePatience = 30 * time.Second
 
-// ErrNoRoom is that an answer has found no room beside others in time.
+// ErrNoRoom means that Request.Charge timed out waiting for memory.
 var ErrNoRoom = errors.New("not enough memory for so large a response beside the others")
 
-// Charge counts so many bytes of memory for the answer, until it has been sent, and waits for their
-// room among everything that is not records, for half a minute at most. It is for a handler whose
-// answer is large beside its request: without it, many clients that ask for such answers at the
-// same time, and read them slowly, would take more memory than there is. Only a FinishFunc may call
-// it, and not concurrently. The error is ErrNoRoom or the context's cause; nothing was counted
-// then.
+// Charge reserves memory for the response from Limits.TotalPlainBytes until the response is sent,
+// and waits up to 30 s for it. Call it before building a response that is much larger than its
+// request, or many slow clients could exhaust the memory. Only a FinishFunc may call it, and not
+// concurrently. On an error, ErrNoRoom or the context's cause, nothing is reserved.
 func (r *Request) Charge(ctx context.Context, bytes int64) error {
 	x := r.exchange
 	if x == nil {
@@ -130,8 +130,8 @@ func (r *Request) Charge(ctx context.Context, bytes int64) error {
 	return nil
 }
 
-// Refund gives back bytes that Charge has counted and that the answer has turned out not to need.
-// Only a FinishFunc may call it, and not concurrently.
+// Refund releases bytes that Charge has reserved and the response does not need. Only a FinishFunc
+// may call it, and not concurrently.
 func (r *Request) Refund(bytes int64) {
 	if x := r.exchange; x != nil && bytes > 0 {
 		x.server.plain.release(share{bytes, bytes})

@@ -25,14 +25,14 @@ type ConnInfo struct {
 	Local, Remote net.Addr
 	// TLS is the state after the handshake; nil on plaintext connections.
 	TLS *tls.ConnectionState
-	// Subject is who the peer is; without a principal it has not authenticated yet. Without an
-	// address it gets that of Remote.
+	// Subject is the client's identity. It has no principal before authentication. Its address
+	// defaults to that of Remote.
 	Subject auth.Subject
 	// Principal is used when Subject has none.
 	//
 	// Deprecated: Set Subject.Principal.
 	Principal string
-	// Draining is closed when the server begins to drain; nil never is.
+	// Draining is closed when the server begins to drain. It may be nil.
 	Draining <-chan struct{}
 }
 
@@ -75,7 +75,7 @@ func (c *Conn) setSubject(s auth.Subject) {
 	c.subject.Store(&s)
 }
 
-// ID is unique within the process and fit for logs.
+// ID is unique within the process and suitable for logs.
 func (c *Conn) ID() string { return c.info.ID }
 
 // Listener is the name of the listener that accepted the connection: answers that name brokers use
@@ -91,11 +91,12 @@ func (c *Conn) Remote() net.Addr { return c.info.Remote }
 // TLS is the state after the handshake, nil on plaintext connections.
 func (c *Conn) TLS() *tls.ConnectionState { return c.info.TLS }
 
-// Draining is closed when the server begins to drain: a parked request (a long poll) should then
-// answer with what it has. Nil for a Conn without a server.
+// Draining is closed when the server begins to drain. A long poll should then respond with what it
+// has. It is nil for a Conn without a server.
 func (c *Conn) Draining() <-chan struct{} { return c.info.Draining }
 
-// Subject is who the client is. Do not change it. Before authentication it has no principal.
+// Subject is the client's identity, which the caller must not change. It has no principal before
+// authentication.
 func (c *Conn) Subject() *auth.Subject { return c.subject.Load() }
 
 // Principal is that of Subject, for example "User:alice"; empty before authentication.

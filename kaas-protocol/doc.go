@@ -1,6 +1,6 @@
-// Package protocol serves Kafka's wire protocol over TCP: it owns listeners, connections, the
-// dispatch gate and the order of responses. It knows nothing of topics, partitions or storage: each
-// Kafka API is an [API] row given in [Config], and what a row answers is sent as it is.
+// Package protocol serves Kafka's wire protocol over TCP: it owns listeners, connections, request
+// dispatch and the order of responses. It knows nothing of topics, partitions or storage: each
+// Kafka API is an [API] in [Config], whose responses are sent unchanged.
 //
 // # Life cycle
 //
@@ -17,6 +17,6 @@
 // # Memory
 //
 // The server bounds the memory of requests and responses by itself, so a simple handler can ignore
-// [Request.Charge], [Request.Refund], [Request.Forget], [Reply].Recycle and [Reply].Settle. They are
-// for handlers that build large responses, wait for other clients, or keep bytes of a request.
+// [Request.Charge], [Request.Refund], [Request.Forget], [Reply].Recycle and [Reply].Settle. They
+// are for handlers that build large responses, wait for other clients, or keep bytes of a request.
 package protocol

@@ -10,17 +10,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// Quotas decides how fast clients may come. Handlers make them wait by Reply.Throttle; this is for
-// what happens before there is a handler. Its methods are called for each connection or request and
-// must not block.
+// Quotas throttles clients before a handler runs; handlers use Reply.Throttle. Its methods are
+// called for each connection or request, and must not block.
 type Quotas interface {
-	// Connect counts a connection that an address opens and reports whether it is served (KIP-612).
+	// Connect counts a new connection from an address, and reports whether to accept it (KIP-612).
 	Connect(address netip.Addr) bool
-	// Hold is how long the first request of a key on a connection is left in the socket, so that a
-	// client that has to wait gains nothing by a new connection.
+	// Hold returns how long to delay reading a connection's first request with this key, so that a
+	// throttled client gains nothing by reconnecting.
 	Hold(c *Conn, key int16) time.Duration
-	// Refused counts a request of so many bytes for which the connection of an authenticated client
-	// is closed, because nobody can read it. The header is as far as it could be read.
+	// Refused counts an unreadable request of this size, which closes the connection of an
+	// authenticated client. The header may be incomplete.
 	Refused(c *Conn, header codec.RequestHeader, size int)
 }
 

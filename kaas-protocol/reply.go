@@ -10,32 +10,31 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
-// Reply is what a handler answers. The zero Reply sends nothing (Produce with acks=0).
+// Reply is a handler's response. The zero Reply sends nothing (Produce with acks=0).
 type Reply struct {
 	// Message is the response; nil sends nothing. It is encoded at its own version, which must be
 	// the request's.
 	Message kmsg.Response
 	// Sections are the record bytes of a *kmsg.FetchResponse, indexed like its Topics and their
-	// Partitions: Sections[t][p]. Missing rows and nil entries mean no records. The RecordBatches
-	// fields of the message are ignored. Every section is released exactly once, whether it was
-	// sent or not.
+	// Partitions: Sections[t][p]. Missing and nil entries mean no records. The RecordBatches fields
+	// of the message are ignored. Every section is released exactly once, whether it was sent or
+	// not.
 	Sections [][]Section
-	// Throttle mutes the connection for this long while the response is sent and after it
-	// (KIP-219): the next request is not read before, unless it is arriving already. It also
-	// applies when Message is nil.
+	// Throttle mutes the connection for this long from when the response is sent (KIP-219). A
+	// request that is already being read is not affected. It also applies when Message is nil.
 	Throttle time.Duration
 	// Close closes the connection after sending, or at once when Message is nil. Later requests of
 	// the connection are not answered.
 	Close bool
-	// Recycle says that nobody keeps any byte of the request: its frame may hold another one from
-	// now on. Leave it false whenever in doubt.
+	// Recycle lets the server reuse the request's frame. Set it only if nothing refers to the
+	// request's bytes any more.
 	Recycle bool
-	// Settle is for a handler that has passed bytes of the request on: it returns when nobody reads
-	// them any more, and says instead of Recycle whether the frame may hold another request. It is
-	// called when the answer was sent or could not be, also of a Reply that comes with an error.
-	// Until it returns the request counts against what the server holds, and the next one is not
-	// answered: else clients that leave, or do not wait, could have more on its way to a slow disk
-	// than there is memory. It must not wait for the client.
+	// Settle replaces Recycle for a handler that has passed the request's bytes on, as to a pending
+	// write. It blocks until they are no longer in use, and reports whether the frame may be
+	// reused. The server calls it after sending the response or failing to, even if the handler
+	// returned an error. Until it returns, the request counts against the memory limits and the
+	// next one is not answered, so clients cannot queue unlimited data for a slow disk. It must not
+	// wait for the client.
 	Settle func() (recycle bool)
 }
 
@@ -49,7 +48,7 @@ type Section interface {
 	// File is the open file and the absolute offset in it where the section starts, for sendfile;
 	// ok is false when there is no file. The file stays open until Release.
 	File() (f *os.File, offset int64, ok bool)
-	// Release gives the section back.
+	// Release frees the section.
 	Release()
 }
 

@@ -9,10 +9,9 @@ import (
 	"time"
 )
 
-// Serve accepts and serves connections, after Listen, until the context ends (which closes every
-// connection at once) or Shutdown or Close is called, and returns when every goroutine of the
-// server has ended. It returns nil after an orderly end, and ErrServerClosed when the server is not
-// in the state to be served.
+// Serve accepts and serves connections. Call Listen first. It runs until Shutdown or Close is
+// called, or until the context ends, which closes every connection at once. It returns nil after
+// all goroutines of the server have ended, or ErrServerClosed if the server cannot be started.
 func (s *Server) Serve(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

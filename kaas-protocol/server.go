@@ -131,13 +131,12 @@ func (s *Server) Addr(listener string) net.Addr {
 	return nil
 }
 
-// Bound changes the bounds on connections while the server runs: MaxConnections,
-// MaxConnectionsPerIP, its overrides and ConnectionRate. Other limits are not looked at, and
-// connections that there are stay.
+// Bound changes the connection limits at run time: MaxConnections, MaxConnectionsPerIP, its
+// overrides and ConnectionRate. It ignores the other limits, and keeps existing connections.
 func (s *Server) Bound(limits Limits) { s.admission.bound(limits.withDefaults()) }
 
-// BoundListener changes the bounds on connections of one listener while the server runs; 0 is no
-// bound. An unknown name changes nothing.
+// BoundListener changes the connection limits of one listener at run time. Zero means no limit. An
+// unknown name changes nothing.
 func (s *Server) BoundListener(name string, maxConnections int, perSecond float64) {
 	for _, l := range s.listeners {
 		if l.config.Name == name {

@@ -11,13 +11,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// AbortedTransaction is a transaction of this partition that ended in an abort. Readers of
-// committed records leave its batches out.
+// AbortedTransaction is an aborted transaction in this partition. A read_committed consumer skips
+// its batches.
 type AbortedTransaction struct {
 	ProducerID  int64
 	FirstOffset int64 // of its first batch
 	LastOffset  int64 // of its marker
-	LastStable  int64 // the last stable offset behind its marker: what is aborted later begins there or behind
+	// LastStable is the last stable offset after its marker. Transactions that are aborted later
+	// begin at or after it.
+	LastStable int64
 }
 
 // abortedEntrySize is that of Kafka's AbortedTxn: version 0 as int16, then producer id, first, last
@@ -110,11 +112,10 @@ func decodeAborted(b []byte) (AbortedTransaction, error) {
 	return a, nil
 }
 
-// AbortedIn lists the aborted transactions that overlap the offsets from from to below to,
-// ascending by marker (Kafka's collectAbortedTransactions). Give it bounds that Read with
-// ReadOptions.Committed has returned records for: behind the last stable offset nothing is decided.
-// Ask it before the section is released: compaction forgets what is aborted once nobody reads a
-// record of it. It works for as long as Read does.
+// AbortedIn lists the aborted transactions that overlap the offsets [from, to), ordered by marker
+// (Kafka's collectAbortedTransactions). Pass the bounds of a Read with ReadOptions.Committed:
+// transactions after the last stable offset are undecided. Call it before releasing that section,
+// because compaction may then drop the entries. It works for as long as Read does.
 //
 // Errors: ErrOffsetOutOfRange, ErrClosed, *StorageError, *CorruptionError.
 func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {

@@ -13,22 +13,25 @@ type AppendResult struct {
 	BaseOffset     int64
 	LastOffset     int64
 	LogStartOffset int64
-	AppendTime     int64 // ms since 1970 when the log stamps batches, else -1; of a duplicate its largest timestamp, as Kafka answers
-	Duplicate      bool  // a retry of a batch that is in the log already: BaseOffset is the original's
+	// AppendTime is the batch's LogAppendTime in ms since 1970, or -1 without Config.AppendTime.
+	// For a duplicate it is the largest timestamp, as in Kafka.
+	AppendTime int64
+	// Duplicate means that the batch was a retry. BaseOffset is then that of the original.
+	Duplicate bool
 }
 
-// Ticket stands for an append whose bytes are on their way to the disk.
+// Ticket tracks an append until it is durable.
 type Ticket struct {
 	result AppendResult
 	group  *commitGroup // nil when the original of a duplicate is durable already
 }
 
-// Result is known at once. It means nothing to a client before WaitWritten or WaitDurable
+// Result is available at once. Do not pass it to a client until WaitWritten or WaitDurable has
 // succeeded.
 func (t Ticket) Result() AppendResult { return t.result }
 
-// WaitWritten waits until the batch is written, not synced (acks=1). The end of ctx ends the wait,
-// never the append.
+// WaitWritten waits until the batch is written, not synced (acks=1). Canceling ctx ends only the
+// wait, not the append.
 func (t Ticket) WaitWritten(ctx context.Context) error {
 	if t.group == nil {
 		return nil
@@ -36,9 +39,9 @@ func (t Ticket) WaitWritten(ctx context.Context) error {
 	return t.group.written.wait(ctx)
 }
 
-// WaitDurable waits until the high watermark has passed the batch: with FlushMessages 1 it is then
-// synced and the fence check behind it succeeded (acks=all). The end of ctx ends the wait, never
-// the append: the batch may still become durable.
+// WaitDurable waits until the high watermark has passed the batch (acks=all). With FlushMessages 1,
+// the batch is then synced, and a later claim check has succeeded. Canceling ctx ends only the
+// wait: the batch may still become durable.
 func (t Ticket) WaitDurable(ctx context.Context) error {
 	if t.group == nil {
 		return nil
@@ -46,8 +49,8 @@ func (t Ticket) WaitDurable(ctx context.Context) error {
 	return t.group.durable.wait(ctx)
 }
 
-// Written is closed when WaitWritten would return at once; nil when it would already. For those who
-// wait for something else beside it.
+// Written returns a channel for use in a select. It is closed when WaitWritten would no longer
+// block, and is nil if that is already so.
 func (t Ticket) Written() <-chan struct{} {
 	if t.group == nil {
 		return nil
@@ -55,7 +58,7 @@ func (t Ticket) Written() <-chan struct{} {
 	return t.group.written.pending()
 }
 
-// Durable is the same for WaitDurable.
+// Durable is like Written, for WaitDurable.
 func (t Ticket) Durable() <-chan struct{} {
 	if t.group == nil {
 		return nil
@@ -63,13 +66,13 @@ func (t Ticket) Durable() <-chan struct{} {
 	return t.group.durable.pending()
 }
 
-// AppendOptions tell kinds of appends apart. The zero value is a client's batch.
+// AppendOptions select the kind of append. The zero value is for a client's batch.
 type AppendOptions struct {
-	// Verified says that the transaction of a transactional batch was confirmed by its coordinator,
-	// see Partition.Verify. A batch needs it while no transaction of its producer and epoch is open
-	// here, unless Config.VerifyTransactions is off.
+	// Verified proves that the coordinator has confirmed the batch's transaction; see
+	// Partition.Verify. The first batch of a transaction needs it, unless Config.VerifyTransactions
+	// is off.
 	Verified Verification
-	// Sync asks for a sync even where FlushMessages would allow to wait, as transaction markers do.
+	// Sync forces a sync regardless of FlushMessages, as for transaction markers.
 	Sync bool
 }
 
@@ -83,9 +86,9 @@ func recordTimestamp(b batch.Batch) int64 {
 }
 
 // Append assigns offsets to a valid batch in order of arrival and queues it. It never waits for a
-// file operation. It sets the batch's base offset and leader epoch, and its timestamps where the
-// log stamps them. Its bytes may be used again once WaitWritten has returned nil; after an error a
-// write that hangs may still read them, so they are left to the garbage collector.
+// file operation. It sets the batch's base offset and leader epoch, and with Config.AppendTime its
+// timestamps. The caller may reuse the batch's memory after WaitWritten has returned nil. After an
+// error it must not, because a hung write may still read it.
 //
 // Errors: ErrOutOfOrderSequence and ErrProducerEpoch for idempotent producers,
 // ErrInvalidTransaction for a transactional batch that is not verified and for one outside of its

@@ -32,8 +32,8 @@ type journaling struct {
 type binding struct{ journal *ownJournal }
 
 // Unbind makes the partition independent of the journal for the rest of this leadership. Call it
-// before Abandon where the partition is given up as planned: abandoning a bound partition closes
-// the journal, and all others have to rebind. Handover and Move unbind by themselves.
+// before Abandon in a planned release of the partition: abandoning a bound partition closes the
+// journal, and all other partitions have to bind again. Handover and Move unbind by themselves.
 func (p *Partition) Unbind(ctx context.Context) error {
 	p.journaling.never.Store(true)
 	if err := p.rebind(ctx); err != nil {

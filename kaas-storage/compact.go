@@ -14,15 +14,14 @@ import (
 // errInputsGone: retention or DeleteRecords has taken a file that was being compacted.
 var errInputsGone = errors.New("a file that was being compacted is gone")
 
-// Compact compacts what may be compacted now, whether or not there is enough of it to be worth it,
-// and returns when the result is durable and in use. The engine does the same by itself where
-// Config.Compact is set, see Options.CompactionInterval. The last segment is never compacted, as in
-// Kafka.
+// Compact compacts all eligible segments now, regardless of the dirty ratio, and returns when the
+// result is durable and in use. With Config.Compact, the engine also does this in the background;
+// see Options.CompactionInterval. As in Kafka, the last segment is never compacted.
 //
-// It waits while another compaction on the volume runs. When ctx ends, so does the compaction. An
-// error leaves the log as it was.
+// Only one compaction runs on a volume at a time. Canceling ctx stops the compaction. After an
+// error the log is unchanged.
 //
-// Errors: what ctx says, why the leadership ended, *StorageError, *CorruptionError.
+// Errors: that of ctx, the reason why the leadership ended, *StorageError, *CorruptionError.
 func (p *Partition) Compact(ctx context.Context) error {
 	select {
 	case p.volume.compactions.token <- struct{}{}:

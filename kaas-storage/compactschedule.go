@@ -38,8 +38,8 @@ func newCompactions() *compactions {
 	return &compactions{token: make(chan struct{}, 1), last: time.Now(), failing: make(map[*Partition]compactionFailure)}
 }
 
-// SetCompaction changes Options.CompactionInterval and Options.CompactionMemory while the engine
-// works. A compaction that runs goes on as it has begun.
+// SetCompaction changes Options.CompactionInterval and Options.CompactionMemory at run time. A
+// running compaction keeps the old values.
 func (e *Engine) SetCompaction(interval time.Duration, memory int) {
 	o := Options{CompactionInterval: interval, CompactionMemory: memory}.withDefaults()
 	e.compaction.interval.Store(int64(o.CompactionInterval))

@@ -6,31 +6,55 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Config is what an operator may change about one partition while it is open. The zero value is of
-// no use: start from DefaultConfig. Names in brackets are Kafka's topic configurations.
+// Config holds the settings of one partition, which can change while it is open. The zero value is
+// not valid: start from DefaultConfig. Names in brackets are Kafka's topic configurations.
 type Config struct {
-	SegmentBytes   int64         // roll when the next batch would pass this size [segment.bytes]; 14 bytes to 2 GiB - 1
-	SegmentAge     time.Duration // roll when the next batch is newer than the segment's first by more, by their largest timestamps [segment.ms]
-	IndexInterval  int           // bytes of log between index entries [index.interval.bytes]
-	RetentionAge   time.Duration // drop closed segments whose newest record is older; negative = keep [retention.ms]
-	RetentionBytes int64         // drop closed segments while the log is larger; negative = keep [retention.bytes]
-	Delete         bool          // retention and DeleteRecords may remove records [cleanup.policy has delete]
-	Compact        bool          // the log is compacted [cleanup.policy has compact]
-	FlushMessages  int64         // records between syncs [flush.messages]; 1 = every commit is durable before it is acknowledged
-	FlushInterval  time.Duration // longest time between syncs when FlushMessages > 1 [flush.ms]; never more than a second
-	AppendTime     bool          // the broker's clock stamps batches [message.timestamp.type=LogAppendTime]
-	ProducerExpiry time.Duration // how long the state of an idle producer without an open transaction is kept [producer.id.expiration.ms]
+	// SegmentBytes is the largest size of a segment, from 14 bytes to 2 GiB - 1 [segment.bytes].
+	SegmentBytes int64
+	// SegmentAge rolls the segment when a batch is that much newer than the segment's first batch,
+	// by their largest timestamps [segment.ms].
+	SegmentAge time.Duration
+	// IndexInterval is the number of log bytes between index entries [index.interval.bytes].
+	IndexInterval int
+	// RetentionAge deletes closed segments whose newest record is older. Negative means no limit
+	// [retention.ms].
+	RetentionAge time.Duration
+	// RetentionBytes deletes closed segments while the log is larger. Negative means no limit
+	// [retention.bytes].
+	RetentionBytes int64
+	// Delete lets retention and DeleteRecords remove records [cleanup.policy has delete].
+	Delete bool
+	// Compact enables compaction [cleanup.policy has compact].
+	Compact bool
+	// FlushMessages is the number of records between syncs. With 1, every commit is durable before
+	// it is acknowledged [flush.messages].
+	FlushMessages int64
+	// FlushInterval is the longest time between syncs if FlushMessages is above 1. It is capped at
+	// one second [flush.ms].
+	FlushInterval time.Duration
+	// AppendTime gives batches the broker's time [message.timestamp.type=LogAppendTime].
+	AppendTime bool
+	// ProducerExpiry is how long the state of an idle producer without an open transaction is kept
+	// [producer.id.expiration.ms].
+	ProducerExpiry time.Duration
 
-	MinCleanableDirtyRatio float64       // share of bytes that no compaction has seen from which one is worth it [min.cleanable.dirty.ratio]
-	MinCompactionLag       time.Duration // segments with a newer record are not compacted; 0 or negative = none [min.compaction.lag.ms]
-	MaxCompactionLag       time.Duration // a record is compacted at the latest then; 0 or negative = whenever it is worth it [max.compaction.lag.ms]
-	DeleteRetention        time.Duration // how long what deletes a key stays readable [delete.retention.ms]
+	// MinCleanableDirtyRatio is the share of uncompacted bytes at which a compaction starts
+	// [min.cleanable.dirty.ratio].
+	MinCleanableDirtyRatio float64
+	// MinCompactionLag exempts segments with a newer record from compaction. Zero or negative
+	// exempts none [min.compaction.lag.ms].
+	MinCompactionLag time.Duration
+	// MaxCompactionLag is the age at which a record is compacted regardless of the dirty ratio.
+	// Zero or negative means no limit [max.compaction.lag.ms].
+	MaxCompactionLag time.Duration
+	// DeleteRetention is how long a tombstone stays readable [delete.retention.ms].
+	DeleteRetention time.Duration
 
-	// CompressionLevels are those with which compaction compresses what it keeps of a batch
-	// [compression.gzip.level, compression.lz4.level, compression.zstd.level].
+	// CompressionLevels apply when compaction compresses a batch again [compression.gzip.level,
+	// compression.lz4.level, compression.zstd.level].
 	CompressionLevels batch.Levels
 
-	// VerifyTransactions demands a Verification with the first batch of a transaction [broker:
+	// VerifyTransactions requires a Verification with the first batch of a transaction [broker:
 	// transaction.partition.verification.enable].
 	VerifyTransactions bool
 }

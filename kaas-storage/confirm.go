@@ -60,9 +60,9 @@ func (g *checkGate) finish(run *checkRun, ok bool) {
 	close(run.done)
 }
 
-// Confirm returns nil when a fence check that began at or after notBefore has succeeded: at that
-// time no other owner could have acknowledged anything. Answers that are computed without an append
-// need it. All waiters share checks, also those of commits, and so do all partitions of a journal.
+// Confirm returns nil after a claim check that began at or after notBefore has succeeded. That
+// proves that no other leader had acknowledged anything by then, which a response without an append
+// relies on. Concurrent callers, commits and the partitions of one journal share their checks.
 func (p *Partition) Confirm(ctx context.Context, notBefore time.Time) error {
 	if err := p.Err(); err != nil || p.checks.since(notBefore) {
 		return err

@@ -10,22 +10,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// DestroyPartition deletes a partition's directory under parent. The order makes it safe to stop
-// anywhere and to be finished by anybody: the claim that no epoch is above fences every owner and
-// every taker; without a manifest nobody takes what is left; that claim goes last. The caller has
-// raised the cluster's epoch floor above HighestEpoch before, so that a topic of the same name
-// starts above it.
+// DestroyPartition deletes a partition's directory under parent. It can be interrupted at any
+// point, and any process can finish it. It first makes the highest possible claim, which fences
+// every leader and takeover, then removes the manifests, and removes that claim last. The caller
+// must first raise the cluster's epoch floor above HighestEpoch, so that a new topic of the same
+// name starts above it.
 //
-// A file that an old owner made meanwhile lets the removal begin again; the end of ctx ends it
-// between two tries. What comes back each time, or is not ours, ends in vfs.ErrNotEmpty.
+// If a former leader creates a file meanwhile, the removal starts again, until ctx ends. A file
+// that keeps coming back, or is not the engine's, results in vfs.ErrNotEmpty.
 //
 // A partition that is bound to a journal needs Volume.DestroyPartition.
 func DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
 	return destroyPartition(ctx, nil, parent, name)
 }
 
-// DestroyPartition is the function of that name for a partition that may be bound to a journal in
-// the volume's root. It fences that journal too.
+// DestroyPartition is like the package's DestroyPartition, for a partition that may be bound to a
+// journal in the volume's root. It fences that journal too.
 func (v *Volume) DestroyPartition(ctx context.Context, parent vfs.Dir, name string) error {
 	return destroyPartition(ctx, v, parent, name)
 }

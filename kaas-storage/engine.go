@@ -19,35 +19,47 @@ import (
 
 // Options configure an engine. The zero value works: it logs and measures nothing.
 type Options struct {
-	Logger            zerolog.Logger
-	MeterProvider     metric.MeterProvider // nil: no metrics
-	Tripwires         *batch.Tripwires     // counts where records are decoded; nil: not counted
-	IODeadline        time.Duration        // for one file operation; 0 means 30 s
-	RetentionInterval time.Duration        // between retention passes; 0 means 5 min, negative means never
-	IdleAfter         time.Duration        // without an append before files are closed; 0 means 5 s
-	Clock             *clock.Clock         // by which records and producers are old, unless their volume has an earlier time; nil: one of its own
-	MaxProducers      int                  // that all partitions remember together, 400 bytes each; 0 means 1,000,000. One remembers 250,000 at most
+	Logger        zerolog.Logger
+	MeterProvider metric.MeterProvider // nil: no metrics
+	// Tripwires counts the places that decode records. It may be nil.
+	Tripwires  *batch.Tripwires
+	IODeadline time.Duration // for one file operation; 0 means 30 s
+	// RetentionInterval is the time between retention passes. Zero means 5 min, negative means
+	// never.
+	RetentionInterval time.Duration
+	// IdleAfter is the time without an append after which files are closed. Zero means 5 s.
+	IdleAfter time.Duration
+	// Clock determines the age of records and producers, unless the volume's time is earlier. If it
+	// is nil, the engine creates one.
+	Clock *clock.Clock
+	// MaxProducers limits the producer states of all partitions together, at 400 bytes each. Zero
+	// means 1,000,000. One partition keeps at most 250,000.
+	MaxProducers int
 
-	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle before
-	// a checkpoint; 0 means IdleAfter.
+	// CheckpointAfter is how long a partition with under 1 MiB after its recovery point is idle
+	// before a checkpoint; 0 means IdleAfter.
 	CheckpointAfter time.Duration
-	// CheckpointEarly makes those checkpoints after IdleAfter already: on a local disk all of them,
-	// on a file server as many as add a few per cent to its calls. Damage in a tail can look like a
-	// crash, and damage below the recovery point cannot.
+	// CheckpointEarly makes those checkpoints after IdleAfter instead: all of them on a local disk,
+	// and on a file server as many as add a few percent to its calls. That helps because damage
+	// after the recovery point can be mistaken for a crash.
 	CheckpointEarly bool
 	// MaxOpenPartitions is how many partitions, the most recently appended to, keep their active
 	// segment open while they are idle. That takes one descriptor each, and four at most.
 	MaxOpenPartitions int
-	// CommitInterval is the least time between two syncs of a journal, and between two small commits
-	// of an unbound partition. It trades latency for fewer file calls.
+	// CommitInterval is the least time between two syncs of a journal, and between two small
+	// commits of an unbound partition. It trades latency for fewer file calls.
 	CommitInterval time.Duration
 	Journal        JournalOptions
 	// TailCacheBytes bounds the memory for copies of recent batches, which serve consumers at the end
 	// of a partition without a file call. 0 means no cache.
 	TailCacheBytes int64
 
-	CompactionInterval time.Duration // between passes over compacted logs; 0 means 15 s, negative means never [log.cleaner.backoff.ms]
-	CompactionMemory   int           // bytes for the keys of the one compaction that runs on a volume; 0 means 16 MiB [log.cleaner.dedupe.buffer.size]
+	// CompactionInterval is the time between compaction passes. Zero means 15 s, negative means
+	// never [log.cleaner.backoff.ms].
+	CompactionInterval time.Duration
+	// CompactionMemory is the size in bytes of a compaction's key map; each volume runs one at a
+	// time. Zero means 16 MiB [log.cleaner.dedupe.buffer.size].
+	CompactionMemory int
 }
 
 func (o Options) withDefaults() Options {
@@ -80,7 +92,7 @@ func (o Options) withDefaults() Options {
 // commit follows a journal call that has timed out.
 func (o *Options) journalDeadline() time.Duration { return o.IODeadline / 2 }
 
-// Engine owns what the partitions of one process share: background work and the bounds on it.
+// Engine owns what the partitions of one process share: background work and its limits.
 type Engine struct {
 	options Options
 	metrics *metrics
@@ -116,8 +128,8 @@ func NewEngine(o Options) (*Engine, error) {
 	return e, nil
 }
 
-// Close abandons the partitions that are still open and waits for all background work, but not
-// longer than for one file operation: then it returns ErrStalled.
+// Close abandons the partitions that are still open and waits for all background work. After
+// Options.IODeadline it gives up and returns ErrStalled.
 func (e *Engine) Close() error {
 	e.mu.Lock()
 	e.closed = true
@@ -151,41 +163,43 @@ func (e *Engine) Close() error {
 // TakeOptions describe a partition to be taken over.
 type TakeOptions struct {
 	Label    string  // such as "topic-3", for logs and metrics
-	Volume   *Volume // nil: its identity, free space and time are not looked at
-	MinEpoch Epoch   // the new epoch is not below it: what the assignment says
+	Volume   *Volume // nil: the volume's identity, free space and time are ignored
+	MinEpoch Epoch   // the lowest epoch to use, from the assignment
 	Config   Config
 	// Essential lets the partition append and compact on a full volume, down to a hard margin. It
 	// is for small logs that consumers need, such as those of committed offsets.
 	Essential bool
-	// JournalRoot is the directory of Volume whose JournalDir the partition uses; "" is the volume's
-	// root. All leaders of a partition must pass the same, also while the journal is disabled.
+	// JournalRoot is the directory of Volume whose JournalDir the partition uses; "" is the
+	// volume's root. All leaders of a partition must pass the same, also while the journal is
+	// disabled.
 	JournalRoot string
 	// Path is the partition's directory, relative to JournalRoot. Without it the partition is never
 	// bound to a journal.
 	Path string
-	// Repair makes the takeover read the whole log and repair it, at the cost of what is damaged:
-	// see Repair and Engine.PlanRepair. It needs free space for the damaged segments.
+	// Repair makes the takeover read the whole log and repair it, discarding what is damaged: see
+	// Repair and Engine.PlanRepair. It needs free space for the damaged segments.
 	Repair bool
-	// Plan is what PlanRepair has returned, or nil. It holds the journal's copies of damaged batches,
-	// which a handover before the repair would release.
+	// Plan is what PlanRepair has returned, or nil. It holds the journal's copies of damaged
+	// batches, which a handover before the repair would release.
 	Plan *Repair
-	// Entitled is asked once the claim is made, and before any other is removed: an error leaves
-	// the partition to its owner. A process that was told to own the partition and has been
-	// replaced since must answer with one, or it would fence its successor. May be nil.
+	// Entitled confirms that the partition is still assigned to this process. It is called after
+	// the new claim is made and before any other is removed, so an error leaves the current leader
+	// in place. A process that has been replaced must return an error, or it would fence its
+	// successor. It may be nil.
 	Entitled func() error
 	// Ended is called once when the leadership ends by a fence or an error, not by Abandon or
 	// Handover. It must not block. May be nil.
 	Ended func(error)
 }
 
-// Take makes this process the owner of the partition in dir, whoever owned it: the old owner is
-// fenced, its durable records are found, and its tail is made durable again. directory belongs to
-// the partition afterwards and is closed with it, also on an error.
+// Take makes this process the leader of the partition in directory. It fences the previous leader,
+// finds its durable records, and makes its tail durable again. Take owns directory from then on,
+// and closes it with the partition or on an error.
 //
-// Errors: *MovedError (it lies elsewhere and is to be taken there); ErrNoManifest, ErrDeleted,
-// ErrFutureVersion, *CorruptionError (all final until somebody acts); ErrFenced (another taker was
-// faster: read the assignment again); ErrNotFencing (the volume is unsafe, see
-// Volume.FencingError); ErrStorageFull, *StorageError and what ctx says (worth a retry).
+// Errors: *MovedError (take the partition over on the other volume); ErrNoManifest, ErrDeleted,
+// ErrFutureVersion, *CorruptionError (all permanent until an operator acts); ErrFenced (another
+// takeover won: read the assignment again); ErrNotFencing (the volume is unsafe, see
+// Volume.FencingError); ErrStorageFull, *StorageError and that of ctx (retriable).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
 	if o.Volume == nil {
 		o.Volume = e.unnamed

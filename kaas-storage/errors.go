@@ -7,18 +7,18 @@ import (
 	"syscall"
 )
 
-// What a caller branches on. Errors that the engine returns wrap one of these, a *StorageError or a
+// The sentinel errors. Errors that the engine returns wrap one of these, a *StorageError or a
 // *CorruptionError.
 var (
-	// ErrFenced: another owner claimed the partition with a higher epoch. Nothing more is
+	// ErrFenced: another leader claimed the partition with a higher epoch. Nothing more is
 	// acknowledged here.
 	ErrFenced = errors.New("fenced by a higher epoch")
-	// ErrClosed: this owner closed or handed over the partition.
+	// ErrClosed: this leader closed or handed over the partition.
 	ErrClosed = errors.New("partition is closed")
 	// ErrStalled: a file operation did not finish within Options.IODeadline; whether it will is
 	// unknown.
 	ErrStalled = errors.New("storage did not answer in time")
-	// ErrStorageFull: the volume has no room for more records. Reads go on.
+	// ErrStorageFull: the volume has no free space for more records. Reads still work.
 	ErrStorageFull = errors.New("storage is full")
 	// ErrOffsetOutOfRange: the offset is below the log start or above the log end.
 	ErrOffsetOutOfRange = errors.New("offset out of range")
@@ -32,8 +32,8 @@ var (
 	// of a producer that has a transaction open, or a marker of no producer (Kafka's
 	// INVALID_TXN_STATE).
 	ErrInvalidTransaction = errors.New("batch is not part of the producer's transaction")
-	// ErrCoordinatorEpoch: a marker without identity, of an earlier coordinator than the producer's
-	// last marker (Kafka's TRANSACTION_COORDINATOR_FENCED).
+	// ErrCoordinatorEpoch: a marker without an identity has a lower coordinator epoch than the
+	// producer's last marker (Kafka's TRANSACTION_COORDINATOR_FENCED).
 	ErrCoordinatorEpoch = errors.New("marker is of an earlier coordinator")
 	// ErrNoManifest: the directory was never prepared as a partition, or lost its manifests. It is
 	// never taken over.
@@ -44,16 +44,16 @@ var (
 	ErrMoved = errors.New("partition has moved to another volume")
 	// ErrFutureVersion: a file was written by a later version of this software.
 	ErrFutureVersion = errors.New("written by a later version")
-	// ErrForeignVolume: the volume's identity stamp names another cluster or another volume.
+	// ErrForeignVolume: the volume's identity file names another cluster or another volume.
 	ErrForeignVolume = errors.New("volume belongs to another cluster")
-	// ErrUnstamped: this is not the volume that was stamped, but what lies where it should be, such
-	// as the directory that it was mounted on.
+	// ErrUnstamped: the volume's identity file is missing, usually because the volume is not
+	// mounted.
 	ErrUnstamped = errors.New("volume has no identity file")
-	// ErrNotFencing: on this file system the owner of a log would not notice that another has taken
-	// over. Nothing is kept on it.
+	// ErrNotFencing: on this file system a leader would not notice a takeover, so no log is stored
+	// on it.
 	ErrNotFencing = errors.New("this file system cannot fence")
-	// ErrRemovalUnnoticed: a new leader has removed a claim, and the claim still passes its check, so
-	// the old leader would go on acknowledging. It matches ErrNotFencing too.
+	// ErrRemovalUnnoticed: a new leader has removed a claim, and the claim still passes its check,
+	// so the old leader would go on acknowledging. It matches ErrNotFencing too.
 	ErrRemovalUnnoticed = fmt.Errorf("%w: a removed claim still passes its check", ErrNotFencing)
 )
 
@@ -63,7 +63,7 @@ func isGone(err error) bool {
 	return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE)
 }
 
-// StorageError is a failed file operation. It ends the epoch of the partition that it happened in.
+// StorageError is a failed file operation. It ends the leadership of the affected partition.
 type StorageError struct { //nolint:revive // storage.Error would say nothing where it is met
 	Op   string // what was tried, such as "sync" or "write manifest"
 	Path string // directory or file, as opened
@@ -80,7 +80,7 @@ func (e *StorageError) Unwrap() error { return e.Err }
 type CorruptionError struct {
 	Dir    string // the partition's directory
 	File   string // the file in it
-	Offset int64  // byte position in the file, -1 when the file as a whole is meant
+	Offset int64  // byte position in the file; -1 for the whole file
 	Cause  string
 }
 

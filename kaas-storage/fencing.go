@@ -19,15 +19,13 @@ const probePrefix = ".kaas-probe."
 // from a crash: others may be at work on theirs.
 const probeLifetime = time.Hour
 
-// CheckFencing tries, in a directory, what every claim relies on: that a directory can be made
-// once, and that whoever holds it learns of its removal. It returns ErrNotFencing where that is not
-// so, a *StorageError where it could not be tried or what it made could not be removed, both where
-// both hold, and nil otherwise. One process cannot see whether a removal on another machine is
-// noticed, too; package storagecheck tries that.
+// CheckFencing tests in a directory what claims rely on: only one Mkdir of a name succeeds, and a
+// process that holds a directory open notices its removal. It returns ErrNotFencing if the test
+// fails, and a *StorageError if it could not run or clean up; an error can match both. One process
+// cannot test removals by another machine; package storagecheck does that.
 //
-// Four questions: mkdir is the atomic step; a probe that a crash leaves behind is removed by
-// whoever comes an hour later; nothing is written in its name, so that nobody need be fenced; and
-// the name is random, so that it is nobody else's.
+// Four questions: mkdir is the atomic step; a later check removes a probe that a crash has left an
+// hour before; nothing is written under the probe, so no fence is needed; and its name is random.
 func CheckFencing(dir vfs.Dir) error {
 	name := probeName()
 	if err := dir.Mkdir(name); err != nil {

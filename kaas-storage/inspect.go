@@ -11,13 +11,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Inspection is what a partition's directory says about its log, read without a claim and without
-// changing anything. Of a partition that is led meanwhile it is a view that may be torn: files that
-// its leader removes are missing, what it appends may end in the middle of a batch.
+// Inspection describes a partition's log from its directory, without a claim and without changes.
+// If the partition has a leader, the view may be inconsistent: files may be missing, and the last
+// batch may be incomplete.
 type Inspection struct {
 	Claims       []string        `json:"claims"`
-	MovedTo      string          `json:"movedTo,omitempty"` // the volume that the partition has left this directory for
-	Manifest     string          `json:"manifest"`          // the one that counts
+	MovedTo      string          `json:"movedTo,omitempty"` // the volume that it has moved to
+	Manifest     string          `json:"manifest"`          // the current one
 	Journal      string          `json:"journal,omitempty"` // that it names; see BoundJournal
 	Epoch        Epoch           `json:"epoch"`
 	LogStart     int64           `json:"logStart"`
@@ -25,7 +25,7 @@ type Inspection struct {
 	LeaderEpochs []LeaderEpoch   `json:"leaderEpochs"`
 	Producers    []ProducerState `json:"producers"`
 	Segments     []SegmentInfo   `json:"segments"`
-	Garbage      []string        `json:"garbage"` // files that nobody reads any more
+	Garbage      []string        `json:"garbage"` // files that are no longer used
 
 	dir      vfs.Dir
 	journals vfs.Dir // nil without UseJournals
@@ -37,7 +37,7 @@ type Inspection struct {
 // RecoveryPoint is where a takeover begins to scan.
 type RecoveryPoint struct {
 	Offset  int64  `json:"offset"`
-	Segment string `json:"segment"` // empty when no batch of the newest epoch is below it
+	Segment string `json:"segment"` // empty if the newest epoch has no batch before it
 	Bytes   int64  `json:"bytes"`   // position in the segment
 }
 
@@ -52,8 +52,8 @@ type SegmentInfo struct {
 	Name  string `json:"name"`
 	Base  int64  `json:"base"`
 	Epoch Epoch  `json:"epoch"`
-	End   int64  `json:"end"`   // offset behind its last record; -1 for those of the newest epoch, which is open
-	Valid int64  `json:"valid"` // bytes that count, of an open epoch all that are there
+	End   int64  `json:"end"`   // next offset; -1 in the newest epoch, which is still open
+	Valid int64  `json:"valid"` // bytes that belong to the log; all in an open epoch
 	Bytes int64  `json:"bytes"` // of the file
 }
 
@@ -181,8 +181,8 @@ type PlacedBatch struct {
 	Batch    batch.Batch // valid until the next one
 }
 
-// Batches walks the valid bytes of one of Segments, named by its index. An error is the last thing
-// that comes; it is a *CorruptionError where the bytes are no batches. Checksums are not looked at.
+// Batches iterates over the valid bytes of the segment with this index in Segments. An error ends
+// the iteration; it is a *CorruptionError if the bytes are not batches. Checksums are not verified.
 func (i *Inspection) Batches(segment int) iter.Seq2[PlacedBatch, error] {
 	s := i.segments[segment]
 	return func(yield func(PlacedBatch, error) bool) {

@@ -18,10 +18,15 @@ const JournalDir = journal.Dir
 // JournalOptions tune the journal, which Engine.EnableJournal switches on. The zero value has the
 // defaults.
 type JournalOptions struct {
-	MaxBytes      int64 // size of one journal at which commits go directly to segments; 0 means 128 MiB
-	FileBytes     int64 // size of one of its files; 0 means an eighth of MaxBytes
-	MaxGroupBytes int64 // larger commit groups are written once, directly; 0 means 32 KiB, and 4 MiB is the most
-	Always        bool  // also journal a commit that has no other to share the write with
+	// MaxBytes is the size of a journal at which commits bypass it. Zero means 128 MiB.
+	MaxBytes int64
+	// FileBytes is the size of one journal file. Zero means an eighth of MaxBytes.
+	FileBytes int64
+	// MaxGroupBytes is the size above which a commit bypasses the journal. Zero means 32 KiB, and
+	// the maximum is 4 MiB.
+	MaxGroupBytes int64
+	// Always also journals a commit that has no other commit to share the write with.
+	Always bool
 }
 
 func (o JournalOptions) withDefaults() JournalOptions {

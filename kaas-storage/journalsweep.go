@@ -11,9 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// SweepJournals removes the journals below root on a volume that are closed, or whose owner is dead,
-// once no takeover can need them. root is as TakeOptions.JournalRoot. left counts the journals that
-// remain, open ones included.
+// SweepJournals removes the journals below root on a volume that are closed, or whose owner is
+// dead, once no takeover can need them. root is as TakeOptions.JournalRoot. left counts the
+// journals that remain, open ones included.
 //
 // Any process may sweep at any time. If dead is wrong, the owner loses its journal and no record.
 func (e *Engine) SweepJournals(ctx context.Context, v *Volume, root string, dead func(owner string) bool) (left int, err error) {

@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Log is a partition for a program that wants a durable log and no broker: records in, records out.
-// For tickets, or batches as they are, use Partition. It is safe for concurrent use.
+// Log is a durable log of records, for programs that need no broker. To work with tickets or raw
+// batches, use Partition. It is safe for concurrent use.
 type Log struct {
 	engine    *Engine // nil if the log shares one
 	partition *Partition
@@ -21,19 +21,18 @@ type Log struct {
 // Record is what a Log stores.
 type Record struct {
 	Offset    int64     // given by Append
-	Timestamp time.Time // of millisecond precision; zero stands for the time of Append
+	Timestamp time.Time // in millisecond precision; zero means the time of Append
 	Key       []byte    // nil for none
 	Value     []byte    // nil for none
 	Headers   []batch.Header
 }
 
-// Append writes the records together and returns the offset of the first; the others follow it.
-// When it returns nil they are on the disk and survive a crash of the machine.
+// Append writes the records atomically, at consecutive offsets, and returns the first offset. When
+// it succeeds they are on disk and survive a crash of the machine.
 //
-// After an error they may have been written all the same, together: the end of ctx ends the wait
-// and not the write, and a disk can fail after it. Who appends them again may find them twice, so
-// give records something to be known by where that matters. An error of the disk, and ErrFenced,
-// end the log: open it again to go on.
+// After an error the records may still have been written: canceling ctx does not cancel the write,
+// and a disk can fail after it. A retry can therefore create duplicates, so give records an id if
+// that matters. A disk error or ErrFenced ends the log: open it again to continue.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
 	builder := batch.NewBuilder()
 	for _, r := range records {
@@ -53,17 +52,17 @@ func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err e
 	return ticket.Result().BaseOffset, ticket.WaitDurable(ctx)
 }
 
-// Bounds returns the first offset that can be read and the one behind the last.
+// Bounds returns the first readable offset, and the offset of the next record.
 func (l *Log) Bounds() (start, end int64) {
 	o := l.partition.Offsets()
 	return o.LogStart, o.HighWatermark
 }
 
-// Trim removes the records below an offset. They are gone for good when it returns nil; the files
-// that held them go soon after, each as a whole (Config.SegmentBytes). An offset at or below the
-// start changes nothing. After an error the records may be gone or not.
+// Trim removes the records below an offset, durably. Their files are deleted soon after, in whole
+// segments (Config.SegmentBytes). An offset at or below the start changes nothing. After an error
+// the records may or may not be removed.
 //
-// Errors: ErrOffsetOutOfRange above the end or below 0, or why the log has ended.
+// Errors: ErrOffsetOutOfRange above the end or below 0, or the reason why the log has ended.
 func (l *Log) Trim(ctx context.Context, offset int64) error {
 	if offset < 0 { // DeleteRecords takes -1 for the end
 		return fmt.Errorf("trim below offset %d: %w", offset, ErrOffsetOutOfRange)
@@ -72,9 +71,9 @@ func (l *Log) Trim(ctx context.Context, offset int64) error {
 	return err
 }
 
-// Read ranges over the records from an offset to the end of the log as it is when the range comes
-// to it. An offset below the start or above the end is ErrOffsetOutOfRange. An error is the last
-// thing yielded. Records may be kept.
+// Read iterates over the records from an offset until it reaches the end of the log. An offset
+// below the start or above the end yields ErrOffsetOutOfRange. An error ends the iteration. The
+// caller may retain the records.
 func (l *Log) Read(from int64) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		if _, err := l.readOn(from, yield); err != nil && !errors.Is(err, errStopped) {
@@ -83,8 +82,8 @@ func (l *Log) Read(from int64) iter.Seq2[Record, error] {
 	}
 }
 
-// Follow is Read that waits at the end of the log for more, until ctx ends or the log is closed or
-// fenced. It always ends with an error: what ctx says, ErrClosed, ErrFenced, or what went wrong.
+// Follow is like Read, but waits for new records at the end of the log. It always ends with an
+// error: that of ctx, ErrClosed, ErrFenced, or a read error.
 func (l *Log) Follow(ctx context.Context, from int64) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
 		moved := make(chan struct{}, 1)
@@ -179,13 +178,11 @@ func (l *Log) yieldBatch(b batch.Batch, from int64, yield func(Record, error) bo
 	return nil
 }
 
-// Partition gives access to all that the engine offers: tickets, offsets by timestamp, deleting
-// records.
+// Partition returns the underlying partition, for tickets, offsets by timestamp and the like.
 func (l *Log) Partition() *Partition { return l.partition }
 
-// Close makes everything durable and closes the log, so that opening it again has nothing to
-// repair; ctx bounds the wait. After an error the log is closed too, and what was acknowledged is
-// safe.
+// Close makes everything durable and closes the log, so that the next open needs no recovery. ctx
+// limits the wait. After an error the log is closed too, and acknowledged records are safe.
 func (l *Log) Close(ctx context.Context) error {
 	err := l.partition.Handover(ctx)
 	if l.engine != nil {

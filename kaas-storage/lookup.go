@@ -19,18 +19,15 @@ type TimestampOffset struct {
 
 var noRecord = TimestampOffset{Offset: -1, Timestamp: batch.NoTimestamp, LeaderEpoch: NoEpoch}
 
-// OffsetForTimestamp returns the first record at or behind the log start and below limit whose
-// timestamp is ms or later, looking inside batches (Kafka's ListOffsets by time). limit is the high
-// watermark or the last stable offset.
+// OffsetForTimestamp returns the first record from the log start to below limit whose timestamp is
+// ms or later (Kafka's ListOffsets by time). limit is the high watermark or the last stable offset.
 //
-// It decodes the records of one batch, which batch.SiteTimestampLookup counts: the first whose
-// largest timestamp is late enough. Where that one does not show such a record it returns the
-// batch's first offset, with its largest timestamp: who reads from there misses nothing. That is so
-// for a batch that would take more than batch.DefaultLimit uncompressed, and for one whose producer
-// has sent a wrong timestamp or what nobody can decode. Kafka looks into batches as they come, and
-// then need not doubt them.
+// It decodes only the first batch whose largest timestamp is late enough, and counts that as
+// batch.SiteTimestampLookup. If that batch cannot be decoded, exceeds batch.DefaultLimit
+// uncompressed, or has no such record, the result is its first offset and its largest timestamp. A
+// consumer that starts there misses nothing.
 //
-// Four searches run at a time on one volume, and two of them look into a batch; the others wait.
+// A volume runs four searches at a time, of which two may decode a batch.
 func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (TimestampOffset, error) {
 	return p.lookUp(ctx, func() (TimestampOffset, error) { return p.firstSince(ctx, ms, limit) })
 }

@@ -250,10 +250,12 @@ func readManifest(dir vfs.Dir, e Epoch) (*manifest, error) {
 	return m, nil
 }
 
-// InitPartition writes the first manifest of an empty partition: its leaders start above floor, the
-// cluster's epoch floor. A directory that has any manifest is left as it is, so that the call can
-// be repeated. One that was led but has none has lost its log, which an empty one would hide:
-// ErrNoManifest. ErrDeleted: somebody is deleting it.
+// InitPartition writes the first manifest of an empty partition. Its leaders start above floor, the
+// cluster's epoch floor. A directory that has a manifest is left unchanged, so the call can be
+// repeated.
+//
+// Errors: ErrNoManifest if the directory has had a leader but has no manifest, because an empty log
+// would hide the loss; ErrDeleted if it is being deleted.
 func InitPartition(dir vfs.Dir, floor Epoch) error {
 	names, err := listPartition(dir)
 	if err != nil {

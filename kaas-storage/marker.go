@@ -18,18 +18,18 @@ type MarkerAppend struct {
 	RaisesEpoch bool
 }
 
-// AppendMarker ends the transaction that the producer has open here, if any, with a control batch.
-// Without one the marker is appended all the same, as in Kafka: it raises the producer's epoch. A
-// marker is synced and checked before WaitDurable returns, whatever FlushMessages says.
+// AppendMarker ends the producer's open transaction with a control batch. As in Kafka, the marker
+// is also appended if none is open, and raises the producer's epoch. A marker is always synced
+// before WaitDurable returns, regardless of FlushMessages.
 //
-// A marker whose identity is not above the producer's last is a duplicate: nothing is appended, and
-// the ticket is that of the last one's commit. One without identity, an administrator's abort, is
-// never a duplicate; it is refused when its coordinator's epoch is below that of the last marker
-// (ProducerAppendInfo.checkCoordinatorEpoch).
+// A marker whose identity is not above that of the producer's last marker is a duplicate: nothing
+// is appended, and the ticket waits for the earlier marker. A marker without an identity (an
+// administrator's abort) is never a duplicate, but is refused if its coordinator epoch is below
+// that of the last marker (ProducerAppendInfo.checkCoordinatorEpoch).
 //
 // Errors: ErrInvalidTransaction for a negative producer id or epoch, ErrProducerEpoch for an epoch
-// below the producer's or against RaisesEpoch, ErrCoordinatorEpoch, ErrStorageFull, or why the
-// leadership ended.
+// that is below the producer's or violates RaisesEpoch, ErrCoordinatorEpoch, ErrStorageFull, or the
+// reason why the leadership ended.
 func (p *Partition) AppendMarker(m MarkerAppend) (Ticket, error) {
 	if m.ProducerID < 0 || m.Epoch < 0 {
 		return Ticket{}, fmt.Errorf("marker of producer %d, epoch %d: %w", m.ProducerID, m.Epoch, ErrInvalidTransaction)

@@ -11,20 +11,19 @@ import (
 
 // MoveOptions describe the move of a partition to another volume.
 type MoveOptions struct {
-	Volume *Volume // that it shall lie on; its ID is told to those who come to the old directory
-	// Dir is an empty directory there, durable with the levels above it, whose name no other move
-	// of this partition has: the epoch of the leader that moves it is in it. Move closes it.
+	Volume *Volume // the target; the old directory records its ID
+	// Dir is an empty directory on the target, which must be durable, as must its parents. Its name
+	// must contain this leader's epoch, so that no other move uses it. Move closes it.
 	Dir vfs.Dir
-	// BytesPerSecond bounds the copying while the partition is served; 0 means no bound. It is
-	// exceeded at the end where appends come faster.
+	// BytesPerSecond throttles the copy while the partition is served. Zero means no limit. The
+	// last phase exceeds it if appends arrive faster.
 	BytesPerSecond int64
-	// Progress is told how many bytes have been copied, and how many there are. It must not block.
-	// May be nil.
+	// Progress receives the copied and the total bytes. It must not block, and may be nil.
 	Progress func(copied, total int64)
 }
 
-// MovedError is returned by Take for a directory that a partition has left: it now lies on that
-// volume, in the directory made for the move of that epoch. It is ErrMoved.
+// MovedError is what Take returns for a partition that has moved. It names the new volume, and the
+// epoch that identifies the directory there. It matches ErrMoved.
 type MovedError struct {
 	Volume string
 	Epoch  Epoch
@@ -54,32 +53,32 @@ var errTooFast = errors.New("producers append faster than the target volume take
 // errLongPause ends a move for which producers would have to wait too long.
 var errLongPause = fmt.Errorf("the last step of the move took more than %v: %w", maxPause, ErrStalled)
 
-// Move copies the partition while it is served, pauses appends for the rest (they fail with
-// ErrClosed, which is worth a retry), and ends this leadership. Reads go on until Abandon. The next
-// leader takes the directory of the target.
+// Move copies the partition to another volume while it is served. For the last part it refuses
+// appends with ErrClosed, which is retriable, and then it ends this leadership. Reads work until
+// Abandon. The next leader takes over the target directory.
 //
-// After an error the partition is served as before if Err is nil, and what was copied is garbage,
-// for DestroyPartition. If Err is not nil, the partition is to be taken again where it was: Take
-// says if it has moved after all.
+// If Move fails and Err is nil, the partition is served as before, and the caller removes the copy
+// with DestroyPartition. If Err is not nil, take over the old directory again: Take reports whether
+// the partition has moved after all.
 //
-// Errors: ErrStorageFull (the target), ErrStalled, ErrFenced, ErrClosed, *StorageError, and what
-// ctx says.
+// Errors: ErrStorageFull (the target), ErrStalled, ErrFenced, ErrClosed, *StorageError, and that of
+// ctx.
 //
-// What it does to the disk, and why it is safe. The copy has a name that no other move has, and no
-// leader: nobody takes it before somebody was sent there. The atomic step is one rename in the old
-// directory, of the claim, to a name that says where the partition is. A taker ends a leadership by
-// removing the same claim. The file system does one of both:
+// Why it is safe: the copy has a unique name, and no leader until the old directory points to it.
+// The atomic step renames the claim in the old directory to a name that points to the copy. A
+// concurrent takeover removes the same claim, so only one of the two succeeds.
 //
-//   - The taker removes it first. The rename fails, the copy is garbage, and the taker has every
-//     record, because this leader has acknowledged nothing that is not in the old directory.
-//   - The rename comes first. Nothing is acknowledged behind it: the leadership has ended in this
-//     process before. The copy has every record, synced before. The taker lists again after it has
-//     removed the claims that it saw, finds the name, and gives way.
+// If the removal is first, the rename fails and the copy is garbage. The new leader has every
+// record, because all acknowledged records are in the old directory.
 //
-// A process that is frozen during the move can do no harm when it goes on: its claim is gone, so
-// its rename fails. It can be stopped anywhere: before the rename everything is as it was, behind
-// it the copy is whole. A server crash may undo the rename until it is synced: the mover tells
-// nobody before that, and whoever finds the name syncs it before he follows it (confirmMoved).
+// If the rename is first, the copy is synced and complete, and this leadership has already ended.
+// The takeover lists the directory again after it has removed the claims, finds the pointer, and
+// gives up.
+//
+// A frozen process does no harm when it resumes: its claim is gone, so its rename fails. A move can
+// be interrupted at any point. A server crash may undo the rename until it is synced, so Move
+// reports success only after the sync, and a takeover syncs the pointer before following it
+// (confirmMoved).
 func (p *Partition) Move(ctx context.Context, o MoveOptions) error {
 	m := &mover{p: p, o: o, began: time.Now(), copies: make(map[segmentName]*fileCopy)}
 	err := m.move(ctx)

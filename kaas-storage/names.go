@@ -12,7 +12,7 @@ import (
 // before. On the wire it is Kafka's leader epoch. Valid epochs are 0 to math.MaxInt32.
 type Epoch int32
 
-// NoEpoch stands where Kafka's protocol sends -1: unknown, or not checked.
+// NoEpoch is Kafka's -1: the epoch is unknown, or is not checked.
 const NoEpoch Epoch = -1
 
 // claimDeleted is the number of a claim that no leader can hold: the partition is being deleted. It

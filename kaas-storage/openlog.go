@@ -39,7 +39,7 @@ func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = 
 // records after a week.
 func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config = c } }
 
-// WithRepair reads the whole log, and gives up what is damaged instead of failing. The log may then
+// WithRepair reads the whole log, and discards what is damaged instead of failing. The log may then
 // have gaps; Partition.Repaired says which.
 func WithRepair() LogOption { return func(l *logOptions) { l.take.Repair = true } }
 
@@ -68,8 +68,9 @@ func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOpt
 	return log, nil
 }
 
-// OpenLog is the function of that name for one of several logs on a volume. They share this engine,
-// the volume's free space and, after EnableJournal, its journal. Close them before the engine.
+// OpenLog is like the package's OpenLog, for one of several logs on a volume. They share this
+// engine, the volume's free space and, after EnableJournal, its journal. Close them before the
+// engine.
 //
 // A log that a crash has left bound to a journal opens only through this method.
 func (e *Engine) OpenLog(ctx context.Context, v *Volume, path string, opts ...LogOption) (*Log, error) {

@@ -11,13 +11,13 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// Partition is one log, led by this process at one epoch. It ends when another owner takes over,
+// Partition is one log, led by this process at one epoch. It ends when another leader takes over,
 // when a file operation fails or takes too long, or when it is closed; a new leadership is a new
 // Partition. All methods are safe for concurrent use.
 //
 // Lock order: maintenance, then mu, then the locks inside segments. mu is never held across a file
-// operation; maintenance is, and therefore a channel: whoever waits for it stops waiting with its
-// context, or when the leadership ends.
+// operation. maintenance is, so it is a channel, and a wait for it ends with the context or the
+// leadership.
 type Partition struct {
 	engine *Engine
 	volume *Volume
@@ -100,9 +100,9 @@ type dirtyBytes struct {
 // Offsets is a view of a log's bounds. LogStart <= LastStable <= HighWatermark <= LogEnd.
 type Offsets struct {
 	LogStart      int64 // first offset that can be read
-	LastStable    int64 // behind the last record that read_committed may see: no transaction below it is undecided
-	HighWatermark int64 // behind the last record that is acknowledged and may be seen
-	LogEnd        int64 // behind the last record that was appended
+	LastStable    int64 // end of what read_committed sees: all transactions below are decided
+	HighWatermark int64 // end of the records that are acknowledged and readable
+	LogEnd        int64 // offset of the next append
 }
 
 // newPartition opens for service what a takeover produced.
@@ -153,12 +153,12 @@ func (p *Partition) Label() string { return p.label }
 // Epoch is this leadership's epoch, which it writes into the batches that it appends.
 func (p *Partition) Epoch() Epoch { return p.claim.epoch }
 
-// Done is closed when this leadership ends; Err then says why. Reads below the watermark go on
+// Done is closed when this leadership ends; Err then says why. Reads below the high watermark work
 // until Abandon or Handover.
 func (p *Partition) Done() <-chan struct{} { return p.ended }
 
-// Closed is closed once Abandon or Handover has closed every file, those of sections that are still
-// being sent excepted.
+// Closed is closed once Abandon or Handover has closed every file, except those of sections that
+// are not released yet.
 func (p *Partition) Closed() <-chan struct{} { return p.closed }
 
 // Err returns nil while the partition is led here, else why not: it wraps ErrFenced, ErrStalled,
@@ -177,14 +177,13 @@ func (p *Partition) Offsets() Offsets {
 	return Offsets{LogStart: start, LastStable: stable, HighWatermark: high, LogEnd: max(p.logEnd.Load(), high)}
 }
 
-// Config returns the configuration in force.
+// Config returns the current configuration.
 func (p *Partition) Config() Config { return *p.config.Load() }
 
-// SetConfig puts another configuration in force, for appends from now on and for the next retention
-// pass.
+// SetConfig replaces the configuration, for later appends and the next retention pass.
 func (p *Partition) SetConfig(c Config) { p.config.Store(&c) }
 
-// Size is the bytes of all segments that hold records, as far as readers may see them.
+// Size returns the readable bytes of all segments.
 func (p *Partition) Size() int64 {
 	var size int64
 	for _, s := range *p.segments.Load() {
@@ -200,7 +199,7 @@ func (p *Partition) Producers() []ProducerState {
 	return p.producers.states()
 }
 
-// Producer returns the state of one of them; found is false when it has none here.
+// Producer returns the state of one producer. found is false if the partition has none.
 func (p *Partition) Producer(id int64) (state ProducerState, found bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -220,8 +219,8 @@ func (p *Partition) EpochForOffset(offset int64) Epoch {
 }
 
 // OffsetForLeaderEpoch answers Kafka's OffsetForLeaderEpoch (KIP-101, KIP-279): the largest known
-// epoch that is not above the asked one, and the offset behind its last record. (NoEpoch, -1) means
-// unknown. The end of the current epoch is the high watermark.
+// epoch that is not above the requested one, and its end offset. (NoEpoch, -1) means unknown. The
+// end of the current epoch is the high watermark.
 func (p *Partition) OffsetForLeaderEpoch(asked Epoch) (Epoch, int64) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -229,8 +228,8 @@ func (p *Partition) OffsetForLeaderEpoch(asked Epoch) (Epoch, int64) {
 	return epoch, end
 }
 
-// Watch sends to ch, without blocking, whenever the watermark moves and when the leadership ends.
-// Give ch a buffer of one. stop ends it.
+// Watch sends to ch, without blocking, whenever the high watermark moves and when the leadership
+// ends. Give ch a buffer of one. Call stop to unregister.
 func (p *Partition) Watch(ch chan<- struct{}) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -286,16 +285,17 @@ func (p *Partition) fail(err error) {
 }
 
 // Abandon ends the leadership and closes everything without writing anything: for a partition that
-// is fenced, failed, or being deleted. The claim's name stays: the next taker removes it. The
+// is fenced, failed, or being deleted. The claim stays until the next leader removes it. The
 // journal of a bound partition is closed; see Unbind.
 func (p *Partition) Abandon() {
 	p.fail(fmt.Errorf("%s: %w", p.label, ErrClosed))
 	p.engine.dispose(p)
 }
 
-// Handover ends the leadership in good order, so that the next taker has nothing to scan or copy:
-// it commits what was appended, moves the recovery point to the end, removes its claim and closes.
-// After an error the partition is abandoned, which is as safe, only slower.
+// Handover ends the leadership gracefully, so that the next leader has nothing to scan or copy. It
+// commits pending appends, moves the recovery point to the end, removes the claim and closes the
+// partition. After an error the partition is abandoned, which is equally safe but makes the next
+// takeover slower.
 func (p *Partition) Handover(ctx context.Context) error {
 	p.mu.Lock()
 	p.handover = true

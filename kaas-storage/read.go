@@ -15,9 +15,13 @@ import (
 
 // ReadOptions bound one read.
 type ReadOptions struct {
-	MaxBytes        int  // the section is cut here, maybe inside a batch, as Kafka does
-	AtLeastOneBatch bool // the first batch comes whole even if it is larger (KIP-74)
-	Committed       bool // nothing at or behind the last stable offset (read_committed); what is aborted is left in, see Partition.AbortedIn
+	// MaxBytes limits the section. As in Kafka, it may end inside a batch.
+	MaxBytes int
+	// AtLeastOneBatch returns the first batch whole, even if it is larger (KIP-74).
+	AtLeastOneBatch bool
+	// Committed stops at the last stable offset (read_committed). Aborted batches are included; see
+	// Partition.AbortedIn.
+	Committed bool
 }
 
 // cut returns the size of a section, given the bytes that are readable and those of its first batch.
@@ -30,8 +34,8 @@ func (o ReadOptions) cut(readable, first int64) int64 {
 }
 
 // Section is a run of bytes of one log file: whole batches, except that the last may be cut by
-// ReadOptions.MaxBytes. Its bytes never change. Release must be called, once; until then the file
-// is kept.
+// ReadOptions.MaxBytes. Its bytes never change. The caller must call Release; the file stays open
+// until then.
 type Section struct {
 	segment  *segment
 	file     vfs.File
@@ -50,8 +54,8 @@ func (s *Section) Size() int64 { return s.size }
 // or in a later one: waiting will not make it larger.
 func (s *Section) More() bool { return s.more }
 
-// End is an offset that no batch of the section reaches. Where the index is sparse it may lie
-// behind some batches that follow. The error is a *StorageError.
+// End returns an offset above all batches of the section. Because the index is sparse, it may also
+// be above some later batches. The error is a *StorageError.
 func (s *Section) End() (int64, error) {
 	if s.cached() {
 		return s.cachedEnd, nil
@@ -95,20 +99,21 @@ func (s *Section) File() (file *os.File, offset int64, ok bool) {
 	return file, s.offset, file != nil
 }
 
-// Release gives the file back. Further calls do nothing.
+// Release releases the file. Further calls do nothing.
 func (s *Section) Release() {
 	if s.released.CompareAndSwap(false, true) {
 		s.segment.log.release()
 	}
 }
 
-// Read returns the bytes from the batch that holds offset on, or the next one where compaction has
-// taken it, below the high watermark or the last stable offset and within one segment; nil when
-// offset is that bound or above and not beyond the log end. It works for as long as the partition
-// is open, also after its leadership ended: what is below the watermark never changes.
+// Read returns a section of one segment. It begins with the batch that contains offset, or with the
+// next batch if compaction has removed that one, and ends at or before the high watermark or the
+// last stable offset. It is nil for an offset from that bound up to the log end. Read works until
+// the partition is closed, even after the leadership has ended, because records below the high
+// watermark never change.
 //
-// Errors: ErrOffsetOutOfRange, ErrClosed, ErrFenced (another owner has come since the files were
-// closed as idle), *StorageError, *CorruptionError.
+// Errors: ErrOffsetOutOfRange, ErrClosed, ErrFenced (another leader took over while the idle files
+// were closed), *StorageError, *CorruptionError.
 func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		section, segments, err := p.read(offset, o)

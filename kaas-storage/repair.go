@@ -16,13 +16,13 @@ type Repair struct {
 	Findings []Finding `json:"findings"`
 	// Lost are the offsets whose batches are damaged or missing.
 	Lost []OffsetRange `json:"lost"`
-	// EndUnknown says that records after the last intact one may be lost too. The log then continues
-	// far above it, so that no offset is used twice.
+	// EndUnknown says that records after the last intact one may be lost too. The log then
+	// continues far above it, so that no offset is used twice.
 	EndUnknown bool  `json:"endUnknown"`
 	NextOffset int64 `json:"nextOffset"` // of the next append
 	// Aborted are the transactions that the repair aborts, because their marker may be lost.
 	Aborted []AbortedTransaction `json:"aborted"`
-	// Saved are the files in the partition's directory that get the damaged bytes.
+	// Saved are the files in the partition's directory that preserve the damaged bytes.
 	Saved []string `json:"saved"`
 
 	epoch     Epoch  // of the manifest that PlanRepair has read
@@ -35,14 +35,16 @@ type OffsetRange struct {
 	Last  int64 `json:"last"`
 }
 
-// Repaired returns what the takeover has repaired, or nil if it was made without TakeOptions.Repair.
+// Repaired returns what the takeover has repaired, or nil if it was made without
+// TakeOptions.Repair.
 func (p *Partition) Repaired() *Repair { return p.repaired }
 
 // planAttempts bounds how often PlanRepair reads a log that keeps changing.
 const planAttempts = 4
 
 // PlanRepair reads the whole log, and returns what a takeover with TakeOptions.Repair would do now.
-// It makes no claim and changes nothing, so the partition can be led meanwhile. It closes directory.
+// It makes no claim and changes nothing, so the partition can be led meanwhile. It closes
+// directory.
 func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Repair, error) {
 	if o.Volume == nil {
 		o.Volume = e.unnamed

@@ -6,8 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// DirState is what the names in a partition's directory say about it. Restored volumes may hold
-// several directories of one partition, from different times.
+// DirState is the state of a partition's directory, as its file names show it. Restored volumes may
+// hold several directories of one partition, from different times.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 type DirState struct {
@@ -33,11 +33,11 @@ func ReadDirState(dir vfs.Dir) (DirState, error) {
 	}, nil
 }
 
-// UndoMove lets a directory that its partition has left be taken over again. It is for restored
-// volumes on which nobody has led the partition in its new directory. Otherwise two logs would exist.
+// UndoMove lets the old directory of a moved partition be taken over again. It is only for restored
+// volumes on which the new directory has never had a leader. Otherwise two logs would exist.
 //
 // Atomic? Yes, one rename. Repeatable? Yes, without a move it only syncs. Other writers? None: all
-// brokers must be stopped. Names again? The claim gets its name back, and its holder is gone.
+// brokers must be stopped. Names again? The claim gets its name back, and its leader has stopped.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func UndoMove(dir vfs.Dir) error {

@@ -179,7 +179,7 @@ func (v *Volume) admit(size, tail int64, essential bool) error {
 }
 
 // AdmitPartitions returns nil if the volume has space for the directories, claims and manifests of
-// so many new partitions, and counts it as used. Otherwise the error matches ErrStorageFull.
+// that many new partitions, and counts it as used. Otherwise the error matches ErrStorageFull.
 func (v *Volume) AdmitPartitions(n int) error {
 	files := int64(n) * filesOfPartition
 	bytes, inodes, m := v.space.left()

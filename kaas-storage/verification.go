@@ -8,9 +8,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Verification says that somebody has asked the transaction coordinator whether a producer has this
-// partition in its transaction (KIP-890), from before the question on. The zero value verifies
-// nothing.
+// Verification records the producer's state before the transaction coordinator is asked whether the
+// transaction includes this partition (KIP-890). A marker that arrives meanwhile invalidates it.
+// The zero value verifies nothing.
 type Verification struct {
 	partition  *Partition // of this leadership only
 	producerID int64
@@ -22,8 +22,8 @@ type Verification struct {
 
 // Added returns the verification for a partition that the coordinator has added to the transaction
 // on behalf of the batch (the second protocol of KIP-890). The coordinator first waits for the
-// markers of the previous transaction, so markers with an identity below openAt do not make it
-// void.
+// markers of the previous transaction, so markers with an identity below openAt do not invalidate
+// it.
 //
 // The result is checked even if Config.VerifyTransactions is off. It admits only sequence 0 from an
 // unknown producer, because each transaction has its own epoch.
@@ -32,9 +32,9 @@ func (v Verification) Added(openAt int64) Verification {
 	return v
 }
 
-// Verify begins a verification: ask the coordinator after it, and append with the result if the
-// answer is yes. open means that a transaction of exactly this producer and epoch is open here, so
-// that there is nothing to ask.
+// Verify begins a verification. Ask the coordinator afterwards, and if it confirms the transaction,
+// pass the result to Append. open means that this producer and epoch already have an open
+// transaction here, so the coordinator need not be asked.
 func (p *Partition) Verify(producerID int64, epoch int16) (v Verification, open bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -55,11 +55,10 @@ type unverified struct {
 	at       time.Time
 }
 
-// NotVerified is told of a transactional batch that is not appended because it could not be
-// verified, for a reason that may pass. Its producer sends it again; until that has come, batches
-// behind it are out of order even if nothing else is known of the producer: with any sequence
-// allowed to be the first, a later batch would take its place and it would be refused for good
-// (Kafka's VerificationStateEntry).
+// NotVerified records that a transactional batch was refused because its verification failed with a
+// retriable error. Until the producer retries it, later batches are refused as out of order.
+// Otherwise a later batch of an unknown producer would be accepted as its first, and the retry
+// would fail permanently (Kafka's VerificationStateEntry).
 func (p *Partition) NotVerified(b batch.Batch) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

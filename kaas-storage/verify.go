@@ -11,20 +11,20 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Finding is something that Verify has met.
+// Finding is an irregularity that Verify has found.
 type Finding struct {
 	File   string `json:"file"`
-	Offset int64  `json:"offset"` // byte position in the file, -1 when the file as a whole is meant
+	Offset int64  `json:"offset"` // byte position in the file; -1 for the whole file
 	What   string `json:"what"`
-	// Damage: the log is not what was written. Otherwise it is what a crash, or an owner who is
-	// still at work, leaves by right.
+	// Damage means that the log differs from what was written. Otherwise the finding is a normal
+	// result of a crash or of a running leader.
 	Damage bool `json:"damage"`
 }
 
 // Verify reads the whole log and compares checksums, offsets, the manifest's chain, leader epochs
 // and indexes. It changes nothing. report is called for each finding; the error is a *StorageError
-// when the reading failed. What lies after the recovery point is judged as by a takeover: it may end
-// in a torn write. See also UseJournals.
+// when the reading failed. As in a takeover, the tail after the recovery point may end in a torn
+// write. See also UseJournals.
 func (i *Inspection) Verify(report func(Finding)) error {
 	v := &verifier{inspection: i, report: report, next: -1}
 	for _, s := range i.segments {

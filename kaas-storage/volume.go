@@ -34,25 +34,25 @@ type stamp struct {
 
 // VolumeOptions say what the caller expects of a volume.
 type VolumeOptions struct {
-	ClusterID string // must be the stamp's; written into an unstamped volume
+	ClusterID string // must match the identity file; written to a new volume
 	ID        string // likewise
-	Reserve   int64  // bytes given up when the volume is full; 0 means no reserve
-	Slots     int    // blocking file calls at a time; 0 means 64
-	Relieve   bool   // drop closed segments early when little is free: for volumes in memory
-	// Known: the volume has been stamped before, or is another's to stamp. Without a stamp it is not
-	// the volume but what lies in its place, and is refused.
+	Reserve   int64  // bytes set aside for when the volume is full; 0 means none
+	Slots     int    // limit of concurrent blocking file calls; 0 means 64
+	Relieve   bool   // delete closed segments early when space is low; for volumes in memory
+	// Known requires an existing identity file. Without one the volume is probably not mounted, and
+	// OpenVolume fails with ErrUnstamped.
 	Known bool
-	// MinFree is how many bytes appends leave free, MinFreePercent how much of the volume; the
-	// larger counts. What is in flight has room of its own in any case.
+	// MinFree and MinFreePercent are the free space at which appends stop, in bytes and in percent
+	// of the volume. The larger one applies. Space for writes in flight is always set aside.
 	MinFree        int64
 	MinFreePercent int
-	// AllowUnsafe uses a volume that does not fence, at the risk of losing acknowledged records. The
-	// engine logs the failure, and Volume.FencingError returns it.
+	// AllowUnsafe uses a volume that does not fence, at the risk of losing acknowledged records.
+	// The engine logs the failure, and Volume.FencingError returns it.
 	AllowUnsafe bool
 }
 
-// Volume is an opened file system root that holds partitions: its identity, its free space, and the bound
-// on concurrent calls to it. It is safe for concurrent use.
+// Volume is an opened file system root that holds partitions: its identity, its free space, and the
+// bound on concurrent calls to it. It is safe for concurrent use.
 type Volume struct {
 	fs      vfs.FS
 	id      string
@@ -103,10 +103,11 @@ func newVolume(filesystem vfs.FS, id string, permits int) *Volume {
 	return v
 }
 
-// OpenVolume checks the identity of the volume at the root of filesystem, that its claims fence,
-// and stamps an unstamped one. ErrForeignVolume means that it is another's, ErrFutureVersion that
-// later software wrote the stamp, ErrNotFencing that no log is safe there, ErrUnstamped that
-// something else lies where a known volume should be.
+// OpenVolume opens the volume at the root of filesystem. It checks the volume's identity file, or
+// writes one to a new volume, and tests that claims fence.
+//
+// Errors: ErrForeignVolume, ErrFutureVersion, ErrNotFencing, and with VolumeOptions.Known,
+// ErrUnstamped.
 func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	root, err := filesystem.OpenDir(".")
 	if err != nil {
@@ -142,8 +143,8 @@ func OpenVolume(filesystem vfs.FS, o VolumeOptions) (*Volume, error) {
 	return v, nil
 }
 
-// CheckStamp tells whether filesystem is the volume that o names, as OpenVolume does, and changes
-// nothing. A volume without a stamp is ErrUnstamped.
+// CheckStamp checks the identity file as OpenVolume does, and changes nothing. It returns
+// ErrUnstamped if there is none.
 func CheckStamp(filesystem vfs.FS, o VolumeOptions) error {
 	root, err := filesystem.OpenDir(".")
 	if err != nil {
@@ -234,8 +235,8 @@ func (s stamp) write(root vfs.Dir) error {
 	return nil
 }
 
-// FS returns the file system that the volume is the root of. Prefer OpenDir wherever a missing name
-// means something.
+// FS returns the volume's file system. Prefer OpenDir, which can distinguish a missing file from a
+// lost mount.
 func (v *Volume) FS() vfs.FS { return v.fs }
 
 // ID returns the volume's name in its cluster.

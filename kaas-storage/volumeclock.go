@@ -101,8 +101,8 @@ func (c *volumeClock) keep(root vfs.Dir) error {
 	return nil
 }
 
-// Later returns now, or the time of the volume's file system where that is later: for whoever
-// stamps what lies there, and may be behind all others that share it.
+// Later returns the later of now and the file system's time. Use it for timestamps that are stored
+// on the volume, in case this machine's clock is behind.
 func (v *Volume) Later(now time.Time) time.Time {
 	if v.clock == nil {
 		return now
@@ -113,8 +113,8 @@ func (v *Volume) Later(now time.Time) time.Time {
 	return now
 }
 
-// Earlier returns now, or the time of the volume where that is earlier: for whoever removes what is
-// old and lies there.
+// Earlier returns the earlier of now and the file system's time. Use it to decide what has expired,
+// in case this machine's clock is ahead.
 func (v *Volume) Earlier(now time.Time) time.Time {
 	if v.clock == nil {
 		return now

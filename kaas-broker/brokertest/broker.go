@@ -48,15 +48,15 @@ func (b *Broker) ID() int32 { return b.id }
 // Addr is the broker's host:port. It stays the same over restarts.
 func (b *Broker) Addr() string { return b.address }
 
-// Bootstrap is Addr as the list of bootstrap servers that clients want.
+// Bootstrap returns Addr as a list of bootstrap servers.
 func (b *Broker) Bootstrap() []string { return []string{b.address} }
 
 // ClusterID is the id that clients see; it stays the same over restarts.
 func (b *Broker) ClusterID() string { return b.clusterID }
 
-// CreateTopic makes a topic and waits until it can be used. config holds settings such as
+// CreateTopic creates a topic and waits until it can be used. config holds settings such as
 // "cleanup.policy" under Kafka's names and may be nil. It fails the test when the topic cannot be
-// made, for example because it exists.
+// created, for example because it exists.
 func (b *Broker) CreateTopic(name string, partitions int32, config map[string]string) {
 	b.t.Helper()
 	if b.cluster != nil {
@@ -74,9 +74,9 @@ func (b *Broker) CreateTopic(name string, partitions int32, config map[string]st
 	}
 }
 
-// Stop ends the broker as a rollout does: in a cluster it hands its partitions to other brokers,
-// requests under way are answered, then connections are closed. Its files stay. Stopping a stopped
-// broker does nothing.
+// Stop shuts the broker down gracefully: in a cluster it hands its partitions over, then it answers
+// the requests in flight and closes its connections. Its files stay. Stopping a stopped broker does
+// nothing.
 func (b *Broker) Stop() {
 	b.t.Helper()
 	r := b.running.Swap(nil)
@@ -89,10 +89,10 @@ func (b *Broker) Stop() {
 	}
 }
 
-// Kill ends the broker as kill -9 does. At one moment its connections are closed and its file calls
-// cease: it answers no request under way, hands no partition over and tells no other broker. What
-// it has written stays. Kill does not wait for the failover; [Cluster.Leader] does. Killing a
-// stopped broker does nothing.
+// Kill ends the broker as kill -9 does. Its connections and file calls stop at once: it answers no
+// request in flight, hands no partition over and notifies no other broker. What it has written
+// stays. Kill does not wait for the failover; [Cluster.Leader] does. Killing a stopped broker does
+// nothing.
 func (b *Broker) Kill() {
 	b.t.Helper()
 	kill(b)
@@ -133,9 +133,9 @@ func (b *Broker) Restart() {
 	b.Start()
 }
 
-// Tripwires tells, since the last start, where the broker decoded records or encoded batches anew,
-// by the name of the place in its code. Places that were not passed are left out: between producing
-// and fetching it passes none, with the exceptions that kaas-codec/batch lists.
+// Tripwires counts how often the broker has decoded records or encoded batches since its last
+// start, by place in the code. Zero counts are left out. Producing and fetching normally count
+// nothing; kaas-codec/batch lists the exceptions.
 func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
 	b.t.Helper()
 	r := b.running.Load()

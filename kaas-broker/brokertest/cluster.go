@@ -184,9 +184,9 @@ func (c *Cluster) awaitJoined(brokers ...*Broker) {
 	}
 }
 
-// CreateTopic makes a topic and waits until every running broker knows its leaders. config holds
+// CreateTopic creates a topic and waits until every running broker knows its leaders. config holds
 // settings such as "cleanup.policy" under Kafka's names and may be nil. It fails the test when the
-// topic cannot be made, for example because it exists.
+// topic cannot be created, for example because it exists.
 func (c *Cluster) CreateTopic(name string, partitions int32, config map[string]string) {
 	c.t.Helper()
 	sent := false

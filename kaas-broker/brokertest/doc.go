@@ -11,9 +11,9 @@
 // It is the broker that `kaas` runs, with the same log engine, over a file system in memory: any
 // Kafka client can connect, and idempotent producers, consumer groups, transactions and
 // `read_committed` consumers behave as they do in production. Topics are also created when a client
-// asks for one that does not exist, as Kafka does by default. A group begins with its first member;
-// group.initial.rebalance.delay.ms sets how long it waits for others, which are three seconds in
-// Kafka.
+// asks for one that does not exist, as Kafka does by default. A new group rebalances as soon as its
+// first member joins; set group.initial.rebalance.delay.ms to wait for others, as Kafka does for
+// three seconds.
 //
 // # Clusters
 //
@@ -27,14 +27,14 @@
 //
 // # Users and ACLs
 //
-// With the option [Authentication] clients need a password, and with [Authorization] also ACLs. Both
-// work for a broker and for a cluster:
+// With the option [Authentication] clients need a password, and with [Authorization] also ACLs.
+// Both work for a broker and for a cluster:
 //
 //	broker := brokertest.Start(t, brokertest.Authorization())
 //	broker.CreateUser("ada", "secret")
 //	broker.Allow("ada", brokertest.Topic("orders"), brokertest.Read, brokertest.Write)
 //
-// # Trouble on demand
+// # Fault injection
 //
 // [Broker.Intercept] makes the next requests of an API fail, wait or lose their connection, so that
 // retries and timeouts of the code under test run for real. [Broker.HookFiles] does the same to the
@@ -44,8 +44,8 @@
 //
 // # Life cycle
 //
-// Start returns when the broker serves. It ends with the test. What the broker logged appears in
-// the output of a test that failed. All methods may be called concurrently, except Stop, Kill, Start
+// Start returns when the broker is ready. The broker stops when the test ends, and its log is
+// printed if the test has failed. All methods may be called concurrently, except Stop, Kill, Start
 // and Restart of one broker.
 //
 // It works wherever Go does, Windows and macOS included.

@@ -25,13 +25,12 @@ func (f *fileHooks) call(op vfs.Op) error {
 	return hook(op)
 }
 
-// HookFiles calls hook before and after each file operation of the broker from now on. An error
-// that it returns before an operation is that of the file system, which then does nothing; see
-// [vfs.Hook] for what else it may do. It replaces an earlier hook; nil ends it. The hook must not
-// call the broker.
+// HookFiles calls hook before and after each file operation of the broker from now on. If the hook
+// returns an error before an operation, the operation fails with it and has no effect; see
+// [vfs.Hook]. It replaces an earlier hook, and nil removes it. The hook must not call the broker.
 //
 // Records are written with [vfs.OpWriteVec], small files with [vfs.OpWriteAt], and both are made
-// durable with [vfs.OpSync]. So this is a disk that fails when it is to keep something:
+// durable with [vfs.OpSync]. This hook fails every sync:
 //
 //	broker.HookFiles(func(op vfs.Op) error {
 //		if op.Kind == vfs.OpSync && !op.After {
@@ -40,17 +39,16 @@ func (f *fileHooks) call(op vfs.Op) error {
 //		return nil
 //	})
 //
-// [FullDisk] is a hook for the most usual trouble.
+// [FullDisk] is a hook for the most common failure.
 func (b *Broker) HookFiles(hook vfs.Hook) {
 	b.files.mutex.Lock()
 	defer b.files.mutex.Unlock()
 	b.files.hook = hook
 }
 
-// FullDisk is a hook for HookFiles: no record can be written until another hook, or nil, takes its
-// place. What is there can be read. Producers are answered KAFKA_STORAGE_ERROR, which clients try
-// again. Small files, such as those of new topics, still have room, as on a real disk: the broker
-// keeps a reserve.
+// FullDisk is a hook for HookFiles that refuses all writes of records until it is replaced. Reads
+// still work. Producers get KAFKA_STORAGE_ERROR, which clients retry. Small files, such as those of
+// new topics, can still be written, because on a real disk the broker keeps a reserve for them.
 func FullDisk() vfs.Hook {
 	return func(op vfs.Op) error {
 		if !op.After && (op.Kind == vfs.OpWriteVec || op.Kind == vfs.OpExtend) {

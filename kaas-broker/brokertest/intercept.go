@@ -12,19 +12,18 @@ import (
 // AnyKey stands for every API in Intercept.
 const AnyKey int16 = -1
 
-// Action is what happens to a request instead of, or before, being answered.
+// Action is what Intercept does to a request.
 type Action struct {
 	begin func(start protocol.StartFunc) protocol.StartFunc
 }
 
-// Fail answers with an error code, such as kerr.NotLeaderForPartition.Code, without handling the
-// request. The code is in each row of the response that stands for a topic, partition or resource
-// of the request, or in the response as a whole where it has no rows. Codes about a group, its
-// coordinator or a fetch session, such as kerr.NotCoordinator.Code, are in the outermost place that
-// has one.
+// Fail responds with an error code, such as kerr.NotLeaderForPartition.Code, without handling the
+// request. It sets the code for each topic, partition or resource of the request, or at the top
+// level of a response without those. Codes about a group, its coordinator or a fetch session, such
+// as kerr.NotCoordinator.Code, go into the outermost error field.
 //
-// A request whose answer has no place for a code loses its connection: Produce with acks=0, and
-// Metadata of all topics.
+// If the response has no field for the code, the connection is closed instead. That applies to
+// Produce with acks=0, and to Metadata for all topics.
 func Fail(code int16) Action {
 	return Action{func(protocol.StartFunc) protocol.StartFunc {
 		return func(_ context.Context, r *protocol.Request) protocol.FinishFunc {
@@ -37,9 +36,8 @@ func Fail(code int16) Action {
 	}}
 }
 
-// Delay handles the request and holds its answer back for a time, or until the connection ends or
-// the broker stops. Answers keep the order of requests, so that later ones of the connection are
-// late, too.
+// Delay handles the request and delays its response, at most until the connection ends or the
+// broker stops. Responses keep their order, so later ones on the connection are delayed too.
 func Delay(by time.Duration) Action {
 	return Action{func(start protocol.StartFunc) protocol.StartFunc {
 		return func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
@@ -67,8 +65,8 @@ func Drop() Action {
 	}}
 }
 
-// DropAnswer handles the request and closes the connection instead of answering: the client cannot
-// know what became of it. This is where a producer without idempotence writes twice.
+// DropAnswer handles the request and closes the connection instead of responding, so the client
+// cannot know the outcome. A producer without idempotence then writes a duplicate.
 func DropAnswer() Action {
 	return Action{func(start protocol.StartFunc) protocol.StartFunc {
 		return func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
@@ -92,9 +90,9 @@ func release(sections [][]protocol.Section) {
 	}
 }
 
-// Intercept lets action happen to the next n requests with an API key (AnyKey: any), on whatever
-// connection; n < 0 means all from now on. Of several interceptions that apply the oldest counts.
-// ApiVersions (18) cannot be intercepted, nor can the requests of this package itself.
+// Intercept applies action to the next n requests with an API key, or with AnyKey, on all
+// connections. A negative n means all future requests. If several interceptions match, the oldest
+// applies. ApiVersions (18) and this package's own requests are never intercepted.
 func (b *Broker) Intercept(key int16, n int, action Action) *Interception {
 	i := &Interception{rules: &b.rules, key: key, left: n, action: action}
 	b.rules.mutex.Lock()
@@ -103,7 +101,7 @@ func (b *Broker) Intercept(key int16, n int, action Action) *Interception {
 	return i
 }
 
-// Interception is an action and the requests that it is for.
+// Interception is an action that Intercept has installed.
 type Interception struct {
 	rules  *rules
 	key    int16
@@ -113,14 +111,14 @@ type Interception struct {
 	hits int
 }
 
-// Hits is how many requests it has happened to.
+// Hits returns the number of requests that it has intercepted.
 func (i *Interception) Hits() int {
 	i.rules.mutex.Lock()
 	defer i.rules.mutex.Unlock()
 	return i.hits
 }
 
-// Stop ends it early. Requests that it has happened to are not affected.
+// Stop removes the interception. Requests that it has already intercepted are not affected.
 func (i *Interception) Stop() {
 	i.rules.mutex.Lock()
 	defer i.rules.mutex.Unlock()

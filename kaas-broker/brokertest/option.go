@@ -8,7 +8,7 @@ import (
 // in.
 const DefaultMemory = 64 << 20
 
-// Option is a choice for Start and StartCluster.
+// Option configures Start and StartCluster.
 type Option func(*settings)
 
 type settings struct {
@@ -28,10 +28,10 @@ func newSettings(options []Option) settings {
 	return s
 }
 
-// Authentication makes clients authenticate as users that [Broker.CreateUser] has made. The protocol
-// is SASL_PLAINTEXT, with the mechanisms SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. Every user may do
-// everything. The broker also opens a port on 127.0.0.1 without authentication, for this package's
-// own requests.
+// Authentication makes clients authenticate as users that [Broker.CreateUser] has created. The
+// protocol is SASL_PLAINTEXT, with the mechanisms SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. Every
+// user may do everything. The broker also opens a port on 127.0.0.1 without authentication, for
+// this package's own requests.
 func Authentication() Option {
 	return func(s *settings) { s.authentication = true }
 }
@@ -54,7 +54,7 @@ func Memory(bytes int64) Option {
 	return func(s *settings) { s.memory = bytes }
 }
 
-// Verbose logs everything that the broker says, as it says it, also in tests that pass.
+// Verbose prints the broker's log as it is written, even in tests that pass.
 func Verbose() Option {
 	return func(s *settings) { s.verbose, s.level = true, zerolog.DebugLevel }
 }

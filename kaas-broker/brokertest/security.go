@@ -84,7 +84,7 @@ func (b *Broker) CreateUser(name, password string) {
 	}
 }
 
-// Allow creates ACLs that allow a user, or everybody for "*", operations on a resource. It returns
+// Allow creates ACLs that allow a user, or all users for "*", operations on a resource. It returns
 // when every running broker enforces them. It needs the option [Authorization].
 func (b *Broker) Allow(user string, resource Resource, operations ...Operation) {
 	b.t.Helper()

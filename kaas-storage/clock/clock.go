@@ -5,16 +5,15 @@ import (
 	"time"
 )
 
-// Patience is how long the time of day must have stood ahead before it is believed. It is the time
-// that a person, or a time server, has to set a wrong clock right before anything is removed for
-// its sake.
+// Patience is how long a forward jump of the wall clock must last before a Clock accepts it. That
+// gives an operator or a time server time to correct the clock before data is deleted.
 const Patience = time.Hour
 
 // tolerance is what a time server may step by; it is believed at once.
 const tolerance = time.Minute
 
-// Clock is the time of day for whoever removes what is old. The zero value is of no use: see New.
-// It is safe for concurrent use.
+// Clock provides the time for decisions about expiry. Create one with New. It is safe for
+// concurrent use.
 type Clock struct {
 	wall func() time.Time
 
@@ -24,25 +23,25 @@ type Clock struct {
 	ahead time.Time // since when the time of day is ahead of what has passed since then; zero while it is not
 }
 
-// New begins with what the wall clock says now. wall is time.Now, or in a test what replaces it;
-// only its time of day counts.
+// New returns a Clock that starts at the wall clock's time. wall is time.Now or a test's
+// replacement; its monotonic reading is ignored.
 func New(wall func() time.Time) *Clock {
 	return &Clock{wall: wall, told: wall().Round(0), at: time.Now()}
 }
 
-// Resume is New for a process that knows a time of day that was true before it began. A wall clock
-// that is ahead of it counts as one that leaps now.
+// Resume is like New, for a process that knows a correct time from before its start. A wall clock
+// that is ahead of that time counts as having just jumped.
 func Resume(told time.Time, wall func() time.Time) *Clock {
 	c := &Clock{wall: wall, told: told.Round(0), at: time.Now()}
 	c.Now()
 	return c
 }
 
-// Wall is what the wall clock says, for what is stamped with the time of day.
+// Wall returns the wall clock's time, for timestamps.
 func (c *Clock) Wall() time.Time { return c.wall() }
 
-// Now is the time of day, never later than it. Where the wall clock has leapt forward, it goes on
-// from before the leap for as long as Patience from when Now first met it.
+// Now returns a time that is never ahead of the wall clock. After a forward jump, it continues from
+// the time before the jump until Patience has passed since it first saw the jump.
 func (c *Clock) Now() time.Time {
 	now, wall := time.Now(), c.wall().Round(0)
 	c.mu.Lock()

@@ -1,10 +1,8 @@
-// Package clock tells the time of day to whoever removes what is old: records, offsets, ids.
+// Package clock provides the time for expiring records, offsets and ids.
 //
-// A wall clock can be set, and be wrong. Durations within one process therefore rest on the
-// monotonic clock, which time.Now carries along. An age that is counted from a stored time of day
-// cannot: when the wall clock leaps forward, everything looks old at once, and what is removed then
-// is gone even if the clock is set right a minute later. A [Clock] believes such a leap only after
-// it has stood for an hour. A clock that goes back only keeps things for longer, and is believed at
-// once. A process that starts with a wrong clock believes it, unless it knows an earlier time to
-// begin with (see [Resume]).
+// The age of a stored timestamp cannot be measured with the monotonic clock. If the wall clock
+// jumps forward by mistake, everything looks old at once, and correcting the clock does not bring
+// deleted data back. A [Clock] therefore accepts a forward jump only after an hour. It accepts a
+// backward jump at once, because that only keeps data for longer. A process that starts with a
+// wrong clock trusts it, unless it knows an earlier time (see [Resume]).
 package clock

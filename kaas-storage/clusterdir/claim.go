@@ -20,12 +20,12 @@ type claim struct {
 	held  vfs.Claim
 }
 
-// Claim takes the directory over from whoever holds it. It returns ErrFenced when another process
+// Claim takes the directory over from its current holder. It returns ErrFenced when another process
 // is taking it at the same time with a higher epoch: of two, the later one wins. A second call
 // takes a higher epoch. storage.ErrRemovalUnnoticed means that the file system does not fence.
 //
 // Atomic? Making the claim's directory is. Idempotent? Yes: the next attempt takes a higher epoch
-// and removes what this one left. One writer? Any number of takers; one claim is left. Name as
+// and removes what this one left. One writer? Any number of processes; one claim is left. Name as
 // identity? No: the claim is held by a handle, and a directory of the same name made later is not
 // the same one.
 func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
@@ -112,9 +112,8 @@ func (d *Dir) removeClaim(dir vfs.Dir, name string) error {
 	return err
 }
 
-// Claimed returns the highest epoch of all claims in the directory, whoever made them, and false
-// when there is none. One that is higher than before shows that somebody is taking the directory
-// over, or has.
+// Claimed returns the highest epoch of all claims in the directory, and false if there is none. A
+// higher epoch than before shows that another process has begun to take the directory over.
 func (d *Dir) Claimed() (storage.Epoch, bool, error) {
 	l, err := numbers{dir: d.root, format: claimFormat}.list()
 	if err != nil {
@@ -126,9 +125,9 @@ func (d *Dir) Claimed() (storage.Epoch, bool, error) {
 	return storage.Epoch(l.taken[len(l.taken)-1]), true, nil
 }
 
-// CheckClaim returns nil while the claim stands, ErrFenced once another process has removed it. Any
+// CheckClaim returns nil while the claim exists, ErrFenced once another process has removed it. Any
 // other error, ErrNotClaimed among them, means that it was not checked. It asks the file server and
-// may take as long as that takes.
+// has no timeout.
 func (d *Dir) CheckClaim() error {
 	d.mutex.Lock()
 	current := d.claim
@@ -153,7 +152,7 @@ func checkHeld(held vfs.Claim) error {
 
 // Watch checks the claim about every second. It returns ErrFenced when another process has taken
 // over, ErrNotClaimed without a claim, vfs.ErrMountLost on a dead mount, and nil when ctx ends. Any
-// other check that could not be made is logged and made again: it says nothing about the claim.
+// other failure is logged and retried: it says nothing about the claim.
 func (d *Dir) Watch(ctx context.Context) error {
 	ticker := time.NewTicker(d.interval)
 	defer ticker.Stop()

@@ -17,15 +17,16 @@ const (
 	incarnationName = "incarnations"
 )
 
-// Options are the choices of whoever opens a cluster directory. The zero value is usable.
+// Options configure Open. The zero value is usable.
 type Options struct {
 	// Path of the cluster directory below the file system's root; empty means the root itself.
 	// Missing levels are made.
 	Path string
-	// ClusterID is the id that the directory must have, and gets if it has none yet; empty takes
-	// what is there or makes one.
+	// ClusterID is the id that the directory must have, or gets if it is new. If it is empty, any
+	// id is accepted, and a new directory gets a random one.
 	ClusterID string
-	// Level is the format level of a new directory; 0 means BaseLevel. An existing one keeps its own.
+	// Level is the format level of a new directory; 0 means BaseLevel. An existing one keeps its
+	// own.
 	Level Level
 	// MustExist refuses a directory without a cluster id with ErrMissing, and leaves it empty.
 	MustExist bool
@@ -33,7 +34,7 @@ type Options struct {
 	CheckInterval time.Duration
 	// AllowUnsafe lets Claim succeed, with an error in the log, after storage.ErrRemovalUnnoticed.
 	AllowUnsafe bool
-	// Logger hears of checks that could not be made and of leftovers that could not be removed.
+	// Logger receives warnings about failed checks and cleanups.
 	Logger zerolog.Logger
 }
 
@@ -57,9 +58,9 @@ type Dir struct {
 }
 
 // Open opens the cluster directory in fs, making it when it does not exist. The cluster id is made
-// by whoever opens a new directory first. An error wraps storage.ErrFutureVersion, ErrFormat,
-// ErrMissing, ErrMoved or ErrForeignCluster when the directory is not one to be used. The file
-// system stays the caller's to close.
+// by the first process that opens it. An error wraps storage.ErrFutureVersion, ErrFormat,
+// ErrMissing, ErrMoved or ErrForeignCluster if the directory must not be used. The file system
+// stays the caller's to close.
 //
 // Atomic? No: directories, then the id. Idempotent? Yes, each step is found done. One writer? Not
 // needed: making a directory twice is making it once, and the id is created exclusively. Name as
@@ -108,8 +109,8 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	return nil
 }
 
-// CheckMounted returns nil while the cluster directory can be reached, vfs.ErrMountLost if its mount
-// is dead, and another error if that is unknown. It asks the file server.
+// CheckMounted returns nil while the cluster directory can be reached, vfs.ErrMountLost if its
+// mount is dead, and another error if that is unknown. It asks the file server.
 func (d *Dir) CheckMounted() error { return vfs.CheckMounted(d.unguarded, IdentityName) }
 
 // ClusterID is the cluster's id: 22 characters, a UUID in URL-safe base64 without padding, as

@@ -7,13 +7,13 @@
 //	producer_ids/<block>/   blocks of 1,000 producer ids that were given away
 //	incarnations/<number>/  numbers that processes of brokers have taken
 //
-// It does not know what else lies there: the assignment and the users belong to the controller,
-// and the coordinator's partitions to the log engine.
+// It does not know the directory's other contents: the assignment and the users belong to the
+// controller, and the coordinator's partitions to the log engine.
 //
 // Numbers that may only grow are names, not contents: a number is raised by making a directory of
 // that name, which is one atomic step and needs no reading before writing. The highest name is
-// never removed, so it can neither be lost nor go back, whoever else is at work and whenever a
-// process dies.
+// never removed, so it can neither be lost nor go back, regardless of concurrent writers and
+// crashes.
 //
 // Some tools leave empty directories out of a copy. The counters and the claim then resume above
 // every number that can have been used; markers.go says how.

@@ -2,12 +2,12 @@ package clusterdir
 
 import "errors"
 
-// What a caller branches on.
+// The sentinel errors.
 var (
 	// ErrFenced: another process has taken over the cluster directory. This one must stop answering
 	// and end.
 	ErrFenced = errors.New("another process has taken over the cluster directory")
-	// ErrNotClaimed: the question needs a claim, and Claim was not called or did not succeed.
+	// ErrNotClaimed: the call needs a claim, and Claim was not called or did not succeed.
 	ErrNotClaimed = errors.New("cluster directory is not claimed")
 	// ErrFormat: a file or name in the cluster directory cannot be understood.
 	ErrFormat = errors.New("cluster directory cannot be read")
@@ -20,6 +20,6 @@ var (
 	ErrMoved = errors.New("cluster directory has been moved")
 	// ErrInUse: the source of a Move has changed.
 	ErrInUse = errors.New("cluster directory is in use; all brokers must be stopped")
-	// ErrExhausted: the last number of a range has been given away.
+	// ErrExhausted: the last number of a range has been allocated.
 	ErrExhausted = errors.New("no numbers are left")
 )

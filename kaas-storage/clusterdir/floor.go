@@ -17,8 +17,8 @@ func (d *Dir) EpochFloor() (storage.Epoch, error) {
 }
 
 // RaiseEpochFloor makes the floor at least epoch. It is durable when the call returns and never
-// goes down. Deleting a topic raises it above the topic's epochs first, so that a namesake made
-// later starts above them.
+// goes down. Deleting a topic raises it above the topic's epochs first, so that a later topic of
+// the same name starts above them.
 //
 // Atomic? Making the name is. Idempotent? Yes. One writer? Any number: the floor is the highest
 // name, so a late, lower raise has no effect. Name as identity? The name is the number.

@@ -27,14 +27,15 @@ const (
 	HighestLevel = CoordinatorLevel
 )
 
-// Format is a cluster's format level, and the progress of a change to it. All three levels are equal
-// unless a change is under way. Level <= Target <= Ceiling always holds.
+// Format is a cluster's format level, and the progress of a change to it. All three levels are
+// equal unless a change is under way. Level <= Target <= Ceiling always holds.
 type Format struct {
 	// Level is the highest level that brokers may write.
 	Level Level `json:"level"`
 	// Target is the level that was last asked for.
 	Target Level `json:"target"`
-	// Ceiling is the highest level whose formats may be stored. Only releases that support it start.
+	// Ceiling is the highest level whose formats may be stored. Only releases that support it
+	// start.
 	Ceiling Level `json:"ceiling"`
 	// From is the level before a raise, until every broker has applied the new Level; otherwise 0.
 	From Level `json:"from,omitzero"`
@@ -72,12 +73,12 @@ func (d *Dir) Format() (Format, error) {
 }
 
 // SetFormat durably replaces the format whose epoch is one below that of next. check must return
-// nil only while the caller holds the directory's claim, and FenceFormat must have been called under
-// that claim. After an error either format may be stored.
+// nil only while the caller holds the directory's claim, and FenceFormat must have been called
+// under that claim. After an error either format may be stored.
 //
-// Atomic? Yes, one rename. Idempotent? A repeat fails with ErrFormatChanged. One writer? The claim is
-// checked after the temporary file exists, and the next holder removes that file, so a late rename
-// fails. Name as identity? The temporary name is random.
+// Atomic? Yes, one rename. Idempotent? A repeat fails with ErrFormatChanged. One writer? The claim
+// is checked after the temporary file exists, and the next holder removes that file, so a late
+// rename fails. Name as identity? The temporary name is random.
 func (d *Dir) SetFormat(next Format, check func() error) error {
 	if !next.valid() || next.Ceiling > HighestLevel {
 		return fmt.Errorf("set the format level: %+v is not supported", next)
@@ -117,8 +118,8 @@ func (d *Dir) replaceFormat(next Format, check func() error) error {
 	return d.root.Sync()
 }
 
-// FenceFormat makes every unfinished SetFormat of an earlier holder of the claim fail, and what they
-// have finished durable. Call it after Claim, before the format is read in order to change it.
+// FenceFormat makes every unfinished SetFormat of an earlier holder of the claim fail, and what
+// they have finished durable. Call it after Claim, before the format is read in order to change it.
 func (d *Dir) FenceFormat() error {
 	d.formatMutex.Lock()
 	defer d.formatMutex.Unlock()

@@ -20,8 +20,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// IdentityName is the file that every cluster directory has, and no partition: what tells one,
-// whose claims look like a partition's.
+// IdentityName is the file that identifies a cluster directory. Its claims alone look like those of
+// a partition.
 const IdentityName = "cluster.json"
 
 const (

@@ -9,13 +9,13 @@ import (
 // holds.
 const maxIncarnation = 1e16 - 1
 
-// NextIncarnation takes the number of a broker's process: of two processes with one node id the
-// higher one counts. Numbers begin at 1, so that 0 stands for none. No other call, by any process,
-// before or after a crash, gives the same number.
+// NextIncarnation allocates the number of a broker's process. Of two processes with one node id,
+// the one with the higher number wins. Numbers begin at 1, and are unique across processes and
+// crashes.
 //
 // Atomic? Making the number's name is. Idempotent? A repeated call takes another number. One
 // writer? Any number of brokers. Name as identity? The name is the number; the highest is never
-// removed, so no number comes twice.
+// removed, so no number is used twice.
 func (d *Dir) NextIncarnation(ctx context.Context) (int64, error) {
 	if err := ctx.Err(); err != nil {
 		return 0, fmt.Errorf("take an incarnation: %w", err)

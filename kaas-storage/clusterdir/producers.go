@@ -11,9 +11,9 @@ const producerBlockSize = 1000
 
 const maxBlock = math.MaxInt64/producerBlockSize - 1
 
-// NextProducerBlock takes the next block of producer ids: count ids from first on. No other call,
-// by any process, before or after a crash, gives one of them again: the block's name is durable
-// before its ids are returned. Ids of a block that was not used up are lost.
+// NextProducerBlock allocates count producer ids, starting at first. They are unique across
+// processes and crashes, because the block's name is durable before its ids are returned. Ids of a
+// block that was not used up are lost.
 //
 // Atomic? Making the block's name is. Idempotent? A repeated call takes another block. One writer?
 // Any number of brokers. Name as identity? The name is the block's number; the highest is never

@@ -9,11 +9,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// VolumesName is the directory of the names of volumes that have a stamp.
+// VolumesName is the directory that lists the volumes that have an identity file.
 const VolumesName = "volumes"
 
-// VolumeKnown reports whether a volume of this name has been stamped: from then on an empty
-// directory in its place is not the volume.
+// VolumeKnown reports whether a volume of this name has an identity file. If so, an empty directory
+// at its path means that it is not mounted.
 func (d *Dir) VolumeKnown(name string) (bool, error) {
 	if there, err := lists(d.root, VolumesName); err != nil || !there {
 		return false, err
@@ -54,12 +54,13 @@ func lists(dir vfs.Dir, name string) (bool, error) {
 	return slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name }), nil
 }
 
-// KnowVolume remembers that a volume has a stamp. It is durable when the call returns. Call it
-// before anything else is kept on the volume.
+// KnowVolume records that a volume has an identity file. It is durable when the call returns. Call
+// it before anything else is stored on the volume.
 //
-// Atomic? Making the name is. Idempotent? Yes, and whoever finds a stamp of an unknown volume calls
-// it: a crash may have come between the two. One writer? Any number write the same. Name as
-// identity? The name is the volume's; only a person removes it, to use the name for a new volume.
+// Atomic? Making the name is. Idempotent? Yes, and a broker that finds the identity file of an
+// unknown volume calls it: a crash may have come between the two. One writer? Any number write the
+// same. Name as identity? The name is the volume's; only an operator removes it, to use the name
+// for a new volume.
 func (d *Dir) KnowVolume(name string) error {
 	if err := d.root.Mkdir(VolumesName); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("make directory %s: %w", VolumesName, err)

@@ -3,7 +3,8 @@
 //
 //	{"version":1,"slots":16,"crc32c":"0a1b2c3d"}
 //
-// The field is optional. Releases without it ignore the field, and drop it when they rewrite a file.
+// The field is optional. Releases without it ignore the field, and drop it when they rewrite a
+// file.
 package jsonsum
 
 import (
@@ -13,8 +14,8 @@ import (
 	"hash/crc32"
 )
 
-// ErrMismatch means that an object has changed since Add. An object that is edited by hand needs its
-// checksum field removed.
+// ErrMismatch means that an object has changed since Add. An object that is edited by hand needs
+// its checksum field removed.
 var ErrMismatch = errors.New("the content does not match its field crc32c")
 
 const (
@@ -29,8 +30,8 @@ func Add(object []byte) []byte {
 	return append(append(object[:end:end], trailer(object[:end])...), object[end:]...)
 }
 
-// Check returns ErrMismatch if the object ends with a checksum that is wrong, and otherwise nil. The
-// caller must also decode the object: a file that is cut short has no checksum.
+// Check returns ErrMismatch if the object ends with a checksum that is wrong, and otherwise nil.
+// The caller must also decode the object: a file that is cut short has no checksum.
 func Check(object []byte) error {
 	rest := bytes.TrimSuffix(bytes.TrimRight(object, whitespace), []byte("}"))
 	start := len(rest) - len(trailer(nil))

@@ -1,9 +1,9 @@
 // Package storagecheck tests whether a volume is safe for kaas, and measures its syncs and claim
 // checks. It is the code of the commands "kaas check-storage" and "kaas-log substrate".
 //
-// A check has two sides. The holder leads a log; the taker takes the log over, judges and reports.
-// They exchange messages through files in a directory of the volume, so they can run in one
-// process, on two mounts or on two machines.
+// A check has two sides. The holder plays the old leader of a log. The taker plays the new leader:
+// it takes the log over, and reports the result. They exchange messages through files in a
+// directory of the volume, so they can run in one process, on two mounts or on two machines.
 //
 // Only evidence of a possible loss makes a volume unsafe. Any other failure means that the check
 // could not be completed.

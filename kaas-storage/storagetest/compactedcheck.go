@@ -8,9 +8,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// CheckCompactedTransactions is CheckTransactions for a log that is compacted: of each record of a
-// transaction that is still there, readers are told what the next marker of its producer says,
-// however they ask. The partition must be at rest.
+// CheckCompactedTransactions is CheckTransactions for a compacted log: every remaining
+// transactional record must read as committed or aborted according to its producer's next marker.
+// The partition must be idle.
 func CheckCompactedTransactions(p *storage.Partition) error {
 	bounds := p.Offsets()
 	batches, err := headers(p)

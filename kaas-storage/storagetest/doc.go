@@ -1,8 +1,8 @@
 // Package storagetest holds the conformance tests of the log engine: what a partition promises,
 // over any file system.
 //
-// [Run] takes a function that opens an empty file system. A new one, or a disk that somebody
-// doubts, passes all of it before it carries a log:
+// [Run] takes a function that opens an empty file system. Run it on a new implementation or an
+// untested disk before storing logs there:
 //
 //	func TestConforms(t *testing.T) {
 //		storagetest.Run(t, func(t *testing.T) vfs.FS { return vfs.NewMem(64 << 20) })

@@ -11,9 +11,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// CheckTransactions compares what a partition says of its transactions with what its log says: the
-// last stable offset, the aborted transactions of every range, what a reader of committed records
-// is given, and the producers. The partition must be at rest.
+// CheckTransactions compares a partition's transaction state with its log: the last stable offset,
+// the aborted transactions of every range, the read_committed view, and the producers. The
+// partition must be idle.
 func CheckTransactions(p *storage.Partition) error {
 	bounds := p.Offsets()
 	seen := transactionLog{start: bounds.LogStart, first: map[int64]int64{}, stable: bounds.HighWatermark}

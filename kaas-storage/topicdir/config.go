@@ -26,9 +26,9 @@ type configFile struct {
 // WriteConfig stores the configurations set on a topic, by Kafka's dotted names, in place of all
 // earlier ones.
 //
-// Atomic? Yes, a rename. Idempotent? Yes. One writer? The caller sees to that (the owner of the
-// metadata); a late writer is repaired by the rightful one's next comparison. Name as identity? The
-// topic's id is in the path.
+// Atomic? Yes, a rename. Idempotent? Yes. One writer? The caller, which owns the metadata, ensures
+// that. Its next comparison repairs a late write by a predecessor. Name as identity? The topic's id
+// is in the path.
 func WriteConfig(v *storage.Volume, t Topic, config map[string]string) error {
 	if config == nil {
 		config = map[string]string{}

@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Copy is one of the directories that a partition has, or had, on the volumes of its cluster. Which
-// of them is the partition is for the caller to record.
+// Copy is a current or former directory of a partition on one of the cluster's volumes. The caller
+// records which one is current.
 type Copy struct {
 	Partition int32
 	// Of is 0 for the directory that the partition was made in, and the epoch of the leader that
@@ -81,9 +81,9 @@ func Copies(v *storage.Volume, t Topic) ([]Copy, error) {
 	return copies, nil
 }
 
-// MakeCopy makes the empty directory that a partition shall move to, with what is missing of the
-// levels above, all of it durable, and opens it. No leader takes it before it has a manifest. The
-// error wraps fs.ErrExist if it is there: DestroyCopy first.
+// MakeCopy durably creates and opens the empty target directory of a move, with any missing
+// parents. It cannot be taken over until it has a manifest. The error wraps fs.ErrExist if it
+// exists: call DestroyCopy first.
 func MakeCopy(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch) (vfs.Dir, error) {
 	name := Copy{partition, copyOf}.name()
 	var made vfs.Dir
@@ -107,9 +107,9 @@ func MakeCopy(v *storage.Volume, t Topic, partition int32, copyOf storage.Epoch)
 	return made, nil
 }
 
-// DestroyCopy destroys one directory of a partition: one that the partition has left, or that never
-// became the partition. It is no error if that is gone. With the last one on the volume go the
-// levels above.
+// DestroyCopy destroys one directory of a partition: the source of a finished move, or the target
+// of a failed one. A missing directory is no error. Its parents are removed with the topic's last
+// directory on the volume.
 //
 // Atomic? No. Repeatable? Yes, anyone may finish it. One writer? A claim that no leader can outbid
 // ends it. Names again? Never: the epoch in the name is that of one attempt to move.
@@ -147,10 +147,10 @@ func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 	return nil
 }
 
-// LastLed returns the newest directory on a volume in which anybody has led the partition after it
-// had moved there. found is false if there is none. What a failed move has left is never led, so
-// the partition is in that directory, or the directory tells where it has moved to, or another
-// volume has a newer one.
+// LastLed returns the newest directory on a volume that the partition has moved to and had a leader
+// in. found is false if there is none. The target of a failed move never has a leader. So the
+// partition is in the returned directory, or has moved on from there, or another volume has a newer
+// one.
 func LastLed(v *storage.Volume, t Topic, partition int32) (last Copy, found bool, err error) {
 	copies, err := Copies(v, t)
 	if err != nil {

@@ -15,13 +15,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Growth is a topic of which some partitions are to be made.
+// Growth names a topic, and the partitions to create for it.
 type Growth struct {
 	Topic
 	New []int32
 }
 
-// From is the growth of a topic on its only volume: its partitions from the given one on.
+// From returns the Growth that creates a topic's partitions from this number on.
 func From(t Topic, partition int32) Growth {
 	g := Growth{Topic: t}
 	for ; partition < t.Partitions; partition++ {
@@ -30,9 +30,9 @@ func From(t Topic, partition int32) Growth {
 	return g
 }
 
-// Create makes the directories of the partitions from on, with first manifests that carry the epoch
-// floor, and whatever of the levels above is missing. When it returns nil everything is durable,
-// and the caller may record the number of partitions.
+// Create creates the directories of the partitions numbered from and above, with any missing
+// parents, and first manifests that carry the epoch floor. When it returns nil everything is
+// durable, and the caller may record the number of partitions.
 //
 // Atomic? No: many directories. Repeatable? Yes; what is there is kept, so an interrupted call is
 // simply made again. One writer? Two callers make the same thing: a first manifest is empty, and
@@ -41,10 +41,9 @@ func Create(ctx context.Context, v *storage.Volume, t Topic, from int32, floor s
 	return CreateAll(ctx, v, []Growth{From(t, from)}, floor)[0]
 }
 
-// CreateAll is Create for many topics, and for chosen partitions: those of one topic may lie on
-// several volumes. Their directories are made and synced side by side, and
-// those of one level share a sync, because a sync costs a thousand times as much as a name. There
-// is one result for each topic; the failure of one stops no other.
+// CreateAll is Create for many topics and selected partitions, since a topic may span several
+// volumes. It creates the directories concurrently, and siblings share one sync of their parent.
+// There is one result for each topic, and one failure does not stop the others.
 func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor storage.Epoch) []error {
 	errs := make([]error, len(all))
 	// The names first, with one sync for all; makeTopic then finds them durable and syncs only

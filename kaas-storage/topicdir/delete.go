@@ -16,9 +16,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// ErrLeftovers is returned when something that is not ours, or that another process still has open,
-// lies in a topic's directory and keeps it from being removed. The topic's data is gone; Delete
-// called again later may finish.
+// ErrLeftovers means that a topic's directory cannot be removed, because it holds a foreign file or
+// one that another process has open. The topic's data is gone, and a later Delete may succeed.
 var ErrLeftovers = errors.New("topic directory is not empty")
 
 // epochMargin covers takers that claim higher epochs between the reading of the highest one and the
@@ -61,8 +60,8 @@ func FloorAfter(highest storage.Epoch) storage.Epoch {
 
 // Delete removes all of a topic from a volume. raise is called first, with the epoch floor that
 // must be durable before the traces of the topic's epochs disappear; it is not called when there
-// are none left. The owners of the partitions are fenced; one that wants no error from that
-// abandons its partitions before.
+// are none left. The partitions' leaders are fenced; to avoid that error, abandon the partitions
+// first.
 //
 // Atomic? No. Idempotent? Yes, anyone may finish it. One writer? Each partition is ended by a claim
 // that no leader can outbid. Name as identity? The topic's id is in the path.

@@ -1,5 +1,4 @@
-// Package topicdir lays out the directories of topics on volumes and carries each from its creation
-// to its end.
+// Package topicdir lays out the directories of topics on volumes and creates and deletes them.
 //
 //	<escaped topic>/<topic id>/.config.json          the topic's configuration
 //	<escaped topic>/<topic id>/<partition>/          what the log engine keeps
@@ -7,11 +6,11 @@
 //
 // A topic may have partitions on several volumes, and then has a directory on each of them.
 //
-// The id is part of the path so that whoever still works on an earlier topic of the same name
-// cannot touch the present one. The package does not decide which topics there are: the caller does
-// (a local metadata store, an operator), records the number of partitions after Create, and never
-// has one below that number created again.
+// The id is part of the path so that a process that still works on an earlier topic of the same
+// name cannot touch the present one. The package does not decide which topics there are: the caller
+// does (a local metadata store, an operator), records the number of partitions after Create, and
+// never has one below that number created again.
 //
-// All functions may be called again after an error or a crash, by anybody, and finish what was
-// begun. Names that are not ours (lost+found, .snapshot, .nfs and the like) are left alone.
+// All functions may be called again after an error or a crash, by any process, and finish what was
+// begun. Foreign names (lost+found, .snapshot, .nfs and the like) are left alone.
 package topicdir

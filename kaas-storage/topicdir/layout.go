@@ -15,10 +15,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Topic is one incarnation of a topic.
+// Topic identifies a topic by its name and id.
 type Topic struct {
 	Name string
-	// ID tells this topic from earlier and later ones of its name.
+	// ID distinguishes this topic from earlier and later ones of the same name.
 	ID uuid.UUID
 	// Partitions is the number of partitions, numbered from 0.
 	Partitions int32
@@ -48,9 +48,9 @@ func OpenPartition(v *storage.Volume, t Topic, partition int32, copyOf ...storag
 	return dir, nil
 }
 
-// Partitions is how many partitions the topic has directories for on a volume: one above the
-// highest number, 0 if the topic has no directory. Some may be missing or unfinished; what a topic
-// has by right is for its owner to record.
+// Partitions returns one more than the highest partition number that has a directory on the volume,
+// or 0 if there is none. Lower ones may be missing or unfinished, so the caller must record the
+// topic's real number of partitions.
 func Partitions(v *storage.Volume, t Topic) (int32, error) {
 	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {

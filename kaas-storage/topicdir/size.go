@@ -9,8 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Size is how many bytes the files of a topic have on a volume, 0 if it has no directory there. It
-// asks for each file: do not call it often.
+// Size returns the bytes of a topic's files on a volume, or 0 if it has no directory there. It
+// stats every file, so do not call it often.
 func Size(ctx context.Context, v *storage.Volume, t Topic) (int64, error) {
 	sizes, err := Sizes(ctx, v, t)
 	var total int64
@@ -20,8 +20,7 @@ func Size(ctx context.Context, v *storage.Volume, t Topic) (int64, error) {
 	return total, err
 }
 
-// Sizes is how many bytes the files of each directory have that the partitions of a topic have on a
-// volume. It asks for each file: do not call it often.
+// Sizes is like Size, for each partition directory of the topic.
 func Sizes(ctx context.Context, v *storage.Volume, t Topic) (map[Copy]int64, error) {
 	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {

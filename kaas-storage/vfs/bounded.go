@@ -7,21 +7,21 @@ import (
 )
 
 // BoundedCall bounds the wait for file calls. Nothing can interrupt a call to a file server that
-// hangs, so the calls run on a goroutine of their own, and the caller abandons them when its context
-// ends. The zero value does only that.
+// hangs, so the calls run on a goroutine of their own, and the caller abandons them when its
+// context ends. The zero value does only that.
 //
 // An abandoned call may still take effect, at any later time.
 type BoundedCall struct {
-	// Slots is a semaphore that limits concurrent calls. An abandoned call keeps its permit until it
-	// returns, so calls that hang cannot pile up. A call is not made if the context ends while it
-	// waits for a permit. nil: no limit.
+	// Slots is a semaphore that limits concurrent calls. An abandoned call keeps its permit until
+	// it returns, so calls that hang cannot pile up. A call is not made if the context ends while
+	// it waits for a permit. nil: no limit.
 	Slots chan struct{}
 	// Go starts the goroutine, for an owner that waits for it at shutdown. Run returns its error
 	// without making the call. nil: a go statement.
 	Go func(func()) error
-	// Discard releases what the call was given or has opened. It runs exactly once if Run returns an
-	// error, and never otherwise. It runs after the call has returned and freed its permit, which for
-	// an abandoned call is after Run has returned. May be nil.
+	// Discard releases what the call was given or has opened. It runs exactly once if Run returns
+	// an error, and never otherwise. It runs after the call has returned and freed its permit,
+	// which for an abandoned call is after Run has returned. May be nil.
 	Discard func()
 	// Grace is how long Run still waits after the context has ended, for calls that watch the
 	// context themselves.

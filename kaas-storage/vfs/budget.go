@@ -70,5 +70,5 @@ func (m *Mem) SetLimits(l Limits) {
 	m.space.limits = l
 }
 
-// SetLimits is that of Mem. PowerCut passes the limits on.
+// SetLimits is like Mem.SetLimits. PowerCut passes the limits on.
 func (c *Crash) SetLimits(l Limits) { c.mem.SetLimits(l) }

@@ -11,8 +11,8 @@ import (
 // It behaves like Mem; PowerCut shows the rest. The model:
 //
 //   - A file's data and size are durable after File.Sync, by whichever handle.
-//   - A name made, removed or renamed is durable after Dir.Sync of its
-//     directory, and only then; what is in the file or directory of that name is another matter.
+//   - A name made, removed or renamed is durable after Dir.Sync of its directory, and only then;
+//     that does not cover its contents.
 //   - Of everything else any part may survive, in any order. A write can
 //     survive in pieces; its growth of the file can survive without its bytes
 //     (they read as zeros then). A rename or a truncation survives whole or not at all.

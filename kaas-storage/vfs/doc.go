@@ -1,9 +1,8 @@
-// Package vfs is the seam between the log engine and a file system.
+// Package vfs is the interface between the log engine and a file system.
 //
-// It offers exactly the calls that the engine's safety argument is made of:
-// operations relative to an opened directory, exclusive creation of
-// directories, held directories whose removal can be noticed ([Claim]),
-// data syncs and directory syncs. Nothing here knows what a log is.
+// It offers exactly the calls that the engine's safety argument relies on: operations relative to
+// an opened directory, exclusive creation of directories, held directories whose removal can be
+// noticed ([Claim]), data syncs and directory syncs. Nothing here knows what a log is.
 //
 // There are five file systems:
 //

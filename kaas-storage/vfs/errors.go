@@ -17,8 +17,8 @@ var (
 	ErrName = errors.New("not a valid file name")
 	// ErrUnlinked is a held directory that has been removed.
 	ErrUnlinked = errors.New("held directory has been removed")
-	// ErrMountLost is a mount that was evicted, withdrawn or has lost its client process. It matches
-	// none of the errors that mean "deleted"; see Guard.
+	// ErrMountLost is a mount that was evicted, withdrawn or has lost its client process. It
+	// matches none of the errors that mean "deleted"; see Guard.
 	ErrMountLost = errors.New("the volume is no longer mounted, or its mount is dead")
 	// ErrNotEmpty is the removal of a directory that has entries.
 	ErrNotEmpty error = syscall.ENOTEMPTY

@@ -1,8 +1,7 @@
 package vfs
 
-// Extender is a File that may be made longer ahead of what is written. A write inside of a file
-// whose blocks hold data already changes nothing but these blocks, so that its sync need not wait
-// for the file system's own records as well.
+// Extender is a File that can be extended ahead of writes. Overwriting allocated blocks changes no
+// metadata, so the following sync is faster.
 type Extender interface {
 	// Extend writes size zeros from off on, which must be the end of the file. An error may leave
 	// some of them. ErrNoPreallocation says that nothing was done because nothing would be gained.

@@ -8,9 +8,9 @@ import "time"
 type FS interface {
 	// OpenDir opens a directory that must exist. Links are not followed.
 	OpenDir(path string) (Dir, error)
-	// MkdirAll makes a directory (see Modes) and every missing level above it.
-	// The parent of each level is synced, also of those that were there
-	// already, because whoever made them may not have come to it.
+	// MkdirAll makes a directory (see Modes) and every missing level above it. The parent of each
+	// level is synced, even if it already existed, because its creator may have crashed before the
+	// sync.
 	MkdirAll(path string) error
 	// Usage says how large the file system is and how much of it is free.
 	Usage() (Usage, error)
@@ -81,19 +81,16 @@ type Usage struct {
 	Inodes, FreeInodes int64
 }
 
-// Claim is a held directory whose removal by anybody, on any machine, can be
-// noticed by its holder.
+// Claim is an open directory whose removal, from any machine, can be detected.
 type Claim interface {
 	// Check returns nil while the directory is still linked, ErrUnlinked once
 	// it has been removed, even if another of the same name has taken its
 	// place. Any other error means that it could not be checked. It asks
 	// the server, never a cache.
 	Check() error
-	// Parent opens the directory that holds the claim, by way of the claim's
-	// handle and not of any path: it is the very directory in which the claim
-	// was made, whatever that is called by now. It makes the same check as
-	// Check, after opening: ErrUnlinked once the claim has been removed. So a
-	// holder need not keep the directory open beside its claim.
+	// Parent opens the directory that contains the claim. It goes through the claim's handle, so it
+	// finds that directory even after a rename, and the caller need not keep it open. After opening
+	// it checks the claim as Check does, and returns ErrUnlinked if it was removed.
 	Parent() (Dir, error)
 	Close() error
 }

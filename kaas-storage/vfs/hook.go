@@ -6,11 +6,10 @@ import (
 	"sync/atomic"
 )
 
-// Hook is called before and after each operation of a Fault, by the goroutine
-// that makes it, and may be called by several at once. It may block: that is how an
-// operation is delayed or hung. An error before means that the operation is not
-// carried out; an error after means that it was, but reports the error. Either is
-// wrapped with operation and path. Closing is always carried out.
+// Hook is called before and after each operation of a Fault, by the goroutine that makes it, and
+// may be called by several at once. It may block: that is how an operation is delayed or hung. An
+// error before means that the operation is not executed; an error after means that it was, but
+// reports the error. Either is wrapped with operation and path. A close is always executed.
 type Hook func(Op) error
 
 // ErrShortWrite is what a hook returns before a write of which only the first N

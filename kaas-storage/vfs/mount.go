@@ -108,8 +108,8 @@ func (m Mount) Unsafe() string {
 	return ""
 }
 
-// Warning says why the mount is safe but can delay a failover, and what to change. It is empty if no
-// reason is known.
+// Warning says why the mount is safe but can delay a failover, and what to change. It is empty if
+// no reason is known.
 func (m Mount) Warning() string {
 	// Older kernels show vers=4 with a minorversion.
 	options := strings.Split(m.Options, ",")

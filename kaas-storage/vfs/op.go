@@ -74,7 +74,7 @@ type Op struct {
 	NewName string
 	// Offset and Size are the range, in bytes, of reads and writes.
 	Offset, Size int64
-	// After is set when the operation has been carried out; Err is then its result.
+	// After is set when the operation has been executed; Err is then its result.
 	After bool
 	Err   error
 }

@@ -13,9 +13,8 @@ type osFS struct {
 	root *descriptor
 }
 
-// OS opens the real file system below an existing directory, to which links
-// are followed; below it none is. On systems other than Linux it
-// answers ErrUnsupported.
+// OS opens the real file system at an existing directory. Symbolic links are followed in that path,
+// but never below it. On systems other than Linux it returns ErrUnsupported.
 //
 // Sync of a file is fdatasync, of a directory fsync. After a removal of an
 // opened directory a network file system may answer syscall.ESTALE where a

@@ -5,10 +5,10 @@ import "errors"
 // ErrNoPreallocation is a file system that cannot reserve blocks behind the end of a file.
 var ErrNoPreallocation = errors.New("blocks cannot be reserved behind the end of the file")
 
-// Preallocator is a File that can reserve blocks for what will be written. It is an economy and no
-// promise: contents and size stay as they are, so that nobody who reads the file can tell.
+// Preallocator is a File that can reserve blocks for future writes. It is only an optimization:
+// contents and size stay unchanged.
 type Preallocator interface {
-	// Preallocate reserves blocks for size bytes from off on. Any error means that nothing may be
-	// relied on; ErrNoPreallocation that trying again is in vain.
+	// Preallocate reserves blocks for size bytes from off on. After an error they may not be
+	// reserved. After ErrNoPreallocation, a retry is useless.
 	Preallocate(off, size int64) error
 }

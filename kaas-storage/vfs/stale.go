@@ -22,7 +22,8 @@ const (
 	// SoftTimeout is an NFS mount with softreval whose server does not answer a check: a statx
 	// returns cached attributes, and a write fails with ETIMEDOUT.
 	SoftTimeout
-	// Evicted answers every call but a close with ENOENT, as a CephFS client does after its eviction.
+	// Evicted answers every call but a close with ENOENT, as a CephFS client does after its
+	// eviction.
 	Evicted
 )
 

@@ -12,7 +12,7 @@ import (
 type Change struct {
 	Client string
 	Kind   vfs.ChangeKind // ChangeWrite or a change of a directory
-	Name   string         // the entry, of renames the new one; of writes the name at the time of opening
+	Name   string         // the entry: for a rename the new name, for a write the name at open
 	Offset int64          // of writes, in bytes
 	Size   int64
 }
@@ -40,9 +40,8 @@ func (c *change) pieces() []*change {
 	return []*change{&first, &second}
 }
 
-// Crash stops the server and starts it again. Of what is not durable those changes survive that
-// survives says; they are then durable. Calls that come later find the server running: what an
-// outage delays is the business of whoever schedules the calls.
+// Crash restarts the server. survives selects the unsynced changes that remain, which become
+// durable. Later calls find the server running: to model an outage, delay them.
 func (s *Server) Crash(survives func(Change) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -8,8 +8,8 @@ import (
 	"slices"
 )
 
-// Digest writes everything that later answers depend on, times excepted, in an order that does not
-// depend on how it came to be: two servers that write the same go on alike.
+// Digest writes the server's state, except times, in a canonical order. Two servers with equal
+// digests behave alike.
 func (s *Server) Digest(w io.Writer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

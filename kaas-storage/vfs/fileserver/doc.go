@@ -9,9 +9,9 @@
 //
 //   - Writes are visible to the writer's client at once, to others at once or, when [Policy.Delay]
 //     says so, at the next sync or close.
-//   - [vfs.File.Sync] makes durable what its own client wrote. Another client's sync does not,
-//     whoever has read the data.
-//   - [vfs.Dir.Sync] makes every entry of the directory durable, whoever made it.
+//   - [vfs.File.Sync] makes durable what its own client wrote. Another client's sync does not, even
+//     after it has read the data.
+//   - [vfs.Dir.Sync] makes every entry of the directory durable, regardless of its creator.
 //   - [Server.Crash] loses what is not durable, as the caller chooses. Files and directories that
 //     lost their last name are gone for every handle (ESTALE); all other handles, those of claims
 //     too, go on. A client that still has what it wrote sends it again at its next sync. A client

@@ -21,8 +21,8 @@ type Policy struct {
 	// Attributes: a listing brings the attributes of all entries into the client's cache
 	// (READDIRPLUS).
 	Attributes func() bool
-	// KeepUnsynced: a client reads its own unsynced writes even after a crash of the server has lost
-	// them, as an NFS client does. Otherwise they are missing until its next sync.
+	// KeepUnsynced: a client reads its own unsynced writes even after a crash of the server has
+	// lost them, as an NFS client does. Otherwise they are missing until its next sync.
 	KeepUnsynced bool
 }
 
