@@ -4,4 +4,10 @@
 // [Policies] holds the newest policy, and passes each new one to its followers, among them [ACLs]
 // and [Settings]. [Authentication] checks credentials against it. Only the active controller changes
 // the policy: see package control.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Logins|Reauth|Authoriz|Policies|Settings|JAAS|Issuer'
+//
+// Longer ones are in tests/clients.
 package access

@@ -7,4 +7,10 @@
 // A [Controller] lives as long as the process. Handlers change topics and the policy through it, and
 // it leads them to the current term. [DeclaredTopics] and [DeclaredUsers] apply what a platform such
 // as Kubernetes declares.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Controller|Declared|Guard|Revocation'
+//
+// Longer ones are in tests/simulation.
 package control

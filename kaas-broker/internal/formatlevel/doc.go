@@ -53,4 +53,10 @@
 //
 // A further level needs a constant in clusterdir, a test of Broker.Writable where its formats are
 // written, and a step in controller.lower that removes them.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Level|Lowering|Rais|Downgrade|Finish'
+//
+// Longer ones are in tests/simulation and tests/upgrade.
 package formatlevel

@@ -5,4 +5,10 @@
 //
 // Everything here may be repeated, and may run on a controller that has been replaced: fencing a
 // journal or a partition costs its owner a retry, never a record.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Journal|Lowering'
+//
+// Longer ones are in tests/simulation.
 package journals

@@ -3,4 +3,10 @@
 //
 // It reads memory only, and takes no lock that is held during a file operation. A file server that
 // hangs must not take the metrics away when they are needed most.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Ready|Told|Reported|Counted|Problems'
+//
+// Longer ones are in tests/metrics.
 package observe

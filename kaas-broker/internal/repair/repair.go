@@ -15,6 +15,10 @@
 // Atomic? No. Repeatable? Yes: the coordinator's decisions are removed last, and every other step
 // finds its work done. Other writers? None, and the caller's claim and the takeovers fence a frozen
 // broker. Names again? No: epochs only rise.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Repair'
 package repair
 
 import (

@@ -4,4 +4,10 @@
 // [Open] refuses directories on which data could be lost or mixed up: an unsafe or unmounted file
 // system, the data of Apache Kafka, or the directory of another cluster. While the broker runs,
 // [Stores.Fault] reports a mount that has died or does not fence.
+//
+// Most tests of this package need a whole broker. Run them in kaas-broker:
+//
+//	go test . -run 'Director|Open|Mount|Unsafe|Kafka|Volume'
+//
+// Longer ones are in tests/damage and tests/fullvolume.
 package stores
