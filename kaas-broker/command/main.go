@@ -99,7 +99,7 @@ func serve(c *config.Config, log zerolog.Logger, stdout io.Writer, platform *Pla
 	if err != nil {
 		return ended(ctx, log, err, "kaas ended")
 	}
-	log.Info().Msg("kaas ended in good order")
+	log.Info().Msg("kaas shut down cleanly")
 	return exitOK
 }
 

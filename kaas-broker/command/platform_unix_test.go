@@ -28,9 +28,9 @@ func TestPlatformBesideTheBroker(t *testing.T) {
 		t.Errorf("/metrics is %s", metrics)
 	}
 	p.signal(t, syscall.SIGTERM)
-	p.exits(t, exitOK, "kaas ended in good order")
+	p.exits(t, exitOK, "kaas shut down cleanly")
 	mention(t, "log", p.output.String(), []string{"telemetry is closed"})
-	if before, _, _ := strings.Cut(p.output.String(), "kaas ended in good order"); !strings.Contains(before, "no longer beside the broker") {
+	if before, _, _ := strings.Cut(p.output.String(), "kaas shut down cleanly"); !strings.Contains(before, "no longer beside the broker") {
 		t.Error("the program has not waited for its platform")
 	}
 }

@@ -146,7 +146,7 @@ func (p *process) kill(t *testing.T) {
 func (p *process) stop(t *testing.T) {
 	t.Helper()
 	p.signal(t, syscall.SIGTERM)
-	p.exits(t, exitOK, "kaas ended in good order")
+	p.exits(t, exitOK, "kaas shut down cleanly")
 }
 
 // get asks the health server.

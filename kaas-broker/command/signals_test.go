@@ -22,7 +22,7 @@ func TestSignalEndsInGoodOrder(t *testing.T) {
 			t.Parallel()
 			p := start(t)
 			p.signal(t, sent)
-			p.exits(t, exitOK, "draining", "kaas ended in good order")
+			p.exits(t, exitOK, "draining", "kaas shut down cleanly")
 		})
 	}
 }

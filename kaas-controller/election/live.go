@@ -33,7 +33,7 @@ func (e *Election) renew(ctx context.Context, own *pulse) {
 	began := time.Now()
 	err := own.beat(ctx, word)
 	if err != nil {
-		e.options.Logger.Warn().Err(err).Msg("other brokers may take this one for dead")
+		e.options.Logger.Warn().Err(err).Msg("other brokers may consider this broker dead")
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -85,7 +85,7 @@ func (e *Election) show(ctx context.Context, own *pulse, renewed chan<- struct{}
 			case <-ctx.Done():
 			}
 		} else {
-			e.options.Logger.Warn().Err(err).Msg("other brokers may take the controller for dead")
+			e.options.Logger.Warn().Err(err).Msg("other brokers may consider the controller dead")
 		}
 		if retry.Sleep(ctx, officePause-time.Since(began)) != nil {
 			return

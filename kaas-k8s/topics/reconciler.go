@@ -97,7 +97,7 @@ func (r *reconciler) showTrouble(ctx context.Context, s *situation, do verb, err
 	if r.queue.NumRequeues(s.topic) < loggedAttempt || do != declare && do != restore {
 		return nil
 	}
-	return r.show(ctx, s, refused(reasonTrouble, "the topic is not as declared yet, kaas goes on trying: %v", err))
+	return r.show(ctx, s, refused(reasonTrouble, "the topic is not as declared yet, kaas keeps retrying: %v", err))
 }
 
 // refusal tells the author of a resource why it is not carried out, if that is for its author to

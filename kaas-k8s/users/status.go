@@ -62,7 +62,7 @@ func paused() outcome {
 func delayed(err error) outcome {
 	return outcome{
 		ready: metav1.ConditionUnknown, reason: reasonTrouble,
-		message: fmt.Sprintf("the user is not as declared yet, kaas goes on trying: %v", err),
+		message: fmt.Sprintf("the user is not as declared yet, kaas keeps retrying: %v", err),
 	}
 }
 

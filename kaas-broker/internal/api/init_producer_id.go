@@ -51,7 +51,7 @@ func (h *Handlers) initProducerID(ctx context.Context, r *protocol.Request, requ
 func (h *Handlers) nextProducerID(ctx context.Context) (int64, error) {
 	id, err := h.ProducerIDs.Next(ctx)
 	if err != nil {
-		h.Logger.Warn().Ctx(ctx).Err(err).Msg("no producer id could be taken")
+		h.Logger.Warn().Ctx(ctx).Err(err).Msg("cannot allocate a producer id")
 		return -1, kerr.CoordinatorLoadInProgress
 	}
 	return id, nil

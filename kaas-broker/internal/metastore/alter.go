@@ -220,7 +220,7 @@ func (s *Store) altered(draft *assignment.Draft, a Alteration) (*assignment.Topi
 	if _, err := s.options.Resolve(next.Config); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrInvalidConfig, err)
 	}
-	if err := s.checkBinding(row, next.Config); err != nil {
+	if err := s.checkAffinity(row, next.Config); err != nil {
 		return nil, err
 	}
 	return next, nil

@@ -54,7 +54,7 @@ func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declara
 		if _, err := s.options.Resolve(config); err != nil {
 			return fmt.Errorf("%w: %w", ErrInvalidConfig, err)
 		}
-		if err := s.checkBinding(next, config); err != nil {
+		if err := s.checkAffinity(next, config); err != nil {
 			return err
 		}
 		next.Config, next.Declared = config, d

@@ -67,9 +67,9 @@ func settle(row *assignment.Topic, volumes []string) {
 	}
 }
 
-// checkBinding judges another configuration of a topic. One that says the same of volumes as before
+// checkAffinity judges another configuration of a topic. One that says the same of volumes as before
 // is not refused because a volume has gone since.
-func (s *Store) checkBinding(row *assignment.Topic, config map[string]string) error {
+func (s *Store) checkAffinity(row *assignment.Topic, config map[string]string) error {
 	if !slices.ContainsFunc(affinity.Keys(), func(key string) bool { return row.Config[key] != config[key] }) {
 		return nil
 	}
