@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // The broker dies again and again under the load of several clients: every acknowledged record
@@ -17,8 +18,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Overrides: map[string]string{"log.segment.bytes": "200000"}})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, partitions)
-	ledger := newLedger(t, partitions)
-	load := newLoad(t, broker.Bootstrap(), topic, ledger)
+	load := newLoad(t, broker.Bootstrap(), topic, partitions, ledger.New(topic, t.Errorf))
 	running, stop := context.WithCancel(t.Context())
 	defer stop()
 	idempotent := []*worker{load.produce(running, "idempotent 1", true), load.produce(running, "idempotent 2", true)}
@@ -32,7 +32,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 		load.settle(20)
 		time.Sleep(time.Duration(random.IntN(150)) * time.Millisecond)
 		broker.Kill(t)
-		t.Logf("kill %d after %d acknowledgements", kill+1, ledger.acknowledgements())
+		t.Logf("kill %d after %d acknowledgements", kill+1, load.ledger.Acks())
 		broker.Resume(t)
 		if t.Failed() {
 			break
@@ -41,34 +41,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 	load.settle(20)
 	stop()
 	load.clients.Wait()
-	logs := ledger.judge(broker.Bootstrap(), topic)
-	for sender, w := range idempotent {
-		onceInOrder(t, logs, sender, w.sent)
-	}
-}
-
-// onceInOrder checks that partition p holds the sender's records p, p+n, p+2n and so on for n
-// partitions, and no other of that sender.
-func onceInOrder(t *testing.T, logs [][]stamp, sender int, count int64) {
-	t.Helper()
-	total := int64(0)
-	for partition, log := range logs {
-		next := int64(partition)
-		for offset, s := range log {
-			if s.sender != sender {
-				continue
-			}
-			if s.number != next {
-				t.Fatalf("sender %d, partition %d offset %d: record %d, want %d", sender, partition, offset, s.number, next)
-			}
-			next += int64(len(logs))
-			total++
-		}
-	}
-	if total != count {
-		t.Errorf("sender %d: %d records, %d were sent", sender, total, count)
-	}
-	t.Logf("sender %d: %d records, each once, in order", sender, total)
+	load.check(len(idempotent))
 }
 
 func TestIdempotentLibrdkafkaOutlivesKills(t *testing.T) {

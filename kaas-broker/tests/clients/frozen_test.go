@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // A broker freezes, another one takes its directory, and the first thaws with requests on its way:
@@ -21,10 +22,10 @@ func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
 	first := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	createTopic(t, first.Bootstrap(), topic, partitions)
-	ledger := newLedger(t, partitions)
+	told := ledger.New(topic, t.Errorf)
 	seed := harness.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
-	clients := attend(t, first, topic, ledger, 0)
+	clients := attend(t, first, topic, partitions, told, 0)
 	for round := range harness.Rounds(30, 300) {
 		clients.settle()
 		first.Freeze(t)
@@ -40,7 +41,7 @@ func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
 			}()
 		}
 		second := harness.Start(t, harness.Options{Dir: first.Dir()})
-		next := attend(t, second, topic, ledger, round+1)
+		next := attend(t, second, topic, partitions, told, round+1)
 		if early {
 			<-thawed
 		} else {
@@ -58,8 +59,7 @@ func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
 	}
 	clients.settle()
 	clients.leave()
-	ledger.judge(first.Bootstrap(), topic)
-	t.Logf("%d acknowledgements", ledger.acknowledgements())
+	clients.load.check(0)
 }
 
 // attendants are the clients of one broker, which stay with it to its end.
@@ -70,28 +70,28 @@ type attendants struct {
 }
 
 // attend gives a broker clients of its own.
-func attend(t *testing.T, broker *harness.Broker, topic string, ledger *ledger, round int) *attendants {
+func attend(t *testing.T, broker *harness.Broker, topic string, partitions int, told *ledger.Ledger, round int) *attendants {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
-	a := &attendants{load: newLoad(t, broker.Bootstrap(), topic, ledger), stop: stop}
-	a.send(ctx, stamp{sender: 2 * round}, kgo.DisableIdempotentWrite())
-	a.send(ctx, stamp{sender: 2*round + 1})
+	a := &attendants{load: newLoad(t, broker.Bootstrap(), topic, partitions, told), stop: stop}
+	a.send(ctx, ledger.Stamp{Producer: 2 * round}, kgo.DisableIdempotentWrite())
+	a.send(ctx, ledger.Stamp{Producer: 2*round + 1})
 	a.load.consume(ctx, "consumer")
 	return a
 }
 
 // send is a producer whose records may fail: their broker is going to be deposed.
-func (a *attendants) send(ctx context.Context, s stamp, options ...kgo.Opt) {
+func (a *attendants) send(ctx context.Context, s ledger.Stamp, options ...kgo.Opt) {
 	w := a.load.add("producer")
 	producer := newFranz(a.load.t, a.load.address, impatient(a.load.topic, append(options, kgo.RecordRetries(1))...)...)
 	a.done.Go(func() {
 		defer producer.Close()
-		for ; ctx.Err() == nil; s.number++ {
+		for ; ctx.Err() == nil; s.Number++ {
 			sent := s
-			r := &kgo.Record{Partition: int32(s.number % int64(len(a.load.ledger.entries))), Value: []byte(s.String())}
+			r := &kgo.Record{Partition: int32(s.Number % a.load.partitions), Value: []byte(s.String())}
 			producer.TryProduce(ctx, r, func(r *kgo.Record, err error) {
 				if err == nil {
-					a.load.ledger.acknowledged(w.name, r.Partition, r.Offset, sent)
+					a.load.ledger.Acknowledge(r.Partition, r.Offset, sent)
 					w.progress.Add(1)
 				}
 			})

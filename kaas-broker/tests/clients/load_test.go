@@ -2,37 +2,38 @@ package clients
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/IBM/sarama"
-	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // load is clients that keep a broker busy through whatever happens to it, and tell the ledger what
 // they were answered.
 type load struct {
-	t       *testing.T
-	address string
-	topic   string
-	ledger  *ledger
-	clients sync.WaitGroup
-	workers []*worker
+	t          *testing.T
+	address    string
+	topic      string
+	partitions int
+	ledger     *ledger.Ledger
+	clients    sync.WaitGroup
+	workers    []*worker
 }
 
 // worker is one client of the load.
 type worker struct {
 	name     string
 	progress atomic.Int64 // records acknowledged or read
-	sent     int64        // by an idempotent producer; final when the load has ended
+	sent     int          // by an idempotent producer; final when the load has ended
 }
 
-func newLoad(t *testing.T, address, topic string, ledger *ledger) *load {
-	return &load{t: t, address: address, topic: topic, ledger: ledger}
+func newLoad(t *testing.T, address, topic string, partitions int, told *ledger.Ledger) *load {
+	return &load{t: t, address: address, topic: topic, partitions: partitions, ledger: told}
 }
 
 func (l *load) add(name string) *worker {
@@ -81,18 +82,18 @@ func (l *load) produce(ctx context.Context, name string, idempotent bool) *worke
 	producer := newFranz(l.t, l.address, impatient(l.topic, options...)...)
 	l.clients.Go(func() {
 		for ctx.Err() == nil {
-			s := stamp{sender: sender, number: w.sent}
+			s := ledger.Stamp{Producer: sender, Number: w.sent}
 			w.sent++
-			r := &kgo.Record{Partition: int32(s.number % int64(len(l.ledger.entries))), Value: []byte(s.String())}
+			r := &kgo.Record{Partition: int32(s.Number % l.partitions), Value: []byte(s.String())}
 			producer.Produce(context.Background(), r, func(r *kgo.Record, err error) {
 				if err != nil {
 					l.t.Errorf("%s: record %v: %v", name, s, err)
 					return
 				}
-				l.ledger.acknowledged(name, r.Partition, r.Offset, s)
+				l.ledger.Acknowledge(r.Partition, r.Offset, s)
 				w.progress.Add(1)
 			})
-			if s.number%4 == 0 {
+			if s.Number%4 == 0 {
 				time.Sleep(time.Millisecond)
 			}
 		}
@@ -117,15 +118,15 @@ func (l *load) produceSarama(ctx context.Context) {
 	}
 	l.clients.Go(func() {
 		defer producer.Close()
-		for number := int64(0); ctx.Err() == nil; {
-			s := stamp{sender: sender, number: number}
-			message := &sarama.ProducerMessage{Topic: l.topic, Partition: int32(number % int64(len(l.ledger.entries))), Value: sarama.StringEncoder(s.String())}
+		for number := 0; ctx.Err() == nil; {
+			s := ledger.Stamp{Producer: sender, Number: number}
+			message := &sarama.ProducerMessage{Topic: l.topic, Partition: int32(number % l.partitions), Value: sarama.StringEncoder(s.String())}
 			partition, offset, err := producer.SendMessage(message)
 			if err != nil {
 				time.Sleep(10 * time.Millisecond)
 				continue
 			}
-			l.ledger.acknowledged("sarama", partition, offset, s)
+			l.ledger.Acknowledge(partition, offset, s)
 			w.progress.Add(1)
 			number++
 		}
@@ -137,39 +138,48 @@ func (l *load) produceSarama(ctx context.Context) {
 func (l *load) consume(ctx context.Context, name string) {
 	w := l.add(name)
 	starts := map[int32]kgo.Offset{}
-	for partition := range l.ledger.entries {
+	for partition := range l.partitions {
 		starts[int32(partition)] = kgo.NewOffset().AtStart()
 	}
 	consumer := newFranz(l.t, l.address, impatient(l.topic, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{l.topic: starts}),
 		kgo.FetchMaxWait(200*time.Millisecond), kgo.ConsumeResetOffset(kgo.NoResetOffset()))...)
 	l.clients.Go(func() {
 		defer consumer.Close()
-		watermarks := make([]int64, len(l.ledger.entries))
+		read := l.ledger.Consumer()
 		for ctx.Err() == nil {
 			fetches := consumer.PollFetches(ctx)
-			fetches.EachPartition(func(p kgo.FetchTopicPartition) { l.read(w, watermarks, p) })
+			fetches.EachPartition(read)
+			w.progress.Add(int64(fetches.NumRecords()))
 		}
 	})
 }
 
-func (l *load) read(w *worker, watermarks []int64, p kgo.FetchTopicPartition) {
-	var loss *kgo.ErrDataLoss
-	if errors.As(p.Err, &loss) || errors.Is(p.Err, kerr.OffsetOutOfRange) {
-		l.t.Errorf("%s: partition %d: %v", w.name, p.Partition, p.Err)
+// check reads every partition to its end and compares it with the ledger. The first workers are
+// idempotent producers, all of whose records must be there.
+func (l *load) check(idempotent int) {
+	l.t.Helper()
+	for sender, w := range l.workers[:idempotent] {
+		l.ledger.Expect(ledger.Transaction{Producer: sender}, w.sent, ledger.Committed)
 	}
-	if p.Err == nil {
-		if p.HighWatermark < watermarks[p.Partition] {
-			l.t.Errorf("%s: the watermark of partition %d went back from %d to %d", w.name, p.Partition, watermarks[p.Partition], p.HighWatermark)
+	logs := make([][]*kgo.Record, l.partitions)
+	for partition := range int32(l.partitions) {
+		end := endOffset(l.t, l.address, l.topic, partition)
+		consumer := newFranz(l.t, l.address, kgo.FetchMaxWait(time.Second),
+			kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{l.topic: {partition: kgo.NewOffset().AtStart()}}))
+		for next := int64(0); next < end; {
+			fetches := consumer.PollFetches(l.t.Context())
+			if err := fetches.Err(); err != nil {
+				l.t.Fatalf("partition %d, offset %d of %d: %v", partition, next, end, err)
+			}
+			fetches.EachRecord(func(r *kgo.Record) { logs[partition], next = append(logs[partition], r), r.Offset+1 })
 		}
-		watermarks[p.Partition] = p.HighWatermark
+		consumer.Close()
 	}
-	for _, r := range p.Records {
-		s, err := parseStamp(r.Value)
-		if err != nil {
-			l.t.Errorf("%s: partition %d offset %d: %q", w.name, p.Partition, r.Offset, r.Value)
-			continue
+	l.ledger.Check(logs, ledger.Rules{InTurn: true, Order: func(sender int) ledger.Order {
+		if sender < idempotent {
+			return ledger.Idempotent
 		}
-		l.ledger.note(w.name, p.Partition, r.Offset, s)
-	}
-	w.progress.Add(int64(len(p.Records)))
+		return ledger.Retries
+	}})
+	l.t.Logf("%d acknowledgements", l.ledger.Acks())
 }

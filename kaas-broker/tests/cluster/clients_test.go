@@ -2,7 +2,6 @@ package cluster
 
 import (
 	"context"
-	"errors"
 	"os"
 	"strings"
 	"testing"
@@ -14,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // How soon a client tries again, and how long it waits for an answer beside what the request itself
@@ -50,14 +50,14 @@ func connect(t *testing.T, bootstrap string, more ...kgo.Opt) *kgo.Client {
 
 // produce sends numbered records to all partitions in turn until ctx ends, and waits for the
 // answers. An idempotent producer never sees an error.
-func (l *lap) produce(ctx context.Context, name, topic string, ledger *ledger, pace time.Duration, more ...kgo.Opt) *worker {
+func (l *lap) produce(ctx context.Context, name, topic string, told *timedLedger, pace time.Duration, more ...kgo.Opt) *worker {
 	w := l.add(name)
 	producer := connect(l.t, l.cluster.Bootstrap(), append([]kgo.Opt{kgo.DefaultProduceTopic(topic), kgo.ProducerBatchMaxBytes(1 << 10), kgo.MaxBufferedRecords(500)}, more...)...)
 	l.producers.Go(func() {
 		defer producer.Close()
 		for ; ctx.Err() == nil; w.sent++ {
-			s := stamp{w.id, w.sent}
-			r := &kgo.Record{Partition: int32(s.number % partitions), Value: []byte(s.String())}
+			s := ledger.Stamp{Producer: w.id, Number: w.sent}
+			r := &kgo.Record{Partition: int32(s.Number % partitions), Value: []byte(s.String())}
 			producer.Produce(context.Background(), r, func(r *kgo.Record, err error) {
 				if err != nil {
 					if w.failed.CompareAndSwap(false, true) { // one tells enough
@@ -65,7 +65,7 @@ func (l *lap) produce(ctx context.Context, name, topic string, ledger *ledger, p
 					}
 					return
 				}
-				ledger.acknowledged(name, r.Partition, r.Offset, s)
+				told.acknowledged(r.Partition, r.Offset, s)
 				w.progress.Add(1)
 			})
 			time.Sleep(pace)
@@ -82,7 +82,7 @@ func (l *lap) produce(ctx context.Context, name, topic string, ledger *ledger, p
 // produceSarama sends one record after the other, idempotently. Sarama gives a record up after some
 // time; the application does not know then whether it is there, so that it goes on with another
 // one.
-func (l *lap) produceSarama(ctx context.Context, ledger *ledger) *worker {
+func (l *lap) produceSarama(ctx context.Context, told *timedLedger) *worker {
 	w := l.add("sarama")
 	config := sarama.NewConfig()
 	config.Version = sarama.V2_8_0_0
@@ -101,16 +101,16 @@ func (l *lap) produceSarama(ctx context.Context, ledger *ledger) *worker {
 		// when all partitions work again; otherwise the next fault would be blamed.
 		inARow := 0
 		for ; ctx.Err() == nil; w.sent++ {
-			s := stamp{w.id, w.sent}
+			s := ledger.Stamp{Producer: w.id, Number: w.sent}
 			partition, offset, err := producer.SendMessage(&sarama.ProducerMessage{
-				Topic: l.records, Partition: int32(s.number % partitions), Value: sarama.StringEncoder(s.String()),
+				Topic: l.records, Partition: int32(s.Number % partitions), Value: sarama.StringEncoder(s.String()),
 			})
 			if err != nil {
 				l.reached("sarama", err)
 				inARow = 0
 				continue
 			}
-			ledger.acknowledged("sarama", partition, offset, s)
+			told.acknowledged(partition, offset, s)
 			if inARow++; inARow >= partitions {
 				w.progress.Add(1)
 			}
@@ -129,37 +129,36 @@ func fromStart(topic string) kgo.Opt {
 }
 
 // watch reads everything as it comes. Neither a record nor the high watermark is ever taken back.
-func (l *lap) watch(ctx context.Context, topic string, ledger *ledger) {
+func (l *lap) watch(ctx context.Context, topic string, told *timedLedger) {
 	w := l.add("reader")
 	reader := connect(l.t, l.cluster.Bootstrap(), fromStart(topic))
 	l.others.Go(func() {
 		defer reader.Close()
-		watermarks := make([]int64, partitions)
+		read := told.Consumer()
 		for ctx.Err() == nil {
 			fetches := reader.PollFetches(ctx)
 			if ctx.Err() != nil {
 				return
 			}
-			fetches.EachPartition(func(p kgo.FetchTopicPartition) {
-				var loss *kgo.ErrDataLoss
-				if errors.As(p.Err, &loss) || errors.Is(p.Err, kerr.OffsetOutOfRange) {
-					l.t.Errorf("reader: partition %d: %v", p.Partition, p.Err)
-				}
-				if p.Err == nil && p.HighWatermark < watermarks[p.Partition] {
-					l.t.Errorf("reader: the high watermark of partition %d went back from %d to %d", p.Partition, watermarks[p.Partition], p.HighWatermark)
-				}
-				watermarks[p.Partition] = max(watermarks[p.Partition], p.HighWatermark)
-				for _, r := range p.Records {
-					s, err := parseStamp(r.Value)
-					if err != nil {
-						l.t.Errorf("reader: partition %d offset %d: %q", p.Partition, r.Offset, r.Value)
-					}
-					ledger.read("reader", p.Partition, r.Offset, s)
-				}
-				w.progress.Add(int64(len(p.Records)))
-			})
+			fetches.EachPartition(read)
+			w.progress.Add(int64(fetches.NumRecords()))
 		}
 	})
+}
+
+// check compares a topic with its ledger. All records of the complete producers must be there. Only
+// retrying, which may be nil, is not idempotent.
+func (l *lap) check(topic string, told *timedLedger, retrying *worker, complete ...*worker) {
+	l.t.Helper()
+	for _, w := range complete {
+		told.Expect(ledger.Transaction{Producer: w.id}, w.sent, ledger.Committed)
+	}
+	told.Check(readAll(l.t, l.cluster.Bootstrap(), topic), ledger.Rules{InTurn: true, Order: func(id int) ledger.Order {
+		if retrying != nil && id == retrying.id {
+			return ledger.Retries
+		}
+		return ledger.Idempotent
+	}})
 }
 
 // ends are the ends of all partitions of a topic: of what is committed, or of everything.

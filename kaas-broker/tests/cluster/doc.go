@@ -4,7 +4,7 @@
 // One lap (lap_test.go) has these clients all the time:
 //
 //   - Producers with acks=all, idempotent and not, and a reader of everything. What any of them was
-//     told stays true (ledger_test.go): no acknowledged record is lost or moves. Records of
+//     told stays true (package ledger): no acknowledged record is lost or moves. Records of
 //     idempotent producers are there once and in the order of sending.
 //   - A group that reads and commits (group_test.go). It reads everything; what is committed never
 //     goes back.

@@ -32,7 +32,7 @@ type lap struct {
 	settle    func() // waits until what runs of the cluster leads everything
 	random    *rand.Rand
 	records   string // the topic of most producers
-	ledger    *ledger
+	ledger    *timedLedger
 	workers   []*worker
 	producers sync.WaitGroup
 	others    sync.WaitGroup
@@ -108,8 +108,8 @@ func (l *lap) play(number int) {
 	for _, topic := range []string{l.records, orders, copies} {
 		admin.create(topic, partitions)
 	}
-	l.ledger = newLedger(l.t, partitions)
-	ordersLedger := newLedger(l.t, partitions)
+	l.ledger = newLedger(l.t, l.records)
+	ordersLedger := newLedger(l.t, orders)
 
 	producing, endProducing := context.WithCancel(l.t.Context())
 	working, endWorking := context.WithCancel(l.t.Context())
@@ -123,8 +123,8 @@ func (l *lap) play(number int) {
 		l.produce(producing, "idempotent 1", l.records, l.ledger, time.Millisecond),
 		l.produce(producing, "idempotent 2", l.records, l.ledger, time.Millisecond),
 	}
-	l.produce(producing, "not idempotent", l.records, l.ledger, time.Millisecond, kgo.DisableIdempotentWrite())
-	givesUp := l.produceSarama(producing, l.ledger)
+	retrying := l.produce(producing, "not idempotent", l.records, l.ledger, time.Millisecond, kgo.DisableIdempotentWrite())
+	l.produceSarama(producing, l.ledger)
 	ordering := l.produce(producing, "orders", orders, ordersLedger, 5*time.Millisecond)
 	l.watch(working, l.records, l.ledger)
 	readers := l.consume(working, l.records)
@@ -151,17 +151,13 @@ func (l *lap) play(number int) {
 		l.moves = moving.moves
 		l.t.Logf("%d partitions have moved to another volume", l.moves)
 	}
-	sent := map[int]int{}
-	for _, w := range once {
-		sent[w.id] = w.sent
-	}
-	l.ledger.judge(readAll(l.t, l.cluster.Bootstrap(), l.records), senders{all: sent, some: map[int]bool{givesUp.id: true}})
-	ordersLedger.judge(readAll(l.t, l.cluster.Bootstrap(), orders), senders{all: map[int]int{ordering.id: ordering.sent}})
+	l.check(l.records, l.ledger, retrying, once...)
+	l.check(orders, ordersLedger, nil, ordering)
 	admin.judge()
 	for _, topic := range []string{l.records, orders, copies} {
 		admin.delete(topic)
 	}
-	l.t.Logf("%d records acknowledged, %d topics changed, %d errors reached applications", l.ledger.acks, admin.changes, l.errors.Load())
+	l.t.Logf("%d records acknowledged, %d topics changed, %d errors reached applications", l.ledger.Acks(), admin.changes, l.errors.Load())
 }
 
 // strike has one fault happen and waits until all clients go on.
@@ -174,7 +170,7 @@ func (l *lap) strike(f fault) {
 	began := time.Now()
 	f.happen()
 	l.goOn()
-	median, longest := l.ledger.pauses()
+	median, longest := l.ledger.outages()
 	l.planned.Store(false)
 	l.t.Logf("%-40s %6.1f s; partitions took no record for %v, at most %v", f.name, time.Since(began).Seconds(), median, longest)
 }

@@ -56,7 +56,7 @@ func newMixedGroup(t *testing.T, subscription string) *mixedGroup {
 	}
 	producing, cancel := context.WithCancel(t.Context())
 	g.startProducer = func(topic string) {
-		l.ledger = newLedger(t, partitions)
+		l.ledger = newLedger(t, topic)
 		l.produce(producing, "producer of "+topic, topic, l.ledger, 10*time.Millisecond)
 	}
 	g.stopProducers = func() {

@@ -59,7 +59,7 @@ func (l *lap) serverFaults(rig *harness.Rig) []fault {
 // playOnRig has a producer, a reader and a group work while the faults happen, then judges what
 // they were told.
 func (l *lap) playOnRig(faults []fault) {
-	l.records, l.ledger = "records", newLedger(l.t, partitions)
+	l.records, l.ledger = "records", newLedger(l.t, "records")
 	newAdministrator(l).create(l.records, partitions)
 	producing, endProducing := context.WithCancel(l.t.Context())
 	working, endWorking := context.WithCancel(l.t.Context())
@@ -82,8 +82,8 @@ func (l *lap) playOnRig(faults []fault) {
 	readers.finish(ends(l.t, l.cluster.Bootstrap(), l.records, 0))
 	endWorking()
 	l.others.Wait()
-	l.ledger.judge(readAll(l.t, l.cluster.Bootstrap(), l.records), senders{all: map[int]int{producer.id: producer.sent}})
-	l.t.Logf("%d records acknowledged, %d errors reached applications", l.ledger.acks, l.errors.Load())
+	l.check(l.records, l.ledger, nil, producer)
+	l.t.Logf("%d records acknowledged, %d errors reached applications", l.ledger.Acks(), l.errors.Load())
 }
 
 // loseProcess kills a broker, which starts again when the others have all that it led.

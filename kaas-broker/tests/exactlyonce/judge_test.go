@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // grace is how long things may take when nothing goes wrong any more, beyond what is said: attempts
@@ -21,7 +23,7 @@ type judge struct {
 	*run
 	kafka *kgo.Client
 	// committed are the committed records of the input by partition, in order.
-	input [][]stamp
+	input [][]ledger.Stamp
 }
 
 func newJudge(r *run) *judge {
@@ -166,10 +168,12 @@ func (j *judge) readPartition(topic string, partition int32, end int64, options 
 
 // judge compares everything with everything.
 func (j *judge) judge() {
-	decisions := map[transaction]bool{}
-	seen := map[transaction]int{}
+	decisions := map[ledger.Transaction]bool{}
 	for i, o := range j.observers {
 		raw, visible := j.read(o.topic, false), j.read(o.topic, true)
+		if i == 0 {
+			j.ledger.Check(visible, ledger.Rules{Gaps: ledger.AnyPartition})
+		}
 		for partition := range partitions {
 			where := fmt.Sprintf("%s-%d", o.topic, partition)
 			marked := j.byMarkers(where, raw[partition], i == 0, decisions)
@@ -183,17 +187,10 @@ func (j *judge) judge() {
 			ordered := inOrder(values)
 			if i == 0 {
 				j.input = append(j.input, ordered)
-				for _, s := range ordered {
-					seen[transaction{s.producer, s.transaction}]++
-				}
 				continue
 			}
 			j.compareByKey(where, j.input[partition], ordered)
 		}
-	}
-	j.judgeFates(decisions, seen)
-	for partition, log := range j.input {
-		j.sentInOrder(fmt.Sprintf("%s-%d", input, partition), log)
 	}
 	total := 0
 	for _, log := range j.input {
@@ -205,10 +202,10 @@ func (j *judge) judge() {
 	}
 }
 
-func (j *judge) stamps(where string, records []*kgo.Record) map[int64]stamp {
-	stamps := map[int64]stamp{}
+func (j *judge) stamps(where string, records []*kgo.Record) map[int64]ledger.Stamp {
+	stamps := map[int64]ledger.Stamp{}
 	for _, r := range records {
-		s, err := parseStamp(r.Value)
+		s, err := ledger.Parse(r.Value)
 		if err != nil {
 			j.complain("%s: offset %d: %q", where, r.Offset, r.Value)
 		}
@@ -217,8 +214,8 @@ func (j *judge) stamps(where string, records []*kgo.Record) map[int64]stamp {
 	return stamps
 }
 
-func inOrder(values map[int64]stamp) []stamp {
-	var ordered []stamp
+func inOrder(values map[int64]ledger.Stamp) []ledger.Stamp {
+	var ordered []ledger.Stamp
 	for _, offset := range slices.Sorted(maps.Keys(values)) {
 		ordered = append(ordered, values[offset])
 	}
@@ -227,13 +224,13 @@ func inOrder(values map[int64]stamp) []stamp {
 
 // byMarkers finds out which records are committed from the markers alone, and checks that each
 // marker is of the transaction that it ends.
-func (j *judge) byMarkers(where string, log []*kgo.Record, isInput bool, decisions map[transaction]bool) map[int64]stamp {
+func (j *judge) byMarkers(where string, log []*kgo.Record, isInput bool, decisions map[ledger.Transaction]bool) map[int64]ledger.Stamp {
 	type state struct {
 		identity int64
 		open     []*kgo.Record
 	}
 	producers := map[int64]*state{}
-	result := map[int64]stamp{}
+	result := map[int64]ledger.Stamp{}
 	for _, r := range log {
 		p := producers[r.ProducerID]
 		if p == nil {
@@ -277,10 +274,10 @@ func readMarker(r *kgo.Record) (commits bool, identity int64) {
 
 // decided takes in the end of a transaction in one partition: it ends one transaction, and
 // everywhere in the same way.
-func (j *judge) decided(where string, offset int64, commits bool, ended map[int64]stamp, decisions map[transaction]bool) {
-	of := map[transaction]bool{}
+func (j *judge) decided(where string, offset int64, commits bool, ended map[int64]ledger.Stamp, decisions map[ledger.Transaction]bool) {
+	of := map[ledger.Transaction]bool{}
 	for _, s := range ended {
-		of[transaction{s.producer, s.transaction}] = true
+		of[s.In()] = true
 	}
 	if len(of) > 1 {
 		j.complain("%s: the marker at %d ends more than one transaction: %v", where, offset, of)
@@ -293,32 +290,8 @@ func (j *judge) decided(where string, offset int64, commits bool, ended map[int6
 	}
 }
 
-// judgeFates compares with what producers were told.
-func (j *judge) judgeFates(decisions map[transaction]bool, seen map[transaction]int) {
-	for t, f := range j.ledger.fates {
-		commits, known := decisions[t]
-		switch {
-		case f == committed && !commits, (f == aborted || f == open) && commits:
-			j.complain("transaction %v: its producer knows %c, the log says commit=%v (%v)", t, f, commits, known)
-		case commits && seen[t] != j.ledger.records[t]:
-			j.complain("transaction %v: %d of %d records", t, seen[t], j.ledger.records[t])
-		}
-	}
-}
-
-// sentInOrder checks that records of one key are in the order of sending.
-func (j *judge) sentInOrder(where string, log []stamp) {
-	last := map[string]stamp{}
-	for _, s := range log {
-		if before, known := last[s.key()]; known && (s.transaction < before.transaction || s.transaction == before.transaction && s.record <= before.record) {
-			j.complain("%s: %v after %v", where, s, before)
-		}
-		last[s.key()] = s
-	}
-}
-
 // compareByKey checks that the copy has, for each key, the records of the input in their order.
-func (j *judge) compareByKey(where string, in, out []stamp) {
+func (j *judge) compareByKey(where string, in, out []ledger.Stamp) {
 	want, got := byKey(in), byKey(out)
 	for _, key := range slices.Sorted(maps.Keys(want)) {
 		if !slices.Equal(want[key], got[key]) {
@@ -331,10 +304,10 @@ func (j *judge) compareByKey(where string, in, out []stamp) {
 	}
 }
 
-func byKey(log []stamp) map[string][]stamp {
-	keys := map[string][]stamp{}
+func byKey(log []ledger.Stamp) map[string][]ledger.Stamp {
+	keys := map[string][]ledger.Stamp{}
 	for _, s := range log {
-		keys[s.key()] = append(keys[s.key()], s)
+		keys[keyOf(s)] = append(keys[keyOf(s)], s)
 	}
 	return keys
 }

@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // observer reads the committed records of a topic as they come.
@@ -16,14 +18,14 @@ type observer struct {
 	topic string
 
 	mu   sync.Mutex
-	seen []map[int64]stamp // by partition and offset
-	next []int64           // by partition
+	seen []map[int64]ledger.Stamp // by partition and offset
+	next []int64                  // by partition
 }
 
 func newObserver(r *run, topic string) *observer {
 	o := &observer{run: r, topic: topic, next: make([]int64, partitions)}
 	for range partitions {
-		o.seen = append(o.seen, map[int64]stamp{})
+		o.seen = append(o.seen, map[int64]ledger.Stamp{})
 	}
 	return o
 }
@@ -50,7 +52,7 @@ func (o *observer) watch(ctx context.Context) {
 }
 
 func (o *observer) note(r *kgo.Record) {
-	s, err := parseStamp(r.Value)
+	s, err := ledger.Parse(r.Value)
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	if err != nil || r.Offset < o.next[r.Partition] {

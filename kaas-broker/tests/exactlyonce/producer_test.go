@@ -8,7 +8,23 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
+
+const (
+	partitions      = 3
+	keysPerProducer = 4
+)
+
+// keyOf orders records: those of one key are copied in the order in which they were sent.
+func keyOf(s ledger.Stamp) string { return fmt.Sprintf("%d/%d", s.Producer, s.Number%keysPerProducer) }
+
+// recordOf makes the record of a transaction that has this number. Its key decides its partition.
+func recordOf(t ledger.Transaction, number int) *kgo.Record {
+	s := ledger.Stamp{Producer: t.Producer, Transaction: t.Number, Number: number}
+	return &kgo.Record{Partition: int32((t.Producer + number%keysPerProducer) % partitions), Key: []byte(keyOf(s)), Value: []byte(s.String())}
+}
 
 // producer runs transactions under one transactional id, in one process after the other.
 type producer struct {
@@ -51,15 +67,15 @@ func (p *producer) produce(transactions int) {
 		if p.kafka == nil {
 			p.open()
 		}
-		t := transaction{p.number, n}
+		t := ledger.Transaction{Producer: p.number, Number: n}
 		records := 1 + p.random.IntN(6)
-		p.run.ledger.begins(t, records)
+		p.run.ledger.Expect(t, records, ledger.Open)
 		isV2 := p.inside.Load().watchProtocol()
 		if err := p.transact(t, records, isV2); err != nil {
 			p.run.failed("producer", p.number, err)
 			p.leave()
 		}
-		p.run.ledger.setV2(t, isV2())
+		p.run.v2.Store(t, isV2())
 		time.Sleep(time.Duration(p.random.IntN(p.run.pace)) * time.Millisecond)
 	}
 	if p.kafka != nil {
@@ -67,7 +83,7 @@ func (p *producer) produce(transactions int) {
 	}
 }
 
-func (p *producer) transact(t transaction, records int, isV2 func() bool) error {
+func (p *producer) transact(t ledger.Transaction, records int, isV2 func() bool) error {
 	ctx, cancel := context.WithTimeout(p.inside.Load().alive, patience)
 	defer cancel()
 	if err := p.inside.Load().bounded(p.kafka.BeginTransaction); err != nil {
@@ -80,7 +96,7 @@ func (p *producer) transact(t transaction, records int, isV2 func() bool) error 
 	case p.random.IntN(12) == 0:
 		return errLeft
 	case p.random.IntN(12) == 0:
-		p.haunt(t)
+		p.haunt(t, records)
 		return nil
 	}
 	id, epoch, err := p.kafka.ProducerID(ctx)
@@ -88,39 +104,37 @@ func (p *producer) transact(t transaction, records int, isV2 func() bool) error 
 		return fmt.Errorf("producer id: %w", err)
 	}
 	abort := p.random.IntN(5) == 0
-	if err := p.end(ctx, t, abort); err != nil {
+	if err := p.end(ctx, t, records, abort); err != nil {
 		return err
 	}
 	// Until a commit's marker has arrived, a late batch still joins the transaction, as in Kafka.
 	if abort && isV2() {
-		p.straggle(t, id, epoch)
+		p.straggle(t, records, id, epoch)
 	}
 	return nil
 }
 
-func (p *producer) end(ctx context.Context, t transaction, abort bool) error {
+func (p *producer) end(ctx context.Context, t ledger.Transaction, records int, abort bool) error {
 	if abort {
 		if err := p.kafka.EndTransaction(ctx, kgo.TryAbort); err != nil {
 			return fmt.Errorf("abort: %w", err)
 		}
-		p.run.ledger.is(t, aborted)
+		p.run.ledger.Expect(t, records, ledger.Aborted)
 		return nil
 	}
-	p.run.ledger.is(t, asked)
+	p.run.ledger.Expect(t, records, ledger.InDoubt)
 	if err := p.kafka.EndTransaction(ctx, kgo.TryCommit); err != nil {
 		return fmt.Errorf("commit: %w", err)
 	}
-	p.run.ledger.is(t, committed)
+	p.run.ledger.Expect(t, records, ledger.Committed)
 	return nil
 }
 
 // send sends the records of a transaction and waits for their answers.
-func (p *producer) send(ctx context.Context, t transaction, records int) error {
+func (p *producer) send(ctx context.Context, t ledger.Transaction, records int) error {
 	failed := make(chan error, records)
 	for i := range records {
-		s := stamp{t.producer, t.number, i}
-		p.kafka.Produce(ctx, &kgo.Record{Partition: s.partition(), Key: []byte(s.key()), Value: []byte(s.String())},
-			func(_ *kgo.Record, err error) { failed <- err })
+		p.kafka.Produce(ctx, recordOf(t, i), func(_ *kgo.Record, err error) { failed <- err })
 		if p.random.IntN(3) == 0 {
 			time.Sleep(time.Duration(p.random.IntN(p.run.pace)) * time.Millisecond)
 		}
@@ -140,7 +154,7 @@ func (p *producer) send(ctx context.Context, t transaction, records int) error {
 
 // haunt goes on with a new process while the old one lives. What that does once the new one is
 // registered must have no effect.
-func (p *producer) haunt(t transaction) {
+func (p *producer) haunt(t ledger.Transaction, records int) {
 	zombie, inside := p.kafka, p.inside.Load()
 	p.open()
 	ctx, cancel := context.WithTimeout(p.inside.Load().alive, patience)
@@ -155,8 +169,7 @@ func (p *producer) haunt(t transaction) {
 		time.Sleep(delay)
 		ctx, cancel := context.WithTimeout(inside.alive, patience)
 		defer cancel()
-		late := stamp{t.producer, t.number, p.run.ledger.recordsOf(t)}
-		zombie.Produce(ctx, &kgo.Record{Partition: late.partition(), Key: []byte(late.key()), Value: []byte(late.String())}, nil)
+		zombie.Produce(ctx, recordOf(t, records), nil)
 		if err := zombie.EndTransaction(ctx, kgo.TryCommit); err == nil {
 			p.run.t.Errorf("%vtransaction %v: a producer has committed whose successor was registered", p.run.name, t)
 		}

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
@@ -35,16 +36,16 @@ func (c *client) watchProtocol() (isV2 func() bool) {
 // straggle sends one more batch of a transaction of the second protocol after it has ended, as a
 // slow network would. It has the next sequence, so only its epoch tells it from a batch of the next
 // transaction.
-func (p *producer) straggle(t transaction, id int64, epoch int16) {
-	late := stamp{t.producer, t.number, p.run.ledger.recordsOf(t)}
+func (p *producer) straggle(t ledger.Transaction, sent int, id int64, epoch int16) {
+	late := recordOf(t, sent)
 	builder := batch.NewBuilder()
 	builder.Transactional, builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence = true, id, epoch, 0
-	for i := range late.record {
-		if (stamp{t.producer, t.number, i}).partition() == late.partition() {
+	for i := range sent {
+		if recordOf(t, i).Partition == late.Partition {
 			builder.BaseSequence++
 		}
 	}
-	builder.Add(time.Now().UnixMilli(), []byte(late.key()), []byte(late.String()))
+	builder.Add(time.Now().UnixMilli(), late.Key, late.Value)
 	records, err := builder.Build()
 	if err != nil {
 		p.run.t.Error(err)
@@ -52,7 +53,7 @@ func (p *producer) straggle(t transaction, id int64, epoch int16) {
 	}
 	request := kmsg.NewPtrProduceRequest()
 	request.TransactionID = new(p.transactionalID())
-	request.Topics = []kmsg.ProduceRequestTopic{{Topic: input, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: late.partition(), Records: records}}}}
+	request.Topics = []kmsg.ProduceRequestTopic{{Topic: input, Partitions: []kmsg.ProduceRequestTopicPartition{{Partition: late.Partition, Records: records}}}}
 	delay := time.Duration(p.random.IntN(2*p.run.pace)) * time.Millisecond
 	p.run.background.Go(func() {
 		time.Sleep(delay)
@@ -84,8 +85,8 @@ func (r *run) broadcast(request *kmsg.ProduceRequest) string {
 // raisedEpoch checks that a marker fences the records of the second protocol that it ends.
 func (j *judge) raisedEpoch(where string, marker *kgo.Record, ended []*kgo.Record) {
 	for _, r := range ended {
-		s, err := parseStamp(r.Value)
-		if err == nil && j.ledger.isV2(transaction{s.producer, s.transaction}) && marker.ProducerEpoch <= r.ProducerEpoch {
+		s, err := ledger.Parse(r.Value)
+		if v2, _ := j.v2.Load(s.In()); err == nil && v2 == true && marker.ProducerEpoch <= r.ProducerEpoch {
 			j.complain("%s: the marker at %d keeps epoch %d of %v", where, marker.Offset, r.ProducerEpoch, s)
 		}
 	}

@@ -9,6 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 const (
@@ -42,7 +44,8 @@ type run struct {
 	seed         uint64
 	pace         int // bound of the pauses between two steps, in milliseconds
 	transactions int // of each producer
-	ledger       *ledger
+	ledger       *ledger.Ledger
+	v2           sync.Map // by transaction: whether it follows the second protocol
 	offsets      *offsets
 	producers    []*producer
 	transformers []*transformer
@@ -57,7 +60,7 @@ type run struct {
 
 func newRun(t verdict, name string, w world, seed uint64, transactions int) *run {
 	r := &run{
-		t: t, name: name, world: w, seed: seed, pace: 200, transactions: transactions, ledger: newLedger(), offsets: newOffsets(t, name), began: time.Now(),
+		t: t, name: name, world: w, seed: seed, pace: 200, transactions: transactions, ledger: ledger.New(name+input, t.Errorf), offsets: newOffsets(t, name), began: time.Now(),
 	}
 	for n := range 3 {
 		r.producers = append(r.producers, &producer{run: r, number: n, random: rand.New(rand.NewPCG(seed, 100+uint64(n)))})

@@ -128,15 +128,14 @@ func repeatLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 // loseInLiveTakeover is the control of repeatLiveTakeover: it repeats until a record is lost.
 func loseInLiveTakeover(t *testing.T, f *fileSystem, options harness.Options) {
 	t.Helper()
-	var v verdict
-	for attempt := 0; attempt < 40 && v.lost == 0 && !t.Failed(); attempt++ {
+	lost := 0
+	for attempt := 0; attempt < 40 && lost == 0 && !t.Failed(); attempt++ {
 		t.Run("attempt", func(t *testing.T) {
 			l, survivor := takeOverLive(t, f, options, attempt)
-			v = l.judge(survivor)
-			t.Log(v)
+			lost = l.judge(survivor, t.Logf)
 		})
 	}
-	if v.lost == 0 {
+	if lost == 0 {
 		t.Error(provesNothing)
 	}
 }

@@ -2,9 +2,9 @@ package filesystems
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 const (
@@ -26,7 +27,7 @@ type ack struct {
 	broker         *harness.Broker
 	partition      int32
 	offset         int64
-	value          string
+	stamp          ledger.Stamp
 	sent, answered time.Time
 }
 
@@ -38,6 +39,7 @@ type load struct {
 	stopped    chan struct{}
 	stop       func()
 	producers  sync.WaitGroup
+	lastID     atomic.Int32 // of a producer
 
 	mutex sync.Mutex
 	acks  []ack
@@ -106,9 +108,10 @@ func (l *load) produceAt(b *harness.Broker) {
 func (l *load) produce(ctx context.Context, b *harness.Broker, partition int32) {
 	p := &rawProducer{address: b.Bootstrap(), partition: partition}
 	defer p.close()
+	id := int(l.lastID.Add(1))
 	for i := 0; ctx.Err() == nil; i++ {
-		a := ack{broker: b, partition: partition, value: fmt.Sprintf("%s/%d/%d", p.address, partition, i), sent: time.Now()}
-		a.offset, _ = p.produce(ctx, a.value) // faults break connections
+		a := ack{broker: b, partition: partition, stamp: ledger.Stamp{Producer: id, Number: i}, sent: time.Now()}
+		a.offset, _ = p.produce(ctx, a.stamp.String()) // faults break connections
 		a.answered = time.Now()
 		l.note(a)
 		// All producers send at the same instants, so that their commits overlap and share a journal.

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // A dead client's delegations hold a takeover up until its lease ends.
@@ -53,7 +54,7 @@ func TestSoftRevalidationOnNFS(t *testing.T) {
 
 // timeOutAfterWrite mounts the old leader's volume through the rig's relay at this port.
 func timeOutAfterWrite(t *testing.T, rig *harness.Rig, options harness.Options, port int) (*load, *harness.Broker) {
-	const late = "late-record"
+	const late = "late-record" // the relay holds the write that contains this
 	name := fmt.Sprintf("soft%d", port)
 	server := func(script string) string { return rig.Do(t, "exec", "server", "--", "sh", "-c", script) }
 	rig.Do(t, "spawn", "server", name, "--", "relay", fmt.Sprintf(":%d", port), late, "/tmp/"+name)
@@ -69,14 +70,15 @@ func timeOutAfterWrite(t *testing.T, rig *harness.Rig, options harness.Options, 
 	l := newLoad(t, 1, old)
 	producer := &rawProducer{address: old.Bootstrap()}
 	defer producer.close()
-	produce := func(value string) bool {
-		offset, err := producer.produce(t.Context(), value)
-		t.Logf("%s: offset %d, error %v", value, offset, err)
-		l.note(ack{broker: old, offset: offset, value: value})
+	var s ledger.Stamp // the load's own producers count from 1
+	produce := func(text string) bool {
+		s.Number++
+		offset, err := producer.produce(t.Context(), s.String()+" "+text)
+		t.Logf("%v %s: offset %d, error %v", s, text, offset, err)
+		l.note(ack{broker: old, offset: offset, stamp: s})
 		return offset >= 0
 	}
-	attempts := 0
-	await(t, "the first record", func() bool { attempts++; return produce(fmt.Sprint("record ", attempts)) })
+	await(t, "the first record", func() bool { return produce("record") })
 	var inFlight sync.WaitGroup
 	inFlight.Go(func() { produce(late) })
 	await(t, "the relay to hold the write", func() bool { return strings.Contains(server("ls /tmp"), name) })

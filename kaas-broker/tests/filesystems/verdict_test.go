@@ -2,27 +2,19 @@ package filesystems
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
-
-// verdict compares the log with what was acknowledged.
-type verdict struct{ acknowledged, lost, doubled, reordered int }
-
-func (v verdict) String() string {
-	return fmt.Sprintf("%d records acknowledged, %d lost, %d doubled, %d reordered", v.acknowledged, v.lost, v.doubled, v.reordered)
-}
 
 // expectNoLoss ends the load, and reads the log through a broker.
 func (l *load) expectNoLoss(b *harness.Broker) {
 	l.t.Helper()
-	v := l.judge(b)
-	l.t.Log(v)
-	if v.lost > 0 || v.doubled > 0 || v.reordered > 0 || v.acknowledged == 0 {
-		l.t.Fail()
+	l.judge(b, l.t.Errorf)
+	if len(l.acks) == 0 {
+		l.t.Error("no record was acknowledged")
 	}
 }
 
@@ -31,48 +23,28 @@ const provesNothing = "the weak claim check lost nothing, so this fault proves n
 // expectLoss is for the controls, which show that a fault is sharp enough.
 func (l *load) expectLoss(b *harness.Broker) {
 	l.t.Helper()
-	v := l.judge(b)
-	l.t.Log(v)
-	if v.lost == 0 {
+	if l.judge(b, l.t.Logf) == 0 {
 		l.t.Error(provesNothing)
 	}
 }
 
-// judge counts a record as lost unless it is at the offset that it was acknowledged with, and as
-// reordered if it is before an earlier record of its producer.
-func (l *load) judge(b *harness.Broker) verdict {
+// judge reports all violations, and counts the records that are not at their acknowledged offsets.
+func (l *load) judge(b *harness.Broker, report func(string, ...any)) (lost int) {
 	l.t.Helper()
 	l.stop()
-	v := verdict{acknowledged: len(l.acks)}
-	offsets := map[string]int64{}
-	for _, r := range l.readAll(b) {
-		if _, seen := offsets[string(r.Value)]; seen {
-			v.doubled++
-		}
-		offsets[string(r.Value)] = r.Offset
-	}
-	type producer struct {
-		broker    *harness.Broker
-		partition int32
-	}
-	last := map[producer]int64{}
+	told := ledger.New(topic, report)
 	for _, a := range l.acks {
-		offset, found := offsets[a.value]
-		if !found || offset != a.offset {
-			v.lost++
-		}
-		if by := (producer{a.broker, a.partition}); found {
-			if offset < last[by] {
-				v.reordered++
-			}
-			last[by] = offset
-		}
+		told.Acknowledge(a.partition, a.offset, a.stamp)
 	}
-	return v
+	// An end marker leaves a gap if a request that the load has given up is appended after it.
+	told.Check(l.readAll(b), ledger.Rules{Gaps: ledger.AnyPartition, Order: func(int) ledger.Order { return ledger.NoRetries }})
+	violations := told.Violations()
+	l.t.Logf("%d records acknowledged, violations: %v", len(l.acks), violations)
+	return violations[ledger.Lost] + violations[ledger.Misplaced]
 }
 
 // readAll writes an end marker to each partition, and returns what is before the markers.
-func (l *load) readAll(b *harness.Broker) []*kgo.Record {
+func (l *load) readAll(b *harness.Broker) [][]*kgo.Record {
 	l.t.Helper()
 	const marker = "end"
 	ctx, cancel := context.WithTimeout(l.t.Context(), timeout)
@@ -83,7 +55,7 @@ func (l *load) readAll(b *harness.Broker) []*kgo.Record {
 			l.t.Fatalf("write to partition %d: %v", partition, err)
 		}
 	}
-	var records []*kgo.Record
+	records := make([][]*kgo.Record, l.partitions)
 	for ended := int32(0); ended < l.partitions; {
 		fetches := client.PollFetches(ctx)
 		if ctx.Err() != nil {
@@ -93,7 +65,7 @@ func (l *load) readAll(b *harness.Broker) []*kgo.Record {
 			if string(r.Value) == marker {
 				ended++
 			} else {
-				records = append(records, r)
+				records[r.Partition] = append(records[r.Partition], r)
 			}
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // Each broker in turn loses power while many partitions and coordinator slots are busy. The records
@@ -58,20 +59,20 @@ func playPowerOff(t *testing.T, seed uint64) {
 	if t.Failed() {
 		t.Log(r.cluster.History())
 	}
-	t.Logf("seed %d: %d records, %v", seed, r.records.count(), use)
+	t.Logf("seed %d: %d records, %v", seed, r.records.Acks(), use)
 }
 
 // produceToAll sends a record to every partition at once, again and again.
 func (r *run) produceToAll(ctx context.Context, client *kgo.Client) {
 	for number := 0; ctx.Err() == nil; number++ {
-		s := stamp{firstProducer, number}
+		s := ledger.Stamp{Producer: firstProducer, Number: number}
 		for partition := range r.records.partitions {
 			client.Produce(context.Background(), &kgo.Record{Partition: partition, Value: []byte(s.String())}, func(record *kgo.Record, err error) {
 				if err != nil {
 					r.t.Errorf("%s-%d: %v was not taken: %v", record.Topic, partition, s, err)
 					return
 				}
-				r.records.acknowledge(partition, record.Offset, s)
+				r.records.Acknowledge(partition, record.Offset, s)
 			})
 		}
 		time.Sleep(200 * time.Millisecond)

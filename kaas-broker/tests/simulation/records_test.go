@@ -8,10 +8,23 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // patience is how long clients wait for anything once all troubles are over.
 const patience = 60 * time.Second
+
+// topicLedger is the ledger of a topic whose number of partitions may grow.
+type topicLedger struct {
+	*ledger.Ledger
+	topic      string
+	partitions int32
+}
+
+func newLedger(t Verdict, topic string, partitions int32) *topicLedger {
+	return &topicLedger{ledger.New(topic, t.Errorf), topic, partitions}
+}
 
 // options suit a client that meets trouble all the time.
 func (r *run) options(machine int, more ...kgo.Opt) []kgo.Opt {
@@ -46,7 +59,7 @@ func (r *run) produce(ctx context.Context, number int) {
 			targets = random.Perm(partitions) // partitions that commit at the same time use the journal
 		}
 		for _, partition := range targets {
-			s := stamp{number, sent[partition]}
+			s := ledger.Stamp{Producer: number, Number: sent[partition]}
 			sent[partition]++
 			waiting.Add(1)
 			client.Produce(context.Background(), &kgo.Record{Partition: int32(partition), Value: []byte(s.String())}, func(record *kgo.Record, err error) {
@@ -55,7 +68,7 @@ func (r *run) produce(ctx context.Context, number int) {
 					r.t.Errorf("%s-%d: %v was not taken: %v", steady, record.Partition, s, err)
 					return
 				}
-				r.records.acknowledge(record.Partition, record.Offset, s)
+				r.records.Acknowledge(record.Partition, record.Offset, s)
 			})
 		}
 	}
@@ -90,28 +103,24 @@ func (r *run) observe(ctx context.Context) {
 	next := make([]int64, partitions)
 	for ctx.Err() == nil {
 		client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
-			s, err := parseStamp(record.Value)
 			gap := record.Offset > next[record.Partition] && r.losses(steady, record.Partition).repaired
 			if gap {
-				r.records.skip(record.Partition, next[record.Partition], record.Offset-1)
+				r.records.Absent(record.Partition, next[record.Partition], record.Offset-1, "a reader did not get it")
 			}
-			if err != nil || record.Offset != next[record.Partition] && !gap {
+			if record.Offset != next[record.Partition] && !gap {
 				r.t.Errorf("%s-%d: offset %d with %q where %d is next", steady, record.Partition, record.Offset, record.Value, next[record.Partition])
 			}
 			next[record.Partition] = record.Offset + 1
-			r.records.read(record.Partition, record.Offset, s)
+			r.records.Read(record)
 		})
 	}
 }
 
 // judge reads all of a topic when all is quiet, and compares it with what is known.
-func (r *run) judge(l *ledger) {
+func (r *run) judge(l *topicLedger) {
 	client := r.reader(judge, l.topic, l.partitions)
 	defer client.Close()
-	logs, next := make([]map[int64]stamp, l.partitions), make([]int64, l.partitions)
-	for partition := range logs {
-		logs[partition] = map[int64]stamp{}
-	}
+	logs, next := make([][]*kgo.Record, l.partitions), make([]int64, l.partitions)
 	r.await("reading "+l.topic, func(ctx context.Context) {
 		ends := ends(ctx, client, l.topic, l.partitions)
 		if r.cluster.operator.injected() != nil {
@@ -123,30 +132,33 @@ func (r *run) judge(l *ledger) {
 				continue
 			}
 			client.PollFetches(ctx).EachRecord(func(record *kgo.Record) {
-				if record.Offset < next[record.Partition] {
-					r.t.Errorf("%s-%d: offset %d where %d is next", l.topic, record.Partition, record.Offset, next[record.Partition])
-				}
-				logs[record.Partition][record.Offset], _ = parseStamp(record.Value)
+				logs[record.Partition] = append(logs[record.Partition], record)
 				next[record.Partition] = record.Offset + 1
 			})
 		}
 	}, client.Close)
-	for partition, log := range logs {
-		l.judge(partition, log, r.losses(l.topic, int32(partition)))
+	for partition := range l.partitions {
+		for _, named := range r.losses(l.topic, partition).named {
+			l.Absent(partition, named.First, named.Last, "a repair named it as lost")
+		}
 	}
+	l.Check(logs, ledger.Rules{
+		Gaps:    func(partition int32) bool { return r.losses(l.topic, partition).repaired },
+		Excused: func(partition int32, offset int64) bool { return r.losses(l.topic, partition).excuses(offset) },
+	})
 }
 
 // appendLast ends each partition with a record, and returns the ends. A repaired log can end in a
 // gap, and the next record shows whether an offset is used twice.
-func (r *run) appendLast(ctx context.Context, client *kgo.Client, l *ledger) []int64 {
-	ends, s := make([]int64, l.partitions), stamp{judge, 0}
+func (r *run) appendLast(ctx context.Context, client *kgo.Client, l *topicLedger) []int64 {
+	ends, s := make([]int64, l.partitions), ledger.Stamp{Producer: judge, Number: 0}
 	for partition := range l.partitions {
 		record, err := client.ProduceSync(ctx, &kgo.Record{Topic: l.topic, Partition: partition, Value: []byte(s.String())}).First()
 		if err != nil {
 			r.t.Errorf("%s-%d: the last record was not taken: %v", l.topic, partition, err)
 			continue
 		}
-		l.acknowledge(partition, record.Offset, s)
+		l.Acknowledge(partition, record.Offset, s)
 		ends[partition] = record.Offset + 1
 	}
 	return ends

@@ -36,7 +36,7 @@ type run struct {
 	t       Verdict
 	seed    uint64
 	cluster *Cluster
-	records *ledger
+	records *topicLedger
 	counts  counts
 
 	steadyID [16]byte
@@ -107,7 +107,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	users.judge()
 	leaver.judge()
 	r.counts.groups = groups.judge()
-	r.counts.records, r.counts.topics, r.counts.passwords = r.records.count(), topics.made, users.changes
+	r.counts.records, r.counts.topics, r.counts.passwords = r.records.Acks(), topics.made, users.changes
 	r.cluster.Notef("judged")
 	return r
 }

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 // errUncertain means that a change may have happened, or still happen.
@@ -23,7 +25,7 @@ type topics struct {
 	random *rand.Rand
 	names  int
 	// current is the topic that must be there; nil when none must.
-	current *ledger
+	current *topicLedger
 	id      [16]byte   // of current
 	gone    [][16]byte // ids of topics that were deleted
 	made    int
@@ -132,7 +134,7 @@ func (t *topics) grow(ctx context.Context) error {
 		return response.Topics[0].ErrorCode, nil
 	})
 	if err == nil {
-		t.current.grow(more)
+		t.current.partitions = more
 	}
 	return err
 }
@@ -167,10 +169,10 @@ func (t *topics) produce(ctx context.Context) {
 	defer cancel()
 	producer := int(time.Since(t.run.cluster.began)) // each client has its own
 	for partition := range t.current.partitions {
-		s := stamp{producer, int(partition)}
+		s := ledger.Stamp{Producer: producer, Number: int(partition)}
 		record, err := client.ProduceSync(sending, &kgo.Record{Partition: partition, Value: []byte(s.String())}).First()
 		if err == nil {
-			t.current.acknowledge(partition, record.Offset, s)
+			t.current.Acknowledge(partition, record.Offset, s)
 		}
 	}
 }
