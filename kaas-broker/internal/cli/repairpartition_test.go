@@ -194,3 +194,14 @@ func TestRepairRefusals(t *testing.T) {
 	older.Intercept(kmsg.ElectLeaders.Int16(), 1, brokertest.Fail(0))
 	clitest.NewShell(t, older.Addr()).Expect("repair-partition __coordinator 0", 1, "cannot repair partitions")
 }
+
+// A serving broker does not verify what it sends, so the consumer finds the wrong CRC. The hint
+// depends on the text of franz-go's error.
+func TestConsumeSuggestsARepairForAWrongCRC(t *testing.T) {
+	s := newSite(t, 1, noJournal)
+	s.produce(s.producer, 0, "order", 3, 0)
+	s.flip(segments, "order-1")
+	const hint = "repair-partition --dry-run orders 0"
+	s.Expect("consume -t orders --from-beginning --timeout-ms 10000", 1, "read partition 0 of topic orders: a batch is damaged", "kaas "+hint)
+	s.Expect(hint, 0, "Lost offsets: 1 to 1")
+}
