@@ -92,7 +92,7 @@ func TestControllerGivesWhatIsDeclaredForUsers(t *testing.T) {
 	if err := declare(good); err != nil || rights() != "orders" {
 		t.Fatalf("%v; rules for %q", err, rights())
 	}
-	if limits, err := users.Quotas(within(t), client, "ada"); err != nil || limits["producer_byte_rate"] != 1024 {
+	if limits, err := users.Quotas(within(t), client, users.Entity{"user": new("ada")}); err != nil || limits["producer_byte_rate"] != 1024 {
 		t.Errorf("quotas %v, %v", limits, err)
 	}
 	for _, spec := range []string{`{"quotas":{"producerByteRate":0}}`, `{"authorization":{"type":"opa"}}`, `{"principal":"User:<default>"}`} {

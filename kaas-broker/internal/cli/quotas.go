@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
 
 func quotasCommand(p *Process) *cobra.Command {
@@ -29,7 +30,7 @@ client ids; connection_creation_rate for IP addresses.`,
 	flags.String("client-id", "", "the quota is for the client id `NAME`")
 	flags.String("ip", "", "the quota is for the IP `ADDRESS`")
 	flags.StringSlice("default", nil, "the quota is the default for a `TYPE`: user, client-id or ip")
-	completeFlag(cmd, "default", words(admin.EntityTypes...))
+	completeFlag(cmd, "default", words(users.EntityTypes...))
 	defaultVerb(cmd, &cobra.Command{
 		Use: "list", Aliases: []string{"ls", "describe"}, Short: "List quotas (the default)", Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -37,7 +38,7 @@ client ids; connection_creation_rate for IP addresses.`,
 			if err != nil {
 				return err
 			}
-			return run(cmd, c, "quotas", writeQuotas, func(ctx context.Context, client *admin.Client) ([]admin.Quota, error) {
+			return run(cmd, c, "quotas", writeQuotas, func(ctx context.Context, client *admin.Client) ([]users.Quota, error) {
 				return client.ListQuotas(ctx, filter)
 			})
 		},
@@ -47,16 +48,16 @@ client ids; connection_creation_rate for IP addresses.`,
 }
 
 // entityOf reads the flags that say whom a quota limits.
-func entityOf(cmd *cobra.Command, required bool) (admin.Entity, error) {
-	entity := admin.Entity{}
-	for _, kind := range admin.EntityTypes {
+func entityOf(cmd *cobra.Command, required bool) (users.Entity, error) {
+	entity := users.Entity{}
+	for _, kind := range users.EntityTypes {
 		if flag := cmd.Flag(kind); flag.Changed {
 			entity[kind] = new(flag.Value.String())
 		}
 	}
 	defaults, _ := cmd.Flags().GetStringSlice("default") // quotasCommand defines it
 	for _, kind := range defaults {
-		if !slices.Contains(admin.EntityTypes, kind) {
+		if !slices.Contains(users.EntityTypes, kind) {
 			return nil, usagef("--default %s: want user, client-id or ip", kind)
 		}
 		if entity[kind] != nil {
@@ -70,7 +71,7 @@ func entityOf(cmd *cobra.Command, required bool) (admin.Entity, error) {
 	return entity, nil
 }
 
-func writeQuotas(p *page, quotas []admin.Quota) {
+func writeQuotas(p *page, quotas []users.Quota) {
 	var rows [][]any
 	for _, q := range quotas {
 		for _, key := range slices.Sorted(maps.Keys(q.Limits)) {

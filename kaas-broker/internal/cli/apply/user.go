@@ -105,7 +105,7 @@ func (c *UserChange) compareQuotas(ctx context.Context, cluster kmsg.Requestor, 
 	if c.name == "" {
 		return nil
 	}
-	present, err := users.Quotas(ctx, cluster, c.name)
+	present, err := users.Quotas(ctx, cluster, users.Entity{"user": &c.name})
 	if errors.Is(err, users.ErrNoQuotas) && len(wanted) == 0 {
 		return nil
 	}
@@ -129,7 +129,7 @@ func (c *UserChange) compareQuotas(ctx context.Context, cluster kmsg.Requestor, 
 		}
 		c.limits, c.Quotas = append(c.limits, limit), append(c.Quotas, setting)
 	}
-	return users.AlterQuotas(ctx, cluster, c.name, c.limits, true)
+	return users.AlterQuotas(ctx, cluster, users.Entity{"user": &c.name}, c.limits, true)
 }
 
 func number(value float64) *string {
@@ -153,7 +153,7 @@ func (c *UserChange) carryOut(ctx context.Context, cluster kmsg.Requestor) {
 	if len(c.Errors) == 0 {
 		c.note(users.RemoveRules(ctx, cluster, c.remove))
 	}
-	c.note(users.AlterQuotas(ctx, cluster, c.name, c.limits, false))
+	c.note(users.AlterQuotas(ctx, cluster, users.Entity{"user": &c.name}, c.limits, false))
 	c.Done = c.Action != None && len(c.Errors) == 0
 }
 

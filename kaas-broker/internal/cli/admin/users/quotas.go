@@ -5,15 +5,37 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
-// entityUser is the type of entity that a user is (KIP-546).
-const entityUser = "user"
+// Entity is whom a quota limits: names by their type, which is user, client-id or ip. nil stands
+// for the default of a type.
+type Entity map[string]*string
 
-// Limit is a change of one key of a user's quotas, such as producer_byte_rate. To is nil where the
-// user shall have no limit of their own.
+// EntityTypes are the types of an Entity, in the order in which they are shown.
+var EntityTypes = []string{"user", "client-id", "ip"}
+
+func (e Entity) String() string {
+	var parts []string
+	for _, kind := range EntityTypes {
+		if name, has := e[kind]; has && name == nil {
+			parts = append(parts, "default "+kind)
+		} else if has {
+			parts = append(parts, kind+"="+*name)
+		}
+	}
+	return strings.Join(parts, ", ")
+}
+
+// Quota holds the limits of an entity, by Kafka's keys.
+type Quota struct {
+	Entity Entity             `json:"entity"`
+	Limits map[string]float64 `json:"limits"`
+}
+
+// Limit is a change of one key of a quota, such as producer_byte_rate. A nil To removes the key.
 type Limit struct {
 	Key string
 	To  *float64
@@ -23,31 +45,47 @@ type Limit struct {
 // Kafka 2.6, or of another make.
 var ErrNoQuotas = errors.New("the brokers do not serve quotas")
 
-// Quotas returns the limits of a user by Kafka's keys. Those of the user with one client id, and of
-// everybody, are not among them. The error may be ErrNoQuotas.
-func Quotas(ctx context.Context, cluster kmsg.Requestor, user string) (map[string]float64, error) {
+// Quotas returns the limits of exactly this entity by Kafka's keys. The error may be ErrNoQuotas.
+func Quotas(ctx context.Context, cluster kmsg.Requestor, entity Entity) (map[string]float64, error) {
+	quotas, err := ListQuotas(ctx, cluster, entity, true)
+	if len(quotas) == 0 {
+		return map[string]float64{}, err
+	}
+	return quotas[0].Limits, nil
+}
+
+// ListQuotas lists, in order, the quotas whose entity includes filter or, if strict, equals it.
+func ListQuotas(ctx context.Context, cluster kmsg.Requestor, filter Entity, strict bool) ([]Quota, error) {
 	if err := checkServed(ctx, cluster); err != nil {
 		return nil, err
 	}
-	request := kmsg.NewPtrDescribeClientQuotasRequest()
-	request.Strict = true
-	component := kmsg.NewDescribeClientQuotasRequestComponent()
-	component.EntityType, component.MatchType, component.Match = entityUser, kmsg.QuotasMatchTypeExact, &user
-	request.Components = append(request.Components, component)
+	request := &kmsg.DescribeClientQuotasRequest{Strict: strict}
+	for kind, name := range filter {
+		component := kmsg.DescribeClientQuotasRequestComponent{EntityType: kind, Match: name, MatchType: kmsg.QuotasMatchTypeExact}
+		if name == nil {
+			component.MatchType = kmsg.QuotasMatchTypeDefault
+		}
+		request.Components = append(request.Components, component)
+	}
 	response, err := request.RequestWith(ctx, cluster)
 	if err == nil {
 		err = refusal(response.ErrorCode, response.ErrorMessage)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look at quotas: %w", err)
+		return nil, fmt.Errorf("describe quotas: %w", err)
 	}
-	limits := make(map[string]float64)
-	for _, entry := range response.Entries {
-		for _, value := range entry.Values {
-			limits[value.Key] = value.Value
+	quotas := make([]Quota, len(response.Entries))
+	for i, entry := range response.Entries {
+		quotas[i] = Quota{Entity{}, map[string]float64{}}
+		for _, component := range entry.Entity {
+			quotas[i].Entity[component.Type] = component.Name
+		}
+		for _, limit := range entry.Values {
+			quotas[i].Limits[limit.Key] = limit.Value
 		}
 	}
-	return limits, nil
+	slices.SortFunc(quotas, func(a, b Quota) int { return strings.Compare(a.Entity.String(), b.Entity.String()) })
+	return quotas, nil
 }
 
 func checkServed(ctx context.Context, cluster kmsg.Requestor) error {
@@ -62,15 +100,15 @@ func checkServed(ctx context.Context, cluster kmsg.Requestor) error {
 	return nil
 }
 
-// AlterQuotas changes limits of a user. With validateOnly the brokers only say whether they would.
-func AlterQuotas(ctx context.Context, cluster kmsg.Requestor, user string, limits []Limit, validateOnly bool) error {
+// AlterQuotas changes limits of an entity. With validateOnly the brokers only say whether they would.
+func AlterQuotas(ctx context.Context, cluster kmsg.Requestor, entity Entity, limits []Limit, validateOnly bool) error {
 	if len(limits) == 0 {
 		return nil
 	}
-	entity := kmsg.NewAlterClientQuotasRequestEntryEntity()
-	entity.Type, entity.Name = entityUser, &user
-	entry := kmsg.NewAlterClientQuotasRequestEntry()
-	entry.Entity = append(entry.Entity, entity)
+	var entry kmsg.AlterClientQuotasRequestEntry
+	for kind, name := range entity {
+		entry.Entity = append(entry.Entity, kmsg.AlterClientQuotasRequestEntryEntity{Type: kind, Name: name})
+	}
 	for _, limit := range limits {
 		op := kmsg.NewAlterClientQuotasRequestEntryOp()
 		op.Key, op.Remove = limit.Key, limit.To == nil
@@ -79,9 +117,7 @@ func AlterQuotas(ctx context.Context, cluster kmsg.Requestor, user string, limit
 		}
 		entry.Ops = append(entry.Ops, op)
 	}
-	request := kmsg.NewPtrAlterClientQuotasRequest()
-	request.ValidateOnly = validateOnly
-	request.Entries = append(request.Entries, entry)
+	request := &kmsg.AlterClientQuotasRequest{Entries: []kmsg.AlterClientQuotasRequestEntry{entry}, ValidateOnly: validateOnly}
 	response, err := request.RequestWith(ctx, cluster)
 	if err != nil {
 		return fmt.Errorf("change quotas: %w", err)
