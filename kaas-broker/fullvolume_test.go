@@ -26,10 +26,7 @@ func exhausted(op vfs.Op) error {
 
 func sound(vfs.Op) error { return nil }
 
-// withACLs also takes the delay out of file calls: the engine holds a mutex while it releases the
-// reserve, and virtual time stands still while a goroutine waits for one.
 func withACLs(f *faulty) {
-	f.instant = true
 	f.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users=User:ANONYMOUS"}
 }
 

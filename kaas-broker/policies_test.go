@@ -40,7 +40,6 @@ type ruled struct {
 	wrap       func(node int, inner vfs.FS) vfs.FS // puts faults in front of a broker's volumes; may be nil
 	adjust     func(node int, o *Options)          // changes a broker's options; may be nil
 	settings   []string                            // further arguments
-	instant    bool                                // file calls take no time
 	single     bool                                // the only broker runs without a node id
 	overrides  []string                            // settings of all brokers
 	work       sync.WaitGroup
@@ -107,7 +106,7 @@ func (r *ruled) startAs(id int, cut ...*node) *node {
 				if n.killed.Load() {
 					return errors.New("killed")
 				}
-				if !op.After && !r.instant {
+				if !op.After {
 					time.Sleep(100 * time.Microsecond)
 					if beforeCall != nil {
 						beforeCall(op)
