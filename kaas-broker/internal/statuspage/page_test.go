@@ -114,9 +114,9 @@ func TestClusterProblems(t *testing.T) {
 		"volume almost full": {func(c *fakeCluster) { c.brokers[0].part.Volumes[0].FreeBytes = 9 }, []Alert{alertVolumeAlmostFull}},
 		"volume full on one": {func(c *fakeCluster) { c.brokers[2].part.Volumes[0].Full = true }, []Alert{alertVolumeFull}},
 		"critical ones first": {func(c *fakeCluster) {
-			c.brokers[0].part.Problems = slices.Repeat([]Problem{{Alert: alertACLsStale}}, 2*maxProblems)
+			c.brokers[0].part.Problems = slices.Repeat([]Problem{{Alert: alertTransactionHangs}}, 2*maxProblems)
 			c.brokers[2].part.Problems = []Problem{{Alert: alertStorageStalled}}
-		}, append([]Alert{alertStorageStalled}, slices.Repeat([]Alert{alertACLsStale}, maxProblems-1)...)},
+		}, append([]Alert{alertStorageStalled}, slices.Repeat([]Alert{alertTransactionHangs}, maxProblems-1)...)},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			c := ordersCluster()
