@@ -184,10 +184,7 @@ func (p *Partition) enqueueLocked(b batch.Batch, config *Config, o AppendOptions
 	s := p.active
 	size := int64(len(b))
 	g := p.committer.openGroupLocked(s, size)
-	g.buffers = append(g.buffers, b)
-	g.bytes += size
-	g.records += int64(b.Count())
-	g.end = b.LastOffset() + 1
+	g.add(b)
 	g.sync = g.sync || o.Sync
 	s.add(b, config.IndexInterval)
 	p.lastOwn = ownEnd{s, s.size}

@@ -75,7 +75,7 @@ func (p *Partition) rebind(ctx context.Context) error {
 // bind changes the journal that the manifest names; nil is none. The caller holds maintenance.
 //
 //  1. Stop using the old journal, for checks too: a new leader that reads the next manifest does
-//     not fence it. The one commit that may still use it is below the checkpoint's log end.
+//     not fence it. The commits that may still use it are below the checkpoint's log end.
 //  2. The checkpoint syncs the segments, writes the manifest, and checks the partition's claim.
 //  3. Use the next journal. Because that check succeeded, every later leader reads this manifest.
 func (p *Partition) bind(ctx context.Context, next *ownJournal) error {

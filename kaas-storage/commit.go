@@ -3,6 +3,8 @@ package storage
 import (
 	"slices"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/journal"
 )
 
 // commitKind is the way in which a commit ends.
@@ -25,30 +27,25 @@ type commit struct {
 	group   *commitGroup // nil if only a sync is due
 	journal *ownJournal  // that the partition is bound to, if it is open
 	began   time.Time
+	entry   *journal.Commit // of a journaled commit; nil if the journal has refused the group
+
+	// Guarded by Partition.mu.
+	ended  bool // the second stage is over
+	repeat bool // the journal has refused the group or failed, so it needs a direct commit
 }
 
-// commit takes one group to the disk. The order is the promise: written, synced with everything
+// store is the first stage of a commit. The order is the promise: written, synced with everything
 // before it, checked, and only then published and acknowledged.
-func (c *committer) commit(next commit) error {
+func (c *committer) store(next *commit) error {
 	if next.kind == journaled {
-		if done, err := c.commitJournaled(next); done || err != nil {
-			return err
-		}
-		next.kind = journalClaim
+		return c.storeJournaled(next)
 	}
-	err := c.withPermit(c.watch, func() error {
+	return c.withPermit(c.watch, func() error {
 		if err := c.writeDirect(next.group); err != nil || next.kind == withoutSync {
 			return err
 		}
 		return c.syncWritten()
 	})
-	if err == nil {
-		err = c.check(c.watch, next)
-	}
-	if err == nil {
-		c.publish(next)
-	}
-	return err
 }
 
 // writeDirect writes g, unless it is nil or an attempt to journal it has written it.
@@ -63,22 +60,36 @@ func (c *committer) writeDirect(g *commitGroup) error {
 	return nil
 }
 
-// check follows the sync of a direct commit. The journal has its own deadline, and if it is closed,
-// the partition's claim decides.
-func (c *committer) check(watch *watchdog, next commit) error {
-	p := c.p
-	if next.kind == withoutSync || next.kind == journalClaim && next.journal.Check(p.engine.ctx) == nil {
-		return nil
-	}
-	return c.withPermit(watch, func() error {
-		began := time.Now()
-		if err := p.claim.check(); err != nil {
-			return err
+// confirm is the second stage of a commit. The journal has its own deadline, and a wait for it holds
+// no permit. If it is closed, the partition's own claim decides.
+func (c *committer) confirm(stored *commit) (durable bool, err error) {
+	switch stored.kind {
+	case withoutSync:
+		return true, nil
+	case journaled:
+		return stored.entry != nil && stored.entry.Wait() == nil, nil
+	case journalClaim:
+		if stored.journal.Check(c.p.engine.ctx) == nil {
+			return true, nil
 		}
-		p.engine.metrics.check(p.engine.ctx, time.Since(began))
-		p.checks.succeeded(began)
-		return nil
-	})
+	case ownClaim:
+	}
+	watch := c.spareWatch.Swap(nil)
+	if watch == nil {
+		watch = c.newWatchdog()
+	}
+	defer c.spareWatch.Store(watch)
+	return true, c.withPermit(watch, c.checkClaim)
+}
+
+func (c *committer) checkClaim() error {
+	p, began := c.p, time.Now()
+	if err := p.claim.check(); err != nil {
+		return err
+	}
+	p.engine.metrics.check(p.engine.ctx, p.volume, time.Since(began))
+	p.checks.succeeded(began)
+	return nil
 }
 
 // withPermit makes file calls with a permit of the volume.
@@ -102,32 +113,27 @@ func (p *Partition) enterVolume() error {
 	}
 }
 
-// publish ends a commit. If the leadership has ended meanwhile, no producer is told of a success.
-func (c *committer) publish(done commit) {
+// publishLocked makes the result of a commit visible.
+func (c *committer) publishLocked(done *commit) {
 	p, g := c.p, done.group
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.err != nil {
-		return
-	}
 	if g != nil {
 		c.publishGroupLocked(g)
 		p.engine.metrics.commit(p.engine.ctx, done.kind, time.Since(done.began), g.bytes)
 	}
 	switch done.kind {
 	case withoutSync:
+		c.unsynced.bytes += g.bytes
+		c.unsynced.records += g.records
 		c.unsynced.unjournaled = true
 		g.segment.checks.until.Store(g.position + g.bytes) // no journal could replace these bytes
 		c.scheduleSyncLocked()
 		return
 	case ownClaim, journalClaim:
-		c.unsynced.clear()
 		c.synced = p.watermark.Load()
 		c.finishSyncWaitsLocked(nil)
 	case journaled:
 		// synced stays: checkpoints, removal, compaction, moves and trimming need the segment itself
 		// to be durable.
-		c.unsynced.bytes, c.unsynced.records = 0, 0
 	}
 	p.checkpointIfDueLocked()
 }

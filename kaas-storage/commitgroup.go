@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
 // usualBatches is how many batches a group holds without a slice of its own: as many as one client
@@ -15,11 +17,15 @@ type commitGroup struct {
 	segment  *segment
 	position int64
 	buffers  [][]byte
+	batches  int
 	bytes    int64
 	records  int64
 	end      int64 // behind the last record
 	sync     bool  // a sync is asked for whatever FlushMessages says
 	started  bool  // the committer has taken it: it takes no more appends
+
+	expected int
+	grown    chan struct{} // if not nil, closed when the group has the expected batches
 
 	inSegment bool // the committer has written it; its own
 	refused   bool // the last attempt to write it has failed; likewise
@@ -35,6 +41,16 @@ func newCommitGroup(s *segment) *commitGroup {
 	g := &commitGroup{segment: s, position: s.size}
 	g.buffers = g.first[:0]
 	return g
+}
+
+func (g *commitGroup) add(b batch.Batch) {
+	g.buffers = append(g.buffers, b)
+	g.bytes += int64(len(b))
+	g.records += int64(b.Count())
+	g.end = b.LastOffset() + 1
+	if g.batches++; g.batches == g.expected {
+		close(g.grown)
+	}
 }
 
 // forget gives the batches' bytes back.

@@ -8,14 +8,18 @@ import (
 )
 
 // chooseLocked decides how a commit that must be durable ends: through the journal if that saves
-// calls, and else directly. It counts the partition in ownJournal.committing.
+// calls, and else directly.
 func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	// Loaded under the mutex: a rebind that clears it from now on waits for this commit.
 	b, o := c.p.journaling.binding.Load(), &c.p.engine.options
 	if b == nil || b.journal.Err() != nil {
 		return ownClaim, nil
 	}
-	shared := b.journal.committing.Add(1) > 1
+	others := b.journal.committing.Load()
+	if len(c.inFlight) > 0 && c.inFlight[0].journal == b.journal {
+		others--
+	}
+	shared := others > 0
 	switch {
 	case (shared || o.Journal.Always || o.CommitInterval > 0) && c.mayJournalLocked(g):
 		return journaled, b.journal
@@ -28,7 +32,11 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 // mayJournalLocked reports whether g may be acknowledged without a sync of its segment.
 func (c *committer) mayJournalLocked(g *commitGroup) bool {
 	p := c.p
-	if g == nil || g.bytes > p.engine.options.Journal.MaxGroupBytes {
+	if g == nil || g.inSegment {
+		return false
+	}
+	// The groups in flight count too, or overlap would cut bulk data into groups that are written twice.
+	if g.position+g.bytes-c.groups[0].position > p.engine.options.Journal.MaxGroupBytes {
 		return false
 	}
 	// A roll syncs, so that one segment at most waits for a trim, and so that compaction, which only
@@ -40,23 +48,16 @@ func (c *committer) mayJournalLocked(g *commitGroup) bool {
 	return !c.unsynced.unjournaled && len(c.syncWaits) == 0 && p.volume.hasJournalRoom()
 }
 
-// commitJournaled writes the segment without a sync, and waits for the journal. If done is false
-// without an error, the journal has refused or failed, and the group is written but not synced.
-func (c *committer) commitJournaled(next commit) (done bool, err error) {
+// storeJournaled writes the segment without a sync, and copies the group into the journal.
+func (c *committer) storeJournaled(next *commit) error {
 	p, g := c.p, next.group
 	if err := c.withPermit(c.watch, func() error { return c.writeGroup(g, false) }); err != nil {
-		return false, err
+		return err
 	}
 	entry := journal.Entry{Partition: p.journaling.path, Epoch: int32(p.claim.epoch), End: g.end}
-	commit := next.journal.Append(journalSource{p}, entry, g.buffers)
+	next.entry = next.journal.Append(journalSource{p}, entry, g.buffers)
 	c.releaseBuffers(g) // only now: a producer with acks=1 reuses them
-	if commit == nil {
-		return false, nil
-	}
-	if done = commit.Wait() == nil; done {
-		c.publish(next)
-	}
-	return done, nil
+	return nil
 }
 
 // confirmByJournal is Confirm for a bound partition. If confirmed is false without an error, the

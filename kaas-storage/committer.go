@@ -3,30 +3,44 @@ package storage
 import (
 	"context"
 	"fmt"
+	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 )
 
 // maxGroup bounds the bytes of one vectored write, so that the first waiter of a group is not kept
 // by an endless queue.
 const maxGroup = 4 << 20
 
-// committer takes the commit groups of one partition to the disk, in order. Its goroutine lives
-// while there is work.
+// committer takes the commit groups of one partition to the disk. A commit has two stages:
+//
+//  1. store: write the group, and sync it or copy it into the journal. One goroutine at a time, the
+//     writer, does that. So no two syncs of a file overlap, and none can consume another's error.
+//  2. confirm: wait for a claim check, or for the journal. The next commit can be stored meanwhile.
+//
+// Commits are published in order. The goroutines live while there is work.
 type committer struct {
-	p    *Partition
-	work func() // calls run; made once, because every burst of appends starts it
+	p          *Partition
+	work       func()                   // calls run; made once, because every burst of appends starts it
+	confirming sync.WaitGroup           // the commits in the second stage
+	spareWatch atomic.Pointer[watchdog] // for the next of them
 
 	// Guarded by Partition.mu.
 	groups    []*commitGroup // not yet published, oldest first
-	running   bool
+	inFlight  []*commit      // of the first groups, or one without a group
+	writing   bool           // there is a writer
 	unsynced  unsynced
 	synced    int64 // behind the last record that is synced and checked
 	syncWaits []syncWait
 
-	// Only the goroutine uses these.
+	// Only the writer uses these.
 	watch       *watchdog
 	lastWritten *segment
 	lastBegan   time.Time
+	burst       pace.Burst
 }
 
 // unsynced is what was written and not synced. Journaled commits stay so until the journal is
@@ -101,93 +115,120 @@ func (c *committer) groupOfLocked(offset int64) *commitGroup {
 	return nil
 }
 
+// openLocked reports whether commits may begin and be published.
+func (c *committer) openLocked() bool { return c.p.err == nil && c.p.suspended.err == nil }
+
+func (c *committer) idleLocked() bool { return !c.openLocked() || !c.writing && len(c.inFlight) == 0 }
+
+// startLocked starts a writer if a commit can begin. Otherwise the end of a commit in flight does.
 func (c *committer) startLocked() {
-	if c.running || c.p.err != nil || c.p.suspended.err != nil {
+	if c.writing {
 		return
 	}
-	c.running = true
-	c.p.work.Add(1)
-	go c.work()
+	if _, c.writing = c.planLocked(); c.writing {
+		c.p.work.Add(1)
+		go c.work()
+	}
 }
 
+// run begins as the writer. It gives that role up for the second stage of each commit, and returns
+// if another goroutine has it afterwards.
 func (c *committer) run() {
 	for {
+		c.measureIfDue()
 		c.awaitInterval()
-		next, more := c.next()
-		if !more {
+		c.awaitBurst()
+		next := c.begin()
+		if next == nil {
 			return
 		}
-		c.lastBegan = next.began
-		err := c.commit(next)
+		err := c.store(next)
 		if isFull(err) {
-			err = c.commitWhenFull(next, err)
-		}
-		if next.journal != nil {
-			next.journal.committing.Add(-1)
+			err = c.storeWhenFull(next, err)
 		}
 		if err != nil {
-			if !c.p.suspend(err) {
-				c.p.fail(c.p.claim.explain(err))
-			}
+			c.fail(err)
 			return
 		}
-		c.measureIfDue()
-	}
-}
-
-// awaitInterval lets a small group of an unbound partition grow. For a bound one the journal keeps
-// the interval.
-func (c *committer) awaitInterval() {
-	p, o := c.p, &c.p.engine.options
-	if o.CommitInterval <= 0 || p.journaling.binding.Load() != nil || p.config.Load().FlushMessages > 1 {
-		return
-	}
-	p.mu.Lock()
-	small := len(c.groups) == 1 && c.groups[0].bytes <= o.Journal.MaxGroupBytes
-	p.mu.Unlock()
-	if wait := o.CommitInterval - time.Since(c.lastBegan); small && wait > 0 {
-		select {
-		case <-time.After(wait):
-		case <-p.ended:
+		if !c.finish(next) {
+			return
 		}
 	}
 }
 
-// next takes the oldest group, and decides how its commit ends.
-func (c *committer) next() (next commit, more bool) {
+// begin returns the next commit, or nil after it has ended the writer's role.
+func (c *committer) begin() *commit {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	if c.p.err != nil {
-		return commit{}, false
+	planned, possible := c.planLocked()
+	if c.writing = possible; !possible {
+		return nil
 	}
-	var g *commitGroup
-	if len(c.groups) > 0 {
-		g = c.groups[0]
-		g.started = true
-		c.unsynced.bytes += g.bytes
-		c.unsynced.records += g.records
+	next := new(planned)
+	next.began = time.Now()
+	c.lastBegan = next.began
+	if next.group != nil {
+		next.group.started = true
 	}
-	next = commit{kind: withoutSync, group: g, began: time.Now()}
-	switch {
-	case c.syncDueLocked(g):
-		next.kind, next.journal = c.chooseLocked(g)
-	case g == nil:
-		c.running = false
-		return commit{}, false
+	if len(c.inFlight) == 0 && next.journal != nil {
+		next.journal.committing.Add(1)
 	}
-	return next, true
+	c.inFlight = append(c.inFlight, next)
+	return next
 }
 
-func (c *committer) syncDueLocked(g *commitGroup) bool {
-	u := &c.unsynced
-	if g == nil && len(u.segments) == 0 {
+// finish is the second stage of a commit. It reports whether the caller is the writer again.
+func (c *committer) finish(stored *commit) (writer bool) {
+	mu := &c.p.mu
+	c.confirming.Add(1)
+	defer c.confirming.Done()
+	mu.Lock()
+	stored.repeat = stored.kind == journaled && stored.entry == nil
+	c.writing = false
+	c.startLocked()
+	mu.Unlock()
+
+	durable, err := c.confirm(stored)
+	if err != nil {
+		if isFull(err) {
+			c.p.volume.noteRefusal(err)
+		}
+		c.fail(err)
 		return false
 	}
-	flush := c.p.config.Load().FlushMessages
-	if g != nil && (flush <= 1 || g.sync) {
-		return true
+
+	mu.Lock()
+	defer mu.Unlock()
+	stored.ended, stored.repeat = true, !durable
+	c.publishEndedLocked()
+	writer, c.writing = !c.writing, true
+	return writer
+}
+
+// publishEndedLocked publishes in order, up to the first commit that has not ended or has to be
+// repeated. Such a commit and all after it go back into the queue once they have ended.
+func (c *committer) publishEndedLocked() {
+	for len(c.inFlight) > 0 && c.inFlight[0].ended && !c.inFlight[0].repeat {
+		c.publishLocked(c.inFlight[0])
+		c.dropInFlightLocked(1)
 	}
-	return u.due || len(c.syncWaits) > 0 || u.records >= max(flush, 1) || u.bytes >= maxUnsynced || len(u.segments) >= maxUnsyncedSegments
+	if !slices.ContainsFunc(c.inFlight, func(other *commit) bool { return !other.ended }) {
+		c.dropInFlightLocked(len(c.inFlight))
+	}
+}
+
+func (c *committer) dropInFlightLocked(count int) {
+	if count > 0 && count == len(c.inFlight) && c.inFlight[0].journal != nil {
+		c.inFlight[0].journal.committing.Add(-1)
+	}
+	c.inFlight = slices.Delete(c.inFlight, 0, count)
+}
+
+// fail ends every commit in flight, and the leadership unless the partition can be suspended.
+func (c *committer) fail(err error) {
+	if !c.p.suspend(err) {
+		c.p.fail(c.p.claim.explain(err))
+	}
 }
 
 // syncSoonLocked asks for a sync of what is written, and does not wait for it.
@@ -244,6 +285,7 @@ func (c *committer) failLocked(err error) {
 		g.finish(err)
 	}
 	c.groups = nil
+	c.dropInFlightLocked(len(c.inFlight))
 	c.unsynced.stopTimer()
 	c.finishSyncWaitsLocked(err)
 }

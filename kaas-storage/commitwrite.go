@@ -105,7 +105,14 @@ func (c *committer) syncWritten() error {
 			return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
 		}
 	}
-	p.engine.metrics.sync(p.engine.ctx, p.volume, time.Since(began))
+	took := time.Since(began)
+	p.engine.metrics.sync(p.engine.ctx, p.volume, took)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	c.unsynced.clear()
+	if len(segments) > 0 {
+		c.noteSyncLocked(took)
+	}
 	return nil
 }
 

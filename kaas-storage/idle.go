@@ -86,7 +86,7 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		return
 	}
 	idle := time.Since(p.dirty.last) >= p.engine.options.IdleAfter
-	settled := idle && !p.committer.running && len(p.committer.unsynced.segments) == 0
+	settled := idle && p.committer.idleLocked() && len(p.committer.unsynced.segments) == 0
 	if idle && !keepOpen && len(p.committer.unsynced.segments) > 0 {
 		p.committer.syncSoonLocked() // the file can be closed only after its sync
 	}

@@ -54,7 +54,7 @@ type ownJournal struct {
 
 	created    time.Time
 	remote     bool          // it is known to be on a file server
-	committing atomic.Int32  // bound partitions with a commit under way
+	committing atomic.Int32  // bound partitions with commits in flight
 	stopped    chan struct{} // closed when the writer has stopped, after a first attempt to retire it
 }
 
@@ -158,6 +158,7 @@ func (h *journalHome) create(owner string) (*ownJournal, error) {
 	o := h.engine.options
 	w, err := journal.Create(root, owner, journal.Options{
 		FileBytes: o.Journal.FileBytes, MaxBytes: o.Journal.MaxBytes, Interval: o.CommitInterval, Deadline: o.journalDeadline(),
+		Overlap:  func() bool { return h.engine.mayOverlap(h.volume) },
 		Observer: journalObserver{h.engine, h.volume, volumeAttribute(h.volume)},
 	})
 	if err != nil {

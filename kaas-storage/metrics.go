@@ -117,7 +117,10 @@ func (m *metrics) sync(ctx context.Context, v *Volume, d time.Duration) {
 	v.syncs.Add(1)
 }
 
-func (m *metrics) check(ctx context.Context, d time.Duration) { m.checks.Record(ctx, d.Seconds()) }
+func (m *metrics) check(ctx context.Context, v *Volume, d time.Duration) {
+	m.checks.Record(ctx, d.Seconds())
+	v.overlap.Checked(d)
+}
 
 // compaction counts one that has ended; what it kept only counts when it is in use.
 func (m *metrics) compaction(ctx context.Context, d time.Duration, stats compaction.Stats, err error) {
@@ -143,7 +146,9 @@ func (o journalObserver) Synced(took time.Duration) {
 	o.engine.metrics.sync(o.engine.ctx, o.volume, took)
 }
 
-func (o journalObserver) Checked(took time.Duration) { o.engine.metrics.check(o.engine.ctx, took) }
+func (o journalObserver) Checked(took time.Duration) {
+	o.engine.metrics.check(o.engine.ctx, o.volume, took)
+}
 
 func (o journalObserver) Resized(delta int64) {
 	o.volume.space.journaled.Add(delta)

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -17,11 +18,12 @@ type suspension struct {
 	urgent bool  // a write waits that a full volume allows
 }
 
-// commitWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
+// storeWhenFull goes on with a commit that has failed with ENOSPC or EDQUOT. A write that was
 // refused is repeated, with the same bytes at the same position; a sync never is.
-func (c *committer) commitWhenFull(failed commit, err error) error {
+func (c *committer) storeWhenFull(failed *commit, err error) error {
 	p, g := c.p, failed.group
 	p.volume.noteRefusal(err)
+	c.confirming.Wait() // the earlier groups are stored, so their producers get no error
 	if !c.mayWriteAgain(g) {
 		return err
 	}
@@ -29,15 +31,27 @@ func (c *committer) commitWhenFull(failed commit, err error) error {
 		_ = p.volume.releaseReserve() // after an error the write fails again
 	}
 	g.refused = false
-	if failed.kind == journaled {
-		failed.kind = journalClaim // a full volume has no space for a second copy
-	}
-	if err = c.commit(failed); isFull(err) && c.mayWriteAgain(g) {
-		if err := c.commit(commit{kind: ownClaim}); err != nil { // syncs the earlier groups
-			return err
-		}
+	if err = c.store(failed); isFull(err) && c.mayWriteAgain(g) {
+		return cmp.Or(c.syncPublished(), err)
 	}
 	return err
+}
+
+// syncPublished syncs the groups before a refused one, which lets the partition be suspended.
+func (c *committer) syncPublished() error {
+	flush := &commit{kind: ownClaim}
+	if err := c.store(flush); err != nil {
+		return err
+	}
+	if _, err := c.confirm(flush); err != nil {
+		return err
+	}
+	c.p.mu.Lock()
+	defer c.p.mu.Unlock()
+	if c.openLocked() {
+		c.publishLocked(flush)
+	}
+	return nil
 }
 
 // mayWriteAgain reports whether only the write of g has failed. An NFS client also reports the loss
@@ -49,7 +63,7 @@ func (c *committer) mayWriteAgain(g *commitGroup) bool {
 	description, known := vfs.Describe(c.p.volume.fs)
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	return !known || description.Mount.Local() || len(c.unsynced.segments) == 0
+	return c.openLocked() && (!known || description.Mount.Local() || len(c.unsynced.segments) == 0)
 }
 
 // suspend fails the appends that are queued. It reports false if the leadership must end instead:
@@ -61,7 +75,7 @@ func (p *Partition) suspend(cause error) bool {
 		return false
 	}
 	err := asFull(cause)
-	p.suspended, p.committer.running = suspension{err: err, urgent: p.essential}, false
+	p.suspended = suspension{err: err, urgent: p.essential}
 	p.committer.failLocked(err)
 	p.log.Warn().Err(cause).Msg("partition serves only reads until its volume has free space")
 	return true

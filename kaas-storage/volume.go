@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -67,6 +68,7 @@ type Volume struct {
 	reserve reserve
 	copies  copyGate
 	early   checkpointBudget
+	overlap pace.Overlap
 
 	syncs, syncNanos atomic.Int64 // see Syncs
 

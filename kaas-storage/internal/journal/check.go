@@ -55,11 +55,7 @@ func (w *Writer) awaitCheck(ctx context.Context, enoughLocked func() bool) error
 }
 
 func (w *Writer) checkForWaiters() {
-	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
-	defer watchdog.Stop()
-	if err := w.check(); err != nil {
-		w.Close(err)
-	}
+	w.watched(w.check)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.checks.running = false

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -27,8 +29,10 @@ type Options struct {
 	FileBytes int64         // size from which the next write begins a new file
 	MaxBytes  int64         // size of all files from which Append refuses
 	Interval  time.Duration // least time between the beginnings of two writes
-	Deadline  time.Duration // for one write with its sync and check
-	Observer  Observer
+	Deadline  time.Duration // for one write with its sync, and for one check
+	// Overlap reports whether a commit may begin while earlier ones wait for their checks; nil is never.
+	Overlap  func() bool
+	Observer Observer
 }
 
 // Observer is told what a Writer does. Its methods must not block.
@@ -60,8 +64,9 @@ type Writer struct {
 	wake    chan struct{}  // there is work for Run
 	helpers sync.WaitGroup // checks and trimming
 
-	current *appendFile // Run's own; nil between files
-	number  int64       // of the last file; Run's own
+	current  *appendFile // Run's own; nil between files
+	number   int64       // of the last file; Run's own
+	checking []*Commit   // synced and perhaps not yet acknowledged, oldest first; Run's own
 
 	mu       sync.Mutex // never held across a file call
 	pending  *Commit    // takes the next Append
@@ -149,8 +154,9 @@ func (w *Writer) wakeRun() {
 	}
 }
 
-// Run makes the commits, one at a time, until the writer is closed. It returns when the last file
-// call has returned and every handle is closed. The journal is then to be fenced.
+// Run makes the commits until the writer is closed. It writes and syncs one at a time, so a crash
+// tears one at most. It returns when the last file call has returned and every handle is closed. The
+// journal is then to be fenced.
 func (w *Writer) Run() {
 	defer w.release()
 	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
@@ -164,17 +170,12 @@ func (w *Writer) Run() {
 		w.mu.Unlock()
 		if c != nil {
 			last = time.Now()
-			first := w.current == nil
 			if err := w.commit(c); err != nil {
 				w.Close(err)
 				return
 			}
-			if first {
-				// A failure only leaves a loss of the file undetected.
-				_ = w.witness.change(func(next *witness) { next.last = w.number })
-			}
 		}
-		if w.current != nil && (draining || w.current.size >= w.options.FileBytes) {
+		if w.current != nil && (draining || w.current.size >= w.options.FileBytes) && w.awaitChecks(0) {
 			w.finishFile()
 		}
 	}
@@ -192,17 +193,53 @@ func (w *Writer) awaitWork(lastCommit time.Time) bool {
 		case <-w.ctx.Done():
 		}
 	}
+	if w.mayOverlap() {
+		return w.awaitChecks(pace.MaxInFlight - 1)
+	}
+	return w.awaitChecks(0)
+}
+
+func (w *Writer) mayOverlap() bool { return w.options.Overlap != nil && w.options.Overlap() }
+
+// awaitChecks waits until all but the last left commits are acknowledged. It returns false once the
+// writer is closed.
+func (w *Writer) awaitChecks(left int) bool {
+	for len(w.checking) > left && w.checking[0].Wait() == nil {
+		w.checking = slices.Delete(w.checking, 0, 1)
+	}
 	return w.ctx.Err() == nil
 }
 
 // commit writes, syncs, checks the claim, and only then acknowledges. A process that fences the
-// journal afterwards finds the entries.
+// journal afterwards finds the entries. It may return before the check does.
 func (w *Writer) commit(c *Commit) error {
-	if w.current == nil {
+	first := w.current == nil
+	if first {
 		if err := w.beginFile(); err != nil {
 			return fmt.Errorf("create journal file: %w", err)
 		}
 	}
+	if err := w.store(c); err != nil {
+		return err
+	}
+	var previous *Commit
+	if n := len(w.checking); n > 0 {
+		previous = w.checking[n-1]
+	}
+	if !first && w.mayOverlap() {
+		w.checking = append(w.checking, c)
+		w.helpers.Go(func() { w.watched(func() error { return w.acknowledge(c, previous) }) })
+		return nil
+	}
+	if err := w.acknowledge(c, previous); err != nil || !first {
+		return err
+	}
+	// A failure only leaves a loss of the file undetected.
+	_ = w.witness.change(func(next *witness) { next.last = w.number })
+	return nil
+}
+
+func (w *Writer) store(c *Commit) error {
 	w.account(c)
 	if err := w.current.append(c.data); err != nil {
 		return fmt.Errorf("write journal: %w", err)
@@ -212,14 +249,32 @@ func (w *Writer) commit(c *Commit) error {
 		return fmt.Errorf("sync journal: %w", err)
 	}
 	w.options.Observer.Synced(time.Since(began))
-	if err := w.check(); err != nil {
-		return err
-	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.spare, c.data = c.data, nil
-	close(c.durable)
 	return nil
+}
+
+// acknowledge follows the sync of c. Checks can return in any order, so it waits for the previous
+// commit, if there is one.
+func (w *Writer) acknowledge(c, previous *Commit) error {
+	err := w.check()
+	if err == nil && previous != nil {
+		err = previous.Wait()
+	}
+	if err == nil {
+		close(c.durable)
+	}
+	return err
+}
+
+// watched closes the writer if calls fails or takes too long.
+func (w *Writer) watched(calls func() error) {
+	watchdog := time.AfterFunc(w.options.Deadline, func() { w.Close(ErrStalled) })
+	defer watchdog.Stop()
+	if err := calls(); err != nil {
+		w.Close(err)
+	}
 }
 
 // beginFile makes the name durable before anything is acknowledged from the file.
@@ -265,7 +320,7 @@ func (w *Writer) finishFile() {
 }
 
 func (w *Writer) release() {
-	// Helpers start under the mutex and only while the writer is open, so none starts after Close.
+	// Run starts helpers itself, and others only under the mutex while the writer is open.
 	w.helpers.Wait()
 	if w.current != nil {
 		_ = w.current.Close()

@@ -16,6 +16,9 @@ func traffic() []step {
 	return []step{async(produce(0)), async(produceAcks1(1)), produceInTransaction(2), produce(1), endTransaction(2, false), produce(0)}
 }
 
+// overlapScenario is the one in which claim checks take time.
+const overlapScenario = "overlap commits"
+
 // scenarios begin with broker a leading every partition, with records that only its journal holds
 // durably.
 var scenarios = map[string]func(w *world, a *broker){
@@ -38,6 +41,16 @@ var scenarios = map[string]func(w *world, a *broker){
 		w.do(a, handOver(0), produce(1), unbind(1), produce(1), produce(2), disableJournal(), produce(2), enableJournal())
 		w.tick(1)
 		w.do(a, produce(2))
+	},
+	overlapScenario: func(w *world, a *broker) {
+		w.do(a, unbind(1))
+		for range 2 {
+			checks := w.hold(calls(a, vfs.OpCheck, ""))
+			for _, s := range []step{produce(0), produce(1), produce(0), produce(1), produce(2), produce(0)} {
+				w.do(a, s)
+			}
+			w.resume(checks)
+		}
 	},
 	"move": func(w *world, a *broker) {
 		w.do(a, async(produce(0)), move(0), take(0), produce(0), produce(1), sweepClosed())
@@ -115,7 +128,7 @@ func TestFaultAtEveryCall(t *testing.T) {
 			for i, fault := range slices.Sorted(maps.Keys(faults)) {
 				t.Run(fault, func(t *testing.T) {
 					at := i * 17 % stride
-					for !t.Failed() && strike(t, scenarios[scenario], faults[fault], at) {
+					for !t.Failed() && strike(t, scenario, faults[fault], at) {
 						at += stride
 					}
 				})
@@ -125,10 +138,13 @@ func TestFaultAtEveryCall(t *testing.T) {
 }
 
 // strike reports whether the scenario has a call with that number.
-func strike(t *testing.T, scenario func(*world, *broker), fault func(*world, *call) error, at int) (struck bool) {
+func strike(t *testing.T, scenario string, fault func(*world, *call) error, at int) (struck bool) {
 	t.Helper()
 	s := defaultSetup()
 	s.options.Journal.MaxBytes, s.options.Journal.MaxGroupBytes = 2000, 300
+	if scenario == overlapScenario {
+		s.checkTakes, s.options.Journal.FileBytes = remoteCheck, 1000
+	}
 	s.policy = func() fileserver.Policy {
 		always := func() bool { return true }
 		return fileserver.Policy{Delay: always, Stale: always, Attributes: always, KeepUnsynced: true}
@@ -147,10 +163,13 @@ func strike(t *testing.T, scenario func(*world, *broker), fault func(*world, *ca
 			struck = true
 			return fault(w, c)
 		}
-		scenario(w, a)
+		scenarios[scenario](w, a)
 	})
 	if reached.journalWrites == 0 {
 		t.Error("nothing was journaled")
+	}
+	if scenario == overlapScenario && !struck && reached.overlaps == 0 {
+		t.Error("no commits have overlapped")
 	}
 	return struck
 }

@@ -97,13 +97,7 @@ func TestAcks1BufferCanBeReused(t *testing.T) {
 func TestCommitsAreAcknowledgedInFileOrder(t *testing.T) {
 	directed(t, largeFiles(), func(w *world, a *broker) {
 		w.do(a, acked(2))
-		var first *call
-		w.runUntil(func(c *call) bool {
-			if first == nil && calls(a, vfs.OpWriteAt, ".journal")(c) {
-				first = c
-			}
-			return c == first
-		}, a, produce(0))
+		w.runUntil(onlyFirst(calls(a, vfs.OpWriteAt, ".journal")), a, produce(0))
 		w.do(a, produce(1))
 		w.blackout(nothing)
 	})

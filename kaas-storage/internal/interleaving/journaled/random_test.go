@@ -50,7 +50,7 @@ func TestRandomSchedules(t *testing.T) {
 		total.add(play(t, fmt.Sprintf("KAAS_SEED=%d", seed), randomSetup(r), func(w *world) { randomScenario(w, r) }))
 	}
 	t.Logf("%d seeds: %+v", seeds, total)
-	if least := min(total.journalWrites, total.trims, total.replays, total.sweeps, total.moves, total.deletions); seeds >= 200 && least == 0 {
+	if least := min(total.journalWrites, total.trims, total.replays, total.sweeps, total.moves, total.deletions, total.overlaps); seeds >= 200 && least == 0 {
 		t.Errorf("the seeds miss a part of the engine: %+v", total)
 	}
 }
@@ -70,6 +70,7 @@ func randomSetup(r *rand.Rand) setup {
 	s.options.MaxOpenPartitions = r.IntN(partitions)
 	s.options.IODeadline = oneOf(r, 0, 0, 0, 2*time.Second)
 	s.slots = oneOf(r, 0, 0, 1, 2)
+	s.checkTakes = oneOf(r, 0, remoteCheck, remoteCheck)
 	for i := range s.configs {
 		s.configs[i].SegmentBytes = oneOf[int64](r, 250, 600, 1<<20, 1<<20)
 		s.configs[i].FlushMessages = oneOf[int64](r, 1, 1, 1, 1, 1, 1, 3, 100)
@@ -137,7 +138,7 @@ func randomSteps(r *rand.Rand, count, period int, deletes bool) (steps []step) {
 			s = oneOf(r, endTransaction(number, r.IntN(2) == 0), confirm(number), consume(number), idle(), idle(),
 				deleteRecords(number, int64(r.IntN(8))))
 		default:
-			s = oneOf(r, produce, produce, produce, produce, produceAcks1, produceAcks1, produceSynced, produceLarge, produceInTransaction)(number)
+			s = oneOf(r, produce, produce, produce, produceBurst, produceAcks1, produceAcks1, produceSynced, produceLarge, produceInTransaction)(number)
 		}
 		if r.IntN(3) == 0 {
 			s = async(s)

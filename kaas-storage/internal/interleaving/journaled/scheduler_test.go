@@ -35,6 +35,11 @@ func (c *call) String() string {
 
 func (c *call) inJournal() bool { return strings.Contains(c.op.Path, storage.JournalDir) }
 
+func (c *call) storesRecords() bool {
+	return slices.Contains([]vfs.OpKind{vfs.OpWriteAt, vfs.OpWriteVec, vfs.OpSync}, c.op.Kind) &&
+		(strings.HasSuffix(c.op.Name, ".log") || isJournalFile(c.op.Name))
+}
+
 func (c *call) sortKey() string {
 	dir, name := c.op.Path, c.op.Name
 	if c.inJournal() {
@@ -83,9 +88,24 @@ func (w *world) await(c *call) error {
 		w.mu.Unlock()
 		return errPowerOff
 	}
+	w.noteOverlapLocked(c)
 	w.waiting = append(w.waiting, c)
 	w.mu.Unlock()
 	return <-c.turn
+}
+
+// noteOverlapLocked counts a sync beside a check in its directory, and allows no write or sync of
+// records beside another of the same file.
+func (w *world) noteOverlapLocked(c *call) {
+	for _, other := range w.waiting {
+		switch {
+		case !c.storesRecords() || other.broker != c.broker || other.volume != c.volume || other.op.Path != c.op.Path:
+		case other.op.Kind == vfs.OpCheck && c.op.Kind == vfs.OpSync:
+			w.counts.overlaps++
+		case other.storesRecords() && other.op.Name == c.op.Name:
+			w.failLockedf("%v overlaps %v", c, other)
+		}
+	}
 }
 
 // runnable waits until every goroutine is blocked, lets the judge look, and returns the calls that
@@ -122,6 +142,9 @@ func (w *world) run(c *call) {
 	if c.step != "" {
 		// Confirm compares times, so a step must begin later than every earlier claim check.
 		time.Sleep(time.Microsecond)
+		synctest.Wait()
+	} else if c.op.Kind == vfs.OpCheck && w.checkTakes > 0 {
+		time.Sleep(w.checkTakes)
 		synctest.Wait()
 	}
 	w.mu.Lock()

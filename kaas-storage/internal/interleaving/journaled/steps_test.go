@@ -120,6 +120,16 @@ func produce(number int) step {
 	return onLeader("produce to", number, func(l *leadership) error { return l.produce(idempotent, 0, storage.AppendOptions{}) })
 }
 
+// produceBurst has five requests in flight, as a client does.
+func produceBurst(number int) step {
+	return step{fmt.Sprintf("start: a burst to %d", number), func(b *broker) error {
+		for range 5 {
+			b.start(produce(number))
+		}
+		return nil
+	}}
+}
+
 // produceLarge appends a batch that is larger than JournalOptions.MaxGroupBytes of any setup that
 // sets it.
 func produceLarge(number int) step {

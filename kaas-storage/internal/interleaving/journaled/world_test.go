@@ -31,6 +31,8 @@ type setup struct {
 	policy  func() fileserver.Policy
 	root    string // storage.TakeOptions.JournalRoot
 	slots   int    // storage.VolumeOptions.Slots
+	// Claim checks that take time let commits overlap.
+	checkTakes time.Duration
 }
 
 // defaultSetup journals every commit, and keeps unsynced writes in the writer's page cache. A
@@ -71,7 +73,7 @@ type world struct {
 }
 
 // counts show that a test has reached the code that it is meant for.
-type counts struct{ journalWrites, trims, replays, sweeps, moves, deletions int }
+type counts struct{ journalWrites, trims, replays, sweeps, moves, deletions, overlaps int }
 
 func (c *counts) add(other counts) {
 	c.journalWrites += other.journalWrites
@@ -80,6 +82,7 @@ func (c *counts) add(other counts) {
 	c.sweeps += other.sweeps
 	c.moves += other.moves
 	c.deletions += other.deletions
+	c.overlaps += other.overlaps
 }
 
 // play runs a scenario and the epilogue in a synctest bubble. A violation fails the test and prints

@@ -7,7 +7,7 @@ const (
 	journal = "kaas-storage/internal/journal/"
 )
 
-var table = slices.Concat(creation, commits, unbinding, trimming, takeovers, sweeping, formats)
+var table = slices.Concat(creation, commits, overlap, unbinding, trimming, takeovers, sweeping, formats)
 
 func one(name, test, file, old, replacement string) mutation {
 	return mutation{name: name, test: test, edits: []edit{{file, old, replacement}}}
@@ -43,13 +43,42 @@ var commits = []mutation{
 		{journal + "appendfile.go", "if _, err := f.WriteAt(data, f.size)", "f.size += int64(len(data))\nif _, err := f.WriteAt(data, f.size-int64(len(data)))"},
 	}},
 	one("a journaled commit counts as synced", "TestCheckpointSyncsJournaledRecords",
-		engine+"commit.go", "	case journaled:\n", "	case journaled:\n		c.synced = g.end\n"),
+		engine+"commit.go", "		// synced stays:", "		c.synced = g.end\n		// synced stays:"),
 	one("a partition holds a permit while it waits for the journal", "TestWaitingForTheJournalHoldsNoPermit",
-		engine+"commitjournal.go", "commit.Wait() == nil", "c.withPermit(c.watch, commit.Wait) == nil"),
+		engine+"commit.go", "stored.entry.Wait() == nil", "c.withPermit(c.newWatchdog(), stored.entry.Wait) == nil"),
 	one("the journal has no deadline of its own", "TestHungJournalTimesOutBeforeThePartition",
 		journal+"writer.go", "watchdog.Reset(w.options.Deadline)", ""),
 	one("a failed journal ends the leadership", "TestFailedJournalEndsNoLeadership",
-		engine+"commitjournal.go", "	return done, nil\n", "	return done, commit.Wait()\n"),
+		engine+"commit.go", "stored.entry.Wait() == nil, nil", "stored.entry.Wait() == nil, stored.journal.Err()"),
+}
+
+var overlap = []mutation{
+	one("commits are published as their checks return", "TestChecksFinishOutOfOrder/direct",
+		engine+"committer.go", "c.inFlight[0].ended && ", "c.inFlight[len(c.inFlight)-1].ended && "),
+	one("the journal acknowledges as its checks return", "TestChecksFinishOutOfOrder/two_partitions",
+		journal+"writer.go", "previous.Wait()", "nil"),
+	one("a check counts for all commits in flight", "TestCheckCoversNoLaterCommit/direct",
+		engine+"committer.go", "c.inFlight[0].ended && ", ""),
+	one("an overlapping commit of the journal does not wait for its check", "TestCheckCoversNoLaterCommit/two_partitions",
+		journal+"writer.go", "return w.acknowledge(c, previous)", "close(c.durable); return w.check()"),
+	one("a segment is written during its sync", "TestNothingIsWrittenDuringASync/direct",
+		engine+"committer.go", "c.writing = possible; !possible", "c.writing = false; !possible"),
+	one("a failed check fails only its own commit", "TestFailureEndsEveryCommitInFlight/second_check/direct",
+		engine+"committer.go", "		c.fail(err)\n		return false\n", "		return false\n"),
+	one("a failed check does not close the journal", "TestFailureEndsEveryCommitInFlight/first_check/journal",
+		journal+"writer.go", "	err := w.check()\n", "	err := w.check()\n	err = nil\n"),
+	one("a commit that the journal has failed is published", "TestFailureEndsEveryCommitInFlight/second_sync/journal",
+		engine+"committer.go", " && !c.inFlight[0].repeat", ""),
+	one("a roll does not wait for commits in flight", "TestCommitsDrain/before_a_roll",
+		engine+"commitplan.go", "next.group.segment == last.group.segment && ", ""),
+	one("a change of path does not wait for commits in flight", "TestCommitsDrain/before_the_direct_path",
+		engine+"commitplan.go", " && next.kind == last.kind", ""),
+	one("a new journal file does not wait for commits in flight", "TestCommitsDrain/before_a_new_journal_file",
+		journal+"writer.go", " && w.awaitChecks(0) {", " {"),
+	one("a group is journaled after one that the journal has refused", "TestJournalGetsNoGroupAfterARefusedOne",
+		engine+"commitplan.go", "case last.repeat:", "case false:"),
+	one("a full volume fails commits that are stored", "TestFullVolumeFailsNoCommitThatIsStored/direct",
+		engine+"suspend.go", "c.confirming.Wait()", ""),
 }
 
 var unbinding = []mutation{

@@ -1,0 +1,55 @@
+package pace
+
+import "time"
+
+const (
+	// After a faster sync, waiting for a client's next requests costs more than it saves.
+	slowSync = 8 * time.Millisecond
+	// maxBurstBytes is up to which size the time of a sync hardly depends on the bytes.
+	maxBurstBytes = 256 << 10
+	// maxBackoff bounds the commits that do not wait after a wait has timed out.
+	maxBackoff = 64
+)
+
+// Burst lets a commit wait for batches that are about to arrive. A client with five requests in flight
+// sends the next ones when it has the responses. If a sync begins at the first of them, the others
+// wait for it and then for their own, and they stay apart from then on. One wait that is shorter than
+// a sync puts them into one commit again.
+//
+// Such clients have the same number of batches waiting at the end of each sync. Other traffic with
+// that property makes the wait time out, and Burst then backs off. The zero value waits for nothing.
+// It is not safe for concurrent use.
+type Burst struct {
+	expected int
+	deadline time.Time
+
+	lastSync    time.Duration
+	lastBatches int
+
+	backoff, skip int
+}
+
+// Synced records a sync that has just ended, and the batches that are not yet acknowledged.
+func (b *Burst) Synced(took time.Duration, batches int, bytes int64) {
+	usual := min(took, b.lastSync) // one stall says nothing about the next sync
+	steady := batches == b.lastBatches
+	b.expected, b.lastSync, b.lastBatches = 0, took, batches
+	switch {
+	case b.skip > 0:
+		b.skip--
+	case steady && usual >= slowSync && bytes <= maxBurstBytes:
+		b.expected, b.deadline = batches, time.Now().Add(usual*3/4)
+	}
+}
+
+// Expected returns how many batches the next commit should wait for, and until when.
+func (b *Burst) Expected() (batches int, deadline time.Time) { return b.expected, b.deadline }
+
+// Waited records whether the batches have arrived in time. One timeout starts no backoff.
+func (b *Burst) Waited(arrived bool) {
+	if b.expected = 0; arrived {
+		b.backoff /= 4
+		return
+	}
+	b.skip, b.backoff = b.backoff, min(2*b.backoff+1, maxBackoff)
+}

@@ -1,0 +1,53 @@
+// Package pace decides, from the times of earlier file calls, when a commit begins. It affects only
+// latency and the number of calls: every decision is safe.
+package pace
+
+import (
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// MaxInFlight bounds the commits of a partition or a journal that have begun and not ended.
+const MaxInFlight = 4
+
+const (
+	// A claim check that takes less than this has asked no server.
+	remoteCheck = 100 * time.Microsecond
+	// jitter is how much longer a check can seem on a busy machine.
+	jitter = time.Millisecond
+	// smoothing is about how many checks the average covers.
+	smoothing = 16
+)
+
+// Overlap decides for one volume whether a commit may begin while earlier ones wait for their claim
+// checks. The zero value says no. It is safe for concurrent use.
+type Overlap struct {
+	allowed atomic.Bool
+
+	mu              sync.Mutex
+	checks          int // up to smoothing
+	average, lowest time.Duration
+}
+
+// Allowed reports whether checks wait for a server, and take at most about twice as long as they
+// did at best. A check is the same work each time, so a slower one has waited in a queue, as calls do
+// at a budget. More calls would only make that queue longer.
+func (o *Overlap) Allowed() bool { return o.allowed.Load() }
+
+// Checked records how long a claim check took.
+func (o *Overlap) Checked(took time.Duration) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if o.checks < smoothing {
+		o.checks++
+		o.average += (took - o.average) / time.Duration(o.checks)
+		o.lowest = o.average
+	} else {
+		o.average += (min(took, 2*o.limit()) - o.average) / smoothing // one stall is no queue
+		o.lowest = min(o.lowest, o.average)
+	}
+	o.allowed.Store(o.lowest >= remoteCheck && o.average <= o.limit())
+}
+
+func (o *Overlap) limit() time.Duration { return 2*o.lowest + jitter }
