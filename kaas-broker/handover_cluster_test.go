@@ -103,15 +103,23 @@ func TestControllerStaysWithoutACandidate(t *testing.T) {
 
 // The other brokers still take the failed controller for a candidate.
 func TestLostPlatformDoesNotDelayAFailover(t *testing.T) {
-	var api platform
-	playFaulty(t, 3, api.connect(), func(f *faulty) {
-		former, others := f.roles()
-		api.setLost(true, others...)
-		time.Sleep(20 * time.Second)
-		f.block(20*time.Second, anyCall, former)
-		time.Sleep(5 * time.Second)
-		if !others[0].cluster.IsController() {
-			f.t.Errorf("no new controller: %s", leaderships(f.nodes...))
-		}
-	})
+	failover := func(lost bool) (took time.Duration) {
+		var api platform
+		playFaulty(t, 3, api.connect(), func(f *faulty) {
+			former, others := f.roles()
+			api.setLost(lost, others...)
+			time.Sleep(10 * time.Second)
+			f.cutOff(former)
+			f.block(10*time.Second, anyCall, former)
+			for ; !others[0].cluster.IsController(); took += 100 * time.Millisecond {
+				if time.Sleep(100 * time.Millisecond); took > 10*time.Second {
+					f.t.Fatalf("no new controller: %s", leaderships(f.nodes...))
+				}
+			}
+		})
+		return took
+	}
+	if usual, lost := failover(false), failover(true); lost > usual+time.Second {
+		t.Errorf("a failover takes %v of virtual time without the platform, and %v with it", lost, usual)
+	}
 }

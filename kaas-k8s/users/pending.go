@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -96,7 +97,7 @@ func (r *reconciler) describe(f finding) string {
 	}
 	message := fmt.Sprintf("revocation pending for the KafkaUser %s: %s", f.user, f.what)
 	if err, failed := r.failures.Load(f.user); failed {
-		return fmt.Sprintf("%s: %.600v", message, err)
+		return fmt.Sprintf("%s: %.600s", message, strings.ReplaceAll(fmt.Sprint(err), "\n", "; "))
 	}
 	if o, _, _ := r.view.find(f.user); o != nil {
 		if ready := meta.FindStatusCondition(o.Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Message != "" {
