@@ -35,6 +35,9 @@ const (
 	firstRetry = time.Second
 	lastRetry  = 15 * time.Second
 	patience   = 5 * time.Second // for one call
+	// lateWrite is how long after its failure a call may still reach the API server: TCP delivers it
+	// when the node's network is back.
+	lateWrite = 5 * time.Minute
 )
 
 // Options describe a pod. All are needed.
@@ -76,6 +79,8 @@ type reporter struct {
 
 	retryAt  time.Time // no call before it
 	failures int       // in a row
+	// unsureUntil is the time until which a failed call may have replaced what was told.
+	unsureUntil time.Time
 }
 
 // look tells what has changed.
@@ -86,7 +91,8 @@ func (r *reporter) look(ctx context.Context) {
 	} else if err != nil {
 		now = state{corev1.ConditionFalse, reasonNotReady, err.Error()}
 	}
-	if now == r.told || now.status == r.told.status && time.Since(r.toldAt) < newsPause || time.Now().Before(r.retryAt) {
+	settled := now == r.told && r.failures == 0 && time.Now().After(r.unsureUntil)
+	if settled || now.status == r.told.status && time.Since(r.toldAt) < newsPause || time.Now().Before(r.retryAt) {
 		return
 	}
 	err := r.patch(ctx, now)
@@ -94,6 +100,7 @@ func (r *reporter) look(ctx context.Context) {
 	case err == nil:
 		if r.failures > 0 {
 			r.options.Logger.Info().Msg("the pod's condition is updated again")
+			r.unsureUntil = time.Now().Add(lateWrite)
 		}
 		r.told, r.toldAt, r.failures = now, time.Now(), 0
 		return

@@ -28,6 +28,7 @@ type world struct {
 	ready  atomic.Pointer[error]
 	away   atomic.Bool
 	calls  atomic.Int32
+	late   atomic.Pointer[func() error] // delivers the last call that has failed
 }
 
 func play(t *testing.T, test func(w *world)) {
@@ -43,6 +44,7 @@ func play(t *testing.T, test func(w *world)) {
 			SubResourcePatch: func(ctx context.Context, c client.Client, subresource string, o client.Object, patch client.Patch, options ...client.SubResourcePatchOption) error {
 				w.calls.Add(1)
 				if w.away.Load() {
+					w.late.Store(new(func() error { return c.SubResource(subresource).Patch(t.Context(), o, patch, options...) }))
 					return errors.New("away")
 				}
 				return c.SubResource(subresource).Patch(ctx, o, patch, options...)
@@ -124,6 +126,35 @@ func TestConditionIsToldWhenTheAPIIsBack(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		w.expect(corev1.ConditionTrue, "Serving", "")
 	})
+}
+
+// A broker whose node is cut off says that it is not ready. The call times out, and reaches the API
+// server when the network is back.
+func TestLateCallIsCorrected(t *testing.T) {
+	for _, delay := range []time.Duration{0, 2 * time.Minute} {
+		play(t, func(w *world) {
+			w.say(nil)
+			time.Sleep(time.Minute)
+			w.away.Store(true)
+			w.say(errors.New("cut off"))
+			time.Sleep(time.Minute)
+			w.say(nil)
+			w.away.Store(false)
+			time.Sleep(delay)
+			if err := (*w.late.Load())(); err != nil {
+				w.t.Fatal(err)
+			}
+			time.Sleep(20 * time.Second)
+			w.expect(corev1.ConditionTrue, "Serving", "")
+
+			time.Sleep(10 * time.Minute)
+			calls := w.calls.Load()
+			time.Sleep(10 * time.Minute)
+			if more := w.calls.Load() - calls; more > 0 {
+				w.t.Errorf("%d calls long after the outage", more)
+			}
+		})
+	}
 }
 
 func TestFullVolumeHasItsOwnReason(t *testing.T) {
