@@ -116,10 +116,16 @@ start_rig() {
 run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout 60m "${@:2}"; }
 
 test_on_rig() {
+  local manifests status=0
   start_rig
   [[ -z ${KAAS_LONG:-} ]] || load_previous
-  test_manifests
-  run_on_rig "kaas on Kubernetes" "$@"
+  # These use the processor time that the live tests leave while they wait.
+  test_manifests >"$made/manifests.log" 2>&1 &
+  manifests=$!
+  run_on_rig "kaas on Kubernetes" -test.parallel 32 "$@" || status=$?
+  wait "$manifests" || status=$?
+  cat "$made/manifests.log"
+  return "$status"
 }
 
 test_nodes() {

@@ -110,7 +110,7 @@ func (n *namespace) startLogins(user string) *logins {
 	})
 	n.t.Cleanup(l.end)
 	work.Go(func() {
-		for ; !ended.Load(); time.Sleep(50 * time.Millisecond) {
+		for ; !ended.Load(); time.Sleep(250 * time.Millisecond) {
 			switch err := n.loginOf(user).tryProduce(user); {
 			case err == nil:
 				l.succeeded.Add(1)

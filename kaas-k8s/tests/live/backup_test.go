@@ -25,6 +25,7 @@ func onBulk(name string) string {
 // volumes. The restored brokers run as another user. Brokers and operator export by OTLP meanwhile.
 func TestBackup(t *testing.T) {
 	needRig(t, "copies volumes in place of a CSI driver")
+	inParallelAtOnce(t)
 	n := newNamespace(t, "kafka")
 	t.Cleanup(func() { _, _ = n.tryKubectl("delete", "namespace", n.name, "--wait=false") })
 	snapshots := n.newSnapshotter()

@@ -11,6 +11,7 @@ import (
 // writes.
 func TestThreeBrokers(t *testing.T) {
 	needRig(t, "kills the processes of pods")
+	inParallelAtOnce(t)
 	n := newNamespace(t, "three")
 	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
 	n.apply(orders)

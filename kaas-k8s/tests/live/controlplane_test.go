@@ -12,6 +12,7 @@ import (
 // TestControlPlaneMove moves the cluster directory to a volume of its own, as docs/kubernetes/storage.md
 // says. With KAAS_LONG it moves back, too.
 func TestControlPlaneMove(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "control-plane")
 	values := func(more ...string) []string {
 		return append(more, sharedStorage(), "storage.mountPath=/mnt/kaas",

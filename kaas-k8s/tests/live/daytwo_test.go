@@ -23,9 +23,10 @@ const syncOptions = `{.metadata.annotations.argocd\.argoproj\.io/sync-options}`
 // with the strict values and without one of its volumes.
 func TestDayTwo(t *testing.T) {
 	needRig(t, "connects to the addresses of pods")
+	inParallel(t)
 	n := newNamespace(t, "day-two")
 	values := []string{
-		sharedStorage(), "broker.minReadySeconds=0", "authorization.type=simple",
+		sharedStorage(), smallRequests, "broker.minReadySeconds=0", "authorization.type=simple",
 		"authorization.superUsers={User:ANONYMOUS,User:CN=root}", "listeners[0].name=plain", "listeners[0].port=9092",
 		"listeners[1].name=apps", "listeners[1].port=9095", "listeners[1].tls=true", "listeners[1].authentication.type=tls",
 	}

@@ -11,6 +11,7 @@ import (
 // TestDeletions goes through the ways in which a KafkaTopic vanishes from a living namespace. Only
 // the first two delete a topic.
 func TestDeletions(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "deletions")
 	n.install()
 
@@ -65,18 +66,6 @@ func TestDeletions(t *testing.T) {
 		n.expect("orders", "two")
 	})
 
-	t.Run("somebody deletes the kind", func(t *testing.T) {
-		n := n.in(t)
-		id := n.ready("orders")
-		n.kubectl("delete", "crd", "kafkatopics.kaas.rs")
-		n.expect("orders", "two")
-		n.kubectl("create", "-f", filepath.Join(os.Getenv("KAAS_LIVE_CHART"), "crds", "kaas.rs_kafkatopics.yaml"))
-		if again := n.ready("orders"); again != id {
-			t.Errorf("the resource is back with the id %s and not %s", again, id)
-		}
-		n.expect("orders", "two")
-	})
-
 	t.Run("another volume is mounted under old resources", func(t *testing.T) {
 		needRig(t, "replaces the folder of a volume")
 		n := n.in(t)
@@ -119,9 +108,26 @@ func TestDeletions(t *testing.T) {
 	})
 }
 
+// TestDeletedCRD deletes the kind KafkaTopic, and with it the resources of all namespaces.
+func TestDeletedCRD(t *testing.T) {
+	n := newNamespace(t, "deleted-crd")
+	n.install()
+	n.apply(orders)
+	id := n.ready("orders")
+	n.write("orders", "one")
+	n.kubectl("delete", "crd", "kafkatopics.kaas.rs")
+	n.expect("orders", "one")
+	n.kubectl("create", "-f", filepath.Join(os.Getenv("KAAS_LIVE_CHART"), "crds", "kaas.rs_kafkatopics.yaml"))
+	if again := n.ready("orders"); again != id {
+		t.Errorf("the resource is back with the id %s and not %s", again, id)
+	}
+	n.expect("orders", "one")
+}
+
 // A namespace is deleted under a running broker. Its volume and its manifests come back in another
 // one, as after a restore: every resource has a new UID.
 func TestRestoreOfADeletedNamespace(t *testing.T) {
+	inParallel(t)
 	lost := newNamespace(t, "lost")
 	lost.install()
 	lost.apply(orders)

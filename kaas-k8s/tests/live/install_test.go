@@ -12,9 +12,12 @@ metadata: {name: orders}
 spec: {partitions: 6, config: {retention.ms: 86400000}}
 `
 
-// TestFirstInstall is what somebody does who has never seen kaas: no values, one broker.
+// TestFirstInstall is what somebody does who has never seen kaas: one broker, in a namespace whose
+// ResourceQuota refuses containers without requests.
 func TestFirstInstall(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "first")
+	n.limitRequests()
 	n.install()
 	n.apply(orders)
 	n.ready("orders")
@@ -44,6 +47,18 @@ func TestFirstInstall(t *testing.T) {
 		}
 	})
 	n.crashLoopIsNotReady()
+}
+
+// limitRequests creates a ResourceQuota, and waits until it refuses a pod without requests.
+func (n *namespace) limitRequests() {
+	n.t.Helper()
+	n.kubectl("create", "quota", "requests", "--hard=requests.cpu=2,requests.memory=2Gi,limits.memory=8Gi")
+	const restricted = `{"spec": {"containers": [{"name": "bare", "image": "none", "securityContext": {"runAsNonRoot": true,
+		"allowPrivilegeEscalation": false, "capabilities": {"drop": ["ALL"]}, "seccompProfile": {"type": "RuntimeDefault"}}}]}}`
+	n.eventually("the quota refuses a pod without requests", func() bool {
+		_, err := n.tryKubectl("run", "bare", "--image=none", "--dry-run=server", "--overrides", restricted)
+		return err != nil && strings.Contains(err.Error(), "must specify")
+	})
 }
 
 func total(values map[int32][]string) (count int) {

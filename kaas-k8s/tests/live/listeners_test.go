@@ -44,6 +44,7 @@ listeners:
 // TestListeners has a listener of each type. Its clients know only the status of the KafkaCluster.
 func TestListeners(t *testing.T) {
 	needRig(t, "connects to nodes and Services, and replaces the CRDs of cert-manager and the Gateway API")
+	inParallelAtOnce(t)
 	n := newNamespace(t, "listeners")
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -109,7 +110,7 @@ func (n *namespace) installListeners(flags ...string) {
 	n.t.Helper()
 	if _, err := n.run(listenerValues, "helm", append([]string{
 		"upgrade", "--install", "kaas", os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--values", "-",
-		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")),
+		"--set-string", imageValues(os.Getenv("KAAS_LIVE_IMAGE")), "--set", smallRequests,
 	}, flags...)...); err != nil {
 		n.t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 // TestLogins installs a kaas where every listener wants a login of another kind. Its broker becomes
 // ready, `helm test` logs in with a certificate, and port-forward is no way around.
 func TestLogins(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "logins")
 	certificate, key := n.certify()
 	n.kubectl("create", "secret", "generic", "kaas-tls", "--from-file=tls.crt="+certificate, "--from-file=ca.crt="+certificate, "--from-file=tls.key="+key)

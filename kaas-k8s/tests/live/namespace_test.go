@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	corev1 "k8s.io/api/core/v1"
 )
 
 // patience is how long something may take that a slow machine does in seconds.
@@ -83,18 +85,6 @@ func (n *namespace) apply(manifest string) {
 	}
 }
 
-// get reads one value of an object; an object that is not there has none.
-// A failed call is repeated, because callers compare the result and "" is an answer.
-func (n *namespace) get(object, path string) string {
-	for range 3 {
-		if out, err := n.tryKubectl("get", object, "--ignore-not-found", "-o", "jsonpath="+path); err == nil {
-			return out
-		}
-		time.Sleep(200 * time.Millisecond)
-	}
-	return ""
-}
-
 // install installs or upgrades the release kaas, and waits until its pods are ready.
 func (n *namespace) install(values ...string) {
 	n.t.Helper()
@@ -107,7 +97,7 @@ func (n *namespace) install(values ...string) {
 func (n *namespace) installFrom(chart, image string, values ...string) error {
 	arguments := []string{
 		"upgrade", "--install", "kaas", chart, "--namespace", n.name, "--wait", "--timeout", patience.String(),
-		"--set-string", imageValues(image),
+		"--set-string", imageValues(image), "--set", smallRequests,
 	}
 	for _, v := range values {
 		arguments = append(arguments, "--set", v)
@@ -116,13 +106,19 @@ func (n *namespace) installFrom(chart, image string, values ...string) error {
 	return err
 }
 
-// eventually waits for what must become true.
+// eventually waits for what must become true. A slow check, such as one that starts kubectl, is
+// repeated less often, so that it leaves the processors to the other tests.
 func (n *namespace) eventually(what string, holds func() bool) {
 	n.t.Helper()
-	for deadline := time.Now().Add(patience); !holds(); time.Sleep(200 * time.Millisecond) {
+	for deadline := time.Now().Add(patience); ; {
+		began := time.Now()
+		if holds() {
+			return
+		}
 		if time.Now().After(deadline) {
 			n.t.Fatalf("it did not happen within %s: %s", patience, what)
 		}
+		time.Sleep(min(200*time.Millisecond+5*time.Since(began), time.Second))
 	}
 }
 
@@ -154,14 +150,12 @@ func (n *namespace) leaseHolder(lease string) (pod string) {
 func (n *namespace) kill(pod string) {
 	n.t.Helper()
 	n.t.Logf("killing %s", pod)
-	restarts := func() string {
-		return n.kubectl("get", "pod", pod, "-o", "jsonpath={.status.containerStatuses[0].restartCount}")
-	}
+	restarts := func() string { return n.get("pod/"+pod, "{.status.containerStatuses[0].restartCount}") }
 	before := restarts()
 	if err := syscall.Kill(n.process(pod), syscall.SIGKILL); err != nil {
 		n.t.Fatal(err)
 	}
-	n.eventually(pod+" is restarted", func() bool { return restarts() != before })
+	n.eventually(pod+" is restarted", func() bool { now := restarts(); return now != "" && now != before })
 }
 
 // strike deletes a pod by force. Its broker still gets SIGTERM, and may run beside its successor.
@@ -173,26 +167,15 @@ func (n *namespace) strike(pod string) {
 
 // pods are the names of the brokers' pods that are ready.
 func (n *namespace) pods() []string {
-	out, err := n.tryKubectl("get", "pods", "-l", "app.kubernetes.io/component=broker", "-o", "json")
-	if err != nil {
-		return nil
-	}
-	var list struct {
-		Items []struct {
-			Metadata struct{ Name string }
-			Status   struct {
-				Conditions []struct{ Type, Status string }
-			}
-		}
-	}
-	if err := json.Unmarshal([]byte(out), &list); err != nil {
+	var pods []corev1.Pod
+	if json.Unmarshal([]byte(n.get("pods", "{.items}")), &pods) != nil {
 		return nil
 	}
 	var ready []string
-	for _, pod := range list.Items {
+	for _, pod := range pods {
 		for _, c := range pod.Status.Conditions {
-			if c.Type == "Ready" && c.Status == "True" {
-				ready = append(ready, pod.Metadata.Name)
+			if pod.Labels["app.kubernetes.io/component"] == "broker" && c.Type == corev1.PodReady && c.Status == corev1.ConditionTrue {
+				ready = append(ready, pod.Name)
 			}
 		}
 	}

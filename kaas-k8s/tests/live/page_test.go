@@ -40,6 +40,9 @@ func commandsOfPages(t *testing.T, root string, pages ...string) []command {
 // followPages types the commands of pages in docs/kubernetes, and checks what they print.
 func followPages(t *testing.T, pages ...string) {
 	needRig(t, "empties the namespace default, and uses the chart's default image")
+	inParallelAtOnce(t)
+	defaultNamespace.Lock()
+	t.Cleanup(defaultNamespace.Unlock)
 	n := &namespace{t: t, name: "default"}
 	chart := os.Getenv("KAAS_LIVE_CHART")
 	if _, err := exec.LookPath("kcat"); err != nil {

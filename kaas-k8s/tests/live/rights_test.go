@@ -13,6 +13,7 @@ import (
 // TestEveryRightIsUsed fails when the brokers' Role has a verb that no broker needs. The API server
 // counts requests by FlowSchema, so each verb of each resource gets a FlowSchema of its own.
 func TestEveryRightIsUsed(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "rights")
 	schemas := n.countRequests(n.brokerRole())
 	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")

@@ -36,6 +36,7 @@ func (n *namespace) crashLoopIsNotReady() {
 // deletes a topic, upgrades the release, and stops it.
 func TestLongestNames(t *testing.T) {
 	needRig(t, "needs a node with a zone, and a namespace whose name has no prefix")
+	inParallel(t)
 	const pace = 8 * time.Second
 	release, image := "kaas"+strings.Repeat("r", 49), os.Getenv("KAAS_LIVE_IMAGE")
 	name := release[:50]
@@ -58,7 +59,7 @@ broker:
   rack: {topologyKey: topology.kubernetes.io/zone}
   initContainers: [{name: first, image: "`+image+`", args: [--version]}]
 `, "helm", "upgrade", "--install", release, os.Getenv("KAAS_LIVE_CHART"), "--namespace", n.name, "--values", "-",
-			"--set-string", imageValues(image), "--set", sharedStorage(), "--set", value); err != nil {
+			"--set-string", imageValues(image), "--set", sharedStorage(), "--set", smallRequests, "--set", value); err != nil {
 			t.Fatal(err)
 		}
 	}

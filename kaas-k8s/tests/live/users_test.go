@@ -51,6 +51,7 @@ func (n *namespace) awaitReason(object, reason string) {
 // again while its password is rotated and the operator fails.
 func TestUsers(t *testing.T) {
 	needRig(t, "freezes the process of a pod, and connects to the addresses of pods")
+	inParallelAtOnce(t)
 	n := newNamespace(t, "users")
 	n.installWithLogins()
 	n.apply(userManifest("ada", "type: scram-sha-512") + userManifest("cy", "type: tls") +
@@ -166,7 +167,7 @@ func TestManyUsers(t *testing.T) {
 	}
 
 	versions := func() string {
-		return n.get("kafkausers,secrets,kafkaclusters", "{.items[*].metadata.resourceVersion}")
+		return n.kubectl("get", "kafkausers,secrets,kafkaclusters", "-o", "jsonpath={.items[*].metadata.resourceVersion}")
 	}
 	before := versions()
 	n.kubectl("delete", "pods", "-l", "app.kubernetes.io/component=operator")

@@ -22,8 +22,11 @@ spec: {storage: {volumes: [fats]}}
 `
 
 // TestVolumes moves a topic from one volume of the pool to another while an application writes.
+// Then `helm test` checks each volume, under a ResourceQuota.
 func TestVolumes(t *testing.T) {
+	inParallel(t)
 	n := newNamespace(t, "volumes")
+	n.limitRequests()
 	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1",
 		"storage.pool[0].name=fast", "storage.pool[0].size=1Gi", "storage.pool[0].defaultEligible=false",
 		"storage.pool[1].name=bulk", "storage.pool[1].size=1Gi")
@@ -51,5 +54,8 @@ func TestVolumes(t *testing.T) {
 	})
 	if message := n.get("kafkatopic/misplaced", `{.status.conditions[?(@.type=="Ready")].message}`); !strings.Contains(message, "fast") {
 		t.Errorf("the status does not name the volumes that there are: %q", message)
+	}
+	if _, err := n.run("", "helm", "test", "kaas", "--namespace", n.name, "--timeout", patience.String()); err != nil {
+		t.Error(err)
 	}
 }

@@ -10,8 +10,8 @@ import (
 )
 
 // TestAPIServerIsAway freezes the API server. Clients must not notice, also when the controller
-// dies meanwhile. The name of its file makes it the last test: other parts of Kubernetes need
-// minutes until they work again.
+// dies meanwhile. It is the last test, by the name of its file and by waiting for the parallel
+// ones: other parts of Kubernetes need minutes until they work again.
 func TestAPIServerIsAway(t *testing.T) {
 	needRig(t, "freezes the API server")
 	server, err := strconv.Atoi(os.Getenv("KAAS_LIVE_APISERVER"))
@@ -22,10 +22,14 @@ func TestAPIServerIsAway(t *testing.T) {
 	if os.Getenv("KAAS_LONG") != "" {
 		outage = 10 * time.Minute
 	}
+	if runsInParallel() {
+		t.Parallel()
+	}
 	n := newNamespace(t, "outage")
 	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
 	n.apply(orders)
 	n.ready("orders")
+	parallelTests.Wait()
 	l := n.startLoad(t, "orders")
 	l.goesOn()
 	controller := n.controller()
