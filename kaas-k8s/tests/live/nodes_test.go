@@ -71,14 +71,11 @@ func (n *namespace) cutOffAndForce(l *load, lost broker) {
 	n.staysTerminating(lost)
 
 	n.followRunbook("--force", lost)
+	n.eventually("the old broker is fenced, and exits", func() bool { return syscall.Kill(process, 0) != nil })
+	// Its kubelet restarts it, so the two fence each other until the node is back.
 	n.isReplaced(lost)
 	n.servesEveryPartition(l)
-	if err := syscall.Kill(process, 0); err != nil {
-		n.t.Logf("the old broker has ended by itself: %v", err)
-	}
-
 	n.onNode("reconnect", lost.node)
-	n.eventually("the old broker has ended", func() bool { return syscall.Kill(process, 0) != nil })
 }
 
 func (n *namespace) powerOffAndTaint(l *load, lost broker) {
