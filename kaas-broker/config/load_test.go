@@ -61,8 +61,8 @@ func TestDefaults(t *testing.T) {
 	}
 	if c.Storage != (config.Storage{
 		RetentionInterval: 5 * time.Minute, CompactionInterval: 15 * time.Second, CompactionMemory: 16 << 20, FsyncDeadline: 30 * time.Second, ReserveBytes: 16 << 20,
-		FilesPerPartition: 7,
-		ClaimCheck:        "auto",
+		FilesPerPartition: 7, TailCacheBytes: 32 << 20,
+		ClaimCheck: "auto",
 	}) {
 		t.Errorf("storage %+v", c.Storage)
 	}
