@@ -3,18 +3,9 @@ package cluster
 import (
 	"context"
 	"sync/atomic"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-protocol"
-)
-
-// Each report lists all partitions, and makes the controller and every broker look at all of them.
-// One report for each takeover would make a start or a failover quadratic. So reports are spaced by
-// the number of takeovers that are still to come.
-const (
-	reportGapPerTakeover = 100 * time.Microsecond
-	maxReportGap         = 500 * time.Millisecond // half of the heartbeat interval
 )
 
 // reporter builds what this broker sends to the controller with each heartbeat.
@@ -23,14 +14,14 @@ type reporter struct {
 	changed    chan struct{} // has an element when a heartbeat should be sent at once
 	reached    atomic.Bool   // clients have sent requests lately
 	draining   atomic.Bool
-	notBefore  atomic.Pointer[time.Time] // of the next report
+	pacer      reportPacer
 }
 
 func (r *reporter) report() office.Report {
-	if next := r.notBefore.Load(); next != nil {
-		time.Sleep(time.Until(*next))
-	}
 	m, o := r.membership, r.membership.options
+	if plane, err := o.DataPlane.Get(); err == nil {
+		r.pacer.wait(plane.Partitions.TakingOver)
+	}
 	report := office.Report{
 		Applied: m.Assignment().Version, Reached: r.reached.Load(), Volumes: o.Stores.Volumes.Usable(),
 		HeartbeatAge: m.election.HeartbeatAge(),
@@ -40,7 +31,7 @@ func (r *reporter) report() office.Report {
 	if plane, err := o.DataPlane.Get(); err == nil {
 		health := plane.Partitions.Health()
 		report.Led, report.Stalled = plane.Partitions.Led(), health.Stalled
-		r.notBefore.Store(new(time.Now().Add(min(time.Duration(health.Recovering)*reportGapPerTakeover, maxReportGap))))
+		r.pacer.reported(health.Recovering)
 	}
 	return report
 }

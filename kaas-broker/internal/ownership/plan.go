@@ -55,7 +55,9 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		return nil
 	default:
 		e.wanted = shall
-		configureLocked(e, at)
+		if e.place != at {
+			configureLocked(e, at)
+		}
 		m.settleLocked(e, at.home())
 		m.steerMoveLocked(e)
 		m.noteLitterLocked(e)

@@ -84,6 +84,18 @@ func (m *Manager) Prefer(topic *catalog.Topic) {
 	}
 }
 
+// TakingOver reports whether a takeover is queued or under way, without a look at each partition.
+func (m *Manager) TakingOver() bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for _, q := range m.queues {
+		if q.running > 0 {
+			return true
+		}
+	}
+	return false
+}
+
 // queueLocked is the queue of the volume that a partition lies on. Each has workers of its own, so
 // that takeovers on one that hangs hold up no others.
 func (m *Manager) queueLocked(e *entry) *queue {
