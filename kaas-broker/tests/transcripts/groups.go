@@ -55,11 +55,12 @@ const anyGroups = 400
 func (t *Talk) Coordinated(group string) {
 	t.test.Helper()
 	groups := []string{group}
-	for i := range anyGroups {
+	for i := 0; i < anyGroups && !t.loaded; i++ {
 		groups = append(groups, "any-"+strconv.Itoa(i))
 	}
 	for range 400 {
 		if groups = slices.DeleteFunc(groups, t.coordinates); len(groups) == 0 {
+			t.loaded = true
 			return
 		}
 		time.Sleep(50 * time.Millisecond)

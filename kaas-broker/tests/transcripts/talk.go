@@ -56,6 +56,7 @@ type Talk struct {
 	titles     map[string]bool
 	masks      masks
 	restart    func()
+	loaded     bool // every coordinator partition has answered since the broker started
 }
 
 // ownSettings leaves out the settings of topics that Kafka does not have: which volumes they lie on.
@@ -211,6 +212,7 @@ func (t *Talk) Epoch(topic string) int32 { return t.masks.epochs[topic] }
 func (t *Talk) Restart() {
 	t.Hangup()
 	t.restart()
+	t.loaded = false
 }
 
 // Settle waits for what Apache Kafka does after it has answered.
