@@ -246,14 +246,14 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 ##@ Benchmarks
 
 .PHONY: bench
-bench: build ## Compares kaas with Apache Kafka and writes .cache/bench; 80 minutes, then bench-filer
+bench: build ## Compares kaas with Apache Kafka and writes .cache/bench; about 40 minutes, then bench-filer
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
 	bin/bench $(BENCH)
 	$(if $(filter-out -quick,$(BENCH)),,$(MAKE) bench-filer)
 
 .PHONY: bench-filer
-bench-filer: build ## Measures latency and file calls on a simulated file server, as root; 15 minutes
+bench-filer: build ## Measures latency and file calls on a simulated file server, as root; about 20 minutes
 	@scripts/dependencies.sh java=default-jre-headless mvn=maven
 	cd rigs/filer && GOWORK=off go build -o ../../bin/filer .
 	cd kaas-broker/tests && GOWORK=off go build -o ../../bin/bench ./bench
