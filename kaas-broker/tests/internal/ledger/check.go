@@ -45,24 +45,24 @@ func (l *Ledger) Check(logs [][]*kgo.Record, rules Rules) {
 	for at, s := range stored {
 		visible[s.In()]++
 		if t, known := l.transactions[s.In()]; known && (t.outcome == Open || t.outcome == Aborted || s.Number >= t.records) {
-			l.violatedLocked(Visible, "%v holds %v, which was not committed", at, s)
+			l.violatedLockedf(Visible, "%v holds %v, which was not committed", at, s)
 		}
 		if rules.InTurn && s.Number%len(logs) != int(at.partition) {
-			l.violatedLocked(Misplaced, "%v holds %v, which was sent to another partition", at, s)
+			l.violatedLockedf(Misplaced, "%v holds %v, which was sent to another partition", at, s)
 		}
 	}
 	for id, t := range l.transactions {
 		if count := visible[id]; count > t.records {
-			l.violatedLocked(Doubled, "transaction %v has %d records, %d were sent", id, count, t.records)
+			l.violatedLockedf(Doubled, "transaction %v has %d records, %d were sent", id, count, t.records)
 		} else if count < t.records && (t.outcome == Committed || t.outcome == InDoubt && count > 0) {
-			l.violatedLocked(Lost, "transaction %v has %d of %d records", id, count, t.records)
+			l.violatedLockedf(Lost, "transaction %v has %d of %d records", id, count, t.records)
 		}
 	}
 	for at, told := range l.told {
 		if s, found := stored[at]; found && s != told {
-			l.violatedLocked(Misplaced, "%v holds %v, a client was told %v", at, s, told)
+			l.violatedLockedf(Misplaced, "%v holds %v, a client was told %v", at, s, told)
 		} else if !found && (rules.Excused == nil || !rules.Excused(at.partition, at.offset)) {
-			l.violatedLocked(Lost, "%v is missing, a client was told %v", at, told)
+			l.violatedLockedf(Lost, "%v is missing, a client was told %v", at, told)
 		}
 	}
 }
@@ -72,11 +72,11 @@ func (l *Ledger) checkOffsets(partition int32, log []*kgo.Record, rules Rules) {
 	for _, r := range log {
 		at := position{partition, r.Offset}
 		if r.Offset < next || r.Offset > next && (rules.Gaps == nil || !rules.Gaps(partition)) {
-			l.violatedLocked(Broken, "%v comes where %d is next", at, next)
+			l.violatedLockedf(Broken, "%v comes where %d is next", at, next)
 		}
 		for _, absent := range l.absent[partition] {
 			if absent.first <= r.Offset && r.Offset <= absent.last {
-				l.violatedLocked(Visible, "%v holds %.100q, but %s", at, r.Value, absent.why)
+				l.violatedLockedf(Visible, "%v holds %.100q, but %s", at, r.Value, absent.why)
 			}
 		}
 		next = r.Offset + 1
@@ -97,7 +97,7 @@ func (l *Ledger) checkOrder(partition int32, log []*kgo.Record, rules Rules, sto
 			order = rules.Order(s.Producer)
 		}
 		if first, seen := offsets[s]; seen && order != Retries {
-			l.violatedLocked(Doubled, "%v holds %v, and so does offset %d", at, s, first)
+			l.violatedLockedf(Doubled, "%v holds %v, and so does offset %d", at, s, first)
 			continue
 		}
 		offsets[s] = r.Offset
@@ -105,7 +105,7 @@ func (l *Ledger) checkOrder(partition int32, log []*kgo.Record, rules Rules, sto
 			continue
 		}
 		if before, known := last[s.Producer]; known && cmp.Or(cmp.Compare(s.Transaction, before.Transaction), cmp.Compare(s.Number, before.Number)) < 0 {
-			l.violatedLocked(Reordered, "%v holds %v, after %v", at, s, before)
+			l.violatedLockedf(Reordered, "%v holds %v, after %v", at, s, before)
 		}
 		last[s.Producer] = s
 	}

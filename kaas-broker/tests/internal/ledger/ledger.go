@@ -116,9 +116,9 @@ func (l *Ledger) Consumer() func(kgo.FetchTopicPartition) {
 		defer l.mu.Unlock()
 		at := position{p.Partition, watermarks[p.Partition]}
 		if loss := new(kgo.ErrDataLoss); errors.As(p.Err, &loss) || errors.Is(p.Err, kerr.OffsetOutOfRange) {
-			l.violatedLocked(Lost, "%v: %v", at, p.Err)
+			l.violatedLockedf(Lost, "%v: %v", at, p.Err)
 		} else if p.Err == nil && p.HighWatermark < at.offset {
-			l.violatedLocked(Lost, "%v: the high watermark went back to %d", at, p.HighWatermark)
+			l.violatedLockedf(Lost, "%v: the high watermark went back to %d", at, p.HighWatermark)
 		}
 		watermarks[p.Partition] = max(at.offset, p.HighWatermark)
 	}
@@ -170,7 +170,7 @@ func (p position) String() string {
 
 func (l *Ledger) tellLocked(at position, s Stamp) {
 	if before, known := l.told[at]; known && before != s {
-		l.violatedLocked(Misplaced, "%v: clients were told both %v and %v", at, before, s)
+		l.violatedLockedf(Misplaced, "%v: clients were told both %v and %v", at, before, s)
 	}
 	l.told[at] = s
 }
@@ -178,12 +178,12 @@ func (l *Ledger) tellLocked(at position, s Stamp) {
 func (l *Ledger) parseLocked(r *kgo.Record) (s Stamp, valid bool) {
 	s, err := Parse(r.Value)
 	if err != nil {
-		l.violatedLocked(Broken, "%v holds %.100q", position{r.Partition, r.Offset}, r.Value)
+		l.violatedLockedf(Broken, "%v holds %.100q", position{r.Partition, r.Offset}, r.Value)
 	}
 	return s, err == nil
 }
 
-func (l *Ledger) violatedLocked(kind Kind, format string, arguments ...any) {
+func (l *Ledger) violatedLockedf(kind Kind, format string, arguments ...any) {
 	const reported = 10
 	if l.violations[kind]++; l.violations[kind] <= reported {
 		l.report("%s: %s: %s", l.topic, kind, fmt.Sprintf(format, arguments...))
