@@ -1,10 +1,13 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"os/signal"
+	"sync"
 	"syscall"
 
 	"github.com/spf13/cobra"
@@ -52,10 +55,12 @@ func (f *consumeFlags) run(p *Process) error {
 		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
 		defer stop()
 	}
+	ctx, stop = untilClosed(ctx, p.Stdout)
+	defer stop()
 	count, err := console.Consume(ctx, &f.Consumption)
 	read := counted(count, "record") + " read from " + f.Topic
 	switch {
-	case errors.Is(err, syscall.EPIPE): // as after `| head`
+	case errors.Is(err, syscall.EPIPE), err == nil && errors.Is(context.Cause(ctx), syscall.EPIPE): // as after `| head`
 		return nil
 	case err != nil && count == 0:
 		return err
@@ -66,4 +71,23 @@ func (f *consumeFlags) run(p *Process) error {
 	}
 	fmt.Fprintln(stderr, read)
 	return nil
+}
+
+// untilClosed returns a context that ends, with the cause EPIPE, when out is a pipe without a reader.
+func untilClosed(ctx context.Context, out io.Writer) (context.Context, context.CancelFunc) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	var watch sync.WaitGroup
+	if file, ok := out.(*os.File); ok {
+		if info, err := file.Stat(); err == nil && info.Mode()&os.ModeNamedPipe != 0 {
+			watch.Go(func() {
+				if err := awaitClosedPipe(ctx, file); err != nil {
+					cancel(err)
+				}
+			})
+		}
+	}
+	return ctx, func() {
+		cancel(nil)
+		watch.Wait()
+	}
 }

@@ -35,7 +35,6 @@ func TestConsumeLeavesItsGroup(t *testing.T) {
 				consume.Process.Signal(syscall.SIGHUP)
 			} else {
 				stdout.Close()
-				sh.Expect("produce second -t "+name, 0)
 			}
 			if err := consume.Wait(); err != nil {
 				t.Error(err)
