@@ -38,6 +38,14 @@ func principalOf(name string) string {
 	return userPrincipal + name
 }
 
+// warnOfPrincipal says what to type instead of a principal that matches no user. Other tools can
+// have created ACLs for it, so list and delete do not refuse it.
+func warnOfPrincipal(cmd *cobra.Command, c *connection, principal string) {
+	if warning := (auth.Rule{Principal: principal, Resource: auth.Cluster}).Warning(); warning != "" {
+		c.process.notice(cmd)("warning: " + warning)
+	}
+}
+
 func listACLs(c *connection) *cobra.Command {
 	var topic, group string
 	cmd := &cobra.Command{
@@ -49,6 +57,7 @@ func listACLs(c *connection) *cobra.Command {
 					return err
 				}
 				principal = principalOf(args[0])
+				warnOfPrincipal(cmd, c, principal)
 			}
 			return run(cmd, c, "acls", writeACLs, func(ctx context.Context, client *admin.Client) ([]auth.Rule, error) {
 				rules, err := client.ListACLs(ctx, principal)
@@ -157,6 +166,7 @@ func deleteACLs(c *connection) *cobra.Command {
 			if err != nil {
 				return err
 			}
+			warnOfPrincipal(cmd, c, principal)
 			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 				return client.DeleteACLs(ctx, principal, rules, f.dryRun)
 			})

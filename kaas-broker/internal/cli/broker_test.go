@@ -118,6 +118,8 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	admin.Expect("acls create ada --allow 'describe,describe-configs cluster'", 0)
 	ada.Await("status", 1, "Problem: broker 0: orders is odd", "details need Describe on that topic", "!secret")
 	admin.Expect("acls delete ada --allow 'describe,describe-configs cluster'", 0)
+	admin.Expect("acls list system:web", 0, "write User:system:web")
+	admin.Expect("acls delete system:web --all", 1, "write User:system:web")
 	ada.Expect("produce -t orders hello", 0)
 	ada.Expect("topics delete orders --dry-run", 0, "would be deleted")
 	admin.Expect("acls create ada --allow 'read topic secret' --allow 'read group billing'", 0)
