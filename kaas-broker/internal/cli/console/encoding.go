@@ -26,18 +26,33 @@ func asUTF8(in *bufio.Reader) io.Reader {
 	if len(start) < 4 && (start[0] >= 0xfe || start[0] == 0) {
 		start, _ = in.Peek(4)
 	}
-	switch {
-	case bytes.HasPrefix(start, []byte("\xff\xfe\x00\x00")):
-		return &wideReader{in: in, order: binary.LittleEndian, width: 4}
-	case bytes.HasPrefix(start, []byte("\x00\x00\xfe\xff")):
-		return &wideReader{in: in, order: binary.BigEndian, width: 4}
-	}
 	for _, order := range []binary.ByteOrder{binary.LittleEndian, binary.BigEndian} {
+		if isUTF32(start, order) {
+			return &wideReader{in: in, order: order, width: 4}
+		}
 		if isUTF16(start, order) {
 			return &wideReader{in: in, order: order, width: 2}
 		}
 	}
 	return in
+}
+
+// isUTF32 recognizes text without a byte order mark by a line end after printable characters.
+func isUTF32(start []byte, order binary.ByteOrder) bool {
+	text, lines := false, false
+	for at := 0; at+3 < len(start); at += 4 {
+		switch char := rune(order.Uint32(start[at:])); {
+		case char == 0xfeff && at == 0:
+			return true
+		case char == '\n' || char == '\r':
+			lines = text
+		case char < ' ' && char != '\t', !utf8.ValidRune(char):
+			return false
+		default:
+			text = true
+		}
+	}
+	return lines
 }
 
 // isUTF16 recognizes text without a byte order mark by its zero bytes: those of mostly ASCII characters,

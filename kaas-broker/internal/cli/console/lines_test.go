@@ -36,6 +36,9 @@ func TestLines(t *testing.T) {
 		"\x00a\x00\n\x00b":                             "a|b",
 		"a\x00b\x00":                                   "ab",
 		"\xff\xfe\x00\x00\x80\xf6\x01\x00\n\x00\x00\x00b\x00\x00\x00": "🚀|b",
+		"\x00\x00\x04\x36\x00\x00\x00\n\x00\x00\x00b":                 "ж|b",
+		"a\x00\x00\x00\r\x00\x00\x00\n\x00\x00\x00":                   "a",
+		"\x00\x00\x00a\x00\x00\x00b":                                  "\x00\x00\x00a\x00\x00\x00b", // two numbers
 		"\x00\x00\xfe\xff\x00\x00\x00a":                               "a",
 		"\xfe\xff\x00a\x00\n\x00b":                                    "a|b",
 		"\xff\xfea\x00\n\x00b":                                        "a|it begins as UTF-16 or UTF-32 text, but is not valid; save it as UTF-8",
