@@ -86,7 +86,7 @@ func TestBrokerProblems(t *testing.T) {
 		BrokerID: 7, StorageStalled: true,
 		VolumesUnsafe: []health.UnsafeVolume{{}}, VolumesAway: []health.AwayVolume{{}},
 		PartitionsFailed: append(failed, health.FailedPartition{Partition: "coordinator-3"}),
-		Problems:         []string{"ACLs and users have not been refreshed", coordinator.Problem{Err: fs.ErrInvalid}.String(), "revocation pending", "other"},
+		Problems:         []string{"ACLs and users have not been refreshed", coordinator.Problem{Err: fs.ErrInvalid}.String(), "revocation pending", "the TLS certificate of listener A expired", "other"},
 	}, 2*time.Hour)
 	var got []Alert
 	for _, p := range problems {
@@ -94,7 +94,7 @@ func TestBrokerProblems(t *testing.T) {
 	}
 	equal(t, "alerts", got, []Alert{
 		alertStorageStalled, alertVolumeUnsafe, alertVolumeAway, alertLeaderless, alertLeaderless, alertLeaderless,
-		alertSlotsNotServed, alertACLsStale, alertSlotsNotServed, alertRevocation, "", alertTransactionHangs,
+		alertSlotsNotServed, alertACLsStale, alertSlotsNotServed, alertRevocation, alertCertificate, "", alertTransactionHangs,
 	})
 	equal(t, "text", problems[5].Text, `Broker 7: partition t-0 is not served: broken\n (9997 more in /healthz)`)
 }

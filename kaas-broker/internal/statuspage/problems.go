@@ -24,6 +24,7 @@ const (
 	alertBrokerGone       Alert = "KaasBrokerGone"
 	alertACLsStale        Alert = "KaasACLsStale"
 	alertRevocation       Alert = "KaasRevocationPending"
+	alertCertificate      Alert = "KaasCertificateExpiring"
 	alertStorageStalled   Alert = "KaasStorageStalled"
 	alertPartitionDamaged Alert = "KaasPartitionDamaged"
 	alertVolumeFull       Alert = "KaasVolumeFull"
@@ -134,6 +135,8 @@ func alertOf(text string) Alert {
 		return alertACLsStale
 	case strings.HasPrefix(text, "revocation"), strings.HasPrefix(text, "revoked "):
 		return alertRevocation
+	case strings.HasPrefix(text, "the TLS certificate "):
+		return alertCertificate
 	case strings.HasPrefix(text, "coordinator partition "):
 		return alertSlotsNotServed
 	default:
