@@ -177,6 +177,9 @@ func TestOwnCertificateExpires(t *testing.T) {
 			time.Sleep(800 * pki.Day)
 			f.converge()
 			f.expectReason("CertificateExpired", "in the Secret own expired at 20")
+			if last := f.Events[len(f.Events)-1]; !strings.Contains(last, "CertificateExpired") {
+				t.Errorf("the last event is %q", last)
+			}
 			f.must(f.Admin.Delete(t.Context(), own))
 		}
 	})
