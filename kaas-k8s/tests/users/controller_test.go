@@ -47,7 +47,7 @@ func TestResourceGivesAndTakesRights(t *testing.T) {
 		c.delete("ada")
 		c.settle()
 		c.expect("deleted", "tool")
-		if !c.api.Told("TakenAway", "rights") || c.api.Find("ada") != nil {
+		if !c.api.Told("TakenAway", "ACLs") || c.api.Find("ada") != nil {
 			t.Error("there is no event, or the resource is back")
 		}
 	})

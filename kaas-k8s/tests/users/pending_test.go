@@ -61,7 +61,7 @@ func TestPendingRevocationIsReported(t *testing.T) {
 			time.Sleep(time.Second)
 			c.api.Refuse(errors.New("connection refused"))
 		}},
-		"the policy cannot be written": {want: "are still in force: users, rights, quotas and settings cannot be written", happens: func(c *cluster, _ *withSecrets) {
+		"the policy cannot be written": {want: "are still in force: users, ACLs, quotas and settings cannot be written", happens: func(c *cluster, _ *withSecrets) {
 			c.readOnly.Store(true)
 			c.delete("ada")
 		}},

@@ -102,7 +102,7 @@ func TestRevocationNeedsNoWrite(t *testing.T) {
 				c.delete("ada")
 				time.Sleep(30 * time.Second)
 				c.expectAccess("deleted", "", 0)
-				if !c.api.Told("TakenAway", "rights") {
+				if !c.api.Told("TakenAway", "ACLs") {
 					c.t.Error("there is no event")
 				}
 			})

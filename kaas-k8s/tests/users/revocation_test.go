@@ -72,7 +72,7 @@ func TestMissingResourceIsRevoked(t *testing.T) {
 				happens(c)
 				c.settle()
 				c.expect("gone", "")
-				if c.api.Find("ada") != nil || !c.api.Told("TakenAway", "rights") {
+				if c.api.Find("ada") != nil || !c.api.Told("TakenAway", "ACLs") {
 					c.t.Error("the resource is back, or there is no event")
 				}
 			})
