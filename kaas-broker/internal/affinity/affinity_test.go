@@ -30,7 +30,7 @@ func TestEligible(t *testing.T) {
 		"cordoned left out":  {"kaas.volume.selector", "class=standard", "bulk", ""},
 		"all labels":         {"kaas.volume.selector", "class=standard,site=b", "", "and the volumes are default (no labels), bulk (class=standard, site=a), old"},
 		"unknown":            {"kaas.volumes", "bulk,nowhere", "", `names "nowhere", and the volumes are default, bulk, old, premium`},
-		"cordoned by name":   {"kaas.volumes", "old", "", "may only lie on old"},
+		"cordoned by name":   {"kaas.volumes", "old", "", "is restricted to old"},
 		"a value of nothing": {"kaas.volume.selector", "nonsense", "default,bulk", ""},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -47,9 +47,9 @@ func TestSpread(t *testing.T) {
 		"evenly, the largest first": {all, "", "t-0:b t-1:a t-2:b"},
 		"where the topic wants":     {all, "kaas.volumes=old,gold", "t-0:gold t-1:gold t-2:gold"},
 		"by label":                  {all, "kaas.volume.selector=class=gold", "t-0:gold t-1:gold t-2:gold"},
-		"nowhere else":              {all, "kaas.volumes=old", "partition t-1 has nowhere to go: its topic may only lie on old; drain --to"},
-		"only a cordoned one":       {all, "kaas.volumes=shut", "partition t-1 has nowhere to go: the topic may only lie on shut"},
-		"only one that is away":     {all, "kaas.volumes=away", "partition t-1 has nowhere to go: its topic may only lie on away"},
+		"nowhere else":              {all, "kaas.volumes=old", "partition t-1 has nowhere to go: its topic is restricted to old; drain --to"},
+		"only a cordoned one":       {all, "kaas.volumes=shut", "partition t-1 has nowhere to go: the topic is restricted to shut"},
+		"only one that is away":     {all, "kaas.volumes=away", "partition t-1 has nowhere to go: its topic is restricted to away"},
 		"without room":              {[]logdirs.Partition{partition("t", 1, 2000)}, "", "partition t-1 takes 2.0 kB, and the volume with the most free space for it, a, has 1.0 kB left"},
 	} {
 		t.Run(name, func(t *testing.T) {
