@@ -21,7 +21,7 @@ const dumpHelp = `kaas-log dump DIR/PARTITION [flags]
 Shows what a partition's directory holds: its claims, the manifest that counts
 with the log start and the recovery point, leader epochs, producers, segments
 and the batches in them. With --records every record, too; those of the
-coordinator's slots (in __cluster/__coordinator) are JSON and shown as they are.
+coordinator partitions (in __cluster/__coordinator) are JSON and shown as they are.
 
     kaas-log dump /var/lib/kaas/orders/6b1f…/0
     kaas-log dump /var/lib/kaas/__cluster/__coordinator/17 --records

@@ -42,7 +42,7 @@ groups:
         for: 5m
         labels: {severity: critical}
         annotations:
-          summary: 'Slots of the coordinator that are not served: {{ $value }}'
+          summary: 'Coordinator partitions that are not served: {{ $value }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascoordinatorslotsnotserved
       - alert: KaasBrokerGone
         expr: max by (job, namespace) (kaas_cluster_brokers{state="fenced"}) > 0
