@@ -32,7 +32,8 @@ export MODULES
 steps=(check-docs)
 if touches '^(scripts|rigs|tools|deploy)/.*\.(sh|py|go)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
 if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
-if touches '^deploy/helm/'; then steps+=(test-chart); fi
+# The list of settings is generated, and generate-chart has checked it.
+if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(test-chart); fi
 if [[ -n $MODULES ]]; then
   echo "modules to check: $MODULES"
   if touches '(^|/)go\.(mod|sum)$'; then steps+=(check-modules); fi
@@ -45,6 +46,7 @@ trap 'rm -f "$log"' EXIT
 (trap - INT && exec nice -n 19 make --keep-going "${steps[@]}") >"$log" 2>&1 &
 checks=$! status=0
 [[ -z $MODULES ]] || make test || status=1
+echo "waiting for: ${steps[*]}"
 wait "$checks" || status=1
 cat "$log"
 if ((status != 0)); then
