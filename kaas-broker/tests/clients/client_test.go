@@ -120,6 +120,7 @@ func TestRoundTrip(t *testing.T) {
 // Every client appends to the same partition with one compression type, then every client reads all
 // of it.
 func TestCompressionAcrossClients(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{})
 	for _, compression := range compressions {
 		t.Run(compression, func(t *testing.T) {

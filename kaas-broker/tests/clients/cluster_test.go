@@ -93,6 +93,7 @@ type stream struct {
 // error reaches the application, and each record is there once, in order. senders_test.go says
 // where a producer needs more than its library's defaults.
 func TestClientsOutliveBrokersOfACluster(t *testing.T) {
+	t.Parallel()
 	c := harness.StartCluster(t, 3, harness.Options{Overrides: inChurn})
 	var streams []*stream
 	var feeders sync.WaitGroup

@@ -14,6 +14,7 @@ import (
 // keeps its offset, those of idempotent producers are there once and in the order of sending, the
 // watermark never goes back, and no consumer sees two records at one offset.
 func TestRecordsOutliveKills(t *testing.T) {
+	t.Parallel()
 	const partitions = 4
 	broker := harness.Start(t, harness.Options{Overrides: map[string]string{"log.segment.bytes": "200000"}})
 	topic := uniqueName(t)
@@ -45,6 +46,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 }
 
 func TestIdempotentLibrdkafkaOutlivesKills(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
 	createTopic(t, broker.Bootstrap(), topic, 1)

@@ -42,6 +42,7 @@ func TestGroupsUnderChurn(t *testing.T) {
 
 // The same on a cluster, whose controller is killed.
 func TestGroupsOfAClusterUnderChurn(t *testing.T) {
+	t.Parallel()
 	groupsUnderChurn(t, harness.StartCluster(t, 3, harness.Options{Overrides: inChurn}))
 }
 

@@ -17,6 +17,7 @@ import (
 // with those that it had taken in, and those that arrived while it was frozen. Whatever it answers
 // then must be true: each broker's own clients remember it, and the log is judged by what they say.
 func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
+	t.Parallel()
 	harness.NeedKaas(t)
 	const partitions = 2
 	first := harness.Start(t, harness.Options{})

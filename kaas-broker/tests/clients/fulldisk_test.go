@@ -21,6 +21,7 @@ const (
 // On a full disk Produce answers 56 and everything else goes on, over a restart too. Writing
 // resumes when there is space again.
 func TestFullDisk(t *testing.T) {
+	t.Parallel()
 	harness.NeedKaas(t)
 	volume := harness.Volume(t, volumeSize, false)
 	ballast := filepath.Join(volume, "ballast")

@@ -127,6 +127,7 @@ var atOnce = map[string]string{"group.initial.rebalance.delay.ms": "0"}
 // Each client reads the first half in a group, comes back, and reads the second half: after its
 // commit, and over kill -9 of the broker.
 func TestGroupReadsOnWhereItCommitted(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{Overrides: atOnce, Decodes: []string{"coordinator"}})
 	for _, tested := range groupClients() {
 		t.Run(tested.name, func(t *testing.T) {

@@ -100,6 +100,7 @@ func (g *groupTool) removeStatic(group, instance string) {
 // Apache Kafka's tool does all that it can do with groups, and prints what it prints of Apache
 // Kafka.
 func TestConsumerGroupsTool(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{Overrides: atOnce, Decodes: []string{"timestamp-lookup"}})
 	g := &groupTool{t: t, broker: broker}
 	g.produce()

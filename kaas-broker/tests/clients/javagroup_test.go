@@ -16,6 +16,7 @@ import (
 // -9 of the broker. Those of 4.3.1 always leave when they are closed: they do not know the setting
 // that keeps them from it.
 func TestJavaGroupUnderChurn(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{Overrides: inChurn})
 	for _, version := range []string{java37, java43} {
 		for _, assignor := range []string{"range", "sticky", "cooperative-sticky"} {
@@ -32,6 +33,7 @@ func TestJavaGroupUnderChurn(t *testing.T) {
 
 // Members of both versions in one group, which the assignor of either may lead, come and go.
 func TestJavaGroupOfTwoVersions(t *testing.T) {
+	t.Parallel()
 	broker := harness.Start(t, harness.Options{Overrides: inChurn})
 	c := newChurn(t, broker)
 	old := newJavaCrewOf(t, java37, broker.Bootstrap(), c.topic, c.group, "cooperative-sticky", c.witness)
@@ -89,6 +91,7 @@ func (c *javaCrew) settle(members ...string) {
 
 // With range each member gets neighbors; when one leaves, the others share everything.
 func TestJavaRangeAssignor(t *testing.T) {
+	t.Parallel()
 	members, _ := javaGroup(t, "range")
 	for _, name := range []string{"a", "b", "c"} {
 		members.start(name)
@@ -113,6 +116,7 @@ func TestJavaRangeAssignor(t *testing.T) {
 // What stays with a member when another one comes and goes: with sticky it is the most of it, with
 // cooperative-sticky it is not even revoked.
 func TestJavaStickyAssignors(t *testing.T) {
+	t.Parallel()
 	for _, assignor := range []string{"sticky", "cooperative-sticky"} {
 		t.Run(assignor, func(t *testing.T) {
 			members, _ := javaGroup(t, assignor)
@@ -150,6 +154,7 @@ func TestJavaStickyAssignors(t *testing.T) {
 // servers (KIP-899, what 4.0 does unless told otherwise), and then asks for a rebalance because the
 // topics have changed: of that client this test takes the recovery of before.
 func TestJavaStaticMembersRestart(t *testing.T) {
+	t.Parallel()
 	for _, version := range []string{java37, java43} {
 		t.Run(version, func(t *testing.T) { restartStaticMembers(t, version) })
 	}
@@ -220,6 +225,7 @@ func TestJavaStaticMemberIsFenced(t *testing.T) {
 // A member that takes too long over its records is out of the group; its commit is refused, and
 // what it has read is read again.
 func TestJavaMemberThatStalls(t *testing.T) {
+	t.Parallel()
 	members, broker := javaGroup(t, "range")
 	limits := []string{"max.poll.interval.ms=1500", "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)}
 	members.start("slow", limits...)
@@ -249,6 +255,7 @@ func TestJavaMemberThatStalls(t *testing.T) {
 // A member is frozen with records in its hands until another one has taken its place and read on.
 // Its commit comes late, from a member that the group does not know any more.
 func TestJavaMemberThatIsFrozen(t *testing.T) {
+	t.Parallel()
 	frozen, broker := javaGroup(t, "range")
 	session := "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)
 	frozen.start("frozen", session)

@@ -31,17 +31,17 @@ func TestExactlyOnce(t *testing.T) {
 	}
 }
 
-// seeds are 200 where the clients' tests run for each change, and 2000 in a soak.
+// seeds are 200 in the nightly stage, and 2000 in a soak.
 func seeds() uint64 {
 	switch {
 	case os.Getenv("KAAS_SOAK") == "1":
 		return 2000
-	case os.Getenv("KAAS_REQUIRE_CLIENTS") == "1":
+	case os.Getenv("FULL") == "1":
 		return 200
 	case testing.Short():
 		return 5
 	}
-	return 20
+	return 30
 }
 
 // runInBubble runs this test with the build tag that it needs.
