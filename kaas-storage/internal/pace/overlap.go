@@ -15,7 +15,7 @@ const (
 	// A claim check that takes less than this has asked no server.
 	remoteCheck = 100 * time.Microsecond
 	// jitter is how much longer a check can seem on a busy machine.
-	jitter = time.Millisecond
+	jitter = 500 * time.Microsecond
 	// smoothing is about how many checks the average covers.
 	smoothing = 16
 )
@@ -25,9 +25,12 @@ const (
 type Overlap struct {
 	allowed atomic.Bool
 
-	mu              sync.Mutex
-	checks          int // up to smoothing
-	average, lowest time.Duration
+	mu            sync.Mutex
+	checks        int // up to smoothing
+	average, last time.Duration
+	// lowest is the time of a check that waits in no queue. Two checks in a row must have been as
+	// fast. An average would be too high for a broker that starts at a budget.
+	lowest time.Duration
 }
 
 // Allowed reports whether checks wait for a server, and take at most about twice as long as they
@@ -39,14 +42,11 @@ func (o *Overlap) Allowed() bool { return o.allowed.Load() }
 func (o *Overlap) Checked(took time.Duration) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if o.checks < smoothing {
-		o.checks++
-		o.average += (took - o.average) / time.Duration(o.checks)
-		o.lowest = o.average
-	} else {
-		o.average += (min(took, 2*o.limit()) - o.average) / smoothing // one stall is no queue
-		o.lowest = min(o.lowest, o.average)
+	if slower := max(took, o.last); o.checks < 2 || slower < o.lowest {
+		o.lowest = slower
 	}
+	o.last, o.checks = took, min(o.checks+1, smoothing)
+	o.average += (min(took, 2*o.limit()) - o.average) / time.Duration(o.checks) // one stall is no queue
 	o.allowed.Store(o.lowest >= remoteCheck && o.average <= o.limit())
 }
 

@@ -1,6 +1,7 @@
 package pace_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -27,6 +28,8 @@ func TestOverlap(t *testing.T) {
 		"at a budget":               {history: []checks{{100, ms}, {12, 10 * ms}}},
 		"at a budget for long":      {history: []checks{{100, ms}, {1_000_000, 4 * ms}}},
 		"after a budget":            {history: []checks{{100, ms}, {100, 100 * ms}, {20, ms}}, want: true},
+		"a busy machine":            {history: []checks{{100, ms}, {100, 2 * ms}}, want: true},
+		"a start at a budget":       {history: slices.Repeat([]checks{{2, ms}, {8, 4 * ms}}, 20)},
 		"a slow start, then budget": {history: []checks{{1, 100 * ms}, {200, ms}, {12, 10 * ms}}},
 	} {
 		var o pace.Overlap
