@@ -11,7 +11,7 @@ import (
 // writes.
 func TestThreeBrokers(t *testing.T) {
 	needRig(t, "kills the processes of pods")
-	inParallelAtOnce(t)
+	awaitOthers := inParallelLast(t)
 	n := newNamespace(t, "three")
 	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1")
 	n.apply(orders)
@@ -51,6 +51,7 @@ func TestThreeBrokers(t *testing.T) {
 	l.goesOn()
 	l.end()
 	n.nothingIsForbidden()
+	awaitOthers() // a broker without processor time rightly reports that it is not ready
 	n.isQuiet()
 }
 

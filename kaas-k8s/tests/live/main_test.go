@@ -17,11 +17,17 @@ const (
 )
 
 func TestMain(m *testing.M) {
-	if os.Getenv("KAAS_LIVE_IMAGE") == "" || onRig() {
+	tests := func() {
 		m.Run()
+		for name, text := range descriptions.Range {
+			fmt.Printf("\nthe namespace %s after its test:\n%s", name, text)
+		}
+	}
+	if os.Getenv("KAAS_LIVE_IMAGE") == "" || onRig() {
+		tests()
 		return
 	}
-	if err := borrowCluster(func() { m.Run() }); err != nil {
+	if err := borrowCluster(tests); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}

@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -182,8 +184,13 @@ func (n *namespace) pods() []string {
 	return ready
 }
 
-// describe shows what somebody needs who looks for the reason of a failure.
+// descriptions holds the state of each failed test's namespace, by its name. TestMain prints them
+// last, so that hundreds of log lines do not separate a failure from its message.
+var descriptions sync.Map
+
+// describe records the objects, events and logs of the namespace.
 func (n *namespace) describe() {
+	var text strings.Builder
 	for _, arguments := range [][]string{
 		{"get", "pods,pvc,leases,services,kafkatopics,kafkausers", "-o", "wide"},
 		{"get", "events", "--sort-by=.lastTimestamp"},
@@ -191,6 +198,10 @@ func (n *namespace) describe() {
 		{"logs", "-l", "app.kubernetes.io/component=operator", "--prefix", "--tail=60"},
 	} {
 		out, err := n.tryKubectl(arguments...)
-		n.t.Logf("kubectl %s\n%s\n%v", strings.Join(arguments, " "), out, err)
+		fmt.Fprintf(&text, "kubectl %s\n%s\n", strings.Join(arguments, " "), out)
+		if err != nil {
+			fmt.Fprintln(&text, err)
+		}
 	}
+	descriptions.Store(n.name, text.String())
 }

@@ -10,6 +10,8 @@ import (
 var (
 	// parallelTests counts the tests that run in parallel and have not ended.
 	parallelTests sync.WaitGroup
+	// earlyTests counts those of them that a test of inParallelLast waits for.
+	earlyTests sync.WaitGroup
 	// shortTests limits the tests that run beside the long ones. More would saturate two cores.
 	shortTests = make(chan struct{}, 2)
 	// defaultNamespace is held by the test that works there.
@@ -33,10 +35,21 @@ func inParallel(t *testing.T) {
 // inParallelAtOnce is inParallel without a queue, for the longest tests: they decide when the run ends.
 func inParallelAtOnce(t *testing.T) {
 	if runsInParallel() {
+		earlyTests.Add(1)
+		t.Cleanup(earlyTests.Done)
+	}
+	inParallelLast(t)
+}
+
+// inParallelLast is inParallelAtOnce for a test whose last step needs an idle machine. The returned
+// function waits for the other tests.
+func inParallelLast(t *testing.T) (awaitOthers func()) {
+	if runsInParallel() {
 		parallelTests.Add(1)
 		t.Cleanup(parallelTests.Done)
 		t.Parallel()
 	}
+	return earlyTests.Wait
 }
 
 // smallRequests are chart values that make the brokers of all parallel tests fit on two cores.
