@@ -19,7 +19,7 @@ variants=('')
 if grep -qsx '//go:build kubernetes' ./*.go; then variants+=(kubernetes); fi
 
 vet() { go vet -tags "$tags" ./...; }
-build() { go build -tags "$tags" ./...; }
+build() { go build -tags "$tags" -o /dev/null ./...; }
 
 # The other packages of this module need Helm or Kubernetes.
 tested=(./...)
