@@ -65,6 +65,12 @@ export FUZZTIME TOOLS MODULES FULL BASE
 # $(call skip,SUITE,PATTERN) leaves out the suite's nightly tests, unless CLIENTS chooses the tests.
 skip = -skip "$$($(if $(CLIENTS),FULL=1 )$(ROOT)/scripts/skipped.sh $(1) $(2))"
 
+# Tests and checks compile faster without cgo and debug information. .ci/run has set both already.
+ifeq ($(findstring -dwarf=false,$(GOFLAGS)),)
+test precommit: export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -gcflags=all=-dwarf=false
+test precommit: export CGO_ENABLED := 0
+endif
+
 ##@ Every day
 
 .PHONY: precommit
@@ -72,8 +78,13 @@ precommit: tools ## Prepares a change: generates, formats, lints and tests the m
 	@scripts/precommit.sh
 
 .PHONY: test
-test: dependencies ## Runs the unit tests; MODULES=kaas-storage selects modules, RACE=1 adds the race detector
-	JOBS=2 $(if $(RACE),scripts/each-module.sh $(if $(FULL),units,portable) race,scripts/test.sh)
+test: dependencies ## Runs the unit tests; FULL=1 adds the modules for Kubernetes, MODULES=kaas-storage selects, RACE=1 finds races
+ifdef RACE
+	JOBS=2 scripts/each-module.sh $(if $(FULL),units,portable) race
+else
+	JOBS=2 scripts/each-module.sh $(if $(FULL)$(MODULES),units,core) test
+	$(if $(FULL)$(MODULES),,@echo "FULL=1 also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
+endif
 
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log

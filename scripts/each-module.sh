@@ -33,6 +33,9 @@ for module in "${modules[@]}"; do
     run "$module" "$@"
     continue
   fi
+  # Concurrent go commands would each compile the dependencies that they share. The tests report
+  # any compile error again.
+  [[ $1 != test ]] || (cd "$scripts/../$module" && "$scripts/module.sh" compile) >/dev/null 2>&1
   while (($(jobs -rp | wc -l) >= JOBS)); do sleep 0.2; done # bash 3 has no wait -n
   # Without the trap, Ctrl-C would not reach the job.
   (trap - INT && output=$(run "$module" "$@" 2>&1) && echo "$output") &

@@ -25,8 +25,8 @@ build() { go build -tags "$tags" -o /dev/null ./...; }
 tested=(./...)
 if [[ $PWD == */kaas-k8s/tests ]]; then tested=(./topics ./users); fi
 
-# compile fills the build cache for test, and links nothing.
-compile() { go list -tags "$tags" -deps -test -export "${tested[@]}" >/dev/null; }
+# compile fills the build cache for test, and links nothing. The compiler is faster with a larger heap.
+compile() { GOGC=400 go list -tags "$tags" -deps -test -export "${tested[@]}" >/dev/null; }
 
 # vet is a step of its own. Within go test it would first analyze every dependency. Most parallel
 # tests wait for disks and timeouts, so more of them run than there are cores.

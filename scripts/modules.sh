@@ -6,6 +6,7 @@
 #   tests      the modules of tests with real clients and clusters
 #   units      those with tests that need nothing but Go, the large ones last
 #   large      those of them that depend on Kubernetes or gRPC, and so take long to compile
+#   core       the rest of them
 #   portable   the libraries but kaas-k8s, the examples and kaas-log: their tests compile for macOS and Windows
 #   affected   those that hold a file named on standard input, and those that require one of them
 set -euo pipefail
@@ -37,12 +38,13 @@ case ${1:-all} in
   libraries) all | grep -Ev "$programs|$tests|/examples/" ;;
   programs) all | grep -E "$programs" ;;
   tests) all | grep -E "$tests" ;;
+  core) all | grep -Ev "$tests|$large" ;;
   units) all | grep -Ev "$tests|$large" && all | grep -E "$large" ;;
   large) all | grep -E "$large" ;;
   portable) all | grep -Ev "/cmd/kaas\$|^kaas-k8s\$|^kaas-operator\$|$tests" ;;
   affected) affected ;;
   *)
-    sed -n '2,10s/^# //p' "$0" >&2
+    sed -n '2,11s/^# //p' "$0" >&2
     exit 2
     ;;
 esac
