@@ -42,6 +42,9 @@ func TestDeadLeaderOnNFS(t *testing.T) {
 // write reaches the server after a takeover, and then the server becomes unreachable.
 func TestSoftRevalidationOnNFS(t *testing.T) {
 	rig := harness.FindRig(t)
+	// While an earlier mount of the server is in use, Linux shares its connection and bypasses the relay.
+	rig.Do(t, "crash", "c3")
+	rig.Do(t, "boot", "c3")
 	t.Run("default", func(t *testing.T) {
 		l, b := timeOutAfterWrite(t, rig, defaultOptions(), 2050)
 		l.expectNoLoss(b)
