@@ -142,7 +142,7 @@ func TestConnectionsThatDoNotFit(t *testing.T) {
 			t.Parallel()
 			file := filepath.Join(t.TempDir(), "client.properties")
 			write(t, file, test.properties)
-			_, said := call(t, test.server, exitFailed, "", "produce", "--topic", "a", "--timeout", "1s", "--command-config", file, "x")
+			_, said := call(t, test.server, exitFailed, "", "produce", "--topic", "a", "--timeout", "5s", "--command-config", file, "x")
 			mention(t, "kaas produce", said, []string{test.want})
 			_, said = call(t, test.server, exitFailed, "", "users", "list", "--timeout", "5s", "--command-config", file)
 			mention(t, "kaas users", said, []string{test.want, "--data-dir"})
