@@ -239,12 +239,15 @@ func TestJournalIsEmptiedNearTheFloor(t *testing.T) {
 
 // NFS reserves no space for the segment bytes that wait in the page cache.
 func TestJournaledBytesCountAgainstFreeSpace(t *testing.T) {
-	const floor = 256 << 10
+	const (
+		floor   = 256 << 10
+		indexes = partitions * 3 * 4096 // a block for each index file of the new segments
+	)
 	directed(t, largeFiles(), func(w *world, a *broker) {
 		w.do(a, slices.Repeat(each(acked), 3)...)
 		w.hold(calls(a, vfs.OpRemove, ".journal"))
 		size := w.journalOf(a).bytes
-		a.change(func() { a.free = floor + size })
+		a.change(func() { a.free = floor + indexes + size })
 		w.tick(1)
 		w.do(a, step{"produce to a full volume", func(b *broker) error {
 			err := produce(0).run(b)

@@ -52,9 +52,12 @@ func TestFenceIsSyncedIfTheClaimWasGone(t *testing.T) {
 		first := w.broker("first")
 		w.runUntil(calls(first, vfs.OpSyncDir, w.journalOf(a).Name), first, take(1))
 		first.powerOff(nothing)
-		w.do(w.broker("b"), must(take(0)))
+		// The old leader can write only until the new one has removed its segment.
+		b := w.broker("b")
+		removal := w.runUntil(calls(b, vfs.OpRemove, "t/0/"), b, take(0))
 		w.crash(nothing)
 		w.do(a, produce(0))
+		w.resume(removal)
 	})
 }
 
