@@ -186,8 +186,8 @@ func checkStamp(root vfs.Dir, o VolumeOptions) (stamped bool, err error) {
 	case err != nil:
 		return false, err
 	case s.ClusterID != o.ClusterID || s.VolumeID != o.ID:
-		return false, fmt.Errorf("%s belongs to cluster %s volume %s, expected %s %s: %w",
-			root.Path(), s.ClusterID, s.VolumeID, o.ClusterID, o.ID, ErrForeignVolume)
+		return false, fmt.Errorf("%s/%s names cluster %s and volume %s, expected %s and %s: %w",
+			root.Path(), stampName, s.ClusterID, s.VolumeID, o.ClusterID, o.ID, ErrForeignVolume)
 	}
 	return true, nil
 }
