@@ -24,8 +24,12 @@ type RepairedTransaction struct {
 	Fenced bool `json:"fenced"`
 }
 
-// settleTimeout is longer than the backoff with which a broker reopens a coordinator partition.
-const settleTimeout = 45 * time.Second
+const (
+	// settleTimeout is longer than the backoff with which a broker reopens a coordinator partition.
+	settleTimeout = 45 * time.Second
+	// searchTimeout is the part of it for partitions without a leader, which may be damaged too.
+	searchTimeout = 10 * time.Second
+)
 
 // settleTransactions does what a single broker cannot: it names and fences the producers of the
 // aborted transactions, and after the repair of a coordinator partition ends those that hang.
@@ -42,9 +46,12 @@ func (c *Client) settleTransactions(ctx context.Context, all *Repairs, coordinat
 	}
 	var open []kadm.DescribedProducer
 	if coordinator { // before the ids are listed, or a new producer would seem to have none
-		var err error
-		open, err = c.openTransactions(ctx)
-		note("find hanging transactions", err)
+		waiting, cancel := context.WithTimeout(ctx, searchTimeout)
+		defer cancel()
+		note("find hanging transactions", retry(waiting, func() (err error) {
+			open, err = c.openTransactions(ctx)
+			return err
+		}))
 	}
 	listed, err := c.ListTransactions(ctx, false)
 	if err != nil {
