@@ -41,16 +41,17 @@ if [[ -n $MODULES ]]; then
 fi
 
 # The checks use the processor time that the tests leave. The trap lets Ctrl-C reach them.
-log=$(mktemp)
-trap 'rm -f "$log"' EXIT
-(trap - INT && exec nice -n 19 make --keep-going "${steps[@]}") >"$log" 2>&1 &
+log=$(mktemp) tested=$(mktemp)
+trap 'rm -f "$log" "$tested"' EXIT
+(trap - INT && exec nice -n 19 make --keep-going --old-file=tools "${steps[@]}") >"$log" 2>&1 &
 checks=$! status=0
-[[ -z $MODULES ]] || make test || status=1
+[[ -z $MODULES ]] || make test 2>&1 | tee "$tested" || status=1
 echo "waiting for: ${steps[*]}"
 wait "$checks" || status=1
 cat "$log"
 if ((status != 0)); then
-  echo "precommit FAILED after $SECONDS s" >&2
+  echo "precommit FAILED after $SECONDS s:" >&2
+  grep -hE '^(--- FAIL|failed:|make.*\*\*\*)' "$tested" "$log" >&2 || true
   exit 1
 fi
 echo "precommit passed after $SECONDS s"
