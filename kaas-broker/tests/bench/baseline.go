@@ -123,7 +123,7 @@ func runBaseline(ctx context.Context, f *flags, r *race, stdout io.Writer) error
 			return fmt.Errorf("round %d: %w", round+1, err)
 		}
 	}
-	t := newTable("operation", "baseline, ms", "this build, ms", "this build : baseline")
+	t := newTable("operation", "baseline, ms", "kaas, ms", "kaas : baseline")
 	for _, o := range operations(r.values) {
 		before, _ := r.results.median(nameBaseline, metric(o.name))
 		after, _ := r.results.median(nameKaas, metric(o.name))

@@ -231,7 +231,7 @@ func readmeTable(t *testing.T) string {
 	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
 	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))
 	c.compare("the same, file calls/s", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
-	c.compare("local disk that stalls, p99 ms", lower, medianOf(disk, offeredP99))
+	c.compare("local disk, p99 ms", lower, medianOf(disk, offeredP99))
 	c.compare("GlusterFS, p99 ms", lower, medianOf(gluster, offeredP99))
 	c.compare("restart after `kill -9`, s", lower, medianOf(disk, recovery))
 	c.compare("peak memory, MB", lower, medianOf(disk, peakMemory))
