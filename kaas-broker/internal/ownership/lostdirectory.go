@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -23,28 +22,6 @@ var (
 // lostAttempts is how many takeovers in a row must fail before a lost directory is reported as
 // damage. Until then, the catalog or a cached lookup may be out of date.
 const lostAttempts = 5
-
-// confirmLost adds errLostDirectory to missing if no volume has any directory of the partition. The
-// leader of a new one would remove an older one, which may be the only copy.
-func (m *Manager) confirmLost(ctx context.Context, at topicPlace, missing error) error {
-	for _, member := range m.options.Volumes.Members() {
-		var copies []topicdir.Copy
-		volume, err := m.options.Volumes.Volume(member.Name)
-		if err == nil {
-			err = aside(ctx, func() (err error) {
-				copies, err = topicdir.Copies(volume, at.directories())
-				return err
-			})
-		}
-		if err != nil {
-			return fmt.Errorf("%w; volume %s cannot be searched", missing, member.Name)
-		}
-		if slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index }) {
-			return fmt.Errorf("%w; volume %s has a directory of the partition: see kaas repair-volumes", missing, member.Name)
-		}
-	}
-	return fmt.Errorf("%w: %w", errLostDirectory, missing)
-}
 
 // planLost plans the repair of a partition without a directory.
 func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.TakeOptions) (partitionrepair.Report, error) {

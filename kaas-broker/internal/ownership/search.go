@@ -3,7 +3,9 @@ package ownership
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -21,29 +23,41 @@ func isLost(err error) bool {
 // search looks on all volumes for a partition that is not in its home. That is so when the
 // assignment was restored from a backup, which is older than the last move. The error is a
 // MovedError if the partition was found, else lost, which is why it was looked for.
+//
+// It adds errLostDirectory only if no volume has any directory of the partition. The leader of a new
+// one would remove an older one, which may be the only copy.
 func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Home, lost error) error {
-	last := home
+	last, nowhere := home, true
 	for _, member := range m.options.Volumes.Members() {
 		volume, err := m.options.Volumes.Volume(member.Name)
 		if err != nil {
+			lost, nowhere = fmt.Errorf("%w; volume %s cannot be searched", lost, member.Name), false
 			continue // a later attempt looks there
 		}
 		var c topicdir.Copy
-		var found bool
-		err = aside(ctx, func() (err error) {
-			c, found, err = topicdir.LastLed(volume, at.directories(), at.index)
+		var exists, led bool
+		err = aside(ctx, func() error {
+			copies, err := topicdir.Copies(volume, at.directories())
+			if exists = slices.ContainsFunc(copies, func(c topicdir.Copy) bool { return c.Partition == at.index }); exists {
+				c, led, err = topicdir.LastLed(volume, at.directories(), at.index)
+			}
 			return err
 		})
 		if err != nil {
-			lost = errors.Join(lost, err)
-		} else if found {
+			lost, nowhere = errors.Join(lost, err), false
+			continue
+		}
+		if led {
 			last = later(last, assignment.Home{Volume: member.Name, Copy: int32(c.Of)})
 		}
+		if exists && errors.Is(lost, errNoDirectory) {
+			lost, nowhere = fmt.Errorf("%w; volume %s has a directory of the partition: see kaas repair-volumes", lost, member.Name), false
+		}
+	}
+	if nowhere && errors.Is(lost, errNoDirectory) {
+		return fmt.Errorf("%w: %w", errLostDirectory, lost)
 	}
 	if last.Copy == home.Copy {
-		if errors.Is(lost, errNoDirectory) {
-			return m.confirmLost(ctx, at, lost)
-		}
 		return lost
 	}
 	m.options.Logger.Warn().Ctx(ctx).Err(lost).Str("partition", labelOf(at.topic, at.index)).Str("volume", last.Volume).
