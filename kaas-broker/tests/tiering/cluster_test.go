@@ -22,8 +22,8 @@ import (
 const (
 	topic      = "orders"
 	partitions = 3
-	// timeout is above the 90 s for which a restarted controller pauses uploads.
-	timeout = 3 * time.Minute
+	// timeout allows for two restarted controllers in a row, each of which pauses uploads for 90 s.
+	timeout = 5 * time.Minute
 )
 
 // bound is an offset that ListOffsets reports.

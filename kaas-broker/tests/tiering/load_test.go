@@ -21,14 +21,18 @@ type logs [partitions][]*kgo.Record
 // load runs interleaved transactions, and aborts a third of them.
 type load struct {
 	*cluster
+	pause   time.Duration // in each transaction of the fastest producer
 	ledger  *ledger.Ledger
 	running context.Context
 	cancel  context.CancelFunc
 	clients sync.WaitGroup
 }
 
-func (c *cluster) startLoad() *load {
-	l := &load{cluster: c, ledger: ledger.New(topic, c.t.Errorf)}
+func (c *cluster) startLoad() *load { return c.startPacedLoad(40 * time.Millisecond) }
+
+// startPacedLoad produces about nine records for each pause.
+func (c *cluster) startPacedLoad(pause time.Duration) *load {
+	l := &load{cluster: c, pause: pause, ledger: ledger.New(topic, c.t.Errorf)}
 	l.running, l.cancel = context.WithCancel(c.t.Context())
 	c.t.Cleanup(l.clients.Wait)
 	for id := range 3 {
@@ -71,7 +75,7 @@ func (l *load) transact(producer *kgo.Client, id ledger.Transaction) error {
 	if err := producer.ProduceSync(ctx, records...).FirstErr(); err != nil {
 		return err
 	}
-	time.Sleep(time.Duration(1+2*id.Producer) * 40 * time.Millisecond) // so that transactions span segments
+	time.Sleep(time.Duration(1+2*id.Producer) * l.pause) // so that transactions span segments
 	if id.Number%3 == 1 {
 		l.ledger.Expect(id, transactionRecords, ledger.Aborted)
 		return producer.EndTransaction(ctx, kgo.TryAbort)
@@ -135,8 +139,6 @@ func (c *cluster) startReader(from offsets) *reader {
 }
 
 func (r *reader) consume() error {
-	ctx, cancel := context.WithTimeout(r.t.Context(), 2*timeout)
-	defer cancel()
 	start := map[int32]kgo.Offset{}
 	for partition, offset := range r.from {
 		start[int32(partition)] = kgo.NewOffset().At(offset)
@@ -144,13 +146,19 @@ func (r *reader) consume() error {
 	consumer := r.newClient(kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: start}),
 		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	defer consumer.Close()
+	deadline := time.Now().Add(2 * timeout)
 	for next := r.from; next != r.to; {
+		ctx, cancel := context.WithDeadline(r.t.Context(), deadline)
 		fetches := consumer.PollFetches(ctx)
+		cancel()
 		if err := fetches.Err(); err != nil {
 			return fmt.Errorf("consume at %v of %v: %w", next, r.to, err)
 		}
 		for record := range fetches.RecordsAll() {
 			p := record.Partition
+			if next[p] < r.to[p] { // a long log may take any time, but must not stall
+				deadline = time.Now().Add(2 * timeout)
+			}
 			if next[p] = min(record.Offset+1, r.to[p]); record.Offset < r.to[p] && !record.Attrs.IsControl() {
 				r.got[p] = append(r.got[p], record)
 			}

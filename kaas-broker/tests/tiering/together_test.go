@@ -24,9 +24,12 @@ func TestMirrorTieringAndShareGroups(t *testing.T) {
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("KAAS_CLUSTER_TIME"), "30s"))
 	must(t, err)
+	if deadline, set := t.Deadline(); set && time.Until(deadline) < length {
+		t.Fatalf("KAAS_CLUSTER_TIME=%v needs a longer -timeout", length)
+	}
 	random := rand.New(rand.NewPCG(harness.Seed(t), 0))
 	source, c := startCluster(t, 1), startCluster(t, 3)
-	l := source.startLoad()
+	l := source.startPacedLoad(200 * time.Millisecond) // the checks keep every record in memory
 	properties := filepath.Join(t.TempDir(), "source.properties")
 	must(t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Bootstrap()), 0o600))
 	c.kaas("topics", "delete", topic)
@@ -57,7 +60,8 @@ func TestMirrorTieringAndShareGroups(t *testing.T) {
 
 func (c *cluster) kaas(arguments ...string) {
 	c.t.Helper()
-	harness.Command{Program: harness.Binary(c.t), Arguments: append(arguments, "-b", c.Bootstrap()), Timeout: timeout}.Run(c.t)
+	arguments = append(arguments, "-b", c.Bootstrap(), "--timeout", timeout.String())
+	harness.Command{Program: harness.Binary(c.t), Arguments: arguments, Timeout: timeout}.Run(c.t)
 }
 
 // worker is the only member of a share group, and accepts every record.
@@ -91,17 +95,19 @@ func (w *worker) run(ctx context.Context, client *kgo.Client) {
 func (w *worker) expect(all logs) {
 	w.t.Helper()
 	want := slices.Concat(all[:]...)
-	eventually(w.t, timeout+time.Duration(len(want))*5*time.Millisecond, func() error {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		for _, r := range want {
+	for _, r := range want {
+		eventually(w.t, timeout, func() error {
+			w.mu.Lock()
+			defer w.mu.Unlock()
 			if !w.delivered[string(r.Value)] {
 				return fmt.Errorf("offset %d of partition %d was not delivered", r.Offset, r.Partition)
 			}
-		}
-		if extra := len(w.delivered) - len(want); extra != 0 {
-			return fmt.Errorf("%d records were delivered that are not committed", extra)
-		}
-		return nil
-	})
+			return nil
+		})
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if extra := len(w.delivered) - len(want); extra != 0 {
+		w.t.Fatalf("%d records were delivered that are not committed", extra)
+	}
 }
