@@ -32,10 +32,11 @@ const (
 	// contact the store.
 	ReleaseRemote RemoteRepair = "release"
 	// AdoptRemote makes the volumes the store's owner. It takes 90 seconds, and fails if the store
-	// was never this cluster's or if its owner is running.
+	// was never this cluster's or if its owner is running. It turns off the retention of topics
+	// with remote records, because it may be outdated.
 	AdoptRemote RemoteRepair = "adopt"
 	// RecoverRemote adopts the store, and rebuilds the topics and partitions of which it has later
-	// records than the volumes. It turns their retention off.
+	// records than the volumes.
 	RecoverRemote RemoteRepair = "recover"
 )
 

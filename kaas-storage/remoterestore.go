@@ -1,10 +1,12 @@
 package storage
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"slices"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -15,9 +17,8 @@ import (
 type RemoteRestore struct {
 	// Highest is the highest epoch of any key, or NoEpoch. The next leader must be above it.
 	Highest Epoch
-	// RemoteEnd and Description are those of the newest segment, if it ends past the log end.
-	RemoteEnd   int64
-	Description string
+	// RemoteEnd is the end of the newest segment, if that is past the log end.
+	RemoteEnd int64
 	// Obstacle says why a rebuild would lose local records, or is empty.
 	Obstacle string
 	// Rebuilds means that the remote segments replace the log. Otherwise only the log start moves.
@@ -37,11 +38,14 @@ type RemoteRestoreOptions struct {
 	Prefix string // see RemotePrefix
 	// LogEnd is that of the caller's own leadership, which it has ended with Partition.Handover.
 	LogEnd int64
+	// LastHeader is the header of the batch that ends there, if the volume has it.
+	LastHeader string
 	// Rebuild permits replacing a log that ends below the newest segment.
 	Rebuild bool
 }
 
-// PlanRemoteRestore compares a partition with the store. It changes nothing, and reads no records.
+// PlanRemoteRestore compares a partition with the store. It changes nothing, and reads at most one
+// block of records.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions) (*RemoteRestore, error) {
@@ -60,13 +64,18 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	if len(segments) > 0 {
 		newest := newestSegment(segments)
 		if plan.Highest = newest.Epoch; newest.End > o.LogEnd {
-			description, rebuilt, err := readRecovery(ctx, o.Store, o.Prefix, newest)
+			_, rebuilt, err := readRecovery(ctx, o.Store, o.Prefix, newest)
 			if err != nil {
 				return nil, err
 			}
-			plan.RemoteEnd, plan.Description, plan.Obstacle = newest.End, description, rebuildObstacle(m, rebuilt, segments)
+			plan.RemoteEnd, plan.Obstacle = newest.End, rebuildObstacle(m, rebuilt, segments)
+			if plan.Obstacle == "" {
+				if plan.Obstacle, err = o.compareLastBatch(ctx, rebuilt.tiers(), segments); err != nil {
+					return nil, err
+				}
+			}
 			if plan.Rebuilds = o.Rebuild && plan.Obstacle == ""; plan.Rebuilds {
-				rebuilt.Epoch, rebuilt.LogStart = max(names.highest, newest.Epoch)+1, max(rebuilt.LogStart, m.LogStart)
+				rebuilt.Epoch, rebuilt.LogStart = max(names.highest, newest.Epoch)+1, rebuilt.firstStored(segments, m.LogStart)
 				m = rebuilt
 			}
 		}
@@ -104,6 +113,38 @@ func rebuildObstacle(local, rebuilt *manifest, segments []RemoteSegment) string 
 		return fmt.Sprintf("only the volume has offsets %d to %d", gaps[0][0], gaps[0][1]-1)
 	}
 	return ""
+}
+
+// compareLastBatch finds the obstacle that epochs do not show: a copy of the volume that started
+// without a repair has used the same epochs as its original.
+func (o RemoteRestoreOptions) compareLastBatch(ctx context.Context, v tierView, segments []RemoteSegment) (obstacle string, _ error) {
+	last := o.LogEnd - 1
+	i := slices.IndexFunc(segments, func(s RemoteSegment) bool { return v.serves(s.RemoteKey, last) })
+	if i < 0 || o.LastHeader == "" {
+		return "", nil
+	}
+	key := o.Prefix + segments[i].String()
+	read := objectReader(ctx, o.Store, key)
+	index, err := object.ReadIndex(read, segments[i].Size)
+	if err != nil {
+		return "", fmt.Errorf("read index of %s: %w", key, err)
+	}
+	if blocks := index.From(last); len(blocks) > 0 && blocks[0].Size > 0 {
+		data := make([]byte, blocks[0].Size)
+		if err := read(data, blocks[0].Position); err != nil || bytes.Contains(data, []byte(o.LastHeader)) {
+			return "", err
+		}
+	}
+	return fmt.Sprintf("the volume and the store differ at offset %d", last), nil
+}
+
+// firstStored raises the log start towards that of the volume, but not past a stored record: a
+// restored volume may have run with outdated retention.
+func (m *manifest) firstStored(segments []RemoteSegment, volumeStart int64) int64 {
+	if gaps := m.missingRemote(segments, m.LogStart, volumeStart); len(gaps) > 0 && gaps[0][0] == m.LogStart {
+		return gaps[0][1]
+	}
+	return m.LogStart
 }
 
 // expiredEnd returns the log start past the segments that retention has deleted. A missing segment

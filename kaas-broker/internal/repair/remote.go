@@ -3,9 +3,9 @@ package repair
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -34,9 +34,7 @@ func (r *repair) repairRemote(ctx context.Context) error {
 		return err
 	}
 	for _, t := range topics {
-		if err := r.reviseSettings(t); err != nil {
-			return fmt.Errorf("topic %s: %w", t.row.Name, err)
-		}
+		r.reviseSettings(t)
 		r.reviseSoftDeletion(t, topics)
 	}
 	// The settings come first: a repeated repair cannot tell that a partition was rebuilt.
@@ -56,6 +54,7 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 	}
 	o := storage.RemoteRestoreOptions{
 		Store: r.Remote.Store, Prefix: r.remotePrefix(t.row.Name, t.row.ID, index), LogEnd: p.Offsets().LogEnd, Rebuild: r.Remote.Mode == Recover,
+		LastHeader: lastHeader(p),
 	}
 	if err := p.Handover(ctx); err != nil {
 		return err
@@ -69,6 +68,22 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 			return err
 		})
 	})
+}
+
+// lastHeader returns the header of the last batch, or "" if the volume cannot serve that batch.
+func lastHeader(p *storage.Partition) string {
+	last := p.Offsets().LogEnd - 1
+	if last < p.Tiers().LocalStart {
+		return ""
+	}
+	section, err := p.Read(last, storage.ReadOptions{AtLeastOneBatch: true})
+	if err != nil || section == nil {
+		return ""
+	}
+	defer section.Release()
+	header := make([]byte, batch.HeaderSize)
+	n, _ := section.ReadAt(header, 0)
+	return string(header[:n])
 }
 
 func (r *repair) plan(t *topic, index int32) *storage.RemoteRestore {

@@ -19,23 +19,15 @@ func (r *repair) repairTiering(t *topic) {
 	}
 }
 
-// reviseSettings protects a topic that is rebuilt, or whose retention was changed after the snapshot.
-func (r *repair) reviseSettings(t *topic) error {
-	for index := range t.row.Partitions {
-		plan := r.plan(t, int32(index))
-		if plan == nil || plan.RemoteEnd == 0 {
-			continue
-		}
-		later, err := parseDescription(plan.Description)
-		if err != nil {
-			return err
-		}
-		changed := func(key string) bool { return later.Config[key] != t.row.Config[key] }
-		if plan.Rebuilds || changed(retentionMs) || changed(retentionBytes) {
+// reviseSettings protects every topic that has records in the store. Its retention may have been
+// extended after both the snapshot and the last upload.
+func (r *repair) reviseSettings(t *topic) {
+	for index := range t.stored {
+		if plan := r.plan(t, index); topicconfig.Tiered(t.row.Config) || plan != nil && plan.RemoteEnd > 0 {
 			r.protectRemoteRecords(t)
+			return
 		}
 	}
-	return nil
 }
 
 // protectRemoteRecords enables tiering and suspends retention. An outdated setting, or a broker

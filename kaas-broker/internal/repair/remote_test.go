@@ -25,7 +25,7 @@ func TestRecoveryOfASoftDeletedTopic(t *testing.T) {
 	}{
 		"later records": {laterRecords: true, report: "is restored"},
 		"name is taken": {laterRecords: true, nameTaken: true, keepFor: 7 * 24 * time.Hour, report: "DELETED in 168h"},
-		"nothing new":   {keepFor: time.Hour, report: "DELETED in 1h"},
+		"nothing new":   {keepFor: 7 * 24 * time.Hour, report: "DELETED in 168h"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			topic, store := topicdir.Topic{Name: "orders", ID: uuid.UUID{1}, Partitions: 1}, remote.NewFS(vfs.NewMem(0))

@@ -128,7 +128,12 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 	}
 	stored = slices.DeleteFunc(stored, func(s *storedTopic) bool {
 		row, listed := r.Ledger.Current().Topic(s.id)
-		return listed && row.State == assignment.Deleting
+		deleted := listed && row.State == assignment.Deleting
+		if deleted {
+			r.reportf("topic %s: with id %s is deleted, and its remote records will be DELETED when brokers run; "+
+				"to keep them, recover onto a backup from before the deletion instead", s.name, s.id)
+		}
+		return deleted
 	})
 	for _, s := range stored {
 		if err := r.describe(ctx, s); err != nil {
@@ -181,14 +186,12 @@ func (r *repair) reviseSoftDeletion(t *topic, topics []*topic) {
 	switch {
 	case slices.ContainsFunc(topics, hasName):
 		remedy = "delete the topic that has its name, and " + remedy
-		if rebuilt {
-			row.KeepFor = max(row.KeepFor, keepUnlisted)
-		}
 	case rebuilt:
 		row.State, row.KeepFor = assignment.Live, 0
 		r.reportf("topic %s: was soft-deleted, and is restored, because remote storage has later records", row.Name)
 		return
 	}
+	row.KeepFor = max(row.KeepFor, keepUnlisted) // it may have been restored after the snapshot
 	r.reportf("topic %s: with id %s is soft-deleted, and its remote records will be DELETED in %s; to keep them, %s",
 		row.Name, row.ID, row.KeepFor.Truncate(time.Second), remedy)
 }

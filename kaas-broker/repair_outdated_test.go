@@ -1,0 +1,86 @@
+package broker_test
+
+import (
+	"testing"
+	"time"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// No upload follows the change, so neither the backup nor the store knows of it.
+func TestRepairSuspendsOutdatedRetention(t *testing.T) {
+	runDrill(t, func(d *drill) {
+		volume := vfs.NewCrash(0)
+		b := d.start(volume, d.store)
+		b.create("t", 1)
+		b.set("t", "retention.ms", "600000")
+		b.tier("t", 0, "a")
+		backup := volume.PowerCut(vfs.SurviveAll)
+		b.set("t", "retention.ms", "-1")
+		b.stop()
+		time.Sleep(time.Hour)
+
+		for _, mode := range []broker.RemoteRepair{broker.AdoptRemote, broker.RecoverRemote} {
+			restored := backup.PowerCut(vfs.SurviveAll)
+			d.mustRepair(restored, mode, "retention.ms was 600000")
+			b = d.start(restored, d.store)
+			time.Sleep(3 * time.Minute)
+			d.expect("the records", b.read("t"), []string{"t-0@0 a"})
+			b.stop()
+		}
+	})
+}
+
+func TestRepairRecoversWhatACopyHasExpired(t *testing.T) {
+	runDrill(t, func(d *drill) {
+		volume := vfs.NewCrash(0)
+		b := d.start(volume, d.store)
+		d.must(b.broker.CreateTopic(d.Context(), "t", 1, map[string]string{"retention.ms": "60000", "local.retention.ms": "1000"}))
+		b.write("t", 0, "a")
+		backup := volume.PowerCut(vfs.SurviveAll)
+		b.set("t", "retention.ms", "-1")
+		b.set("t", "remote.storage.enable", "true")
+		b.tier("t", 0, "b")
+		b.stop()
+
+		d.mustRepair(backup, broker.ReleaseRemote)
+		b = d.start(backup, d.store)
+		time.Sleep(2 * time.Minute)
+		b.stop()
+		d.mustRepair(backup, broker.RecoverRemote)
+		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 b"})
+	})
+}
+
+// A copy that starts without a repair gets the same leader epoch as its restarted original.
+func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
+	runDrill(t, func(d *drill) {
+		volume := vfs.NewCrash(0)
+		b := d.start(volume, d.store)
+		b.create("t", 1)
+		b.tier("t", 0, "a")
+		b.stop()
+		backup := volume.PowerCut(vfs.SurviveAll)
+		b = d.start(volume, d.store)
+		b.write("t", 0, "b")
+		b.tier("t", 0, "c")
+		b.stop()
+
+		b = d.start(backup, d.store)
+		b.write("t", 0, "x")
+		b.stop()
+		d.mustRepair(backup, broker.RecoverRemote, "is NOT recovered")
+		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 x"})
+	})
+}
+
+func TestRepairWarnsOfATopicThatACopyHasDeleted(t *testing.T) {
+	runDrill(t, func(d *drill) {
+		backup := d.backedUp(func(*drilled) {})
+		b := d.start(backup, d.store)
+		b.delete("t")
+		b.stop()
+		d.mustRepair(backup, broker.RecoverRemote, "its remote records will be DELETED")
+	})
+}
