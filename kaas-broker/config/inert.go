@@ -7,20 +7,29 @@ import (
 )
 
 // Earlier releases accepted any dynamic value of NewerKeys, and stored the key without the value.
-// Such a setting is inert: it has no effect, but it is described, so that tools can delete it.
+// They also stored any number for log.local.retention.*. Such a setting is inert: it has no effect,
+// but it is described, so that tools can delete it.
 
 // mayBeInert reports whether a dynamic value of the key is accepted although it cannot apply. That
 // excludes the keys whose valid dynamic values take effect.
-func mayBeInert(name string) bool {
+func (v Values) mayBeInert(name, text string) bool {
 	key, _ := find(name)
-	takesEffect := key.Served && key.Dynamic && name != keyCordoned
-	return isNewer(name) && !takesEffect
+	unused := isTieringKey(name) && !v.Set(keyRemoteURL)
+	if isNewer(name) {
+		return unused || !key.Served || !key.Dynamic || name == keyCordoned
+	}
+	if !unused || !key.Dynamic {
+		return false
+	}
+	key.Check = nil // earlier releases checked only the type
+	_, err := key.Parse(text)
+	return err == nil
 }
 
-// inertNames lists the stored settings of NewerKeys that are not among the parsed ones.
+// inertNames lists the stored settings that earlier releases accepted and that are not parsed.
 func inertNames(stored map[string]string, parsed map[string]configdef.Value) (names []string) {
 	for name := range stored {
-		if _, applies := parsed[name]; !applies && isNewer(name) {
+		if _, applies := parsed[name]; !applies && formerlyUnchecked(name) {
 			names = append(names, name)
 		}
 	}

@@ -25,12 +25,10 @@ func TestRemoteStorage(t *testing.T) {
 	}
 }
 
-func TestRemoteSettingsThatEarlierReleasesIgnoredOnlyWarn(t *testing.T) {
-	for _, setting := range []string{systemEnable + "=true", "remote.log.manager.task.interval.ms=0", "log.local.retention.ms=-3"} {
-		c := load(t, nil, nil, setting)
-		if enabled, _ := c.Values.Lookup(systemEnable); len(c.Warnings) != 1 || enabled.Bool() {
-			t.Errorf("%s: warnings %v, enabled %v", setting, c.Warnings, enabled.Bool())
-		}
+func TestEnablingWithoutAStoreOnlyWarns(t *testing.T) {
+	c := load(t, nil, nil, "kaas.format.level=3\n"+systemEnable+"=true")
+	if enabled, _ := c.Values.Lookup(systemEnable); len(c.Warnings) != 1 || enabled.Bool() {
+		t.Errorf("warnings %v, enabled %v", c.Warnings, enabled.Bool())
 	}
 }
 

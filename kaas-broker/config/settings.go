@@ -96,6 +96,9 @@ func lookup(name string) (Key, bool) {
 		if key, ok := find(suffix); ok {
 			key.Name = name
 			key.Served = key.Served && perListener(suffix)
+			if formerlyUnchecked(suffix) {
+				key.Check = nil // it still has no effect on a listener
+			}
 			return key, true
 		}
 		// SASL mechanisms stand between the listener and the key.

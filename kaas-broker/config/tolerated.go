@@ -13,15 +13,31 @@ func formerlyUnchecked(name string) bool {
 	return hasKey(consumerKeys, name) || hasKey(remoteKeys, name) || isNewer(name)
 }
 
+func isTieringKey(name string) bool {
+	return strings.HasPrefix(name, "remote.") || strings.HasPrefix(name, "log.local.")
+}
+
 // tolerate reports an invalid value that earlier releases started with. It is a warning, so that an
-// upgrade does not stop the broker. It stops the start, as in Kafka, if the configuration asks for
-// a format level that those releases do not have. The keys of share groups only warn: releases with
-// that level ignored them.
+// upgrade does not stop the broker. After an opt-in it stops the start, as in Kafka.
 func (s *settings) tolerate(key string, err error, consequence string) {
-	level, _ := strconv.Atoi(strings.TrimSpace(s.winners[keyFormatLevel].raw))
-	if level >= int(clusterdir.CoordinatorLevel) && !hasKey(shareKeys, key) {
+	if s.optedIn(key) {
 		s.reject(s.origin(key), err)
 		return
 	}
 	s.warn(s.origin(key), key, "is not valid, so "+consequence+": "+err.Error())
+}
+
+// optedIn reports whether the configuration asks for the key's feature, with a setting that the
+// releases that ignored the key did not have.
+func (s *settings) optedIn(key string) bool {
+	switch {
+	case isTieringKey(key):
+		_, hasStore := s.winners[keyRemoteURL]
+		return hasStore
+	case hasKey(shareKeys, key):
+		return false // format level 4 may be meant for another feature
+	default:
+		level, _ := strconv.Atoi(strings.TrimSpace(s.winners[keyFormatLevel].raw))
+		return level >= int(clusterdir.CoordinatorLevel)
+	}
 }
