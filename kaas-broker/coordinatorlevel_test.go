@@ -1,10 +1,8 @@
 package broker
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"path"
 	"strings"
@@ -15,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -289,13 +288,6 @@ func TestTransactionalProducerRenegotiatesAfterARaise(t *testing.T) {
 
 // exchange sends a request, and discards its response.
 func exchange(conn net.Conn, request kmsg.Request) error {
-	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
-		return err
-	}
-	var size int32
-	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
-		return err
-	}
-	_, err := io.CopyN(io.Discard, conn, int64(size))
+	_, err := rawconn.New(conn, "test").Call(request, time.Minute)
 	return err
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -103,7 +104,7 @@ func (r *ruled) send(to *node, request kmsg.Request, leaveAfter time.Duration) {
 		r.t.Fatal(err)
 	}
 	defer conn.Close()
-	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+	if err := rawconn.New(conn, "test").Send(request); err != nil {
 		r.t.Fatal(err)
 	}
 	time.Sleep(leaveAfter)

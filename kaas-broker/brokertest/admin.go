@@ -2,16 +2,16 @@ package brokertest
 
 import (
 	"context"
-	"encoding/binary"
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 )
 
 const (
@@ -70,24 +70,17 @@ func (r *run) request(ctx context.Context, request kmsg.Request, response kmsg.R
 	}
 	defer conn.Close()
 	defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
-	formatter := kmsg.NewRequestFormatter(kmsg.FormatterClientID(adminClientID))
-	if _, err := conn.Write(formatter.AppendRequest(nil, request, 0)); err != nil {
+	raw := rawconn.New(conn, adminClientID)
+	if err := raw.Send(request); err != nil {
 		return err
 	}
-	var size uint32
-	if err := binary.Read(conn, binary.BigEndian, &size); err != nil {
-		return err
-	}
-	frame, err := io.ReadAll(io.LimitReader(conn, int64(size)))
+	frame, err := raw.Receive(timeout)
 	if err != nil {
 		return err
 	}
-	const headerSize = 5 // the correlation id and no tags: all requests here have a flexible version
-	if len(frame) < max(int(size), headerSize) {
-		return io.ErrUnexpectedEOF
-	}
 	response.SetVersion(request.GetVersion())
-	return response.ReadFrom(frame[headerSize:])
+	_, err = rawconn.Decode(frame, response)
+	return err
 }
 
 // metadata asks for the brokers and for these topics, and creates none.

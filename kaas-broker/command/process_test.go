@@ -3,24 +3,21 @@
 package command
 
 import (
-	"bytes"
-	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
-	"math/rand/v2"
-	"net"
+	"math"
 	"net/http"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
-	"sync"
 	"syscall"
 	"testing"
 	"time"
+
+	launcher "github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 )
 
 // patience is the time in which everything here happens many times over, on a busy machine.
@@ -28,9 +25,8 @@ const patience = 60 * time.Second
 
 // process is kaas as a process of its own.
 type process struct {
-	command *exec.Cmd
-	output  *output
-	ended   chan struct{}
+	*launcher.Process
+	output logFile
 	// Address is where clients connect, health that of /healthz; both are set by serving.
 	address, health string
 }
@@ -47,24 +43,19 @@ func launch(t *testing.T, arguments ...string) *process {
 
 func launchCommand(t *testing.T, command *exec.Cmd) *process {
 	t.Helper()
-	p := &process{command: command, output: newOutput(), ended: make(chan struct{})}
 	// Variables of the tests would be settings of kaas.
-	others := slices.DeleteFunc(p.command.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
-	p.command.Env = append([]string{asKaas + "=machine"}, others...) // of two values the last one counts
-	p.command.Stdout, p.command.Stderr = p.output, p.output
-	if err := p.command.Start(); err != nil {
+	others := slices.DeleteFunc(command.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
+	command.Env = append([]string{asKaas + "=machine"}, others...) // of two values the last one counts
+	log := filepath.Join(t.TempDir(), "kaas.log")
+	started, err := launcher.Start(command, log)
+	if err != nil {
 		t.Fatal(err)
 	}
-	go func() {
-		defer close(p.ended)
-		_ = p.command.Wait()
-		p.output.end()
-	}()
+	p := &process{Process: started, output: logFile(log)}
 	t.Cleanup(func() {
-		p.signal(t, syscall.SIGKILL)
-		<-p.ended
+		p.kill(t)
 		if t.Failed() {
-			t.Logf("output of kaas %s:\n%s", strings.Join(p.command.Args[1:], " "), p.output)
+			t.Logf("output of kaas %s:\n%s", strings.Join(command.Args[1:], " "), p.output)
 		}
 	})
 	return p
@@ -103,26 +94,31 @@ func serving(t *testing.T, p *process) *process {
 }
 
 // await returns the first line of the output that contains a text.
-func (p *process) await(t *testing.T, text string) string {
+func (p *process) await(t *testing.T, text string) (line string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	line, err := p.output.find(ctx, text)
-	if err != nil {
-		t.Fatalf("%q is not in the output: %v", text, err)
-	}
+	eventually(t, text, func() bool {
+		_, exited := p.Wait(0)
+		for line = range strings.Lines(p.output.String()) {
+			if strings.Contains(line, text) && strings.HasSuffix(line, "\n") {
+				return true
+			}
+		}
+		if exited {
+			t.Fatalf("kaas has ended, and %q is not in its output", text)
+		}
+		return false
+	})
 	return line
 }
 
 // exits waits for the end and checks the exit code, and that the output mentions all parts.
 func (p *process) exits(t *testing.T, code int, parts ...string) {
 	t.Helper()
-	select {
-	case <-p.ended:
-	case <-time.After(patience):
+	got, exited := p.Wait(patience)
+	if !exited {
 		t.Fatal("kaas does not end")
 	}
-	if got := p.command.ProcessState.ExitCode(); got != code {
+	if got != code {
 		t.Errorf("exit code %d, want %d", got, code)
 	}
 	mention(t, "output", p.output.String(), append([]string{""}, parts...))
@@ -130,7 +126,7 @@ func (p *process) exits(t *testing.T, code int, parts ...string) {
 
 func (p *process) signal(t *testing.T, s syscall.Signal) {
 	t.Helper()
-	if err := p.command.Process.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
+	if err := p.Signal(s); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		t.Error(err)
 	}
 }
@@ -138,8 +134,9 @@ func (p *process) signal(t *testing.T, s syscall.Signal) {
 // kill ends the process as `kill -9` does.
 func (p *process) kill(t *testing.T) {
 	t.Helper()
-	p.signal(t, syscall.SIGKILL)
-	<-p.ended
+	if _, err := p.End(syscall.SIGKILL); err != nil {
+		t.Error(err)
+	}
 }
 
 // stop ends it in good order.
@@ -182,69 +179,16 @@ func eventually(t *testing.T, what string, so func() bool) {
 // it while kaas is down.
 func lowAddress(t *testing.T) string {
 	t.Helper()
-	for range 100 {
-		address := net.JoinHostPort("127.0.0.1", strconv.Itoa(20_000+rand.IntN(12_000)))
-		if probe, err := net.Listen("tcp", address); err == nil {
-			_ = probe.Close()
-			return address
-		}
+	address, reservation, err := launcher.Reserve(launcher.FirstBrokerPort)
+	if err != nil {
+		t.Fatal(err)
 	}
-	t.Fatal("no free port")
-	return ""
+	t.Cleanup(func() { _ = reservation.Close() })
+	return address
 }
 
-// output collects lines and tells who waits for one.
-type output struct {
-	mutex  sync.Mutex
-	text   bytes.Buffer
-	change chan struct{} // closed and replaced when text has grown; nil after the end
-}
+// logFile is the path of a process's output.
+type logFile string
 
-func newOutput() *output { return &output{change: make(chan struct{})} }
-
-// Write implements io.Writer.
-func (o *output) Write(p []byte) (int, error) {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	close(o.change)
-	o.change = make(chan struct{})
-	return o.text.Write(p)
-}
-
-func (o *output) end() {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	close(o.change)
-	o.change = nil
-}
-
-// String is everything so far.
-func (o *output) String() string {
-	o.mutex.Lock()
-	defer o.mutex.Unlock()
-	return o.text.String()
-}
-
-var errEnded = errors.New("the process has ended")
-
-// find waits for a whole line that contains a text.
-func (o *output) find(ctx context.Context, text string) (string, error) {
-	for {
-		o.mutex.Lock()
-		whole, change := o.text.String(), o.change
-		o.mutex.Unlock()
-		for line := range strings.Lines(whole) {
-			if strings.Contains(line, text) && strings.HasSuffix(line, "\n") {
-				return line, nil
-			}
-		}
-		if change == nil {
-			return "", fmt.Errorf("%w:\n%s", errEnded, whole)
-		}
-		select {
-		case <-change:
-		case <-ctx.Done():
-			return "", fmt.Errorf("%w:\n%s", ctx.Err(), whole)
-		}
-	}
-}
+// String is the output so far.
+func (l logFile) String() string { return launcher.Tail(string(l), math.MaxInt) }

@@ -3,8 +3,6 @@
 package command
 
 import (
-	"encoding/binary"
-	"io"
 	"net"
 	"strings"
 	"syscall"
@@ -13,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 )
 
 func TestSignalEndsInGoodOrder(t *testing.T) {
@@ -73,24 +73,19 @@ func fetchWithoutReading(t *testing.T, address string, topicID [16]byte) net.Con
 	request := kmsg.NewPtrFetchRequest()
 	request.SetVersion(13)
 	request.ReplicaID, request.MaxBytes, request.Topics = -1, 1<<30, []kmsg.FetchRequestTopic{topic}
-	frame := kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)
 
-	conn, err := net.Dial("tcp", address)
+	conn, err := rawconn.Dial(address, "test", patience)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := conn.(*net.TCPConn).SetReadBuffer(16 << 10); err != nil {
+	if err := conn.Conn.(*net.TCPConn).SetReadBuffer(16 << 10); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := conn.Write(frame); err != nil {
+	if err := conn.Send(request); err != nil {
 		t.Fatal(err)
 	}
-	size := make([]byte, 4)
-	if _, err := io.ReadFull(conn, size); err != nil {
-		t.Fatal(err)
-	}
-	if got := binary.BigEndian.Uint32(size); got < 12<<20 {
-		t.Fatalf("the response has %d bytes, too few to fill the buffers", got)
+	if size, err := conn.ReadSize(patience); err != nil || size < 12<<20 {
+		t.Fatalf("the response has %d bytes, too few to fill the buffers: %v", size, err)
 	}
 	return conn
 }

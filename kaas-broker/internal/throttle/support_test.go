@@ -2,8 +2,6 @@ package throttle_test
 
 import (
 	"context"
-	"encoding/binary"
-	"io"
 	"net"
 	"net/netip"
 	"slices"
@@ -15,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/throttle"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -117,18 +116,18 @@ func serveSlowly(t *testing.T, by *throttle.Throttle, delay time.Duration) *netw
 // client is one connection.
 type client struct {
 	t    *testing.T
-	conn net.Conn
+	conn *rawconn.Conn
 }
 
 func (n *network) dial(t *testing.T) *client {
 	ours, theirs := net.Pipe()
 	n.accepted <- pipe{theirs}
 	t.Cleanup(func() { ours.Close() })
-	return &client{t, ours}
+	return &client{t, rawconn.New(ours, "")}
 }
 
 // produce sends a request of about so many bytes, and returns for how long the answer says that the
-// client has to wait. An empty id is none.
+// client has to wait.
 func (c *client) produce(id string, bytes int) time.Duration {
 	c.t.Helper()
 	c.send(id, bytes, 1)
@@ -142,27 +141,18 @@ func (c *client) send(id string, bytes, count int) {
 	request := kmsg.NewPtrProduceRequest()
 	request.Version, request.Acks = produceVersion, -1
 	request.Topics = []kmsg.ProduceRequestTopic{{Topic: "t", Partitions: []kmsg.ProduceRequestTopicPartition{{Records: make([]byte, bytes)}}}}
-	formatter := kmsg.NewRequestFormatter()
-	if id != "" {
-		formatter = kmsg.NewRequestFormatter(kmsg.FormatterClientID(id))
-	}
-	frame := formatter.AppendRequest(nil, request, 1)
-	frames := slices.Repeat(frame, count)
+	frames := slices.Repeat(rawconn.Encode(request, id, 1), count)
 	go func() { _, _ = c.conn.Write(frames) }() // the server may leave it in the socket
 }
 
 func (c *client) receive() time.Duration {
 	c.t.Helper()
-	var size [4]byte
-	if _, err := io.ReadFull(c.conn, size[:]); err != nil {
-		c.t.Fatal(err)
-	}
-	answer := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(c.conn, answer); err != nil {
+	frame, err := c.conn.Receive(time.Hour)
+	if err != nil {
 		c.t.Fatal(err)
 	}
 	response := kmsg.ProduceResponse{Version: produceVersion}
-	if err := response.ReadFrom(answer[5:]); err != nil {
+	if _, err := rawconn.Decode(frame, &response); err != nil {
 		c.t.Fatal(err)
 	}
 	return time.Duration(response.ThrottleMillis) * time.Millisecond

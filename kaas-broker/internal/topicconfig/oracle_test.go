@@ -2,22 +2,19 @@ package topicconfig_test
 
 import (
 	"cmp"
-	"context"
-	"encoding/binary"
 	"encoding/json"
 	"fmt"
-	"io"
-	"net"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
-	"strconv"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 )
 
 // What the tables are compared with was recorded from a Kafka broker. This test asks a running one
@@ -74,26 +71,29 @@ func compareRecording(t *testing.T, got, want []defaultRow) {
 	}
 }
 
-func startKafka(t *testing.T) net.Conn {
+func startKafka(t *testing.T) *rawconn.Conn {
 	t.Helper()
 	if os.Getenv("KAAS_TEST_BROKER") != "apache" {
 		t.Skip("starts Apache Kafka, which needs Java and Maven: set KAAS_TEST_BROKER=apache")
 	}
-	scripts := filepath.Join("..", "..", "..", "rigs", "kafka")
-	directory, port := t.TempDir(), freePorts(t)
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
-	defer cancel()
-	command := exec.CommandContext(ctx, filepath.Join(scripts, "start.sh"), directory, strconv.Itoa(port))
-	command.Env = append(os.Environ(), "KAFKA_HEAP=256m")
+	address, reservation, err := launch.Reserve(launch.FirstBrokerPort)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = reservation.Close() })
+	kafka, err := launch.Apache{Script: "../../../rigs/kafka/start.sh", Dir: t.TempDir(), Address: address, Env: []string{"KAFKA_HEAP=256m"}}.Start()
+	if err != nil {
+		t.Fatal(err)
+	}
 	t.Cleanup(func() {
-		if output, err := exec.Command(filepath.Join(scripts, "stop.sh"), directory, "KILL").CombinedOutput(); err != nil {
-			t.Logf("stop Kafka: %v %s", err, output)
+		if _, err := kafka.End(syscall.SIGKILL); err != nil {
+			t.Error(err)
 		}
 	})
-	if output, err := command.CombinedOutput(); err != nil {
-		t.Fatalf("start Kafka: %v\n%s", err, output)
+	if err := kafka.AwaitScript(); err != nil {
+		t.Fatal(err)
 	}
-	conn, err := net.Dial("tcp", net.JoinHostPort("127.0.0.1", strconv.Itoa(port)))
+	conn, err := rawconn.Dial(address, "test", time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,29 +101,7 @@ func startKafka(t *testing.T) net.Conn {
 	return conn
 }
 
-// freePorts finds a port that is free together with the one 10,000 above, which the controller
-// takes. Both lie below those that the system gives to whoever asks for any: until Kafka has them,
-// seconds later, another test's listener or connection could get them.
-func freePorts(t *testing.T) int {
-	t.Helper()
-	for port := 21000 + os.Getpid()%1000; port < 22700; port++ {
-		low, errLow := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-		high, errHigh := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port+10000))
-		if errLow == nil {
-			_ = low.Close()
-		}
-		if errHigh == nil {
-			_ = high.Close()
-		}
-		if errLow == nil && errHigh == nil {
-			return port
-		}
-	}
-	t.Fatal("no free port")
-	return 0
-}
-
-func createTopic(t *testing.T, conn net.Conn, name string) {
+func createTopic(t *testing.T, conn *rawconn.Conn, name string) {
 	t.Helper()
 	request := kmsg.NewPtrCreateTopicsRequest()
 	request.Version = 7
@@ -131,14 +109,13 @@ func createTopic(t *testing.T, conn net.Conn, name string) {
 	topic := kmsg.NewCreateTopicsRequestTopic()
 	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = name, 1, 1
 	request.Topics = append(request.Topics, topic)
-	response := kmsg.NewPtrCreateTopicsResponse()
-	ask(t, conn, request, response)
+	response := ask(t, conn, request).(*kmsg.CreateTopicsResponse)
 	if code := response.Topics[0].ErrorCode; code != 0 {
 		t.Fatalf("create topic: error %d", code)
 	}
 }
 
-func describeConfigs(t *testing.T, conn net.Conn, kind kmsg.ConfigResourceType, name string) []defaultRow {
+func describeConfigs(t *testing.T, conn *rawconn.Conn, kind kmsg.ConfigResourceType, name string) []defaultRow {
 	t.Helper()
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Version = 4
@@ -146,13 +123,12 @@ func describeConfigs(t *testing.T, conn net.Conn, kind kmsg.ConfigResourceType, 
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName = kind, name
 	request.Resources = append(request.Resources, resource)
-	response := kmsg.NewPtrDescribeConfigsResponse()
-	ask(t, conn, request, response)
+	response := ask(t, conn, request).(*kmsg.DescribeConfigsResponse)
 	// Kafka answers CreateTopics when its controller has the topic. Its broker follows a moment
 	// later, on a busy machine after several.
 	for deadline := time.Now().Add(time.Minute); response.Resources[0].ErrorCode == kerr.UnknownTopicOrPartition.Code && time.Now().Before(deadline); {
 		time.Sleep(100 * time.Millisecond)
-		ask(t, conn, request, response)
+		response = ask(t, conn, request).(*kmsg.DescribeConfigsResponse)
 	}
 	if code := response.Resources[0].ErrorCode; code != 0 {
 		t.Fatalf("describe configs: error %d", code)
@@ -177,24 +153,11 @@ func defaultOf(entry kmsg.DescribeConfigsResponseResourceConfig) *string {
 	return nil
 }
 
-// ask sends one request of a flexible version and reads its response.
-func ask(t *testing.T, conn net.Conn, request kmsg.Request, response kmsg.Response) {
+func ask(t *testing.T, conn *rawconn.Conn, request kmsg.Request) kmsg.Response {
 	t.Helper()
-	_ = conn.SetDeadline(time.Now().Add(time.Minute))
-	if _, err := conn.Write(kmsg.NewRequestFormatter().AppendRequest(nil, request, 1)); err != nil {
+	response, err := conn.Call(request, time.Minute)
+	if err != nil {
 		t.Fatal(err)
 	}
-	var size [4]byte
-	if _, err := io.ReadFull(conn, size[:]); err != nil {
-		t.Fatal(err)
-	}
-	frame := make([]byte, binary.BigEndian.Uint32(size[:]))
-	if _, err := io.ReadFull(conn, frame); err != nil {
-		t.Fatal(err)
-	}
-	response.SetVersion(request.GetVersion())
-	// The header is the correlation id and an empty list of tags.
-	if err := response.ReadFrom(frame[5:]); err != nil {
-		t.Fatal(err)
-	}
+	return response
 }

@@ -2,10 +2,11 @@ package topicconfig_test
 
 import (
 	"fmt"
-	"net"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 )
 
 // valueRow is one line of the recorded battery: settings of a topic, and what Kafka answered to
@@ -17,7 +18,7 @@ type valueRow struct {
 }
 
 // compareValues offers the recorded settings to Kafka again, in topics that are only validated.
-func compareValues(t *testing.T, conn net.Conn) {
+func compareValues(t *testing.T, conn *rawconn.Conn) {
 	t.Helper()
 	var rows []valueRow
 	recorded(t, "kafka-3.7.2-values.json", &rows)
@@ -35,8 +36,7 @@ func compareValues(t *testing.T, conn net.Conn) {
 		request.Topics = append(request.Topics, topic)
 		wanted[topic.Topic] = row
 	}
-	response := kmsg.NewPtrCreateTopicsResponse()
-	ask(t, conn, request, response)
+	response := ask(t, conn, request).(*kmsg.CreateTopicsResponse)
 	if len(response.Topics) != len(rows) {
 		t.Fatalf("%d answers to %d topics", len(response.Topics), len(rows))
 	}

@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 )
 
 // kafkaVersion is the Apache Kafka that is raced.

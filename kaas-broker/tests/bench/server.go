@@ -6,7 +6,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 )
 
 // launcher starts one kind of broker. It returns before the broker answers.

@@ -3,14 +3,14 @@ package harness
 import (
 	"testing"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/launch"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 )
 
 // Where freeAddress looks: below the ports that outgoing connections get, because those of the
 // clients would otherwise take a port while its broker is down. Apache Kafka also takes the port
 // 10000 above its own. Health ports are apart, so that none can take a stopped broker's port.
 const (
-	firstBrokerPort = 20000
+	firstBrokerPort = launch.FirstBrokerPort
 	firstHealthPort = 23000
 )
 

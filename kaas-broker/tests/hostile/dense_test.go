@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
 )
 
 // denseBound is what requests may take that become as much larger in memory as the broker lets

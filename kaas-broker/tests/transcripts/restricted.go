@@ -3,7 +3,7 @@ package transcripts
 import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/rawconn"
 )
 
 // restrictedSettings are those of a broker that allows little.

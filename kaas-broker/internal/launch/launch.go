@@ -77,6 +77,9 @@ func (a Apache) Start() (*Process, error) {
 // ControllerOffset is the distance from an Apache Kafka broker's port to its controller's.
 const ControllerOffset = 10000
 
+// FirstBrokerPort begins the range for the brokers of tests.
+const FirstBrokerPort = 20000
+
 // Ports is the size of the range that [Reserve] searches.
 const Ports = 2700
 

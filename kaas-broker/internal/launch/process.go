@@ -108,7 +108,11 @@ func (p *Process) Signal(signal syscall.Signal) error {
 	if pid <= 0 { // 0 would signal the caller's own process group
 		return fmt.Errorf("no process id in %s", p.pidFile)
 	}
-	return syscall.Kill(pid, signal)
+	broker, err := os.FindProcess(pid)
+	if err != nil {
+		return err
+	}
+	return errors.Join(broker.Signal(signal), broker.Release())
 }
 
 // End sends a signal and waits for the broker's exit. After a minute it kills the broker and fails.
