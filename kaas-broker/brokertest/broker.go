@@ -136,6 +136,8 @@ func (b *Broker) Restart() {
 // Tripwires counts how often the broker has decoded records or encoded batches since its last
 // start, by place in the code. Zero counts are left out. Producing and fetching normally count
 // nothing; kaas-codec/batch lists the exceptions.
+//
+// Deprecated: The counts describe internals of kaas. Tests of clients should not depend on them.
 func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
 	b.t.Helper()
 	r := b.running.Load()
