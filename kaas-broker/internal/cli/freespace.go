@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/freespace"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -89,14 +90,21 @@ func (f *freeSpaceFlags) run(c *config.Config, text *page) error {
 		return err
 	}
 	defer directories.Close()
-	topics, err := directories.Topics(f.topic)
+	id, notID := admin.ParseTopicID(f.topic)
+	topics, err := directories.Topics(func(t *assignment.Topic) bool {
+		return f.topic == "" || t.Name == f.topic || notID == nil && t.ID == id
+	})
 	if err != nil {
 		return err
 	}
 	if f.topic == "" {
 		var rows [][]any
 		for _, t := range topics {
-			rows = append(rows, []any{t.Name, t.ID, t.State, known(t.Bytes)})
+			state := string(t.State)
+			if t.State == assignment.Kept {
+				state = "soft-deleted"
+			}
+			rows = append(rows, []any{t.Name, admin.FormatTopicID(t.ID), state, known(t.Bytes)})
 		}
 		text.table("TOPIC ID STATE SIZE", rows)
 		return nil
@@ -106,7 +114,7 @@ func (f *freeSpaceFlags) run(c *config.Config, text *page) error {
 	}
 	t := topics[0]
 	if f.dryRun {
-		text.linef("Would delete topic %s with id %s, and free %v.", t.Name, t.ID, known(t.Bytes))
+		text.linef("Would delete topic %s with id %s, and free %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Bytes))
 		return nil
 	}
 	ctx, stop := interruptible()
@@ -114,7 +122,7 @@ func (f *freeSpaceFlags) run(c *config.Config, text *page) error {
 	if err := directories.Delete(ctx, t); err != nil {
 		return err
 	}
-	text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, t.ID, known(t.Bytes))
+	text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Bytes))
 	return nil
 }
 

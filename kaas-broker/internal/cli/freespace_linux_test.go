@@ -54,11 +54,12 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 		code, deleted int
 		says          string
 	}{
-		"list":           {"", exitOK, none, "kept"},
+		"list":           {"", exitOK, none, "AgAAAAAAAAAAAAAAAAAAAA  soft-deleted"},
 		"empty name":     {"--delete-topic=", exitUsage, none, "needs the name"},
 		"unknown":        {"--delete-topic order", exitFailed, none, "there is no topic order"},
 		"ambiguous":      {"--delete-topic orders", exitFailed, none, "2 topics have the name"},
-		"by id":          {"--delete-topic " + topics[1].ID.String(), exitOK, 1, "Deleted topic orders"},
+		"by id":          {"--delete-topic AgAAAAAAAAAAAAAAAAAAAA", exitOK, 1, "orders with id AgAAAAAAAAAAAAAAAAAAAA"},
+		"by UUID":        {"--delete-topic " + topics[1].ID.String(), exitOK, 1, "Deleted topic orders"},
 		"protected":      {"--delete-topic ledger", exitFailed, none, "KafkaTopic a/b forbids"},
 		"dry run":        {"--delete-topic ledger --force --dry-run", exitOK, none, "Would delete"},
 		"forced":         {"--delete-topic ledger --force", exitOK, 2, "Deleted topic ledger"},

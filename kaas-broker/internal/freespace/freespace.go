@@ -57,17 +57,16 @@ func Open(c *config.Config) (*Directories, error) {
 // Close releases the directories.
 func (d *Directories) Close() error { return d.cluster.Close() }
 
-// Topics returns the topics with a name or an id, or all for "", the largest first. Deleted topics
-// that still have files are among them.
-func (d *Directories) Topics(nameOrID string) ([]Topic, error) {
+// Topics returns the wanted topics, the largest first. Deleted topics that still have files are
+// among them.
+func (d *Directories) Topics(wanted func(*assignment.Topic) bool) ([]Topic, error) {
 	a, err := assignment.Read(d.cluster)
 	if err != nil {
 		return nil, fmt.Errorf("read the list of topics: %w", err)
 	}
 	var topics []Topic
 	for _, row := range a.Topics() {
-		wanted := nameOrID == "" || nameOrID == row.Name || nameOrID == row.ID.String()
-		if !wanted || row.State == assignment.Making || !row.Cleared.IsZero() {
+		if !wanted(row) || row.State == assignment.Making || !row.Cleared.IsZero() {
 			continue
 		}
 		t := Topic{Topic: row}
