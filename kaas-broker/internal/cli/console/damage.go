@@ -13,7 +13,7 @@ import (
 )
 
 // franz-go has no types for the errors of a batch that it cannot parse.
-var unparsable = regexp.MustCompile(`calculated crc|not enough data|does not match read length|unknown (batch |message )?magic|invalid record batch`)
+var unparsable = regexp.MustCompile(`calculated crc|not enough data|unknown magic|invalid record batch`)
 
 func isDamage(err error) bool {
 	return errors.Is(err, kerr.CorruptMessage) || unparsable.MatchString(err.Error())
