@@ -43,7 +43,7 @@ func TestControllerLearnsTheProblemsOfAllBrokers(t *testing.T) {
 func TestFullVolumeIsNamedOnce(t *testing.T) {
 	full := func(f *faulty) { f.overrides = []string{"kaas.storage.min.free.bytes=9000000000000000000"} }
 	playFaulty(t, 2, full, func(f *faulty) {
-		const want = "volume default is full and refuses records: it has reached its minimum of 9000000000000000000 free bytes."
+		const want = "volume default is full and refuses records: it has reached its minimum of 9.0 EB of free space."
 		got, _ := f.nodes[1].ClusterProblems(f.t.Context())
 		if len(got) != 1 || got[0].Kind != declare.VolumeFull || !strings.HasPrefix(got[0].Message, want) {
 			f.t.Errorf("problems: %+v", got)

@@ -9,6 +9,7 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -139,7 +140,7 @@ func (v *Volume) Refresh() error {
 	}
 	// A full volume opens with more free space than it stopped at, so that it does not flap.
 	if inodes := m.inodeMargin + m.inodeMargin/2; v.Full() && (m.usage.Free < v.reopensAt() || m.inodes < inodes) {
-		wanted := fmt.Sprintf("%.1f MB of free space", float64(v.reopensAt())/1e6)
+		wanted := printable.Bytes(v.reopensAt()) + " of free space"
 		if m.inodes < inodes {
 			wanted = fmt.Sprint(inodes, " free inodes")
 		}
@@ -181,7 +182,7 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 		r.full.Store(nil)
 		return nil
 	case !whole && m.usage.Free-wanted < r.size-entry.Size:
-		err := fmt.Errorf("%w: volume %s has no free space for its reserve of %d bytes", ErrStorageFull, v.id, r.size)
+		err := fmt.Errorf("%w: volume %s has no free space for its reserve of %s", ErrStorageFull, v.id, printable.Bytes(r.size))
 		r.full.CompareAndSwap(nil, &err)
 		return nil
 	case time.Now().Before(r.retryAt), time.Since(r.unfinished) < reserveWriteTime:

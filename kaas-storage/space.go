@@ -5,6 +5,7 @@ import (
 	"math"
 	"sync/atomic"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -200,7 +201,7 @@ func (v *Volume) AdmitPartitions(n int) error {
 func (v *Volume) shortage(bytes, inodes int64, m *measurement) error {
 	switch {
 	case bytes < m.floor:
-		return fmt.Errorf("%w: volume %s has reached its minimum of %d free bytes", ErrStorageFull, v.id, m.floor)
+		return fmt.Errorf("%w: volume %s has reached its minimum of %s of free space", ErrStorageFull, v.id, printable.Bytes(m.floor))
 	case inodes < m.inodeMargin:
 		return fmt.Errorf("%w: volume %s has reached its minimum of %d free inodes", ErrStorageFull, v.id, m.inodeMargin)
 	}

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"syscall"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -102,7 +103,8 @@ func (v *Volume) takeForCopy(size int64, shares bool) (err error) {
 	free, _, _ := v.space.left()
 	v.space.admitted.Add(size)
 	if err == nil && !shares && free < size+copyOverhead {
-		err = fmt.Errorf("the takeover needs %d bytes, and volume %s has %d free: %w", size+copyOverhead, v.id, max(free, 0), syscall.ENOSPC)
+		err = fmt.Errorf("the takeover needs %s, and volume %s has %s free: %w",
+			printable.Bytes(size+copyOverhead), v.id, printable.Bytes(max(free, 0)), syscall.ENOSPC)
 	}
 	if err != nil {
 		v.leaveCopy(size, true)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -195,7 +196,7 @@ func (m *Manager) try(ctx context.Context, a *attempt) error {
 	}
 	size := a.partition.Size()
 	if usage := volume.Usage(); volume.Full() || usage.Total > 0 && usage.Free < size {
-		return fmt.Errorf("the partition has %d bytes, volume %s has free space for %d: %w", size, a.to, usage.Free, storage.ErrStorageFull)
+		return fmt.Errorf("the partition has %s, and volume %s has %s free: %w", display.Bytes(size), a.to, display.Bytes(usage.Free), storage.ErrStorageFull)
 	}
 	if a.term.moved {
 		// An error leaves it abandoned, which is as good for the next leadership.
