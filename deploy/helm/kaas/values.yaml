@@ -111,8 +111,9 @@ broker:
   # Timeout of a file operation. 0 disables it.
   fsyncMaxLatencyMs: 30000
   # The format level that the cluster is raised or lowered to (docs/operate/upgrade.md). 1 allows a rollback,
-  # 2 the journal, 3 also Kafka 4's consumer group and transaction protocols, and 4 also mirrors.
-  # With 0 a new cluster gets the highest, and an existing one keeps its own.
+  # 2 the journal, 3 also Kafka 4's consumer group and transaction protocols, and 4 also mirrors,
+  # tiered storage and share groups. With 0 a new cluster gets the highest, and an existing one
+  # keeps its own.
   formatLevel: 0
 
   # Resources of a broker. There is no CPU limit, because a throttled broker misses heartbeats.
@@ -353,14 +354,14 @@ portForward:
   # Port of broker 0. Broker 1 has the next port, and so on.
   port: 19092
 
-# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or everybody if it
+# NetworkPolicies for incoming connections. A listener admits its networkPolicyPeers, or all peers if it
 # has none. Only brokers reach the brokers' own port. Policies add up: these also open what a
 # default-deny policy of yours has closed.
 networkPolicy:
   # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
   # too.
   enabled: false
-  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: everybody.
+  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers.
   metricsPeers: []
 
 # Limits evictions of brokers when nodes are drained.

@@ -108,7 +108,8 @@ type DeletedTopic struct {
 	// Size of its files. It is absent until they have been read.
 	SizeBytes *int64 `json:"sizeBytes,omitempty"`
 	// Time until the records are deleted, rounded down to minutes. It passes only
-	// while the cluster has a controller. A full volume deletes them earlier.
+	// while the cluster has a controller. A full volume deletes them earlier,
+	// unless the topic is tiered.
 	TimeLeft metav1.Duration `json:"timeLeft"`
 }
 

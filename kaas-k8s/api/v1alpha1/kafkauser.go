@@ -14,7 +14,7 @@ import (
 // +kubebuilder:subresource:status
 // +kubebuilder:resource:shortName=kku,categories=kaas
 // +kubebuilder:printcolumn:name="Authentication",type=string,JSONPath=`.spec.authentication.type`,description="How the user proves who it is"
-// +kubebuilder:printcolumn:name="Authorization",type=string,JSONPath=`.spec.authorization.type`,description="How the user's rights are decided"
+// +kubebuilder:printcolumn:name="Authorization",type=string,JSONPath=`.spec.authorization.type`,description="How the user is authorized"
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`,description="Whether the user is as declared"
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`,description="Why the user is ready or not"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
@@ -33,7 +33,7 @@ type KafkaUser struct {
 // KafkaUserSpec is what the author of a user decides.
 type KafkaUserSpec struct {
 	// Principal of the ACLs, if it is not the user with this resource's name:
-	// User:* for everybody, a token group such as Group:ops, or a certificate's
+	// User:* for all users, a token group such as Group:ops, or a certificate's
 	// subject such as User:CN=ada,O=example.
 	// +kubebuilder:validation:Pattern=`^[^:]+:.+$`
 	// +kubebuilder:validation:MaxLength=1024

@@ -59,7 +59,7 @@ func TestNotes(t *testing.T) {
 		},
 		"rules without a login": {
 			[]string{"authorization.type=simple"},
-			[]string{"Only what rules allow is allowed. Those in authorization.superUsers may make rules, and there is nobody yet."},
+			[]string{"Only what ACLs allow is allowed. The users in authorization.superUsers may create ACLs, but that list is empty."},
 			[]string{"/kaas produce"},
 		},
 		"a move": {
@@ -74,7 +74,7 @@ func TestNotes(t *testing.T) {
 		},
 		"a listener to the outside": {
 			[]string{"listeners[0].name=nodes", "listeners[0].port=9093", "listeners[0].type=nodeport"},
-			[]string{`kafkacluster/kaas -o jsonpath='{.status.listeners[?(@.name=="nodes")]`, "WARNING: nodes asks for no login."},
+			[]string{`kafkacluster/kaas -o jsonpath='{.status.listeners[?(@.name=="nodes")]`, "WARNING: nodes has no authentication."},
 			nil,
 		},
 		"nothing to forward": {[]string{"portForward.enabled=false"}, []string{"kaas-bootstrap.kafka:9092"}, []string{"port-forward"}},

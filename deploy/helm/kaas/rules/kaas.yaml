@@ -160,7 +160,7 @@ groups:
         for: 1h
         labels: {severity: info}
         annotations:
-          summary: 'Brokers write records anew: {{ $labels.site }}'
+          summary: 'Brokers re-encode records: {{ $labels.site }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasrecordsrewritten
       - alert: KaasMirrorTopicsStopped
         expr: max by (job, namespace, mirror, state) (kaas_mirror_topics{state=~"failed|blocked"}) > 0

@@ -83,7 +83,7 @@ remoteStorage.url: {{ $remote }} overlaps {{ . }}. Choose another path.
 The volume claim {{ $name }} is there already. Its class and its access mode cannot be changed. To use it, add
   {{ join " " $flags }}
 {{ else if $flags }}
-The volume claim {{ $name }} has no volume yet. Its class and its access mode cannot be changed. Delete it, and it is made anew:
+The volume claim {{ $name }} has no volume yet. Its class and its access mode cannot be changed. Delete it, and it is created again:
   kubectl delete pvc --namespace {{ $.Release.Namespace }} {{ $name }}
 {{ end -}}
 {{- end -}}

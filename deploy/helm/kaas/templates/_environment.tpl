@@ -138,7 +138,7 @@
 {{- define "kaas.restrictsUsers" -}}
 {{- if not (dig "allowClusterAccess" true (default dict .Values.users)) -}}
 {{- if not .Values.authorization.type -}}
-{{- fail "users.allowClusterAccess=false has no effect while everybody may do everything. Set authorization.type=simple." -}}
+{{- fail "users.allowClusterAccess=false has no effect without authorization. Set authorization.type=simple." -}}
 {{- end -}}
 true
 {{- end -}}

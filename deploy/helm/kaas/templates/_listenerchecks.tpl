@@ -28,7 +28,7 @@ labels: {{ $withServices }}
 {{- with include "kaas.listener" (list $root (index . 2)) | fromYaml -}}
 {{- $service := printf "%s-%s-bootstrap" (include "kaas.fullname" $root) .name -}}
 {{- if not (has .type (list "internal" "cluster-ip" "nodeport" "loadbalancer" "tlsroute")) }}
-{{ $at }}.type {{ quote .type }} is not there. Use internal, cluster-ip, nodeport, loadbalancer or tlsroute.
+{{ $at }}.type {{ quote .type }} is not supported. Use internal, cluster-ip, nodeport, loadbalancer or tlsroute.
 {{ else if and .readdressed (not $root.Values.operator.enabled) }}
 {{ $at }} needs the operator, which provides Services and advertised addresses. Set operator.enabled=true.
 {{ else if and (ne .type "internal") (gt (len $service) 63) }}
@@ -57,7 +57,7 @@ labels: {{ $withServices }}
 {{- end -}}
 {{- end -}}
 {{- if eq $config.useServiceDnsDomain false }}
-{{ $at }}.configuration.useServiceDnsDomain=false is not there. Set clusterDomain="" for names that end in .svc.
+{{ $at }}.configuration.useServiceDnsDomain=false is not supported. Set clusterDomain="" for names that end in .svc.
 {{ end -}}
 {{- $moved := dict "hostnamePattern" "hostTemplate, with {nodeId} for %d" "bootstrapHostname" "bootstrap.host" "gateway" "parentRefs" "certManager" "issuerRef" -}}
 {{- range $key, $field := $moved -}}

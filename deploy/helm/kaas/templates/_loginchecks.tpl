@@ -20,14 +20,14 @@
 and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls.
 {{ end -}}
 {{- if not (or (has $login (list "" "tls")) (hasKey (include "kaas.mechanisms" . | fromYaml) $login)) }}
-{{ $at }}.authentication.type {{ quote $login }} is not there. Use scram-sha-512, scram-sha-256, plain, tls, oauth or none.
+{{ $at }}.authentication.type {{ quote $login }} is not supported. Use scram-sha-512, scram-sha-256, plain, tls, oauth or none.
 {{ else -}}
 {{- if and (eq $login "tls") (not .tls) }}
 {{ $at }}.authentication.type=tls needs {{ $at }}.tls=true: clients show their certificates there.
 {{ else if and (eq $login "plain") (not .tls) (not (has "PLAIN" $readable)) }}
-{{ $at }}: everybody on the way could read the passwords. Set tls=true, or authentication.type=scram-sha-512.
+{{ $at }}: clients would send their passwords unencrypted. Set tls=true, or authentication.type=scram-sha-512.
 {{ else if and (eq $login "oauth") (not .tls) (not (has "OAUTHBEARER" $readable)) }}
-{{ $at }}: everybody on the way could read the tokens and use them. Set tls=true.
+{{ $at }}: clients would send their tokens unencrypted. Set tls=true.
 {{ end -}}
 {{- if and (eq $login "oauth") (not (kindIs "bool" .authentication.checkAudience)) (not .authentication.clientId) (not (include "kaas.configuredAudience" (list $root .))) }}
 {{ $at }}.authentication needs an audience: set checkAudience=true, and clientId to the aud of the tokens for Kafka. checkAudience=false also accepts the issuer's tokens for other services.
@@ -53,7 +53,7 @@ and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls
 {{- with index . 2 -}}
 {{- range $key, $_ := . -}}
 {{- if not (has $key $fields) }}
-{{ $at }}.authentication.{{ $key }} is not there with type {{ default "none" $login }}. Remove it. There is: {{ join ", " $fields }}.
+{{ $at }}.authentication.{{ $key }} is not supported with type {{ default "none" $login }}. Remove it. Supported are: {{ join ", " $fields }}.
 {{ end -}}
 {{- end -}}
 {{- if eq $login "oauth" -}}
@@ -80,13 +80,13 @@ and name that: {{ $at }}.configuration.brokerCertChainAndKey.secretName=kaas-tls
 {{- define "kaas.checkAuthorization" -}}
 {{- with .Values.authorization -}}
 {{- if not (has .type (list "" "simple")) }}
-authorization.type: {{ quote .type }} is not there. Use simple, or leave it empty to allow everything.
+authorization.type: {{ quote .type }} is not supported. Use simple, or leave it empty to allow everything.
 {{ end -}}
 {{- if and .type (eq $.Values.auth.enabled false) }}
 auth.enabled=false makes every client anonymous, so no user's rules apply. Set authorization.type="", too.
 {{ end -}}
 {{- if and .superUsers (not .type) }}
-authorization.superUsers has no effect while everybody may do everything. Set authorization.type=simple, too.
+authorization.superUsers has no effect without authorization. Set authorization.type=simple, too.
 {{ end -}}
 {{- range .superUsers -}}
 {{- if not (regexMatch "^[A-Za-z]+:[^;]+$" .) }}

@@ -1,5 +1,5 @@
-# refused: listeners[0]: everybody on the way could read the tokens and use them. Set tls=true.
-# refused: listeners[0].authentication.introspectionEndpointUri is not there with type oauth. Remove it.
+# refused: listeners[0]: clients would send their tokens unencrypted. Set tls=true.
+# refused: listeners[0].authentication.introspectionEndpointUri is not supported with type oauth. Remove it.
 # refused: listeners[0].authentication.validIssuerUri is missing.
 # refused: listeners[0].authentication.jwksEndpointUri is missing.
 # refused: listeners[0].authentication: set both checkAudience=true and clientId

@@ -1,4 +1,4 @@
-# refused: listeners[0].configuration.useServiceDnsDomain=false is not there. Set clusterDomain=""
+# refused: listeners[0].configuration.useServiceDnsDomain=false is not supported. Set clusterDomain=""
 listeners:
   - name: plain
     port: 9092

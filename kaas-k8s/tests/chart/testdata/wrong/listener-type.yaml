@@ -1,4 +1,4 @@
-# refused: listeners[0].type "ingress" is not there. Use internal, cluster-ip, nodeport, loadbalancer or tlsroute.
+# refused: listeners[0].type "ingress" is not supported. Use internal, cluster-ip, nodeport, loadbalancer or tlsroute.
 # refused: listeners[1].configuration.parentRefs is missing.
 # refused: listeners[1].configuration.bootstrap.host is missing.
 # refused: listeners[1]: broker 1 has no host of its own.

@@ -1,2 +1,2 @@
-# refused: users.allowClusterAccess=false has no effect while everybody may do everything. Set authorization.type=simple.
+# refused: users.allowClusterAccess=false has no effect without authorization. Set authorization.type=simple.
 users: {allowClusterAccess: false}

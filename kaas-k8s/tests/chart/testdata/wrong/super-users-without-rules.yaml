@@ -1,2 +1,2 @@
-# refused: authorization.superUsers has no effect while everybody may do everything. Set authorization.type=simple, too.
+# refused: authorization.superUsers has no effect without authorization. Set authorization.type=simple, too.
 authorization: {superUsers: ["User:ada"]}
