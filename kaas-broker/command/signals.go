@@ -27,7 +27,7 @@ func untilSignal(log zerolog.Logger) (ctx context.Context, stop func()) {
 					log.Warn().Msg("ended without draining")
 					os.Exit(exitForced)
 				}
-				log.Info().Stringer("signal", received).Msg("draining; a second signal ends at once")
+				log.Info().Stringer("signal", received).Msg("draining; a second signal exits immediately")
 				cancel()
 			}
 		}

@@ -42,7 +42,7 @@ func TestUsers(t *testing.T) {
 	server := brokertest.Start(t, brokertest.Config("authorizer.class.name", "org.apache.kafka.metadata.authorizer.StandardAuthorizer"),
 		brokertest.Config("super.users", "User:ANONYMOUS")).Addr()
 	said, _ := call(t, server, exitOK, "lovelace\n", "users", "add", "ada", "--password-file", "-", "--allow", "read,write topic orders-*", "--allow", "read group g")
-	if want := "ada can log in now\n  allow read group g\n  allow read topic orders-*\n  allow write topic orders-*\n"; said != want {
+	if want := "ada can now authenticate\n  allow read group g\n  allow read topic orders-*\n  allow write topic orders-*\n"; said != want {
 		t.Errorf("said %q, want %q", said, want)
 	}
 	_, said = call(t, server, exitFailed, "x", "users", "add", "ada", "--password-file", "-")

@@ -53,7 +53,7 @@ var ownKeys = append([]Key{
 	served(keySuperUsers, configdef.TypeString, "", static, nil,
 		"Principals that may do everything regardless of ACLs, separated by semicolons: User:ada;Group:ops."),
 	served(keyAllowUnruled, configdef.TypeBoolean, "false", static, nil,
-		"Allows everybody to use a resource that has no ACL. Without an ACL on the cluster, everybody may then delete any topic."),
+		"Allows anyone to use a resource that has no ACL. Without an ACL on the cluster, anyone may then delete any topic."),
 	providerKey("config.providers"),
 	served(keyDataDir, configdef.TypeString, null, static, nil,
 		"The data directory. Without one, everything stays in memory."),

@@ -17,7 +17,7 @@ var (
 	errSilent      = errors.New("the other side has been silent")
 	errMoved       = errors.New("another broker is controller")
 	errReaddressed = errors.New("this broker has new addresses")
-	errOutdated    = errors.New("a controller that was replaced has answered")
+	errOutdated    = errors.New("the response is from a former controller")
 	errMessage     = errors.New("message cannot be understood")
 )
 

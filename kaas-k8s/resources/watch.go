@@ -64,7 +64,7 @@ func (s *Source) Follow(ctx context.Context, store Store) {
 			}
 			if err == nil && IsNewer(last, list.GetResourceVersion()) {
 				s.options.Logger.Warn().
-					Msgf("the Kubernetes API has an earlier state than before, as after a restored backup: %s resources are read anew", s.options.Kind)
+					Msgf("the Kubernetes API has an earlier state than before, as after a restored backup: %s resources are listed again", s.options.Kind)
 				store.Distrust()
 				last = ""
 			}

@@ -94,7 +94,7 @@ func (o *Options) complete() (vfs.ClaimCheck, error) {
 	case strings.ContainsAny(o.Peer, "/\\\x00"):
 		err = fmt.Errorf("--peer %q cannot be part of a file name", o.Peer)
 	case o.Freeze < 2*stillness:
-		err = fmt.Errorf("--freeze %v: it takes %v to see that the holder stands still", o.Freeze, 2*stillness)
+		err = fmt.Errorf("--freeze %v: it takes %v to see that the holder is frozen", o.Freeze, 2*stillness)
 	case o.Wait <= 0:
 		err = fmt.Errorf("--wait %v is not positive", o.Wait)
 	case alone:

@@ -61,7 +61,7 @@ func runTaker(ctx context.Context, o *Options, s side, out, progress io.Writer) 
 
 // awaitHolder waits until the holder has made the working directory.
 func awaitHolder(ctx context.Context, o *Options, root vfs.Dir) (vfs.Dir, error) {
-	timeout, cause := o.Wait, fmt.Errorf("no holder has come within %v", o.Wait)
+	timeout, cause := o.Wait, fmt.Errorf("no holder has started within %v", o.Wait)
 	if o.SecondMount != "" {
 		timeout = min(timeout, secondMountTimeout)
 		cause = fmt.Errorf("a directory made in %s does not appear in %s within %v: are they the same directory?", o.SecondMount, o.Dir, timeout)

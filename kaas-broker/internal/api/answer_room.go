@@ -23,7 +23,7 @@ const (
 )
 
 // errAnswerTooLarge answers what has no room: ask for less at once.
-var errAnswerTooLarge = refuse(kerr.InvalidRequest, "the answer would take more than %d bytes, ask for less at once", maxAnswer)
+var errAnswerTooLarge = refuse(kerr.InvalidRequest, "the response would exceed %d bytes; ask for less in each request", maxAnswer)
 
 // countAnswer waits until an answer of about so many bytes has room beside all others, or clients
 // that ask together for what is allowed to each would fill the memory. The error, that of Charge,

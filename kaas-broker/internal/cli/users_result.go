@@ -15,7 +15,7 @@ type usersResult struct {
 	Users  []userResult `json:"users"`
 	DryRun bool         `json:"dryRun,omitempty"`
 
-	password auth.Secret // of a user who can log in now
+	password auth.Secret // of a user who can now authenticate
 	unruled  bool        // the brokers have no authorizer
 	// unconfirmed says that the change is stored, and which brokers may not have it yet.
 	unconfirmed error
@@ -55,7 +55,7 @@ func (r *usersResult) show(f *usersFlags, out io.Writer) error {
 
 func (r *usersResult) sentence(f *usersFlags) string {
 	user, name := r.Users[0], printable.Text(f.user)
-	text := name + " can log in now\n"
+	text := name + " can now authenticate\n"
 	switch {
 	case f.dryRun:
 		action := map[string]string{verbAdd: "be created", verbPassword: "get a new password", verbRemove: "be removed"}
@@ -67,7 +67,7 @@ func (r *usersResult) sentence(f *usersFlags) string {
 		}
 		text += "\n"
 	case user.Password != "":
-		text = fmt.Sprintf("%s can log in now, with this password, which is shown only once:\n%s\n", name, user.Password)
+		text = fmt.Sprintf("%s can now authenticate, with this password, which is shown only once:\n%s\n", name, user.Password)
 	}
 	return text + lines("  ", user.Rules)
 }

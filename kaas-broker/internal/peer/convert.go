@@ -117,7 +117,7 @@ func resultsTo(errs []error) []*peerv1.Result {
 	return results
 }
 
-var errNoResult = errors.New("peer has not answered about each partition")
+var errNoResult = errors.New("a partition is missing from the peer's response")
 
 // resultsFrom returns one error for each partition that was asked about.
 func resultsFrom(results []*peerv1.Result, count int) ([]error, error) {

@@ -77,7 +77,7 @@ func TestMissingPartIsExplained(t *testing.T) {
 		"status page turned off":    answer(off.ServeHTTP),
 		"is starting":               answer(starting.ServeHTTP),
 		"did not answer in time":    answer(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }),
-		"sent an unreadable answer": answer(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{") }),
+		"sent a malformed response": answer(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "{") }),
 		"cannot be reached":         func(c *fakeCluster) { c.Brokers[2].Peer = "nowhere" },
 		"broker 1 answered there":   func(c *fakeCluster) { c.Brokers[2].Peer = "1" },
 	} {

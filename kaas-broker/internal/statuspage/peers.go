@@ -103,7 +103,7 @@ func fetchPart(ctx context.Context, client *http.Client, b assignment.Broker) (*
 	}
 	var part Part
 	if err := json.NewDecoder(io.LimitReader(response.Body, maxPartBytes)).Decode(&part); err != nil {
-		return nil, fmt.Errorf("sent an unreadable answer: %w", err)
+		return nil, fmt.Errorf("sent a malformed response: %w", err)
 	}
 	if part.Node != b.ID {
 		return nil, fmt.Errorf("is not at %s: broker %d answered there", b.Peer, part.Node)

@@ -53,7 +53,7 @@ func Open(ctx context.Context, o Options) (*Stores, error) {
 	s := &Stores{options: o, fileSystems: fileSystems{options: o}}
 	late := time.AfterFunc(slowStart, func() {
 		o.Logger.Warn().Str("data_dir", o.Config.DataDir).Str("cluster_dir", o.Config.ClusterDir).
-			Msg("the file system has not answered yet, and clients are served when it has; is its server there?")
+			Msg("the file system has not answered yet, and clients are served when it has; check its file server")
 	})
 	defer late.Stop()
 	if err := s.open(ctx); err != nil {

@@ -29,7 +29,7 @@ func explain(err error) error {
 func (k *keeper) explainStamp(err error, known bool) error {
 	switch {
 	case errors.Is(err, storage.ErrForeignVolume):
-		return fmt.Errorf("that is another volume; is the path right? %w", err)
+		return fmt.Errorf("that is another volume, so check the path: %w", err)
 	case !errors.Is(err, storage.ErrUnstamped):
 		return explain(err)
 	case known:

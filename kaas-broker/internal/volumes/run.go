@@ -14,7 +14,7 @@ import (
 )
 
 // errHangs is why a volume is away whose file server does not answer.
-var errHangs = errors.New("it does not answer; is its file server there?")
+var errHangs = errors.New("it does not answer; check its file server")
 
 // Run opens the volumes and looks after them, each by itself, until ctx ends. Those that are open
 // then stay so until Close.

@@ -30,7 +30,7 @@ type entry struct {
 }
 
 // errUnanswered: the response lacks a row of the request.
-var errUnanswered = errors.New("the broker's answer does not mention it")
+var errUnanswered = errors.New("it is missing from the broker's response")
 
 // describe returns a state for each topic.
 func describe(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic) (map[string]*state, error) {

@@ -154,7 +154,7 @@ func acls(sh *Shell) {
 
 func users(sh *Shell) {
 	sh.Expect("users add bob --dry-run", 0, "bob would be created")
-	sh.Expect("users add bob --allow 'read topic news'", 0, "bob can log in now")
+	sh.Expect("users add bob --allow 'read topic news'", 0, "bob can now authenticate")
 	sh.Await("users remove bob --dry-run", 0, "bob would be removed (dry run) allow read topic news")
 	sh.Await("users -o json list", 0, "SCRAM-SHA-256", "SCRAM-SHA-512", "allow read topic news")
 }

@@ -40,7 +40,7 @@ func (c *connection) look(ctx context.Context, topic string, create bool) (parti
 		return 0, found
 	}
 	if len(answer.Topics) != 1 {
-		return 0, obstaclef("%s answers for %d topics when it is asked for one", server, len(answer.Topics))
+		return 0, obstaclef("%s returned metadata for %d topics instead of one", server, len(answer.Topics))
 	}
 	row := answer.Topics[0]
 	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {

@@ -19,7 +19,7 @@ var errNoAdministrator = fmt.Errorf("only administrators may do this: authentica
 func Unruled(err error) bool { return errors.Is(err, kerr.SecurityDisabled) }
 
 // errUnanswered: the response lacks a row of the request.
-var errUnanswered = errors.New("the broker's answer does not mention it")
+var errUnanswered = errors.New("it is missing from the broker's response")
 
 // refusal is the error of an answer or of one row of it, nil for none.
 func refusal(code int16, message *string) error {
