@@ -606,7 +606,8 @@ spec:
                     timeLeft:
                       description: |-
                         Time until the records are deleted, rounded down to minutes. It passes only
-                        while the cluster has a controller. A full volume deletes them earlier.
+                        while the cluster has a controller. A full volume deletes them earlier,
+                        unless the topic is tiered.
                       type: string
                     topicId:
                       description: A KafkaTopic with this value in the annotation

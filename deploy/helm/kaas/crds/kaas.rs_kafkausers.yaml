@@ -23,7 +23,7 @@ spec:
       jsonPath: .spec.authentication.type
       name: Authentication
       type: string
-    - description: How the user's rights are decided
+    - description: How the user is authorized
       jsonPath: .spec.authorization.type
       name: Authorization
       type: string
@@ -369,7 +369,7 @@ spec:
               principal:
                 description: |-
                   Principal of the ACLs, if it is not the user with this resource's name:
-                  User:* for everybody, a token group such as Group:ops, or a certificate's
+                  User:* for all users, a token group such as Group:ops, or a certificate's
                   subject such as User:CN=ada,O=example.
                 maxLength: 1024
                 pattern: ^[^:]+:.+$
