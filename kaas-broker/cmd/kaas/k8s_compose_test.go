@@ -3,16 +3,17 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -20,6 +21,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 )
 
 // asProgram makes the test binary run main.
@@ -135,29 +138,31 @@ func startProgram(t *testing.T, variables []string) (addresses map[string]string
 	}
 	command := exec.Command(program)
 	command.Env = append([]string{asProgram + "=1", "KAAS_HEALTH_ADDR=off"}, variables...)
-	log, err := command.StderrPipe()
-	if err := errors.Join(err, command.Start()); err != nil {
+	log := filepath.Join(t.TempDir(), "kaas.log")
+	process, err := launch.Start(command, log)
+	if err != nil {
 		t.Fatal(err)
 	}
-	var draining sync.WaitGroup
 	kill = sync.OnceFunc(func() {
-		_ = command.Process.Kill()
-		draining.Wait()
-		_ = command.Wait()
+		_, _ = process.End(syscall.SIGKILL)
+		t.Log(launch.Tail(log, 1<<20))
 	})
 	t.Cleanup(kill)
-	for lines := bufio.NewScanner(log); lines.Scan(); {
-		t.Log(lines.Text())
-		var started struct {
-			Listeners map[string]string `json:"listeners"`
-		}
-		if json.Unmarshal(lines.Bytes(), &started) == nil && started.Listeners != nil {
-			draining.Go(func() { _, _ = io.Copy(io.Discard, log) })
-			return started.Listeners, kill
-		}
+	var started struct {
+		Listeners map[string]string `json:"listeners"`
 	}
-	t.Fatal("kaas has not started")
-	return nil, nil
+	err = process.Await(t.Context(), 10*time.Millisecond, func() error {
+		for line := range strings.Lines(launch.Tail(log, 1<<20)) {
+			if json.Unmarshal([]byte(line), &started) == nil && started.Listeners != nil {
+				return nil
+			}
+		}
+		return errors.New("kaas has not started")
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return started.Listeners, kill
 }
 
 func connectClient(t *testing.T, address string, mechanism sasl.Mechanism, options ...kgo.Opt) *kgo.Client {

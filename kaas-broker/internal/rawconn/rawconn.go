@@ -43,8 +43,11 @@ func Dial(address, clientID string, timeout time.Duration) (*Conn, error) {
 	return New(conn, clientID), nil
 }
 
-// Encode returns a request with its size and header.
+// Encode returns a request with its size and header. An empty client id is sent as null.
 func Encode(request kmsg.Request, clientID string, correlation int32) []byte {
+	if clientID == "" {
+		return kmsg.NewRequestFormatter().AppendRequest(nil, request, correlation)
+	}
 	return kmsg.NewRequestFormatter(kmsg.FormatterClientID(clientID)).AppendRequest(nil, request, correlation)
 }
 

@@ -127,7 +127,7 @@ func (n *network) dial(t *testing.T) *client {
 }
 
 // produce sends a request of about so many bytes, and returns for how long the answer says that the
-// client has to wait.
+// client has to wait. An empty id is none.
 func (c *client) produce(id string, bytes int) time.Duration {
 	c.t.Helper()
 	c.send(id, bytes, 1)
