@@ -18,13 +18,12 @@ import (
 // maxListedTopics bounds the names in an error.
 const maxListedTopics = 10
 
-// SetMirrorState moves topics of a mirror to a state: all of them, or after an error none. If from is
-// given, each topic must be in one of those states or in the new one. Errors are ErrUnknownTopic,
-// ErrNotMirrored, also for leaving the state Promoted, or one of the ledger's.
+// SetMirrorState moves topics of a mirror to a state: all of them, or after an error none. Errors
+// are ErrUnknownTopic, ErrNotMirrored, also for leaving the state Promoted, or one of the ledger's.
 //
 // Atomic? Yes, one write of the assignment. Repeatable? Yes. One writer? The ledger. Names again?
 // The rows go by the topics' ids.
-func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UUID, to assignment.MirrorState, from ...assignment.MirrorState) error {
+func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UUID, to assignment.MirrorState) error {
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
 		for _, id := range ids {
 			switch row, found := draft.Topic(id); {
@@ -33,7 +32,7 @@ func (s *Store) SetMirrorState(ctx context.Context, mirror string, ids []uuid.UU
 			case row.Mirror.Name != mirror:
 				return fmt.Errorf("%w: topic %s does not belong to mirror %s", ErrNotMirrored, row.Name, mirror)
 			case row.Mirror.State == to:
-			case !row.Mirror.Follows() || len(from) > 0 && !slices.Contains(from, row.Mirror.State):
+			case !row.Mirror.Follows():
 				return fmt.Errorf("%w: topic %s is %s", ErrNotMirrored, row.Name, row.Mirror.State)
 			default:
 				next := row.Clone()

@@ -134,7 +134,7 @@ func TestPromotionIsAtomicAndFinal(t *testing.T) {
 	must(t, errors.Join(p.follow(t, sourceTopic("orders")), p.follow(t, sourceTopic("bills"))))
 	ids := []uuid.UUID{p.topic(t, "orders").ID, p.topic(t, "bills").ID}
 	must(t, p.SetMirrorState(t.Context(), mirror, ids[:1], assignment.Promoting))
-	expectRefusal(t, p.SetMirrorState(t.Context(), mirror, ids, assignment.Promoted, assignment.Promoting), metastore.ErrNotMirrored, "bills is following")
+	expectRefusal(t, p.SetMirrorState(t.Context(), mirror, []uuid.UUID{ids[0], {9}}, assignment.Promoted), metastore.ErrUnknownTopic, "")
 	expectRefusal(t, p.SetMirrorState(t.Context(), "other", ids, assignment.Promoted), metastore.ErrNotMirrored, "other")
 	if state := p.topic(t, "orders").Mirror.State; state != assignment.Promoting {
 		t.Errorf("after refused promotions orders is %s", state)
