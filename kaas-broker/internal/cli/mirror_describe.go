@@ -175,6 +175,9 @@ func offsetsText(s *mirrorapi.Status) string {
 	if s.State == mirrorapi.Promoted {
 		return ""
 	}
+	if !s.Synced && len(s.Groups) == 0 && s.OffsetsAgeSeconds < 0 {
+		return "unknown until the source is read; earlier imports are kept"
+	}
 	text := counted(len(s.Groups), "group")
 	if s.OffsetsAgeSeconds >= 0 {
 		text += ", " + shortDuration(s.OffsetsAgeSeconds) + " old"

@@ -59,3 +59,10 @@ func TestMirrorPromotedText(t *testing.T) {
 		t.Errorf("got %q with the warnings %q", p.text.String(), p.warnings)
 	}
 }
+
+// A controller that starts during an outage or a pause has not seen the groups imported before.
+func TestMirrorGroupsBeforeTheSourceAnswers(t *testing.T) {
+	if text := offsetsText(&mirrorapi.Status{OffsetsAgeSeconds: mirrorapi.Unknown}); !strings.HasPrefix(text, "unknown") {
+		t.Errorf("got %q", text)
+	}
+}
