@@ -11,6 +11,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
+// lagAttempts limits the measurements of the lag. The last one counts.
+const lagAttempts = 3
+
 // mirrorLap copies one topic from Apache Kafka to a new kaas broker.
 type mirrorLap struct {
 	*race
@@ -168,7 +171,7 @@ func (l *mirrorLap) catchUp(ctx context.Context) error {
 // lag measures from Produce on the source until a consumer of the target has the record.
 func (l *mirrorLap) lag(ctx context.Context) error {
 	ends, err := l.targetEnds()
-	if err := errors.Join(err, l.ballast.leave(0), awaitReportingEnd(ctx, l.settings.OfferedTime/2, pageReports)); err != nil {
+	if err := errors.Join(err, l.ballast.leave(0)); err != nil {
 		return err
 	}
 	from := map[int32]kgo.Offset{}
@@ -185,16 +188,42 @@ func (l *mirrorLap) lag(ctx context.Context) error {
 		return err
 	}
 	defer producer.Close()
-	// The JVMs have only seen large batches so far, and need a longer warm-up.
-	load := newLoad(l.settings.OfferedTime * 3 / 2)
-	load.warm += load.count - newLoad(l.settings.OfferedTime).count
-	latencies, err := load.endToEnd(ctx, producer, consumer, l.topic, l.values[0])
+	// The JVMs have only seen large batches so far, and compile for about 15 seconds.
+	if _, err := newLoad(l.settings.OfferedTime*3/2).endToEnd(ctx, producer, consumer, l.topic, l.values[0]); err != nil {
+		return err
+	}
+	latencies, err := l.undisturbed(ctx, func() ([]time.Duration, error) {
+		return newLoad(l.settings.OfferedTime).endToEnd(ctx, producer, consumer, l.topic, l.values[0])
+	})
 	if err != nil {
 		return err
 	}
 	l.note(mirrorLagP50, milliseconds(percentile(latencies, 0.50)))
 	l.note(mirrorLagP99, milliseconds(percentile(latencies, 0.99)))
 	return nil
+}
+
+// undisturbed repeats a measurement during which memory was freed, whatever its result. A virtual
+// machine may drop its page cache at any time, and the disk then stalls: see awaitReportingEnd.
+func (l *mirrorLap) undisturbed(ctx context.Context, measure func() ([]time.Duration, error)) (latencies []time.Duration, err error) {
+	for attempt := 1; attempt <= lagAttempts; attempt++ {
+		if l.memoryFreed() {
+			if err := errors.Join(l.ballast.leave(0), awaitReportingEnd(ctx, reportingPause, pageReports)); err != nil {
+				return nil, err
+			}
+		}
+		if latencies, err = measure(); err != nil || !l.memoryFreed() {
+			break
+		}
+		l.sayf("%s: memory was freed during attempt %d of %d, which had a p99 of %v", l.name, attempt, lagAttempts, percentile(latencies, 0.99))
+	}
+	return latencies, err
+}
+
+// memoryFreed reports whether much more memory is free than a full ballast leaves.
+func (l *mirrorLap) memoryFreed() bool {
+	free, _ := memoryLine("MemFree") // the ballast reports the error
+	return l.ballast != nil && free > 2*untouchedMemory
 }
 
 // cutOver measures from the last write on the source to the first on the target.

@@ -141,7 +141,8 @@ The load average was %.1f before. To repeat it:
   The catch-up lasts from the first of them on kaas to the last.
 - CPU and memory of kaas mirror are those of the whole broker. Those of MirrorMaker 2 are its own
   process, without the broker that it writes to. It has one task, batches of 128 KiB and a heap of up to 1 GB.
-- The lag lasts from Produce on the source until a consumer of kaas has the record.
+- The lag lasts from Produce on the source until a consumer of kaas has the record. It is measured again,
+  at most twice, if the machine frees memory meanwhile: that stalls a virtual disk.
 - The cutover lasts from the last write on the source, through the promotion, to the first on kaas.
 `, kafkaVersion, m.Cores, m.Processor, m.FileSystem, m.LoadBefore, r.Command, r.table(1), r.table(manyMirrored), gigabytes(r.Settings.OneBytes), recordSize)
 }
