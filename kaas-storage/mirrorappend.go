@@ -26,6 +26,8 @@ const (
 type MirrorError struct {
 	Offset int64
 	Cause  string
+	// Diverged means that the records here are no prefix of the source's. See Partition.SealMirror.
+	Diverged bool
 }
 
 func (e *MirrorError) Error() string {
@@ -33,7 +35,11 @@ func (e *MirrorError) Error() string {
 }
 
 func mirrorErrorf(offset int64, format string, values ...any) error {
-	return &MirrorError{offset, fmt.Sprintf(format, values...)}
+	return &MirrorError{Offset: offset, Cause: fmt.Sprintf(format, values...)}
+}
+
+func divergedf(offset int64, format string, values ...any) error {
+	return &MirrorError{Offset: offset, Cause: fmt.Sprintf(format, values...), Diverged: true}
 }
 
 // AppendMirrored queues the batches that the source has returned for a read_uncommitted fetch from
@@ -123,7 +129,7 @@ func (p *Partition) checkMirroredLocked(b batch.Batch) error {
 	case epoch > highest:
 		return mirrorErrorf(b.BaseOffset(), "the source's leader epoch %d is above this partition's limit of %d", epoch, highest)
 	case epoch >= 0 && epoch < p.epochs.last():
-		return mirrorErrorf(b.BaseOffset(), "the source's leader epoch falls from %d to %d", p.epochs.last(), epoch)
+		return divergedf(b.BaseOffset(), "the source's leader epoch falls from %d to %d", p.epochs.last(), epoch)
 	}
 	return checkGap(p.logEnd.Load(), b.BaseOffset())
 }
@@ -131,7 +137,7 @@ func (p *Partition) checkMirroredLocked(b batch.Batch) error {
 func checkGap(end, next int64) error {
 	switch {
 	case next < end:
-		return mirrorErrorf(end, "the source's batch begins at offset %d, so the logs differ", next)
+		return divergedf(end, "the source's batch begins at offset %d, so the logs differ", next)
 	case next-end > maxGap, next > maxMirroredOffset:
 		return mirrorErrorf(end, "the source continues at offset %d, which is too far ahead", next)
 	}

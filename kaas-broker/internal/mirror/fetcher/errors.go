@@ -9,6 +9,7 @@ import (
 
 var (
 	errOtherCluster = errors.New("the source's address now leads to another cluster; correct it with kaas mirror alter --source-config")
+	errDiverged     = errors.New("differs from the source")
 	errSealed       = errors.New("no longer matches the source: the source has lost records, or the partition was repaired here")
 
 	// These two are reported as failures but retried, because a broker's metadata can be stale, and
@@ -21,11 +22,16 @@ var (
 type finalError struct{ error }
 
 func divergedAt(offset int64) error {
-	return finalError{fmt.Errorf("differs from the source at offset %d", offset)}
+	return fmt.Errorf("%w at offset %d", errDiverged, offset)
+}
+
+func isDivergence(err error) bool {
+	refusal, refused := errors.AsType[*storage.MirrorError](err)
+	return refused && refusal.Diverged || errors.Is(err, errDiverged)
 }
 
 func isFinal(err error) bool {
 	_, final := errors.AsType[finalError](err)
 	_, refused := errors.AsType[*storage.MirrorError](err)
-	return final || refused || errors.Is(err, storage.ErrNotFollowing)
+	return final || refused || isDivergence(err) || errors.Is(err, storage.ErrNotFollowing)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 func TestStopsAndKeepsRecords(t *testing.T) {
@@ -70,22 +70,60 @@ func TestTruncationDuringLongPoll(t *testing.T) {
 
 // Once the source's log start has passed the log end, its epochs no longer show the truncation.
 func TestDivergenceOutlivesTheLeader(t *testing.T) {
-	run(t, func(b *bench) {
-		m := b.mirrored()
-		m.unobserved(func() { m.truncate(2, 4); m.write(0, 5, 10) })
-		m.expectStopped("differs from the source at offset 4", "")
-		m.change(func() { m.logs[0].start, m.logs[0].batches = 8, m.logs[0].batches[4:] })
-		topic := m.topic()
-		b.catalog.Update(nil, []string{topic.Name}) // ends the leadership
-		pass(time.Second)
-		b.catalog.Update([]*catalog.Topic{topic}, nil)
-		pass(20 * time.Second)
-		m.expectStopped("no longer matches the source", "")
-		m.mark(func(row *assignment.Mirror) { row.State = assignment.Promoted })
-		if p := m.progress(0); p.Following || p.PromotedOffset != 6 {
-			b.Errorf("%+v", p)
-		}
-	})
+	for failure, diverge := range map[string]func(*mock){
+		"differs from the source at offset 4": func(m *mock) { m.truncate(2, 4); m.write(0, 5, 10) },
+		"begins at offset 5": func(m *mock) {
+			m.truncate(2, 3)
+			m.change(func() { m.logs[0].end++ })
+			m.write(0, 1, 10)
+		},
+		"epoch falls from 3 to 2": func(m *mock) {
+			m.truncate(0, 2)
+			m.write(0, 4, 10)
+			m.truncate(4, 3)
+			m.write(0, 1, 10)
+		},
+		"differs from the source at offset 2": func(m *mock) { // only ListOffsets shows it
+			m.truncate(3, 4)
+			m.write(0, 1, 10)
+			m.change(func() { m.logs[0].end = 2 })
+		},
+	} {
+		t.Run(failure, func(t *testing.T) {
+			run(t, func(b *bench) {
+				m := b.mirrored()
+				m.unobserved(func() { diverge(m) })
+				m.expectStopped(failure, "")
+				m.change(func() { m.logs[0] = mockLog{start: 20, end: 20} })
+				m.changeLeader()
+				m.expectStopped("no longer matches the source", "")
+				m.mark(func(row *assignment.Mirror) { row.State = assignment.Promoted })
+				if p := m.progress(0); p.Following || p.PromotedOffset != 6 {
+					b.Errorf("%+v", p)
+				}
+			})
+		})
+	}
+}
+
+func TestLagOutlivesTheLeader(t *testing.T) {
+	for name, holdBack := range map[string]func(*policy.Mirror){
+		"paused":      func(d *policy.Mirror) { d.Paused = true },
+		"catching up": func(d *policy.Mirror) { d.MaxBytesPerSecond = 10 },
+	} {
+		t.Run(name, func(t *testing.T) {
+			run(t, func(b *bench) {
+				m := b.mirrored()
+				m.define(holdBack)
+				pass(time.Second)
+				m.write(0, 10, 20_000)
+				pass(5 * time.Minute)
+				if m.changeLeader(); m.progress(0).Behind < 5*time.Minute {
+					b.Errorf("%+v", m.progress(0))
+				}
+			})
+		})
+	}
 }
 
 func TestLeavesReplacedLeader(t *testing.T) {

@@ -77,9 +77,9 @@ func (l *link) disconnect(err error) {
 }
 
 // drop returns one partition of the session to the mirror.
-func (l *link) drop(p *partition, err error) {
+func (l *link) drop(ctx context.Context, p *partition, err error) {
 	l.session.remove(p)
-	l.mirror.retry(err, p)
+	l.mirror.takeBack(ctx, p, err)
 }
 
 // step fetches once, or waits for a commit.
@@ -159,7 +159,7 @@ func (l *link) receive(ctx context.Context, reply *source.FetchReply, reserved *
 		}
 		switch {
 		case err != nil:
-			l.drop(p, err)
+			l.drop(ctx, p, err)
 		case p.refused && row.HighWatermark > p.position(): // only records can show that this is over
 		default:
 			p.attempts = 0
@@ -228,7 +228,7 @@ func (l *link) sweep(ctx context.Context, now time.Time, inSession bool) {
 	l.swept = now
 	for _, p := range l.session.partitions {
 		if p.retired.Load() || p.outdated.Load() {
-			l.drop(p, nil)
+			l.drop(ctx, p, nil)
 		} else if inSession && p.unchanged(now) {
 			l.mirror.followLogStart(ctx, p, now)
 		}

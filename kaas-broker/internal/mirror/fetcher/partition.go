@@ -16,6 +16,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
+// firstFetchTime is how long a new leader may take to catch up before it reports the lag from the
+// manifest, which is too high for a partition that was idle.
+const firstFetchTime = 10 * time.Second
+
 // key names a partition in both clusters.
 type key struct {
 	topic string
@@ -29,6 +33,7 @@ type partition struct {
 	id, sourceID uuid.UUID
 	log          *storage.Partition
 	logger       zerolog.Logger
+	ledSince     time.Time
 
 	retired  atomic.Bool // it is being promoted, or is no longer led here
 	outdated atomic.Bool // the source's metadata has changed since it was given to its link
@@ -58,7 +63,7 @@ type partition struct {
 func newPartition(topic *catalog.Topic, led ownership.Leading, logger zerolog.Logger) *partition {
 	p := &partition{
 		key: key{topic.Name, led.Index}, mirror: topic.Mirror.Name, id: topic.ID, sourceID: topic.Mirror.SourceID,
-		log: led.Partition, sourceEnd: mark{offset: -1},
+		log: led.Partition, ledSince: time.Now(), sourceEnd: mark{offset: -1},
 		logger: logger.With().Str("mirror", topic.Mirror.Name).Str("partition", led.Partition.Label()).Logger(),
 	}
 	if p.log.Mirror().Sealed {
@@ -150,7 +155,8 @@ func (p *partition) progress() progress.Partition {
 	switch p.settleLocked(); {
 	case !p.caughtUp.IsZero():
 		report.Behind = time.Since(p.caughtUp)
-	case (p.problem != nil || p.failure != nil) && !stored.CaughtUp.IsZero(): // a restart must not hide an outage
+	case stored.CaughtUp.IsZero():
+	case p.problem != nil, p.failure != nil, time.Since(p.ledSince) > firstFetchTime: // a restart must not hide the lag
 		report.Behind = max(time.Since(stored.CaughtUp), 0)
 	}
 	switch {

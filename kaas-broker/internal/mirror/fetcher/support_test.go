@@ -170,6 +170,15 @@ func (m *mock) mark(edit func(*assignment.Mirror)) {
 	pass(time.Second)
 }
 
+// changeLeader ends the leadership here, and lets the next one work for a while.
+func (m *mock) changeLeader() {
+	topic := m.topic()
+	m.catalog.Update(nil, []string{topic.Name})
+	pass(time.Second)
+	m.catalog.Update([]*catalog.Topic{topic}, nil)
+	pass(20 * time.Second)
+}
+
 func (m *mock) local(partition int) *storage.Partition {
 	p, err := m.partitions.Await(m.Context(), m.topic(), int32(partition))
 	m.must(err)

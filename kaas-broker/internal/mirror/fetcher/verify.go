@@ -80,12 +80,10 @@ func (l *link) verifyChunk(ctx context.Context, partitions []*partition) error {
 	}
 	for _, p := range partitions {
 		switch err := p.checkEpoch(epochs); {
-		case isFinal(err):
-			l.mirror.work.Go(func() { l.mirror.retry(l.mirror.seal(ctx, p, err), p) })
 		case err != nil:
-			l.mirror.retry(err, p)
+			l.mirror.takeBack(ctx, p, err)
 		case p.outOfRange:
-			l.mirror.work.Go(func() { l.mirror.retry(l.mirror.reposition(ctx, p, starts, ends), p) })
+			l.mirror.work.Go(func() { l.mirror.takeBack(ctx, p, l.mirror.reposition(ctx, p, starts, ends)) })
 		default:
 			l.leftOut = append(l.leftOut, p) // it may still have a backlog from another link
 		}
@@ -93,13 +91,19 @@ func (l *link) verifyChunk(ctx context.Context, partitions []*partition) error {
 	return nil
 }
 
-// seal stores a divergence and returns it, or else an error that is retried. Once the source's log
-// start has passed the log end, a later leader would see no divergence, and delete all records.
-func (m *mirror) seal(ctx context.Context, p *partition, divergence error) error {
-	if err := m.fetcher.writeManifest(ctx, func() error { return p.log.SealMirror(ctx) }); err != nil {
-		return fmt.Errorf("%s; %w", divergence.Error(), err)
+// takeBack is retry, but first stores a divergence. Once the source's log start has passed the log
+// end, a later leader would see no divergence, and delete all records.
+func (m *mirror) takeBack(ctx context.Context, p *partition, cause error) {
+	if !isDivergence(cause) {
+		m.retry(cause, p)
+		return
 	}
-	return divergence
+	m.work.Go(func() {
+		if err := m.fetcher.writeManifest(ctx, func() error { return p.log.SealMirror(ctx) }); err != nil {
+			cause = fmt.Errorf("%s; %w", cause.Error(), err) // not final, so it is tried again
+		}
+		m.retry(cause, p)
+	})
 }
 
 // checkEpoch requires that the source's log has the epoch of the last batch up to that batch's end.

@@ -20,7 +20,7 @@ type Partition struct {
 	// SourceHighWatermark is the latest that this leader has seen, or -1.
 	SourceHighWatermark int64
 	// Behind is the age of the newest high watermark of the source that is durable here. Until this
-	// leader has reached one it is negative or, while fetches fail, an upper bound from the manifest.
+	// leader has reached one it is negative at first, and then an upper bound from the manifest.
 	Behind time.Duration
 
 	// Verified means that the divergence check has passed, and that no fetch has failed since.
