@@ -135,6 +135,9 @@ func describeConfigs(t *testing.T, conn *rawconn.Conn, kind kmsg.ConfigResourceT
 	}
 	var rows []defaultRow
 	for _, entry := range response.Resources[0].Configs {
+		if entry.ConfigType == kmsg.ConfigTypeUnknown {
+			continue // the rig also sets keys of later Kafka versions
+		}
 		rows = append(rows, defaultRow{entry.Name, entry.ConfigType.String(), defaultOf(entry)})
 	}
 	return rows
