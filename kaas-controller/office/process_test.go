@@ -178,9 +178,9 @@ func (p *process) take(a *assignment.Assignment) {
 	if p.flags[dead] || p.flags[stalled] || p.flags[idle] {
 		return
 	}
-	for key, row := range rows(a) {
+	eachRow(a, func(key assignment.Key, row assignment.Partition) {
 		if c := p.world.claims[key]; row.Assigned == p.hello.Node && c.holder != p {
 			p.world.claims[key] = claim{p, max(c.epoch, row.Epoch) + 1}
 		}
-	}
+	})
 }

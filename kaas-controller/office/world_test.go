@@ -258,15 +258,19 @@ func (w *world) leaders() (count map[int32]int, agrees bool) {
 
 func rows(a *assignment.Assignment) map[assignment.Key]assignment.Partition {
 	all := map[assignment.Key]assignment.Partition{}
+	eachRow(a, func(key assignment.Key, row assignment.Partition) { all[key] = row })
+	return all
+}
+
+func eachRow(a *assignment.Assignment, visit func(assignment.Key, assignment.Partition)) {
 	for i, row := range a.Slots {
-		all[office.Slot(int32(i))] = row
+		visit(office.Slot(int32(i)), row)
 	}
 	for _, t := range a.Topics() {
 		for p, row := range t.Partitions {
-			all[assignment.Key{Topic: t.ID, Partition: int32(p)}] = row
+			visit(assignment.Key{Topic: t.ID, Partition: int32(p)}, row)
 		}
 	}
-	return all
 }
 
 // settle waits until everything is led by who shall lead it, and returns how long that took.
