@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # module.sh STEP...: runs the steps in the module of the current folder, as a user of that module alone would: without the workspace.
-#   vet build compile test race tidy format lint cross fuzz
+#   vet build test race tidy format lint cross fuzz
+# PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # FULL      1 includes the tests of nightly-tests.txt, and makes test play more schedules
-# THIRD     0, 1 or 2 restricts race and fuzz to about a third of their tests
+# THIRD     0, 1 or 2 restricts race and fuzz to about a third of their tests, and cross to one system
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -10,46 +11,89 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 tools=${TOOLS:-$root/.cache/bin}
 # An installable program cannot have replace directives. Its own go.work points at the working tree.
 if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
-[[ -e go.mod ]] || {
+if [[ -e go.mod ]]; then
+  module=$(go list -m)
+  PACKAGES=$(go list -e -find ./... | sed "s#^$module#.#")
+elif [[ -z ${PACKAGES:-} ]]; then
   echo "module.sh: no go.mod in $PWD" >&2
   exit 2
+fi
+packages=()
+for package in $PACKAGES; do packages+=("$package"); done
+# The compiler, the linker and the tests are faster with a larger heap.
+export GOGC=${GOGC:-400}
+
+# path_of PACKAGE prints its folder from the root of the repository, such as /kaas-codec/batch.
+path_of() { echo "${PWD#"$root"}${1#.}"; }
+
+# sampled PACKAGE: whether it is in the third that this run checks.
+sampled() { [[ -z ${THIRD:-} ]] || (($(path_of "$1" | cksum | cut -d' ' -f1) % 3 == THIRD)); }
+
+# has_unit_tests PACKAGE: the others need real clients, Helm or Kubernetes.
+has_unit_tests() {
+  case $(path_of "$1")/ in
+    /kaas-k8s/tests/topics/ | /kaas-k8s/tests/users/) ;;
+    /kaas-k8s/tests/* | /kaas-broker/tests/*) return 1 ;;
+  esac
 }
 
-# A module that has files behind the build tag kubernetes is checked without and with the tag.
-variants=('')
-if grep -qsx '//go:build kubernetes' ./*.go; then variants+=(kubernetes); fi
+# with_tags STEP runs it for all packages, and again for those with files behind the build tag
+# kubernetes. As a flag of golangci-lint, the tag would get a cache of its own.
+with_tags() {
+  local package status=0
+  "$1" "${packages[@]}" || status=$?
+  for package in "${packages[@]}"; do
+    grep -qsx '//go:build kubernetes' "$package"/*.go || continue
+    GOFLAGS="$(go env GOFLAGS) -tags=kubernetes" "$1" "$package" || status=$?
+  done
+  return "$status"
+}
 
-vet() { go vet -tags "$tags" ./...; }
-build() { go build -tags "$tags" -o /dev/null ./...; }
+vet() { go vet "$@"; }
+build() { go build -o /dev/null ./...; }
 
-# The other packages of this module need Helm or Kubernetes.
-tested=(./...)
-if [[ $PWD == */kaas-k8s/tests ]]; then tested=(./topics ./users); fi
-
-# compile fills the build cache for test, and links nothing. The compiler is faster with a larger heap.
-compile() { GOGC=400 go list -tags "$tags" -deps -test -export "${tested[@]}" >/dev/null; }
-
-# vet is a step of its own. Within go test it would first analyze every dependency. Most parallel
-# tests wait for disks and timeouts, so more of them run than there are cores.
+# vet is a step of its own. Within go test it would first analyze every dependency. Many tests wait
+# for disks and timeouts, so more of them run than there are cores.
 test() {
-  local short=true
+  local package tested=() short=true
   [[ ${FULL:-} != 1 ]] || short=false
-  go test -tags "$tags" -vet off -p 3 -parallel 6 -timeout 20m -short="$short" -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
+  for package in "$@"; do
+    if has_unit_tests "$package"; then tested+=("$package"); fi
+  done
+  ((${#tested[@]} > 0)) || return 0
+  go test -vet off -p "$(($(getconf _NPROCESSORS_ONLN) + 3))" -parallel 6 -timeout 20m -short="$short" \
+    -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
 }
 
-# Races need few schedules, and the race detector makes each ten times as slow.
+# The root packages of modules have most of the tests, and are sampled by the tests' names. The
+# others are sampled whole, because most take longer to link than to run.
 race() {
-  local packages thirds=('^Test[A-E]' '^Test[F-P]' '^(Test[^A-P]|Example|Fuzz)')
-  packages=$(go list -tags "$tags" "${tested[@]}")
-  packages=$(grep -Ev "$("$root/scripts/skipped.sh" race-packages)" <<<"$packages") || return 0
-  # shellcheck disable=SC2086 # one argument for each package
-  CGO_ENABLED=1 go test -tags "$tags" -vet off -p 2 -parallel 4 -timeout 20m -race -short -run "${THIRD:+${thirds[THIRD]}}" \
-    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" $packages
+  local package skipped roots=() others=() status=0 thirds=('^Test[A-E]' '^Test[F-P]' '^(Test[^A-P]|Example|Fuzz)')
+  skipped=$("$root/scripts/skipped.sh" race-packages)
+  for package in "$@"; do
+    if ! has_unit_tests "$package" || [[ $(path_of "$package") =~ $skipped ]]; then
+      continue
+    elif [[ -e $package/go.mod ]]; then
+      roots+=("$package")
+    elif sampled "$package"; then
+      others+=("$package")
+    fi
+  done
+  ((${#roots[@]} == 0)) || race_test -run "${THIRD:+${thirds[THIRD]}}" "${roots[@]}" || status=$?
+  ((${#others[@]} == 0)) || race_test "${others[@]}" || status=$?
+  return "$status"
+}
+
+# Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
+# the size of the heap.
+race_test() {
+  CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout 20m -race -short \
+    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "$@"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
 tidy() { [[ -e go.work ]] || go mod tidy -diff; }
-lint() { "$tools/golangci-lint" run --config "$root/.golangci.yml" ${tags:+--build-tags "$tags"} ./...; }
+lint() { GOMEMLIMIT=${GOMEMLIMIT:-4GiB} "$tools/golangci-lint" run --config "$root/.golangci.yml" "$@"; }
 
 # Nested modules are looked at in their own turn.
 own_files() {
@@ -66,31 +110,33 @@ format() {
 }
 
 # Tests for another system cannot run here, but they must compile there. vet checks their types.
+# Windows is the rarer sample, because make test-install builds its programs in each run.
 cross() {
-  local system
-  for system in darwin windows; do
-    CGO_ENABLED=0 GOOS=$system go vet ./...
+  local system systems='darwin windows' thirds=(darwin darwin windows)
+  [[ -z ${THIRD:-} ]] || systems=${thirds[THIRD]}
+  for system in $systems; do
+    CGO_ENABLED=0 GOOS=$system go vet "${packages[@]}"
   done
 }
 
 # A count, not a duration: when its time is up, the toolchain sometimes reports its own deadline as a failure of the target.
 fuzz() {
   local package target
-  while read -r package; do
+  for package in "${packages[@]}"; do
     # Whole packages, because compiling one for the fuzzer takes longer than its sample of inputs.
-    [[ -z ${THIRD:-} ]] || (($(cksum <<<"${package#"$root"}" | cut -d' ' -f1) % 3 == THIRD)) || continue
+    sampled "$package" || continue
     while read -r target; do
       go test -vet off -run '^$' -fuzz "^$target\$" -fuzztime "${FUZZTIME:-20000x}" -fuzzminimizetime 100x -parallel 2 "$package"
-    done < <(sed -n 's/^func \(Fuzz[[:alnum:]_]*\)(.*/\1/p' "$package"/*_test.go)
-  done < <(go list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.Dir}}{{end}}' ./...)
+    done < <(sed -n 's/^func \(Fuzz[[:alnum:]_]*\)(.*/\1/p' "$package"/*.go)
+  done
 }
 
 for step in "$@"; do
   case $step in
-    vet | build | compile | test | race | lint) for tags in "${variants[@]}"; do "$step"; done ;;
+    vet | build | test | race | lint) with_tags "$step" ;;
     tidy | format | cross | fuzz) "$step" ;;
     *)
-      sed -n '2,7s/^# //p' "$0" >&2
+      sed -n '2,8s/^# //p' "$0" >&2
       exit 2
       ;;
   esac

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# precommit.sh: generates and formats, and then lints and tests the changed modules and those that
+# precommit.sh: generates and formats, lints the changed packages, and tests them and those that
 # depend on them. `make precommit` builds the linters first.
 # BASE  the branch or commit that the change is compared with (default: origin/main, else main)
 set -euo pipefail
@@ -10,48 +10,66 @@ base=$(git merge-base "$base" HEAD)
 changed() { git diff --name-only --no-renames "$base" && git ls-files --others --exclude-standard; }
 # touches PATTERN: whether a changed file matches.
 touches() { grep -qE "$1" <<<"$(changed)"; }
+# edits PATTERN: whether the product's Go code matches, in a new file or near a changed line.
+edits() {
+  local code=('kaas-*.go' ':!*_test.go' ':!*/tests/*')
+  grep -qE "$1" <<<"$(git diff "$base" -- "${code[@]}" && git ls-files -z --others --exclude-standard "${code[@]}" | xargs -0 cat /dev/null)"
+}
 
 if [[ -z $(changed) ]]; then
   echo "nothing has changed since $(git log -1 --format='%h (%s)' "$base"); BASE=COMMIT compares with another commit"
   exit 0
 fi
 
-# These generators are slow or need protoc, and have few inputs.
+# A generator runs when its usual inputs have changed. The stage static checks the results of all.
 if touches '\.proto$|^scripts/generate-protos'; then make generate-protos; fi
 if touches '^kaas-k8s/api/|^tools/controller-gen/|^scripts/generate-crds'; then make generate-crds; fi
 if touches '^docs/benchmarks/|^kaas-broker/tests/bench/'; then make generate-tables; fi
 if touches '^kaas-broker/config/'; then make generate-chart; fi
-if touches '^(kaas-|deploy/|tools/(api|docs|inventory)/|releases\.txt)'; then make reference update-api; fi
+# Settings, commands and APIs have their folders. Metrics, variables and routes can be anywhere.
+declaring='^(api|deploy|docs/reference|tools/(api|docs|inventory)|kaas-protocol)/|^releases\.txt|\.proto$|metric|/cmd/'
+declaring+='|^kaas-broker/(command|config|internal/(api|cli|groupconfig|health|observe|topicconfig))/'
+if touches "$declaring" || edits '[Mm]etric|\b[Mm]eter|"(kaas[._]|(KAAS|KAFKA|OTEL|POD)_)|\.Handle(Func)?\('; then
+  make --jobs 2 reference update-api
+fi
 
 changed | while read -r file; do
   if [[ $file == *.go && $file != */testdata/* && -f $file ]]; then "$TOOLS/gofumpt" -w "$file"; fi
 done
 
-MODULES=$(changed | scripts/modules.sh affected | xargs)
-export MODULES
 steps=(check-docs)
 if touches '^(scripts|rigs|tools|deploy)/.*\.(sh|py|go)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
 if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
 # The list of settings is generated, and generate-chart has checked it.
 if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(test-chart); fi
-if [[ -n $MODULES ]]; then
-  echo "modules to check: $MODULES"
-  if touches '(^|/)go\.(mod|sum)$'; then steps+=(check-modules); fi
-  steps+=(lint-modules)
-fi
+MODULES=$(changed | scripts/modules.sh affected | xargs)
+if [[ -n $MODULES ]] && touches '(^|/)go\.(mod|sum)$'; then steps+=(check-modules); fi
+packages=$(changed | scripts/packages.sh holding)
+
+check() {
+  local status=0
+  [[ -z $packages ]] || PACKAGES=$packages nice -n 19 scripts/timed.sh lint scripts/module.sh lint || status=1
+  nice -n 19 make --keep-going --old-file=tools "${steps[@]}" MODULES="$MODULES" || status=1
+  return "$status"
+}
 
 # The checks use the processor time that the tests leave. The trap lets Ctrl-C reach them.
 log=$(mktemp) tested=$(mktemp)
 trap 'rm -f "$log" "$tested"' EXIT
-(trap - INT && exec nice -n 19 make --keep-going --old-file=tools "${steps[@]}") >"$log" 2>&1 &
+(trap - INT && check) >"$log" 2>&1 &
 checks=$! status=0
-[[ -z $MODULES ]] || make test 2>&1 | tee "$tested" || status=1
-echo "waiting for: ${steps[*]}"
+if [[ -n $packages ]]; then
+  affected=$(xargs scripts/packages.sh importing <<<"$packages")
+  # These tests start a Kubernetes API server.
+  touches '^kaas-k8s/' || affected=$(grep -v '^\./kaas-k8s/tests/' <<<"$affected")
+  PACKAGES=$affected scripts/timed.sh test scripts/module.sh test 2>&1 | tee "$tested" || status=1
+fi
+echo "waiting for: lint ${steps[*]}"
 wait "$checks" || status=1
 cat "$log"
 if ((status != 0)); then
   echo "precommit FAILED after $SECONDS s:" >&2
-  grep -hE '^(--- FAIL|failed:|make.*\*\*\*)' "$tested" "$log" >&2 || true
+  grep -hE '^(--- FAIL|<== .*FAILED|make.*\*\*\*)' "$tested" "$log" >&2 || true
   exit 1
 fi
 echo "precommit passed after $SECONDS s"

@@ -1,0 +1,42 @@
+#!/usr/bin/env bash
+# packages.sh COMMAND: prints Go packages of the workspace as folders, such as ./kaas-codec/batch.
+#   of MODULE...          those of these modules, without nested modules
+#   holding               those that hold a file named on standard input; for a go.mod, all of its module
+#   importing PACKAGE...  these, and those whose code or tests depend on one of them
+set -euo pipefail
+cd "$(dirname "$0")/.."
+export GOWORK=$PWD/go.work
+
+list() { go list -e "$@" work | sed 's#github.com/kaas-rs/kaas/#./#g'; }
+
+of() {
+  local all module
+  all=$(list -find -f '{{.Module.Path}} {{.ImportPath}}')
+  for module in "$@"; do sed -n "s#^\./$module ##p" <<<"$all"; done
+}
+
+# Test data and embedded files belong to the nearest package above them.
+holding() {
+  local all file
+  all=$(list -find)
+  while read -r file; do
+    case $file in
+      */go.mod | */go.sum) of "${file%/*}" ;;
+      *.md) ;;
+      *) until [[ $file == . ]] || grep -xF "./$file" <<<"$all"; do file=$(dirname "$file"); done ;;
+    esac
+  done | sort -u
+}
+
+importing() {
+  list -test -tags kubernetes -f '{{or .ForTest .ImportPath}} {{join .Deps " "}}' | awk -v wanted=" $* " '
+    $1 !~ /\.test$/ { for (i = 1; i <= NF; i++) if (index(wanted, " " $i " ")) print $1 }' | sort -u
+}
+
+case ${1:-} in
+  of | holding | importing) "$@" ;;
+  *)
+    sed -n '2,5s/^# //p' scripts/packages.sh >&2
+    exit 2
+    ;;
+esac
