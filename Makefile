@@ -44,6 +44,8 @@ CLUSTER_TIME ?= 1h
 SIMULATION ?= 90s
 # The same for `make soak`.
 SIMULATED ?= 50000
+# How many seeds of share groups, and how many of mirrors, `make soak` simulates, or for how long.
+FEATURE_SEEDS ?= 1000
 # Flags of the benchmark in `make bench`, for example BENCH='-quick'.
 BENCH ?=
 # Further arguments of go test in `make test-clients`, for example CLIENTS='-run TestKcat -v'.
@@ -74,15 +76,15 @@ endif
 ##@ Every day
 
 .PHONY: precommit
-precommit: tools ## Prepares a change: generates, formats, lints and tests the modules that it affects
+precommit: tools ## Prepares a change: generates, formats, lints and tests the packages that it affects
 	@scripts/precommit.sh
 
 .PHONY: test
 test: dependencies ## Runs the unit tests; FULL=1 adds the modules for Kubernetes, MODULES=kaas-storage selects, RACE=1 finds races
 ifdef RACE
-	JOBS=2 scripts/each-module.sh $(if $(FULL),units,portable) race
+	scripts/each-module.sh $(if $(FULL),units,portable) race
 else
-	JOBS=2 scripts/each-module.sh $(if $(FULL)$(MODULES),units,core) test
+	scripts/each-module.sh $(if $(FULL)$(MODULES),units,core) test
 	$(if $(FULL)$(MODULES),,@echo "FULL=1 also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
 endif
 
@@ -132,12 +134,13 @@ help: ## Lists the targets
 
 ##@ Test with clients and clusters
 
+# These tests often wait for timeouts, so more packages run than there are cores.
 .PHONY: test-clients
 test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -timeout 30m $(call skip,clients) $(CLIENTS) ./...
+	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 30m $(call skip,clients) $(CLIENTS) ./...
 
 .PHONY: kafka-tools
-kafka-tools: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
+kafka-tools: kafka-jars build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
 	@status=0; for version in $(TOOL_VERSIONS); do \
 		KAFKA_HOME=$(ROOT)/$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
 		((status < 2)) || break; \
@@ -148,10 +151,11 @@ test-simulation: dependencies ## Simulates clusters with injected faults for 3 m
 	cd kaas-broker/tests && KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
 		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
 
+# In the workspace, this reuses what `make test RACE=1` has compiled.
 .PHONY: test-cluster-race
 test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
-	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "cluster race" \
+	CGO_ENABLED=1 GOWORK=auto go build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
 		go test -count 1 -vet off -race -timeout 10m $(call skip,cluster-race,ShellTools) $(CLIENTS) ./cluster
 
 .PHONY: test-file-systems
@@ -258,6 +262,8 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 	$(MAKE) test-hostile test-damage
 	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
+	cd kaas-broker/tests && KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups and mirrors" \
+		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror)$$' -v ./simulation
 	$(MAKE) test-simulation SIMULATION=$(SIMULATED)
 
 ##@ Benchmarks
@@ -420,13 +426,16 @@ dependencies: ## Installs what the unit tests need, or names it
 client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that `make test-clients` runs
 	@scripts/dependencies.sh go=golang git=git kcat=kcat curl=curl ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
 
+.PHONY: kafka-jars
+kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that `make kafka-tools` runs
+
 # kafka-python is there twice: the old one as a client, the new one for its program.
 $(VENV)/.complete: $(PYTHON)/requirements.txt $(PYTHON)/admin.txt
 	@scripts/dependencies.sh python3=python3
 	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
 	rm -rf $(VENV) && python3 -m venv $(ROOT)/$(VENV)
-	$(VENV)/bin/pip install -q --disable-pip-version-check -r $<
-	$(VENV)/bin/pip install -q --disable-pip-version-check --target $(ROOT)/$(VENV)/admin -r $(PYTHON)/admin.txt
+	$(VENV)/bin/pip install -q --disable-pip-version-check --no-compile -r $<
+	$(VENV)/bin/pip install -q --disable-pip-version-check --no-compile --target $(ROOT)/$(VENV)/admin -r $(PYTHON)/admin.txt
 	touch $@
 
 $(NODE)/.complete: $(SCRIPTS)/package.json

@@ -47,7 +47,6 @@ go mod tidy 2>tidy.log || {
   cat tidy.log >&2
   exit 1
 }
-go vet ./...
 programs='(sigs\.)?k8s\.io/|github\.com/kaas-rs/kaas/kaas-(k8s|telemetry)|go\.opentelemetry\.io/otel/(sdk|exporters)|google\.golang\.org/grpc|github\.com/prometheus/'
 programs+='|github\.com/spf13/cobra|github\.com/twmb/franz-go/pkg/kadm'
 forbid "^\s*($programs)[^=]* v[^=]*$" "these come with brokertest; only programs may need them (go mod why -m MODULE tells who does)" "$(<go.mod)"

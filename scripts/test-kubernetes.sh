@@ -36,6 +36,7 @@ install_rig() {
     "$rig/install.sh" || echo "test-kubernetes.sh: going on without the programs of conda-forge" >&2
   fi
   "$rig/build.sh" "$programs"
+  helm3=$(scripts/helm3.sh)
 }
 
 compile_tests() {
@@ -81,6 +82,8 @@ test_manifests() {
   scripts/promtool.sh .cache/bin
   PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
     nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart
+  PATH=$helm3:$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "chart with Helm 3" \
+    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m -skip "$(scripts/skipped.sh helm3)" ./chart
 }
 
 test_on_kind() {

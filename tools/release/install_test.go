@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 )
@@ -47,8 +48,12 @@ func TestInstallWithoutTags(t *testing.T) {
 		servesRecords(t, s.dir)
 	})
 	r := open(t, clone)
-	for _, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
-		t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
+	third := os.Getenv("THIRD") // the sample of .ci/run
+	for i, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
+		// The broker's example is in each sample: it shows that brokertest works in another module.
+		if third == "" || third == strconv.Itoa(i%3) || dir == "kaas-broker" {
+			t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
+		}
 	}
 	// Its README has no example: it is a program first.
 	t.Run("kaas-operator", func(t *testing.T) {

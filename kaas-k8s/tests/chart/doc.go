@@ -8,6 +8,6 @@
 //	# expect no PodDisruptionBudget/kaas
 //	# refused: set broker.replicaCount                      in testdata/wrong: words of the message
 //
-// Helm 4 is looked for in PATH and in $KAAS_RIG_HOME/bin. Without it the tests are skipped, unless
-// KAAS_REQUIRE_KUBERNETES=1.
+// Helm 3 or 4 is looked for in PATH and in $KAAS_RIG_HOME/bin. Without it the tests are skipped,
+// unless KAAS_REQUIRE_KUBERNETES=1.
 package chart

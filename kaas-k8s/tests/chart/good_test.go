@@ -25,6 +25,10 @@ func TestGoodValues(t *testing.T) {
 			found.check(t, comment)
 		}
 		checkPods(t, found)
+		// Argo CD renders the chart repeatedly, and takes each difference for a change.
+		if again, _, _ := template(t, file); again != output {
+			t.Error("two renderings of the same values differ")
+		}
 	})
 }
 
