@@ -63,10 +63,14 @@ func (h *Handlers) shareFetch(_ context.Context, r *protocol.Request, request *k
 			response.ThrottleMillis = int32((throttle + time.Millisecond - 1) / time.Millisecond)
 		}
 		if !timedOut && throttle == 0 && request.MaxRecords > 0 {
-			c.poll(ctx, deadline, sharepartition.Fetch{
+			fetch := sharepartition.Fetch{
 				Member: c.key.Member, MaxRecords: int64(request.MaxRecords), RecordLimit: request.ShareAcquireMode == recordLimit,
 				MaxBytes: int64(min(int(request.MaxBytes), h.Config.Fetch.MaxBytes, room)),
-			})
+			}
+			if request.MaxBytes <= 0 { // no records, as in Kafka; without the wait a client would spin
+				fetch.MaxRecords = 0
+			}
+			c.poll(ctx, deadline, fetch)
 		}
 		if request.ShareSessionEpoch != sharesession.InitialEpoch {
 			c.order = slices.DeleteFunc(c.order, func(id sharesession.Partition) bool {

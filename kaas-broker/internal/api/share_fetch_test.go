@@ -36,6 +36,22 @@ func TestShareFetchLimits(t *testing.T) {
 	})
 }
 
+func TestShareFetchOfNoBytesWaitsAndAcquiresNothing(t *testing.T) {
+	withQueue(t, func(q *queueBench) {
+		q.add("a")
+		a, began := q.worker("a"), time.Now()
+		a.MaxWaitMillis = 1000
+		for _, a.MaxBytes = range []int32{0, -1} {
+			a.fetches("")
+		}
+		if took := time.Since(began); took < 2*time.Second {
+			t.Errorf("two polls took %v of virtual time", took)
+		}
+		a.MaxBytes = 1
+		a.fetches("0-0#1 a")
+	})
+}
+
 func TestShareFetchRotatesPartitions(t *testing.T) {
 	withQueue(t, func(q *queueBench) {
 		a := q.worker("a")
@@ -44,7 +60,7 @@ func TestShareFetchRotatesPartitions(t *testing.T) {
 		q.add("a", "b")
 		q.write("jobs", 1, "x")
 		q.write("jobs", 1, "y")
-		for _, want := range []string{"0-0#1 x", "0-0#1 a"} {
+		for _, want := range []string{"0-0#1 a", "0-0#1 x"} {
 			a.fetches(want)
 			a.acknowledges("")
 		}

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"math/rand/v2"
 	"sync"
 
 	"go.opentelemetry.io/otel/metric"
@@ -55,6 +56,7 @@ type Cache struct {
 	mu         sync.Mutex
 	sessions   map[Key]*Session
 	partitions int
+	turns      rand.PCG // scatters the first turns of sessions
 }
 
 // New returns a cache for up to limit sessions, whose number it reports to gauge.
@@ -79,6 +81,7 @@ func (c *Cache) Open(key Key, conn Conn, partitions []Partition) (*Session, erro
 	if previous != nil {
 		c.removeLocked(previous)
 	}
+	s.turn = int(c.turns.Uint64() % math.MaxInt32) // or short sessions would all read one partition
 	c.sessions[key] = s
 	c.partitions += len(s.entries)
 	c.gauge.Add(context.Background(), 1)

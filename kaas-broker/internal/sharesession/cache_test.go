@@ -2,6 +2,7 @@ package sharesession_test
 
 import (
 	"errors"
+	"strconv"
 	"testing"
 
 	"go.opentelemetry.io/otel/metric/noop"
@@ -67,4 +68,22 @@ func TestLimits(t *testing.T) {
 	}
 	large.closed()
 	open(t, cache, "c", 2, nil)
+}
+
+// Each worker takes one job and ends. They alternate, so that a plain counter would starve too.
+func TestShortSessionsStarveNoPartition(t *testing.T) {
+	cache, served := sharesession.New(&locks{}, 1, noop.Int64UpDownCounter{}), map[[2]int]bool{}
+	for i := range 100 {
+		worker := i % 2
+		s, err := cache.Open(sharesession.Key{Member: strconv.Itoa(worker)}, &conn{}, []sharesession.Partition{{Index: 0}, {Index: 1}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, first := cache.NextFetch(s)
+		served[[2]int{worker, first}] = true
+		cache.Close(s)
+	}
+	if len(served) != 4 {
+		t.Errorf("workers and their first partitions: %v, want all four pairs", served)
+	}
 }
