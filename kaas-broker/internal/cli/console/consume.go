@@ -75,7 +75,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 		group := &shareMember{consumption: c, ready: joined}
 		options, leave = group.options(), group.leave
 	}
-	if r.connection, err = c.connect(ctx, append(options, kgo.FetchMaxWait(fetchWait))...); err != nil {
+	if r.connection, err = c.connect(ctx, options...); err != nil {
 		return 0, err
 	}
 	defer r.Close()
@@ -117,7 +117,7 @@ func unlessInterrupted(err error) error {
 func (c *Consumption) options() []kgo.Opt {
 	// A group has to commit beyond transaction markers, or its lag would never reach 0.
 	// The client would retry storage errors and damage in silence.
-	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors()}
+	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(fetchWait)}
 	if c.Start.EpochOffset().Offset >= 0 {
 		// An offset outside of the log becomes the nearer bound. The default is always the start.
 		options = append(options, kgo.ConsumeResetOffset(c.Start))

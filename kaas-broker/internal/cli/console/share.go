@@ -13,6 +13,10 @@ import (
 // maxShareRecords is how many records one fetch acquires, as in Kafka's consumer.
 const maxShareRecords = 500
 
+// shareFetchWait is short because the client asks one broker at a time, so each broker without
+// records delays those of the others.
+const shareFetchWait = 25 * time.Millisecond
+
 // shareMember is the consumer's part in a share group. The client calls its methods.
 type shareMember struct {
 	consumption *Consumption
@@ -25,6 +29,7 @@ func (m *shareMember) options() []kgo.Opt {
 	c := m.consumption
 	return []kgo.Opt{
 		kgo.ShareGroup(c.ShareGroup), kgo.ConsumeTopics(c.Topic), kgo.KeepRetryableFetchErrors(), kgo.WithHooks(m),
+		kgo.FetchMaxWait(shareFetchWait),
 		// A record that is acquired and not printed loses a delivery attempt.
 		kgo.ShareMaxRecordsStrict(), kgo.ShareMaxRecords(int32(min(cmp.Or(c.MaxMessages, maxShareRecords), maxShareRecords))),
 		kgo.ShareAckCallback(func(_ *kgo.Client, results kgo.ShareAckResults) { m.warn(results.Error()) }),
