@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/freespace"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -62,7 +63,7 @@ func freeSpaceCommand(p *Process) *cobra.Command {
 		cmd.Flags().String(flag.name, "", flag.usage+" (default: "+flag.variable+")")
 	}
 	cmd.Flags().StringVar(&f.topic, "delete-topic", "", "delete the topic with this `NAME` or id")
-	cmd.Flags().BoolVar(&f.force, "force", false, "delete it even if its KafkaTopic forbids that")
+	cmd.Flags().BoolVar(&f.force, "force", false, "delete it even if it is tiered, or its KafkaTopic forbids that")
 	addDryRun(cmd.Flags(), &f.dryRun)
 	return cmd
 }
@@ -137,6 +138,10 @@ func (f *freeSpaceFlags) check(c *config.Config, topics []freespace.Topic) error
 	t := topics[0]
 	if t.State == assignment.Live && (t.Guard.Protected || t.Guard.Locked) && !f.force {
 		return fmt.Errorf("the %s forbids the deletion of topic %s; --force deletes it anyway", t.Guard.Owner, t.Name)
+	}
+	if t.State != assignment.Deleting && topicconfig.Tiered(t.Config) && !f.force {
+		return fmt.Errorf("topic %s is tiered: to free %v, all its records in remote storage would be deleted too; "+
+			"--force deletes it anyway", t.Name, known(t.Bytes))
 	}
 	for _, partition := range t.Partitions {
 		name := partition.Home().Volume

@@ -47,6 +47,7 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 		{Name: "orders", ID: uuid.UUID{2}, State: assignment.Kept, Partitions: one},
 		{Name: "ledger", ID: uuid.UUID{3}, State: assignment.Live, Partitions: one, Guard: assignment.Guard{Owner: "KafkaTopic a/b", Protected: true}},
 		{Name: "videos", ID: uuid.UUID{4}, State: assignment.Live, Partitions: []assignment.Partition{{}, {Volume: "bulk"}}},
+		{Name: "archive", ID: uuid.UUID{5}, State: assignment.Live, Partitions: one, Config: map[string]string{"remote.storage.enable": "true"}},
 	}
 	const none = -1
 	for name, test := range map[string]struct {
@@ -63,6 +64,8 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 		"protected":      {"--delete-topic ledger", exitFailed, none, "KafkaTopic a/b forbids"},
 		"dry run":        {"--delete-topic ledger --force --dry-run", exitOK, none, "Would delete"},
 		"forced":         {"--delete-topic ledger --force", exitOK, 2, "Deleted topic ledger"},
+		"tiered":         {"--delete-topic archive", exitFailed, none, "records in remote storage"},
+		"forced tiered":  {"--delete-topic archive --force", exitOK, 4, "Deleted topic archive"},
 		"missing volume": {"--delete-topic videos", exitFailed, none, "--log-dirs"},
 	} {
 		t.Run(name, func(t *testing.T) {
