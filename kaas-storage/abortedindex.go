@@ -126,7 +126,7 @@ func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {
 		return err
 	})
 	// Afterwards, because files that local retention has removed meanwhile were not searched.
-	if v := p.tiers(); max(from, v.logStart) < min(to, v.remoteEnd()) {
+	if v := p.tier.current(); max(from, v.logStart) < min(to, v.remoteEnd()) {
 		return nil, fmt.Errorf("offset %d has no local transaction index: %w", from, ErrNotCached)
 	}
 	if err != nil {

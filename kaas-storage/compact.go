@@ -169,7 +169,7 @@ func (r *compactionRun) commit(ctx context.Context) error {
 	if err := p.leading(); err != nil {
 		return err
 	}
-	if !r.inputsLive() || !p.mayCompact() {
+	if !r.inputsLive() || !p.tier.mayCompact() {
 		return errInputsGone
 	}
 	err := p.checkpoint(ctx, func(m *manifest) {

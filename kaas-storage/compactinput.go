@@ -26,7 +26,7 @@ type compactionCandidate struct {
 // end. It is, or was, the one that the recovery point is in, too.
 func (p *Partition) compactable(now time.Time) (compactionCandidate, error) {
 	var c compactionCandidate
-	if !p.mayCompact() {
+	if !p.tier.mayCompact() {
 		return c, nil
 	}
 	if err := p.enterVolume(); err != nil {

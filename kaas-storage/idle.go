@@ -98,7 +98,7 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		p.tidying = true
 		p.work.Go(func() { p.closeIdle(quiet, directory) })
 	}
-	p.tierIfDueLocked()
+	p.tier.startIfDueLocked()
 	if retain && !p.retaining {
 		p.retaining = true
 		p.work.Go(p.retain)

@@ -30,8 +30,8 @@ var noRecord = TimestampOffset{Offset: -1, Timestamp: batch.NoTimestamp, LeaderE
 // A volume runs four searches at a time, of which two may decode a batch. A search of remote
 // segments waits for the store, and can fail with ErrRemote.
 func (p *Partition) OffsetForTimestamp(ctx context.Context, ms, limit int64) (TimestampOffset, error) {
-	return p.searchTiers(ctx, func(v tierView) (TimestampOffset, error) {
-		if found, err := p.remoteSince(ctx, v, ms, limit); err != nil || found.Offset >= 0 {
+	return p.tier.reader.searchTiers(ctx, func(v tierView) (TimestampOffset, error) {
+		if found, err := p.tier.reader.firstSince(ctx, v, ms, limit); err != nil || found.Offset >= 0 {
 			return found, err
 		}
 		return p.lookUp(ctx, func() (TimestampOffset, error) { return p.firstSince(ctx, ms, limit) })
@@ -63,13 +63,13 @@ func (p *Partition) lookUp(ctx context.Context, search func() (TimestampOffset, 
 // MaxTimestampOffset returns the first record that has the largest timestamp of those from the log
 // start to below limit (KIP-734, at the level of records).
 func (p *Partition) MaxTimestampOffset(ctx context.Context, limit int64) (TimestampOffset, error) {
-	newest, err := p.searchTiers(ctx, func(v tierView) (TimestampOffset, error) {
+	newest, err := p.tier.reader.searchTiers(ctx, func(v tierView) (TimestampOffset, error) {
 		found, err := p.lookUp(ctx, func() (TimestampOffset, error) {
 			timestamp, err := p.newestBelow(ctx, limit)
 			return TimestampOffset{Offset: -1, Timestamp: timestamp}, err
 		})
 		if err == nil {
-			found.Timestamp, err = p.remoteNewest(ctx, v, found.Timestamp, limit)
+			found.Timestamp, err = p.tier.reader.raiseNewest(ctx, v, found.Timestamp, limit)
 		}
 		return found, err
 	})

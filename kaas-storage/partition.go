@@ -145,7 +145,7 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 	p.cleaned.Store(t.manifest.Cleaned)
 	p.mirror.state, p.mirror.storedCaughtUp = t.tail.mirror, t.manifest.Mirror.CaughtUp
 	p.mirror.publish()
-	p.tier.start(e, o.RemotePrefix, t.manifest)
+	p.tier.start(p, o.RemotePrefix, t.manifest)
 	p.journaling.home, p.journaling.path = t.home, o.Path
 	p.journaling.use(t.journal)
 	dir.fenced = p.fail
@@ -400,7 +400,7 @@ func (p *Partition) behindRecoveryPoint() bool {
 // are released.
 func (p *Partition) close() {
 	p.work.Wait()
-	p.tier.reads.close()
+	p.tier.reader.close()
 	for _, s := range p.committer.unsynced.segments {
 		s.unpin()
 	}

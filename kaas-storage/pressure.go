@@ -27,10 +27,10 @@ func (e *Engine) relieve(v *Volume, partitions []*Partition) {
 		if excess <= 0 {
 			return
 		}
-		if p := c.partition; p.Config().Remote.Enabled || p.tiers().inUse {
+		if p := c.partition; p.Config().Remote.Enabled || p.tier.current().inUse {
 			// A tiered log loses no record: its next pass uploads the file, and then removes it.
 			p.tier.pressure.Store(max(p.tier.pressure.Load(), c.end))
-			if p.config.Load().uploads() && p.ownsStore() && e.RemoteError() == nil {
+			if p.config.Load().uploads() && p.tier.ownsStore() && e.RemoteError() == nil {
 				excess -= c.size
 			}
 			continue

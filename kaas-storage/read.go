@@ -145,7 +145,7 @@ func (s *Section) Release() {
 func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 	for {
 		if p.isRemote(offset) {
-			section, next, err := p.readRemote(offset, o)
+			section, next, err := p.tier.reader.read(offset, o)
 			if offset = next; next == 0 {
 				return section, err
 			}

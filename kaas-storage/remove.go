@@ -80,7 +80,7 @@ func (p *Partition) withFiles(look func() error) error {
 // files wait while the remote store has earlier records.
 func (p *Partition) retentionStart(c Config, now time.Time) (int64, error) {
 	start, segments := p.logStart.Load(), *p.segments.Load() // before the tiers, which change first
-	if !c.Delete || p.Following() || p.tiers().needsStore() {
+	if !c.Delete || p.Following() || p.tier.current().needsStore() {
 		return start, nil
 	}
 	end, err := expiredEnd(segments, c.RetentionAge, c.RetentionBytes, p.watermark.Load(), now)

@@ -15,6 +15,7 @@ import (
 // tiering is a leader's use of the remote store. Uploads, retention and deletion are steps of a
 // pass, and one pass runs at a time. Nothing else changes the runs, except a rising log start.
 type tiering struct {
+	p      *Partition
 	store  remote.Store // nil without a store or a prefix
 	prefix string
 	ctx    context.Context // ends with the leadership
@@ -26,36 +27,37 @@ type tiering struct {
 	uploading atomic.Bool                   // set with maintenance; stops compaction
 	pressure  atomic.Int64                  // offset below which a memory volume wants the files gone
 	passError atomic.Pointer[error]         // while passes keep failing
-	reads     remoteReads
+	reader    remoteReader
 
 	// pass holds a token while a pass runs, and guards the rest.
 	pass     chan struct{}
 	nextPass time.Time
-	passEnd  int64   // the last stable offset when the pass began
-	failures int     // of passes, in a row
-	run      uint64  // that the next upload may continue; 0 for none
-	pending  *upload // whose PUT may have been sent, and which is not committed
-	sweep    sweepState
+	passEnd  int64 // the last stable offset when the pass began
+	failures int   // of passes, in a row
+	uploader uploader
+	sweeper  sweeper
 	warned   bool
 }
 
-func (t *tiering) start(e *Engine, prefix string, m *manifest) {
-	if t.prefix = prefix; prefix != "" {
+func (t *tiering) start(p *Partition, prefix string, m *manifest) {
+	e := p.engine
+	if t.p, t.prefix = p, prefix; prefix != "" {
 		t.store = e.RemoteStore()
 	}
 	t.ctx, t.stop = context.WithCancel(e.ctx)
 	t.view.Store(new(m.tiers()))
-	t.reads.open(e.remote)
+	t.reader.open(t)
 	t.pass, t.nextPass = make(chan struct{}, 1), time.Now().Add(e.remote.options.TaskInterval)
-	t.sweep = sweepState{below: m.LogStart, fullAt: e.remote.afterLatePuts()}
+	t.uploader = uploader{p: p, tier: t}
+	t.sweeper = sweeper{p: p, tier: t, below: m.LogStart, fullAt: e.remote.afterLatePuts()}
 }
 
-func (p *Partition) tiers() tierView { return *p.tier.view.Load() }
+func (t *tiering) current() tierView { return *t.view.Load() }
 
 // ownsStore reports whether the partition may change the store, and rely on it.
-func (p *Partition) ownsStore() bool {
-	owner := p.engine.remote.options.Owner
-	return p.tier.store != nil && (owner == nil || owner())
+func (t *tiering) ownsStore() bool {
+	owner := t.p.engine.remote.options.Owner
+	return t.store != nil && (owner == nil || owner())
 }
 
 // uploads reports whether the settings ask for uploads and local retention.
@@ -63,12 +65,12 @@ func (c *Config) uploads() bool { return c.Remote.Enabled && !c.Remote.CopyDisab
 
 // mayCompact is false for a tiered log: compaction could drop a tombstone whose key still has a
 // value in the store.
-func (p *Partition) mayCompact() bool { return !p.tier.uploading.Load() && len(p.tiers().Runs) == 0 }
+func (t *tiering) mayCompact() bool { return !t.uploading.Load() && len(t.current().Runs) == 0 }
 
-// tierIfDueLocked is called once a second.
-func (p *Partition) tierIfDueLocked() {
-	t, c, interval := &p.tier, p.config.Load(), p.engine.remote.options.TaskInterval
-	if interval < 0 || !c.Remote.Enabled && !p.tiers().inUse {
+// startIfDueLocked is called once a second.
+func (t *tiering) startIfDueLocked() {
+	c, interval := t.p.config.Load(), t.p.engine.remote.options.TaskInterval
+	if interval < 0 || !c.Remote.Enabled && !t.current().inUse {
 		return
 	}
 	select {
@@ -76,17 +78,17 @@ func (p *Partition) tierIfDueLocked() {
 	default:
 		return
 	}
-	tiers := p.Tiers()
+	tiers := t.p.Tiers()
 	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.pressure.Load() > tiers.LocalStart)
 	if !urgent && time.Now().Before(t.nextPass) {
 		<-t.pass
 		return
 	}
 	t.nextPass = time.Now().Add(interval - time.Second/2) // the nearest tick
-	p.work.Go(func() {
+	t.p.work.Go(func() {
 		defer func() { <-t.pass }()
-		err := p.tierPass(t.ctx)
-		if err == nil || p.leading() != nil {
+		err := t.runPass(t.ctx)
+		if err == nil || t.p.leading() != nil {
 			t.failures = 0
 			t.passError.Store(nil)
 			return
@@ -96,7 +98,7 @@ func (p *Partition) tierIfDueLocked() {
 		}
 		t.nextPass = time.Now().Add(retry.Delay(time.Second, max(interval, 5*time.Second), t.failures))
 		if t.failures&(t.failures-1) == 0 { // powers of two
-			p.log.Warn().Err(err).Int("attempts", t.failures).Msg("tiered storage task failed, and will be retried")
+			t.p.log.Warn().Err(err).Int("attempts", t.failures).Msg("tiered storage task failed, and will be retried")
 		}
 	})
 }
@@ -113,8 +115,8 @@ func (p *Partition) Tier(ctx context.Context) error {
 	defer cancel()
 	defer context.AfterFunc(t.ctx, cancel)()
 	err := p.runExclusive(ctx, t.pass, func() error {
-		t.sweep.restart()
-		return p.tierPass(ctx)
+		t.sweeper.restart()
+		return t.runPass(ctx)
 	})
 	if err != nil {
 		return fmt.Errorf("tier %s: %w", p.label, cmp.Or(p.Err(), err))
@@ -122,16 +124,18 @@ func (p *Partition) Tier(ctx context.Context) error {
 	return nil
 }
 
-// tierPass works in rounds of one upload and one page of deletions, so that a backlog delays
+// runPass works in rounds of one upload and one page of deletions, so that a backlog delays
 // neither the other steps nor other partitions. A step that fails waits for the next pass, and this
 // one then ends within a minute.
-func (p *Partition) tierPass(ctx context.Context) error {
-	steps := [...]func(context.Context) (more bool, err error){p.applyDisabling, p.expireRemote, p.uploadNext, p.evictLocal, p.sweepRemote}
+func (t *tiering) runPass(ctx context.Context) error {
+	steps := [...]func(context.Context) (more bool, err error){
+		t.applyDisabling, t.expireRemote, t.uploader.uploadNext, t.evictLocal, t.sweeper.sweepNext,
+	}
 	var errs [len(steps)]error
-	p.tier.passEnd = p.Offsets().LastStable
+	t.passEnd = t.p.Offsets().LastStable
 	retryAt := time.Now().Add(time.Minute)
 	for again := true; again && (cmp.Or(errs[:]...) == nil || time.Now().Before(retryAt)); {
-		leave, err := p.engine.remote.enterCopier(ctx)
+		leave, err := t.p.engine.remote.enterCopier(ctx)
 		if err != nil {
 			return err
 		}
@@ -149,12 +153,12 @@ func (p *Partition) tierPass(ctx context.Context) error {
 
 // withManifest is maintain for a pass, which must not go on before f has returned. It refuses after
 // a failed manifest write, so f sees the manifest that every later leader continues from.
-func (p *Partition) withManifest(ctx context.Context, f func() error) error {
-	if err := p.lockMaintenance(ctx); err != nil {
+func (t *tiering) withManifest(ctx context.Context, f func() error) error {
+	if err := t.p.lockMaintenance(ctx); err != nil {
 		return err
 	}
-	defer p.unlockMaintenance()
-	if err := p.leading(); err != nil {
+	defer t.p.unlockMaintenance()
+	if err := t.p.leading(); err != nil {
 		return err
 	}
 	return f()
@@ -162,21 +166,21 @@ func (p *Partition) withManifest(ctx context.Context, f func() error) error {
 
 // changeTiers writes the manifest if change returns true, and then removes the files that are no
 // longer needed. The four questions are answered at manifest.write and moveLogStart.
-func (p *Partition) changeTiers(ctx context.Context, change func(*tierView) bool) error {
-	return p.withManifest(ctx, func() error {
-		v := p.tiers()
+func (t *tiering) changeTiers(ctx context.Context, change func(*tierView) bool) error {
+	return t.withManifest(ctx, func() error {
+		v := t.current()
 		if !change(&v) {
 			return nil
 		}
 		apply := func(m *manifest) { m.setTiers(v) }
-		state, err := p.recoveredState(v.nextUpload())
+		state, err := t.p.recoveredState(v.nextUpload())
 		if err == nil {
-			err = p.checkpoint(ctx, apply)
+			err = t.p.checkpoint(ctx, apply)
 		} else if v.nextUpload() <= state.end {
-			err = p.persistOrFail(state, apply)
+			err = t.p.persistOrFail(state, apply)
 		}
 		if err == nil {
-			p.showLogStart(v.logStart)
+			t.p.showLogStart(v.logStart)
 		}
 		return err
 	})
@@ -184,21 +188,21 @@ func (p *Partition) changeTiers(ctx context.Context, change func(*tierView) bool
 
 // applyDisabling drops the runs, but only if both settings ask for it: after a restore, the settings
 // can be older than the log.
-func (p *Partition) applyDisabling(ctx context.Context) (more bool, err error) {
-	t, c := &p.tier, p.Config().Remote
+func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
+	c := t.p.Config().Remote
 	drops := func(c RemoteConfig) bool { return !c.Enabled && c.DeleteOnDisable }
 	switch {
-	case len(p.tiers().Runs) == 0, c.Enabled && t.store != nil:
+	case len(t.current().Runs) == 0, c.Enabled && t.store != nil:
 		t.warned = false
 	case drops(c) && t.store != nil:
-		p.abandonRun()
-		err = p.changeTiers(ctx, func(v *tierView) bool {
+		t.uploader.abandonRun()
+		err = t.changeTiers(ctx, func(v *tierView) bool {
 			v.logStart, v.Runs, v.Repaired = v.localStart(), nil, 0
-			return drops(p.Config().Remote) && p.ownsStore()
+			return drops(t.p.Config().Remote) && t.ownsStore()
 		})
 	case !t.warned:
 		t.warned = true
-		p.log.Warn().Bool("enabled", c.Enabled).Bool("has_store", t.store != nil).
+		t.p.log.Warn().Bool("enabled", c.Enabled).Bool("has_store", t.store != nil).
 			Msg("partition keeps its remote segments, although tiered storage is disabled or has no store")
 	}
 	return false, err

@@ -75,62 +75,61 @@ func (s *sequentialReaders) takeWindow() (from, window int64) {
 }
 
 // readAhead follows a read that has consumed its blocks.
-func (p *Partition) readAhead(read *remoteSection) {
+func (r *remoteReader) readAhead(read *remoteSection) {
 	for _, e := range read.blocks {
 		e.MarkRead()
 	}
-	if p.tier.reads.readers.note(read.blocks[0].First, read.end(), read.pinned) {
-		_ = p.engine.start(p.planAhead) // fails only when the engine is closed
+	if r.readers.note(read.blocks[0].First, read.end(), read.pinned) {
+		_ = r.p.engine.start(r.planAhead) // fails only when the engine is closed
 	}
 }
 
 // planAhead also fills the windows that have moved while it waited for an index.
-func (p *Partition) planAhead() {
-	r := &p.tier.reads
+func (r *remoteReader) planAhead() {
 	for from, window := r.readers.takeWindow(); window > 0; from, window = r.readers.takeWindow() {
-		window = min(window, p.engine.remote.options.CacheBytes/2)
+		window = min(window, r.p.engine.remote.options.CacheBytes/2)
 		next, bytes := r.blocks.Missing(from, window)
 		if bytes > readAheadGet {
 			bytes -= bytes % readAheadGet
 		}
 		if bytes > 0 && bytes >= min(readAheadGet, window/2) {
-			p.loadAhead(p.tier.ctx, next, bytes, window)
+			r.loadAhead(r.tier.ctx, next, bytes, window)
 		}
 	}
 }
 
 // loadAhead starts the GETs for about so many bytes from offset on. An error only ends it: the
 // reader's own load reports that.
-func (p *Partition) loadAhead(ctx context.Context, offset, bytes, window int64) {
-	v := p.tiers()
+func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
+	v := r.tier.current()
 	var segments []RemoteSegment
 	// The indexes load in parallel, one window before their blocks. The first segment does not count.
 	for next, left := offset, window; next >= v.logStart && next < v.remoteEnd() && left > 0 && len(segments) < aheadSegments; {
-		s, err := p.segmentAt(ctx, v, next)
+		s, err := r.segmentAt(ctx, v, next)
 		if err != nil {
 			break
 		}
 		if len(segments) > 0 {
 			left -= s.Size
-			if p.tier.reads.cachedIndex(s.RemoteKey) == nil {
-				_ = p.engine.start(func() { _, _ = p.indexOf(ctx, s) })
+			if r.cachedIndex(s.RemoteKey) == nil {
+				_ = r.p.engine.start(func() { _, _ = r.indexOf(ctx, s) })
 			}
 		}
 		segments, next = append(segments, s), v.endOf(s.RemoteKey)
 	}
 	for _, s := range segments {
-		index, err := p.indexOf(ctx, s)
+		index, err := r.indexOf(ctx, s)
 		if err != nil {
 			return
 		}
-		if bytes = p.loadBlocksAhead(s.RemoteKey, index, offset, min(v.endOf(s.RemoteKey), v.remoteEnd()), bytes); bytes <= 0 {
+		if bytes = r.loadBlocksAhead(s.RemoteKey, index, offset, min(v.endOf(s.RemoteKey), v.remoteEnd()), bytes); bytes <= 0 {
 			return
 		}
 	}
 }
 
 // loadBlocksAhead loads blocks of the offsets [from, to), and returns how much is left of bytes.
-func (p *Partition) loadBlocksAhead(key RemoteKey, index *object.Index, from, to, bytes int64) int64 {
+func (r *remoteReader) loadBlocksAhead(key RemoteKey, index *object.Index, from, to, bytes int64) int64 {
 	var get []blockLoad
 	for _, b := range index.From(from) {
 		if b.First >= to {
@@ -138,7 +137,7 @@ func (p *Partition) loadBlocksAhead(key RemoteKey, index *object.Index, from, to
 		}
 		load := newBlockLoad(index, b)
 		if bytes -= b.Size; bytes >= 0 || b.First <= from {
-			load.entry = p.tier.reads.blocks.LoadAhead(load.cacheRange())
+			load.entry = r.blocks.LoadAhead(load.cacheRange())
 		}
 		if load.entry == nil {
 			if b.First <= from { // the reader has asked for it meanwhile
@@ -148,13 +147,13 @@ func (p *Partition) loadBlocksAhead(key RemoteKey, index *object.Index, from, to
 			break
 		}
 		if len(get) > 0 && b.Position+b.Size-get[0].Position > readAheadGet {
-			p.startDownload(key, get)
+			r.startDownload(key, get)
 			get = nil
 		}
 		get = append(get, load)
 	}
 	if len(get) > 0 {
-		p.startDownload(key, get)
+		r.startDownload(key, get)
 	}
 	return bytes
 }

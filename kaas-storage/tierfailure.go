@@ -28,21 +28,21 @@ type readFailure struct {
 // a remote read has failed, or nil. A read's error ends when its offset is downloaded or deleted, or
 // five minutes after the last attempt. It takes no lock and makes no call.
 func (p *Partition) RemoteError() error {
-	v := p.tiers()
+	v := p.tier.current()
 	if err := p.tier.passError.Load(); err != nil && (v.inUse || p.config.Load().Remote.Enabled) {
 		return *err
 	}
-	if f := p.tier.reads.failure.Load(); f != nil && f.offset >= v.logStart && time.Since(f.at) < readFailureAge {
+	if f := p.tier.reader.failure.Load(); f != nil && f.offset >= v.logStart && time.Since(f.at) < readFailureAge {
 		return f.err
 	}
 	return nil
 }
 
 // reportFailedRead counts damage separately, because the requests that find it can all succeed.
-func (p *Partition) reportFailedRead(offset int64, err error) {
-	p.tier.reads.failure.Store(&readFailure{offset, time.Now(), err})
+func (r *remoteReader) reportFailedRead(offset int64, err error) {
+	r.failure.Store(&readFailure{offset, time.Now(), err})
 	if isDamagedObject(err) {
-		p.engine.remote.store.metrics.requests.Add(p.tier.ctx, 1,
+		r.p.engine.remote.store.metrics.requests.Add(r.tier.ctx, 1,
 			metric.WithAttributes(attribute.String("operation", storeGet.name), attribute.String("outcome", "damaged")))
 	}
 }
@@ -52,7 +52,7 @@ func isDamagedObject(err error) bool {
 		errors.Is(err, remote.ErrNotFound) || errors.Is(err, remote.ErrRange)
 }
 
-func (r *remoteReads) clearFailure(downloaded object.Block) {
+func (r *remoteReader) clearFailure(downloaded object.Block) {
 	if f := r.failure.Load(); f != nil && downloaded.First <= f.offset && f.offset < downloaded.End {
 		r.failure.CompareAndSwap(f, nil)
 	}

@@ -83,8 +83,8 @@ var errMissingSegment = errors.New("a remote segment is missing")
 
 // listHeld returns the segment of a tiered offset, and those that follow it without a gap on the
 // same page of a new listing.
-func (p *Partition) listHeld(ctx context.Context, v tierView, offset int64, pageSize int) (held []RemoteSegment, err error) {
-	store, prefix := p.tier.store, p.tier.prefix
+func (t *tiering) listHeld(ctx context.Context, v tierView, offset int64, pageSize int) (held []RemoteSegment, err error) {
+	store, prefix := t.store, t.prefix
 	if store == nil {
 		return nil, errNoStore
 	}
@@ -134,10 +134,10 @@ func (v tierView) beforeTruncated(held []RemoteSegment) []RemoteSegment {
 
 // heldSegments iterates over the segments of the tiered offsets [from, to), from new listings. It
 // skips none: a missing one is errMissingSegment, and ends the iteration like any error.
-func (p *Partition) heldSegments(ctx context.Context, v tierView, from, to int64) iter.Seq2[RemoteSegment, error] {
+func (t *tiering) heldSegments(ctx context.Context, v tierView, from, to int64) iter.Seq2[RemoteSegment, error] {
 	return func(yield func(RemoteSegment, error) bool) {
 		for offset := from; offset < to; {
-			held, err := p.listHeld(ctx, v, offset, remote.PageSize)
+			held, err := t.listHeld(ctx, v, offset, remote.PageSize)
 			if err != nil {
 				yield(RemoteSegment{}, err)
 				return

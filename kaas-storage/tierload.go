@@ -32,8 +32,11 @@ const (
 	elementMemory = 56
 )
 
-// remoteReads is a partition's share of the remote cache, and the loads that fill it.
-type remoteReads struct {
+// remoteReader is a partition's share of the remote cache, and the loads that fill it.
+type remoteReader struct {
+	p    *Partition
+	tier *tiering
+
 	blocks, indexes, listings *rangecache.Set
 	metadata                  singleflight.Group
 	readers                   sequentialReaders
@@ -44,12 +47,14 @@ type remoteReads struct {
 	warned time.Time
 }
 
-func (r *remoteReads) open(shared *remoteTier) {
+func (r *remoteReader) open(t *tiering) {
+	r.p, r.tier = t.p, t
+	shared := t.p.engine.remote
 	r.blocks, r.indexes, r.listings = shared.blocks.NewSet(), shared.metadata.NewSet(), shared.metadata.NewSet()
 	r.loads = map[int64]error{}
 }
 
-func (r *remoteReads) close() {
+func (r *remoteReader) close() {
 	r.blocks.Close()
 	r.indexes.Close()
 	r.listings.Close()
@@ -59,67 +64,65 @@ func (r *remoteReads) close() {
 func remoteError(cause error) error { return fmt.Errorf("%w: %s", ErrRemote, cause.Error()) }
 
 // startLoad returns the error for a read that has missed the cache.
-func (p *Partition) startLoad(offset int64) error {
-	if err := p.Err(); err != nil {
+func (r *remoteReader) startLoad(offset int64) error {
+	if err := r.p.Err(); err != nil {
 		return err
 	}
-	r := &p.tier.reads
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if err := r.loads[offset]; err != nil || len(r.loads) >= maxLoads {
 		return cmp.Or(err, ErrNotCached)
 	}
-	r.loads[offset] = cmp.Or(p.engine.start(func() { p.load(offset) }), ErrNotCached)
+	r.loads[offset] = cmp.Or(r.p.engine.start(func() { r.load(offset) }), ErrNotCached)
 	return r.loads[offset]
 }
 
 // load outlives the read that has started it.
-func (p *Partition) load(offset int64) {
-	r, ctx := &p.tier.reads, p.tier.ctx
-	e, err := p.loadBlock(ctx, offset)
+func (r *remoteReader) load(offset int64) {
+	ctx := r.tier.ctx
+	e, err := r.loadBlock(ctx, offset)
 	if err == nil {
 		e.Release(false)
-	} else if ctx.Err() == nil && offset >= p.tiers().logStart {
-		p.noteFailedLoad(offset, err)
+	} else if ctx.Err() == nil && offset >= r.tier.current().logStart {
+		r.noteFailedLoad(offset, err)
 		_ = retry.Sleep(ctx, failureMemory)
 	}
 	r.mu.Lock()
 	delete(r.loads, offset)
 	r.mu.Unlock()
-	p.notify()
+	r.p.notify()
 }
 
-func (p *Partition) noteFailedLoad(offset int64, err error) {
-	defer p.notify()
-	p.reportFailedRead(offset, fmt.Errorf("offset %d: %w", offset, err))
-	r := &p.tier.reads
+func (r *remoteReader) noteFailedLoad(offset int64, err error) {
+	defer r.p.notify()
+	r.reportFailedRead(offset, fmt.Errorf("offset %d: %w", offset, err))
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.loads[offset] = remoteError(err)
 	if time.Since(r.warned) >= tellAgain {
 		r.warned = time.Now()
-		p.log.Warn().Err(err).Int64("offset", offset).Msg("read from remote store failed")
+		r.p.log.Warn().Err(err).Int64("offset", offset).Msg("read from remote store failed")
 	}
 }
 
 // loadBlock returns the block of a tiered offset, pinned. Without anything cached it makes three
 // requests: for a listing, the index and the block.
-func (p *Partition) loadBlock(ctx context.Context, offset int64) (*rangecache.Entry, error) {
-	if e := p.tier.reads.blocks.Pin(offset); e != nil {
+func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache.Entry, error) {
+	if e := r.blocks.Pin(offset); e != nil {
 		return e, nil
 	}
-	s, err := p.segmentAt(ctx, p.tiers(), offset)
+	s, err := r.segmentAt(ctx, r.tier.current(), offset)
 	if err != nil {
 		return nil, err
 	}
-	index, err := p.indexOf(ctx, s)
+	index, err := r.indexOf(ctx, s)
 	if err != nil {
 		return nil, err
 	}
 	load := newBlockLoad(index, index.From(offset)[0])
-	e, created := p.tier.reads.blocks.Load(load.cacheRange())
+	e, created := r.blocks.Load(load.cacheRange())
 	if load.entry = e; created {
-		p.startDownload(s.RemoteKey, []blockLoad{load})
+		r.startDownload(s.RemoteKey, []blockLoad{load})
 	}
 	if err := e.AwaitValue(ctx); err != nil {
 		e.Release(false)
@@ -129,14 +132,14 @@ func (p *Partition) loadBlock(ctx context.Context, offset int64) (*rangecache.En
 }
 
 // loadMetadata shares a load among its callers. It goes on if ctx ends.
-func loadMetadata[T any](ctx context.Context, p *Partition, name string, load func(context.Context) (T, error)) (value T, err error) {
-	t, slots := &p.tier, p.engine.remote.metadataSlots
-	loaded := t.reads.metadata.DoChan(name, func() (any, error) {
-		if err := slots.Acquire(t.ctx, 1); err != nil {
+func loadMetadata[T any](ctx context.Context, r *remoteReader, name string, load func(context.Context) (T, error)) (value T, err error) {
+	slots := r.p.engine.remote.metadataSlots
+	loaded := r.metadata.DoChan(name, func() (any, error) {
+		if err := slots.Acquire(r.tier.ctx, 1); err != nil {
 			return nil, err
 		}
 		defer slots.Release(1)
-		return load(t.ctx)
+		return load(r.tier.ctx)
 	})
 	select {
 	case result := <-loaded:
@@ -147,14 +150,14 @@ func loadMetadata[T any](ctx context.Context, p *Partition, name string, load fu
 	}
 }
 
-func (p *Partition) segmentAt(ctx context.Context, v tierView, offset int64) (RemoteSegment, error) {
-	cache := p.tier.reads.listings
+func (r *remoteReader) segmentAt(ctx context.Context, v tierView, offset int64) (RemoteSegment, error) {
+	cache := r.listings
 	cached, _ := cache.Get(offset).([]RemoteSegment)
 	if i := slices.IndexFunc(cached, func(s RemoteSegment) bool { return v.serves(s.RemoteKey, offset) }); i >= 0 {
 		return cached[i], nil
 	}
-	return loadMetadata(ctx, p, strconv.FormatInt(offset, 10), func(ctx context.Context) (RemoteSegment, error) {
-		held, err := p.listHeld(ctx, v, offset, cachedPage)
+	return loadMetadata(ctx, r, strconv.FormatInt(offset, 10), func(ctx context.Context) (RemoteSegment, error) {
+		held, err := r.tier.listHeld(ctx, v, offset, cachedPage)
 		if err != nil {
 			return RemoteSegment{}, err
 		}
@@ -169,30 +172,29 @@ type cachedIndex struct {
 }
 
 // cachedIndex returns nil if the index must be loaded.
-func (r *remoteReads) cachedIndex(key RemoteKey) *object.Index {
+func (r *remoteReader) cachedIndex(key RemoteKey) *object.Index {
 	if cached, _ := r.indexes.Get(key.Base).(cachedIndex); cached.key == key {
 		return cached.index
 	}
 	return nil
 }
 
-func (p *Partition) indexOf(ctx context.Context, s RemoteSegment) (*object.Index, error) {
-	t := &p.tier
-	if index := t.reads.cachedIndex(s.RemoteKey); index != nil {
+func (r *remoteReader) indexOf(ctx context.Context, s RemoteSegment) (*object.Index, error) {
+	if index := r.cachedIndex(s.RemoteKey); index != nil {
 		return index, nil
 	}
-	key := t.prefix + s.String()
-	return loadMetadata(ctx, p, key, func(ctx context.Context) (*object.Index, error) {
-		index, err := object.ReadIndex(objectReader(ctx, t.store, key), s.Size)
+	key := r.tier.prefix + s.String()
+	return loadMetadata(ctx, r, key, func(ctx context.Context) (*object.Index, error) {
+		index, err := object.ReadIndex(objectReader(ctx, r.tier.store, key), s.Size)
 		if err == nil && (index.Base != s.Base || index.End() != s.End) {
 			err = fmt.Errorf("%w: it has offsets %d to %d", object.ErrDamaged, index.Base, index.End()-1)
 		}
 		if err != nil {
-			t.reads.listings.Forget(s.Base) // a restored object has another size than a truncated one
+			r.listings.Forget(s.Base) // a restored object has another size than a truncated one
 			return nil, fmt.Errorf("read index of %s: %w", key, err)
 		}
 		size := entryMemory + elementMemory*int64(len(index.Blocks)+len(index.Aborted))
-		t.reads.indexes.Add(rangecache.Range{First: s.Base, End: s.End, Size: size}, cachedIndex{s.RemoteKey, index})
+		r.indexes.Add(rangecache.Range{First: s.Base, End: s.End, Size: size}, cachedIndex{s.RemoteKey, index})
 		return index, nil
 	})
 }
@@ -225,16 +227,16 @@ func (l blockLoad) cacheRange() rangecache.Range {
 }
 
 // startDownload loads consecutive blocks of one object with one GET, and finishes their entries.
-func (p *Partition) startDownload(k RemoteKey, loads []blockLoad) {
-	t, key := &p.tier, p.tier.prefix+k.String()
+func (r *remoteReader) startDownload(k RemoteKey, loads []blockLoad) {
+	key := r.tier.prefix + k.String()
 	failRest := func(err error) {
 		for _, l := range loads {
 			l.entry.Finish(nil, fmt.Errorf("read %s: %w", key, err))
 		}
 	}
-	err := p.engine.start(func() {
+	err := r.p.engine.start(func() {
 		failRest(retrySilent(func() (err error) {
-			loads, err = p.download(t.ctx, key, loads)
+			loads, err = r.download(r.tier.ctx, key, loads)
 			return err
 		}))
 	})
@@ -244,14 +246,14 @@ func (p *Partition) startDownload(k RemoteKey, loads []blockLoad) {
 }
 
 // download finishes each block as it arrives, and returns the others.
-func (p *Partition) download(ctx context.Context, key string, loads []blockLoad) (rest []blockLoad, err error) {
+func (r *remoteReader) download(ctx context.Context, key string, loads []blockLoad) (rest []blockLoad, err error) {
 	first, last := loads[0], loads[len(loads)-1]
 	if err := first.entry.AwaitMemory(ctx); err != nil {
 		return loads, err
 	}
 	var body io.ReadCloser // an empty block does not read it
 	if size := last.Position + last.Size - first.Position; size > 0 {
-		if body, err = p.tier.store.Get(ctx, key, first.Position, size); err != nil {
+		if body, err = r.tier.store.Get(ctx, key, first.Position, size); err != nil {
 			return loads, err
 		}
 		defer body.Close()
@@ -264,7 +266,7 @@ func (p *Partition) download(ctx context.Context, key string, loads []blockLoad)
 		if err := cmp.Or(l.Verify(data), checkFraming(data)); err != nil {
 			return loads[i:], err
 		}
-		p.tier.reads.clearFailure(l.Block)
+		r.clearFailure(l.Block)
 		l.entry.Finish(&remoteBlock{data: data, aborted: l.aborted}, nil)
 	}
 	return nil, nil

@@ -39,11 +39,11 @@ func (u *upload) body(batches io.Reader) remote.Body {
 	return remote.Body{Reader: io.MultiReader(batches, bytes.NewReader(u.suffix)), Size: size, MD5: [md5.Size]byte(u.sum.Sum(nil))}
 }
 
-// buildUpload describes the next segment, which ends at limit or earlier. It returns nil if the log
+// build describes the next segment, which ends at limit or earlier. It returns nil if the log
 // start has passed it.
-func (p *Partition) buildUpload(ctx context.Context, limit int64) (*upload, error) {
-	segments := *p.segments.Load() // before the log start, so that no file above that is missing
-	key := p.nextKey(p.tiers())
+func (up *uploader) build(ctx context.Context, limit int64) (*upload, error) {
+	segments := *up.p.segments.Load() // before the log start, so that no file above that is missing
+	key := up.nextKey(up.tier.current())
 	key.End, key.Timestamp = key.Base, batch.NoTimestamp
 	u, modified := &upload{key: key, index: object.Index{Base: key.Base}, sum: md5.New()}, int64(0)
 	for _, s := range segmentsFrom(segments, key.Base) {
@@ -51,7 +51,7 @@ func (p *Partition) buildUpload(ctx context.Context, limit int64) (*upload, erro
 		if end <= u.key.End {
 			continue
 		}
-		err := p.addFile(ctx, u, s, end)
+		err := up.addFile(ctx, u, s, end)
 		if err != nil && (u.key.End == key.Base || !errors.As(err, new(*CorruptionError))) {
 			return nil, err // otherwise the batches before the damage are uploaded first
 		}
@@ -62,19 +62,19 @@ func (p *Partition) buildUpload(ctx context.Context, limit int64) (*upload, erro
 	if u.key.Timestamp < 0 {
 		u.key.Timestamp = max(modified, 0)
 	}
-	if err := p.enterVolume(); err != nil {
+	if err := up.p.enterVolume(); err != nil {
 		return nil, err
 	}
-	aborted, err := p.AbortedIn(u.key.Base, u.key.End)
-	p.volume.leave()
-	v := p.tiers() // after AbortedIn, which leaves out what the log start has passed
+	aborted, err := up.p.AbortedIn(u.key.Base, u.key.End)
+	up.p.volume.leave()
+	v := up.tier.current() // after AbortedIn, which leaves out what the log start has passed
 	if err != nil || u.key.End == u.key.Base || !v.continuedBy(u.key) {
 		return nil, err
 	}
 	for _, a := range aborted {
 		u.index.Aborted = append(u.index.Aborted, object.Aborted(a))
 	}
-	recovery, err := p.recoveryData(v, u)
+	recovery, err := up.recoveryData(v, u)
 	if err != nil {
 		return nil, err
 	}
@@ -85,13 +85,13 @@ func (p *Partition) buildUpload(ctx context.Context, limit int64) (*upload, erro
 }
 
 // addFile adds the batches of s that are below end, until the upload is full.
-func (p *Partition) addFile(ctx context.Context, u *upload, s *segment, end int64) error {
-	defer p.doneWith(s)
-	part, err := p.partFrom(s, u.key.End)
+func (up *uploader) addFile(ctx context.Context, u *upload, s *segment, end int64) error {
+	defer up.p.doneWith(s)
+	part, err := up.partFrom(s, u.key.End)
 	if err != nil {
 		return err
 	}
-	reader := uploadReader{ctx: ctx, p: p, parts: []uploadPart{part}}
+	reader := uploadReader{ctx: ctx, p: up.p, parts: []uploadPart{part}}
 	part.to = part.from
 	defer func() { u.parts = append(u.parts, part) }()
 	for u.key.End < end {
@@ -137,14 +137,14 @@ func (u *upload) add(b batch.Batch, s *segment) bool {
 }
 
 // partFrom returns the readable batches of s that end above offset.
-func (p *Partition) partFrom(s *segment, offset int64) (part uploadPart, err error) {
+func (up *uploader) partFrom(s *segment, offset int64) (part uploadPart, err error) {
 	if part = (uploadPart{segment: s, to: s.committed.Load()}); offset <= s.base {
 		return part, nil
 	}
-	if err := p.enterVolume(); err != nil {
+	if err := up.p.enterVolume(); err != nil {
 		return part, err
 	}
-	defer p.volume.leave()
+	defer up.p.volume.leave()
 	file, err := s.log.acquire()
 	if err != nil {
 		return part, s.fail("open segment", err)

@@ -41,19 +41,19 @@ func (p *Partition) ReadWait(ctx context.Context, offset int64, o ReadOptions) (
 	}
 }
 
-// readRemote reads from the cache. If the log has a gap at offset, next is the end of the gap.
-func (p *Partition) readRemote(offset int64, o ReadOptions) (section *Section, next int64, err error) {
-	if start := p.tiers().logStart; offset < start {
+// read reads from the cache. If the log has a gap at offset, next is the end of the gap.
+func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next int64, err error) {
+	if start := r.tier.current().logStart; offset < start {
 		return nil, 0, belowLogStart(offset, start)
 	}
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, 0, nil
 	}
-	first := p.tier.reads.blocks.Pin(offset)
+	first := r.blocks.Pin(offset)
 	if first == nil {
-		return nil, 0, p.startLoad(offset)
+		return nil, 0, r.startLoad(offset)
 	}
-	data, pinnable := blockOf(first).from(offset), p.engine.remote.options.CacheBytes/4-o.Pinned
+	data, pinnable := blockOf(first).from(offset), r.p.engine.remote.options.CacheBytes/4-o.Pinned
 	switch {
 	case len(data) == 0:
 		first.Release(false)
@@ -63,13 +63,13 @@ func (p *Partition) readRemote(offset int64, o ReadOptions) (section *Section, n
 		return nil, 0, ErrNotCached
 	}
 	size := o.cut(int64(len(data)), batchSize(data))
-	r := &remoteSection{blocks: []*rangecache.Entry{first}, pinned: first.Size, whole: size == int64(len(data))}
-	if r.whole {
-		size += r.extend(p.tier.reads.blocks, o.cut(unbounded, 0)-size, pinnable)
-		p.readAhead(r)
+	s := &remoteSection{blocks: []*rangecache.Entry{first}, pinned: first.Size, whole: size == int64(len(data))}
+	if s.whole {
+		size += s.extend(r.blocks, o.cut(unbounded, 0)-size, pinnable)
+		r.readAhead(s)
 	}
-	more := !r.whole || r.end() < o.limit(p.Offsets())
-	return &Section{partition: p, from: offset, remote: r, offset: int64(len(blockOf(first).data) - len(data)), size: size, more: more}, 0, nil
+	more := !s.whole || s.end() < o.limit(r.p.Offsets())
+	return &Section{partition: r.p, from: offset, remote: s, offset: int64(len(blockOf(first).data) - len(data)), size: size, more: more}, 0, nil
 }
 
 // extend adds the next blocks that are cached and fit whole, and returns their size.
@@ -140,7 +140,7 @@ func (s *Section) Aborted() ([]AbortedTransaction, error) {
 		return nil, err
 	}
 	found, err := p.AbortedIn(s.from, min(end, p.Offsets().LastStable))
-	if start := p.tiers().logStart; s.from < start {
+	if start := p.tier.current().logStart; s.from < start {
 		return nil, belowLogStart(s.from, start)
 	}
 	if errors.Is(err, ErrNotCached) {

@@ -18,12 +18,12 @@ type recoveryData struct {
 }
 
 // recoveryData is called while the upload's index ends with its last batch.
-func (p *Partition) recoveryData(v tierView, u *upload) ([]byte, error) {
+func (up *uploader) recoveryData(v tierView, u *upload) ([]byte, error) {
 	end := u.key.End
-	m := &manifest{Epoch: p.claim.epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}
-	p.mu.Lock()
-	m.LeaderEpochs, m.Mirror = p.epochs.below(end), p.mirror.state
-	p.mu.Unlock()
+	m := &manifest{Epoch: up.p.claim.epoch, OwnFirst: end, RecoveryPoint: end, RecoverySegment: end}
+	up.p.mu.Lock()
+	m.LeaderEpochs, m.Mirror = up.p.epochs.below(end), up.p.mirror.state
+	up.p.mu.Unlock()
 	if m.Mirror.FillersEnd = min(m.Mirror.FillersEnd, end); m.Mirror.LastEnd > end {
 		m.Mirror.LastEpoch, m.Mirror.LastEnd = m.LeaderEpochs.last(), u.index.End()
 	}
@@ -34,7 +34,7 @@ func (p *Partition) recoveryData(v tierView, u *upload) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return json.Marshal(recoveryData{Description: p.Config().Remote.Description, Manifest: encoded})
+	return json.Marshal(recoveryData{Description: up.p.Config().Remote.Description, Manifest: encoded})
 }
 
 // below returns a copy without the epochs that begin at or after end.

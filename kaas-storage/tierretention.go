@@ -38,44 +38,44 @@ func (r remoteRetention) expired(runs []RemoteRun, position, timestamp int64) bo
 
 // expireRemote applies retention while the oldest records are only in the store. From then on,
 // Partition.retain judges the local files.
-func (p *Partition) expireRemote(ctx context.Context) (more bool, err error) {
-	v, config := p.tiers(), p.Config()
+func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
+	v, config := t.current(), t.p.Config()
 	if len(v.Runs) == 0 {
 		return false, nil
 	}
-	config.Delete = config.Delete && v.needsStore() && !p.Following()
-	r := remoteRetention{view: v, config: &config, now: p.now()}
-	r.untiered, err = p.untieredBytes(v) // 0 after an error, which keeps more
+	config.Delete = config.Delete && v.needsStore() && !t.p.Following()
+	r := remoteRetention{view: v, config: &config, now: t.p.now()}
+	r.untiered, err = t.untieredBytes(v) // 0 after an error, which keeps more
 	start := v.logStart
 	for runs := v.Runs; len(runs) > 0 && r.expired(runs, runs[0].Bytes, runs[0].MaxTimestamp); runs = runs[1:] {
 		start = runs[0].End
 	}
-	if start == v.logStart && p.tier.store != nil {
+	if start == v.logStart && t.store != nil {
 		var failed error
-		start, failed = p.firstRetained(ctx, r)
+		start, failed = t.firstRetained(ctx, r)
 		err = cmp.Or(failed, err)
 	}
 	if start == v.logStart {
 		return false, err
 	}
-	return true, p.changeTiers(ctx, func(v *tierView) bool {
+	return true, t.changeTiers(ctx, func(v *tierView) bool {
 		v.logStart = max(v.logStart, start)
-		now := p.Config() // a listing can take long
+		now := t.p.Config() // a listing can take long
 		return now.Delete && now.RetentionAge == config.RetentionAge && now.RetentionBytes == config.RetentionBytes
 	})
 }
 
 // firstRetained judges the oldest segments by their keys, one page at most. It stops at a missing
 // one, whose age is unknown.
-func (p *Partition) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
+func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
 	v, start := r.view, r.view.logStart
 	keeps := func(s *oldestSegment) bool { return !r.expired(v.runsFrom(start), s.endPosition, s.Timestamp) }
-	if s := p.tier.oldest.Load(); s != nil && v.serves(s.RemoteKey, start) && keeps(s) {
+	if s := t.oldest.Load(); s != nil && v.serves(s.RemoteKey, start) && keeps(s) {
 		return start, nil
 	}
-	held, err := p.listHeld(ctx, v, start, remote.PageSize)
+	held, err := t.listHeld(ctx, v, start, remote.PageSize)
 	if errors.Is(err, errMissingSegment) && !v.needsStore() {
-		return start, p.uploadAgain(ctx, start, err)
+		return start, t.uploadAgain(ctx, start, err)
 	}
 	for i, listed := range held {
 		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: v.runsFrom(start)[0].Bytes}
@@ -85,7 +85,7 @@ func (p *Partition) firstRetained(ctx context.Context, r remoteRetention) (int64
 			break // the next page says how large it is
 		}
 		if keeps(s) {
-			p.tier.oldest.Store(s)
+			t.oldest.Store(s)
 			break
 		}
 		start = v.endOf(s.RemoteKey)
@@ -94,16 +94,16 @@ func (p *Partition) firstRetained(ctx context.Context, r remoteRetention) (int64
 }
 
 // localRetentionStart is the end of the last file up to limit that local retention would remove.
-func (p *Partition) localRetentionStart(limit int64) (start int64, err error) {
-	c, now := p.Config().Remote, p.now()
+func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
+	c, now := t.p.Config().Remote, t.p.now()
 	if c.LocalRetentionBytes == 0 {
 		c.LocalRetentionBytes = 1 // keeps the active file, or each append would cause an upload
 	}
-	err = p.withFiles(func() (err error) {
-		segments := *p.segments.Load()
+	err = t.p.withFiles(func() (err error) {
+		segments := *t.p.segments.Load()
 		start, err = expiredEnd(segments, c.LocalRetentionAge, c.LocalRetentionBytes, limit, now)
 		for _, s := range segments {
-			if end := s.end.Load(); end <= min(limit, p.tier.pressure.Load()) {
+			if end := s.end.Load(); end <= min(limit, t.pressure.Load()) {
 				start = max(start, end)
 			}
 		}
@@ -114,47 +114,47 @@ func (p *Partition) localRetentionStart(limit int64) (start int64, err error) {
 
 // evictLocal applies local retention, but only to records that a new listing shows: a manifest from
 // a backup can hold segments that were deleted since.
-func (p *Partition) evictLocal(ctx context.Context) (more bool, err error) {
-	v := p.tiers()
-	allowed := func() bool { return p.config.Load().uploads() && p.ownsStore() }
+func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
+	v := t.current()
+	allowed := func() bool { return t.p.config.Load().uploads() && t.ownsStore() }
 	if !allowed() || v.nextUpload() == v.localStart() {
 		return false, nil
 	}
-	start, err := p.localRetentionStart(v.nextUpload())
+	start, err := t.localRetentionStart(v.nextUpload())
 	if err != nil || start <= v.localStart() {
 		return false, err
 	}
 	listed := v.localStart()
-	for s, err := range p.heldSegments(ctx, v, listed, start) {
+	for s, err := range t.heldSegments(ctx, v, listed, start) {
 		if errors.Is(err, errMissingSegment) {
-			return true, p.uploadAgain(ctx, listed, err)
+			return true, t.uploadAgain(ctx, listed, err)
 		}
 		if err != nil {
 			return false, err
 		}
 		listed = v.endOf(s.RemoteKey)
 	}
-	freed := p.bytesBelow(start)
-	err = p.changeTiers(ctx, func(v *tierView) bool {
+	freed := t.p.bytesBelow(start)
+	err = t.changeTiers(ctx, func(v *tierView) bool {
 		v.LocalStart = start
 		return allowed()
 	})
-	p.engine.metrics.freed.Add(ctx, freed-p.bytesBelow(start), volumeAttribute(p.volume))
+	t.p.engine.metrics.freed.Add(ctx, freed-t.p.bytesBelow(start), volumeAttribute(t.p.volume))
 	return false, err
 }
 
 // uploadAgain ends the runs at the offset of a missing segment, if the local files have all records
 // from there on. It still returns an error, so that a store that loses every object gets a backoff.
-func (p *Partition) uploadAgain(ctx context.Context, offset int64, missing error) error {
-	if offset < p.tiers().remoteEnd() || !p.ownsStore() {
+func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) error {
+	if offset < t.current().remoteEnd() || !t.ownsStore() {
 		return missing
 	}
-	listed, err := ListRemoteSegments(ctx, p.tier.store, p.tier.prefix)
+	listed, err := ListRemoteSegments(ctx, t.store, t.prefix)
 	if err != nil {
 		return err
 	}
-	p.abandonRun()
-	err = p.changeTiers(ctx, func(v *tierView) bool {
+	t.uploader.abandonRun()
+	err = t.changeTiers(ctx, func(v *tierView) bool {
 		v.cut(offset, listed)
 		return true
 	})

@@ -14,7 +14,7 @@ type Tiers struct {
 
 // Tiers takes no lock and makes no call.
 func (p *Partition) Tiers() Tiers {
-	v := p.tiers()
+	v := p.tier.current()
 	t := Tiers{LocalStart: v.localStart(), TieredEnd: -1, LocalBytes: p.Size(), Remote: v.inUse}
 	for _, run := range v.Runs {
 		t.TieredEnd, t.RemoteBytes = run.End, t.RemoteBytes+run.Bytes
@@ -27,7 +27,7 @@ func (p *Partition) Tiers() Tiers {
 		if known := p.tier.boundary.Load(); known != nil {
 			at.segment, at.position = known.segment, known.position
 		}
-		t.CopyLagBytes = p.bytesFrom(at)
+		t.CopyLagBytes = p.tier.bytesFrom(at)
 	}
 	return t
 }
@@ -40,8 +40,8 @@ type logPosition struct {
 }
 
 // bytesFrom is the size of the local batches from a position on.
-func (p *Partition) bytesFrom(at logPosition) (size int64) {
-	for _, s := range segmentsFrom(*p.segments.Load(), at.offset) {
+func (t *tiering) bytesFrom(at logPosition) (size int64) {
+	for _, s := range segmentsFrom(*t.p.segments.Load(), at.offset) {
 		if s.base >= at.offset {
 			size += s.committed.Load()
 		} else if s == at.segment && s.end.Load() > at.offset {
@@ -51,10 +51,10 @@ func (p *Partition) bytesFrom(at logPosition) (size int64) {
 	return size
 }
 
-func (p *Partition) positionOf(offset int64) (logPosition, error) {
+func (t *tiering) positionOf(offset int64) (logPosition, error) {
 	at := logPosition{offset: offset}
-	err := p.withFiles(func() error {
-		segments := segmentsFrom(*p.segments.Load(), offset)
+	err := t.p.withFiles(func() error {
+		segments := segmentsFrom(*t.p.segments.Load(), offset)
 		if len(segments) == 0 || segments[0].base >= offset {
 			return nil
 		}
@@ -72,15 +72,15 @@ func (p *Partition) positionOf(offset int64) (logPosition, error) {
 }
 
 // untieredBytes is the size of the batches that only the volume has.
-func (p *Partition) untieredBytes(v tierView) (int64, error) {
-	at := p.tier.boundary.Load()
-	if at == nil || at.offset != v.nextUpload() || len(v.Runs) == 0 && p.cleaned.Load() > at.offset {
-		found, err := p.positionOf(v.nextUpload())
+func (t *tiering) untieredBytes(v tierView) (int64, error) {
+	at := t.boundary.Load()
+	if at == nil || at.offset != v.nextUpload() || len(v.Runs) == 0 && t.p.cleaned.Load() > at.offset {
+		found, err := t.positionOf(v.nextUpload())
 		if err != nil {
 			return 0, err
 		}
 		at = &found
-		p.tier.boundary.Store(at)
+		t.boundary.Store(at)
 	}
-	return p.bytesFrom(*at), nil
+	return t.bytesFrom(*at), nil
 }

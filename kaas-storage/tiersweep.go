@@ -17,9 +17,11 @@ const (
 
 var errNotOwner = errors.New("this broker no longer owns the remote store")
 
-// sweepState says which keys are listed next: those below the log start when that has moved, and
-// all of them from time to time.
-type sweepState struct {
+// sweeper deletes the objects that are no part of the log. It lists those below the log start when
+// that has moved, and all of them from time to time. Only a pass uses it.
+type sweeper struct {
+	p       *Partition
+	tier    *tiering
 	below   int64 // the log start of the last finished sweep
 	fullAt  time.Time
 	current *sweep
@@ -35,7 +37,7 @@ type sweep struct {
 	diverged int // keys that are kept although the log does not hold them
 }
 
-func (s *sweepState) restart() { s.current, s.fullAt = nil, time.Now() }
+func (w *sweeper) restart() { w.current, w.fullAt = nil, time.Now() }
 
 // afterLatePuts is when the PUTs that are in flight now have probably ended: by default in 5 minutes.
 func (r *remoteTier) afterLatePuts() time.Time {
@@ -43,59 +45,58 @@ func (r *remoteTier) afterLatePuts() time.Time {
 }
 
 // doneWithStore reports whether only garbage can be left in the store.
-func (p *Partition) doneWithStore() bool {
-	return !p.Config().Remote.Enabled && len(p.tiers().Runs) == 0 && p.tier.pending == nil
+func (w *sweeper) doneWithStore() bool {
+	return !w.p.Config().Remote.Enabled && len(w.tier.current().Runs) == 0 && w.tier.uploader.pending == nil
 }
 
-// sweepRemote deletes the garbage on one page of a listing. No other code deletes objects.
-func (p *Partition) sweepRemote(ctx context.Context) (more bool, err error) {
-	t, v := &p.tier, p.tiers()
-	if !v.inUse || !p.ownsStore() {
+// sweepNext deletes the garbage on one page of a listing. No other code deletes objects.
+func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
+	v := w.tier.current()
+	if !v.inUse || !w.tier.ownsStore() {
 		return false, nil
 	}
-	if t.sweep.current == nil {
-		final := p.doneWithStore()
-		full := final || !time.Now().Before(t.sweep.fullAt)
+	if w.current == nil {
+		final := w.doneWithStore()
+		full := final || !time.Now().Before(w.fullAt)
 		if full {
-			t.sweep.fullAt = time.Now().Add(fullSweepInterval)
-		} else if v.logStart == t.sweep.below {
+			w.fullAt = time.Now().Add(fullSweepInterval)
+		} else if v.logStart == w.below {
 			return false, nil
 		}
-		t.sweep.current = &sweep{logStart: v.logStart, full: full, final: final}
+		w.current = &sweep{logStart: v.logStart, full: full, final: final}
 	}
-	s := t.sweep.current
-	if more, err := p.sweepPage(ctx, s); more || err != nil {
+	s := w.current
+	if more, err := w.sweepPage(ctx, s); more || err != nil {
 		return more, err
 	}
-	t.sweep.current, t.sweep.below = nil, s.logStart
+	w.current, w.below = nil, s.logStart
 	if s.full && s.diverged > 0 {
-		p.log.Warn().Int("objects", s.diverged).Str("prefix", t.prefix).
+		w.p.log.Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
 			Msg("remote store has records that this log lacks, as after a restore; they stay until the log start passes them")
 	}
 	if !s.final || s.deleted > 0 {
 		return false, nil
 	}
-	return false, p.changeTiers(ctx, func(v *tierView) bool {
+	return false, w.tier.changeTiers(ctx, func(v *tierView) bool {
 		v.inUse = false
-		return p.doneWithStore()
+		return w.doneWithStore()
 	})
 }
 
 // sweepPage lists first and judges afterwards, by a checked manifest. Later manifests only add the
 // pending key, keys that did not exist at the listing, and keys of higher epochs. So garbage stays
 // garbage, and its DELETE may arrive at any time, even from a deposed leader.
-func (p *Partition) sweepPage(ctx context.Context, s *sweep) (more bool, err error) {
-	t := &p.tier
-	page, err := t.store.List(ctx, t.prefix, s.after, remote.PageSize)
+func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error) {
+	page, err := w.tier.store.List(ctx, w.tier.prefix, s.after, remote.PageSize)
 	if err != nil || len(page) == 0 {
 		return false, err
 	}
 	more = len(page) == remote.PageSize
 	var garbage []string
-	err = p.withManifest(ctx, func() error {
+	err = w.tier.withManifest(ctx, func() error {
 		for _, o := range page {
-			listed, valid := parseListed(t.prefix, o)
-			if valid && p.isGarbage(listed.RemoteKey, s) {
+			listed, valid := parseListed(w.tier.prefix, o)
+			if valid && w.isGarbage(listed.RemoteKey, s) {
 				garbage = append(garbage, o.Key)
 			}
 			more = more && (s.full || !valid || listed.End <= s.logStart)
@@ -103,7 +104,7 @@ func (p *Partition) sweepPage(ctx context.Context, s *sweep) (more bool, err err
 		return nil
 	})
 	if err == nil {
-		err = p.deleteObjects(ctx, garbage)
+		err = w.deleteObjects(ctx, garbage)
 	}
 	if err == nil {
 		s.after, s.deleted = page[len(page)-1].Key, s.deleted+len(garbage)
@@ -112,19 +113,19 @@ func (p *Partition) sweepPage(ctx context.Context, s *sweep) (more bool, err err
 }
 
 // isGarbage needs the maintenance lock.
-func (p *Partition) isGarbage(k RemoteKey, s *sweep) bool {
-	if pending := p.tier.pending; k.Epoch > p.claim.epoch || p.manifest.holds(k) || pending != nil && pending.key == k {
+func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
+	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.epoch || w.p.manifest.holds(k) || pending != nil && pending.key == k {
 		return false
 	}
 	// If its leader had records that this log never got, the object may be their only copy.
-	if _, end := p.OffsetForLeaderEpoch(k.Epoch); k.End > max(end, p.manifest.LogStart) {
+	if _, end := w.p.OffsetForLeaderEpoch(k.Epoch); k.End > max(end, w.p.manifest.LogStart) {
 		s.diverged++
 		return false
 	}
-	return k.End <= p.manifest.LogStart || k.Epoch >= p.manifest.tiers().Adopted
+	return k.End <= w.p.manifest.LogStart || k.Epoch >= w.p.manifest.tiers().Adopted
 }
 
-func (p *Partition) deleteObjects(ctx context.Context, keys []string) error {
+func (w *sweeper) deleteObjects(ctx context.Context, keys []string) error {
 	deletes, ctx := errgroup.WithContext(ctx)
 	deletes.SetLimit(parallelDeletes)
 	for _, key := range keys {
@@ -132,10 +133,10 @@ func (p *Partition) deleteObjects(ctx context.Context, keys []string) error {
 			if err := ctx.Err(); err != nil {
 				return err
 			}
-			if !p.ownsStore() {
+			if !w.tier.ownsStore() {
 				return errNotOwner
 			}
-			return p.tier.store.Delete(ctx, key)
+			return w.tier.store.Delete(ctx, key)
 		})
 	}
 	return deletes.Wait()

@@ -5,16 +5,16 @@ func tierRule(name, test, file, old, replacement string) mutation {
 }
 
 var tiering = []mutation{
-	tierRule("unsynced records are uploaded", "sync", "tierupload.go", "p.committer.syncTo(ctx, bounds.HighWatermark)", "error(nil)"),
-	tierRule("open transactions are uploaded", "transactions", "tierupload.go", "buildUpload(ctx, bounds.LastStable)", "buildUpload(ctx, bounds.HighWatermark)"),
+	tierRule("unsynced records are uploaded", "sync", "tierupload.go", "up.p.committer.syncTo(ctx, bounds.HighWatermark)", "error(nil)"),
+	tierRule("open transactions are uploaded", "transactions", "tierupload.go", "build(ctx, bounds.LastStable)", "build(ctx, bounds.HighWatermark)"),
 	one("tiering: a failed PUT is committed", "TestTiering/retries", engine+"tierupload.go", "u.stored = err == nil", "u.stored = true").in(interleaving),
-	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "t.pending, t.run = nil, 0", "t.pending = nil").in(interleaving),
+	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.pending, up.run = nil, 0", "up.pending = nil").in(interleaving),
 	one("tiering: the sweep ignores the pending key", "TestTiering/retries", engine+"tiersweep.go", "pending.key == k", "false").in(interleaving),
-	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "p.manifest.holds(k)", "false"),
+	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.manifest.holds(k)", "false"),
 	tierRule("files go without a listing", "missing", "tierretention.go", "(ctx, v, listed, start)", "(ctx, v, start, start)"),
-	tierRule("files expire before older segments", "retention", "remove.go", " || p.tiers().needsStore()", ""),
-	tierRule("records of a later snapshot are deleted", "restore", "tiersweep.go", "k.End > max(end, p.manifest.LogStart)", "end < -1"),
+	tierRule("files expire before older segments", "retention", "remove.go", " || p.tier.current().needsStore()", ""),
+	tierRule("records of a later snapshot are deleted", "restore", "tiersweep.go", "k.End > max(end, w.p.manifest.LogStart)", "end < -1"),
 	tierRule("one setting drops the runs", "disabling", "tier.go", " && c.DeleteOnDisable", ""),
-	tierRule("a log with runs is compacted", "disabling", "tier.go", " && len(p.tiers().Runs) == 0 }", " }"),
+	tierRule("a log with runs is compacted", "disabling", "tier.go", " && len(t.current().Runs) == 0 }", " }"),
 	tierRule("aborts are read from removed files", "transactions", "abortedindex.go", "min(to, v.remoteEnd())", "0"),
 }
