@@ -11,6 +11,18 @@ var tiering = []mutation{
 	one("tiering: an abandoned key is used again", "TestTiering/retries", engine+"tierupload.go", "up.pending, up.run = nil, 0", "up.pending = nil").in(interleaving),
 	one("tiering: the sweep ignores the pending key", "TestTiering/retries", engine+"tiersweep.go", "pending.key == k", "false").in(interleaving),
 	tierRule("the sweep ignores the manifest", "reads", "tiersweep.go", "w.p.manifest.holds(k)", "false"),
+	{name: "tiering: the sweep judges before it lists", test: "TestSweepKeepsAnUploadBetweenItsPages", dir: engine, edits: []edit{
+		{engine + "tiersweep.go", "type sweep struct {", "type sweep struct {\nearlier tierView"},
+		{engine + "tiersweep.go", "&sweep{", "&sweep{earlier: v, "},
+		{engine + "tiersweep.go", "w.p.manifest.holds(k)", "s.earlier.holds(k)"},
+	}},
+	// The check for restored volumes also spares an unknown epoch, so both must go.
+	{name: "tiering: the sweep deletes higher epochs", test: "TestDeposedLeaderKeepsObjectsOfItsSuccessor", dir: engine, edits: []edit{
+		{engine + "tiersweep.go", "k.Epoch > w.p.claim.epoch || ", ""},
+		{engine + "tiersweep.go", "k.End > max(end,", "end >= 0 && k.End > max(end,"},
+	}},
+	one("tiering: files go before the claim check", "TestDeposedLeaderKeepsFilesOfItsSuccessor", engine+"tier.go", "m.setTiers(v)",
+		"m.setTiers(v); for _, s := range t.p.detachBelow(v.localStart()) { t.p.dir.Remove(s.log.name.String()) }").in(engine),
 	tierRule("files go without a listing", "missing", "tierretention.go", "(ctx, v, listed, start)", "(ctx, v, start, start)"),
 	tierRule("files expire before older segments", "retention", "remove.go", " || p.tier.current().needsStore()", ""),
 	tierRule("records of a later snapshot are deleted", "restore", "tiersweep.go", "k.End > max(end, w.p.manifest.LogStart)", "end < -1"),
