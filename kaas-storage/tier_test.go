@@ -81,6 +81,20 @@ func TestTiered(t *testing.T) {
 			f.serves(f.log...)
 		}
 	})
+	run("lookup after a repeated upload", func(t *testing.T, f *tiered) {
+		f.add(storagetest.Stamped(t, 10))
+		f.add(storagetest.Stamped(t, 11))
+		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = int64(2 * len(f.log[0])) })
+		f.upload(12)
+		f.serves(f.log...) // caches a block that reaches into the next object
+		must(t, f.store.Delete(t.Context(), "p/"+f.objects()[0].String()))
+		f.set(func(c *storage.Config) { c.Remote.LocalRetentionBytes = 0 })
+		f.is("true", f.Tier(t.Context()) != nil)
+		f.add(storagetest.Stamped(t, 50))
+		f.upload(60)
+		since, err := f.OffsetForTimestamp(t.Context(), 50, 5)
+		f.is("3 <nil>", since.Offset, err)
+	})
 	run("retention", func(t *testing.T, f *tiered) {
 		f.upload(1, time.Now().UnixMilli(), 2, 3, 4)
 		f.set(func(c *storage.Config) { c.RetentionAge = time.Hour })

@@ -106,11 +106,9 @@ func (r *remoteReader) noteFailedLoad(offset int64, err error) {
 }
 
 // loadBlock returns the block of a tiered offset, pinned. Without anything cached it makes three
-// requests: for a listing, the index and the block.
+// requests: for a listing, the index and the block. The index decides which block that is: a cached
+// one of a run that was cut may also have the offset, but end earlier.
 func (r *remoteReader) loadBlock(ctx context.Context, offset int64) (*rangecache.Entry, error) {
-	if e := r.blocks.Pin(offset); e != nil {
-		return e, nil
-	}
 	s, err := r.segmentAt(ctx, r.tier.current(), offset)
 	if err != nil {
 		return nil, err
