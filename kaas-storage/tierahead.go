@@ -87,7 +87,7 @@ func (r *remoteReader) readAhead(read *remoteSection) {
 // planAhead also fills the windows that have moved while it waited for an index.
 func (r *remoteReader) planAhead() {
 	for from, window := r.readers.takeWindow(); window > 0; from, window = r.readers.takeWindow() {
-		window = min(window, r.p.engine.remote.options.CacheBytes/2)
+		window = min(window, r.blocks.Share())
 		next, bytes := r.blocks.Missing(from, window)
 		if bytes > readAheadGet {
 			bytes -= bytes % readAheadGet

@@ -14,6 +14,9 @@ import (
 // Protection is how long a loaded value waits for its reader.
 const Protection = 10 * time.Second
 
+// shareTimeout is how long a set keeps its share of read-ahead without asking for it.
+const shareTimeout = 2 * time.Second
+
 // Cache is the memory that several sets share. It is safe for concurrent use, as they are.
 type Cache struct {
 	limit, aheadLimit int64
@@ -24,6 +27,7 @@ type Cache struct {
 	waiting     list.List   // for memory, in order of arrival
 	protected   list.List   // in order of loading
 	evictable   list.List   // least recently used first
+	sharing     list.List   // when each set last called Share, oldest first
 	timer       *time.Timer // ends the first protection while entries wait
 }
 

@@ -2,6 +2,7 @@ package rangecache
 
 import (
 	"cmp"
+	"container/list"
 	"slices"
 	"time"
 )
@@ -12,6 +13,7 @@ type Set struct {
 	cache   *Cache
 	entries []*Entry // ascending by First
 	closed  bool
+	sharing *list.Element // in Cache.sharing
 }
 
 // NewSet returns an empty set.
@@ -123,6 +125,25 @@ func (s *Set) Missing(offset, window int64) (next, bytes int64) {
 		offset, window = e.End, window-e.Size
 	}
 	return offset, min(window, c.aheadLimit-c.ahead)
+}
+
+// Share returns the largest window that the set may use now. The sets that ask get equal shares, or
+// the first reader would take back each byte that it frees, and later ones would get none.
+func (s *Set) Share() int64 {
+	s.cache.mu.Lock()
+	defer s.cache.mu.Unlock()
+	sharing := &s.cache.sharing
+	if s.sharing != nil {
+		sharing.Remove(s.sharing) // does nothing if it has timed out
+	}
+	for sharing.Len() > 0 {
+		if asked, _ := sharing.Front().Value.(time.Time); time.Since(asked) < shareTimeout {
+			break
+		}
+		sharing.Remove(sharing.Front())
+	}
+	s.sharing = sharing.PushBack(time.Now())
+	return s.cache.aheadLimit / int64(sharing.Len())
 }
 
 // Close frees each entry, as soon as it is neither pinned nor being loaded.
