@@ -18,9 +18,9 @@ type RemoteOptions struct {
 	// Store holds the remote segments. If it is nil, nothing is uploaded or deleted there, and reads
 	// of records that only the store has fail with ErrRemote.
 	Store remote.Store
-	// Owner reports whether the engine may upload, delete objects and apply local retention now. It
-	// must be false on a copy of the volume, which would delete the original's objects. It must not
-	// block. nil means always.
+	// Owner reports whether the engine may upload, expire and delete objects, and apply local
+	// retention now. It must be false on a copy of the volume, which would delete the original's
+	// objects. It must not block. nil means always.
 	Owner func() bool
 	// CacheBytes bounds the memory of remote reads. Zero means 128 MiB.
 	CacheBytes int64

@@ -42,6 +42,20 @@ func TestOnlyTheOwnerChangesTheStore(t *testing.T) {
 	})
 }
 
+func TestOnlyTheOwnerExpiresRemoteSegments(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newTiered(t)
+		f.upload(1, 2, 3)
+		f.disowned.Store(true)
+		f.set(func(c *storage.Config) { c.RetentionBytes = int64(len(f.log[0])) })
+		f.tier()
+		f.has("0 2 3 3")
+		f.disowned.Store(false)
+		f.tier()
+		f.has("2 2 3 1")
+	})
+}
+
 func TestUploadRateIsLimited(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newTiered(t)

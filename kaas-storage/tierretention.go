@@ -43,7 +43,8 @@ func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	if len(v.Runs) == 0 {
 		return false, nil
 	}
-	config.Delete = config.Delete && v.needsStore() && !t.p.Following()
+	// A restored volume may have outdated settings, and its adoption would delete what they expire.
+	config.Delete = config.Delete && v.needsStore() && !t.p.Following() && t.ownsStore()
 	r := remoteRetention{view: v, config: &config, now: t.p.now()}
 	r.untiered, err = t.untieredBytes(v) // 0 after an error, which keeps more
 	start := v.logStart

@@ -23,6 +23,7 @@ var tiering = []mutation{
 	}},
 	one("tiering: files go before the claim check", "TestDeposedLeaderKeepsFilesOfItsSuccessor", engine+"tier.go", "m.setTiers(v)",
 		"m.setTiers(v); for _, s := range t.p.detachBelow(v.localStart()) { t.p.dir.Remove(s.log.name.String()) }").in(engine),
+	one("tiering: a copy expires segments", "TestOnlyTheOwnerExpiresRemoteSegments", engine+"tierretention.go", "Following() && t.ownsStore()", "Following()").in(engine),
 	tierRule("files go without a listing", "missing", "tierretention.go", "(ctx, v, listed, start)", "(ctx, v, start, start)"),
 	tierRule("files expire before older segments", "retention", "remove.go", " || p.tier.current().needsStore()", ""),
 	tierRule("records of a later snapshot are deleted", "restore", "tiersweep.go", "k.End > max(end, w.p.manifest.LogStart)", "end < -1"),
