@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -52,6 +53,9 @@ type remoteTier struct {
 	// Indexes and listings have a cache of their own, so that waiting blocks do not evict them.
 	blocks, metadata       *rangecache.Cache
 	copiers, metadataSlots *semaphore.Weighted
+	// hashing has a token for each upload that computes checksums. They get half of the cores, or
+	// requests would queue behind all copiers. Nobody holds a token during I/O.
+	hashing chan struct{}
 
 	mu       sync.Mutex
 	share    int64   // of one copier
@@ -69,6 +73,7 @@ func newRemoteTier(o RemoteOptions, m *remoteMetrics) *remoteTier {
 		metadata:      rangecache.New(o.CacheBytes/8, 0, resized),
 		copiers:       semaphore.NewWeighted(copierShares),
 		metadataSlots: semaphore.NewWeighted(metadataLoads),
+		hashing:       make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 	}
 	if o.Store != nil {
 		r.store = &watchedStore{store: o.Store, metrics: m}

@@ -91,7 +91,9 @@ func (up *uploader) addFile(ctx context.Context, u *upload, s *segment, end int6
 	if err != nil {
 		return err
 	}
-	reader := uploadReader{ctx: ctx, p: up.p, parts: []uploadPart{part}}
+	reader := uploadReader{ctx: ctx, p: up.p, parts: []uploadPart{part}, hashing: up.p.engine.remote.hashing}
+	reader.hashing <- struct{}{}
+	defer func() { <-reader.hashing }()
 	part.to = part.from
 	defer func() { u.parts = append(u.parts, part) }()
 	for u.key.End < end {
@@ -159,9 +161,10 @@ func (up *uploader) partFrom(s *segment, offset int64) (part uploadPart, err err
 // uploadReader reads the batches of parts. It holds a permit of the volume only during a file call,
 // so a slow store delays nothing else.
 type uploadReader struct {
-	ctx   context.Context
-	p     *Partition
-	parts []uploadPart // that are not begun
+	ctx     context.Context
+	p       *Partition
+	parts   []uploadPart  // that are not begun
+	hashing chan struct{} // if the caller holds a token of it, which fill lends to others
 
 	part           uploadPart // what is left to read of the current one
 	buffer, unread []byte
@@ -182,7 +185,7 @@ func (r *uploadReader) next() (batch.Batch, error) {
 			r.unread = rest
 			return b, nil
 		case errors.Is(err, batch.ErrTruncated) && missing <= left:
-			if err := r.fill(min(max(missing, readChunk), left)); err != nil {
+			if err := r.fill(min(max(missing, readChunk-int64(len(r.unread))), left)); err != nil {
 				return nil, err
 			}
 		case len(r.unread) > 0:
@@ -196,6 +199,10 @@ func (r *uploadReader) next() (batch.Batch, error) {
 }
 
 func (r *uploadReader) fill(size int64) error {
+	if r.hashing != nil {
+		<-r.hashing
+		defer func() { r.hashing <- struct{}{} }()
+	}
 	kept := len(r.unread)
 	r.buffer = slices.Grow(append(r.buffer[:0], r.unread...), int(size))[:kept+int(size)]
 	part, into := r.part, r.buffer[kept:]
