@@ -7,8 +7,11 @@ import (
 	"io"
 	"math/rand/v2"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -27,33 +30,52 @@ const (
 	topicUploads     = "uploads"
 )
 
-// produceLatency offers the same load to one topic without tiering, with it, and during an outage.
+// produceLatency offers the same load to two topics in turn, of which one is tiered, and then to that
+// one during an outage. It reports medians, because one stall of the disk sets the p99 of a round.
 func (t *tieringRun) produceLatency(ctx context.Context) error {
-	const topic = "latency"
-	if err := errors.Join(t.server.createTopic(ctx, topic, 1), t.alter(ctx, topic, "segment.bytes=4194304")); err != nil {
+	const untiered, tiered, rounds = "untiered", "tiered", 3
+	for _, topic := range []string{untiered, tiered} {
+		if err := errors.Join(t.server.createTopic(ctx, topic, 1), t.alter(ctx, topic, "segment.bytes=4194304")); err != nil {
+			return err
+		}
+	}
+	// The first upload shows that the broker owns the store.
+	_, err := t.produceP99(ctx, tiered, 0)
+	if err := errors.Join(err, t.offload(ctx, tiered), t.alter(ctx, tiered, "local.retention.ms=-2")); err != nil {
 		return err
 	}
-	records := &slab{topic: topic, values: t.values}
-	client, err := newProducer(ctx, producerOptions(t.server.address, false, 0), records)
-	if err != nil {
-		return err
+	samples := map[*float64][]float64{}
+	measure := func(topic string, median *float64) {
+		p99, failed := t.produceP99(ctx, topic, t.settings.OfferedTime/2)
+		samples[median] = append(samples[median], p99)
+		all, _ := summarize(samples[median])
+		*median, err = all.Median, errors.Join(err, failed)
 	}
-	defer client.Close()
-	measure := func(p99 *float64) error {
-		load := newLoad(t.settings.OfferedTime)
-		latencies := make([]time.Duration, load.count)
-		err := load.offer(ctx, client, func(int) *kgo.Record { return records.next() },
-			func(i int, began time.Time) { latencies[i] = time.Since(began) })
-		_, *p99 = p50AndP99(latencies[load.warm:])
-		return err
-	}
-	err = errors.Join(measure(&t.report.UntieredP99), t.offload(ctx, topic), t.alter(ctx, topic, "local.retention.ms=-2"), measure(&t.report.UploadingP99))
-	if err != nil {
-		return err
+	for range rounds {
+		measure(untiered, &t.report.UntieredP99)
+		measure(tiered, &t.report.UploadingP99)
 	}
 	t.proxy.Set(s3rig.Hang)
 	defer t.proxy.Set(s3rig.None)
-	return measure(&t.report.HangingP99)
+	for range rounds {
+		measure(tiered, &t.report.HangingP99)
+	}
+	return err
+}
+
+// produceP99 is in milliseconds.
+func (t *tieringRun) produceP99(ctx context.Context, topic string, lasting time.Duration) (float64, error) {
+	records := &slab{topic: topic, values: t.values}
+	client, err := newProducer(ctx, producerOptions(t.server.address, false, 0), records)
+	if err != nil {
+		return 0, err
+	}
+	defer client.Close()
+	load := newLoad(lasting)
+	latencies := make([]time.Duration, load.count)
+	err = load.offer(ctx, client, func(int) *kgo.Record { return records.next() },
+		func(i int, began time.Time) { latencies[i] = time.Since(began) })
+	return milliseconds(percentile(latencies[load.warm:], 0.99)), err
 }
 
 // bareClient measures what the link and the server allow, without a broker.
@@ -117,10 +139,38 @@ func (t *tieringRun) uploads(ctx context.Context) error {
 	if _, err := t.fillTopic(ctx, topicUploads, storeStreams); err != nil {
 		return err
 	}
-	began := time.Now()
-	err := t.offload(ctx, topicUploads)
+	group, ctx := errgroup.WithContext(ctx)
+	var began time.Time
+	group.Go(func() error { return t.offload(ctx, topicUploads) })
+	group.Go(func() (err error) {
+		began, err = t.awaitFirstPass(ctx, topicUploads)
+		return err
+	})
+	err := group.Wait()
 	t.report.Upload = megabytesPerSecond(t.bytes, time.Since(began))
 	return err
+}
+
+// awaitFirstPass returns the last time at which no partition had begun to upload. The broker looks
+// for work once a second, and that wait is no part of a rate. A partition notes the use of the store
+// in its manifest before it reads any record.
+func (t *tieringRun) awaitFirstPass(ctx context.Context, topic string) (time.Time, error) {
+	for idle := time.Now(); ; {
+		looked := time.Now()
+		manifests, _ := filepath.Glob(filepath.Join(t.server.dir, "data", topic, "*", "*", "manifest.*"))
+		if len(manifests) == 0 {
+			return idle, fmt.Errorf("topic %s has no manifest in %s", topic, t.server.dir)
+		}
+		for _, name := range manifests {
+			if text, _ := os.ReadFile(name); strings.Contains(string(text), `"remote"`) {
+				return idle, nil
+			}
+		}
+		idle = looked
+		if err := pause(ctx, 20*time.Millisecond); err != nil {
+			return idle, err
+		}
+	}
 }
 
 // firstRecord is the median over partitions that nobody has read yet.
