@@ -11,17 +11,20 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 tools=${TOOLS:-$root/.cache/bin}
 # An installable program cannot have replace directives. Its own go.work points at the working tree.
 if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
-if [[ -e go.mod ]]; then
-  module=$(go list -m)
-  PACKAGES=$(go list -e -find ./... | sed "s#^$module#.#")
-elif [[ -z ${PACKAGES:-} ]]; then
+[[ -e go.mod || -n ${PACKAGES:-} ]] || {
   echo "module.sh: no go.mod in $PWD" >&2
   exit 2
-fi
-packages=()
-for package in $PACKAGES; do packages+=("$package"); done
+}
 # The compiler, the linker and the tests are faster with a larger heap.
 export GOGC=${GOGC:-400}
+
+# list_packages sets the array packages. It downloads the module's dependencies.
+list_packages() {
+  local package
+  [[ ! -e go.mod ]] || PACKAGES=$(go list -e -find ./... | sed "s#^$(go list -m)#.#")
+  packages=()
+  for package in $PACKAGES; do packages+=("$package"); done
+}
 
 # path_of PACKAGE prints its folder from the root of the repository, such as /kaas-codec/batch.
 path_of() { echo "${PWD#"$root"}${1#.}"; }
@@ -41,6 +44,7 @@ has_unit_tests() {
 # kubernetes. As a flag of golangci-lint, the tag would get a cache of its own.
 with_tags() {
   local package status=0
+  list_packages
   "$1" "${packages[@]}" || status=$?
   for package in "${packages[@]}"; do
     grep -qsx '//go:build kubernetes' "$package"/*.go || continue
@@ -114,14 +118,18 @@ format() {
 cross() {
   local system systems='darwin windows' thirds=(darwin darwin windows)
   [[ -z ${THIRD:-} ]] || systems=${thirds[THIRD]}
+  list_packages
   for system in $systems; do
-    CGO_ENABLED=0 GOOS=$system go vet "${packages[@]}"
+    # vet refuses a package that has no files for the system.
+    GOOS=$system go list -e -f '{{if or .GoFiles .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' "${packages[@]}" |
+      CGO_ENABLED=0 GOOS=$system xargs go vet
   done
 }
 
 # A count, not a duration: when its time is up, the toolchain sometimes reports its own deadline as a failure of the target.
 fuzz() {
   local package target
+  list_packages
   for package in "${packages[@]}"; do
     # Whole packages, because compiling one for the fuzzer takes longer than its sample of inputs.
     sampled "$package" || continue

@@ -7,21 +7,25 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOWORK=$PWD/go.work
 
-list() { go list -e "$@" work | sed 's#github.com/kaas-rs/kaas/#./#g'; }
+list() { go list "$@" | sed 's#github.com/kaas-rs/kaas/#./#g'; }
 
+# Each module alone: listing the workspace would download the dependencies of all.
 of() {
-  local all module
-  all=$(list -find -f '{{.Module.Path}} {{.ImportPath}}')
-  for module in "$@"; do sed -n "s#^\./$module ##p" <<<"$all"; done
+  local module work
+  for module in "$@"; do
+    work=off
+    [[ ! -e $module/go.work ]] || work=$PWD/$module/go.work
+    GOWORK=$work list -C "$module" -e -find ./...
+  done
 }
 
 # Test data and embedded files belong to the nearest package above them.
 holding() {
   local all file
-  all=$(list -find)
+  all=$(list -e -find work)
   while read -r file; do
     case $file in
-      */go.mod | */go.sum) of "${file%/*}" ;;
+      kaas-*/go.mod | kaas-*/go.sum) [[ ! -e $file ]] || of "${file%/*}" ;;
       *.md) ;;
       *) until [[ $file == . ]] || grep -xF "./$file" <<<"$all"; do file=$(dirname "$file"); done ;;
     esac
@@ -29,7 +33,7 @@ holding() {
 }
 
 importing() {
-  list -test -tags kubernetes -f '{{or .ForTest .ImportPath}} {{join .Deps " "}}' | awk -v wanted=" $* " '
+  list -e -test -tags kubernetes -f '{{or .ForTest .ImportPath}} {{join .Deps " "}}' work | awk -v wanted=" $* " '
     $1 !~ /\.test$/ { for (i = 1; i <= NF; i++) if (index(wanted, " " $i " ")) print $1 }' | sort -u
 }
 
