@@ -143,13 +143,16 @@ func (p *Partition) persist(state frozen, change func(*manifest)) error {
 	return nil
 }
 
+// persistIndexes lets reads use a new index file only after its name is synced: a crash of the file
+// server could remove the file until then, and a read would report that as damage.
 func (p *Partition) persistIndexes(watch *watchdog, state frozen) error {
+	var written []func()
 	for _, s := range state.segments {
 		if !p.grows(s) || s.base >= state.end {
 			continue
 		}
 		watch.begin()
-		made, err := s.persistIndexes(state.end)
+		publish, made, err := s.writeIndexes(state.end)
 		p.newIndexes = p.newIndexes || made
 		if isFull(err) { // the next attempt writes all of these entries again
 			return fmt.Errorf("%w: %w", err, vfs.ErrNotReplaced)
@@ -157,14 +160,17 @@ func (p *Partition) persistIndexes(watch *watchdog, state frozen) error {
 		if err != nil {
 			return err
 		}
+		written = append(written, publish)
 	}
-	if !p.newIndexes {
-		return nil
+	if p.newIndexes {
+		watch.begin()
+		if err := p.dir.Sync(); err != nil {
+			return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
+		}
+		p.newIndexes = false
 	}
-	p.newIndexes = false
-	watch.begin()
-	if err := p.dir.Sync(); err != nil {
-		return &StorageError{Op: "sync directory", Path: p.dir.Path(), Err: err}
+	for _, publish := range written {
+		publish()
 	}
 	return nil
 }

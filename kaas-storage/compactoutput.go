@@ -134,8 +134,7 @@ func (w *outputWriter) finish(end int64) error {
 	if err := w.file.Sync(); err != nil {
 		return s.fail("sync", err)
 	}
-	s.index.mark()
-	if _, err := s.persistIndexes(end); err != nil {
+	if err := s.finishIndexes(end); err != nil {
 		return err
 	}
 	s.synced.Store(s.size)

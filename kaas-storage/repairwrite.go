@@ -160,8 +160,7 @@ func (t *takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 		return err
 	}
 	s := t.tail.last()
-	s.index.mark()
-	if _, err := s.persistIndexes(t.tail.end); err != nil {
+	if err := s.finishIndexes(t.tail.end); err != nil {
 		return err
 	}
 	m.RecoveryPoint, m.RecoverySegment, m.Recovery = t.tail.end, s.base, s.index.counts()

@@ -199,29 +199,37 @@ func (s *segment) fail(op string, err error) error {
 	return &StorageError{Op: op, Path: fmt.Sprintf("%s/%s", s.log.dir.Path(), s.log.name), Err: err}
 }
 
-// persistIndexes appends the index entries below offset to the index files and syncs them, so that
-// the recovery point may move to it. Only the partition's checkpoint calls it, one at a time; the
-// files are of one's own epoch, and no position is written twice.
-func (s *segment) persistIndexes(offset int64) (made bool, err error) {
+// writeIndexes appends the index entries below offset to the index files and syncs them, so that
+// the recovery point may move to it. The files are of the writer's own epoch, and a retry writes the
+// same bytes. Reads use the entries in memory until the caller calls publish.
+func (s *segment) writeIndexes(offset int64) (publish func(), made bool, err error) {
 	offsets, times := s.index.pending(offset - s.base)
 	aborted := s.aborted.pending(offset)
-	if len(offsets) == 0 && len(times) == 0 && len(aborted) == 0 {
-		return false, nil
-	}
 	stored := s.index.counts()
 	made = (s.offsets.missing() && len(offsets) > 0) || (s.times.missing() && len(times) > 0) || (s.transactions.missing() && len(aborted) > 0)
 	if err := appendSynced(&s.offsets, encodeOffsetEntries(offsets), stored.OffsetEntries*offsetEntrySize); err != nil {
-		return made, s.fail("write index", err)
+		return nil, made, s.fail("write index", err)
 	}
 	if err := appendSynced(&s.times, encodeTimeEntries(times), stored.TimeEntries*timeEntrySize); err != nil {
-		return made, s.fail("write time index", err)
+		return nil, made, s.fail("write time index", err)
 	}
 	if err := appendSynced(&s.transactions, encodeAborted(aborted), s.aborted.count()*abortedEntrySize); err != nil {
-		return made, s.fail("write transaction index", err)
+		return nil, made, s.fail("write transaction index", err)
 	}
-	s.index.written(len(offsets), len(times))
-	s.aborted.written(len(aborted))
-	return made, nil
+	return func() {
+		s.index.written(len(offsets), len(times))
+		s.aborted.written(len(aborted))
+	}, made, nil
+}
+
+// finishIndexes writes the indexes of a segment that has no readers yet.
+func (s *segment) finishIndexes(end int64) error {
+	s.index.mark()
+	publish, _, err := s.writeIndexes(end)
+	if err == nil {
+		publish()
+	}
+	return err
 }
 
 // appendSynced leaves the file closed: it is written once in a while, and a recovery point may

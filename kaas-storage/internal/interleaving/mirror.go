@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -66,7 +65,7 @@ func (j *judge) readMirror(l *leadership, bounds storage.Offsets) error {
 	for next := bounds.LogStart; ; {
 		section, err := l.partition.Read(next, storage.ReadOptions{AtLeastOneBatch: true})
 		if err != nil {
-			return j.unlessIndexLost(l, err)
+			return err
 		}
 		if section == nil {
 			break
@@ -82,15 +81,6 @@ func (j *judge) readMirror(l *leadership, bounds storage.Offsets) error {
 	if err == nil {
 		j.compareWithSource(l, bounds, log)
 		j.compareMirroredTransactions(l, bounds, log, aborted)
-	}
-	return j.unlessIndexLost(l, err)
-}
-
-// unlessIndexLost excuses a leader whose new index a server crash has taken: its reads fail until
-// the checkpoint's directory sync ends the leadership. The last leader has no such excuse.
-func (j *judge) unlessIndexLost(l *leadership, err error) error {
-	if err != nil && strings.Contains(err.Error(), "index: ") && j.world.crashes > 0 && l.owner.name != "final" {
-		return nil
 	}
 	return err
 }
