@@ -33,11 +33,14 @@ package api
 
 import (
 	"context"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/worktime"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -63,20 +66,24 @@ type fetchCall struct {
 	conn     *protocol.Conn
 	request  *kmsg.FetchRequest
 	session  *fetchsession.Fetch
-	rows     []fetchRow // one for each wanted partition
+	rows     []fetchRow  // one for each wanted partition
+	pooled   *[]fetchRow // returns them to fetchRows
 	maxBytes int
 	minBytes int
 
-	looked bool  // every partition was read once
-	pinned int64 // bytes of the remote cache that the rows' sections hold
+	snapshot  *catalog.Snapshot // of the last read; nil before the first
+	notBefore time.Time         // an older claim check is too old for that read
+	pinned    int64             // bytes of the remote cache that the rows' sections hold
 
 	one fetchRoom
 }
 
+// fetchRows holds zeroed rows. They would be most of the garbage that a wide fetch leaves.
+var fetchRows = sync.Pool{New: func() any { return new([]fetchRow) }}
+
 // fetchRoom is the room for the answer about one partition.
 type fetchRoom struct {
 	answer     kmsg.FetchResponse
-	row        [1]fetchRow
 	topics     [1]kmsg.FetchResponseTopic
 	partitions [1]kmsg.FetchResponseTopicPartition
 	sections   [1]protocol.Section
@@ -121,11 +128,9 @@ func (c *fetchCall) begin() error {
 		c.maxBytes = min(c.maxBytes, max(int(c.request.MaxBytes), 0))
 	}
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
-	if count := len(c.session.Wanted()); count > len(c.one.row) {
-		c.rows = make([]fetchRow, count)
-	} else {
-		c.rows = c.one.row[:count]
-	}
+	count := len(c.session.Wanted())
+	c.pooled = fetchRows.Get().(*[]fetchRow)
+	c.rows = slices.Grow(*c.pooled, count)[:count]
 	return nil
 }
 
@@ -224,4 +229,7 @@ func (c *fetchCall) release() {
 	for i := range c.rows {
 		c.rows[i].release()
 	}
+	clear(c.rows)
+	*c.pooled, c.rows = c.rows[:0], nil
+	fetchRows.Put(c.pooled)
 }

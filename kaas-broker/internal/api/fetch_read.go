@@ -57,21 +57,24 @@ func (r *fetchRow) release() {
 	r.section, r.size, r.full = nil, 0, false
 }
 
-// read reads every partition anew, within the response's limit, and reports whether the answer is
-// due: there is enough, or something to be told at once.
+// read reads the partitions within the response's limit, and reports whether the answer is due:
+// there is enough, or something to be told at once.
 func (c *fetchCall) read(ctx context.Context) (due bool) {
 	snapshot := c.handlers.Catalog.Snapshot()
 	total, strangers := 0, 0
-	c.pinned = 0
+	c.pinned, c.notBefore = 0, time.Now().Add(-maxConfirmedAge)
 	for i := range c.rows {
-		row := &c.rows[i]
+		row, wanted := &c.rows[i], &c.session.Wanted()[i]
+		if snapshot == c.snapshot && row.stillAtEnd(wanted.Offset) {
+			continue
+		}
 		row.release()
 		earlier := row.err
 		*row = fetchRow{bounds: untoldBounds, stranger: row.stranger}
-		if err := c.readOne(ctx, row, snapshot, &c.session.Wanted()[i], total); err != nil {
+		if err := c.readOne(ctx, row, snapshot, wanted, total); err != nil {
 			row.settle(err, earlier)
 		}
-		row.stranger = (row.stranger || !c.looked) && row.unknown()
+		row.stranger = (row.stranger || c.snapshot == nil) && row.unknown()
 		if row.stranger {
 			strangers++
 			continue
@@ -79,8 +82,15 @@ func (c *fetchCall) read(ctx context.Context) (due bool) {
 		total += row.size
 		due = due || row.urgent() || row.full
 	}
-	c.looked = true
+	c.snapshot = snapshot
 	return due || total >= c.minBytes || strangers == len(c.rows)
+}
+
+// stillAtEnd reports whether the last read found the consumer at the high watermark, and nothing has
+// changed since. That holds for most partitions of a wide fetch each time one of them wakes it.
+func (r *fetchRow) stillAtEnd(offset int64) bool {
+	return r.err == nil && !r.diverging.found && offset == r.bounds.HighWatermark &&
+		r.partition.Offsets() == r.bounds && leads(r.partition)
 }
 
 // urgent reports whether the row ends a long poll although it has no records. Lasting errors do not,
@@ -108,7 +118,7 @@ func (c *fetchCall) readOne(ctx context.Context, row *fetchRow, snapshot *catalo
 	if row.partition, err = c.handlers.partition(row.topic, wanted.Partition); err != nil {
 		return err
 	}
-	if err := checkLeaderEpoch(ctx, row.partition, wanted.LeaderEpoch, time.Now().Add(-maxConfirmedAge)); err != nil {
+	if err := checkLeaderEpoch(ctx, row.partition, wanted.LeaderEpoch, c.notBefore); err != nil {
 		return err
 	}
 	row.bounds = row.partition.Offsets()
