@@ -7,7 +7,7 @@ const (
 	journal = "kaas-storage/internal/journal/"
 )
 
-var table = slices.Concat(creation, commits, overlap, unbinding, trimming, takeovers, sweeping, formats, mirrors, tiering)
+var table = slices.Concat(creation, commits, overlap, unbinding, trimming, takeovers, sweeping, formats, mirrors, tiering, shareGroups)
 
 func one(name, test, file, old, replacement string) mutation {
 	return mutation{name: name, test: test, edits: []edit{{file, old, replacement}}}
