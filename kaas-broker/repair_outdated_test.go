@@ -75,6 +75,37 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 	})
 }
 
+// The store has no batch left to compare with that of the copy.
+func TestRepairKeepsUnexpiredRecordsBelowTheRemoteLogStart(t *testing.T) {
+	runDrill(t, func(d *drill) {
+		volume := vfs.NewCrash(0)
+		b := d.start(volume, d.store)
+		b.create("t", 1)
+		b.tier("t", 0, "a")
+		b.write("t", 0, "b")
+		b.stop()
+		backup, written := volume.PowerCut(vfs.SurviveAll), volume.PowerCut(vfs.SurviveAll)
+		b = d.start(volume, d.store)
+		b.tier("t", 0, "c")
+		b.deleteRecords("t", 3)
+		b.tier("t", 0, "d")
+		b.stop()
+		time.Sleep(25 * time.Hour) // past retention.ms
+
+		b = d.start(written, d.store)
+		b.write("t", 0, "x")
+		b.stop()
+
+		d.mustRepair(written, broker.RecoverRemote, "is NOT recovered", "have not expired")
+		b = d.start(written, d.store)
+		b.deleteRecords("t", 1) // neither tier has offset 0
+		d.expect("the copy that was written to", b.read("t"), []string{"t-0@1 b", "t-0@2 x"})
+		b.stop()
+
+		d.mustRepair(backup, broker.RecoverRemote, "recovered offsets 3 to 3")
+	})
+}
+
 func TestRepairWarnsOfATopicThatACopyHasDeleted(t *testing.T) {
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(*drilled) {})

@@ -40,8 +40,25 @@ type RemoteRestoreOptions struct {
 	LogEnd int64
 	// LastHeader is the header of the batch that ends there, if the volume has it.
 	LastHeader string
+	// Unexpired is the result of Partition.HasUnexpiredFiles in that leadership.
+	Unexpired bool
 	// Rebuild permits replacing a log that ends below the newest segment.
 	Rebuild bool
+}
+
+// HasUnexpiredFiles reports whether the volume may have a record within Config.RetentionAge.
+//
+// It is exported for kaas-broker. Programs that embed a log do not need it.
+func (p *Partition) HasUnexpiredFiles() bool {
+	end, expired := p.logEnd.Load(), int64(0)
+	now := p.engine.options.Clock.Now() // the clock of a restored volume resumes at its backup
+	err := p.withFiles(func() (err error) {
+		if c := p.Config(); c.Delete {
+			expired, err = expiredEnd(*p.segments.Load(), c.RetentionAge, -1, end, now)
+		}
+		return err
+	})
+	return err != nil || max(expired, p.tier.current().localStart()) < end
 }
 
 // PlanRemoteRestore compares a partition with the store. It changes nothing, and reads at most one
@@ -116,10 +133,14 @@ func rebuildObstacle(local, rebuilt *manifest, segments []RemoteSegment) string 
 }
 
 // compareLastBatch finds the obstacle that epochs do not show: a copy of the volume that started
-// without a repair has used the same epochs as its original.
+// without a repair has used the same epochs as its original. If the store no longer has the offset,
+// nothing shows that the records it has deleted were those of the volume.
 func (o RemoteRestoreOptions) compareLastBatch(ctx context.Context, v tierView, segments []RemoteSegment) (obstacle string, _ error) {
 	last := o.LogEnd - 1
 	i := slices.IndexFunc(segments, func(s RemoteSegment) bool { return v.serves(s.RemoteKey, last) })
+	if i < 0 && o.Unexpired {
+		return fmt.Sprintf("only the volume has offset %d, and its records have not expired", last), nil
+	}
 	if i < 0 || o.LastHeader == "" {
 		return "", nil
 	}

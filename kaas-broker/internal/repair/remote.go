@@ -54,7 +54,7 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 	}
 	o := storage.RemoteRestoreOptions{
 		Store: r.Remote.Store, Prefix: r.remotePrefix(t.row.Name, t.row.ID, index), LogEnd: p.Offsets().LogEnd, Rebuild: r.Remote.Mode == Recover,
-		LastHeader: lastHeader(p),
+		LastHeader: lastHeader(p), Unexpired: p.HasUnexpiredFiles(),
 	}
 	if err := p.Handover(ctx); err != nil {
 		return err
