@@ -1,6 +1,9 @@
 package broker_test
 
 import (
+	"strings"
+	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -70,8 +73,30 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 		b = d.start(backup, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		d.mustRepair(backup, broker.RecoverRemote, "is NOT recovered")
-		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 x"})
+		for reason, copied := range map[string]vfs.FS{
+			"differ at offset 1":      backup.PowerCut(vfs.SurviveAll),
+			"offset 1 cannot be read": unreadableOnce(backup.PowerCut(vfs.SurviveAll)),
+		} {
+			d.mustRepair(copied, broker.RecoverRemote, "is NOT recovered", reason)
+			b = d.start(copied, d.store)
+			d.expect("the records", b.read("t"), []string{"t-0@0 a", "t-0@1 x"})
+			b.stop()
+		}
+	})
+}
+
+// unreadableOnce fails reads of the records of topic t, from its first takeover until the handover.
+func unreadableOnce(volume vfs.FS) vfs.FS {
+	var manifests atomic.Int32
+	return vfs.NewFault(volume, func(op vfs.Op) error {
+		switch {
+		case op.After || !strings.HasPrefix(op.Path, "t/"):
+		case op.Kind == vfs.OpRename && strings.Contains(op.NewName, "manifest"):
+			manifests.Add(1)
+		case op.Kind == vfs.OpReadAt && strings.HasSuffix(op.Name, ".log") && manifests.Load() == 1:
+			return syscall.EIO
+		}
+		return nil
 	})
 }
 

@@ -133,15 +133,17 @@ func rebuildObstacle(local, rebuilt *manifest, segments []RemoteSegment) string 
 }
 
 // compareLastBatch finds the obstacle that epochs do not show: a copy of the volume that started
-// without a repair has used the same epochs as its original. If the store no longer has the offset,
-// nothing shows that the records it has deleted were those of the volume.
+// without a repair has used the same epochs as its original. Without both batches to compare, only
+// expired records may be replaced.
 func (o RemoteRestoreOptions) compareLastBatch(ctx context.Context, v tierView, segments []RemoteSegment) (obstacle string, _ error) {
 	last := o.LogEnd - 1
 	i := slices.IndexFunc(segments, func(s RemoteSegment) bool { return v.serves(s.RemoteKey, last) })
-	if i < 0 && o.Unexpired {
+	switch {
+	case o.Unexpired && i < 0:
 		return fmt.Sprintf("only the volume has offset %d, and its records have not expired", last), nil
-	}
-	if i < 0 || o.LastHeader == "" {
+	case o.Unexpired && o.LastHeader == "":
+		return fmt.Sprintf("offset %d cannot be read on the volume, so the store may lack its records", last), nil
+	case i < 0 || o.LastHeader == "":
 		return "", nil
 	}
 	key := o.Prefix + segments[i].String()

@@ -82,8 +82,10 @@ func lastHeader(p *storage.Partition) string {
 	}
 	defer section.Release()
 	header := make([]byte, batch.HeaderSize)
-	n, _ := section.ReadAt(header, 0)
-	return string(header[:n])
+	if n, _ := section.ReadAt(header, 0); n < len(header) {
+		return ""
+	}
+	return string(header)
 }
 
 func (r *repair) plan(t *topic, index int32) *storage.RemoteRestore {
