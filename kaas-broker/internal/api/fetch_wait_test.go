@@ -8,10 +8,12 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
 func TestFetchWaits(t *testing.T) {
@@ -149,6 +151,37 @@ func TestFetchWaitsForAllItsPartitions(t *testing.T) {
 			t.Errorf("rows %+v", rows)
 		}
 	})
+}
+
+// A long poll does not read an idle partition again, so it must notice each other change.
+func TestIdlePartitionChangesDuringTheWait(t *testing.T) {
+	cases := []struct {
+		name     string
+		change   func(*testing.T, *storage.Partition)
+		code     int16
+		logStart int64
+		took     time.Duration
+	}{
+		{"its leadership ends", func(_ *testing.T, p *storage.Partition) { p.Abandon() }, kerr.NotLeaderForPartition.Code, -1, time.Second},
+		{"its log start moves", func(t *testing.T, p *storage.Partition) { must(t, ignore(p.DeleteRecords(t.Context(), 1))) }, 0, 1, 3 * time.Second},
+	}
+	for _, c := range cases {
+		t.Run(c.name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				b := newBench(t)
+				topic := b.topic("t", 1)
+				b.write("t", 0, "a", "b")
+				request := fetchRequest(12, topic, 0, 2)
+				request.MaxWaitMillis = 3000
+				time.AfterFunc(time.Second, func() { c.change(t, b.partition(topic, 0)) })
+				began := time.Now()
+				row := b.fetch(request).Topics[0].Partitions[0]
+				if took := time.Since(began); took != c.took || row.ErrorCode != c.code || row.LogStartOffset != c.logStart {
+					t.Errorf("error %d and log start %d after %v", row.ErrorCode, row.LogStartOffset, took)
+				}
+			})
+		})
+	}
 }
 
 func TestParkedFetchEnds(t *testing.T) {
