@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
 const timeout = time.Minute
@@ -65,10 +66,16 @@ type client struct {
 	t         *testing.T
 	bootstrap string
 	written   map[string][]int64 // log end offsets, by topic and partition
+	ledgers   map[string]*ledger.Ledger
+	sent      int
 }
 
 func newClient(t *testing.T, bootstrap string) *client {
-	return &client{t: t, bootstrap: bootstrap, written: map[string][]int64{}}
+	return &client{t: t, bootstrap: bootstrap, written: map[string][]int64{}, ledgers: map[string]*ledger.Ledger{}}
+}
+
+func (c *client) track(topic string, partitions int) {
+	c.written[topic], c.ledgers[topic] = make([]int64, partitions), ledger.New(topic, c.t.Errorf)
 }
 
 // with runs a call on new connections.
@@ -95,7 +102,7 @@ func (c *client) create(topic string, partitions int, config ...string) {
 		arguments = append(arguments, "--config", setting)
 	}
 	c.admin(arguments...).Run(c.t)
-	c.written[topic] = make([]int64, partitions)
+	c.track(topic, partitions)
 }
 
 // write appends records of a size to every partition, round by round, until the first error.
@@ -104,18 +111,19 @@ func (c *client) write(topic string, rounds, size int, options ...kgo.Opt) error
 		for round := 0; round < rounds && err == nil; round++ {
 			var records []*kgo.Record
 			for partition := range c.written[topic] {
-				records = append(records, &kgo.Record{Topic: topic, Partition: int32(partition), Value: make([]byte, size)})
+				c.sent++
+				value := fmt.Appendf(nil, "%-*v", size, ledger.Stamp{Number: c.sent})
+				records = append(records, &kgo.Record{Topic: topic, Partition: int32(partition), Value: value})
 			}
 			for _, result := range raw.ProduceSync(ctx, records...) {
 				if result.Err != nil {
 					err = result.Err
 					continue
 				}
-				end := &c.written[topic][result.Record.Partition]
-				if result.Record.Offset < *end {
-					c.t.Errorf("partition %d reuses offset %d", result.Record.Partition, result.Record.Offset)
-				}
-				*end = result.Record.Offset + 1
+				r := result.Record
+				stamp, _ := ledger.Parse(r.Value) // made above
+				c.ledgers[topic].Acknowledge(r.Partition, r.Offset, stamp)
+				c.written[topic][r.Partition] = r.Offset + 1
 			}
 		}
 		return err
@@ -134,23 +142,14 @@ func (c *client) writeUntilFull(topic string) {
 func (c *client) expectRecords(topic string) {
 	c.t.Helper()
 	must(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
-		next := make([]int64, len(c.written[topic]))
-		for partition := 0; partition < len(next); {
-			if next[partition] >= c.written[topic][partition] {
-				partition++
-				continue
-			}
-			if ctx.Err() != nil {
-				return fmt.Errorf("read up to %v, acknowledged up to %v", next, c.written[topic])
-			}
-			for _, r := range raw.PollFetches(ctx).Records() {
-				if r.Offset != next[r.Partition] {
-					return fmt.Errorf("partition %d has offset %d, want %d", r.Partition, r.Offset, next[r.Partition])
-				}
-				next[r.Partition]++
+		logs := make([][]*kgo.Record, len(c.written[topic]))
+		for partition, end := range c.written[topic] {
+			for int64(len(logs[partition])) < end && ctx.Err() == nil {
+				raw.PollFetches(ctx).EachRecord(func(r *kgo.Record) { logs[r.Partition] = append(logs[r.Partition], r) })
 			}
 		}
-		return nil
+		c.ledgers[topic].Check(logs, ledger.Rules{Order: func(int) ledger.Order { return ledger.Retries }})
+		return ctx.Err()
 	}, kgo.ConsumeTopics(topic)))
 }
 
@@ -199,7 +198,7 @@ func (c *client) expectWrites() {
 		}
 		return nil
 	})
-	c.written["after"] = make([]int64, 1)
+	c.track("after", 1)
 	must(c.t, c.write("after", 1, 100))
 	c.expectRecords("after")
 }

@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/launch"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -81,15 +82,16 @@ func TestRunningOnAnExhaustedVolume(t *testing.T) {
 func TestStartOnAnExhaustedVolume(t *testing.T) {
 	withTwoTopics(t, true, func(t *testing.T, v volume, b *harness.Broker, c *client, flags []string) {
 		health := harness.FreeAddress(t)
-		waiting := exec.Command(harness.Binary(t), append(flags, "--data-dir", v.data(), "--health-addr", health,
-			"--listeners", "PLAINTEXT://"+b.Bootstrap(), "--override", reserveKey+"="+reserve, "--override", delayKey+"=0")...)
-		var log strings.Builder
-		waiting.Stderr = &log
-		must(t, waiting.Start())
+		logFile := filepath.Join(t.TempDir(), "broker.log")
+		waiting, err := launch.Kaas{
+			Binary: harness.Binary(t), Settings: []string{reserveKey + "=" + reserve, delayKey + "=0"},
+			Flags: append(flags, "--data-dir", v.data(), "--health-addr", health, "--listeners", "PLAINTEXT://"+b.Bootstrap()),
+		}.Start(logFile)
+		must(t, err)
 		t.Cleanup(func() {
-			_, _ = waiting.Process.Kill(), waiting.Wait()
-			if err := contains(log.String(), "kaas waits for free space"); err != nil || t.Failed() {
-				t.Errorf("the broker's log:\n%s", log.String())
+			_, _ = waiting.End(syscall.SIGKILL)
+			if log := launch.Tail(logFile, mib); !strings.Contains(log, "kaas waits for free space") || t.Failed() {
+				t.Errorf("the broker's log:\n%s", log)
 			}
 		})
 		for path, want := range map[string]int{"/healthz": http.StatusOK, "/readyz": http.StatusServiceUnavailable} {
