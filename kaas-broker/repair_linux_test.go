@@ -125,7 +125,7 @@ func TestRepairVolumes(t *testing.T) {
 				t.Error("the deleted topic is back")
 			}
 			expect("again", 0, when(!dataLate && !aLate, "early"), when(dataLate && aLate, "late"))
-			if kept := strings.Contains(strings.Join(report, "\n"), "is kept as a deleted topic"); kept != (!dataLate && aLate) {
+			if kept := strings.Contains(strings.Join(report, "\n"), "is soft-deleted, and kept"); kept != (!dataLate && aLate) {
 				t.Errorf("the report on two topics of one name: %q", report)
 			}
 			r.begin("billing", "bills", "aborted")(kgo.TryAbort)

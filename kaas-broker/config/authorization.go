@@ -50,7 +50,7 @@ func (b *builder) checkPrincipals() {
 	for _, name := range slices.Sorted(maps.Keys(b.values.given)) {
 		_, base, _ := splitListenerKey(name)
 		if class := b.values.given[name].Text(); cmp.Or(base.Name, name) == keyPrincipals && class != defaultPrincipals && class != "" {
-			b.reject(b.origin(name), fmt.Errorf("%w: %s=%s. Remove it if rules name users as docs/security/authentication.md says; %s makes names of those in certificates",
+			b.reject(b.origin(name), fmt.Errorf("%w: %s=%s. Remove it if ACLs name users as docs/security/authentication.md says; %s makes names of those in certificates",
 				ErrNotServed, name, class, keyMappingRules))
 		}
 	}

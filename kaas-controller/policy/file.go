@@ -26,7 +26,7 @@ const (
 )
 
 // ErrTooLarge refuses a change after which the policy would be larger than MaxSize.
-var ErrTooLarge = errors.New("the cluster keeps no more users, rules, quotas and settings: remove some first")
+var ErrTooLarge = errors.New("users, ACLs, quotas and settings exceed the cluster's size limit: remove some first")
 
 // content is a policy as it is written.
 type content struct {
@@ -71,7 +71,7 @@ func (p *Policy) Encode() ([]byte, error) {
 	}
 	data, err := json.Marshal(content{version, *p})
 	if err != nil {
-		return nil, fmt.Errorf("encode the policy: %w", err)
+		return nil, fmt.Errorf("encode the file of users and ACLs: %w", err)
 	}
 	if data = jsonsum.Add(data); len(data) >= MaxSize {
 		return nil, ErrTooLarge
@@ -83,18 +83,18 @@ func (p *Policy) Encode() ([]byte, error) {
 // newer software.
 func Decode(data []byte) (*Policy, error) {
 	if err := jsonsum.Check(data); err != nil {
-		return nil, fmt.Errorf("decode the policy: %w, which an edit by hand must remove", err)
+		return nil, fmt.Errorf("decode the file of users and ACLs: %w, which an edit by hand must remove", err)
 	}
 	var c content
 	err := json.Unmarshal(data, &c)
 	if c.Format > formatVersion { // the rest may be unreadable for that reason
-		return nil, fmt.Errorf("the policy has version %d, this software knows up to %d: %w", c.Format, formatVersion, storage.ErrFutureVersion)
+		return nil, fmt.Errorf("the file of users and ACLs has version %d, this software knows up to %d: %w", c.Format, formatVersion, storage.ErrFutureVersion)
 	}
 	if err == nil && c.Format < 1 {
 		err = errors.New("it has no version")
 	}
 	if err != nil {
-		return nil, fmt.Errorf("decode the policy: %w", err)
+		return nil, fmt.Errorf("decode the file of users and ACLs: %w", err)
 	}
 	return &c.Policy, nil
 }

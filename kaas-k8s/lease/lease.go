@@ -103,7 +103,7 @@ func (l *Lease) judge(lease *coordinationv1.Lease, seen *sight) error {
 	if lease == nil || lease.Annotations[ClusterIDAnnotation] == l.options.ClusterID || seen.isAbandoned(lease) {
 		return nil
 	}
-	holder := "nobody"
+	holder := "unknown"
 	if lease.Spec.HolderIdentity != nil {
 		holder = *lease.Spec.HolderIdentity
 	}

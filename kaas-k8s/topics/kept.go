@@ -34,7 +34,7 @@ func (r *reconciler) remindOfKept(ctx context.Context) {
 }
 
 func (r *reconciler) tellKept(ctx context.Context, o *v1alpha1.KafkaTopic, row *assignment.Topic, keepFor time.Duration) {
-	r.tell(ctx, o, corev1.EventTypeNormal, reasonKept, fmt.Sprintf("topic %s is out of service, and its records%s are kept for %s. "+
+	r.tell(ctx, o, corev1.EventTypeNormal, reasonKept, fmt.Sprintf("topic %s is soft-deleted, and its records%s are kept for %s. "+
 		"To bring them back, annotate a KafkaTopic for %s with %s: %s",
 		row.Name, r.sizeOf(ctx, row), keepFor.Round(time.Minute), row.Name, TopicIDAnnotation, row.ID))
 }

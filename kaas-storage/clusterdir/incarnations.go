@@ -18,11 +18,11 @@ const maxIncarnation = 1e16 - 1
 // removed, so no number is used twice.
 func (d *Dir) NextIncarnation(ctx context.Context) (int64, error) {
 	if err := ctx.Err(); err != nil {
-		return 0, fmt.Errorf("take an incarnation: %w", err)
+		return 0, fmt.Errorf("register this start of the broker: %w", err)
 	}
 	number, err := d.incarnations.takeNext()
 	if err != nil {
-		return 0, fmt.Errorf("take an incarnation: %w", err)
+		return 0, fmt.Errorf("register this start of the broker: %w", err)
 	}
 	d.tidy(d.incarnations, number)
 	return number + 1, nil

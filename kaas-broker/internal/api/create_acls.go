@@ -46,7 +46,7 @@ func (h *Handlers) createACLs(ctx context.Context, r *protocol.Request, request 
 	for i, err := range errs {
 		row := &response.Results[i]
 		row.Default()
-		row.ErrorCode, row.ErrorMessage = withText(h.refusalOf(ctx, "new rule", cmp.Or(err, failed)))
+		row.ErrorCode, row.ErrorMessage = withText(h.refusalOf(ctx, "new ACL", cmp.Or(err, failed)))
 	}
 	return response, ctx.Err()
 }

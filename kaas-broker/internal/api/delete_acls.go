@@ -50,7 +50,7 @@ func (h *Handlers) deleteACLs(ctx context.Context, r *protocol.Request, request 
 		row.Default()
 		row.MatchingACLs = []kmsg.DeleteACLsResponseResultMatchingACL{}
 		err := cmp.Or(deletion.err, failed)
-		row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "deletion of rules", err)
+		row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "deletion of ACLs", err)
 		if err == nil {
 			row.MatchingACLs = deletedRules(deletion.matches)
 		}
@@ -75,7 +75,7 @@ func (h *Handlers) removeRules(ctx context.Context, deletions []ruleDeletion) er
 					continue
 				}
 				if listed++; listed > mostDeleted {
-					return refuse(kerr.InvalidRequest, "the filters match more than %d rules together; delete them in several requests", mostDeleted)
+					return refuse(kerr.InvalidRequest, "the filters match more than %d ACLs together; delete them in several requests", mostDeleted)
 				}
 				gone[at] = true
 				deletions[i].matches = append(deletions[i].matches, rule)

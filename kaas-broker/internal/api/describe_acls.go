@@ -21,7 +21,7 @@ func (h *Handlers) describeACLs(ctx context.Context, r *protocol.Request, reques
 	response := responseTo[*kmsg.DescribeACLsResponse](request)
 	response.Resources = []kmsg.DescribeACLsResponseResource{}
 	refused := h.mayRules(r.Conn, auth.Describe)
-	response.ErrorCode, response.ErrorMessage = withText(h.refusalOf(ctx, "rules", refused))
+	response.ErrorCode, response.ErrorMessage = withText(h.refusalOf(ctx, "ACLs", refused))
 	if response.ErrorCode != 0 {
 		return response, nil
 	}

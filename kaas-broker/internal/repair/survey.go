@@ -182,7 +182,7 @@ func (r *repair) adopt(t *topic, adopted map[string]bool) error {
 	t.growTo(t.withRecords())
 	if _, taken := r.Ledger.Current().Named(t.row.Name); taken || adopted[t.row.Name] {
 		t.row.State, t.row.KeepFor = assignment.Kept, keepUnlisted
-		r.reportf("topic %s: the volumes have another topic of this name, with id %s; it is kept as a deleted topic for 7 days", t.row.Name, t.row.ID)
+		r.reportf("topic %s: the volumes have another topic of this name, with id %s; it is soft-deleted, and kept for 7 days", t.row.Name, t.row.ID)
 		return nil
 	}
 	t.row.State, adopted[t.row.Name] = assignment.Live, true
