@@ -23,23 +23,23 @@ const (
 
 // directory keeps each object in a file whose path is the key.
 type directory struct {
-	name  string
-	open  func() (vfs.FS, error)
-	slots chan struct{}
+	name    string
+	open    func() (vfs.FS, error)
+	permits chan struct{}
 }
 
 // NewDirectory returns a store in an existing directory, on Linux. Several machines may share it.
 // Each call opens the directory anew, so it may be unavailable at first, or be mounted again.
 func NewDirectory(root string, modes vfs.Modes) Store {
 	open := func() (vfs.FS, error) { return vfs.OSWith(root, vfs.OSOptions{Modes: modes}) }
-	return &directory{name: root, open: open, slots: make(chan struct{}, maxCalls)}
+	return &directory{name: root, open: open, permits: make(chan struct{}, maxCalls)}
 }
 
 // NewFS is NewDirectory for the root of any file system, which it never closes. With [vfs.NewMem]
 // it is a store in memory.
 func NewFS(fsys vfs.FS) Store {
 	open := func() (vfs.FS, error) { return borrowedFS{fsys}, nil }
-	return &directory{name: ".", open: open, slots: make(chan struct{}, maxCalls)}
+	return &directory{name: ".", open: open, permits: make(chan struct{}, maxCalls)}
 }
 
 type borrowedFS struct{ vfs.FS }
@@ -48,7 +48,7 @@ func (borrowedFS) Close() error { return nil }
 
 // run makes file calls, and abandons them when ctx ends. See vfs.BoundedCall for discard.
 func (d *directory) run(ctx context.Context, call func(vfs.FS) error, discard func()) error {
-	return vfs.BoundedCall{Slots: d.slots, Discard: discard}.Run(ctx, func() error {
+	return vfs.BoundedCall{Slots: d.permits, Discard: discard}.Run(ctx, func() error {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)
 		}

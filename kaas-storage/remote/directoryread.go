@@ -21,7 +21,7 @@ func (d *directory) Get(ctx context.Context, key string, offset, length int64) (
 	if err := CheckKey(key); err != nil {
 		return nil, err
 	}
-	r := &fileReader{ctx: ctx, slots: d.slots, offset: offset, left: length}
+	r := &fileReader{ctx: ctx, permits: d.permits, offset: offset, left: length}
 	err := d.run(ctx, func(fsys vfs.FS) error {
 		err := inParent(fsys, key, func(dir vfs.Dir, name string) (err error) {
 			r.file, err = dir.Open(name)
@@ -48,7 +48,7 @@ func (d *directory) Get(ctx context.Context, key string, offset, length int64) (
 // fileReader reads through a buffer of its own, because an abandoned read may still write to it.
 type fileReader struct {
 	ctx          context.Context
-	slots        chan struct{}
+	permits      chan struct{}
 	file         vfs.File
 	buffer       []byte
 	offset, left int64
@@ -63,7 +63,7 @@ func (r *fileReader) Read(p []byte) (int, error) {
 		return 0, io.EOF
 	}
 	chunk := r.buffer[:min(int64(len(p)), int64(len(r.buffer)), r.left)]
-	r.err = vfs.BoundedCall{Slots: r.slots, Discard: r.closeFile}.Run(r.ctx, func() error {
+	r.err = vfs.BoundedCall{Slots: r.permits, Discard: r.closeFile}.Run(r.ctx, func() error {
 		n, err := r.file.ReadAt(chunk, r.offset)
 		switch {
 		case n == len(chunk):
