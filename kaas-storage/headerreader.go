@@ -48,20 +48,19 @@ func (r *headerReader) reset(file io.ReaderAt, limit int64) *headerReader {
 	return r
 }
 
-// headerReaders keeps readers for the next look.
-type headerReaders struct{ pool sync.Pool }
+// headerReaders is shared by all segments. The runtime refers to a pool until the second collection
+// after its last use, so a pool in each segment would keep closed partitions in memory.
+var headerReaders = sync.Pool{New: func() any { return new(headerReader) }}
 
-func (h *headerReaders) take(file io.ReaderAt, limit int64) *headerReader {
-	r, found := h.pool.Get().(*headerReader)
-	if !found {
-		r = new(headerReader)
-	}
+func pooledHeaderReader(file io.ReaderAt, limit int64) *headerReader {
+	r, _ := headerReaders.Get().(*headerReader)
 	return r.reset(file, limit)
 }
 
-func (h *headerReaders) give(r *headerReader) {
+// release returns the reader to the pool.
+func (r *headerReader) release() {
 	r.file = nil
-	h.pool.Put(r)
+	headerReaders.Put(r)
 }
 
 // header returns the header of the batch at pos and the batch's size; io.EOF at the limit. The view

@@ -32,9 +32,8 @@ type segment struct {
 	end       atomic.Int64 // offset behind the last batch that readers may see
 	synced    atomic.Int64 // bytes of an own segment that are durable without a journal
 
-	readers headerReaders // of whoever looks for an offset
-	checks  sectionChecks
-	cached  atomic.Pointer[tailcache.File] // nil until a write is copied; see readcache.go
+	checks sectionChecks
+	cached atomic.Pointer[tailcache.File] // nil until a write is copied; see readcache.go
 
 	// The committer's own.
 	reserved  int64 // bytes of blocks that are reserved for the log
@@ -131,8 +130,8 @@ func (s *segment) locate(file vfs.File, offset int64) (position, size int64, err
 	if end <= offset {
 		return 0, 0, io.EOF
 	}
-	headers := s.readers.take(file, s.committed.Load())
-	defer s.readers.give(headers)
+	headers := pooledHeaderReader(file, s.committed.Load())
+	defer headers.release()
 	if position, err = s.seek(headers, offset); err != nil {
 		return 0, 0, err
 	}
