@@ -129,7 +129,7 @@ func (c *churn) enter() {
 func (c *churn) progress() {
 	c.t.Helper()
 	target := c.witness.readings() + 150
-	eventually(c.t, 60*time.Second, func() error {
+	harness.Eventually(c.t, 60*time.Second, func() error {
 		if now := c.witness.readings(); now < target {
 			return fmt.Errorf("the group stands still at %d of %d readings", now, target)
 		}

@@ -150,7 +150,7 @@ func goOn(t *testing.T, streams []*stream) string {
 		targets[s] = s.witness.readings() + 100
 	}
 	var took []string
-	eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		if t.Failed() {
 			t.FailNow() // the rest would say nothing more
 		}
@@ -185,7 +185,7 @@ func (s *stream) finish() {
 		})
 	}
 	compare(s.t, log, s.sent)
-	eventually(s.t, time.Minute, func() error {
+	harness.Eventually(s.t, time.Minute, func() error {
 		if read := s.witness.distinct(0); read < end {
 			return fmt.Errorf("%s has read %d of %d records", s.name, read, end)
 		}

@@ -64,7 +64,7 @@ func TestCompactionLeavesWhatApacheLeaves(t *testing.T) {
 func sameLogs(t *testing.T, logs []*rawLog) {
 	t.Helper()
 	for _, l := range logs {
-		eventually(t, time.Minute, func() error {
+		harness.Eventually(t, time.Minute, func() error {
 			if n := l.repeated(); n > 0 {
 				return fmt.Errorf("%s still has %d records too many", l.broker.Bootstrap(), n)
 			}
@@ -72,7 +72,7 @@ func sameLogs(t *testing.T, logs []*rawLog) {
 		})
 	}
 	for _, committed := range []bool{false, true} {
-		eventually(t, 20*time.Second, func() error {
+		harness.Eventually(t, 20*time.Second, func() error {
 			got, want := logs[0].shown(committed), logs[1].shown(committed)
 			for i := range max(len(got), len(want)) {
 				if i == len(got) || i == len(want) || got[i] != want[i] {
@@ -182,7 +182,7 @@ func TestStreamsRestoresFromCompactedTopics(t *testing.T) {
 func awaitCompacted(t *testing.T, broker *harness.Broker, topic string) {
 	t.Helper()
 	client := newFranz(t, broker.Bootstrap())
-	eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		written := int64(0)
 		for partition := range partitionsOf(t, client, topic) {
 			written += endOffset(t, broker.Bootstrap(), topic, int32(partition))

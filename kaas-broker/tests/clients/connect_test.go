@@ -51,7 +51,7 @@ func newConnectWorker(t *testing.T, address string, settings ...string) *connect
 func (w *connectWorker) start() {
 	w.t.Helper()
 	w.process = harness.Launch(w.t, w.command, nil)
-	eventually(w.t, time.Minute, func() error {
+	harness.Eventually(w.t, time.Minute, func() error {
 		if w.process.Left() {
 			w.t.Fatalf("the worker has left: %s", w.process.Errors())
 		}
@@ -64,7 +64,7 @@ func (w *connectWorker) start() {
 func (w *connectWorker) connect(name string, config map[string]string) {
 	w.t.Helper()
 	// While workers rebalance the answer is 409.
-	eventually(w.t, time.Minute, func() error {
+	harness.Eventually(w.t, time.Minute, func() error {
 		_, err := w.ask(http.MethodPut, "/connectors/"+name+"/config", config)
 		return err
 	})
@@ -73,7 +73,7 @@ func (w *connectWorker) connect(name string, config map[string]string) {
 // awaitRunning waits until the connector and its only task run.
 func (w *connectWorker) awaitRunning(name string) {
 	w.t.Helper()
-	eventually(w.t, time.Minute, func() error {
+	harness.Eventually(w.t, time.Minute, func() error {
 		text, err := w.ask(http.MethodGet, "/connectors/"+name+"/status", nil)
 		if err != nil {
 			return err
@@ -146,7 +146,7 @@ func (f *textFile) grow(count int) {
 func (f *textFile) awaitCopy(path string) []string {
 	f.t.Helper()
 	var all []string
-	eventually(f.t, time.Minute, func() error {
+	harness.Eventually(f.t, time.Minute, func() error {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			return err
@@ -302,7 +302,7 @@ func TestConnectWorkersShareConnectors(t *testing.T) {
 	await := func() {
 		t.Helper()
 		for _, f := range files {
-			eventually(t, time.Minute, func() error {
+			harness.Eventually(t, time.Minute, func() error {
 				if got := f.among(franzConsume(t, broker.Bootstrap(), topic, int(endOffset(t, broker.Bootstrap(), topic, 0)))); !slices.Equal(got, f.lines) {
 					return fmt.Errorf("%d lines of %d of %s have come", len(got), len(f.lines), f.prefix)
 				}
@@ -322,7 +322,7 @@ func TestConnectWorkersShareConnectors(t *testing.T) {
 		for i := range files {
 			other.awaitRunning(fmt.Sprintf("source-%d", i))
 		}
-		eventually(t, 30*time.Second, func() error {
+		harness.Eventually(t, 30*time.Second, func() error {
 			shared := map[string]bool{}
 			for i := range files {
 				text, err := other.ask(http.MethodGet, fmt.Sprintf("/connectors/source-%d/status", i), nil)

@@ -48,7 +48,7 @@ func TestFullDisk(t *testing.T) {
 		t.Fatal(err)
 	}
 	after := numbered("after", 20)
-	eventually(t, time.Minute, func() error { return tryProduce(t, broker.Bootstrap(), topic, after[0]) })
+	harness.Eventually(t, time.Minute, func() error { return tryProduce(t, broker.Bootstrap(), topic, after[0]) })
 	franzProduce(t, broker.Bootstrap(), topic, after[1:])
 	compare(t, franzConsume(t, broker.Bootstrap(), topic, len(acknowledged)+20), append(acknowledged, after...))
 }
@@ -81,20 +81,4 @@ func tryProduce(t *testing.T, address, topic string, r record) error {
 	producer := newFranz(t, address, kgo.DisableIdempotentWrite(), kgo.RecordRetries(0), kgo.RecordPartitioner(kgo.ManualPartitioner()))
 	defer producer.Close()
 	return producer.ProduceSync(t.Context(), &kgo.Record{Topic: topic, Key: []byte(r.Key), Value: []byte(r.Value)}).FirstErr()
-}
-
-// eventually tries until it succeeds.
-func eventually(t *testing.T, patience time.Duration, try func() error) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for {
-		err := try()
-		if err == nil {
-			return
-		}
-		if time.Now().After(deadline) {
-			t.Fatalf("still after %v: %v", patience, err)
-		}
-		time.Sleep(50 * time.Millisecond)
-	}
 }

@@ -77,7 +77,7 @@ func javaGroupOf(t *testing.T, version, assignor string, settings ...string) (*j
 
 func (c *javaCrew) settle(members ...string) {
 	c.t.Helper()
-	eventually(c.t, 30*time.Second, func() error {
+	harness.Eventually(c.t, 30*time.Second, func() error {
 		if c.witness.settled(members...) {
 			return nil
 		}
@@ -175,7 +175,7 @@ func restartStaticMembers(t *testing.T, version string) {
 	for round := range harness.Rounds(4, 50) {
 		name := names[round%len(names)]
 		members.end(name)
-		eventually(t, 10*time.Second, func() error {
+		harness.Eventually(t, 10*time.Second, func() error {
 			if !members.witness.view(name).closed {
 				return fmt.Errorf("%s does not close", name)
 			}
@@ -212,7 +212,7 @@ func TestJavaStaticMemberIsFenced(t *testing.T) {
 	members.settle("old")
 	members.witness.expectFailure("old", "FencedInstanceIdException")
 	members.start("new", "group.instance.id=one")
-	eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if view := members.witness.view("old"); !view.closed {
 			return fmt.Errorf("the first member still runs: %+v", view)
 		}
@@ -237,7 +237,7 @@ func TestJavaMemberThatStalls(t *testing.T) {
 	for partition := range slow.partitions {
 		franzProduceTo(t, broker.Bootstrap(), members.topic, partition, 5)
 	}
-	eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if members.witness.refusals() == 0 {
 			return fmt.Errorf("the late commit is not refused")
 		}
@@ -269,7 +269,7 @@ func TestJavaMemberThatIsFrozen(t *testing.T) {
 	}
 	reading := frozen.witness.readings()
 	more()
-	eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if frozen.witness.readings() == reading {
 			return fmt.Errorf("the first member reads nothing")
 		}
@@ -283,7 +283,7 @@ func TestJavaMemberThatIsFrozen(t *testing.T) {
 	other.witness.finish(slices.Repeat([]int64{15}, churnPartitions))
 	refused := other.witness.refusals()
 	frozen.process.Thaw()
-	eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error {
 		if other.witness.refusals() == refused {
 			return fmt.Errorf("the late commit is not refused")
 		}

@@ -144,7 +144,7 @@ func (a *application) awaitCommit(address string) {
 	a.t.Helper()
 	client := newFranz(a.t, address)
 	defer client.Close()
-	eventually(a.t, mirrorcli.Timeout, func() error {
+	harness.Eventually(a.t, mirrorcli.Timeout, func() error {
 		offsets, err := committedOffsets(a.t.Context(), client, a.name, a.name)
 		if want := int64(len(a.sent)); err == nil && (offsets[0] != want || a.read.Load() != want) {
 			return fmt.Errorf("%s has read %d and committed %d of %d records", a.name, a.read.Load(), offsets[0], want)

@@ -53,7 +53,7 @@ func (m *mirrored) produce(count int) {
 func (m *mirrored) awaitMirror(other *mirrored) []record {
 	m.t.Helper()
 	var all []record
-	eventually(m.t, 90*time.Second, func() error {
+	harness.Eventually(m.t, 90*time.Second, func() error {
 		if code := topicError(m.t, other.broker.Bootstrap(), m.mirror()); code != 0 {
 			return fmt.Errorf("no %s: error %d", m.mirror(), code)
 		}
@@ -88,7 +88,7 @@ func (m *mirrored) awaitOffsets(other *mirrored) {
 		}
 		return offsets[0]
 	}
-	eventually(m.t, time.Minute, func() error {
+	harness.Eventually(m.t, time.Minute, func() error {
 		if at := offset(m.ended()); at != 50 {
 			return fmt.Errorf("%s is at %d, want 50", m.ended(), at)
 		}

@@ -74,7 +74,7 @@ func TestMirrorShowsNoCredential(t *testing.T) {
 		{"the status page", "mirroring", func() string { return httpBody(t, target.HealthURL(t)+"status/mirrors") }},
 		{"the log", "mirror", target.Log},
 	} {
-		eventually(t, time.Minute, func() error {
+		harness.Eventually(t, time.Minute, func() error {
 			text := shown.text()
 			source.secrets.notIn(t, shown.where, text)
 			if !strings.Contains(text, shown.has) {

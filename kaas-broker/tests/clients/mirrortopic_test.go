@@ -69,7 +69,7 @@ func logWithGaps(t *testing.T, source *harness.Broker) *rawLog {
 	l.finish("t1", true)
 	l.roll(compactedSegment)
 	l.configure("cleanup.policy", "compact")
-	eventually(t, time.Minute, func() error {
+	harness.Eventually(t, time.Minute, func() error {
 		if n := l.repeated(); n > 0 {
 			return fmt.Errorf("%d records are not compacted", n)
 		}

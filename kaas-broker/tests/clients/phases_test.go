@@ -260,7 +260,7 @@ func readCommitted(t *testing.T, address, topic string) *phasedReader {
 // judge waits for all that is sure to be there, and ends the reader.
 func (r *phasedReader) judge(sure, either []string) {
 	r.t.Helper()
-	eventually(r.t, 20*time.Second, func() error {
+	harness.Eventually(r.t, 20*time.Second, func() error {
 		r.mu.Lock()
 		defer r.mu.Unlock()
 		for partition, seen := range r.seen {

@@ -59,7 +59,7 @@ func (l *rawLog) producer(name string) *rawProducer {
 		request.TransactionalID = &id
 	}
 	var p *rawProducer
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		response, err := request.RequestWith(l.t.Context(), l.client)
 		if err == nil {
 			err = kerr.ErrorForCode(response.ErrorCode)
@@ -119,7 +119,7 @@ func (l *rawLog) produce(producer string, b batch.Batch) {
 	asked.Topic = l.topic
 	asked.Partitions = append(asked.Partitions, partition)
 	request.Topics = append(request.Topics, asked)
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		response, err := l.client.Broker(0).Request(l.t.Context(), request)
 		if err != nil {
 			return err
@@ -139,7 +139,7 @@ func (l *rawLog) join(name string, p *rawProducer) {
 	asked := kmsg.NewAddPartitionsToTxnRequestTopic()
 	asked.Topic, asked.Partitions = l.topic, []int32{0}
 	request.Topics = append(request.Topics, asked)
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		response, err := request.RequestWith(l.t.Context(), l.client)
 		if err != nil {
 			return err
@@ -155,7 +155,7 @@ func (l *rawLog) finish(name string, commit bool) {
 	p := l.producer(name)
 	request := kmsg.NewPtrEndTxnRequest()
 	request.TransactionalID, request.ProducerID, request.ProducerEpoch, request.Commit = l.transactionalID(name), p.id, p.epoch, commit
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		response, err := request.RequestWith(l.t.Context(), l.client)
 		if err != nil {
 			return err
@@ -169,7 +169,7 @@ func (l *rawLog) finish(name string, commit bool) {
 // await waits until the log ends there.
 func (l *rawLog) await(end int64) {
 	l.t.Helper()
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		if got := endOffset(l.t, l.broker.Bootstrap(), l.topic, 0); got != end {
 			return fmt.Errorf("the log ends at %d, not at %d", got, end)
 		}
@@ -194,7 +194,7 @@ func (l *rawLog) configure(name, value string) {
 	config.Name, config.Value = name, &value
 	resource.Configs = append(resource.Configs, config)
 	request.Resources = append(request.Resources, resource)
-	eventually(l.t, time.Minute, func() error {
+	harness.Eventually(l.t, time.Minute, func() error {
 		response, err := request.RequestWith(l.t.Context(), l.client)
 		if err != nil {
 			return err
@@ -240,7 +240,7 @@ func (l *rawLog) fetch(offset int64, committed bool) kmsg.FetchResponseTopicPart
 	asked.Partitions = append(asked.Partitions, partition)
 	request.Topics = append(request.Topics, asked)
 	var got *kmsg.FetchResponse
-	eventually(l.t, time.Minute, func() error { // the first request after a restart meets a dead connection
+	harness.Eventually(l.t, time.Minute, func() error { // the first request after a restart meets a dead connection
 		response, err := l.client.Broker(0).Request(l.t.Context(), request)
 		if err == nil {
 			got = response.(*kmsg.FetchResponse)

@@ -23,7 +23,7 @@ func TestAdministrationOfACluster(t *testing.T) {
 	for id := int32(1); id <= 3; id++ {
 		through := client.Broker(int(id))
 		reassign(t, through, topic, id)
-		eventually(t, 20*time.Second, func() error { return ledBy(t, client, topic, id) })
+		harness.Eventually(t, 20*time.Second, func() error { return ledBy(t, client, topic, id) })
 		describeQuorum(t, through, 3)
 	}
 	compare(t, franzConsume(t, c.Bootstrap(), topic, 12), numbered("franz", 12))
@@ -39,8 +39,8 @@ func TestAdministrationOfACluster(t *testing.T) {
 		t.Errorf("a living broker: %v", kerr.ErrorForCode(code))
 	}
 	gone.Kill(t)
-	eventually(t, 20*time.Second, func() error { return kerr.ErrorForCode(unregister(t, through, dead)) })
-	eventually(t, 20*time.Second, func() error {
+	harness.Eventually(t, 20*time.Second, func() error { return kerr.ErrorForCode(unregister(t, through, dead)) })
+	harness.Eventually(t, 20*time.Second, func() error {
 		if code := unregister(t, through, dead); code != kerr.BrokerIDNotRegistered.Code {
 			return fmt.Errorf("it is still known: %w", kerr.ErrorForCode(code))
 		}

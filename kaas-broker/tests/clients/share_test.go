@@ -148,7 +148,7 @@ func TestShareGroupReadsRemoteStorage(t *testing.T) {
 	want := l.visible()
 	l.configure("remote.storage.enable", "true")
 	l.configure("local.retention.bytes", "1")
-	eventually(t, shareTimeout, func() error {
+	harness.Eventually(t, shareTimeout, func() error {
 		const earliestLocal = -4
 		request := kmsg.NewPtrListOffsetsRequest()
 		request.Topics = []kmsg.ListOffsetsRequestTopic{{Topic: l.topic, Partitions: []kmsg.ListOffsetsRequestTopicPartition{{CurrentLeaderEpoch: -1, Timestamp: earliestLocal}}}}

@@ -129,7 +129,7 @@ func (w *shareWorker) startFranz(t *testing.T, address string, options []kgo.Opt
 // await is eventually, but fails at once if a worker's client has thrown an error.
 func (q *workQueue) await(workers []*shareWorker, try func() error) {
 	q.t.Helper()
-	eventually(q.t, shareTimeout, func() error {
+	harness.Eventually(q.t, shareTimeout, func() error {
 		for _, w := range workers {
 			if w.process != nil && w.process.Left() {
 				q.t.Fatalf("%s has exited:\n%s", w.client, w.process.Errors())

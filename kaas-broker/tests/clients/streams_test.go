@@ -60,7 +60,7 @@ func (s *streams) start() {
 	s.t.Helper()
 	s.state = ""
 	s.process = harness.Launch(s.t, s.command, s.hears)
-	eventually(s.t, time.Minute, func() error {
+	harness.Eventually(s.t, time.Minute, func() error {
 		s.mutex.Lock()
 		defer s.mutex.Unlock()
 		if s.state != "RUNNING" {

@@ -186,7 +186,7 @@ func committedOffset(t *testing.T, address, group, topic string) int64 {
 	request.Groups = append(request.Groups, wanted)
 	request.Group, request.Topics = group, []kmsg.OffsetFetchRequestTopic{{Topic: topic, Partitions: []int32{0}}}
 	var offset int64
-	eventually(t, 30*time.Second, func() error {
+	harness.Eventually(t, 30*time.Second, func() error {
 		response, err := request.RequestWith(t.Context(), newFranz(t, address))
 		if err != nil {
 			return err
@@ -239,7 +239,7 @@ func TestTransactionsOutliveKills(t *testing.T) {
 	go func() { outcomes <- transactUntil(running, t, broker.Bootstrap(), topic, &ended) }()
 	for kill := range harness.Rounds(15, 200) {
 		before := ended.Load()
-		eventually(t, time.Minute, func() error {
+		harness.Eventually(t, time.Minute, func() error {
 			if ended.Load() < before+5 {
 				return fmt.Errorf("%d transactions since kill %d", ended.Load()-before, kill)
 			}

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // witness remembers what the members of one group tell about one topic: each record that they have
@@ -263,7 +265,7 @@ func (w *witness) finish(ends []int64) {
 // awaitCommits waits until every record up to the ends is committed.
 func (w *witness) awaitCommits(ends []int64) {
 	w.t.Helper()
-	eventually(w.t, 60*time.Second, func() error {
+	harness.Eventually(w.t, 60*time.Second, func() error {
 		w.mutex.Lock()
 		defer w.mutex.Unlock()
 		for partition, end := range ends {

@@ -2,15 +2,16 @@ package cluster
 
 import (
 	"context"
+	"errors"
+	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/IBM/sarama"
-	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
@@ -161,37 +162,28 @@ func (l *lap) check(topic string, told *timedLedger, retrying *worker, complete 
 	}})
 }
 
-// ends are the ends of all partitions of a topic: of what is committed, or of everything.
-func ends(t *testing.T, bootstrap, topic string, isolation int8) []int64 {
+// ends returns the end offsets of a topic. It retries, because a settled cluster still hands
+// partitions over to a broker that has returned.
+func ends(t *testing.T, bootstrap, topic string) []int64 {
 	t.Helper()
-	request := kmsg.NewPtrListOffsetsRequest()
-	request.ReplicaID, request.IsolationLevel = -1, isolation
-	row := kmsg.NewListOffsetsRequestTopic()
-	row.Topic = topic
-	for partition := range int32(partitions) {
-		p := kmsg.NewListOffsetsRequestTopicPartition()
-		p.Partition, p.Timestamp = partition, -1
-		row.Partitions = append(row.Partitions, p)
-	}
-	request.Topics = append(request.Topics, row)
-	response, err := request.RequestWith(t.Context(), connect(t, bootstrap))
-	if err != nil {
-		t.Fatalf("ends of %s: %v", topic, err)
-	}
+	admin := kadm.NewClient(connect(t, bootstrap))
+	defer admin.Close()
 	found := make([]int64, partitions)
-	for _, p := range response.Topics[0].Partitions {
-		if err := kerr.ErrorForCode(p.ErrorCode); err != nil {
-			t.Fatalf("end of %s-%d: %v", topic, p.Partition, err)
+	harness.Eventually(t, patience, func() error {
+		listed, err := admin.ListEndOffsets(t.Context(), topic)
+		if err = errors.Join(err, listed.Error()); err != nil || len(listed[topic]) != partitions {
+			return errors.Join(fmt.Errorf("end offsets of %s are missing", topic), err)
 		}
-		found[p.Partition] = p.Offset
-	}
+		listed.Each(func(o kadm.ListedOffset) { found[o.Partition] = o.Offset })
+		return nil
+	})
 	return found
 }
 
 // readAll reads a topic up to its present ends, control records included.
 func readAll(t *testing.T, bootstrap, topic string, more ...kgo.Opt) [][]*kgo.Record {
 	t.Helper()
-	limits := ends(t, bootstrap, topic, 0)
+	limits := ends(t, bootstrap, topic)
 	reader := connect(t, bootstrap, append([]kgo.Opt{fromStart(topic), kgo.KeepControlRecords()}, more...)...)
 	defer reader.Close()
 	ctx, cancel := context.WithTimeout(t.Context(), patience)

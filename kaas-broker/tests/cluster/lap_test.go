@@ -143,7 +143,7 @@ func (l *lap) play(number int) {
 	endProducing()
 	l.producers.Wait()
 	l.cluster.Settle(l.t)
-	readers.finish(ends(l.t, l.cluster.Bootstrap(), l.records, 0))
+	readers.finish(ends(l.t, l.cluster.Bootstrap(), l.records))
 	l.judgeCopies(orders, copies)
 	endWorking()
 	l.others.Wait()

@@ -301,7 +301,7 @@ func (g *mixedGroup) finish() {
 	g.settle()
 	g.stopProducers()
 	for _, topic := range g.topics {
-		for partition, end := range ends(g.lap.t, g.lap.cluster.Bootstrap(), topic, 0) {
+		for partition, end := range ends(g.lap.t, g.lap.cluster.Bootstrap(), topic) {
 			g.await(func(j *judge) error { return j.consumed(topicPartition{topic, int32(partition)}, end) })
 		}
 	}

@@ -79,7 +79,7 @@ func (l *lap) playOnRig(faults []fault) {
 	endProducing()
 	l.producers.Wait()
 	l.settle()
-	readers.finish(ends(l.t, l.cluster.Bootstrap(), l.records, 0))
+	readers.finish(ends(l.t, l.cluster.Bootstrap(), l.records))
 	endWorking()
 	l.others.Wait()
 	l.check(l.records, l.ledger, nil, producer)

@@ -95,7 +95,7 @@ func (c *cluster) leader(partition int32) *harness.Broker {
 	c.t.Helper()
 	c.Settle(c.t)
 	var node int32
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		metadata, err := c.admin.Metadata(c.t.Context(), topic)
 		if node = metadata.Topics[topic].Partitions[partition].Leader; node <= 0 {
 			return errors.Join(err, errors.New("no leader"))
@@ -111,7 +111,7 @@ func (c *cluster) offsets(which bound) (found offsets) {
 		logEnd: c.admin.ListEndOffsets, logStart: c.admin.ListStartOffsets, lastStable: c.admin.ListCommittedOffsets,
 		localStart: c.admin.ListLocalLogStartOffsets, lastTiered: c.admin.ListLatestRemoteOffsets,
 	}[which]
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		listed, err := list(c.t.Context(), topic)
 		if err = errors.Join(err, listed.Error()); err != nil || len(listed[topic]) != partitions {
 			return errors.Join(err, errors.New("partitions are missing"))
@@ -125,7 +125,7 @@ func (c *cluster) offsets(which bound) (found offsets) {
 // await waits until that kind of offset is at least want in each partition.
 func (c *cluster) await(which bound, want offsets) {
 	c.t.Helper()
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		for partition, got := range c.offsets(which) {
 			if got < want[partition] {
 				return fmt.Errorf("the %s of partition %d is %d, want %d", which, partition, got, want[partition])
@@ -162,16 +162,5 @@ func must(t *testing.T, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
-	}
-}
-
-func eventually(t *testing.T, limit time.Duration, try func() error) {
-	t.Helper()
-	deadline := time.Now().Add(limit)
-	for err := try(); err != nil; err = try() {
-		if time.Now().After(deadline) {
-			t.Fatalf("after %v: %v", limit, err)
-		}
-		time.Sleep(100 * time.Millisecond)
 	}
 }

@@ -67,7 +67,7 @@ func (c *cluster) inject(fault s3rig.Fault) {
 	c.t.Helper()
 	want := c.proxy.Faulted.Load() + partitions
 	c.proxy.Set(fault)
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		if c.proxy.Faulted.Load() < want {
 			return errors.New("the brokers make no requests")
 		}
@@ -79,7 +79,7 @@ func (c *cluster) move(volume string) {
 	c.t.Helper()
 	var all kadm.TopicsSet
 	all.Add(topic, 0, 1, 2)
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		_, alterErr := c.admin.AlterAllReplicaLogDirs(c.t.Context(), kadm.AlterReplicaLogDirsReq{volume: all})
 		described, err := c.admin.DescribeAllLogDirs(c.t.Context(), all)
 		moved := map[int32]bool{}
@@ -129,7 +129,7 @@ func (c *cluster) disable() {
 func (c *cluster) awaitDeletion(starts, upTo offsets) {
 	c.t.Helper()
 	c.await(logStart, starts)
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		for partition, keys := range c.segments() {
 			if len(keys) > 0 && keys[0].End <= upTo[partition] {
 				return fmt.Errorf("partition %d starts at %d, and still has %v", partition, starts[partition], keys[0])
@@ -145,7 +145,7 @@ func (c *cluster) awaitDeletion(starts, upTo offsets) {
 // awaitNoOrphans waits until each tiered offset is in exactly one object.
 func (c *cluster) awaitNoOrphans() {
 	c.t.Helper()
-	eventually(c.t, timeout, func() error {
+	harness.Eventually(c.t, timeout, func() error {
 		next, last := c.offsets(logStart), c.offsets(lastTiered)
 		for p, keys := range c.segments() {
 			for i, key := range keys {

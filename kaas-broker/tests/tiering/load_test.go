@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/ledger"
 )
 
@@ -94,7 +95,7 @@ func (l *load) transact(producer *kgo.Client, id ledger.Transaction) error {
 func (l *load) awaitCommits() {
 	l.t.Helper()
 	want := l.ledger.Acks() + 10*transactionRecords
-	eventually(l.t, timeout, func() error {
+	harness.Eventually(l.t, timeout, func() error {
 		if got := l.ledger.Acks(); got < want {
 			return fmt.Errorf("%d of %d records are committed", got, want)
 		}

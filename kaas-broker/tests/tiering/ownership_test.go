@@ -26,7 +26,7 @@ func TestCopyOfTheVolumeDeletesNothing(t *testing.T) {
 	clone.startReader(offsets{}).expect(all)
 	clone.deleteRecords(clone.offsets(logEnd))
 	clone.startLoad().stop()
-	eventually(t, timeout, func() error {
+	harness.Eventually(t, timeout, func() error {
 		response, err := http.Get(clone.Brokers[0].HealthURL(t) + "/healthz")
 		must(t, err)
 		defer response.Body.Close()

@@ -96,7 +96,7 @@ func (w *worker) expect(all logs) {
 	w.t.Helper()
 	want := slices.Concat(all[:]...)
 	for _, r := range want {
-		eventually(w.t, timeout, func() error {
+		harness.Eventually(w.t, timeout, func() error {
 			w.mu.Lock()
 			defer w.mu.Unlock()
 			if !w.delivered[string(r.Value)] {
