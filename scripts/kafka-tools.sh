@@ -84,6 +84,8 @@ report_next() {
     sed -n 's/^WRONG: /           /p' "$work/$tool.log" | cut -c 1-200
   else
     tail -n 40 "$work/$tool.log" | cut -c 1-400 | sed 's/^/           /'
+    # .ci/run repeats this file at the end of its output.
+    tail -n 8 "$work/$tool.log" | cut -c 1-200 | sed "s/^/$tool: /" >>"${CI_FAILURES:-/dev/null}"
   fi
 }
 

@@ -9,7 +9,8 @@ does ask --election-type preferred --topic "$me" --partition 1
 says "Valid replica already elected for partitions .*$me-1"
 does ask --election-type unclean --topic "$me" --partition 0
 if test_broker "--all-topic-partitions, which may move the leaders of other topics"; then
-  does ask --election-type preferred --all-topic-partitions
+  # A partition that another script is creating or moving has no leader, which fails the tool.
+  soon ask --election-type preferred --all-topic-partitions
 fi
 refuses ask --election-type preferred --topic "$me" --partition 7
 says 'UnknownTopicOrPartitionException'
