@@ -88,14 +88,20 @@ func (r Release) Binary(t testing.TB) string {
 	return binary
 }
 
+// ResumeAs is Resume with another binary of kaas.
+func (b *Broker) ResumeAs(t testing.TB, binary string) {
+	t.Helper()
+	b.process.(*kaas).binary = binary
+	b.Resume(t)
+}
+
 // RollTo restarts one broker after the other with another binary. It calls between after each, when
 // the cluster has settled.
 func (c *Cluster) RollTo(t testing.TB, binary string, between func()) {
 	t.Helper()
 	for _, b := range c.Brokers {
 		b.Stop(t)
-		b.process.(*kaas).binary = binary
-		b.Resume(t)
+		b.ResumeAs(t, binary)
 		c.Settle(t)
 		between()
 	}

@@ -14,7 +14,7 @@ import (
 
 // The fixtures contain these names, so they cannot change.
 var (
-	ledger    = partition{"ledger", 0}    // has the transactions of the second protocol
+	accounts  = partition{"ledger", 0}    // has the transactions of the second protocol
 	journaled = partition{"journaled", 0} // its records are only in a journal
 )
 
@@ -31,9 +31,9 @@ func (c *client) kafka4() *client {
 // useLevel3 is the part of the workload that needs format levels 2 and 3.
 func (w *workload) useLevel3() {
 	c := w.kafka4()
-	w.createTopic(ledger.topic, 1, map[string]string{"compression.zstd.level": "9"})
+	w.createTopic(accounts.topic, 1, map[string]string{"compression.zstd.level": "9"})
 	w.fixture.Consumer = c.useConsumerProtocol()
-	w.fixture.Producers[secondProtocol] = c.useSecondTransactionProtocol(ledger)
+	w.fixture.Producers[secondProtocol] = c.useSecondTransactionProtocol(accounts)
 	// This group has no offset, so only its coordinator's memory has it.
 	w.do(&kmsg.DeleteGroupsRequest{Groups: []string{pipelineGroup + "aborted"}})
 	w.createTopic(journaled.topic, 1, nil)
@@ -61,9 +61,9 @@ func (f *fixture) continueLevel3(c *client) {
 	c.commit(consumerGroup, f.Consumer, payments, 6)
 
 	p := *f.Producers[secondProtocol]
-	c.produce(batch{to: ledger, from: &p, at: f.Started, records: []string{"open=2"}})
+	c.produce(batch{to: accounts, from: &p, at: f.Started, records: []string{"open=2"}})
 	c.end(&p, true)
-	if err := difference("committed records", c.committed(ledger), lines{"committed=1", "open=1", "open=2"}); err != nil {
+	if err := difference("committed records", c.committed(accounts), lines{"committed=1", "open=1", "open=2"}); err != nil {
 		c.t.Error(err)
 	}
 	if offset, err := c.stableOffset(pipelineGroup+"open", payments); offset != 12 || err != nil {
