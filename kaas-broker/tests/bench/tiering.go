@@ -31,11 +31,14 @@ type tieringRun struct {
 	report tieringReport
 }
 
-func runTiering(ctx context.Context, f *flags, r *race, stdout io.Writer) error {
+func runTiering(ctx context.Context, f *flags, r *race, stdout io.Writer) (err error) {
 	t := &tieringRun{race: r, bytes: 512 << 20}
 	if f.quick {
 		t.bytes = 64 << 20
+	} else if r.ballast, err = newBallast(); err != nil {
+		return err
 	}
+	defer func() { _ = r.ballast.release() }()
 	t.report = tieringReport{Command: f.command(), Machine: describeMachine(ctx, r.dir), Bytes: t.bytes}
 	store, err := s3rig.Start(f.root, "seaweedfs")
 	if err != nil {
@@ -84,7 +87,7 @@ func (t *tieringRun) measure(ctx context.Context, quick bool) (err error) {
 		{"takeover", func(ctx context.Context) error { return t.takeover(ctx, quick) }},
 	} {
 		began := time.Now()
-		if err := work.run(ctx); err != nil {
+		if err := errors.Join(t.ballast.leave(2*t.bytes), work.run(ctx)); err != nil {
 			return fmt.Errorf("%s: %w", work.name, err)
 		}
 		fmt.Fprintf(t.progress, "%s: %.0f s\n", work.name, time.Since(began).Seconds())

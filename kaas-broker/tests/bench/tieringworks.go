@@ -41,7 +41,7 @@ func (t *tieringRun) produceLatency(ctx context.Context) error {
 	}
 	// The first upload shows that the broker owns the store.
 	_, err := t.produceP99(ctx, tiered, 0)
-	if err := errors.Join(err, t.offload(ctx, tiered), t.alter(ctx, tiered, "local.retention.ms=-2")); err != nil {
+	if err := errors.Join(err, t.offload(ctx, tiered), t.alter(ctx, tiered, "local.retention.ms=-2"), t.settle(ctx, 0)); err != nil {
 		return err
 	}
 	samples := map[*float64][]float64{}
@@ -102,6 +102,9 @@ func (t *tieringRun) bareClient(ctx context.Context) error {
 	if t.report.BareUpload, err = inParallel(upload); err != nil {
 		return err
 	}
+	if err := t.settle(ctx, t.bytes); err != nil {
+		return err
+	}
 	t.report.BareRead, err = inParallel(func(key string) (err error) {
 		buffer := make([]byte, storeGetBytes)
 		for offset := 0; offset < len(content) && err == nil; offset += storeGetBytes {
@@ -125,7 +128,7 @@ func (t *tieringRun) consumeTopic(ctx context.Context, topic string, records int
 func (t *tieringRun) coldConsumer(ctx context.Context) error {
 	const topic = "cold"
 	records, err := t.fillTopic(ctx, topic, 1)
-	if err := errors.Join(err, t.offload(ctx, topic)); err != nil {
+	if err := errors.Join(err, t.offload(ctx, topic), t.settle(ctx, t.bytes)); err != nil {
 		return err
 	}
 	began := time.Now()
