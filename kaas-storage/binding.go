@@ -140,13 +140,22 @@ func rebindAll(ctx context.Context, partitions []*Partition) error {
 
 // byLastAppend returns the partitions in a new slice, the most recently appended to first.
 func byLastAppend(partitions []*Partition) []*Partition {
-	last := make(map[*Partition]time.Time, len(partitions))
-	for _, p := range partitions {
+	type entry struct {
+		p    *Partition
+		last time.Time
+	}
+	entries := make([]entry, len(partitions))
+	for i, p := range partitions {
 		p.mu.Lock()
-		last[p] = p.dirty.last
+		entries[i] = entry{p, p.dirty.last}
 		p.mu.Unlock()
 	}
-	return slices.SortedFunc(slices.Values(partitions), func(a, b *Partition) int {
-		return cmp.Or(last[b].Compare(last[a]), cmp.Compare(a.label, b.label))
+	slices.SortFunc(entries, func(a, b entry) int {
+		return cmp.Or(b.last.Compare(a.last), cmp.Compare(a.p.label, b.p.label))
 	})
+	sorted := make([]*Partition, len(entries))
+	for i, e := range entries {
+		sorted[i] = e.p
+	}
+	return sorted
 }

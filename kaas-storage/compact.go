@@ -222,7 +222,7 @@ func (r *compactionRun) swap() {
 func (r *compactionRun) tellUnreadable() {
 	stats := r.plan.Stats()
 	if stats.Unreadable > r.p.unreadable {
-		r.p.log.Error().Err(stats.FirstUnreadable).Int64("batches", stats.Unreadable).Msg("compaction leaves batches as they are that cannot be read")
+		r.p.logger().Error().Err(stats.FirstUnreadable).Int64("batches", stats.Unreadable).Msg("compaction leaves batches as they are that cannot be read")
 	}
 	r.p.unreadable = stats.Unreadable
 }

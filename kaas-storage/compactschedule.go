@@ -129,7 +129,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	}
 	failure, again := p.volume.compactions.failing[p]
 	if !again {
-		p.log.Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")
+		p.logger().Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")
 	}
 	failure.backoff.Initial, failure.backoff.Max = e.compactionInterval(), longestCompactionPause
 	failure.until = time.Now().Add(failure.backoff.Next())

@@ -256,7 +256,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	e.warnIfNotFencing(o.Volume)
 	e.metrics.takeover(ctx, time.Since(began))
 	p.reportRecovery(t)
-	p.log.Debug().Ctx(ctx).Int64("log_start", t.manifest.LogStart).Int64("log_end", t.tail.end).Dur("took", time.Since(began)).Msg("took over partition")
+	p.logger().Debug().Ctx(ctx).Int64("log_start", t.manifest.LogStart).Int64("log_end", t.tail.end).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
 }
 

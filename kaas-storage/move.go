@@ -139,7 +139,7 @@ func (m *mover) move(ctx context.Context) error {
 	if err := m.decide(ctx); err != nil {
 		return err
 	}
-	m.p.log.Info().Str("volume", m.o.Volume.id).Int64("bytes", m.copied).Dur("took", time.Since(m.began)).Dur("paused", time.Since(paused)).
+	m.p.logger().Info().Str("volume", m.o.Volume.id).Int64("bytes", m.copied).Dur("took", time.Since(m.began)).Dur("paused", time.Since(paused)).
 		Msg("partition moved to another volume")
 	return nil
 }

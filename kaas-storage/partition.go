@@ -23,7 +23,6 @@ type Partition struct {
 	volume *Volume
 	dir    *partitionDir
 	label  string
-	log    zerolog.Logger
 	claim  *claim
 	checks checkGate
 	onEnd  func(error)
@@ -114,7 +113,6 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		volume: o.Volume,
 		dir:    dir,
 		label:  o.Label,
-		log:    e.options.Logger.With().Str("partition", o.Label).Int32("epoch", int32(t.claim.epoch)).Logger(),
 		claim:  t.claim,
 		onEnd:  o.Ended,
 		ended:  make(chan struct{}),
@@ -131,8 +129,9 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		repaired:     t.repaired,
 	}
 	p.committer = newCommitter(p, t.tail.end)
-	p.config.Store(&o.Config)
-	p.segments.Store(&t.segments)
+	// Copies, because a pointer to a field would keep all of o and t in memory.
+	p.config.Store(new(o.Config))
+	p.segments.Store(new(t.segments))
 	p.logStart.Store(t.manifest.LogStart)
 	p.logEnd.Store(t.tail.end)
 	p.watermark.Store(t.tail.end)
@@ -150,6 +149,11 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 	p.journaling.use(t.journal)
 	dir.fenced = p.fail
 	return p
+}
+
+// logger is built for each message, because a stored one costs 600 bytes for each partition.
+func (p *Partition) logger() *zerolog.Logger {
+	return new(p.engine.options.Logger.With().Str("partition", p.label).Int32("epoch", int32(p.claim.epoch)).Logger())
 }
 
 // Label is the name given at the takeover, for messages.
@@ -286,7 +290,7 @@ func (p *Partition) fail(err error) {
 		if errors.Is(err, ErrFenced) {
 			level = zerolog.WarnLevel // another owner has it, as it should after a freeze
 		}
-		p.log.WithLevel(level).Err(err).Msg("leadership of partition ended")
+		p.logger().WithLevel(level).Err(err).Msg("leadership of partition ended")
 	}
 	if isFull(err) {
 		p.volume.noteRefusal(err)

@@ -63,7 +63,7 @@ func (p *Partition) forgetProducers(keep int) {
 	defer p.mu.Unlock()
 	if !p.forgetful {
 		p.forgetful = true
-		p.log.Warn().Int("producers", len(p.producers)).Int("remembered", keep).
+		p.logger().Warn().Int("producers", len(p.producers)).Int("remembered", keep).
 			Msg("more idempotent producers than are remembered; of those that were heard of longest ago a late retry may be stored twice")
 	}
 	p.transactions.forget(p.producers.trim(keep))

@@ -46,7 +46,7 @@ func (p *Partition) failedRead(err error) error {
 		return p.Err()
 	}
 	if p.damage.CompareAndSwap(nil, damage) {
-		p.log.Error().Err(damage).Msg("partition is damaged: reads of that place fail, writes continue")
+		p.logger().Error().Err(damage).Msg("partition is damaged: reads of that place fail, writes continue")
 	}
 	return damage
 }

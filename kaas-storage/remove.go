@@ -42,7 +42,7 @@ func (p *Partition) retain() {
 		}
 	}
 	if err != nil && p.Err() == nil && !errors.Is(err, context.Canceled) {
-		p.log.Error().Err(err).Msg("retention pass failed")
+		p.logger().Error().Err(err).Msg("retention pass failed")
 	}
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -263,7 +263,7 @@ func (p *Partition) removeInheritedGarbage(names []string, dead []deadTail) {
 		defer func() { <-p.volume.garbage }()
 		if len(dead) > 0 && p.enterVolume() == nil {
 			if err := cutTails(p.dir, dead); err != nil && !errors.Is(err, errors.ErrUnsupported) && p.Err() == nil {
-				p.log.Warn().Err(err).Msg("bytes that are no part of the log could not be freed")
+				p.logger().Warn().Err(err).Msg("bytes that are no part of the log could not be freed")
 			}
 			p.volume.leave()
 		}
@@ -306,7 +306,7 @@ func (p *Partition) unlink(names []string) {
 		err := removeNames(p.dir, chunk)
 		p.volume.leave()
 		if err != nil {
-			p.log.Warn().Err(err).Msg("files that are no part of the log could not be removed")
+			p.logger().Warn().Err(err).Msg("files that are no part of the log could not be removed")
 		}
 	}
 }

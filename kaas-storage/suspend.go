@@ -77,7 +77,7 @@ func (p *Partition) suspend(cause error) bool {
 	err := asFull(cause)
 	p.suspended = suspension{err: err, urgent: p.essential}
 	p.committer.failLocked(err)
-	p.log.Warn().Err(cause).Msg("partition serves only reads until its volume has free space")
+	p.logger().Warn().Err(cause).Msg("partition serves only reads until its volume has free space")
 	return true
 }
 

@@ -206,11 +206,11 @@ func (p *Partition) reportRecovery(t *takeover) {
 	ctx, metrics := p.engine.ctx, p.engine.metrics
 	if t.replayed > 0 {
 		metrics.replayed.Add(ctx, t.replayed)
-		p.log.Info().Int64("records", t.replayed).Str("journal", t.replayedFrom).Msg("recovered records from the journal")
+		p.logger().Info().Int64("records", t.replayed).Str("journal", t.replayedFrom).Msg("recovered records from the journal")
 	}
 	for _, part := range t.dropped {
 		metrics.dropped.Add(ctx, part.size)
-		event := p.log.Warn().Int64("bytes", part.size).Int64("log_end", t.tail.end).Str("file", part.name).AnErr("not_saved", part.err)
+		event := p.logger().Warn().Int64("bytes", part.size).Int64("log_end", t.tail.end).Str("file", part.name).AnErr("not_saved", part.err)
 		if part.err == nil {
 			event.Str("saved_as", savedName(part.name, part.position))
 		}

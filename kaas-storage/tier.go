@@ -98,7 +98,7 @@ func (t *tiering) startIfDueLocked() {
 		}
 		t.nextPass = time.Now().Add(retry.Delay(time.Second, max(interval, 5*time.Second), t.failures))
 		if t.failures&(t.failures-1) == 0 { // powers of two
-			t.p.log.Warn().Err(err).Int("attempts", t.failures).Msg("tiered storage task failed, and will be retried")
+			t.p.logger().Warn().Err(err).Int("attempts", t.failures).Msg("tiered storage task failed, and will be retried")
 		}
 	})
 }
@@ -202,7 +202,7 @@ func (t *tiering) applyDisabling(ctx context.Context) (more bool, err error) {
 		})
 	case !t.warned:
 		t.warned = true
-		t.p.log.Warn().Bool("enabled", c.Enabled).Bool("has_store", t.store != nil).
+		t.p.logger().Warn().Bool("enabled", c.Enabled).Bool("has_store", t.store != nil).
 			Msg("partition keeps its remote segments, although tiered storage is disabled or has no store")
 	}
 	return false, err

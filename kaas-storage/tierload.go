@@ -101,7 +101,7 @@ func (r *remoteReader) noteFailedLoad(offset int64, err error) {
 	r.loads[offset] = remoteError(err)
 	if time.Since(r.warned) >= tellAgain {
 		r.warned = time.Now()
-		r.p.log.Warn().Err(err).Int64("offset", offset).Msg("read from remote store failed")
+		r.p.logger().Warn().Err(err).Int64("offset", offset).Msg("read from remote store failed")
 	}
 }
 

@@ -71,7 +71,7 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	}
 	w.current, w.below = nil, s.logStart
 	if s.full && s.diverged > 0 {
-		w.p.log.Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
+		w.p.logger().Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
 			Msg("remote store has records that this log lacks, as after a restore; they stay until the log start passes them")
 	}
 	if !s.final || s.deleted > 0 {
