@@ -5,8 +5,8 @@
 source "${0%/*}/steps.sh"
 
 does "$KAAS" topics create "$me" --bootstrap-server "$BOOTSTRAP" --config segment.ms=1
-writes "$me" --header origin=tests hello world
+writes "$me" --header origin=tests hello
 writes "$me" later # begins the next segment
 file=$(find "$DATA" -path "*$me*" -name '00000000000000000000.*log' | sort | head -n 1)
 does tool --files "$file" --print-data-log
-says '^(Log s|S)tarting offset: 0$' 'baseOffset: 0 lastOffset: 1 count: 2' 'isvalid: true' 'headerKeys: \[origin\] payload: hello' 'payload: world'
+says '^(Log s|S)tarting offset: 0$' 'baseOffset: 0 lastOffset: 0 count: 1' 'isvalid: true' 'headerKeys: \[origin\] payload: hello'

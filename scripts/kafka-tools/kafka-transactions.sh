@@ -25,5 +25,5 @@ does ask describe-producers --topic "$me" --partition 0
 epoch=0
 ((major < 4)) || epoch='[1-9][0-9]*' # the second transaction protocol raises it with each commit
 says "^[0-9]+\s+$epoch\s+"
-does ask find-hanging --broker-id 0
+soon ask find-hanging --broker-id 0 # it fails if another script deletes a topic meanwhile
 hides "$me"

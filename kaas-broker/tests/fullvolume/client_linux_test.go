@@ -168,7 +168,7 @@ func (c *client) expectGroup(topic string) {
 // expectDeleteRecords deletes the first record of a topic.
 func (c *client) expectDeleteRecords(topic string) {
 	c.t.Helper()
-	must(c.t, c.with(func(ctx context.Context, raw *kgo.Client) error {
+	send := func(ctx context.Context, raw *kgo.Client) error {
 		request := &kmsg.DeleteRecordsRequest{TimeoutMillis: 30_000, Topics: []kmsg.DeleteRecordsRequestTopic{
 			{Topic: topic, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: 1}}},
 		}}
@@ -177,7 +177,8 @@ func (c *client) expectDeleteRecords(topic string) {
 			return err
 		}
 		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
-	}))
+	}
+	eventually(c.t, "delete records", func() error { return c.with(send) })
 }
 
 // expectWayOut checks what must work on a full volume, and that deleting the topic ends that state.

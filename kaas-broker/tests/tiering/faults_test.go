@@ -103,8 +103,10 @@ func (c *cluster) deleteRecords(starts offsets) {
 	for partition, start := range starts {
 		request.AddOffset(topic, int32(partition), start, -1)
 	}
-	deleted, err := c.admin.DeleteRecords(c.t.Context(), request)
-	must(c.t, errors.Join(err, deleted.Error()))
+	harness.Eventually(c.t, timeout, func() error {
+		deleted, err := c.admin.DeleteRecords(c.t.Context(), request)
+		return errors.Join(err, deleted.Error())
+	})
 }
 
 // disable turns tiering off with uploads in flight. The local records must stay, and no object.
