@@ -2,8 +2,6 @@ package main
 
 import (
 	"encoding/json"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -16,23 +14,17 @@ const docsDir = "../../../docs"
 // The tables of docs/performance.md and of the README are made from the runs in docs/benchmarks.
 // `make generate` writes them anew.
 func TestPerformancePage(t *testing.T) {
+	var tiering tieringReport
+	readRun(t, "tiering.json", &tiering)
 	checkTables(t, "performance.md", map[string]string{
 		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json").String(),
 		"benchmarks/filer.json":      fileServerTable(t, "filer.json"),
 		"benchmarks/kafka4.json":     protocolTable(t, "kafka4.json"),
 		"benchmarks/glusterfs.json":  glusterTable(t),
+		"benchmarks/mirror.json":     mirrorTable(t, "mirror.json"),
+		"benchmarks/share.json":      shareTable(t),
+		"benchmarks/tiering.json":    tiering.table(),
 	})
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "mirror.json")); !errors.Is(err, fs.ErrNotExist) {
-		checkTables(t, "performance.md", map[string]string{"benchmarks/mirror.json": mirrorTable(t, "mirror.json")})
-	}
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "share.json")); !errors.Is(err, fs.ErrNotExist) {
-		checkTables(t, "performance.md", map[string]string{"benchmarks/share.json": shareTable(t)})
-	}
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "tiering.json")); !errors.Is(err, fs.ErrNotExist) {
-		var run tieringReport
-		readRun(t, "tiering.json", &run)
-		checkTables(t, "performance.md", map[string]string{"benchmarks/tiering.json": run.table()})
-	}
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
 
@@ -162,14 +154,11 @@ func glusterTable(t *testing.T) string {
 	t.Helper()
 	c := brokerTable(t, "glusterfs.json")
 	var run filerReport
-	const file = "glusterfs-tail.json"
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", file)); !errors.Is(err, fs.ErrNotExist) {
-		readRun(t, file, &run)
-	}
-	c.compareIfMeasured("100 partitions, 2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
-	c.compareIfMeasured("the same, p99 ms", lower, onFileServer(run, workTail, p99))
-	c.compareIfMeasured("the same, end-to-end p50 ms", lower, onFileServer(run, workTail, consumerP50))
-	c.compareIfMeasured("the same, end-to-end p99 ms", lower, onFileServer(run, workTail, consumerP99))
+	readRun(t, "glusterfs-tail.json", &run)
+	c.compare("100 partitions, 2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
+	c.compare("the same, p99 ms", lower, onFileServer(run, workTail, p99))
+	c.compare("the same, end-to-end p50 ms", lower, onFileServer(run, workTail, consumerP50))
+	c.compare("the same, end-to-end p99 ms", lower, onFileServer(run, workTail, consumerP99))
 	return c.String()
 }
 
@@ -261,7 +250,7 @@ func onFileServer(run filerReport, workload string, figure func(*measurement) fl
 	}
 }
 
-// readmeTable has the main wins, and the worst losses of latency against each Kafka.
+// readmeTable has the main wins, and the worst losses of latency and of file calls.
 func readmeTable(t *testing.T) string {
 	t.Helper()
 	var filer filerReport
@@ -273,9 +262,9 @@ func readmeTable(t *testing.T) string {
 	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
 	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))
 	c.compare("the same, file calls/s", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
-	c.compare("local disk, p99 ms", lower, medianOf(disk, offeredP99))
 	c.compare("GlusterFS, p99 ms", lower, medianOf(gluster, offeredP99))
-	c.compare("restart after `kill -9`, s", lower, medianOf(disk, recovery))
-	c.compare("peak memory, MB", lower, medianOf(disk, peakMemory))
+	c.compare("local disk, p99 ms", lower, medianOf(disk, offeredP99))
+	c.compare("local disk, restart after `kill -9`, s", lower, medianOf(disk, recovery))
+	c.compare("local disk, peak memory, MB", lower, medianOf(disk, peakMemory))
 	return c.String()
 }

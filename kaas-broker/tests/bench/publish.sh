@@ -19,13 +19,13 @@ measure() {
 (($#)) || set -- filer glusterfs glusterfs-tail kafka4 local-disk mirror share tiering
 for part; do
   case $part in
-  filer) measure bench-filer 1 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
-  glusterfs) measure bench-gluster 1 "-duration 10s -works '$works'" ;;
-  glusterfs-tail) measure bench-gluster 1 "-quick=false -filer -contestants $servers -works tail" ;;
-  kafka4) measure bench 1 "-contestants kaas,kafka-cache -works protocol" ;;
+  filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
+  glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
+  glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
+  kafka4) measure bench 3 "-contestants kaas,kafka-cache -works protocol" ;;
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
-  share) measure bench 1 -share ;;
+  share) measure bench 3 -share ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
     echo "usage: publish.sh [filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|share|tiering]..." >&2
