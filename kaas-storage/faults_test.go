@@ -208,12 +208,17 @@ func TestLogTellsOfAFullVolume(t *testing.T) {
 func fillUp(t *testing.T, p *storage.Partition) (int, error) {
 	t.Helper()
 	value := string(make([]byte, 100<<10))
-	for n := 0; ; n++ {
+	for n := 0; ; {
 		ticket, err := p.Append(records(t, value, 1, int64(n)), storage.AppendOptions{})
 		if err == nil {
 			err = ticket.WaitDurable(context.Background())
 		}
-		if err != nil {
+		switch {
+		case err == nil:
+			n++
+		case strings.Contains(err.Error(), "earlier writes must finish first"):
+			time.Sleep(time.Millisecond) // a checkpoint is behind, and the volume not yet full
+		default:
 			return n, err
 		}
 	}
