@@ -52,36 +52,36 @@ func (o *transactionOutcomes) resume(stored []producer) {
 // markersFor returns the markers that take the place of the lost offsets from first to end.
 func (s *sourceScan) markersFor(first, end int64) (markers []batch.Batch) {
 	o := &s.outcomes
-	ended := map[int64]int64{} // by offset: the producer that is aborted there
+	placed := map[int64]batch.Batch{} // by offset
 	for _, a := range s.source.stored {
 		if a.LastOffset >= first && a.LastOffset < end {
-			ended[a.LastOffset] = a.ProducerID
+			placed[a.LastOffset] = o.marker(a.ProducerID, a.LastOffset, false)
 		}
 	}
 	free := first
 	for _, open := range slices.Clone(o.transactions.ongoing) {
+		id := open.producerID
 		goesOn := func(a AbortedTransaction) bool { return a.FirstOffset < first && a.LastOffset >= first }
-		switch id := open.producerID; {
-		case o.doomed[id], slices.ContainsFunc(o.known[id], goesOn):
-		case s.source.trust != checksumExpected && !s.rebuilt:
-			// The indexes have no abort for it, so it was committed. Consumers need no marker for that.
-			o.transactions.note(o.producers, o.marker(id, first, true), &batch.Marker{Commit: true}, o.seen)
-		case free == end:
-			o.doomed[id] = true
-		default:
-			for _, taken := ended[free]; taken && free+1 < end; _, taken = ended[free] {
-				free++
-			}
-			if _, taken := ended[free]; taken {
-				o.doomed[id] = true
-				continue
-			}
-			ended[free], o.doomed[id] = id, true
+		if o.doomed[id] || slices.ContainsFunc(o.known[id], goesOn) {
+			continue
+		}
+		// If sound indexes have no abort for it, it was committed. Consumers need no marker for that,
+		// but a later repair would apply the producer's next abort to it.
+		committed := s.source.trust != checksumExpected && !s.rebuilt
+		for placed[free] != nil {
 			free++
 		}
+		if free < end {
+			placed[free] = o.marker(id, free, committed)
+		}
+		if committed {
+			o.transactions.note(o.producers, o.marker(id, first, true), &batch.Marker{Commit: true}, o.seen)
+		} else {
+			o.doomed[id] = true
+		}
 	}
-	for _, offset := range slices.Sorted(maps.Keys(ended)) {
-		markers = append(markers, o.marker(ended[offset], offset, false))
+	for _, offset := range slices.Sorted(maps.Keys(placed)) {
+		markers = append(markers, placed[offset])
 	}
 	return markers
 }
