@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261227185906-3018f976f6da
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261227185906-3018f976f6da
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261227194458-6eab023620ce
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261227194458-6eab023620ce
 )
 
 require (
