@@ -30,7 +30,9 @@ if touches '^kaas-broker/config/'; then make generate-chart; fi
 declaring='^(api|deploy|docs/reference|tools/(api|docs|inventory)|kaas-protocol)/|^releases\.txt|\.proto$|metric|/cmd/'
 declaring+='|^kaas-broker/(command|config|internal/(api|cli|groupconfig|health|observe|topicconfig))/'
 if touches "$declaring" || edits '[Mm]etric|\b[Mm]eter|"(kaas[._]|(KAAS|KAFKA|OTEL|POD)_)|\.Handle(Func)?\('; then
-  make --jobs 2 reference update-api
+  # update-api prints all names since the last release, which would bury the results.
+  echo "generating the reference and the API lists"
+  output=$(make --jobs 2 reference update-api) || { echo "$output" && exit 1; }
 fi
 
 changed | while read -r file; do
