@@ -1,13 +1,16 @@
 package metrics
 
 import (
+	"fmt"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // use makes a broker do whatever it measures: one topic of two partitions, three records, a group
@@ -116,10 +119,15 @@ func TestDeletedTopicIsNotMeasured(t *testing.T) {
 	if response, err := request.RequestWith(m.within(), m.client()); err != nil || response.Topics[0].ErrorCode != 0 {
 		t.Fatalf("delete: %v, %+v", err, response)
 	}
-	found := m.await("kaas.cluster.topics", "", 0)
-	for _, name := range []string{"kaas.partition.high_watermark", "kaas.topic.records", "kaas.group.offset"} {
-		if len(found[name]) > 0 {
-			t.Errorf("%s has %v", name, found[name])
+	m.await("kaas.cluster.topics", "", 0)
+	// The partitions close after the topic has left the metadata.
+	harness.Eventually(t, time.Minute, func() error {
+		found := m.collect()
+		for _, name := range []string{"kaas.partition.high_watermark", "kaas.topic.records", "kaas.group.offset"} {
+			if len(found[name]) > 0 {
+				return fmt.Errorf("%s has %v", name, found[name])
+			}
 		}
-	}
+		return nil
+	})
 }
