@@ -178,7 +178,7 @@ func (c *client) expectDeleteRecords(topic string) {
 		}
 		return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
 	}
-	eventually(c.t, "delete records", func() error { return c.with(send) })
+	harness.RetryLeaderChanges(c.t, timeout, func() error { return c.with(send) })
 }
 
 // expectWayOut checks what must work on a full volume, and that deleting the topic ends that state.

@@ -103,7 +103,7 @@ func (c *cluster) deleteRecords(starts offsets) {
 	for partition, start := range starts {
 		request.AddOffset(topic, int32(partition), start, -1)
 	}
-	harness.Eventually(c.t, timeout, func() error {
+	harness.RetryLeaderChanges(c.t, timeout, func() error {
 		deleted, err := c.admin.DeleteRecords(c.t.Context(), request)
 		return errors.Join(err, deleted.Error())
 	})
