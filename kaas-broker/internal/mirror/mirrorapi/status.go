@@ -19,10 +19,14 @@ type Status struct {
 	GroupPattern        string `json:"groupPattern"`
 	MaxBytesPerSecond   int64  `json:"maxBytesPerSecond"`
 
-	// State sums up the topics. It is never Blocked, and Promoted only after a promotion of All.
+	// State sums up the topics. It is Promoted only after a promotion of All.
 	State State `json:"state"`
 	// SourceError is why the source cannot be read now, and what to do.
 	SourceError string `json:"sourceError,omitempty"`
+	// SourceErrorSeconds is how long there has been a SourceError.
+	SourceErrorSeconds float64 `json:"sourceErrorSeconds,omitzero"`
+	// EpochWarning is the one of Warnings that says that leader epochs are running out.
+	EpochWarning string `json:"-"`
 	// Warnings concern the whole mirror, and say what to do.
 	Warnings []string `json:"warnings,omitempty"`
 	// Synced is set once this controller has listed the source's topics and groups under the current
@@ -34,7 +38,7 @@ type Status struct {
 	// Topics and Groups are sorted by name.
 	Topics []Topic `json:"topics"`
 	Groups []Group `json:"groups"`
-	// OffsetsAgeSeconds is the age of the group offsets that were imported last, or Unknown.
+	// OffsetsAgeSeconds is the age of the last group offsets that were imported in full, or Unknown.
 	OffsetsAgeSeconds float64 `json:"offsetsAgeSeconds"`
 	// OffsetsOverdueSeconds is how long this controller has gone without its first import, for
 	// metrics.
@@ -51,7 +55,8 @@ const (
 	Copying   State = "copying"   // catching up
 	Mirroring State = "mirroring" // within seconds of the source
 	Paused    State = "paused"
-	Blocked   State = "blocked"   // the topic cannot be created here
+	Stalled   State = "stalled"   // retrying an error, such as an unreachable source or a full volume
+	Blocked   State = "blocked"   // the topic, or its new partitions, cannot be created here
 	Failed    State = "failed"    // a partition has stopped, and needs an operator
 	Promoting State = "promoting" // the note says what the promotion waits for
 	Promoted  State = "promoted"  // accepts writes
@@ -59,7 +64,7 @@ const (
 
 // States lists all states.
 func States() []State {
-	return []State{Copying, Mirroring, Paused, Blocked, Failed, Promoting, Promoted}
+	return []State{Copying, Mirroring, Paused, Stalled, Blocked, Failed, Promoting, Promoted}
 }
 
 // Progress says how far a copy is. Records are counted as offsets. Each number may be Unknown.
@@ -67,12 +72,22 @@ type Progress struct {
 	// CopiedRecords are stored here, and LagRecords are still to be copied.
 	CopiedRecords int64 `json:"copiedRecords"`
 	LagRecords    int64 `json:"lagRecords"`
+	// LagOutdated means that LagRecords is only the last known value: the source may have more.
+	LagOutdated bool `json:"lagOutdated,omitzero"`
 	// LagSeconds is the age of the newest high watermark of the source that is durable here.
 	LagSeconds float64 `json:"lagSeconds"`
 	// RecordsPerSecond is the recent rate of the copy.
 	RecordsPerSecond float64 `json:"recordsPerSecond"`
 	// SecondsLeft estimates when the copy catches up. It is Unknown while the lag does not shrink.
 	SecondsLeft float64 `json:"secondsLeft"`
+}
+
+// Lag is LagRecords if that covers all that the source has, and otherwise Unknown.
+func (p Progress) Lag() int64 {
+	if p.LagOutdated {
+		return Unknown
+	}
+	return p.LagRecords
 }
 
 // Topic is a topic that a mirror copies, has promoted, or cannot create.
@@ -82,6 +97,8 @@ type Topic struct {
 	ID         uuid.UUID `json:"id,omitzero"`
 	State      State     `json:"state"`
 	Partitions int       `json:"partitions"`
+	// MissingPartitions counts the partitions that the source has beyond those of the copy.
+	MissingPartitions int `json:"missingPartitions,omitzero"`
 	Progress
 	// Note says what is wrong or what the topic waits for, and what to do.
 	Note string `json:"note,omitempty"`
@@ -90,8 +107,13 @@ type Topic struct {
 	PromotedGroups
 	// SkippedSettings are set on the source's topic, and are not copied.
 	SkippedSettings []string `json:"skippedSettings,omitempty"`
-	// RecordsLeftBehind are on the source, beyond the offsets at which the topic was promoted.
+	// RecordsLeftBehind are on the source, beyond the offsets at which the topic was promoted. It is
+	// Unknown if none have been found and the source cannot be read.
 	RecordsLeftBehind int64 `json:"recordsLeftBehind"`
+	// RecordsMissed were deleted on the source before they were copied.
+	RecordsMissed int64 `json:"recordsMissed,omitzero"`
+	// MissedRecently is set for an hour after this controller has seen RecordsMissed grow.
+	MissedRecently bool `json:"missedRecently,omitzero"`
 }
 
 // PromotedGroups names the groups of a topic that need attention after a planned promotion. Only
@@ -109,6 +131,9 @@ type Group struct {
 	State GroupState `json:"state"`
 	// Partitions counts those offsets.
 	Partitions int `json:"partitions"`
+	// Blocked means that the source's offsets do not arrive until an operator acts, for example
+	// because of a local commit.
+	Blocked bool `json:"blocked,omitzero"`
 	// Note says why the group is not current, and what to do.
 	Note string `json:"note,omitempty"`
 }
