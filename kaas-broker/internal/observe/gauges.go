@@ -32,6 +32,8 @@ type Gauges struct {
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
 	consumerGroups                                    metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind  metric.Int64Observable
+	mirrorMissed, mirrorSourceUp                      metric.Int64Observable
+	mirrorGroups, mirrorGroupsBlocked                 metric.Int64Observable
 	mirrorLag, mirrorOffsetsAge                       metric.Float64Observable
 	oldestTransaction, throttled, aclsAge             metric.Float64Observable
 }
@@ -90,11 +92,23 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
 		{&g.mirrorTopics, "kaas.mirror.topics", "{topic}", "Topics of each mirror, by state. Reported by the active controller."},
 		{&g.mirrorLagRecords, "kaas.mirror.lag.records", "{record}", "Records still to be copied, by mirror and topic. Reported by the active controller."},
+		{&g.mirrorMissed, "kaas.mirror.records.missed", "{record}", "Records that the source deleted before they were copied, by mirror and topic. Reported by the active controller."},
+		{&g.mirrorSourceUp, "kaas.mirror.source.up", "", "1 while the source of a mirror can be read, 0 while that fails. Reported by the active controller."},
+		{&g.mirrorGroups, "kaas.mirror.groups", "{group}", "Groups of each mirror, by state: current, behind or local. Reported by the active controller."},
+		{&g.mirrorGroupsBlocked, "kaas.mirror.groups.blocked", "{group}", "Groups whose offsets cannot be imported, by mirror. Reported by the active controller."},
 		{&g.mirrorLeftBehind, "kaas.mirror.records.left_behind", "{record}", "Records on the source beyond the promoted offsets, by mirror and topic. Reported by the active controller."},
 	} {
 		gauge, err := meter.Int64ObservableGauge(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
 		*row.into, all, errs = gauge, append(all, gauge), append(errs, err)
 	}
+	counters, countersErr := g.createCounters(meter)
+	times, timesErr := g.createTimes(meter)
+	return append(append(all, counters...), times...), errors.Join(append(errs, countersErr, timesErr)...)
+}
+
+func (g *Gauges) createCounters(meter metric.Meter) ([]metric.Observable, error) {
+	var all []metric.Observable
+	var errs []error
 	for _, row := range []struct {
 		into                    *metric.Int64Observable
 		name, unit, description string
@@ -110,8 +124,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		counter, err := meter.Int64ObservableCounter(row.name, metric.WithUnit(row.unit), metric.WithDescription(row.description))
 		*row.into, all, errs = counter, append(all, counter), append(errs, err)
 	}
-	times, err := g.createTimes(meter)
-	return append(all, times...), errors.Join(append(errs, err)...)
+	return all, errors.Join(errs...)
 }
 
 // createTimes creates the instruments that measure seconds.

@@ -4,36 +4,9 @@ import (
 	"fmt"
 	"slices"
 
-	"go.opentelemetry.io/otel/attribute"
-	"go.opentelemetry.io/otel/metric"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
-
-func (g *Gauges) observeMirrors(o metric.Observer) {
-	for _, m := range g.broker.Cluster.Mirrors().Statuses() {
-		name, counts := attribute.String("mirror", m.Name), map[mirrorapi.State]int64{}
-		for _, t := range m.Topics {
-			counts[t.State]++
-			of := attributes(name, attribute.String("topic", t.Name))
-			if t.State == mirrorapi.Promoted {
-				o.ObserveInt64(g.mirrorLeftBehind, t.RecordsLeftBehind, of)
-				continue
-			}
-			if t.LagRecords != mirrorapi.Unknown {
-				o.ObserveInt64(g.mirrorLagRecords, t.LagRecords, of)
-			}
-			if t.LagSeconds != mirrorapi.Unknown {
-				o.ObserveFloat64(g.mirrorLag, t.LagSeconds, of)
-			}
-		}
-		for _, state := range mirrorapi.States() {
-			o.ObserveInt64(g.mirrorTopics, counts[state], attributes(name, attribute.String("state", string(state))))
-		}
-		o.ObserveFloat64(g.mirrorOffsetsAge, max(m.OffsetsAgeSeconds, m.OffsetsOverdueSeconds), attributes(name))
-	}
-}
 
 // mirrorProblems has one problem for each mirror that has failed. A source that is down is none:
 // the mirror goes on by itself.

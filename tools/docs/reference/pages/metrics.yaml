@@ -338,7 +338,7 @@
     - name: kaas.mirror.topics
       attributes: [mirror, state]
       advice: >-
-        Any `failed` or `blocked`: `kaas mirror describe` names the topic and the remedy.
+        Any `failed`, `blocked` or `stalled`: `kaas mirror describe` names the topic and the remedy.
     - name: kaas.mirror.lag
       attributes: [mirror, topic]
       advice: >-
@@ -346,7 +346,7 @@
     - name: kaas.mirror.lag.records
       attributes: [mirror, topic]
       advice: >-
-        It stands still while the source is unreachable, so alert on the lag in seconds.
+        It is absent while the lag is unknown, as with an unreachable source, so alert on the lag in seconds.
     - name: kaas.mirror.offsets.age
       attributes: [mirror]
       advice: >-
@@ -355,6 +355,22 @@
       attributes: [mirror, topic]
       advice: >-
         Above 0: a producer still writes to the source, or a forced promotion lost records.
+    - name: kaas.mirror.records.missed
+      attributes: [mirror, topic]
+      advice: >-
+        If it grows, raise the retention on the source, or the mirror's rate limit.
+    - name: kaas.mirror.source.up
+      attributes: [mirror]
+      advice: >-
+        0: `kaas mirror describe` shows the error. It is absent while the mirror is paused.
+    - name: kaas.mirror.groups
+      attributes: [mirror, state]
+      advice: >-
+        On a standby, a `local` group has committed there, and no longer follows the source.
+    - name: kaas.mirror.groups.blocked
+      attributes: [mirror]
+      advice: >-
+        Above 0: `kaas mirror describe --groups` names the group and the remedy.
     - name: kaas.mirror.bytes
       attributes: [mirror]
       advice: >-
