@@ -19,6 +19,9 @@ type ReadOptions struct {
 	MaxBytes int
 	// AtLeastOneBatch returns the first batch whole, even if it is larger (KIP-74).
 	AtLeastOneBatch bool
+	// NoPartialFirstBatch returns no section if MaxBytes would cut the first batch. Kafka does so from
+	// Fetch v3 on, and the Java consumer fails otherwise. AtLeastOneBatch takes precedence.
+	NoPartialFirstBatch bool
 	// Committed stops at the last stable offset (read_committed). Aborted batches are included; see
 	// Section.Aborted.
 	Committed bool
@@ -34,11 +37,18 @@ func (o ReadOptions) limit(bounds Offsets) int64 {
 	return bounds.HighWatermark
 }
 
+// errNothingFits ends a read whose limit allows nothing of the next batch. Unlike a nil section, it
+// keeps the read from skipping to the next segment.
+var errNothingFits = errors.New("the next batch exceeds the limit")
+
 // cut returns the size of a section, given the bytes that are readable and those of its first batch.
 func (o ReadOptions) cut(readable, first int64) int64 {
 	size := min(readable, int64(max(o.MaxBytes, 0)), math.MaxInt32)
-	if o.AtLeastOneBatch {
+	switch {
+	case o.AtLeastOneBatch:
 		return max(size, first)
+	case o.NoPartialFirstBatch && size < first:
+		return 0
 	}
 	return size
 }
@@ -138,6 +148,8 @@ func (s *Section) Release() {
 // the partition is closed, even after the leadership has ended, because records below the high
 // watermark never change. A mirror's fillers are left out, like batches that compaction has removed.
 //
+// The section is also nil if the options allow nothing of the first batch.
+//
 // Read never waits for the remote store; see ReadWait.
 //
 // Errors: ErrOffsetOutOfRange, ErrClosed, ErrFenced (another leader took over while the idle files
@@ -157,6 +169,9 @@ func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
 				section.Release()
 			}
 			continue
+		}
+		if errors.Is(err, errNothingFits) {
+			return nil, nil
 		}
 		if section != nil {
 			section.partition, section.from = p, offset
@@ -276,7 +291,7 @@ func (s *segment) read(offset, limit int64, o ReadOptions) (*Section, error) {
 	size := o.cut(left, first)
 	if size <= 0 {
 		s.log.release()
-		return nil, nil
+		return nil, errNothingFits
 	}
 	if err := s.checkSection(file, position, size, first); err != nil {
 		s.log.release()

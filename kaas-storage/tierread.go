@@ -63,6 +63,10 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 		return nil, 0, ErrNotCached
 	}
 	size := o.cut(int64(len(data)), batchSize(data))
+	if size == 0 {
+		first.Release(false)
+		return nil, 0, nil
+	}
 	s := &remoteSection{blocks: []*rangecache.Entry{first}, pinned: first.Size, whole: size == int64(len(data))}
 	if s.whole {
 		size += s.extend(r.blocks, o.cut(unbounded, 0)-size, pinnable)

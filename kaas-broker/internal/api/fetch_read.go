@@ -125,13 +125,31 @@ func (c *fetchCall) readOne(ctx context.Context, row *fetchRow, snapshot *catalo
 	if err := row.compare(wanted); err != nil || row.diverging.found {
 		return err
 	}
-	limit := min(int(wanted.MaxBytes), c.maxBytes-taken)
-	whole := taken == 0 && c.request.Version >= fetchWithLimit
-	if c.request.Version < fetchWithV2 {
-		return c.readConverted(ctx, row, wanted, storage.ReadOptions{MaxBytes: limit, AtLeastOneBatch: whole})
+	o := storage.ReadOptions{MaxBytes: min(int(wanted.MaxBytes), c.maxBytes-taken)}
+	if c.request.Version >= fetchWithLimit {
+		o.AtLeastOneBatch, o.NoPartialFirstBatch = taken == 0, true
 	}
-	committed := c.request.IsolationLevel == readCommitted
-	section, err := row.partition.Read(wanted.Offset, storage.ReadOptions{MaxBytes: limit, AtLeastOneBatch: whole, Committed: committed, Pinned: c.pinned})
+	if c.request.Version < fetchWithV2 {
+		err = c.readConverted(ctx, row, wanted, o)
+	} else {
+		o.Committed, o.Pinned = c.request.IsolationLevel == readCommitted, c.pinned
+		err = c.readSection(row, wanted, o)
+	}
+	if taken > 0 && row.size == 0 { // a batch that did not fit will not fit after a wait either
+		row.full = wanted.Offset < row.readableEnd(o.Committed)
+	}
+	return err
+}
+
+func (r *fetchRow) readableEnd(committed bool) int64 {
+	if committed {
+		return r.bounds.LastStable
+	}
+	return r.bounds.HighWatermark
+}
+
+func (c *fetchCall) readSection(row *fetchRow, wanted *fetchsession.Wanted, o storage.ReadOptions) error {
+	section, err := row.partition.Read(wanted.Offset, o)
 	if err != nil {
 		return err
 	}
@@ -141,7 +159,7 @@ func (c *fetchCall) readOne(ctx context.Context, row *fetchRow, snapshot *catalo
 	row.section, row.size = section, int(section.Size())
 	c.pinned += section.Pinned()
 	row.full = section.More() || row.size >= int(wanted.MaxBytes)
-	if committed {
+	if o.Committed {
 		return row.noteAborted(section)
 	}
 	return nil

@@ -204,10 +204,12 @@ func TestFetchLimits(t *testing.T) {
 	}{
 		{"both within", 12, 1 << 20, int32(size), [3]int{0, size, size}},
 		{"cut in a batch", 12, 1 << 20, int32(size) + 10, [3]int{0, size + 10, size + 10}},
-		{"first above its limit", 12, 1 << 20, 10, [3]int{0, size, 10}},
+		{"first above its limit", 12, 1 << 20, 10, [3]int{0, size, 0}},
 		{"first above the response's limit", 12, 10, 1 << 20, [3]int{0, size, 0}},
 		{"limits of zero", 12, 0, 0, [3]int{0, size, 0}},
-		{"the rest for the second", 12, int32(size) + 50, int32(size), [3]int{0, size, 50}},
+		{"the rest is too small for the second", 12, 2*int32(size) - 1, int32(size), [3]int{0, size, 0}},
+		{"the rest fits the second", 12, 2 * int32(size), int32(size), [3]int{0, size, size}},
+		{"v2 cuts first batches", 2, 0, 10, [3]int{0, 10, 10}},
 		{"the broker's limit", 12, 1 << 20, 1 << 20, [3]int{0, 1000, 0}},
 	}
 	for _, c := range cases {
@@ -228,6 +230,38 @@ func TestFetchLimits(t *testing.T) {
 				t.Errorf("got %v bytes, want %v", got, c.want)
 			}
 		})
+	}
+}
+
+// A partition whose first batch does not fit gets no records, does not prolong the wait for
+// min_bytes, and has its turn although the partitions before it always have records.
+func TestFetchDefersABatchThatDoesNotFit(t *testing.T) {
+	b := newBench(t, func(s *setup) { s.config.Fetch.SessionSlots = 100 })
+	topic := b.topic("t", 3)
+	for index := range int32(3) {
+		b.write("t", index, strings.Repeat("x", 900))
+	}
+	for version := int16(3); version <= 18; version++ {
+		request := fetchRequest(version, topic, 0, 0)
+		request.MaxBytes, request.MinBytes, request.MaxWaitMillis, request.SessionEpoch = 1500, 1500, 3_600_000, 0
+		for index := int32(1); index < 3; index++ {
+			request.Topics[0].Partitions = append(request.Topics[0].Partitions, fetchRequest(version, topic, index, 0).Topics[0].Partitions...)
+		}
+		served := map[int32]bool{}
+		for range 4 {
+			response := b.fetch(request)
+			for _, row := range response.Topics[0].Partitions {
+				if size := len(row.RecordBatches); size > 900 {
+					served[row.Partition] = true
+				} else if size > 0 || row.ErrorCode != 0 || row.HighWatermark != 1 {
+					t.Fatalf("v%d, partition %d: %d bytes, error %d, high watermark %d", version, row.Partition, size, row.ErrorCode, row.HighWatermark)
+				}
+			}
+			request.SessionID, request.SessionEpoch = response.SessionID, request.SessionEpoch+1
+		}
+		if version >= 7 && len(served) != 3 {
+			t.Errorf("v%d: a session served only %v", version, served)
+		}
 	}
 }
 

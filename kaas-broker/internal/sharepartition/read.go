@@ -53,7 +53,7 @@ func (r *Records) Release() { r.section.Release() }
 func (p *Partition) read(chosen *selection, f *Fetch, committed bool) (records *Records, err error) {
 	size := min(f.MaxBytes, max(minSectionBytes, 2*p.recordBytes*chosen.records))
 	section, err := p.source.Log.Read(chosen.next(), storage.ReadOptions{
-		MaxBytes: int(size), AtLeastOneBatch: !f.acquired, Committed: committed, Pinned: f.pinned,
+		MaxBytes: int(size), AtLeastOneBatch: !f.acquired, NoPartialFirstBatch: true, Committed: committed, Pinned: f.pinned,
 	})
 	if section == nil {
 		return nil, err
