@@ -31,6 +31,15 @@ type Exchange interface {
 	Step(ctx context.Context, token []byte) (answer []byte, done *Login, err error)
 }
 
+// ClaimedUser is the unverified name that the client of an exchange has sent, for audit logs. It is
+// empty unless the exchange has the optional method User() string.
+func ClaimedUser(e Exchange) string {
+	if named, is := e.(interface{ User() string }); is {
+		return named.User()
+	}
+	return ""
+}
+
 // Login is how a successful exchange ends.
 type Login struct {
 	Subject Subject

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
@@ -55,6 +56,7 @@ type Broker struct {
 	settings       *access.Settings
 	authentication *access.Authentication
 	throttle       *throttle.Throttle
+	audit          *audit.Log
 
 	// Metadata and the control plane.
 	catalog  *catalog.Catalog
@@ -95,9 +97,10 @@ type Broker struct {
 func Open(ctx context.Context, o Options) (*Broker, error) {
 	o.Logger = observe.WithSpanIDs(o.Logger, o.TracerProvider)
 	levels := loglevel.New(o.Logger.GetLevel())
+	auditLog := audit.New(levels.AtLeastAsStarted(o.Logger))
 	o.Logger = levels.Follow(o.Logger)
 	b := &Broker{
-		options: o, config: o.Config, log: o.Logger, levels: levels, started: time.Now(),
+		options: o, config: o.Config, log: o.Logger, levels: levels, audit: auditLog, started: time.Now(),
 		tripwires: &batch.Tripwires{}, traffic: traffic.New(), fenced: make(chan error, 1),
 	}
 	for _, step := range []func(context.Context) error{

@@ -65,6 +65,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"remote store":    b.monitorRemoteStore,
 		"format level":    b.format.Run,
 		"keys of issuers": b.authentication.Run,
+		"audit log":       b.audit.Run,
 		"certificates":    b.watchCertificates,
 	}
 	if b.health != nil {

@@ -3,6 +3,7 @@ package broker
 import (
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -25,21 +26,25 @@ var (
 // controller follows. It is for whoever declares topics outside of the cluster, such as resources
 // of Kubernetes. It is safe for concurrent use; after the term its changes fail.
 type Term struct {
-	term   *control.Term
-	topics control.DeclaredTopics
-	users  *control.DeclaredUsers
+	term    *control.Term
+	topics  control.DeclaredTopics
+	users   *control.DeclaredUsers
+	mirrors control.DeclaredMirrors
 }
 
-func newTerm(term *control.Term) *Term {
-	return &Term{term: term, topics: control.NewDeclaredTopics(term), users: control.NewDeclaredUsers(term)}
+func newTerm(term *control.Term, log *audit.Log) *Term {
+	return &Term{
+		term: term, topics: control.NewDeclaredTopics(term, log), users: control.NewDeclaredUsers(term, log),
+		mirrors: control.NewDeclaredMirrors(term, log),
+	}
 }
 
 // elected adapts Options.Elected for the controller.
-func (o *Options) elected() func(context.Context, *control.Term) {
+func (o *Options) elected(log *audit.Log) func(context.Context, *control.Term) {
 	if o.Elected == nil {
 		return nil
 	}
-	return func(ctx context.Context, term *control.Term) { o.Elected(ctx, newTerm(term)) }
+	return func(ctx context.Context, term *control.Term) { o.Elected(ctx, newTerm(term, log)) }
 }
 
 // ClusterID is the id of the cluster.

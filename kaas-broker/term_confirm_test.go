@@ -13,7 +13,7 @@ import (
 func (r *ruled) newTerm() *Term {
 	for _, n := range r.nodes {
 		if term := n.term.Load(); n.cluster.IsController() {
-			return newTerm(term.term)
+			return newTerm(term.term, r.nodes[0].audit)
 		}
 	}
 	r.t.Fatal("there is no controller")

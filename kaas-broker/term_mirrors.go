@@ -16,16 +16,13 @@ func (t *Term) DeclaredMirrors() []string { return t.term.Mirrors().Declared() }
 //
 // The error is ErrRefused when the declaration has to change first.
 func (t *Term) DeclareMirror(ctx context.Context, d declare.DeclaredMirror) error {
-	if _, err := t.term.DataPlane.Await(ctx); err != nil { // a promotion asks the leaders
-		return err
-	}
-	return t.term.Mirrors().Declare(ctx, d)
+	return t.mirrors.Declare(ctx, d)
 }
 
 // UndeclareMirror pauses the mirror of a deleted object, and cancels its planned promotion. It
 // promotes and deletes nothing. It is no error if no mirror of this name is declared.
 func (t *Term) UndeclareMirror(ctx context.Context, name string) error {
-	return t.term.Mirrors().Undeclare(ctx, name)
+	return t.mirrors.Undeclare(ctx, name)
 }
 
 // MirrorStatus describes a mirror from memory. Its progress is measured every second.

@@ -29,6 +29,9 @@ type Config struct {
 	Limits Limits
 	// Quotas throttle clients before their requests are read. It may be nil.
 	Quotas Quotas
+	// AuthenticationFailed is called when a connection has ended because its TLS handshake or its
+	// SASL exchange failed. It must not block, and may be nil.
+	AuthenticationFailed func(*Conn, AuthenticationFailure)
 	// TracerProvider receives a span for each request, which the handler's context carries. It may
 	// be nil.
 	TracerProvider trace.TracerProvider

@@ -33,6 +33,8 @@ type ConnInfo struct {
 	//
 	// Deprecated: Set Subject.Principal.
 	Principal string
+	// ClientID is the client id until a request names another.
+	ClientID string
 	// Draining is closed when the server begins to drain. It may be nil.
 	Draining <-chan struct{}
 }
@@ -42,6 +44,7 @@ type Conn struct {
 	info          transportInfo
 	login         *login // nil without SASL
 	subject       atomic.Pointer[auth.Subject]
+	clientID      atomic.Pointer[string]
 	featuresEpoch atomic.Pointer[int64]
 
 	mutex    sync.Mutex
@@ -64,6 +67,7 @@ func NewConn(info ConnInfo) *Conn {
 	info.Subject.Principal = cmp.Or(info.Subject.Principal, info.Principal)
 	c := &Conn{info: transportInfo{info.ID, info.Listener, info.Local, info.Remote, info.TLS, info.Draining}}
 	c.setSubject(info.Subject)
+	c.noteClientID(new(info.ClientID))
 	return c
 }
 
@@ -133,6 +137,20 @@ func (c *Conn) Principal() string {
 		return s.Principal
 	}
 	return ""
+}
+
+// ClientID is the client id of the latest request that had one.
+func (c *Conn) ClientID() string {
+	if id := c.clientID.Load(); id != nil {
+		return *id
+	}
+	return ""
+}
+
+func (c *Conn) noteClientID(id *string) {
+	if id != nil && *id != c.ClientID() {
+		c.clientID.Store(id)
+	}
 }
 
 // authenticated reports whether the connection has a principal whose session has not expired.

@@ -102,6 +102,7 @@ func (c *connection) serve(ctx context.Context) {
 	c.end(err)
 	c.public.closed()
 	c.stream.Close()
+	c.reportAuthentication()
 	c.logEnd()
 }
 
@@ -120,7 +121,7 @@ func (c *connection) open(ctx context.Context) error {
 		limited, cancel := context.WithTimeout(ctx, c.server.limits.HandshakeTimeout)
 		defer cancel()
 		if err := encrypted.HandshakeContext(limited); err != nil {
-			return fmt.Errorf("shake hands: %w", err)
+			return fmt.Errorf("%w: %w", errHandshake, err)
 		}
 		state := encrypted.ConnectionState()
 		c.public.info.TLS = &state

@@ -136,6 +136,7 @@ func (c *connection) dispatch(ctx context.Context, frame []byte, charged *charge
 	if err := c.wait(ctx, turn, false); err != nil {
 		return err
 	}
+	c.public.noteClientID(header.ClientID)
 	if err := c.admit(chosen, time.Now()); err != nil {
 		return &refusedError{header: header, row: chosen, err: err}
 	}

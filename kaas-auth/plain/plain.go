@@ -40,8 +40,11 @@ func (m *mechanism) Start(client auth.Client) auth.Exchange {
 type exchange struct {
 	*mechanism
 	client auth.Client
+	user   string
 	ended  bool
 }
+
+func (e *exchange) User() string { return e.user }
 
 // Step waits for its turn. The error is the context's when that ends first.
 func (e *exchange) Step(ctx context.Context, token []byte) ([]byte, *auth.Login, error) {
@@ -53,6 +56,7 @@ func (e *exchange) Step(ctx context.Context, token []byte) ([]byte, *auth.Login,
 	if err != nil {
 		return nil, nil, err
 	}
+	e.user = user
 	from := origin(e.client.Addr)
 	own := e.lines.join(from)
 	defer e.lines.leave(from)

@@ -23,6 +23,8 @@ type exchange struct {
 	ended    bool
 }
 
+func (e *exchange) User() string { return e.first.user }
+
 func (e *exchange) Step(_ context.Context, token []byte) ([]byte, *auth.Login, error) {
 	if e.ended {
 		return nil, nil, fmt.Errorf("%w: the SASL exchange has ended", auth.ErrRefused)

@@ -91,6 +91,8 @@ func (m mechanism) Start(client auth.Client) auth.Exchange {
 
 type exchange struct{ auth.Exchange }
 
+func (e exchange) User() string { return auth.ClaimedUser(e.Exchange) }
+
 func (e exchange) Step(ctx context.Context, token []byte) (answer []byte, done *auth.Login, err error) {
 	answer, done, err = e.Exchange.Step(ctx, token)
 	if done != nil && done.Subject.Principal == "User:"+User {

@@ -39,9 +39,9 @@ var refusals = []int16{29, 30, 31, 53}
 // TestAuthorization goes through every API: what it asks for is enough, as literal names and as
 // prefixes; without one of it, or with a deny rule, the client gets the code that belongs to it.
 func TestAuthorization(t *testing.T) {
-	decides := &rulesOf{}
+	decides, audited := &rulesOf{}, newAuditTrail()
 	b := groupBench(t, deletable, func(s *setup) {
-		s.authorizer = decides
+		s.authorizer, s.audit = decides, audited.log
 		s.groups.Features = func() coordinator.Features { return coordinator.Features{ShareGroups: true} }
 	})
 	table := everyAccess(t, b)
@@ -55,7 +55,7 @@ func TestAuthorization(t *testing.T) {
 			if _, served := b.rows[a.request.Key()]; !served {
 				t.Skip("this API is not served")
 			}
-			check := &accessCheck{b: b, decides: decides, access: a}
+			check := &accessCheck{b: b, decides: decides, audited: audited, access: a}
 			check.allowed(t)
 			check.missing(t)
 			check.denied(t)
@@ -80,6 +80,7 @@ func (r *rulesOf) AuthorizeAny(s *auth.Subject, op auth.Operation, t auth.Resour
 type accessCheck struct {
 	b       *bench
 	decides *rulesOf
+	audited *auditTrail
 	access
 }
 
@@ -150,6 +151,7 @@ func (c *accessCheck) expect(t *testing.T, when string, rules []auth.Rule, code 
 	c.decides.Store(auth.NewRules(rules, auth.RulesOptions{}))
 	answer, err := json.Marshal(ask[kmsg.Response](c.b, c.request))
 	must(t, err)
+	c.audited.expectDenial(t, when, code != 0)
 	var tree any
 	must(t, json.Unmarshal(answer, &tree))
 	var want []int16

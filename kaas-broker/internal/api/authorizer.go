@@ -30,16 +30,29 @@ var (
 	}
 )
 
-// may reports whether the client may do operation on a resource, existing or not.
+// may reports whether the client may do operation on a resource, existing or not. It logs a denial.
 func (h *Handlers) may(conn *protocol.Conn, operation auth.Operation, resource auth.ResourceType, name string) bool {
-	subject := conn.Subject()
-	allowed := h.Authorizer.Authorize(subject, operation, auth.Resource{Type: resource, Name: name})
+	on := auth.Resource{Type: resource, Name: name}
+	allowed := h.Authorizer.Authorize(conn.Subject(), operation, on)
 	if !allowed {
-		// For who wonders which rule is missing. Another right may do instead, and lists ask much.
-		h.Logger.Trace().Str("principal", subject.Principal).Stringer("client", subject.Addr).
-			Stringer("operation", operation).Stringer("resource", resource).Str("name", name[:min(len(name), maxMessage)]).Msg("ACL denied the request")
+		h.Audit.Denied(conn, operation, on)
 	}
 	return allowed
+}
+
+// hasACL is may for a check that refuses nothing: it filters a list, or another ACL will do instead.
+func (h *Handlers) hasACL(conn *protocol.Conn, operation auth.Operation, resource auth.ResourceType, name string) bool {
+	return h.Authorizer.Authorize(conn.Subject(), operation, auth.Resource{Type: resource, Name: name})
+}
+
+// hasClusterACL is hasACL for the cluster.
+func (h *Handlers) hasClusterACL(conn *protocol.Conn, operation auth.Operation) bool {
+	return h.hasACL(conn, operation, auth.Cluster, auth.ClusterName)
+}
+
+// seesTopic reports whether a list for the client may name a topic.
+func (h *Handlers) seesTopic(conn *protocol.Conn, topic string) bool {
+	return h.hasACL(conn, auth.Describe, auth.Topic, topic)
 }
 
 // mayTopic reports whether the client may do operation on a topic, existing or not.
@@ -69,7 +82,7 @@ func (h *Handlers) authorizedOperations(conn *protocol.Conn, resource auth.Resou
 	}
 	var bits int32
 	for _, operation := range operations {
-		if h.may(conn, operation, resource, name) {
+		if h.hasACL(conn, operation, resource, name) {
 			bits |= 1 << operation
 		}
 	}
@@ -78,7 +91,7 @@ func (h *Handlers) authorizedOperations(conn *protocol.Conn, resource auth.Resou
 
 // clusterOperationsFor is 0 for a client that may not describe the cluster.
 func (h *Handlers) clusterOperationsFor(conn *protocol.Conn) int32 {
-	if !h.mayCluster(conn, auth.Describe) {
+	if !h.hasClusterACL(conn, auth.Describe) {
 		return 0
 	}
 	return h.authorizedOperations(conn, auth.Cluster, auth.ClusterName)

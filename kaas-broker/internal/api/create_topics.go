@@ -63,7 +63,7 @@ func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, reques
 // one row.
 func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request *kmsg.CreateTopicsRequest) []*creation {
 	twice := repeated(request.Topics, func(t *kmsg.CreateTopicsRequestTopic) string { return t.Topic })
-	anyTopic := h.mayCluster(conn, auth.Create)
+	anyTopic := h.hasClusterACL(conn, auth.Create)
 	snapshot := h.Catalog.Snapshot()
 	answered := map[string]bool{}
 	var creations []*creation
@@ -225,7 +225,7 @@ func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, c *cre
 		return row
 	}
 	row.TopicID = c.topic.ID
-	if !h.mayTopic(conn, auth.DescribeConfigs, c.topic.Name) {
+	if !h.hasACL(conn, auth.DescribeConfigs, auth.Topic, c.topic.Name) {
 		row.ConfigErrorCode = kerr.TopicAuthorizationFailed.Code
 		return row
 	}

@@ -102,7 +102,7 @@ func removalsOf(request *kmsg.DeleteTopicsRequest) []*removal {
 // resolveRemovals finds the topics. What does not exist, and what the client may not delete, gets
 // its error here.
 func (h *Handlers) resolveRemovals(ctx context.Context, conn *protocol.Conn, removals []*removal) {
-	access := deletionAccess{h, conn, h.mayCluster(conn, auth.Delete)}
+	access := deletionAccess{h, conn, h.hasClusterACL(conn, auth.Delete)}
 	snapshot := h.Catalog.Snapshot()
 	first := map[*catalog.Topic]*removal{}
 	for _, one := range removals {
@@ -172,7 +172,7 @@ func (a *deletionAccess) resolveByID(snapshot *catalog.Snapshot, one *removal) {
 		one.err = kerr.UnknownTopicID
 		return
 	}
-	if a.may(auth.Describe, topic.Name) {
+	if a.everyTopic || a.seesTopic(a.conn, topic.Name) {
 		one.name = &topic.Name
 	}
 	if !a.may(auth.Delete, topic.Name) {

@@ -90,7 +90,7 @@ func (h *Handlers) describableShareTopics(conn *protocol.Conn, stored []coordina
 	for _, o := range stored {
 		if last := len(topics) - 1; last >= 0 && topics[last].Topic == o.Topic {
 			topics[last].Partitions = append(topics[last].Partitions, o.Partition.Partition)
-		} else if h.mayTopic(conn, auth.Describe, o.Topic) {
+		} else if h.seesTopic(conn, o.Topic) {
 			topics = append(topics, shareOffsetsQuery{Topic: o.Topic, Partitions: []int32{o.Partition.Partition}})
 		}
 	}

@@ -34,14 +34,14 @@ func (h *Handlers) describeTopicPartitions(ctx context.Context, r *protocol.Requ
 		if request.Cursor != nil && request.Cursor.Topic == name {
 			first = request.Cursor.Partition
 		}
-		topic, err := h.topicFor(r.Conn, snapshot, auth.Describe, name)
-		if err != nil && len(request.Topics) == 0 {
+		if len(request.Topics) == 0 && !h.seesTopic(r.Conn, name) {
 			continue // before the cursor, which would tell of it
 		}
 		if room == 0 {
 			response.NextCursor = cursorAt(name, 0)
 			break
 		}
+		topic, err := h.topicFor(r.Conn, snapshot, auth.Describe, name)
 		if err != nil {
 			response.Topics = append(response.Topics, h.undescribed(r.Conn, name, err))
 			continue

@@ -56,7 +56,7 @@ func (h *Handlers) describeTransaction(
 	for _, p := range described.Partitions {
 		if last := len(row.Topics) - 1; last >= 0 && row.Topics[last].Topic == p.Topic {
 			row.Topics[last].Partitions = append(row.Topics[last].Partitions, p.Partition)
-		} else if h.mayTopic(conn, auth.Describe, p.Topic) {
+		} else if h.seesTopic(conn, p.Topic) {
 			row.Topics = append(row.Topics, kmsg.DescribeTransactionsResponseTransactionStateTopic{Topic: p.Topic, Partitions: []int32{p.Partition}})
 		}
 	}

@@ -89,7 +89,7 @@ func textOf(text *string) string {
 func (h *Handlers) groupOperationsWithConfigs(conn *protocol.Conn, id string) int32 {
 	bits := h.authorizedOperations(conn, auth.Group, id)
 	for _, operation := range [...]auth.Operation{auth.DescribeConfigs, auth.AlterConfigs} {
-		if h.may(conn, operation, auth.Group, id) {
+		if h.hasACL(conn, operation, auth.Group, id) {
 			bits |= 1 << operation
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
@@ -117,6 +118,8 @@ type Deps struct {
 	Format Format
 	// Authorizer decides who may do what; nil allows everything.
 	Authorizer auth.Authorizer
+	// Audit receives changes and denials; nil writes them to Logger.
+	Audit *audit.Log
 	// Policies is what administrators have decided about users and brokers; nil: nothing, and they
 	// cannot.
 	Policies Policies
@@ -160,6 +163,9 @@ type Handlers struct {
 func New(d Deps) *Handlers {
 	if d.Authorizer == nil {
 		d.Authorizer = allowAll{}
+	}
+	if d.Audit == nil {
+		d.Audit = audit.New(d.Logger)
 	}
 	if d.Policies == nil {
 		d.Policies = noPolicies{}

@@ -61,7 +61,7 @@ func (h *Handlers) nextProducerID(ctx context.Context) (int64, error) {
 func (h *Handlers) refuseInitProducerID(conn *protocol.Conn, request *kmsg.InitProducerIDRequest) error {
 	id := request.TransactionalID
 	switch {
-	case id == nil && !h.mayCluster(conn, auth.IdempotentWrite) && !h.mayAnyTopic(conn, auth.Write):
+	case id == nil && !h.mayAnyTopic(conn, auth.Write) && !h.mayCluster(conn, auth.IdempotentWrite):
 		return kerr.ClusterAuthorizationFailed
 	case id != nil && h.mayTransact(conn, auth.Write, *id) != nil:
 		return kerr.TransactionalIDAuthorizationFailed

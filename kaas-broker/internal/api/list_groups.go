@@ -34,11 +34,11 @@ func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request 
 	if request.Version >= listWithTypes {
 		states = filterOf(request.StatesFilter, func(state string) string { return strings.ToLower(strings.TrimSpace(state)) })
 	}
-	mayAll := h.mayCluster(r.Conn, auth.Describe)
+	mayAll := h.hasClusterACL(r.Conn, auth.Describe)
 	for _, g := range all {
 		switch {
 		case !states.allows(g.State.String()) || !types.allows(g.Type.String()):
-		case !mayAll && h.mayGroup(r.Conn, auth.Describe, g.ID) != nil:
+		case !mayAll && !h.hasACL(r.Conn, auth.Describe, auth.Group, g.ID):
 		default:
 			row := kmsg.NewListGroupsResponseGroup()
 			row.Group, row.ProtocolType, row.GroupState, row.GroupType = g.ID, g.ProtocolType, g.State.String(), g.Type.String()

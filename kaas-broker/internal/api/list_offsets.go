@@ -154,7 +154,7 @@ func (h *Handlers) beginListOffsets(
 	ended, acknowledged := endedContext(ctx), map[partitionName]storage.Ticket{}
 	for _, wanted := range request.Topics {
 		topic, known := snapshot.ByName(wanted.Topic)
-		if !known || !h.mayTopic(r.Conn, auth.Describe, wanted.Topic) {
+		if !known || !h.seesTopic(r.Conn, wanted.Topic) {
 			continue
 		}
 		for _, partition := range wanted.Partitions {

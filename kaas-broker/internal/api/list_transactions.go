@@ -38,7 +38,7 @@ func (h *Handlers) listTransactions(ctx context.Context, r *protocol.Request, re
 	}
 	response.UnknownStateFilters = append(response.UnknownStateFilters, list.UnknownStates...)
 	for _, listed := range list.Transactions {
-		if h.mayTransact(r.Conn, auth.Describe, listed.ID) != nil {
+		if !h.hasACL(r.Conn, auth.Describe, auth.TransactionalID, listed.ID) {
 			continue
 		}
 		row := kmsg.NewListTransactionsResponseTransactionState()

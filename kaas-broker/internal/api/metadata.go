@@ -131,7 +131,7 @@ func (c *metadataCall) addAll(response *kmsg.MetadataResponse) {
 	topics := c.Catalog.Snapshot().Topics()
 	response.Topics = make([]kmsg.MetadataResponseTopic, 0, len(topics))
 	for _, topic := range topics {
-		if c.mayTopic(c.conn, auth.Describe, topic.Name) {
+		if c.seesTopic(c.conn, topic.Name) {
 			response.Topics = append(response.Topics, c.topic(topic))
 		}
 	}

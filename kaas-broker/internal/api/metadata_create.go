@@ -23,7 +23,7 @@ const leaderWait = 5 * time.Second
 // (auto.create.topics.enable and the request's flag).
 func (h *Handlers) missingTopic(ctx context.Context, conn *protocol.Conn, client patience, name string, allowed bool) (*catalog.Topic, error) {
 	allowed = allowed && h.Config.Topics.AutoCreate
-	if allowed && !h.mayCluster(conn, auth.Create) && !h.mayTopic(conn, auth.Create, name) {
+	if allowed && !h.hasClusterACL(conn, auth.Create) && !h.mayTopic(conn, auth.Create, name) {
 		return nil, kerr.TopicAuthorizationFailed
 	}
 	if err := catalog.ValidateName(name); errors.Is(err, catalog.ErrInvalidName) {
@@ -46,6 +46,7 @@ func (h *Handlers) missingTopic(ctx context.Context, conn *protocol.Conn, client
 		h.Logger.Warn().Ctx(ctx).Err(err).Str("topic", name).Msg("topic could not be created automatically")
 		return nil, err
 	}
+	h.Audit.AutoCreated(conn, name)
 	h.awaitServed(ctx, topic, 0, client.until)
 	return topic, nil
 }

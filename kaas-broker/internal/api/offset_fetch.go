@@ -127,7 +127,7 @@ func (h *Handlers) allOffsets(
 	for _, f := range fetched {
 		if last := len(topics) - 1; last >= 0 && topics[last].Topic == f.Topic {
 			topics[last].Partitions = append(topics[last].Partitions, offsetRow(f))
-		} else if h.mayTopic(conn, auth.Describe, f.Topic) {
+		} else if h.seesTopic(conn, f.Topic) {
 			row := kmsg.NewOffsetFetchResponseGroupTopic()
 			row.Topic, row.Partitions = f.Topic, []kmsg.OffsetFetchResponseGroupTopicPartition{offsetRow(f)}
 			if topic, known := snapshot.ByName(f.Topic); known {

@@ -27,7 +27,7 @@ import (
 func (h *Handlers) offsetForLeaderEpoch(ctx context.Context, r *protocol.Request, request *kmsg.OffsetForLeaderEpochRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.OffsetForLeaderEpochResponse](request)
 	snapshot := h.Catalog.Snapshot()
-	everyTopic := h.mayCluster(r.Conn, auth.ClusterAction) // brokers have it
+	everyTopic := h.hasClusterACL(r.Conn, auth.ClusterAction) // brokers have it
 	for _, wanted := range request.Topics {
 		topic, err := findTopic(snapshot, wanted.Topic)
 		if !everyTopic && !h.mayTopic(r.Conn, auth.Describe, wanted.Topic) {

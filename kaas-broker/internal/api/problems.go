@@ -3,7 +3,6 @@ package api
 import (
 	"encoding/json"
 
-	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -15,7 +14,7 @@ import (
 func (h *Handlers) problemsEntry(conn *protocol.Conn) ([]configdef.Entry, error) {
 	all := h.Problems.List()
 	for i, p := range all {
-		if p.Topic != "" && p.Topic != declare.CoordinatorTopic && !h.mayTopic(conn, auth.Describe, p.Topic) {
+		if p.Topic != "" && p.Topic != declare.CoordinatorTopic && !h.seesTopic(conn, p.Topic) {
 			all[i] = declare.Problem{
 				Kind: declare.OtherProblem, Broker: p.Broker, Message: "a topic has a problem: the details need Describe on that topic",
 			}

@@ -32,6 +32,8 @@ type Route struct {
 	// Uncertain builds the response for a forwarded request whose outcome stays unknown. Routes with
 	// OnController need it.
 	Uncertain func(kmsg.Request) kmsg.Response
+	// Audit logs a response that Start has not made. nil: the API is not administrative.
+	Audit func(*protocol.Conn, kmsg.Request, kmsg.Response)
 }
 
 // Table has one route for each API.

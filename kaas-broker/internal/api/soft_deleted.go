@@ -57,7 +57,7 @@ func (h *Handlers) restoreTopics(ctx context.Context, client patience, creations
 func (h *Handlers) softDeletedEntry(conn *protocol.Conn) ([]configdef.Entry, error) {
 	entry := configdef.Entry{Name: softdelete.ListKey, Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault}
 	if topics, known := h.Topics.SoftDeleted(); known {
-		list, err := json.Marshal(slices.DeleteFunc(topics, func(t softdelete.Topic) bool { return !h.mayTopic(conn, auth.Describe, t.Name) }))
+		list, err := json.Marshal(slices.DeleteFunc(topics, func(t softdelete.Topic) bool { return !h.seesTopic(conn, t.Name) }))
 		if err != nil {
 			return nil, err
 		}

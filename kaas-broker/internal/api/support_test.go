@@ -18,6 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/api"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
@@ -91,6 +92,7 @@ func (p *policies) Change(_ context.Context, edit func(*policy.Policy) error) (*
 
 // setup is what a test may choose.
 type setup struct {
+	audit  *audit.Log
 	config config.Config
 	logger zerolog.Logger
 	fs     vfs.FS
@@ -198,7 +200,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	handlers := api.New(api.Deps{
 		Catalog: b.catalog, Partitions: partitions, Topics: b.topics, Groups: b.groups, Transactions: b.transactions, ProducerIDs: ids, Config: &s.config,
 		Authorizer: s.authorizer, Policies: decided, FetchQuota: s.fetchQuota, Tripwires: b.tripwires, Format: s.format,
-		Logger:  s.logger,
+		Logger: s.logger, Audit: s.audit,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
 		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions,

@@ -28,6 +28,7 @@ const changeGrace = 2 * time.Second
 func (h *Handlers) Table() Table {
 	table := slices.Concat(h.localRoutes(), h.groupRoutes(), h.transactionRoutes(), h.controllerRoutes(), h.membershipRoutes())
 	slices.SortFunc(table, func(a, b Route) int { return cmp.Compare(a.Key, b.Key) })
+	h.auditChanges(table)
 	h.renegotiateAfterRaise(table)
 	return table
 }

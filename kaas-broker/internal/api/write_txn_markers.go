@@ -31,7 +31,7 @@ const markersWithVersion = 2
 
 func (h *Handlers) writeTxnMarkers(ctx context.Context, r *protocol.Request, request *kmsg.WriteTxnMarkersRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.WriteTxnMarkersResponse](request)
-	allowed := h.mayCluster(r.Conn, auth.ClusterAction) || request.Version >= markersWithVersion && h.mayCluster(r.Conn, auth.Alter)
+	allowed := request.Version >= markersWithVersion && h.hasClusterACL(r.Conn, auth.Alter) || h.mayCluster(r.Conn, auth.ClusterAction)
 	snapshot := h.Catalog.Snapshot()
 	response.Markers = make([]kmsg.WriteTxnMarkersResponseMarker, len(request.Markers))
 	for m := range request.Markers {

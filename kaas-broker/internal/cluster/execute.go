@@ -51,7 +51,9 @@ func (f *forwarder) execute(ctx context.Context, r peer.Request) ([]byte, error)
 		return nil, fmt.Errorf("decode a forwarded request: %w", err)
 	}
 	ctx = metastore.WithRequest(ctx, r.ID)
-	conn := protocol.NewConn(protocol.ConnInfo{ID: fmt.Sprintf("request %s of broker %d", r.ID, r.Node), Listener: r.Listener, Subject: r.Subject})
+	conn := protocol.NewConn(protocol.ConnInfo{
+		ID: fmt.Sprintf("request %s of broker %d", r.ID, r.Node), Listener: r.Listener, Subject: r.Subject, ClientID: r.ClientID,
+	})
 	reply, err := start(ctx, &protocol.Request{Header: header, Message: message, Conn: conn, Received: time.Now(), Size: len(r.Body)})(ctx)
 	if err != nil {
 		return nil, err

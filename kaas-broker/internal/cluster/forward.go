@@ -81,7 +81,11 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 				return protocol.Reply{Message: response, Throttle: throttle.Told(response)}, nil
 			case errors.Is(err, assignment.ErrUncertain) && ctx.Err() == nil:
 				f.log.Warn().Ctx(ctx).Err(err).Int16("api_key", r.Header.Key).Msg("outcome of a forwarded request is unknown")
-				return protocol.Reply{Message: route.Uncertain(r.Message)}, nil
+				response = route.Uncertain(r.Message)
+				if route.Audit != nil { // the controller may have died before it could log
+					route.Audit(r.Conn, r.Message, response)
+				}
+				return protocol.Reply{Message: response}, nil
 			default:
 				// This broker is the controller, or the request has timed out. The handler reports a
 				// timeout for each resource of the request.

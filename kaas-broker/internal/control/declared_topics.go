@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
@@ -23,14 +24,25 @@ var ErrNoTopic = errors.New("no such topic")
 
 // DeclaredTopics manages topics for a platform during one term. broker.Term documents the methods.
 // Errors that a retry cannot cure wrap declare.ErrRefused or ErrNoTopic.
-type DeclaredTopics struct{ term *Term }
+type DeclaredTopics struct {
+	term  *Term
+	audit *audit.Log
+}
 
 // NewDeclaredTopics returns the topics of a term.
-func NewDeclaredTopics(term *Term) DeclaredTopics { return DeclaredTopics{term} }
+func NewDeclaredTopics(term *Term, log *audit.Log) DeclaredTopics { return DeclaredTopics{term, log} }
 
 // Declare creates or updates a topic to match its declaration.
 func (t DeclaredTopics) Declare(ctx context.Context, name string, d assignment.Declaration) (*assignment.Topic, error) {
+	operation := "CreateTopic"
+	before, exists := t.term.Assignment().Named(name)
+	if exists {
+		operation = "AlterTopic"
+	}
 	topic, err := t.term.store.Declare(ctx, name, &d, t.term.Config.Topics.Partitions)
+	if d.UID != "" { // otherwise it only announces an object for a client's topic
+		t.logChange(d.Name, operation, name, topicChanges(before, topic), err)
+	}
 	return topic, classify(err)
 }
 
@@ -41,23 +53,26 @@ func (t DeclaredTopics) Undeclare(ctx context.Context, id uuid.UUID) error {
 
 // SetGuard sets which changes of a topic are refused to clients.
 func (t DeclaredTopics) SetGuard(ctx context.Context, id uuid.UUID, guard assignment.Guard) error {
-	return classify(t.term.store.SetGuard(ctx, id, guard))
+	return t.audited("AlterTopic", id, func() error { return t.term.store.SetGuard(ctx, id, guard) })
 }
 
 // SoftDelete takes a topic out of service, and retains its data for some time.
 func (t DeclaredTopics) SoftDelete(ctx context.Context, id uuid.UUID, retention time.Duration) error {
-	return classify(t.term.store.Keep(ctx, id, retention))
+	return t.audited("DeleteTopic", id, func() error { return t.term.store.Keep(ctx, id, retention) })
 }
 
 // Restore brings a soft-deleted topic back.
-func (t DeclaredTopics) Restore(ctx context.Context, id uuid.UUID) (*assignment.Topic, error) {
-	topic, err := t.term.store.Restore(ctx, id)
-	return topic, classify(err)
+func (t DeclaredTopics) Restore(ctx context.Context, id uuid.UUID) (topic *assignment.Topic, err error) {
+	err = t.audited("RestoreTopic", id, func() (err error) {
+		topic, err = t.term.store.Restore(ctx, id)
+		return err
+	})
+	return topic, err
 }
 
 // Delete deletes a topic with its data.
 func (t DeclaredTopics) Delete(ctx context.Context, id uuid.UUID) error {
-	return classify(t.term.store.DeleteTopics(ctx, []uuid.UUID{id})[0])
+	return t.audited("DeleteTopic", id, func() error { return t.term.store.DeleteTopics(ctx, []uuid.UUID{id})[0] })
 }
 
 // Size is how many bytes a topic takes on its volumes.
@@ -77,6 +92,9 @@ func (t DeclaredTopics) Move(ctx context.Context, topic *assignment.Topic, volum
 		}
 	}
 	err := cmp.Or(t.term.store.SetTargets(ctx, targets)...)
+	if len(targets) > 0 {
+		t.logChange(objectOf(topic), "MoveTopic", topic.Name, "volume="+volume, err)
+	}
 	if errors.Is(err, volumes.ErrUnknown) || errors.Is(err, metastore.ErrCordoned) {
 		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
 	}

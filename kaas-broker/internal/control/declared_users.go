@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/scram"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/audit"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/manifest"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -21,13 +22,14 @@ import (
 // is safe for concurrent use.
 type DeclaredUsers struct {
 	term          *Term
+	audit         *audit.Log
 	batcher       policyBatcher
 	confirmations confirmations
 }
 
 // NewDeclaredUsers returns the users of a term.
-func NewDeclaredUsers(term *Term) *DeclaredUsers {
-	return &DeclaredUsers{term: term, batcher: newPolicyBatcher(term)}
+func NewDeclaredUsers(term *Term, log *audit.Log) *DeclaredUsers {
+	return &DeclaredUsers{term: term, audit: log, batcher: newPolicyBatcher(term)}
 }
 
 // Names lists the declared users, sorted.
@@ -60,7 +62,7 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 	if err != nil {
 		return "", fmt.Errorf("%w: %w", declare.ErrRefused, err)
 	}
-	err = u.change(ctx, func(next *policy.Policy) error {
+	err = u.batcher.change(ctx, func(next *policy.Policy) error {
 		err := next.Declare(d.Name, policy.Declaration{
 			UID: d.UID, Principal: user.Principal, Rules: user.Rules, Limits: user.Quotas, Spec: d.Spec,
 		})
@@ -74,6 +76,10 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 		}
 		return nil
 	})
+	u.logChange(d.Name, "ApplyUser", user.Principal, userChanges(d), err)
+	if err == nil {
+		err = u.awaitConfirmed(ctx)
+	}
 	if errors.Is(err, policy.ErrDeclaredTwice) || errors.Is(err, policy.ErrTooLarge) {
 		err = fmt.Errorf("%w: %w", declare.ErrRefused, err)
 	}
@@ -82,18 +88,16 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 
 // Undeclare removes the ACLs, quotas and password that a declaration has set.
 func (u *DeclaredUsers) Undeclare(ctx context.Context, name string) error {
-	if _, is := u.term.Policies.Current().Declared[name]; !is {
+	declared, is := u.term.Policies.Current().Declared[name]
+	if !is {
 		return nil
 	}
-	return u.change(ctx, func(next *policy.Policy) error {
+	err := u.batcher.change(ctx, func(next *policy.Policy) error {
 		next.Undeclare(name)
 		return nil
 	})
-}
-
-// change makes an edit durable, and waits until the brokers have confirmed it.
-func (u *DeclaredUsers) change(ctx context.Context, edit func(next *policy.Policy) error) error {
-	if err := u.batcher.change(ctx, edit); err != nil {
+	u.logChange(name, "DeleteUser", declared.Principal, "", err)
+	if err != nil {
 		return err
 	}
 	return u.awaitConfirmed(ctx)

@@ -84,6 +84,15 @@ func (l *Levels) Follow(log zerolog.Logger) zerolog.Logger {
 	return log.Level(zerolog.TraceLevel).Sample(l)
 }
 
+// AtLeastAsStarted is Follow for lines at level info that a client must not be able to turn off:
+// if log writes them now, it always will.
+func (l *Levels) AtLeastAsStarted(log zerolog.Logger) zerolog.Logger {
+	if log.GetLevel() <= zerolog.InfoLevel {
+		return log
+	}
+	return l.Follow(log)
+}
+
 // Sample implements zerolog.Sampler: it is asked before anything of a line is put together.
 func (l *Levels) Sample(level zerolog.Level) bool { return int32(level) >= l.least.Load() }
 
