@@ -38,7 +38,7 @@ func (h *Handlers) changeMirror(ctx context.Context, conn *protocol.Conn, a *alt
 	}
 	ctx, cancel := context.WithTimeout(ctx, alterPatience)
 	defer cancel()
-	return h.Mirrors.Change(ctx, a.resource.name, keys, validateOnly)
+	return h.Mirrors.Change(ctx, a.resource.name, mirrorapi.JoinValues(keys), validateOnly)
 }
 
 // asksForMirrors recognizes the request for the status of mirrors, under the conditions of

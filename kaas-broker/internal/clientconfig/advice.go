@@ -26,6 +26,8 @@ func Advice(err error) string {
 		return "--command-config names a file whose security.protocol is that of the broker's listener: SSL, SASL_SSL or SASL_PLAINTEXT"
 	case errors.As(err, &stranger):
 		return "in the file for --command-config, ssl.truststore.location has to name a trust store or PEM file with the CA that signed the broker's certificate"
+	case HasOnlyCommonName(err):
+		return "the broker's " + CommonNameAdvice
 	case errors.As(err, &otherHost):
 		return "name the broker in --bootstrap-server as its certificate does"
 	case errors.As(err, &alert) && alert.Op == "remote error" && strings.Contains(alert.Err.Error(), "certificate"):
@@ -36,4 +38,18 @@ func Advice(err error) string {
 	default:
 		return ""
 	}
+}
+
+// CommonNameAdvice is for an error that HasOnlyCommonName recognizes.
+const CommonNameAdvice = "certificate has only a common name, which Java accepts as a host name and kaas does not; " +
+	"issue one with a subject alternative name, or set " + keyHostnameCheck + " to an empty value to verify only its CA"
+
+// HasOnlyCommonName reports whether a server was refused because its certificate lacks the subject
+// alternative names without which Java would compare the common name.
+func HasOnlyCommonName(err error) bool {
+	mismatch, is := errors.AsType[x509.HostnameError](err)
+	if !is || mismatch.Certificate == nil || len(mismatch.Certificate.DNSNames) > 0 {
+		return false
+	}
+	return len(mismatch.Certificate.IPAddresses) == 0 || strings.EqualFold(mismatch.Certificate.Subject.CommonName, mismatch.Host)
 }

@@ -42,6 +42,7 @@ func (f *File) inline() (string, error) {
 		delete(s, "ssl.keystore."+name)
 		delete(s, "ssl.truststore."+name)
 	}
+	maps.DeleteFunc(s, isInert)
 	text := Format(s)
 	_, err = parseInline(text)
 	return text, err

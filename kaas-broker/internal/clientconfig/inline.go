@@ -31,7 +31,7 @@ const (
 )
 
 var (
-	// inlineKeys are the keys about security that take effect without a file.
+	// inlineKeys are the keys about security that take effect without a file, in every release.
 	inlineKeys = []string{
 		keyProtocol, keyMechanism, keyJAAS, keyTrusted, keyChain, keyPrivate, keyHostnameCheck, keyTLSProtocol, keyTLSVersions,
 		"ssl.key.password", "ssl.keystore.type", "ssl.truststore.type",
@@ -84,6 +84,10 @@ func parseInline(text string) (in Inline, err error) {
 	if s, err = properties.Map([]byte(text)); err != nil {
 		return in, err
 	}
+	maps.DeleteFunc(s, isInert)
+	if s[keyCipherSuites] == "" {
+		s.rename(keyStoredCipherSuites, keyCipherSuites)
+	}
 	for _, key := range slices.Sorted(maps.Keys(s)) {
 		s[key] = strings.TrimSpace(s[key])
 		if err := checkInline(key, s[key]); err != nil {
@@ -106,7 +110,7 @@ func checkInline(key, value string) error {
 	switch {
 	case properties.IsProviderKey(key), aboutConnection(key) && strings.Contains(value, "${"):
 		return fmt.Errorf("%.100q: a broker does not resolve config providers for a mirror; write the values themselves", key)
-	case !aboutSecurity(key), slices.Contains(inlineKeys, key):
+	case !aboutSecurity(key), slices.Contains(inlineKeys, key), key == keyCipherSuites:
 		return nil
 	case strings.HasSuffix(key, ".location"):
 		return fmt.Errorf("%.100q: a broker does not read files for a mirror; put PEM into %s, %s and %s", key, keyTrusted, keyChain, keyPrivate)
@@ -160,5 +164,5 @@ func (s settings) inlineTLS() (*tls.Config, error) {
 	if c.MaxVersion < c.MinVersion {
 		return nil, fmt.Errorf("%s and %s must both allow TLSv1.2 or TLSv1.3", keyTLSProtocol, keyTLSVersions)
 	}
-	return c, nil
+	return c, restrictCipherSuites(c, s[keyCipherSuites])
 }

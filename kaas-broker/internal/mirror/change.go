@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -81,7 +82,7 @@ func setOptions(d *policy.Mirror, keys map[string]string) error {
 		switch value := keys[key]; key {
 		case mirrorapi.KeyCreate:
 		case mirrorapi.KeySource: // checked by identify
-			d.Source = value
+			d.Source = clientconfig.ForStorage(value)
 		case mirrorapi.KeyTopics, mirrorapi.KeyExcludeTopics, mirrorapi.KeyGroups:
 			if len(value) > maxPatternBytes {
 				return refuse("%s is longer than %d bytes", key, maxPatternBytes)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -41,7 +42,7 @@ func (g *Manager) Declare(ctx context.Context, d declare.DeclaredMirror) error {
 func (g *Manager) declareOptions(ctx context.Context, d declare.DeclaredMirror) error {
 	present := g.options.Policy().Mirrors[d.Name]
 	keys := map[string]string{
-		mirrorapi.KeySource:            string(d.Source),
+		mirrorapi.KeySource:            clientconfig.ForStorage(string(d.Source)),
 		mirrorapi.KeyTopics:            cmp.Or(d.Topics, mirrorapi.DefaultTopics),
 		mirrorapi.KeyExcludeTopics:     cmp.Or(d.ExcludeTopics, mirrorapi.DefaultExcludeTopics),
 		mirrorapi.KeyGroups:            cmp.Or(d.Groups, mirrorapi.DefaultGroups),

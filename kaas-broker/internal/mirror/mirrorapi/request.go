@@ -89,6 +89,7 @@ var errMalformed = errors.New("the broker's response does not match the request"
 // ChangeRequest returns the request that sets keys of a mirror.
 func ChangeRequest(name string, keys map[string]string) *kmsg.IncrementalAlterConfigsRequest {
 	resource := kmsg.IncrementalAlterConfigsRequestResource{ResourceType: ResourceType, ResourceName: name}
+	keys = splitValues(keys)
 	for _, key := range slices.Sorted(maps.Keys(keys)) {
 		resource.Configs = append(resource.Configs, kmsg.IncrementalAlterConfigsRequestResourceConfig{Name: key, Value: new(keys[key])})
 	}

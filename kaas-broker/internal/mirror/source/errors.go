@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 )
 
 var (
@@ -63,6 +65,10 @@ func explain(err error) string {
 		return "the source did not answer in time"
 	case errors.Is(err, context.Canceled), errors.Is(err, kgo.ErrClientClosed):
 		return "the request to the source was canceled"
+	case errors.Is(err, clientconfig.ErrCipherSuite):
+		return clientconfig.ErrCipherSuite.Error()
+	case clientconfig.HasOnlyCommonName(err):
+		return "the source's " + clientconfig.CommonNameAdvice
 	case is[x509.HostnameError](err):
 		return "the source's certificate is for another host name; use a name that it has"
 	case is[*tls.CertificateVerificationError](err), is[x509.UnknownAuthorityError](err), is[x509.CertificateInvalidError](err):
@@ -70,7 +76,7 @@ func explain(err error) string {
 	case errors.As(err, &errno):
 		return errno.Error()
 	case errors.As(err, &network) && network.Op == "remote error":
-		return "the source refused the TLS handshake; check the client certificate in ssl.keystore.*"
+		return "the source refused the TLS handshake; check the client certificate in ssl.keystore.*, the TLS versions and ssl.cipher.suites"
 	case is[*kgo.ErrFirstReadEOF](err), errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF), network != nil:
 		return "the connection to the source was closed; if this persists, check security.protocol"
 	default:
