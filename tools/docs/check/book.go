@@ -12,8 +12,10 @@ const (
 	generatedMark = "<!-- Generated"
 	// introductions become part of generated pages, and are checked there.
 	introductions = "tools/docs/reference/pages/"
-	// wordBudget limits the README and the written pages of the book together.
-	wordBudget = 41_800
+	// wordBudget limits the README and each written page of the book. Pages aim at 1,200 words.
+	wordBudget = 1_300
+	// runbook cannot be split, because released alerts link to its sections.
+	runbook = "docs/runbook.md"
 )
 
 // checkSummary requires every page of the book in the table of contents, or in the index of a
@@ -62,15 +64,15 @@ func (c *checker) checkIndentation(p *page) {
 	}
 }
 
-// checkBudget counts words as wc -w does.
+// checkBudget counts words as wc -w does, without the bars of tables.
 func (c *checker) checkBudget() {
-	words := 0
 	for name := range c.pages {
-		if text := c.files[name]; (name == "README.md" || strings.HasPrefix(name, "docs/")) && !strings.HasPrefix(text, generatedMark) {
-			words += len(strings.Fields(text))
+		text := c.files[name]
+		if name != "README.md" && !strings.HasPrefix(name, "docs/") || name == runbook || strings.HasPrefix(text, generatedMark) {
+			continue
 		}
-	}
-	if words > wordBudget {
-		c.reportf(place{"README.md", 1}, "the README and the written pages in docs have %d words, %d above the budget", words, words-wordBudget)
+		if words := len(strings.Fields(strings.ReplaceAll(text, "|", ""))); words > wordBudget {
+			c.reportf(place{name, 1}, "the page has %d words, %d above the budget; move a topic to a page of its own", words, words-wordBudget)
+		}
 	}
 }
