@@ -34,6 +34,7 @@ import (
 	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -41,7 +42,7 @@ import (
 // parallel is how many partitions are open at a time.
 const parallel = 16
 
-// Options are the opened parts of a stopped cluster. All but Remote are required.
+// Options are the opened parts of a stopped cluster. Remote, Summary and Members are optional.
 type Options struct {
 	Ledger  *assignment.Ledger
 	Volumes map[string]*storage.Volume // by name
@@ -58,6 +59,10 @@ type Options struct {
 	Config func(overrides map[string]string) (storage.Config, error)
 	// Report gets one line for each change that an operator should know, never two at once.
 	Report func(line string)
+	// Summary gets what is left to do, and the caller finishes it. If it is nil, Run uses its own.
+	Summary *Summary
+	// Members are the volumes as configured. Without them, topics may use any volume.
+	Members []config.Volume
 }
 
 // partitionID names a partition of one incarnation of a topic.
@@ -79,6 +84,13 @@ type repair struct {
 
 // Run repairs all but the producer ids, which are the cluster directory's.
 func Run(ctx context.Context, o Options) error {
+	if o.Summary == nil {
+		o.Summary = new(Summary)
+		if err := Run(ctx, o); err != nil {
+			return err
+		}
+		return o.Summary.Finish(o.Report)
+	}
 	r := &repair{
 		Options: o, ends: make(map[partitionID]int64), plans: make(map[partitionID]*storage.RemoteRestore), reported: make(map[string]bool),
 	}

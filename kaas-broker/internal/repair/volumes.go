@@ -56,14 +56,17 @@ func Volumes(ctx context.Context, o stores.Options, remote Remote, report func(l
 		}
 		report("remote storage: released; this cluster can read a store that is in use, but never changes it")
 	}
-	if err := repairClaimed(ctx, s, o, online, remote, report); err != nil || adoption == nil {
+	var summary Summary
+	if err := repairClaimed(ctx, s, o, online, remote, report, &summary); err != nil {
 		return err
 	}
-	if err := adoption.Commit(ctx, s.Claim.Check); err != nil {
-		return err
+	if adoption != nil {
+		if err := adoption.Commit(ctx, s.Claim.Check); err != nil {
+			return err
+		}
+		report("remote storage: now belongs to this cluster")
 	}
-	report("remote storage: now belongs to this cluster")
-	return nil
+	return summary.Finish(report)
 }
 
 // awaitVolumes opens all volumes, and fails if one cannot be used.
@@ -89,7 +92,7 @@ func awaitVolumes(ctx context.Context, pool *volumes.Pool) (map[string]*storage.
 	return opened, nil
 }
 
-func repairClaimed(ctx context.Context, s *stores.Stores, o stores.Options, online map[string]*storage.Volume, remote Remote, report func(string)) (err error) {
+func repairClaimed(ctx context.Context, s *stores.Stores, o stores.Options, online map[string]*storage.Volume, remote Remote, report func(string), summary *Summary) (err error) {
 	root := s.Cluster.Root()
 	if _, err := assignment.Read(root); err != nil { // assignment.Open would begin an empty one
 		return fmt.Errorf("read the list of topics: %w", err)
@@ -119,7 +122,7 @@ func repairClaimed(ctx context.Context, s *stores.Stores, o stores.Options, onli
 	}
 	err = Run(ctx, Options{
 		Ledger: ledger, Volumes: online, Engine: engine, Slots: slots, Floor: floor, Report: report,
-		ClusterID: s.Cluster.ClusterID(), Remote: remote,
+		ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: summary, Members: s.Volumes.Members(),
 		Config: func(overrides map[string]string) (storage.Config, error) {
 			effective, err := topicconfig.Resolve(o.Config.Values, overrides)
 			return effective.Storage(), err
