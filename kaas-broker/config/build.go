@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
 
 // builder makes the typed Config from values that are valid one by one, and checks them against
@@ -54,7 +56,18 @@ func (b *builder) build() *Config {
 	c.Peers = b.peers(c)
 	c.RemoteStorage = b.remoteStorage(c)
 	c.MirrorNetworks = b.mirrorNetworks(c)
+	b.checkRetention()
 	return c
+}
+
+// checkRetention refuses a retention of 0, as Kafka does: only in the unit that takes effect.
+func (b *builder) checkRetention() {
+	chain := Chain("log.retention.ms")
+	if at := slices.IndexFunc(chain, b.values.Set); at >= 0 {
+		if value, reason := configdef.NotZero(chain[at], b.values.value(chain[at])); reason != "" {
+			b.rejectValue(chain[at], value, reason)
+		}
+	}
 }
 
 // dataDir takes the strongest of the three names; exactly one directory may be meant.
@@ -171,11 +184,19 @@ func (b *builder) network() Network {
 		MaxConnectionCreationRate: b.integer("max.connection.creation.rate"),
 		MaxIdle:                   b.milliseconds("connections.max.idle.ms"),
 		MaxRequestBytes:           b.integer("socket.request.max.bytes"),
-		MaxLoginBytes:             b.integer("sasl.server.max.receive.size"),
+		MaxLoginBytes:             b.maxUnauthenticatedBytes(),
 		FailedLoginDelay:          b.milliseconds("connection.failed.authentication.delay.ms"),
 		SendBufferBytes:           b.integer("socket.send.buffer.bytes"),
 		MaxQueuedBytes:            b.values.value("queued.max.request.bytes").Int64(),
 	}
+}
+
+// maxUnauthenticatedBytes is never 0, which the server would take for its default.
+func (b *builder) maxUnauthenticatedBytes() int {
+	if limit := b.integer("sasl.server.max.receive.size"); limit != -1 {
+		return max(limit, 1)
+	}
+	return b.integer("socket.request.max.bytes")
 }
 
 // perHost reads HOST:COUNT,... ; IPv6 addresses may stand in brackets.
@@ -211,7 +232,7 @@ func (b *builder) groups() Groups {
 	return Groups{
 		MinSessionTimeout:     b.milliseconds("group.min.session.timeout.ms"),
 		MaxSessionTimeout:     b.milliseconds("group.max.session.timeout.ms"),
-		InitialRebalanceDelay: b.milliseconds("group.initial.rebalance.delay.ms"),
+		InitialRebalanceDelay: max(b.milliseconds("group.initial.rebalance.delay.ms"), 0),
 		MaxSize:               b.integer("group.max.size"),
 		OffsetRetention:       time.Duration(b.integer("offsets.retention.minutes")) * time.Minute,
 		OffsetCheckInterval:   b.milliseconds("offsets.retention.check.interval.ms"),

@@ -67,8 +67,11 @@ func (b *builder) commonIssuer(listener string) oauth.Issuer {
 		Skew: max(time.Duration(b.ofTokens(listener, "sasl.oauthbearer.clock.skew.seconds").Int64())*time.Second, 1),
 	}
 	expectedKey, anyKey := b.mechanismKey(listener, MechanismOAuth, keyAudience), b.mechanismKey(listener, MechanismOAuth, keyAnyAudience)
+	unverifiedKey, unverified := b.mechanismKey(listener, MechanismOAuth, keyUnverifiedAudience), b.ofTokens(listener, keyUnverifiedAudience).Bool()
 	switch acceptsAny := b.ofTokens(listener, keyAnyAudience).Bool(); {
-	case len(issuer.Audiences) == 0 && acceptsAny:
+	case len(issuer.Audiences) == 0 && !unverified && b.values.Set(unverifiedKey):
+		b.rejectValue(unverifiedKey, "false", "Listener "+listener+" needs "+keyAudience)
+	case len(issuer.Audiences) == 0 && (acceptsAny || unverified):
 		issuer.AnyAudience = true
 	case len(issuer.Audiences) == 0:
 		b.warn(b.origin(b.mechanismKey(listener, MechanismOAuth, keyIssuer)), keyAudience, fmt.Sprintf(
@@ -78,6 +81,15 @@ func (b *builder) commonIssuer(listener string) oauth.Issuer {
 		b.reject(b.origin(anyKey), fmt.Errorf("%w: %s accepts any audience, and %s expects one", ErrConflict, anyKey, expectedKey))
 	}
 	return issuer
+}
+
+// keyRefresh checks the interval only on a listener that uses it.
+func (b *builder) keyRefresh(listener string) time.Duration {
+	value := b.ofTokens(listener, keyKeysRefresh)
+	if value.Int64() < 1 {
+		b.rejectValue(b.mechanismKey(listener, MechanismOAuth, keyKeysRefresh), value.Text(), "Value must be at least 1")
+	}
+	return value.Milliseconds()
 }
 
 // ofTokens returns what holds for OAUTHBEARER on a listener.

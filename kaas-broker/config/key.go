@@ -59,7 +59,7 @@ var tables = [][]Key{
 	logKeys, networkKeys, brokerKeys, coordinatorKeys, consumerKeys, replicationKeys, securityKeys, saslKeys, remoteKeys, zookeeperKeys,
 }
 
-// newerTables are the keys that Kafka has added between 3.7.2 and 4.3.1.
+// newerTables are the keys that Kafka has added between 3.7.2 and 4.4.0.
 var newerTables = [][]Key{newerKeys, newerConsumerKeys, shareKeys}
 
 var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
@@ -67,8 +67,9 @@ var allTables = slices.Concat(tables, newerTables, [][]Key{ownKeys})
 // Keys returns Kafka 3.7.2's broker keys in alphabetical order, a fresh copy.
 func Keys() []Key { return sorted(tables) }
 
-// NewerKeys returns the broker keys that Kafka 4.3.1 has and 3.7.2 lacks, in alphabetical order, a
-// fresh copy. Those about SASL and config providers, and Kafka's internal ones, are left out.
+// NewerKeys returns the broker keys that Kafka 4.4.0 has and 3.7.2 lacks, in alphabetical order, a
+// fresh copy. Those about SASL and config providers, Kafka's internal ones, and some of features
+// that kaas lacks are left out.
 func NewerKeys() []Key { return sorted(newerTables) }
 
 func isNewer(name string) bool {

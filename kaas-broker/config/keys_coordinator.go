@@ -5,13 +5,13 @@ import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 // coordinatorKeys are the keys about groups, offsets and transactions.
 var coordinatorKeys = []Key{
 	ignored("group.coordinator.threads", configdef.TypeInt, "1", static),
-	served("group.initial.rebalance.delay.ms", configdef.TypeInt, "3000", static, configdef.AtLeast(0),
+	served("group.initial.rebalance.delay.ms", configdef.TypeInt, "3000", static, nil,
 		"How long the first rebalance of an empty group waits for more members after each join."),
-	served("group.max.session.timeout.ms", configdef.TypeInt, "1800000", static, configdef.AtLeast(1),
+	served("group.max.session.timeout.ms", configdef.TypeInt, "1800000", static, nil,
 		"Longest session timeout that a group member may request."),
 	served("group.max.size", configdef.TypeInt, "2147483647", static, configdef.AtLeast(1),
 		"Maximum number of members of a group."),
-	served("group.min.session.timeout.ms", configdef.TypeInt, "6000", static, configdef.AtLeast(1),
+	served("group.min.session.timeout.ms", configdef.TypeInt, "6000", static, nil,
 		"Shortest session timeout that a group member may request."),
 	served("offset.metadata.max.bytes", configdef.TypeInt, "4096", static, nil,
 		"Maximum length, in characters, of the metadata of a committed offset. 0 or less allows none."),

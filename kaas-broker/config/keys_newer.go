@@ -2,7 +2,10 @@ package config
 
 import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 
-const keyCordoned = "cordoned.log.dirs"
+const (
+	keyCordoned        = "cordoned.log.dirs"
+	keyMaxDecompressed = "max.decompressed.message.bytes"
+)
 
 // newerKeys are the keys that came after Kafka 3.7, except those with a table of their own.
 var newerKeys = []Key{
@@ -14,6 +17,9 @@ var newerKeys = []Key{
 		"Default of compression.zstd.level for topics: from -131072 (fastest) to 22 (slowest)."),
 	served(keyCordoned, configdef.TypeList, "", dynamic, notCordoned,
 		"Only the empty list is valid, and a dynamic value is dropped: brokers share their volumes, so one broker cannot cordon them. Use :cordoned in kaas.log.dirs."),
+	served(keyMaxDecompressed, configdef.TypeInt, "2147483639", dynamic,
+		configdef.Only("2147483639", "kaas stores most batches without decompressing them, so it cannot limit the size of a decompressed record"),
+		"Only the default, which means no limit, is valid: kaas stores most batches without decompressing them."),
 	served("max.request.partition.size.limit", configdef.TypeInt, "2000", static, configdef.AtLeast(1),
 		"Maximum number of partitions in one DescribeTopicPartitions response. Clients request the rest with a cursor."),
 
@@ -45,6 +51,8 @@ var newerKeys = []Key{
 	ignored("group.streams.num.standby.replicas", configdef.TypeInt, "0", static),
 	ignored("group.streams.session.timeout.ms", configdef.TypeInt, "45000", static),
 	ignored("log.dir.failure.timeout.ms", configdef.TypeLong, "30000", static),
+	ignored("log.remote.copy.lag.bytes", configdef.TypeLong, "-1", dynamic),
+	ignored("log.remote.copy.lag.ms", configdef.TypeLong, "0", dynamic),
 	served(keyRemoteFetchWait, configdef.TypeInt, "500", dynamic, configdef.AtLeast(1),
 		"How long a Fetch without records waits for the remote store. The download continues after that, for the next Fetch."),
 	served(keyRemoteListTimeout, configdef.TypeLong, "30000", dynamic, configdef.AtLeast(1),

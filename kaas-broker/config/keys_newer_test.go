@@ -13,16 +13,22 @@ import (
 )
 
 func TestNewerKeysAreKafkas(t *testing.T) {
-	data, err := os.ReadFile("testdata/kafka-4.3.1-broker.json")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var rows []struct {
+	type newerKey struct {
 		recordedKey
 		Internal bool
 	}
-	if err := json.Unmarshal(data, &rows); err != nil {
-		t.Fatal(err)
+	var rows []newerKey
+	for _, version := range []string{"4.3.1", "4.4.0"} {
+		var added []newerKey
+		data, err := os.ReadFile("testdata/kafka-" + version + "-broker.json")
+		if err = errors.Join(err, json.Unmarshal(data, &added)); err != nil {
+			t.Fatal(err)
+		}
+		rows = append(rows, added...)
+	}
+	untyped := []string{
+		"config.providers", "errors.deadletterqueue.auto.create.topics.enable", "errors.deadletterqueue.topic.name.prefix",
+		"group.streams.assignors", "group.streams.rack.aware.assignment.tags", "group.streams.topology.description.plugin.class",
 	}
 	keys, matched := config.NewerKeys(), 0
 	for _, row := range rows {
@@ -31,7 +37,7 @@ func TestNewerKeysAreKafkas(t *testing.T) {
 		}
 		at := slices.IndexFunc(keys, func(key config.Key) bool { return key.Name == row.Name })
 		if at < 0 {
-			if !row.Internal && !strings.HasPrefix(row.Name, "sasl.") && row.Name != "config.providers" {
+			if !row.Internal && !strings.HasPrefix(row.Name, "sasl.") && !slices.Contains(untyped, row.Name) {
 				t.Errorf("%s is missing", row.Name)
 			}
 			continue
@@ -106,6 +112,9 @@ func TestDynamicSettingsWithoutEffectAreStillAccepted(t *testing.T) {
 // kafka-configs.sh of Kafka 3.7 deletes only the settings that DescribeConfigs shows as dynamic.
 func TestStoredSettingsOfEarlierReleasesAreDescribed(t *testing.T) {
 	for _, key := range config.NewerKeys() {
+		if key.Name == "max.decompressed.message.bytes" {
+			continue // earlier releases refused it
+		}
 		stored := map[string]string{key.Name: ""}
 		own, common := config.Values{}.Under(stored, nil), config.Values{}.Under(nil, stored)
 		if got := own.DescribeChanged(); len(got) != 1 || got[0].Name != key.Name || got[0].Source != configdef.SourceDynamicBroker {

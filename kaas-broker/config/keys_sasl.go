@@ -13,6 +13,9 @@ const (
 	keyJAAS        = "sasl.jaas.config"
 	keyValidator   = "sasl.oauthbearer.jwt.validator.class"
 
+	keyUnverifiedAudience = "sasl.oauthbearer.allow.unverified.audience"
+	keyUnverifiedIssuer   = "sasl.oauthbearer.allow.unverified.issuer"
+
 	keyAnyAudience    = "kaas.sasl.oauthbearer.any.audience"
 	keyFallbackClaim  = "kaas.sasl.oauthbearer.fallback.claim.name"
 	keyFallbackPrefix = "kaas.sasl.oauthbearer.fallback.prefix"
@@ -46,14 +49,14 @@ var saslKeys = []Key{
 	ignored("sasl.login.retry.backoff.ms", configdef.TypeLong, "100", static),
 	ignored("sasl.mechanism.controller.protocol", configdef.TypeString, "GSSAPI", static),
 	ignored("sasl.mechanism.inter.broker.protocol", configdef.TypeString, "GSSAPI", dynamic),
-	served("sasl.oauthbearer.clock.skew.seconds", configdef.TypeInt, "30", static, configdef.AtLeast(0),
-		"Allowed clock difference between the broker and the token issuer."),
+	served("sasl.oauthbearer.clock.skew.seconds", configdef.TypeInt, "30", static, nil,
+		"Allowed clock difference between the broker and the token issuer. 0 or less allows none."),
 	served(keyAudience, configdef.TypeList, null, static, nil,
 		"Audiences of which a token must name one. If unset, a token with an audience is refused."),
 	served(keyIssuer, configdef.TypeString, null, static, nil,
 		"Issuer that the iss claim of a token must name. kaas accepts several, separated by commas."),
-	served(keyKeysRefresh, configdef.TypeLong, "3600000", static, configdef.AtLeast(1),
-		"Interval at which the issuers' keys are fetched. A token with an unknown key triggers a fetch at once."),
+	served(keyKeysRefresh, configdef.TypeLong, "3600000", static, nil,
+		"Interval at which the issuers' keys are fetched. A token with an unknown key triggers a fetch at once. A listener with OAUTHBEARER needs at least 1."),
 	ignored("sasl.oauthbearer.jwks.endpoint.retry.backoff.max.ms", configdef.TypeLong, "10000", static),
 	ignored("sasl.oauthbearer.jwks.endpoint.retry.backoff.ms", configdef.TypeLong, "100", static),
 	served(keyKeysURL, configdef.TypeString, null, static, nil,
@@ -64,8 +67,8 @@ var saslKeys = []Key{
 		"Token claim with the user name."),
 	ignored("sasl.oauthbearer.token.endpoint.url", configdef.TypeString, null, static),
 	ignored("sasl.server.callback.handler.class", configdef.TypeClass, null, static),
-	served("sasl.server.max.receive.size", configdef.TypeInt, "524288", static, configdef.AtLeast(1),
-		"Maximum size of a request before authentication."),
+	served("sasl.server.max.receive.size", configdef.TypeInt, "524288", static, nil,
+		"Maximum size of a request before authentication. -1 means socket.request.max.bytes."),
 }
 
 // ownSASLKeys are the keys about SASL that Kafka 3.7 does not have.
@@ -82,6 +85,11 @@ var ownSASLKeys = []Key{
 		"File with a bearer token for the key set's URL, one for each issuer, separated by commas; an empty element means no token."),
 	served(keyJAASFile, configdef.TypeString, null, static, nil,
 		"JAAS file with a section KafkaServer, which Kafka takes from the Java property java.security.auth.login.config."),
+
+	served(keyUnverifiedAudience, configdef.TypeBoolean, "false", static, nil,
+		"With true, a listener without sasl.oauthbearer.expected.audience accepts any audience. If it is set to false, such a listener stops the start."),
+	served(keyUnverifiedIssuer, configdef.TypeBoolean, "false", static, configdef.Only("false", "kaas always verifies the issuer; set "+keyIssuer),
+		"Only false is valid: kaas always verifies the issuer of a token."),
 
 	// Kafka 4 has these. All but the first are about how a broker gets a token for itself.
 	ignored(keyValidator, configdef.TypeClass, null, static),

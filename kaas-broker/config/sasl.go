@@ -58,7 +58,7 @@ func (b *builder) sasl(l Listener) *SASL {
 		options, users := b.jaas(l.Name, name), b.image.users(l.Name)
 		maps.Copy(users, options.users)
 		if name == MechanismOAuth {
-			s.Issuers, s.KeyRefresh = b.issuers(l.Name, options.issuerCAs), b.ofTokens(l.Name, keyKeysRefresh).Milliseconds()
+			s.Issuers, s.KeyRefresh = b.issuers(l.Name, options.issuerCAs), b.keyRefresh(l.Name)
 		} else if len(users) > 0 {
 			s.Users[name] = users
 		}

@@ -10,7 +10,7 @@ import (
 // formerlyUnchecked reports whether earlier releases started with values of the key that are
 // invalid today, because they ignored it.
 func formerlyUnchecked(name string) bool {
-	return hasKey(consumerKeys, name) || hasKey(remoteKeys, name) || isNewer(name)
+	return hasKey(consumerKeys, name) || hasKey(remoteKeys, name) || isNewer(name) && name != keyMaxDecompressed
 }
 
 func isTieringKey(name string) bool {

@@ -72,3 +72,13 @@ func EachOf(valid ...string) Check {
 		return "", ""
 	}
 }
+
+// Only accepts a single value, in its canonical form, and refuses all others with the reason.
+func Only(valid, reason string) Check {
+	return func(_ string, v Value) (string, string) {
+		if v.text == valid {
+			return "", ""
+		}
+		return v.text, reason
+	}
+}

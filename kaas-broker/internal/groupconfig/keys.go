@@ -22,7 +22,9 @@ const (
 	keyRenewEnable            = "share.renew.acknowledge.enable"
 	keyShareSessionTimeout    = "share.session.timeout.ms"
 
-	noStreams = "No effect: kaas does not have the Streams group protocol."
+	noDeadLetters = "kaas has no dead-letter queue, and drops a record at its delivery limit"
+	noOffload     = "No effect: kaas has no background threads for assignments."
+	noStreams     = "No effect: kaas does not have the Streams group protocol."
 )
 
 // Key is one group key.
@@ -59,13 +61,34 @@ var keys = []Key{
 	bounded("streams.session.timeout.ms", 1, noStreams),
 }
 
+// newerKeys came with Kafka 4.4. They are described only where they are set.
+var newerKeys = []Key{
+	standalone("consumer.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone("errors.deadletterqueue.copy.record.enable", configdef.TypeBoolean, "false", nil, "No effect: "+noDeadLetters+"."),
+	standalone("errors.deadletterqueue.topic.name", configdef.TypeString, "", configdef.Only("", noDeadLetters),
+		"Only the empty name is valid: "+noDeadLetters+"."),
+	standalone("share.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noOffload),
+	standalone("streams.acceptable.recovery.lag", configdef.TypeLong, "10000", configdef.AtLeast(0), noStreams),
+	standalone("streams.assignor.name", configdef.TypeString, "", nil, noStreams),
+	standalone("streams.assignor.offload.enable", configdef.TypeBoolean, "true", nil, noStreams),
+	standalone("streams.num.warmup.replicas", configdef.TypeInt, "2", configdef.AtLeast(0), noStreams),
+	standalone("streams.rack.aware.assignment.tags", configdef.TypeList, "", nil, noStreams),
+	standalone("streams.task.offset.interval.ms", configdef.TypeInt, "60000", configdef.AtLeast(1), noStreams),
+}
+
+var allKeys = slices.SortedFunc(slices.Values(slices.Concat(keys, newerKeys)), func(a, b Key) int { return strings.Compare(a.Name, b.Name) })
+
+func isNewer(name string) bool {
+	return slices.ContainsFunc(newerKeys, func(key Key) bool { return key.Name == name })
+}
+
 // Keys returns the group keys in alphabetical order, a fresh copy.
-func Keys() []Key { return slices.Clone(keys) }
+func Keys() []Key { return slices.Clone(allKeys) }
 
 // lookup fails with a *configdef.UnknownKeyError.
 func lookup(name string) (Key, error) {
-	names := make([]string, 0, len(keys))
-	for _, key := range keys {
+	names := make([]string, 0, len(allKeys))
+	for _, key := range allKeys {
 		if key.Name == name {
 			return key, nil
 		}
@@ -88,7 +111,7 @@ func number(name string, atLeast int64, lower, upper, doc string) Key {
 	}
 }
 
-// standalone is a row for a key of share groups that has no broker key.
+// standalone is a row for a key that has no broker key.
 func standalone(name string, t configdef.Type, fallback string, check configdef.Check, doc string) Key {
 	return Key{Definition: configdef.Definition{Name: name, Type: t, Default: fallback, Check: check, Doc: doc}}
 }

@@ -115,7 +115,7 @@ type resolver struct {
 func (r resolver) effective() Effective {
 	policy := r.value("cleanup.policy").List()
 	return Effective{
-		SegmentBytes:         cmp.Or(r.own[internalSegmentBytes].Int64(), r.value("segment.bytes").Int64()),
+		SegmentBytes:         r.segmentBytes(),
 		SegmentAge:           r.duration("segment.ms"),
 		IndexIntervalBytes:   int(r.value("index.interval.bytes").Int64()),
 		RetentionAge:         r.duration("retention.ms"),
@@ -175,7 +175,7 @@ func brokerDefault(broker config.Values, key Key) (string, bool) {
 		if !ok {
 			continue
 		}
-		if unit := unitMs(member); unit > 1 {
+		if unit := unitMs(member); unit > 1 || member == "log.retention.ms" {
 			return inMilliseconds(value.Int64(), unit), true
 		}
 		return value.Text(), true

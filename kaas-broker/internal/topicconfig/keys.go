@@ -29,7 +29,10 @@ const (
 	VolumeSelector = "kaas.volume.selector"
 )
 
-const forever = "9223372036854775807"
+const (
+	forever         = "9223372036854775807"
+	minSegmentBytes = 14
+)
 
 var keys = []Key{
 	key("cleanup.policy", configdef.TypeList, "delete", "log.cleanup.policy", configdef.EachOf("compact", "delete"),
@@ -90,7 +93,7 @@ var keys = []Key{
 		"Size of a partition above which its oldest segments are deleted. -1 means no limit."),
 	key("retention.ms", configdef.TypeLong, "604800000", "log.retention.ms", configdef.AtLeast(-1),
 		"How long records are retained. -1 means forever."),
-	key("segment.bytes", configdef.TypeInt, "1073741824", "log.segment.bytes", configdef.AtLeast(14),
+	key("segment.bytes", configdef.TypeInt, "1073741824", "log.segment.bytes", configdef.AtLeast(minSegmentBytes),
 		"Size at which a segment is rolled. Retention and compaction work on closed segments."),
 	key("segment.index.bytes", configdef.TypeInt, "10485760", "log.index.size.max.bytes", configdef.AtLeast(4),
 		"No effect: an index grows with its segment."),

@@ -17,7 +17,7 @@ const (
 	internalSegmentBytes = "internal.segment.bytes"
 )
 
-// newerKeys are the keys that Kafka has added between 3.7 and 4.3.1.
+// newerKeys are the keys that Kafka has added between 3.7 and 4.4.0.
 var newerKeys = []Key{
 	likeBrokers(gzipLevel,
 		"Level at which the broker compresses with gzip: from 1 (fastest) to 9 (smallest), or -1 for the library's default. A batch that is stored as the producer sent it keeps the producer's level."),
@@ -26,13 +26,21 @@ var newerKeys = []Key{
 	likeBrokers(zstdLevel,
 		"Level at which the broker compresses with zstd, from -131072 to 22. kaas has four speeds: below 3 (fastest), 3 to 5, 6 to 9, and from 10 (slowest). 0 means 3. High levels compress less than in Kafka, and not every batch gets smaller."),
 	{Definition: configdef.Definition{
-		Name: internalSegmentBytes, Type: configdef.TypeInt, NoDefault: true, Check: configdef.AtLeast(14),
-		Doc: "Replaces segment.bytes. Tests for Kafka 4 use it for segments below 1 MiB, which segment.bytes allows in kaas.",
+		Name: internalSegmentBytes, Type: configdef.TypeInt, NoDefault: true,
+		Doc: "Replaces segment.bytes. Tests for Kafka 4 use it for segments below 1 MiB, which segment.bytes allows in kaas. A value below 14 counts as 14.",
 	}},
 	key(copyDisable, configdef.TypeBoolean, "false", "", nil,
 		"Stops the uploads of a tiered topic. Its remote records stay readable until retention deletes them."),
 	key(deleteOnDisable, configdef.TypeBoolean, "false", "", nil,
 		"Allows remote.storage.enable to change to false, which deletes all records that are only in the remote store."),
+	key("errors.deadletterqueue.group.enable", configdef.TypeBoolean, "false", "", nil,
+		"No effect: share groups have no dead-letter queue in kaas."),
+	likeBrokers("max.decompressed.message.bytes",
+		"Only the default, which means no limit, is valid: kaas stores most batches without decompressing them."),
+	key("remote.copy.lag.bytes", configdef.TypeLong, "-1", "log.remote.copy.lag.bytes", configdef.AtLeast(-1),
+		"No effect: kaas does not delay uploads to the remote store."),
+	key("remote.copy.lag.ms", configdef.TypeLong, "0", "log.remote.copy.lag.ms", configdef.AtLeast(-1),
+		"No effect: kaas does not delay uploads to the remote store."),
 }
 
 // likeBrokers is a row with the type, the default and the check of the broker key of the same name.
@@ -72,6 +80,13 @@ func NewerKeysOf(overrides map[string]string) (keys []string) {
 func LevelAdvice(level clusterdir.Level) string {
 	return fmt.Sprintf("format level %[1]d, and the cluster has level %[2]d; when all brokers run this release, "+
 		"raise it with kafka-features.sh upgrade --feature kaas.format.level=%[1]d", clusterdir.CoordinatorLevel, level)
+}
+
+func (r resolver) segmentBytes() int64 {
+	if internal, set := r.own[internalSegmentBytes]; set {
+		return max(internal.Int64(), minSegmentBytes)
+	}
+	return r.value("segment.bytes").Int64()
 }
 
 func (r resolver) compressionLevels() batch.Levels {
