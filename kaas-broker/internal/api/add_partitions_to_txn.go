@@ -130,7 +130,8 @@ func (h *Handlers) partitionsToAdd(conn *protocol.Conn, wanted *kmsg.AddPartitio
 	for _, asked := range wanted.Topics {
 		topic, known := snapshot.ByName(asked.Topic)
 		var err error
-		if fromProducer && (catalog.IsInternal(asked.Topic) || !h.mayTopic(conn, auth.Write, asked.Topic)) {
+		internal := catalog.IsInternal(asked.Topic) && (!known || topic.Internal)
+		if fromProducer && (internal || !h.mayTopic(conn, auth.Write, asked.Topic)) {
 			err = kerr.TopicAuthorizationFailed
 		}
 		for _, index := range asked.Partitions {

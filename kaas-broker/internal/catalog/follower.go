@@ -124,6 +124,6 @@ func (f *Follower) topic(t *assignment.Topic) *Topic {
 	return &Topic{
 		Name: t.Name, ID: t.ID, Partitions: int32(len(t.Partitions)), Homes: homes, Targets: targets,
 		ReplicationFactor: t.ReplicationFactor, Replicas: t.Replicas,
-		Overrides: overrides, Effective: effective, Internal: IsInternal(t.Name), Mirror: t.Mirror,
+		Overrides: overrides, Effective: effective, Internal: IsReadOnly(t.Name), Mirror: t.Mirror,
 	}
 }

@@ -51,6 +51,11 @@ func nameByte(c byte) bool {
 func Fold(name string) string { return strings.ReplaceAll(name, ".", "_") }
 
 // IsInternal says whether Kafka treats a topic of this name as its own (Topic.isInternal).
-func IsInternal(name string) bool {
+// Such a topic is never created automatically.
+func IsInternal(name string) bool { return IsReadOnly(name) || name == "__share_group_state" }
+
+// IsReadOnly says whether an existing topic of this name is internal, and so closed to producers.
+// Earlier releases served __share_group_state as an ordinary topic, which must stay usable.
+func IsReadOnly(name string) bool {
 	return name == "__consumer_offsets" || name == "__transaction_state"
 }

@@ -191,7 +191,7 @@ func (s *Store) shown(ctx context.Context, all []Outcome, ids []uuid.UUID) []Out
 // preview is what a topic would be, for requests that only ask.
 func (s *Store) preview(name string, partitions int32, config map[string]string) *catalog.Topic {
 	effective, _ := s.options.Resolve(config)
-	return &catalog.Topic{Name: name, Partitions: partitions, Overrides: config, Effective: effective, Internal: catalog.IsInternal(name)}
+	return &catalog.Topic{Name: name, Partitions: partitions, Overrides: config, Effective: effective, Internal: catalog.IsReadOnly(name)}
 }
 
 // notify tells Run that there is something to do.
