@@ -20,7 +20,7 @@ import (
 // TestRollingUpgradeAndRollback replaces the brokers of a release with this build, one by one, raises
 // and lowers the format level, and then goes back. Every client makes progress after each step. The
 // rollback has the same order as the upgrade, so each version serves as controller of brokers of the
-// other. A release that supports level 3 goes back at that level, with journals in use.
+// other. A release that supports level 3 or 4 goes back at that level, with journals in use.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
@@ -33,26 +33,31 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 				"group.initial.rebalance.delay.ms": "0", "log.segment.bytes": "1000000",
 			}})
 			l := &lap{t: t, cluster: c, settle: func() { c.Settle(t) }}
-			l.schedule = []fault{
-				{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }},
-				{name: "format level raised", planned: true, happen: func() { l.raise(released) }},
-				{name: "format level lowered", planned: true, happen: l.lower},
-				// A running producer keeps the second transaction protocol, which the release lacks.
-				{name: "transactional producers restarted", planned: true, happen: l.restartCopiers},
-				{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
-			}
-			if release.HasLevel3() {
-				l.schedule = []fault{
-					{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }},
-					{name: "format level raised and lowered", planned: true, happen: func() {
-						l.raise(released)
-						l.mustSetLevel(featureDowngrade, 3)
-					}},
-					{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }},
-				}
-			}
+			rollback := fault{name: "rolling rollback", planned: true, happen: func() { c.RollTo(t, released, l.goOn) }}
+			l.schedule = append(l.stepsBeforeRollback(release, current), rollback)
 			l.play(0)
 		})
+	}
+}
+
+func (l *lap) stepsBeforeRollback(release harness.Release, current string) []fault {
+	if release.HasLevel4() {
+		return []fault{{name: "rolling upgrade", planned: true, happen: func() { l.cluster.RollTo(l.t, current, l.goOn) }}}
+	}
+	released := release.Binary(l.t)
+	upgrade := fault{name: "rolling upgrade", planned: true, happen: func() { l.upgrade(current) }}
+	if release.HasLevel3() {
+		return []fault{upgrade, {name: "format level raised and lowered", planned: true, happen: func() {
+			l.raise(released)
+			l.mustSetLevel(featureDowngrade, 3)
+		}}}
+	}
+	return []fault{
+		upgrade,
+		{name: "format level raised", planned: true, happen: func() { l.raise(released) }},
+		{name: "format level lowered", planned: true, happen: l.lower},
+		// A running producer keeps the second transaction protocol, which the release lacks.
+		{name: "transactional producers restarted", planned: true, happen: l.restartCopiers},
 	}
 }
 

@@ -29,6 +29,8 @@ type Options struct {
 	Binary string
 	// KafkaVersion is the Apache Kafka to run; empty means 3.7.2.
 	KafkaVersion string
+	// Address is the host:port of Bootstrap; empty means a free one.
+	Address string
 	// Dir is the data directory; empty means a new one that is removed after the test.
 	Dir string
 	// Overrides are settings under Kafka's own names.
@@ -100,7 +102,10 @@ func run(t testing.TB, options Options, isApache bool) *Broker {
 	if options.Dir == "" {
 		options.Dir = t.TempDir()
 	}
-	broker := &Broker{address: freeAddress(t, firstBrokerPort), options: options}
+	if options.Address == "" {
+		options.Address = freeAddress(t, firstBrokerPort)
+	}
+	broker := &Broker{address: options.Address, options: options}
 	if isApache {
 		broker.process = newApache(t, broker.address, options)
 	} else {
@@ -132,7 +137,7 @@ func NeedKaas(t testing.TB) {
 }
 
 func (o Options) plain() bool {
-	return o.Binary == "" && o.Dir == "" && len(o.Overrides) == 0 && len(o.Listeners) == 0 && len(o.Flags) == 0 && len(o.Env) == 0
+	return o.Binary == "" && o.Address == "" && o.Dir == "" && len(o.Overrides) == 0 && len(o.Listeners) == 0 && len(o.Flags) == 0 && len(o.Env) == 0
 }
 
 // settings are the overrides as key=value, in a fixed order.

@@ -22,6 +22,13 @@ const lastWithoutLevels Release = "d57227ad3e270156c40de2fcfe7b0b688b4a24a0"
 // group protocol and the second transaction protocol.
 func (r Release) HasLevel3() bool { return r != FirstRelease && r != lastWithoutLevels }
 
+// LastWithoutLevel4 is the only release whose highest format level is 3.
+const LastWithoutLevel4 Release = "73daf552f768be8906f232131ffcf48ba1db61ac"
+
+// HasLevel4 reports whether the release supports format level 4: mirrors, tiered storage and share
+// groups.
+func (r Release) HasLevel4() bool { return r.HasLevel3() && r != LastWithoutLevel4 }
+
 // Releases lists the released commits, oldest first.
 func Releases(t testing.TB) []Release {
 	t.Helper()
@@ -88,10 +95,13 @@ func (r Release) Binary(t testing.TB) string {
 	return binary
 }
 
+// SetBinary chooses the binary of kaas for the next start.
+func (b *Broker) SetBinary(binary string) { b.process.(*kaas).binary = binary }
+
 // ResumeAs is Resume with another binary of kaas.
 func (b *Broker) ResumeAs(t testing.TB, binary string) {
 	t.Helper()
-	b.process.(*kaas).binary = binary
+	b.SetBinary(binary)
 	b.Resume(t)
 }
 

@@ -1,8 +1,10 @@
 package upgrade
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"net/url"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -22,14 +24,24 @@ import (
 const (
 	dataVolume = "data"
 	bulkVolume = "bulk"
+	remoteDir  = "remote" // the store of tiered storage
+	sourceDir  = "source" // has the data volume of the mirror's source
 )
 
 // peerAddresses are fixed, because a fixture stores them and a starting broker dials them. The
 // harness gives these ports to no other test.
 var peerAddresses = []string{"127.0.0.1:27091", "127.0.0.1:27092", "127.0.0.1:27093"}
 
+// sourceAddress is fixed and reserved with peerAddresses, because a mirror stores it.
+const sourceAddress = "127.0.0.1:27094"
+
+var sourceFlags = overrides("kaas.storage.reserve.bytes=65536")
+
 // node is the part of a broker's command line that the release and this build share.
-type node struct{ listeners, flags []string }
+type node struct {
+	address          string // of the PLAINTEXT listener; "": a free one
+	listeners, flags []string
+}
 
 func (f *fixture) nodes(t *testing.T, dir string) []node {
 	t.Helper()
@@ -39,6 +51,10 @@ func (f *fixture) nodes(t *testing.T, dir string) []node {
 	}
 	if f.Release.HasLevel3() {
 		common = append(common, overrides("kaas.commit.interval.ms=1")...) // journals commits that do not overlap, too
+	}
+	if f.Release.HasLevel4() {
+		store := url.URL{Scheme: "file", Path: filepath.Join(dir, remoteDir)}
+		common = append(common, overrides("kaas.remote.storage.url="+store.String(), "remote.log.manager.task.interval.ms=200")...)
 	}
 	reservePeerAddresses(t)
 	var nodes []node
@@ -102,7 +118,7 @@ func (f *fixture) start(t *testing.T, dir string, nodes []node) *running {
 		}
 	})
 	for _, n := range nodes {
-		listeners := strings.Join(append([]string{"PLAINTEXT://" + harness.FreeAddress(t)}, n.listeners...), ",")
+		listeners := strings.Join(append([]string{"PLAINTEXT://" + cmp.Or(n.address, harness.FreeAddress(t))}, n.listeners...), ",")
 		settings, err := config.Load(config.Input{Args: slices.Concat(n.flags, shortExpiry,
 			[]string{"--data-dir", filepath.Join(dir, dataVolume), "--listeners", listeners, "--health-addr", "off"})})
 		must(t, err)

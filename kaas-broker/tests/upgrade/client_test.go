@@ -92,6 +92,8 @@ func (c *client) route(request kmsg.Request) kmsg.Requestor {
 		p = partition{r.Topics[0].Topic, r.Topics[0].Partitions[0].Partition}
 	case *kmsg.FetchRequest:
 		p = partition{r.Topics[0].Topic, r.Topics[0].Partitions[0].Partition}
+	case *kmsg.ShareFetchRequest, *kmsg.ShareAcknowledgeRequest:
+		p = jobs
 	default:
 		return c.kafka
 	}

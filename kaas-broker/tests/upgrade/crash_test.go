@@ -23,17 +23,20 @@ func TestReleaseOpensADirectoryAfterACrashUnderLoad(t *testing.T) {
 			continue
 		}
 		for _, partitions := range []int{1, 20} {
-			t.Run(fmt.Sprint(release, "/", partitions), func(t *testing.T) { crashUnderLoad(t, release.Binary(t), partitions) })
+			t.Run(fmt.Sprint(release, "/", partitions), func(t *testing.T) { crashUnderLoad(t, release, partitions) })
 		}
 	}
 }
 
-func crashUnderLoad(t *testing.T, released string, partitions int) {
+func crashUnderLoad(t *testing.T, release harness.Release, partitions int) {
 	const topic, records = "load", 4000
+	released := release.Binary(t)
 	b := harness.Start(t, harness.Options{Dir: t.TempDir()})
 	c := connect(t, b.Bootstrap(), kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerLinger(0),
 		kgo.ProducerBatchMaxBytes(1024), kgo.MaxBufferedRecords(100))
-	must(t, c.lowerLevel(3, safeDowngrade))
+	if !release.HasLevel4() {
+		must(t, c.lowerLevel(3, safeDowngrade))
+	}
 	c.do(&kmsg.CreateTopicsRequest{TimeoutMillis: timeoutMillis, Topics: []kmsg.CreateTopicsRequestTopic{
 		{Topic: topic, NumPartitions: int32(partitions), ReplicationFactor: 1},
 	}})

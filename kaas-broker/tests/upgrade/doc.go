@@ -2,7 +2,8 @@
 //
 // Each release has a fixture of two files in testdata:
 //
-//	<commit>.tar.gz  the volumes, written by the release's own binary, which was then killed
+//	<commit>.tar.gz  the volumes, the remote store and a mirror's source, written by the release's
+//	                 own binary, which was then killed
 //	<commit>.json    what clients saw before the kill, and what they need to continue
 //
 // The users, passwords and the brokers' key in a fixture exist for this test only.

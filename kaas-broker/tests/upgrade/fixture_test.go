@@ -65,12 +65,29 @@ func TestRecord(t *testing.T) {
 }
 
 func (f *fixture) record(t *testing.T) {
-	binary, dir := f.Release.Binary(t), t.TempDir()
+	dir := t.TempDir()
+	f.fill(t, f.Release.Binary(t), dir)
+	if t.Failed() {
+		return
+	}
+
+	description, err := json.MarshalIndent(f, "", "  ")
+	must(t, err)
+	must(t, os.WriteFile(f.path(".tar.gz"), pack(t, dir), 0o644))
+	must(t, os.WriteFile(f.path(".json"), append(description, '\n'), 0o644))
+}
+
+// fill runs the workload with a binary, observes the result, and kills the cluster. The mirror's
+// source is stopped, or nil below format level 4.
+func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Cluster, source *harness.Broker) {
 	f.Started = time.Now().UTC().Truncate(time.Second)
 	if f.isCluster() {
 		must(t, os.Mkdir(filepath.Join(dir, bulkVolume), 0o700))
 	}
-	cluster := &harness.Cluster{}
+	if f.Release.HasLevel4() {
+		must(t, os.Mkdir(filepath.Join(dir, remoteDir), 0o700))
+	}
+	cluster = &harness.Cluster{}
 	for _, n := range f.nodes(t, dir) {
 		cluster.Brokers = append(cluster.Brokers, harness.Start(t, harness.Options{
 			Binary: binary, Dir: filepath.Join(dir, dataVolume), Listeners: n.listeners, Flags: n.flags, Decodes: harness.ForcedSites(),
@@ -94,6 +111,11 @@ func (f *fixture) record(t *testing.T) {
 	}
 	cluster.Resume(t)
 	w.client = settle()
+	if f.Release.HasLevel4() {
+		source = harness.Start(t, harness.Options{Binary: binary, Dir: filepath.Join(dir, sourceDir, dataVolume), Address: sourceAddress, Flags: sourceFlags})
+		defer source.Stop(t)
+		w.useLevel4()
+	}
 	w.afterRestart()
 	if f.Release.HasLevel3() {
 		w.useLevel3()
@@ -105,14 +127,7 @@ func (f *fixture) record(t *testing.T) {
 	if f.Release.HasLevel3() {
 		loseUnsyncedPages(t, dir)
 	}
-	if t.Failed() {
-		return
-	}
-
-	description, err := json.MarshalIndent(f, "", "  ")
-	must(t, err)
-	must(t, os.WriteFile(f.path(".tar.gz"), pack(t, dir), 0o644))
-	must(t, os.WriteFile(f.path(".json"), append(description, '\n'), 0o644))
+	return cluster, source
 }
 
 func must(t *testing.T, err error) {

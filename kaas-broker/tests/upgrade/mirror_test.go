@@ -15,10 +15,9 @@ import (
 
 // The source's log begins above offset 0 and ends in an open transaction, so the copy has a filler
 // and a marker of the promotion. The broker is killed as soon as the level is lowered.
-func TestLastReleaseOpensAPromotedMirror(t *testing.T) {
+func TestReleaseOfLevel3OpensAPromotedMirror(t *testing.T) {
 	harness.NeedKaas(t)
-	releases := harness.Releases(t)
-	released := releases[len(releases)-1].Binary(t)
+	released := harness.LastWithoutLevel4.Binary(t)
 	bootstrap := harness.Start(t, harness.Options{Binary: released}).Bootstrap()
 	source := connect(t, bootstrap)
 	source.fillSource()

@@ -21,6 +21,7 @@ type section struct {
 	merged      bool
 	clusterOnly bool
 	level3Only  bool
+	level4Only  bool
 }
 
 const (
@@ -48,12 +49,15 @@ var sections = []section{
 	{name: "log dirs", read: (*client).logDirs, clusterOnly: true, merged: true},
 	{name: "features", read: (*client).features, level3Only: true},
 	{name: "consumer group", read: (*client).consumerGroup, level3Only: true},
+	{name: "local start", read: (*client).localStart, level4Only: true},
+	{name: "mirror", read: (*client).mirror, level4Only: true, merged: true},
+	{name: "share group", read: (*client).shareGroup, level4Only: true, merged: true},
 }
 
 func (c *client) observe(f *fixture) observation {
 	seen := observation{}
 	for _, s := range sections {
-		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() {
+		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() || s.level4Only && !f.Release.HasLevel4() {
 			continue
 		}
 		if seen[s.name] = s.read(c, seen); len(seen[s.name]) == 0 {

@@ -19,9 +19,10 @@ const (
 
 // Special timestamps of ListOffsets.
 const (
-	latest       = -1
-	earliest     = -2
-	maxTimestamp = -3
+	latest        = -1
+	earliest      = -2
+	maxTimestamp  = -3
+	earliestLocal = -4
 )
 
 // producer is the state that an idempotent or transactional producer has for its one partition.

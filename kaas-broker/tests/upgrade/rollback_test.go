@@ -20,13 +20,36 @@ const (
 	pipelineGroup = "pipeline"
 )
 
+// This build runs the workload of the fixtures and is killed. The release continues its clients.
+func TestReleaseOpensADirectoryAtLevel4(t *testing.T) {
+	harness.NeedKaas(t)
+	for _, release := range harness.Releases(t) {
+		if !release.HasLevel4() {
+			continue
+		}
+		t.Run(release.String(), func(t *testing.T) {
+			f, released := &fixture{Release: release}, release.Binary(t)
+			cluster, source := f.fill(t, harness.Binary(t), t.TempDir())
+			source.Resume(t)
+			for _, b := range cluster.Brokers {
+				b.SetBinary(released)
+			}
+			cluster.Resume(t)
+			cluster.Settle(t)
+			c := connect(t, cluster.Bootstrap())
+			c.compare(f.Seen)
+			f.continueClients(c)
+		})
+	}
+}
+
 // TestReleaseOpensADirectoryThatUsedLevel3 uses everything that format level 3 allows, lowers the
 // level to the release's highest, and kills the broker at once. A transaction of the second protocol
 // is still open.
 func TestReleaseOpensADirectoryThatUsedLevel3(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
-		if release == harness.FirstRelease {
+		if release == harness.FirstRelease || release.HasLevel4() {
 			continue
 		}
 		t.Run(release.String(), func(t *testing.T) {

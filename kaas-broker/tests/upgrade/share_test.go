@@ -2,7 +2,6 @@ package upgrade
 
 import (
 	"errors"
-	"fmt"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -13,9 +12,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// One record of a share group would make the last release refuse the whole coordinator slot. The
+// One record of a share group would make that release refuse the whole coordinator slot. The
 // broker is killed as soon as the level is lowered.
-func TestLastReleaseOpensTheSlotOfAShareGroup(t *testing.T) {
+func TestReleaseOfLevel3OpensTheSlotOfAShareGroup(t *testing.T) {
 	harness.NeedKaas(t)
 	const group = "share-workers"
 	options := harness.Options{Dir: t.TempDir()}
@@ -33,16 +32,10 @@ func TestLastReleaseOpensTheSlotOfAShareGroup(t *testing.T) {
 	must(t, c.lowerLevel(3, unsafeDowngrade))
 	current.Kill(t)
 
-	releases := harness.Releases(t)
-	options.Binary = releases[len(releases)-1].Binary(t)
+	options.Binary = harness.LastWithoutLevel4.Binary(t)
 	c = connect(t, harness.Start(t, options).Bootstrap())
 	c.commit(group, member{Generation: -1}, payments, 2)
 	for _, name := range []string{group, consumerGroup} {
-		eventually(t, func() error {
-			if offset, err := c.stableOffset(name, payments); offset != 2 || err != nil {
-				return errors.Join(fmt.Errorf("%s has offset %d", name, offset), err)
-			}
-			return nil
-		})
+		c.awaitCommitted(name, payments, 2)
 	}
 }

@@ -52,6 +52,9 @@ func TestCopyWithoutEmptyDirectoriesOpens(t *testing.T) {
 // check starts this build twice: the second start reads what the first has converted.
 func (f *fixture) check(t *testing.T, dir string, nodes []node) {
 	t.Helper()
+	if f.Release.HasLevel4() {
+		f.start(t, filepath.Join(dir, sourceDir), []node{{address: sourceAddress, flags: sourceFlags}})
+	}
 	first := f.start(t, dir, nodes)
 	c := connect(t, first.address("PLAINTEXT"))
 	c.compare(f.Seen)
@@ -61,6 +64,13 @@ func (f *fixture) check(t *testing.T, dir string, nodes []node) {
 	second := f.start(t, dir, nodes)
 	c = connect(t, second.address("PLAINTEXT"))
 	c.compare(f.Seen)
+	f.continueClients(c)
+	if f.isCluster() {
+		checkAccess(t, second.address("SASL_PLAINTEXT"))
+	}
+}
+
+func (f *fixture) continueClients(c *client) {
 	f.continueProducer(c)
 	f.continueTransactions(c)
 	c.do(&kmsg.HeartbeatRequest{Group: activeGroup, MemberID: f.Member.ID, Generation: f.Member.Generation})
@@ -68,8 +78,8 @@ func (f *fixture) check(t *testing.T, dir string, nodes []node) {
 	if f.Release.HasLevel3() {
 		f.continueLevel3(c.kafka4())
 	}
-	if f.isCluster() {
-		checkAccess(t, second.address("SASL_PLAINTEXT"))
+	if f.Release.HasLevel4() {
+		f.continueLevel4(c)
 	}
 }
 
