@@ -18,13 +18,18 @@ type GroupImport struct {
 	Group string
 	// Offsets have the topic ids of this cluster. LeaderEpoch and CommitTime are ignored.
 	Offsets []CommitOffset
+	// Share marks a share group, whose offsets are start offsets.
+	Share bool
+	// Removed names partitions in which the other cluster no longer has an offset. Their imported
+	// offsets are deleted, unless the group has begun to consume here.
+	Removed []CommitOffset
 }
 
 // ImportResult is the state of a group after an import.
 type ImportResult struct {
 	// Err is ErrLoading, ErrNotCoordinator, group.ErrNotAvailable, ErrCommitTooLarge, ctx's error,
-	// ErrGroupNotFound for a share group, or ErrMetadataTooLarge, which does not hold up the group's
-	// other offsets.
+	// ErrGroupNotFound for a group of another type, ErrFeatureDisabled or ErrInvalidGroupID for a
+	// share group, or ErrMetadataTooLarge, which does not hold up the group's other offsets.
 	Err error
 	// HasMembers means that the group runs here, so nothing was imported.
 	HasMembers bool
@@ -42,8 +47,9 @@ type HeldOffset struct {
 // group. It never replaces a local commit, skips groups with members, and replaces an imported
 // offset only from a later snapshot. The zero snapshot stores nothing and only reports.
 //
-// A group's offsets are one atomic append under the keys of ordinary commits. A repeat changes
-// nothing. The results are returned after the sync and the check of the slot's claim.
+// A consumer group's offsets are one atomic append under the keys of ordinary commits. Removals and
+// the offsets of a share group are atomic for each partition. A repeat changes nothing.
+// The results are returned after the sync and the check of the slot's claim.
 func (c *Coordinator) ImportOffsets(ctx context.Context, from offset.Snapshot, groups []GroupImport) []ImportResult {
 	arrived := time.Now()
 	bySlot := make(map[int][]int)
@@ -77,6 +83,12 @@ func (c *Coordinator) ImportOffsets(ctx context.Context, from offset.Snapshot, g
 // importGroup imports and reports one group. The caller holds the lock.
 func (c *Coordinator) importGroup(led *leadership, from offset.Snapshot, g GroupImport) ImportResult {
 	id := normal(g.Group)
+	if err := led.removeImported(id, from, g); err != nil {
+		return ImportResult{Err: err}
+	}
+	if g.Share {
+		return c.importShareGroup(led, id, from, g.Offsets)
+	}
 	if led.shareGroup(id) != nil {
 		return ImportResult{Err: consumergroup.Refuse(ErrGroupNotFound, "a share group of this cluster has the same id")}
 	}

@@ -60,15 +60,11 @@ func (c *Coordinator) ResetShareOffsets(ctx context.Context, id string, starts m
 }
 
 func (l *leadership) resetShares(id string, starts map[share.Partition]int64) error {
-	if l.mayCreateShareGroup(id) {
-		if len(starts) == 0 {
-			return nil // a misspelled topic must not leave a group that never expires
-		}
-		members := sharegroup.New(id)
-		if err := members.Create(l.shareEnv(id)); err != nil {
-			return err
-		}
-		l.addShareGroup(id, members, shareStates{})
+	if l.mayCreateShareGroup(id) && len(starts) == 0 {
+		return nil // a misspelled topic must not leave a group that never expires
+	}
+	if err := l.ensureShareGroup(id); err != nil {
+		return err
 	}
 	g, err := l.findEmptyShareGroup(id)
 	if err != nil {
@@ -81,6 +77,19 @@ func (l *leadership) resetShares(id string, starts map[share.Partition]int64) er
 		}
 	}
 	return g.store(changes)
+}
+
+// ensureShareGroup creates an empty share group if the id is free. The caller holds the lock.
+func (l *leadership) ensureShareGroup(id string) error {
+	if !l.mayCreateShareGroup(id) {
+		return nil
+	}
+	members := sharegroup.New(id)
+	if err := members.Create(l.shareEnv(id)); err != nil {
+		return err
+	}
+	l.addShareGroup(id, members, shareStates{})
+	return nil
 }
 
 // DeleteShareOffsets is a DeleteShareGroupOffsets request. It reports for each topic whether the

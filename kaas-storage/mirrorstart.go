@@ -45,6 +45,18 @@ func (p *Partition) ResetMirror(ctx context.Context, emptyAt int64) error {
 	})
 }
 
+// NoteMissed counts the offsets from the log end up to the source's log start as deleted before
+// they were copied. No offset is counted twice. The next manifest stores the count, so call it
+// before ResetMirror.
+func (p *Partition) NoteMissed(sourceStart int64) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	state := &p.mirror.state
+	if from := max(p.logEnd.Load(), state.MissedEnd); state.Phase == phaseCopying && checkGap(from, sourceStart) == nil {
+		state.Missed, state.MissedEnd = state.Missed+sourceStart-from, sourceStart
+	}
+}
+
 // maintainMirror checks the phase with the maintenance lock, so that no call that has waited for a
 // promotion deletes local records.
 func (p *Partition) maintainMirror(ctx context.Context, f func() error) error {

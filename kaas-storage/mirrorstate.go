@@ -26,6 +26,8 @@ type MirrorState struct {
 	LastEnd   int64 `json:"lastEnd"`
 	// CaughtUp is when the partition last had all of the source's records, or none.
 	CaughtUp time.Time `json:"caughtUp"`
+	// Missed counts the offsets that were reported with Partition.NoteMissed.
+	Missed int64 `json:"missed,omitzero"`
 }
 
 // mirrorPhase says who may append. It only advances, in the order of these constants.
@@ -44,6 +46,9 @@ type storedMirror struct {
 	LastEnd    int64       `json:"lastEnd,omitempty"`
 	FillersEnd int64       `json:"fillersEnd,omitempty"` // offset after the last filler
 	CaughtUp   int64       `json:"caughtUp,omitempty"`   // ms since 1970
+	// Missed counts offsets below MissedEnd. Earlier releases drop both.
+	Missed    int64 `json:"missed,omitempty"`
+	MissedEnd int64 `json:"missedEnd,omitempty"`
 }
 
 func (m *storedMirror) following() bool { return m.Phase == phaseCopying || m.Phase == phaseSealed }
@@ -71,7 +76,7 @@ func (m *storedMirror) seal() {
 func (m *storedMirror) describe() MirrorState {
 	state := MirrorState{
 		Following: m.following(), Sealed: m.Phase == phaseSealed, Promoted: m.Phase == phasePromoted,
-		End: max(m.LastEnd, m.FillersEnd), LastEpoch: NoEpoch, LastEnd: m.LastEnd,
+		End: max(m.LastEnd, m.FillersEnd), LastEpoch: NoEpoch, LastEnd: m.LastEnd, Missed: m.Missed,
 	}
 	if m.LastEnd > 0 {
 		state.LastEpoch = m.LastEpoch

@@ -18,13 +18,16 @@ type jsonState struct {
 	// Each range is its distance from the previous one, its length and its delivery count. Every
 	// write stores all ranges, and these numbers are much shorter than offsets.
 	Unfinished [][3]int64 `json:"unfinished,omitempty"`
+	// Earlier releases ignore these two.
+	ImportEpoch   int32 `json:"import_epoch,omitempty"`
+	ImportCounter int64 `json:"import_counter,omitempty"`
 }
 
 // AppendJSON appends the value of a record.
 func (s State) AppendJSON(b []byte) []byte {
 	value := jsonState{
 		Version: slot.Version, Epoch: s.Epoch, Sequence: s.Sequence, LoadedBy: s.LoadedBy, WrittenBy: s.WrittenBy,
-		End: s.End, Unfinished: make([][3]int64, len(s.Unfinished)),
+		End: s.End, Unfinished: make([][3]int64, len(s.Unfinished)), ImportEpoch: s.Imported.Epoch, ImportCounter: s.Imported.Counter,
 	}
 	next := int64(0)
 	for i, r := range s.Unfinished {
@@ -45,7 +48,7 @@ func Decode(kind slot.Kind, value []byte) (State, error) {
 		return State{}, err
 	}
 	s := State{Epoch: read.Epoch, Sequence: read.Sequence, LoadedBy: read.LoadedBy, WrittenBy: read.WrittenBy}
-	s.End = read.End
+	s.End, s.Imported.Epoch, s.Imported.Counter = read.End, read.ImportEpoch, read.ImportCounter
 	next := int64(0)
 	for _, r := range read.Unfinished {
 		if r[2] < 0 || r[2] > math.MaxInt16 {

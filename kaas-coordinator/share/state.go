@@ -4,6 +4,8 @@ import (
 	"errors"
 
 	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 )
 
 // Why a load or a write is refused. Clients never see these errors.
@@ -43,6 +45,9 @@ type State struct {
 	LoadedBy int32
 	// WrittenBy is the leader epoch whose log Progress refers to. A reset sets NoLeaderEpoch.
 	WrittenBy int32
+	// Imported is the snapshot of another cluster that the start offset was imported from. A load or
+	// a reset clears it.
+	Imported offset.Snapshot
 }
 
 // Load asks for the state of a share-partition, and fences the writes of earlier loads.

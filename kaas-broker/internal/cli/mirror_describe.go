@@ -35,9 +35,11 @@ func listMirrors(c *connection) *cobra.Command {
 func writeMirrorList(p *page, mirrors []mirrorapi.Status) {
 	var rows [][]any
 	for _, s := range mirrors {
-		rows = append(rows, []any{s.Name, s.State, len(s.Topics), shortCount(s.LagRecords), shortDuration(s.LagSeconds), s.BootstrapServers})
+		rows = append(rows, []any{s.Name, s.State, len(s.Topics), shortCount(s.Lag()), shortDuration(s.LagSeconds), s.BootstrapServers})
 		if s.SourceError != "" {
 			p.warnings = append(p.warnings, s.Name+": "+s.SourceError)
+		} else if n := countTopics(&s, s.State); display.MirrorUrgency(s.State) >= display.MirrorUrgency(mirrorapi.Stalled) {
+			p.warnings = append(p.warnings, fmt.Sprintf("%[1]s: %[2]s %[3]s; kaas mirror describe %[1]s says why", s.Name, counted(n, "topic"), s.State))
 		}
 	}
 	p.table("MIRROR STATE TOPICS LAG BEHIND SOURCE", rows)
@@ -49,7 +51,8 @@ func describeMirror(c *connection) *cobra.Command {
 		Use: "describe NAME", Short: "Show the state and lag of a mirror's topics or groups", SuggestFor: []string{"show", "get", "status", "watch"},
 		Long: `kaas mirror describe shows how far a mirror is, and what needs attention.
 
-LAG counts the records still to copy. BEHIND is the age of the copy, so it grows while the source is unreachable;
+LAG counts the records still to copy; a dash means that their number is unknown.
+BEHIND is the age of the copy, so it grows while the source is unreachable;
 during the first copy it counts from the start. A group can move when it is current: it has stopped on the source, and
 has the same offsets here. With --watch, -o json prints one line for each update.`,
 		Args: oneName("mirror"), ValidArgsFunction: firstArgument(c.completeMirror),
@@ -199,7 +202,7 @@ func writeMirrorTopics(p *page, s *mirrorapi.Status) {
 		if note == "" && t.State == mirrorapi.Copying && t.SecondsLeft > 0 {
 			note = "about " + shortDuration(t.SecondsLeft) + " left"
 		}
-		rows = append(rows, []any{t.Name, t.State, shortCount(t.LagRecords), shortDuration(t.LagSeconds), note})
+		rows = append(rows, []any{t.Name, t.State, shortCount(t.Lag()), shortDuration(t.LagSeconds), note})
 		for _, key := range t.SkippedSettings {
 			skipped[key] = append(skipped[key], t.Name)
 		}

@@ -130,7 +130,9 @@ func writePromoted(p *page, topics []admin.PromotedTopic) {
 			p.linef("%s: promoted; %s", t.Name, comparedWithSource(&t))
 		default:
 			writeOutcomes(p, []admin.Outcome{t.Outcome})
+			continue
 		}
+		p.warnings = append(p.warnings, t.Warnings...)
 	}
 	slices.Sort(onSource)
 	for _, group := range slices.Compact(onSource) {
@@ -153,6 +155,9 @@ func lastKnownLag(p *mirrorapi.Progress) string {
 	}
 	if p.LagSeconds >= 0 {
 		text += ", " + shortDuration(p.LagSeconds) + " behind"
+	}
+	if p.LagRecords >= 0 && p.LagOutdated {
+		text += "; what the source has received since is unknown"
 	}
 	return text
 }

@@ -1,8 +1,12 @@
 package delivery
 
 import (
+	"cmp"
 	"context"
+	"slices"
 	"sync"
+
+	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/progress"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
@@ -57,4 +61,32 @@ func (m Mirrors) ImportOffsets(ctx context.Context, from offset.Snapshot, groups
 		}
 	})
 	return results
+}
+
+// ImportedOffsets is [coordinator.Coordinator.ImportedOffsets] for all slots. With an error, it
+// returns what the other brokers have answered.
+func (m Mirrors) ImportedOffsets(ctx context.Context, topics []uuid.UUID) ([]coordinator.GroupImport, error) {
+	keys := make([]peer.Key, m.Slots)
+	for i := range keys {
+		keys[i].Partition = int32(i)
+	}
+	found, errs := make([][]coordinator.GroupImport, len(keys)), slices.Repeat([]error{errNoLeader}, len(keys))
+	router[peer.MirrorService](m).askLeaders(ctx, keys, func(ctx context.Context, leader peer.MirrorService, slots []int) {
+		groups, err := leader.ImportedOffsets(ctx, slots, topics)
+		found[slots[0]] = groups
+		for _, number := range slots {
+			errs[number] = err
+		}
+	})
+	return slices.Concat(found...), cmp.Or(errs...)
+}
+
+// ReadBatchHeader is [peer.MirrorService.ReadBatchHeader] for a partition that any broker leads.
+func (m Mirrors) ReadBatchHeader(ctx context.Context, key peer.Key, offset int64) ([]byte, error) {
+	r := router[peer.MirrorService](m)
+	address, known := r.address(key)
+	if !known {
+		return nil, errNoLeader
+	}
+	return r.at(address).ReadBatchHeader(ctx, key, offset)
 }

@@ -19,22 +19,25 @@ import (
 const slots = 1000
 
 // mirrorLeader claims to lead everything, and signs its answers.
-type mirrorLeader string
+type mirrorLeader struct {
+	peer.MirrorService
+	name string
+}
 
 func (l mirrorLeader) MirrorProgress(ctx context.Context, _ string) (all []progress.Partition, err error) {
-	if l == "frozen" {
+	if l.name == "frozen" {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
 	for i := range int32(slots) {
-		all = append(all, progress.Partition{Partition: i, Waiting: string(l)})
+		all = append(all, progress.Partition{Partition: i, Waiting: l.name})
 	}
 	return all, nil
 }
 
 func (l mirrorLeader) ImportOffsets(_ context.Context, _ offset.Snapshot, groups []coordinator.GroupImport) (all []coordinator.ImportResult) {
 	for _, g := range groups {
-		all = append(all, coordinator.ImportResult{Err: errors.New(g.Group + " at " + string(l))})
+		all = append(all, coordinator.ImportResult{Err: errors.New(g.Group + " at " + l.name)})
 	}
 	return all
 }
@@ -47,8 +50,8 @@ func TestMirrorCallsReachEachLeader(t *testing.T) {
 			key("d"): {Node: 1, Address: "one"}, key("e"): {Node: 2, Address: "frozen"},
 		}
 		m := delivery.Mirrors{
-			Slots: slots, Leaders: &leaders{led: led}, Local: mirrorLeader("self"),
-			Remote: func(address string) peer.MirrorService { return mirrorLeader(address) },
+			Slots: slots, Leaders: &leaders{led: led}, Local: mirrorLeader{name: "self"},
+			Remote: func(address string) peer.MirrorService { return mirrorLeader{name: address} },
 		}
 		results := m.ImportOffsets(t.Context(), offset.Snapshot{}, []coordinator.GroupImport{{Group: "a"}, {Group: "b"}, {Group: "c"}, {Group: "d"}})
 		for i, want := range []string{"a at one", "b at self", "no leader is known", "d at one"} {

@@ -212,9 +212,12 @@ func (c *cutover) missingTopics(topics []string) (note string) {
 
 // importGroups imports the final offsets, and returns the obstacle of the first group that has one.
 func (c *cutover) importGroups(ctx context.Context, rows []*assignment.Topic) string {
+	if err := c.snap.importedErr; err != nil {
+		return fmt.Sprintf("the groups of this cluster cannot be listed: %v; if this persists, see kaas status", err)
+	}
 	ahead, onSource := map[string][]string{}, map[string][]string{}
 	for _, g := range c.importOffsets(ctx, c.snap, c.snap.number, rows, c.led) {
-		if note := g.obstacle(); note != "" {
+		if note := g.obstacle(); note != "" && !g.isHidden() {
 			return fmt.Sprintf("group %.255q %s", g.name, note)
 		}
 		for _, topic := range topicsOf(g.passed) {

@@ -19,6 +19,8 @@ const (
 	leaderTimeout = 3 * time.Second
 	// trendWindow is the period over which rates are measured.
 	trendWindow = 15 * time.Second
+	// missedNotice is how long missed records count as recent.
+	missedNotice = time.Hour
 )
 
 // report is the last answer of a partition's leader.
@@ -29,6 +31,8 @@ type report struct {
 	// goal is the first high watermark of the source that was reported, or -1. The initial copy ends
 	// there.
 	goal int64
+	// missedAt is when Missed was last seen to grow.
+	missedAt time.Time
 }
 
 // followLeaders measures the progress until ctx ends.
@@ -70,7 +74,10 @@ func (m *mirror) measure(ctx context.Context) map[assignment.Key]progress.Partit
 				if p.Behind < 0 && known { // a new leader does not know it yet
 					p.Behind = max(last.Behind, 0) + asked.Sub(last.at)
 				}
-				reports[key] = report{p, asked, last.goal}
+				if known && p.Missed > last.Missed {
+					last.missedAt = asked
+				}
+				reports[key] = report{p, asked, last.goal, last.missedAt}
 			} else if known {
 				reports[key] = last
 			}
@@ -89,9 +96,12 @@ func (m *mirror) measure(ctx context.Context) map[assignment.Key]progress.Partit
 // totals sum up the reports about a topic.
 type totals struct {
 	// complete is set if both ends of each partition are known.
-	complete              bool
+	complete bool
+	// outdated is set if the end of a partition on the source is not being observed.
+	outdated              bool
 	end, stored, lag      int64
-	leftBehind            int64
+	leftBehind, missed    int64
+	missedRecently        bool
 	behind                time.Duration
 	following, catchingUp bool
 	failure, waiting      string // of the first partition that has one
@@ -99,36 +109,46 @@ type totals struct {
 
 func (o *observations) sum(row *assignment.Topic) totals {
 	t := totals{complete: true}
-	for key := range partitionsOf(row) {
+	for i, key := range o.listing.sourcePartitionsOf(row) {
+		listed, found := o.watermarks[key]
 		r, known := o.reports[key]
-		if !known || time.Since(r.at) > 2*leaderTimeout {
+		answers := known && time.Since(r.at) <= 2*leaderTimeout
+		if key.Partition < o.listing.topics[row.Name].partitions && (!found || o.unread[key]) && !(answers && r.Verified) {
+			t.outdated = true
+		}
+		if i >= len(row.Partitions) {
+			t.complete, t.lag, t.leftBehind = t.complete && found, t.lag+listed, t.leftBehind+listed
+			continue
+		}
+		if !answers {
 			t.waiting = cmp.Or(t.waiting, noLeader(key.Partition))
 		}
-		if !known {
-			t.complete = false
-			continue
-		}
-		sourceEnd := r.SourceHighWatermark
-		listed, found := o.watermarks[key]
-		if found {
-			sourceEnd = max(sourceEnd, listed) // a leader that has stopped fetching does not learn it
-		}
-		t.complete = t.complete && sourceEnd >= 0
-		t.end, t.stored, t.lag = t.end+r.HighWatermark, t.stored+r.HighWatermark-r.LogStart, t.lag+max(sourceEnd-r.HighWatermark, 0)
-		if !r.Following {
-			t.leftBehind += max(listed-r.PromotedOffset, 0)
-			continue
-		}
-		t.following, t.catchingUp = true, t.catchingUp || r.goal < 0 || r.HighWatermark < r.goal
-		t.behind = max(t.behind, r.age())
-		if r.Failure != "" && t.failure == "" {
-			t.failure = fmt.Sprintf("partition %d %s", key.Partition, r.Failure)
-		}
-		if r.Waiting != "" && t.waiting == "" {
-			t.waiting = fmt.Sprintf("partition %d: %s", key.Partition, r.Waiting)
+		t.complete = t.complete && known && (found || r.SourceHighWatermark >= 0 || !r.Following)
+		if known {
+			t.add(key.Partition, r, listed)
 		}
 	}
 	return t
+}
+
+// add counts a partition. listed is its high watermark on the source as the controller has read it,
+// which a leader that has stopped fetching does not learn.
+func (t *totals) add(partition int32, r report, listed int64) {
+	t.end, t.stored = t.end+r.HighWatermark, t.stored+r.HighWatermark-r.LogStart
+	t.lag += max(max(r.SourceHighWatermark, listed)-r.HighWatermark, 0)
+	t.missed, t.missedRecently = t.missed+r.Missed, t.missedRecently || time.Since(r.missedAt) < missedNotice
+	if !r.Following {
+		t.leftBehind += max(listed-r.PromotedOffset, 0)
+		return
+	}
+	t.following, t.catchingUp = true, t.catchingUp || r.goal < 0 || r.HighWatermark < r.goal
+	t.behind = max(t.behind, r.age())
+	if r.Failure != "" && t.failure == "" {
+		t.failure = fmt.Sprintf("partition %d %s", partition, r.Failure)
+	}
+	if r.Waiting != "" && t.waiting == "" {
+		t.waiting = fmt.Sprintf("partition %d: %s", partition, r.Waiting)
+	}
 }
 
 // age is the lag in time. The usual delay until the next report does not count.

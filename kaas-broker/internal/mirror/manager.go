@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -54,6 +55,9 @@ type Brokers interface {
 	// only offsets, of any topic.
 	Progress(ctx context.Context, mirror string, keys []assignment.Key) map[assignment.Key]progress.Partition
 	ImportOffsets(context.Context, offset.Snapshot, []coordinator.GroupImport) []coordinator.ImportResult
+	// ImportedOffsets may return some groups with an error.
+	ImportedOffsets(ctx context.Context, topics []uuid.UUID) ([]coordinator.GroupImport, error)
+	ReadBatchHeader(ctx context.Context, key assignment.Key, offset int64) ([]byte, error)
 }
 
 // Manager runs the mirrors during one term. It is safe for concurrent use.

@@ -41,9 +41,11 @@ type observations struct {
 	since   time.Time
 	servers serverCache
 
-	listing    listing                  // the newest; zero before the first
-	watermarks map[assignment.Key]int64 // the last known of the source
-	errors     [taskCount]error
+	listing      listing                  // the newest; zero before the first
+	watermarks   map[assignment.Key]int64 // the last known of the source
+	unread       map[assignment.Key]bool  // the last attempt to read these watermarks has failed
+	errors       [taskCount]error
+	failingSince time.Time // while there are errors
 	// topicsFor and groupsFor are the scopes of the last runs that have listed them.
 	topicsFor, groupsFor scope
 
@@ -134,12 +136,30 @@ func partitionsOf(rows ...*assignment.Topic) iter.Seq2[assignment.Key, offset.Pa
 	}
 }
 
+// sourcePartitionsOf is the keys of partitionsOf, and those of the partitions that only the source
+// has.
+func (l listing) sourcePartitionsOf(row *assignment.Topic) []assignment.Key {
+	keys := make([]assignment.Key, len(row.Partitions)+l.missingPartitions(row))
+	for i := range keys {
+		keys[i] = assignment.Key{Topic: row.ID, Partition: int32(i)}
+	}
+	return keys
+}
+
 func namesOf(rows []*assignment.Topic) []string {
 	names := make([]string, len(rows))
 	for i, row := range rows {
 		names[i] = row.Name
 	}
 	return names
+}
+
+func idsOf(rows []*assignment.Topic) []uuid.UUID {
+	ids := make([]uuid.UUID, len(rows))
+	for i, row := range rows {
+		ids[i] = row.ID
+	}
+	return ids
 }
 
 func filter[T any](all []T, keep func(T) bool) (kept []T) {

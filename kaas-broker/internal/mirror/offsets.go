@@ -37,8 +37,13 @@ func (s *session) copyOffsets(ctx context.Context) error {
 	if len(late) > 0 {
 		s.noteGroups(listedFor, s.importOffsets(ctx, snap, offset.Snapshot{}, s.following(), led))
 	}
-	for len(late) > 0 && time.Since(snap.at) < dataTimeout {
-		if time.Since(snap.at) >= offsetsInterval {
+	for refreshed := snap.at; len(late) > 0 && time.Since(snap.at) < dataTimeout; {
+		if time.Since(refreshed) >= offsetsInterval {
+			// A leader that cannot append does not learn how far the source is.
+			if _, _, err := s.readWatermarks(ctx); err != nil {
+				return err
+			}
+			refreshed = time.Now()
 			s.record(func(o *observations) { o.offsetsNote = cmp.Or(o.offsetsNote, "waiting for the records of "+some(late)) })
 		}
 		if err := retry.Sleep(ctx, pollInterval); err != nil {
@@ -57,14 +62,18 @@ func (s *session) copyOffsets(ctx context.Context) error {
 	}
 	groups := s.importOffsets(ctx, snap, snap.number, s.following(), led)
 	s.noteGroups(listedFor, groups)
-	s.record(func(o *observations) {
-		if i := slices.IndexFunc(groups, func(g groupImport) bool { return g.err != nil }); i >= 0 {
-			o.offsetsNote = fmt.Sprintf("group %.255q %s", groups[i].name, groups[i].obstacle())
-		} else {
-			o.importedAt, o.offsetsNote = snap.at, note
-		}
-	})
+	s.record(func(o *observations) { o.noteImport(snap.at, groups, note) })
 	return nil
+}
+
+// noteImport lets the age of the offsets grow until each group has those of the source.
+func (o *observations) noteImport(at time.Time, groups []groupImport, note string) {
+	if i := slices.IndexFunc(groups, func(g groupImport) bool { return g.obstacle() != "" }); i < 0 {
+		o.importedAt = at
+	} else if note == "" || groups[i].err != nil {
+		note = fmt.Sprintf("group %.255q %s", groups[i].name, groups[i].obstacle())
+	}
+	o.offsetsNote = note
 }
 
 // hasNewPartitions reports whether the source has topics or partitions that copyTopics has not
@@ -89,7 +98,7 @@ func (s *session) latePartitions(ctx context.Context, snap *snapshot, led map[as
 			continue
 		}
 		complete := true
-		for key := range partitionsOf(row) {
+		for _, key := range snap.listing.sourcePartitionsOf(row) {
 			end, known := snap.watermarks[key]
 			if complete = complete && known; !known || led[key].LastStable < end || led[key].Failure != "" {
 				late = append(late, fmt.Sprintf("%s-%d", row.Name, key.Partition))

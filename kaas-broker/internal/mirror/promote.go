@@ -7,8 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/google/uuid"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -132,10 +130,7 @@ func (m *mirror) setState(ctx context.Context, rows []*assignment.Topic, state a
 	if len(rows) == 0 {
 		return nil
 	}
-	ids := make([]uuid.UUID, len(rows))
-	for i, row := range rows {
-		ids[i] = row.ID
-	}
+	ids := idsOf(rows)
 	if err := m.Topics.SetMirrorState(ctx, m.name, ids, state); err != nil {
 		return err
 	}

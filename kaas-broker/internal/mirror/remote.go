@@ -96,6 +96,14 @@ func (l listing) matches(row *assignment.Topic) bool {
 	return found && t.err == nil && t.id == row.Mirror.SourceID
 }
 
+// missingPartitions counts the partitions that the source has beyond those of a row.
+func (l listing) missingPartitions(row *assignment.Topic) int {
+	if !l.matches(row) {
+		return 0
+	}
+	return max(int(l.topics[row.Name].partitions)-len(row.Partitions), 0)
+}
+
 // list also checks the id of the cluster.
 func (r *remote) list(ctx context.Context) (listing, error) {
 	l := listing{at: time.Now(), topics: map[string]sourceTopic{}}
@@ -159,9 +167,9 @@ func (r *remote) bounds(ctx context.Context, l listing, rows []*assignment.Topic
 	for _, row := range rows {
 		ids[row.Name] = row.ID
 		topic := kmsg.ListOffsetsRequestTopic{Topic: row.Name}
-		for key := range partitionsOf(row) {
+		for i := range l.topics[row.Name].partitions {
 			p := kmsg.NewListOffsetsRequestTopicPartition()
-			p.Partition, p.Timestamp = key.Partition, timestamp
+			p.Partition, p.Timestamp = i, timestamp
 			topic.Partitions = append(topic.Partitions, p)
 		}
 		request.Topics = append(request.Topics, topic)

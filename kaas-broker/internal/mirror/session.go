@@ -123,7 +123,9 @@ func (s *session) noteError(t task, err error) {
 	s.record(func(o *observations) {
 		before = cmp.Or(o.errors[:]...)
 		o.errors[t] = err
-		after = cmp.Or(o.errors[:]...)
+		if after = cmp.Or(o.errors[:]...); before == nil {
+			o.failingSince = time.Now()
+		}
 	})
 	if before == nil && after != nil {
 		s.log.Warn().Err(after).Msg("a mirror cannot follow its source, and keeps trying")

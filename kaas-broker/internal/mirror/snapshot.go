@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -23,32 +24,24 @@ import (
 type snapshot struct {
 	number     offset.Snapshot
 	at         time.Time // before the first request
-	groups     []sourceGroup
+	groups     []*sourceGroup
 	listing    listing
 	watermarks map[assignment.Key]int64 // of all topics of the mirror, as far as they could be read
+	// importedErr means that groups may lack some that the source has deleted.
+	importedErr error
 }
 
 // takeSnapshot reads the offsets in some topics.
 func (s *session) takeSnapshot(ctx context.Context, rows []*assignment.Topic, requireStable bool) (_ *snapshot, err error) {
 	snap := &snapshot{number: offset.Snapshot{Epoch: s.Assignments.Current().Epoch, Counter: s.snapshots.Add(1)}, at: time.Now()}
-	if snap.groups, err = s.readGroups(ctx, rows, requireStable); err != nil {
+	if err := s.readGroups(ctx, snap, rows, requireStable); err != nil {
 		return nil, err
 	}
 	// After the offsets, so that it shows whether they are of the right cluster and topics.
-	if snap.listing, err = s.list(ctx); err != nil {
+	if snap.listing, snap.watermarks, err = s.readWatermarks(ctx); err != nil {
 		return nil, err
 	}
-	snap.watermarks = s.remote.bounds(ctx, snap.listing, s.rows(), latest)
 	s.record(func(o *observations) {
-		known := map[assignment.Key]int64{}
-		for key := range partitionsOf(s.rows()...) {
-			if end, found := snap.watermarks[key]; found {
-				known[key] = end
-			} else if end, found := o.watermarks[key]; found {
-				known[key] = end
-			}
-		}
-		o.watermarks = known
 		for _, row := range rows {
 			delete(o.groupCounts, row.Name)
 		}
@@ -57,17 +50,49 @@ func (s *session) takeSnapshot(ctx context.Context, rows []*assignment.Topic, re
 	return snap, nil
 }
 
-// readGroups also notes whether the source lists any group.
-func (s *session) readGroups(ctx context.Context, rows []*assignment.Topic, requireStable bool) ([]sourceGroup, error) {
-	if len(rows) == 0 {
-		return nil, nil
-	}
-	running, total, err := s.remote.listGroups(ctx)
+// readWatermarks also keeps them for the status.
+func (s *session) readWatermarks(ctx context.Context) (listing, map[assignment.Key]int64, error) {
+	l, err := s.list(ctx)
 	if err != nil {
-		return nil, fmt.Errorf("list groups: %w", err)
+		return listing{}, nil, err
 	}
-	s.record(func(o *observations) { o.noGroups = total == 0 })
-	return s.remote.groupOffsets(ctx, running, rows, requireStable)
+	rows := s.rows()
+	read := s.remote.bounds(ctx, l, rows, latest)
+	s.record(func(o *observations) {
+		known, unread := map[assignment.Key]int64{}, map[assignment.Key]bool{}
+		for _, row := range rows {
+			for _, key := range l.sourcePartitionsOf(row) {
+				if end, found := read[key]; found {
+					known[key] = end
+				} else if end, found := o.watermarks[key]; found {
+					known[key], unread[key] = end, true
+				}
+			}
+		}
+		o.watermarks, o.unread = known, unread
+	})
+	return l, read, nil
+}
+
+// readGroups gives a snapshot the groups that have or had offsets in some topics, or cannot be read.
+// It also notes whether the source lists any group.
+func (s *session) readGroups(ctx context.Context, snap *snapshot, rows []*assignment.Topic, requireStable bool) error {
+	if len(rows) == 0 {
+		return nil
+	}
+	asking, cancel := context.WithTimeout(ctx, leaderTimeout)
+	defer cancel()
+	var imported []coordinator.GroupImport
+	imported, snap.importedErr = s.Brokers.ImportedOffsets(asking, idsOf(rows))
+	listed, err := s.remote.listGroups(ctx)
+	if err != nil {
+		return fmt.Errorf("list groups: %w", err)
+	}
+	s.record(func(o *observations) { o.noGroups = len(listed) == 0 })
+	groups := s.remote.selectGroups(listed, imported)
+	err = s.remote.offsetsIn(rows, requireStable).read(ctx, groups)
+	snap.groups = filter(groups, func(g *sourceGroup) bool { return len(g.offsets)+len(g.imported) > 0 || g.err != nil })
+	return err
 }
 
 // groupCounts counts the groups of each topic.
@@ -114,20 +139,26 @@ func (m *mirror) importOffsets(
 	for _, row := range rows {
 		matching[row.ID] = snap.listing.matches(row)
 	}
+	follows := func(o coordinator.CommitOffset) bool {
+		return matching[o.TopicID] && led[keyOf(o)].Following && led[keyOf(o)].Failure == ""
+	}
 	all, requests := make([]groupImport, len(snap.groups)), make([]coordinator.GroupImport, len(snap.groups))
 	exact := make([][]coordinator.CommitOffset, len(snap.groups)) // as requests, but not lowered
 	for i, g := range snap.groups {
-		all[i].sourceGroup, requests[i].Group = g, g.name
+		all[i].sourceGroup = *g
+		requests[i] = coordinator.GroupImport{Group: g.name, Share: g.share, Removed: filter(g.removed(), follows)}
 		for _, o := range g.offsets {
 			if end, known := snap.watermarks[keyOf(o)]; known {
 				o.Offset = min(o.Offset, end)
 			}
 			matches, wanted := matching[o.TopicID]
-			if p := led[keyOf(o)]; matches && p.Following && p.Failure == "" {
+			// The source may keep offsets of an earlier topic of this name, which had more partitions.
+			obsolete := matches && o.Partition.Partition >= snap.listing.topics[o.Topic].partitions
+			if follows(o) {
 				exact[i] = append(exact[i], o)
-				o.Offset = min(o.Offset, p.HighWatermark)
+				o.Offset = min(o.Offset, led[keyOf(o)].HighWatermark)
 				requests[i].Offsets = append(requests[i].Offsets, o)
-			} else if wanted && all[i].differing == nil {
+			} else if wanted && !obsolete && all[i].differing == nil {
 				all[i].differing = new(o)
 			}
 		}
@@ -135,16 +166,16 @@ func (m *mirror) importOffsets(
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	for i, result := range m.Brokers.ImportOffsets(ctx, number, requests) {
+		if len(requests[i].Offsets)+len(requests[i].Removed) > 0 {
+			all[i].err = cmp.Or(all[i].err, result.Err)
+		}
 		all[i].compare(exact[i], result)
 	}
-	return all
+	return filter(all, func(g groupImport) bool { return len(g.offsets) > 0 || g.err != nil })
 }
 
 func (g *groupImport) compare(wanted []coordinator.CommitOffset, result coordinator.ImportResult) {
 	g.local = result.HasMembers
-	if len(wanted) > 0 {
-		g.err = cmp.Or(g.err, result.Err)
-	}
 	for i, held := range result.Offsets {
 		g.local = g.local || held.Local
 		mayLead := held.Local || result.HasMembers
@@ -161,6 +192,8 @@ func (g *groupImport) obstacle() string {
 	switch {
 	case errors.Is(g.err, kerr.UnstableOffsetCommit):
 		return "commits offsets in an open transaction on the source; stop the application, and let the transaction end"
+	case g.isHidden():
+		return "is hidden from the mirror's user, so its offsets here may be outdated; allow Describe on it there, or delete it here"
 	case g.err != nil:
 		return fmt.Sprintf("cannot be copied: %v; if this persists, leave it out with kaas mirror alter --groups", g.err)
 	case g.differing == nil:
@@ -178,8 +211,16 @@ func (g *groupImport) obstacle() string {
 	return fmt.Sprintf("waits for the import of offset %d in %s", g.differing.Offset, at)
 }
 
+// isBlocked reports whether later imports will not help either.
+func (g *groupImport) isBlocked() bool {
+	return g.local && (g.running || g.differing != nil) || slices.ContainsFunc([]error{
+		kerr.GroupAuthorizationFailed, coordinator.ErrGroupNotFound, coordinator.ErrFeatureDisabled, coordinator.ErrMetadataTooLarge,
+	}, func(lasting error) bool { return errors.Is(g.err, lasting) })
+}
+
 func (g *groupImport) status() mirrorapi.Group {
-	status := mirrorapi.Group{Name: g.name, State: mirrorapi.GroupBehind, Partitions: len(g.offsets), Note: g.obstacle()}
+	status := mirrorapi.Group{Name: g.name, Share: g.share, State: mirrorapi.GroupBehind, Partitions: len(g.offsets), Note: g.obstacle()}
+	status.Blocked = g.isBlocked()
 	switch {
 	case g.local && g.running:
 		status.State, status.Note = mirrorapi.GroupLocal, cmp.Or(status.Note, "also has members on the source; stop them")

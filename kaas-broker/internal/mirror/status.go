@@ -17,6 +17,9 @@ import (
 // maxMirroringLag is the lag above which a topic counts as copying again.
 const maxMirroringLag = 10 * time.Second
 
+// stallTime is the lag above which a topic that retries an error counts as stalled.
+const stallTime = 30 * time.Second
+
 // slowPromotion is how long leaders may take to accept writes before the status gives advice.
 const slowPromotion = 10 * time.Second
 
@@ -46,17 +49,22 @@ func (v *view) build() mirrorapi.Status {
 		Topics: []mirrorapi.Topic{}, Groups: []mirrorapi.Group{}, OffsetsAgeSeconds: mirrorapi.Unknown,
 	}
 	if v.err != nil {
-		s.SourceError = v.err.Error()
+		s.SourceError, s.SourceErrorSeconds = v.err.Error(), time.Since(v.failingSince).Seconds()
 	}
 	for _, row := range v.rows() {
 		s.Topics = append(s.Topics, v.topic(row))
 	}
-	for _, name := range v.missing(v.listing) {
+	missing := v.missing(v.listing)
+	for _, name := range missing {
 		s.Topics = append(s.Topics, v.missingTopic(name))
 	}
 	slices.SortFunc(s.Topics, func(a, b mirrorapi.Topic) int { return cmp.Compare(a.Name, b.Name) })
 	following := v.following()
 	s.State, s.Progress = v.state(s), v.progressOf(following...)
+	s.LagOutdated = !d.Final && !v.readsSource() || slices.ContainsFunc(s.Topics, func(t mirrorapi.Topic) bool { return t.LagOutdated })
+	if len(missing) > 0 || len(following) == 0 && s.LagOutdated {
+		s.LagRecords, s.LagSeconds, s.SecondsLeft = mirrorapi.Unknown, mirrorapi.Unknown, mirrorapi.Unknown
+	}
 	if len(following) > 0 {
 		s.Groups, s.OffsetsNote = append(s.Groups, v.groups...), v.offsetsNote
 		s.OffsetsOverdueSeconds = time.Since(v.since).Seconds()
@@ -66,6 +74,9 @@ func (v *view) build() mirrorapi.Status {
 	}
 	return s
 }
+
+// readsSource reports whether the observations of the source are being kept up to date.
+func (v *view) readsSource() bool { return v.err == nil && !v.defined.Paused && !v.listing.at.IsZero() }
 
 func (v *view) state(s mirrorapi.Status) mirrorapi.State {
 	states := map[mirrorapi.State]int{}
@@ -81,6 +92,10 @@ func (v *view) state(s mirrorapi.Status) mirrorapi.State {
 		return mirrorapi.Paused
 	case states[mirrorapi.Promoting] > 0 || len(v.defined.Promotions) > 0:
 		return mirrorapi.Promoting
+	case states[mirrorapi.Stalled] > 0 || v.err != nil:
+		return mirrorapi.Stalled
+	case states[mirrorapi.Blocked] > 0:
+		return mirrorapi.Blocked
 	case states[mirrorapi.Copying] > 0 || !s.Synced:
 		return mirrorapi.Copying
 	default:
@@ -106,12 +121,16 @@ func (v *view) warnings() (all []string) {
 }
 
 func (v *view) topic(row *assignment.Topic) mirrorapi.Topic {
+	sum := v.sum(row)
 	t := mirrorapi.Topic{
-		Name: row.Name, ID: row.ID, Partitions: len(row.Partitions), Groups: v.groupCounts[row.Name], SkippedSettings: v.copies[row.Name].skipped,
+		Name: row.Name, ID: row.ID, Partitions: len(row.Partitions), MissingPartitions: v.listing.missingPartitions(row),
+		Groups: v.groupCounts[row.Name], SkippedSettings: v.copies[row.Name].skipped,
+		RecordsMissed: sum.missed, MissedRecently: sum.missedRecently,
 	}
-	switch sum := v.sum(row); {
+	switch {
 	case row.Mirror.Follows():
 		t.Progress = v.progressOf(row)
+		t.LagOutdated = !v.readsSource() || !v.listing.matches(row) || sum.outdated || sum.failure != ""
 		t.State, t.Note = v.followingState(row, sum)
 	case sum.following:
 		t.State, t.Note = mirrorapi.Promoting, "its leaders are about to accept writes"
@@ -119,12 +138,27 @@ func (v *view) topic(row *assignment.Topic) mirrorapi.Topic {
 			t.Note += "; if this persists, see kaas status"
 		}
 	default:
-		t.State, t.RecordsLeftBehind, t.PromotedGroups = mirrorapi.Promoted, sum.leftBehind, v.promotedGroups[row.ID]
-		if sum.leftBehind > 0 {
-			t.Note = fmt.Sprintf("records left behind on the source: %d; move any producer that still writes there, and copy them if you need them", sum.leftBehind)
-		}
+		t.State, t.PromotedGroups = mirrorapi.Promoted, v.promotedGroups[row.ID]
+		t.RecordsLeftBehind, t.Note = v.leftBehind(row, sum)
+	}
+	if t.Note == "" && t.RecordsMissed > 0 {
+		t.Note = fmt.Sprintf("records that the source deleted before they were copied: %d", t.RecordsMissed)
 	}
 	return t
+}
+
+// leftBehind counts the records of a promoted topic that only the source has.
+func (v *view) leftBehind(row *assignment.Topic, sum totals) (count int64, note string) {
+	const found = "records left behind on the source: %s%d; move any producer that still writes there, and copy them if you need them"
+	switch exact := v.readsSource() && v.listing.matches(row) && sum.complete && !sum.outdated; {
+	case sum.leftBehind > 0 && exact:
+		return sum.leftBehind, fmt.Sprintf(found, "", sum.leftBehind)
+	case sum.leftBehind > 0:
+		return sum.leftBehind, fmt.Sprintf(found, "at least ", sum.leftBehind)
+	case exact:
+		return 0, ""
+	}
+	return mirrorapi.Unknown, "it is unknown whether the source has more records"
 }
 
 func (v *view) followingState(row *assignment.Topic, sum totals) (mirrorapi.State, string) {
@@ -151,6 +185,13 @@ func (v *view) followingState(row *assignment.Topic, sum totals) (mirrorapi.Stat
 		return mirrorapi.Promoting, cmp.Or(v.waits[row.ID], checkingQuiet)
 	case v.defined.Paused:
 		return mirrorapi.Paused, ""
+	case v.listing.missingPartitions(row) > 0 && v.copies[row.Name].err != nil:
+		return mirrorapi.Blocked, fmt.Sprintf("the source has %d partitions, and only %d are copied: %v",
+			listed.partitions, len(row.Partitions), v.copies[row.Name].err)
+	case sum.waiting != "" && sum.behind > stallTime:
+		return mirrorapi.Stalled, note
+	case v.listing.missingPartitions(row) > 0:
+		return mirrorapi.Copying, "its new partitions are about to be created"
 	case !sum.complete || sum.catchingUp || sum.lag > 0 && sum.behind > maxMirroringLag:
 		return mirrorapi.Copying, note
 	default:
@@ -183,24 +224,30 @@ func unknownProgress() mirrorapi.Progress {
 	return mirrorapi.Progress{CopiedRecords: unknown, LagRecords: unknown, LagSeconds: unknown, RecordsPerSecond: unknown, SecondsLeft: unknown}
 }
 
-// progressOf sums up those of some topics that are measured.
+// progressOf sums up some topics. Their lag is unknown unless it covers all partitions.
 func (o *observations) progressOf(rows ...*assignment.Topic) mirrorapi.Progress {
 	if len(rows) == 0 {
 		return mirrorapi.Progress{}
 	}
 	p := unknownProgress()
 	var gaining float64
+	complete, missingPartitions := true, 0
 	for _, row := range rows {
 		sum := o.sum(row)
 		if sum.following {
 			p.CopiedRecords, p.LagSeconds = max(p.CopiedRecords, 0)+sum.stored, max(p.LagSeconds, sum.behind.Seconds())
 		}
-		if sum.complete {
-			p.LagRecords = max(p.LagRecords, 0) + sum.lag
-		}
+		p.LagRecords = max(p.LagRecords, 0) + sum.lag
+		complete, missingPartitions = complete && sum.complete, missingPartitions+o.listing.missingPartitions(row)
 		if copied, gained, known := o.trends[row.ID].rates(); known {
 			p.RecordsPerSecond, gaining = max(p.RecordsPerSecond, 0)+copied, gaining+gained
 		}
+	}
+	if !complete {
+		p.LagRecords = mirrorapi.Unknown
+	}
+	if missingPartitions > 0 {
+		p.LagSeconds = mirrorapi.Unknown
 	}
 	if p.LagRecords == 0 {
 		p.SecondsLeft = 0

@@ -19,6 +19,8 @@ import (
 )
 
 type mirrorBroker struct {
+	peer.MirrorService
+
 	progress map[string][]progress.Partition
 	results  []coordinator.ImportResult
 	imports  chan []any

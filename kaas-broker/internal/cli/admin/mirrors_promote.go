@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 )
 
@@ -123,7 +125,8 @@ func (p Promotion) results(before, after []mirrorapi.Topic) []PromotedTopic {
 	for _, t := range before {
 		earlier[t.Name] = t
 		// A mirror that is promoted as a whole no longer lists the topics that it could not copy.
-		if _, found := slices.BinarySearch(listed, t.Name); !found && t.State == mirrorapi.Blocked {
+		if _, found := slices.BinarySearch(listed, t.Name); !found && (t.State == mirrorapi.Blocked || t.ID == uuid.Nil) {
+			t.State = mirrorapi.Blocked
 			after = append(after, t)
 		}
 	}
@@ -132,7 +135,7 @@ func (p Promotion) results(before, after []mirrorapi.Topic) []PromotedTopic {
 		old, known := earlier[t.Name]
 		r := PromotedTopic{Outcome: Outcome{Name: t.Name, Action: Promoted}, Partitions: t.Partitions, Groups: cmp.Or(t.Groups, old.Groups)}
 		switch {
-		case t.State == mirrorapi.Blocked:
+		case t.NotCopied():
 			r.Action, r.Warnings = Unchanged, []string{t.Name + " is blocked, so the source's records were not copied"}
 		case old.State == mirrorapi.Promoted:
 			r.Action = Unchanged
@@ -142,6 +145,9 @@ func (p Promotion) results(before, after []mirrorapi.Topic) []PromotedTopic {
 			r.LastKnown = &t.Progress
 		default:
 			r.PromotedGroups = t.PromotedGroups
+		}
+		if t.MissingPartitions > 0 {
+			r.Warnings = append(r.Warnings, fmt.Sprintf("%s lacks %d of the source's partitions, with all their records", t.Name, t.MissingPartitions))
 		}
 		r.finish(p.DryRun, nil)
 		results[i] = r

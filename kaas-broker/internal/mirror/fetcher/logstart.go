@@ -66,6 +66,11 @@ func (m *mirror) reposition(ctx context.Context, p *partition, starts, ends answ
 	case start.offset <= own.LogEnd:
 		return source.Explain(kerr.OffsetOutOfRange)
 	}
+	// What the source had deleted before the first copy began is no loss.
+	missed := own.LogEnd > 0 || p.progress().SourceHighWatermark >= 0
+	if missed {
+		p.log.NoteMissed(start.offset)
+	}
 	var emptyAt int64
 	if start.offset == end.offset {
 		emptyAt = start.offset
@@ -73,7 +78,7 @@ func (m *mirror) reposition(ctx context.Context, p *partition, starts, ends answ
 	if err := m.fetcher.writeManifest(ctx, func() error { return p.log.ResetMirror(ctx, emptyAt) }); err != nil {
 		return err
 	}
-	if own.LogStart < own.LogEnd {
+	if missed {
 		p.logger.Warn().Int64("log_end", own.LogEnd).Int64("source_log_start", start.offset).
 			Msg("the source has deleted records before they were mirrored; continuing at its log start")
 	}

@@ -145,7 +145,7 @@ func (p *partition) progress() progress.Partition {
 	stored, offsets := p.log.Mirror(), p.log.Offsets()
 	report := progress.Partition{
 		Topic: p.id, Partition: p.index, Following: stored.Following, SourceHighWatermark: p.sourceEnd.offset,
-		LogStart: offsets.LogStart, LastStable: offsets.LastStable, HighWatermark: offsets.HighWatermark,
+		LogStart: offsets.LogStart, LastStable: offsets.LastStable, HighWatermark: offsets.HighWatermark, Missed: stored.Missed,
 	}
 	if !stored.Following {
 		report.PromotedOffset = stored.End

@@ -116,6 +116,9 @@ type Topic struct {
 	MissedRecently bool `json:"missedRecently,omitzero"`
 }
 
+// NotCopied reports whether the mirror has no copy of the topic at all.
+func (t *Topic) NotCopied() bool { return t.State == Blocked && t.MissingPartitions == 0 }
+
 // PromotedGroups names the groups of a topic that need attention after a planned promotion. Only
 // the controller that has promoted the topic knows them.
 type PromotedGroups struct {
@@ -129,6 +132,8 @@ type PromotedGroups struct {
 type Group struct {
 	Name  string     `json:"name"`
 	State GroupState `json:"state"`
+	// Share marks a share group, whose start offsets are copied.
+	Share bool `json:"share,omitzero"`
 	// Partitions counts those offsets.
 	Partitions int `json:"partitions"`
 	// Blocked means that the source's offsets do not arrive until an operator acts, for example

@@ -22,6 +22,8 @@ type Partition struct {
 	// Behind is the age of the newest high watermark of the source that is durable here. Until this
 	// leader has reached one it is negative at first, and then an upper bound from the manifest.
 	Behind time.Duration
+	// Missed counts the offsets that the source deleted before they were copied.
+	Missed int64
 
 	// Verified means that the divergence check has passed, and that no fetch has failed since.
 	Verified bool

@@ -40,6 +40,12 @@ const (
 	// MirrorServiceImportOffsetsProcedure is the fully-qualified name of the MirrorService's
 	// ImportOffsets RPC.
 	MirrorServiceImportOffsetsProcedure = "/kaas.peer.v1.MirrorService/ImportOffsets"
+	// MirrorServiceImportedOffsetsProcedure is the fully-qualified name of the MirrorService's
+	// ImportedOffsets RPC.
+	MirrorServiceImportedOffsetsProcedure = "/kaas.peer.v1.MirrorService/ImportedOffsets"
+	// MirrorServiceReadBatchHeaderProcedure is the fully-qualified name of the MirrorService's
+	// ReadBatchHeader RPC.
+	MirrorServiceReadBatchHeaderProcedure = "/kaas.peer.v1.MirrorService/ReadBatchHeader"
 )
 
 // MirrorServiceClient is a client for the kaas.peer.v1.MirrorService service.
@@ -49,6 +55,10 @@ type MirrorServiceClient interface {
 	// ImportOffsets stores the source's offsets of groups that the broker coordinates. The snapshot
 	// number identifies a repeated or delayed request.
 	ImportOffsets(context.Context, *ImportOffsetsRequest) (*ImportOffsetsResponse, error)
+	// ImportedOffsets lists the imported offsets in coordinator partitions that the broker leads.
+	ImportedOffsets(context.Context, *ImportedOffsetsRequest) (*ImportedOffsetsResponse, error)
+	// ReadBatchHeader returns the header of a batch in a partition that the broker leads.
+	ReadBatchHeader(context.Context, *ReadBatchHeaderRequest) (*ReadBatchHeaderResponse, error)
 }
 
 // NewMirrorServiceClient constructs a client for the kaas.peer.v1.MirrorService service. By
@@ -74,13 +84,27 @@ func NewMirrorServiceClient(httpClient connect.HTTPClient, baseURL string, opts 
 			connect.WithSchema(mirrorServiceMethods.ByName("ImportOffsets")),
 			connect.WithClientOptions(opts...),
 		),
+		importedOffsets: connect.NewClient[ImportedOffsetsRequest, ImportedOffsetsResponse](
+			httpClient,
+			baseURL+MirrorServiceImportedOffsetsProcedure,
+			connect.WithSchema(mirrorServiceMethods.ByName("ImportedOffsets")),
+			connect.WithClientOptions(opts...),
+		),
+		readBatchHeader: connect.NewClient[ReadBatchHeaderRequest, ReadBatchHeaderResponse](
+			httpClient,
+			baseURL+MirrorServiceReadBatchHeaderProcedure,
+			connect.WithSchema(mirrorServiceMethods.ByName("ReadBatchHeader")),
+			connect.WithClientOptions(opts...),
+		),
 	}
 }
 
 // mirrorServiceClient implements MirrorServiceClient.
 type mirrorServiceClient struct {
-	mirrorProgress *connect.Client[MirrorProgressRequest, MirrorProgressResponse]
-	importOffsets  *connect.Client[ImportOffsetsRequest, ImportOffsetsResponse]
+	mirrorProgress  *connect.Client[MirrorProgressRequest, MirrorProgressResponse]
+	importOffsets   *connect.Client[ImportOffsetsRequest, ImportOffsetsResponse]
+	importedOffsets *connect.Client[ImportedOffsetsRequest, ImportedOffsetsResponse]
+	readBatchHeader *connect.Client[ReadBatchHeaderRequest, ReadBatchHeaderResponse]
 }
 
 // MirrorProgress calls kaas.peer.v1.MirrorService.MirrorProgress.
@@ -101,6 +125,24 @@ func (c *mirrorServiceClient) ImportOffsets(ctx context.Context, req *ImportOffs
 	return nil, err
 }
 
+// ImportedOffsets calls kaas.peer.v1.MirrorService.ImportedOffsets.
+func (c *mirrorServiceClient) ImportedOffsets(ctx context.Context, req *ImportedOffsetsRequest) (*ImportedOffsetsResponse, error) {
+	response, err := c.importedOffsets.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
+// ReadBatchHeader calls kaas.peer.v1.MirrorService.ReadBatchHeader.
+func (c *mirrorServiceClient) ReadBatchHeader(ctx context.Context, req *ReadBatchHeaderRequest) (*ReadBatchHeaderResponse, error) {
+	response, err := c.readBatchHeader.CallUnary(ctx, connect.NewRequest(req))
+	if response != nil {
+		return response.Msg, err
+	}
+	return nil, err
+}
+
 // MirrorServiceHandler is an implementation of the kaas.peer.v1.MirrorService service.
 type MirrorServiceHandler interface {
 	// MirrorProgress reports the partitions of a mirror that the broker leads. It changes nothing.
@@ -108,6 +150,10 @@ type MirrorServiceHandler interface {
 	// ImportOffsets stores the source's offsets of groups that the broker coordinates. The snapshot
 	// number identifies a repeated or delayed request.
 	ImportOffsets(context.Context, *ImportOffsetsRequest) (*ImportOffsetsResponse, error)
+	// ImportedOffsets lists the imported offsets in coordinator partitions that the broker leads.
+	ImportedOffsets(context.Context, *ImportedOffsetsRequest) (*ImportedOffsetsResponse, error)
+	// ReadBatchHeader returns the header of a batch in a partition that the broker leads.
+	ReadBatchHeader(context.Context, *ReadBatchHeaderRequest) (*ReadBatchHeaderResponse, error)
 }
 
 // NewMirrorServiceHandler builds an HTTP handler from the service implementation. It returns the
@@ -129,12 +175,28 @@ func NewMirrorServiceHandler(svc MirrorServiceHandler, opts ...connect.HandlerOp
 		connect.WithSchema(mirrorServiceMethods.ByName("ImportOffsets")),
 		connect.WithHandlerOptions(opts...),
 	)
+	mirrorServiceImportedOffsetsHandler := connect.NewUnaryHandlerSimple(
+		MirrorServiceImportedOffsetsProcedure,
+		svc.ImportedOffsets,
+		connect.WithSchema(mirrorServiceMethods.ByName("ImportedOffsets")),
+		connect.WithHandlerOptions(opts...),
+	)
+	mirrorServiceReadBatchHeaderHandler := connect.NewUnaryHandlerSimple(
+		MirrorServiceReadBatchHeaderProcedure,
+		svc.ReadBatchHeader,
+		connect.WithSchema(mirrorServiceMethods.ByName("ReadBatchHeader")),
+		connect.WithHandlerOptions(opts...),
+	)
 	return "/kaas.peer.v1.MirrorService/", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case MirrorServiceMirrorProgressProcedure:
 			mirrorServiceMirrorProgressHandler.ServeHTTP(w, r)
 		case MirrorServiceImportOffsetsProcedure:
 			mirrorServiceImportOffsetsHandler.ServeHTTP(w, r)
+		case MirrorServiceImportedOffsetsProcedure:
+			mirrorServiceImportedOffsetsHandler.ServeHTTP(w, r)
+		case MirrorServiceReadBatchHeaderProcedure:
+			mirrorServiceReadBatchHeaderHandler.ServeHTTP(w, r)
 		default:
 			http.NotFound(w, r)
 		}
@@ -150,4 +212,12 @@ func (UnimplementedMirrorServiceHandler) MirrorProgress(context.Context, *Mirror
 
 func (UnimplementedMirrorServiceHandler) ImportOffsets(context.Context, *ImportOffsetsRequest) (*ImportOffsetsResponse, error) {
 	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.MirrorService.ImportOffsets is not implemented"))
+}
+
+func (UnimplementedMirrorServiceHandler) ImportedOffsets(context.Context, *ImportedOffsetsRequest) (*ImportedOffsetsResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.MirrorService.ImportedOffsets is not implemented"))
+}
+
+func (UnimplementedMirrorServiceHandler) ReadBatchHeader(context.Context, *ReadBatchHeaderRequest) (*ReadBatchHeaderResponse, error) {
+	return nil, connect.NewError(connect.CodeUnimplemented, errors.New("kaas.peer.v1.MirrorService.ReadBatchHeader is not implemented"))
 }

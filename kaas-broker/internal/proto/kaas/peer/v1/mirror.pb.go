@@ -126,6 +126,7 @@ type PartitionProgress struct {
 	Verified            bool                   `protobuf:"varint,10,opt,name=verified,proto3" json:"verified,omitempty"`
 	Failure             string                 `protobuf:"bytes,11,opt,name=failure,proto3" json:"failure,omitempty"`
 	Waiting             string                 `protobuf:"bytes,12,opt,name=waiting,proto3" json:"waiting,omitempty"`
+	Missed              int64                  `protobuf:"varint,13,opt,name=missed,proto3" json:"missed,omitempty"`
 	unknownFields       protoimpl.UnknownFields
 	sizeCache           protoimpl.SizeCache
 }
@@ -244,6 +245,13 @@ func (x *PartitionProgress) GetWaiting() string {
 	return ""
 }
 
+func (x *PartitionProgress) GetMissed() int64 {
+	if x != nil {
+		return x.Missed
+	}
+	return 0
+}
+
 type ImportOffsetsRequest struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	SnapshotEpoch   int32                  `protobuf:"varint,1,opt,name=snapshot_epoch,json=snapshotEpoch,proto3" json:"snapshot_epoch,omitempty"`
@@ -305,9 +313,13 @@ func (x *ImportOffsetsRequest) GetGroups() []*GroupImport {
 }
 
 type GroupImport struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Group         string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
-	Offsets       []*ImportedOffset      `protobuf:"bytes,2,rep,name=offsets,proto3" json:"offsets,omitempty"`
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Group   string                 `protobuf:"bytes,1,opt,name=group,proto3" json:"group,omitempty"`
+	Offsets []*ImportedOffset      `protobuf:"bytes,2,rep,name=offsets,proto3" json:"offsets,omitempty"`
+	Share   bool                   `protobuf:"varint,3,opt,name=share,proto3" json:"share,omitempty"`
+	// A share group has these instead of offsets, which an earlier release would store as commits.
+	ShareOffsets  []*ImportedOffset `protobuf:"bytes,4,rep,name=share_offsets,json=shareOffsets,proto3" json:"share_offsets,omitempty"`
+	Removed       []*ImportedOffset `protobuf:"bytes,5,rep,name=removed,proto3" json:"removed,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -352,6 +364,27 @@ func (x *GroupImport) GetGroup() string {
 func (x *GroupImport) GetOffsets() []*ImportedOffset {
 	if x != nil {
 		return x.Offsets
+	}
+	return nil
+}
+
+func (x *GroupImport) GetShare() bool {
+	if x != nil {
+		return x.Share
+	}
+	return false
+}
+
+func (x *GroupImport) GetShareOffsets() []*ImportedOffset {
+	if x != nil {
+		return x.ShareOffsets
+	}
+	return nil
+}
+
+func (x *GroupImport) GetRemoved() []*ImportedOffset {
+	if x != nil {
+		return x.Removed
 	}
 	return nil
 }
@@ -588,6 +621,206 @@ func (x *HeldOffset) GetLocal() bool {
 	return false
 }
 
+type ImportedOffsetsRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Slots         []int32                `protobuf:"varint,1,rep,packed,name=slots,proto3" json:"slots,omitempty"`
+	TopicIds      []string               `protobuf:"bytes,2,rep,name=topic_ids,json=topicIds,proto3" json:"topic_ids,omitempty"` // UUIDs
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedOffsetsRequest) Reset() {
+	*x = ImportedOffsetsRequest{}
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedOffsetsRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedOffsetsRequest) ProtoMessage() {}
+
+func (x *ImportedOffsetsRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedOffsetsRequest.ProtoReflect.Descriptor instead.
+func (*ImportedOffsetsRequest) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_mirror_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *ImportedOffsetsRequest) GetSlots() []int32 {
+	if x != nil {
+		return x.Slots
+	}
+	return nil
+}
+
+func (x *ImportedOffsetsRequest) GetTopicIds() []string {
+	if x != nil {
+		return x.TopicIds
+	}
+	return nil
+}
+
+type ImportedOffsetsResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Groups        []*GroupImport         `protobuf:"bytes,1,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ImportedOffsetsResponse) Reset() {
+	*x = ImportedOffsetsResponse{}
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ImportedOffsetsResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ImportedOffsetsResponse) ProtoMessage() {}
+
+func (x *ImportedOffsetsResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ImportedOffsetsResponse.ProtoReflect.Descriptor instead.
+func (*ImportedOffsetsResponse) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_mirror_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ImportedOffsetsResponse) GetGroups() []*GroupImport {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+type ReadBatchHeaderRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	TopicId       string                 `protobuf:"bytes,1,opt,name=topic_id,json=topicId,proto3" json:"topic_id,omitempty"` // a UUID
+	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Offset        int64                  `protobuf:"varint,3,opt,name=offset,proto3" json:"offset,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBatchHeaderRequest) Reset() {
+	*x = ReadBatchHeaderRequest{}
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBatchHeaderRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBatchHeaderRequest) ProtoMessage() {}
+
+func (x *ReadBatchHeaderRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBatchHeaderRequest.ProtoReflect.Descriptor instead.
+func (*ReadBatchHeaderRequest) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_mirror_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *ReadBatchHeaderRequest) GetTopicId() string {
+	if x != nil {
+		return x.TopicId
+	}
+	return ""
+}
+
+func (x *ReadBatchHeaderRequest) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *ReadBatchHeaderRequest) GetOffset() int64 {
+	if x != nil {
+		return x.Offset
+	}
+	return 0
+}
+
+type ReadBatchHeaderResponse struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Header        []byte                 `protobuf:"bytes,1,opt,name=header,proto3" json:"header,omitempty"` // empty if no batch is at or above the offset
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReadBatchHeaderResponse) Reset() {
+	*x = ReadBatchHeaderResponse{}
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReadBatchHeaderResponse) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReadBatchHeaderResponse) ProtoMessage() {}
+
+func (x *ReadBatchHeaderResponse) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_peer_v1_mirror_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReadBatchHeaderResponse.ProtoReflect.Descriptor instead.
+func (*ReadBatchHeaderResponse) Descriptor() ([]byte, []int) {
+	return file_kaas_peer_v1_mirror_proto_rawDescGZIP(), []int{12}
+}
+
+func (x *ReadBatchHeaderResponse) GetHeader() []byte {
+	if x != nil {
+		return x.Header
+	}
+	return nil
+}
+
 var File_kaas_peer_v1_mirror_proto protoreflect.FileDescriptor
 
 const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
@@ -598,7 +831,7 @@ const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
 	"\x16MirrorProgressResponse\x12?\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x1f.kaas.peer.v1.PartitionProgressR\n" +
-	"partitions\"\xaf\x03\n" +
+	"partitions\"\xc7\x03\n" +
 	"\x11PartitionProgress\x12\x19\n" +
 	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x1c\n" +
@@ -613,14 +846,18 @@ const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
 	"\bverified\x18\n" +
 	" \x01(\bR\bverified\x12\x18\n" +
 	"\afailure\x18\v \x01(\tR\afailure\x12\x18\n" +
-	"\awaiting\x18\f \x01(\tR\awaiting\"\x9b\x01\n" +
+	"\awaiting\x18\f \x01(\tR\awaiting\x12\x16\n" +
+	"\x06missed\x18\r \x01(\x03R\x06missed\"\x9b\x01\n" +
 	"\x14ImportOffsetsRequest\x12%\n" +
 	"\x0esnapshot_epoch\x18\x01 \x01(\x05R\rsnapshotEpoch\x12)\n" +
 	"\x10snapshot_counter\x18\x02 \x01(\x03R\x0fsnapshotCounter\x121\n" +
-	"\x06groups\x18\x03 \x03(\v2\x19.kaas.peer.v1.GroupImportR\x06groups\"[\n" +
+	"\x06groups\x18\x03 \x03(\v2\x19.kaas.peer.v1.GroupImportR\x06groups\"\xec\x01\n" +
 	"\vGroupImport\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x126\n" +
-	"\aoffsets\x18\x02 \x03(\v2\x1c.kaas.peer.v1.ImportedOffsetR\aoffsets\"\x93\x01\n" +
+	"\aoffsets\x18\x02 \x03(\v2\x1c.kaas.peer.v1.ImportedOffsetR\aoffsets\x12\x14\n" +
+	"\x05share\x18\x03 \x01(\bR\x05share\x12A\n" +
+	"\rshare_offsets\x18\x04 \x03(\v2\x1c.kaas.peer.v1.ImportedOffsetR\fshareOffsets\x126\n" +
+	"\aremoved\x18\x05 \x03(\v2\x1c.kaas.peer.v1.ImportedOffsetR\aremoved\"\x93\x01\n" +
 	"\x0eImportedOffset\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x19\n" +
 	"\btopic_id\x18\x02 \x01(\tR\atopicId\x12\x1c\n" +
@@ -637,10 +874,23 @@ const file_kaas_peer_v1_mirror_proto_rawDesc = "" +
 	"\n" +
 	"HeldOffset\x12\x16\n" +
 	"\x06offset\x18\x01 \x01(\x03R\x06offset\x12\x14\n" +
-	"\x05local\x18\x02 \x01(\bR\x05local2\xc6\x01\n" +
+	"\x05local\x18\x02 \x01(\bR\x05local\"K\n" +
+	"\x16ImportedOffsetsRequest\x12\x14\n" +
+	"\x05slots\x18\x01 \x03(\x05R\x05slots\x12\x1b\n" +
+	"\ttopic_ids\x18\x02 \x03(\tR\btopicIds\"L\n" +
+	"\x17ImportedOffsetsResponse\x121\n" +
+	"\x06groups\x18\x01 \x03(\v2\x19.kaas.peer.v1.GroupImportR\x06groups\"i\n" +
+	"\x16ReadBatchHeaderRequest\x12\x19\n" +
+	"\btopic_id\x18\x01 \x01(\tR\atopicId\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x16\n" +
+	"\x06offset\x18\x03 \x01(\x03R\x06offset\"1\n" +
+	"\x17ReadBatchHeaderResponse\x12\x16\n" +
+	"\x06header\x18\x01 \x01(\fR\x06header2\x86\x03\n" +
 	"\rMirrorService\x12[\n" +
 	"\x0eMirrorProgress\x12#.kaas.peer.v1.MirrorProgressRequest\x1a$.kaas.peer.v1.MirrorProgressResponse\x12X\n" +
-	"\rImportOffsets\x12\".kaas.peer.v1.ImportOffsetsRequest\x1a#.kaas.peer.v1.ImportOffsetsResponseBHZFgithub.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1;peerv1b\x06proto3"
+	"\rImportOffsets\x12\".kaas.peer.v1.ImportOffsetsRequest\x1a#.kaas.peer.v1.ImportOffsetsResponse\x12^\n" +
+	"\x0fImportedOffsets\x12$.kaas.peer.v1.ImportedOffsetsRequest\x1a%.kaas.peer.v1.ImportedOffsetsResponse\x12^\n" +
+	"\x0fReadBatchHeader\x12$.kaas.peer.v1.ReadBatchHeaderRequest\x1a%.kaas.peer.v1.ReadBatchHeaderResponseBHZFgithub.com/kaas-rs/kaas/kaas-broker/internal/proto/kaas/peer/v1;peerv1b\x06proto3"
 
 var (
 	file_kaas_peer_v1_mirror_proto_rawDescOnce sync.Once
@@ -654,37 +904,48 @@ func file_kaas_peer_v1_mirror_proto_rawDescGZIP() []byte {
 	return file_kaas_peer_v1_mirror_proto_rawDescData
 }
 
-var file_kaas_peer_v1_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_kaas_peer_v1_mirror_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
 var file_kaas_peer_v1_mirror_proto_goTypes = []any{
-	(*MirrorProgressRequest)(nil),  // 0: kaas.peer.v1.MirrorProgressRequest
-	(*MirrorProgressResponse)(nil), // 1: kaas.peer.v1.MirrorProgressResponse
-	(*PartitionProgress)(nil),      // 2: kaas.peer.v1.PartitionProgress
-	(*ImportOffsetsRequest)(nil),   // 3: kaas.peer.v1.ImportOffsetsRequest
-	(*GroupImport)(nil),            // 4: kaas.peer.v1.GroupImport
-	(*ImportedOffset)(nil),         // 5: kaas.peer.v1.ImportedOffset
-	(*ImportOffsetsResponse)(nil),  // 6: kaas.peer.v1.ImportOffsetsResponse
-	(*ImportResult)(nil),           // 7: kaas.peer.v1.ImportResult
-	(*HeldOffset)(nil),             // 8: kaas.peer.v1.HeldOffset
-	(*durationpb.Duration)(nil),    // 9: google.protobuf.Duration
-	(*Failure)(nil),                // 10: kaas.peer.v1.Failure
+	(*MirrorProgressRequest)(nil),   // 0: kaas.peer.v1.MirrorProgressRequest
+	(*MirrorProgressResponse)(nil),  // 1: kaas.peer.v1.MirrorProgressResponse
+	(*PartitionProgress)(nil),       // 2: kaas.peer.v1.PartitionProgress
+	(*ImportOffsetsRequest)(nil),    // 3: kaas.peer.v1.ImportOffsetsRequest
+	(*GroupImport)(nil),             // 4: kaas.peer.v1.GroupImport
+	(*ImportedOffset)(nil),          // 5: kaas.peer.v1.ImportedOffset
+	(*ImportOffsetsResponse)(nil),   // 6: kaas.peer.v1.ImportOffsetsResponse
+	(*ImportResult)(nil),            // 7: kaas.peer.v1.ImportResult
+	(*HeldOffset)(nil),              // 8: kaas.peer.v1.HeldOffset
+	(*ImportedOffsetsRequest)(nil),  // 9: kaas.peer.v1.ImportedOffsetsRequest
+	(*ImportedOffsetsResponse)(nil), // 10: kaas.peer.v1.ImportedOffsetsResponse
+	(*ReadBatchHeaderRequest)(nil),  // 11: kaas.peer.v1.ReadBatchHeaderRequest
+	(*ReadBatchHeaderResponse)(nil), // 12: kaas.peer.v1.ReadBatchHeaderResponse
+	(*durationpb.Duration)(nil),     // 13: google.protobuf.Duration
+	(*Failure)(nil),                 // 14: kaas.peer.v1.Failure
 }
 var file_kaas_peer_v1_mirror_proto_depIdxs = []int32{
 	2,  // 0: kaas.peer.v1.MirrorProgressResponse.partitions:type_name -> kaas.peer.v1.PartitionProgress
-	9,  // 1: kaas.peer.v1.PartitionProgress.behind:type_name -> google.protobuf.Duration
+	13, // 1: kaas.peer.v1.PartitionProgress.behind:type_name -> google.protobuf.Duration
 	4,  // 2: kaas.peer.v1.ImportOffsetsRequest.groups:type_name -> kaas.peer.v1.GroupImport
 	5,  // 3: kaas.peer.v1.GroupImport.offsets:type_name -> kaas.peer.v1.ImportedOffset
-	7,  // 4: kaas.peer.v1.ImportOffsetsResponse.results:type_name -> kaas.peer.v1.ImportResult
-	10, // 5: kaas.peer.v1.ImportResult.failure:type_name -> kaas.peer.v1.Failure
-	8,  // 6: kaas.peer.v1.ImportResult.offsets:type_name -> kaas.peer.v1.HeldOffset
-	0,  // 7: kaas.peer.v1.MirrorService.MirrorProgress:input_type -> kaas.peer.v1.MirrorProgressRequest
-	3,  // 8: kaas.peer.v1.MirrorService.ImportOffsets:input_type -> kaas.peer.v1.ImportOffsetsRequest
-	1,  // 9: kaas.peer.v1.MirrorService.MirrorProgress:output_type -> kaas.peer.v1.MirrorProgressResponse
-	6,  // 10: kaas.peer.v1.MirrorService.ImportOffsets:output_type -> kaas.peer.v1.ImportOffsetsResponse
-	9,  // [9:11] is the sub-list for method output_type
-	7,  // [7:9] is the sub-list for method input_type
-	7,  // [7:7] is the sub-list for extension type_name
-	7,  // [7:7] is the sub-list for extension extendee
-	0,  // [0:7] is the sub-list for field type_name
+	5,  // 4: kaas.peer.v1.GroupImport.share_offsets:type_name -> kaas.peer.v1.ImportedOffset
+	5,  // 5: kaas.peer.v1.GroupImport.removed:type_name -> kaas.peer.v1.ImportedOffset
+	7,  // 6: kaas.peer.v1.ImportOffsetsResponse.results:type_name -> kaas.peer.v1.ImportResult
+	14, // 7: kaas.peer.v1.ImportResult.failure:type_name -> kaas.peer.v1.Failure
+	8,  // 8: kaas.peer.v1.ImportResult.offsets:type_name -> kaas.peer.v1.HeldOffset
+	4,  // 9: kaas.peer.v1.ImportedOffsetsResponse.groups:type_name -> kaas.peer.v1.GroupImport
+	0,  // 10: kaas.peer.v1.MirrorService.MirrorProgress:input_type -> kaas.peer.v1.MirrorProgressRequest
+	3,  // 11: kaas.peer.v1.MirrorService.ImportOffsets:input_type -> kaas.peer.v1.ImportOffsetsRequest
+	9,  // 12: kaas.peer.v1.MirrorService.ImportedOffsets:input_type -> kaas.peer.v1.ImportedOffsetsRequest
+	11, // 13: kaas.peer.v1.MirrorService.ReadBatchHeader:input_type -> kaas.peer.v1.ReadBatchHeaderRequest
+	1,  // 14: kaas.peer.v1.MirrorService.MirrorProgress:output_type -> kaas.peer.v1.MirrorProgressResponse
+	6,  // 15: kaas.peer.v1.MirrorService.ImportOffsets:output_type -> kaas.peer.v1.ImportOffsetsResponse
+	10, // 16: kaas.peer.v1.MirrorService.ImportedOffsets:output_type -> kaas.peer.v1.ImportedOffsetsResponse
+	12, // 17: kaas.peer.v1.MirrorService.ReadBatchHeader:output_type -> kaas.peer.v1.ReadBatchHeaderResponse
+	14, // [14:18] is the sub-list for method output_type
+	10, // [10:14] is the sub-list for method input_type
+	10, // [10:10] is the sub-list for extension type_name
+	10, // [10:10] is the sub-list for extension extendee
+	0,  // [0:10] is the sub-list for field type_name
 }
 
 func init() { file_kaas_peer_v1_mirror_proto_init() }
@@ -699,7 +960,7 @@ func file_kaas_peer_v1_mirror_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_peer_v1_mirror_proto_rawDesc), len(file_kaas_peer_v1_mirror_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   13,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,150 @@
+package broker
+
+import (
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// purge deletes the source's records below an offset.
+func (m *mirrored) purge(topic string, below int64) {
+	m.t.Helper()
+	var offsets kadm.Offsets
+	offsets.AddOffset(topic, 0, below, -1)
+	deleted, err := kadm.NewClient(m.there).DeleteRecords(m.t.Context(), offsets)
+	succeed(m.t, err)
+	succeed(m.t, deleted.Error())
+}
+
+func (m *mirrored) restart() {
+	m.kill(m.at)
+	m.at = m.startAs(0)
+}
+
+func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
+	for name, c := range map[string]struct {
+		state   mirrorapi.State
+		lag     int64
+		disturb func(m *mirrored) (heal func())
+	}{
+		"a blocked topic": {mirrorapi.Blocked, mirrorapi.Unknown, func(m *mirrored) func() {
+			m.createThere("orders", nil)
+			return func() { succeed(m.t, m.change(mirrorapi.KeyResync, mirrorapi.Empty)) }
+		}},
+		"paused": {mirrorapi.Paused, mirrorapi.Unknown, func(m *mirrored) func() {
+			succeed(m.t, m.change(mirrorapi.KeyPaused, "true"))
+			return func() { succeed(m.t, m.change(mirrorapi.KeyPaused, "false")) }
+		}},
+		"an unreachable source": {mirrorapi.Stalled, mirrorapi.Unknown, func(m *mirrored) func() {
+			m.network.Cut(m.at.host, m.source.host)
+			return func() { m.network.Mend(m.at.host, m.source.host) }
+		}},
+		"a recreated topic": {mirrorapi.Failed, mirrorapi.Unknown, func(m *mirrored) func() {
+			m.deleteTopic(m.source, "out")
+			m.createThere("out", nil)
+			return func() { succeed(m.t, m.change(mirrorapi.KeyResync, m.topicHere("out").ID.String())) }
+		}},
+		"an offline partition of the source": {mirrorapi.Stalled, mirrorapi.Unknown, func(m *mirrored) func() {
+			m.holdFetch.Store(true)
+			m.edit(func(r kmsg.Response) {
+				if listed, is := r.(*kmsg.ListOffsetsResponse); is && len(listed.Topics) > 0 {
+					listed.Topics[0].Partitions[0].ErrorCode = kerr.UnknownServerError.Code
+				}
+			})
+			return func() {
+				m.holdFetch.Store(false)
+				m.editAnswer.Store(nil)
+			}
+		}},
+		"a full volume": {mirrorapi.Stalled, 2, func(m *mirrored) func() {
+			m.server.SetLimits(vfs.Limits{Bytes: 1})
+			time.Sleep(time.Minute) // virtual; until the volume is measured again
+			return func() { m.server.SetLimits(vfs.Limits{}) }
+		}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			playMirrored(t, 1, func(m *mirrored) {
+				m.create()
+				heal := c.disturb(m)
+				m.write("in", 2)
+				m.await(func(s mirrorapi.Status) bool { return s.State == c.state && s.Lag() == c.lag })
+				heal()
+				m.await(func(s mirrorapi.Status) bool { return s.State == mirrorapi.Mirroring && s.Lag() == 0 })
+			})
+		})
+	}
+}
+
+func TestMirrorCountsPartitionsThatItCannotCreate(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.create()
+		m.disturb(func(op vfs.Op) error {
+			if op.Kind == vfs.OpMkdir && strings.Contains(op.Path, "out") {
+				return syscall.EACCES
+			}
+			return nil
+		}, m.at)
+		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 2, "out")
+		succeed(m.t, err)
+		producer := m.client(m.source, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		defer producer.Close()
+		for range 20 {
+			succeed(m.t, producer.ProduceSync(m.t.Context(), &kgo.Record{Topic: "out", Partition: 1}).FirstErr())
+		}
+		m.awaitTopic("out", mirrorapi.Blocked, "the source has 2 partitions")
+		m.await(func(s mirrorapi.Status) bool { return s.State == mirrorapi.Blocked && s.Lag() == 20 })
+		succeed(m.t, m.change(mirrorapi.KeyForcePromote, mirrorapi.All))
+		m.awaitTopic("out", mirrorapi.Promoted, "left behind on the source: 20")
+
+		m.kill(m.source)
+		m.awaitTopic("out", mirrorapi.Promoted, "at least 20")
+		if in := m.awaitTopic("in", mirrorapi.Promoted, "unknown"); in.RecordsLeftBehind != mirrorapi.Unknown {
+			m.t.Errorf("without the source: %+v", in)
+		}
+	})
+}
+
+func TestMirrorCountsMissedRecords(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.purge("out", 2) // before the mirror, and so no loss
+		m.createThere("unused", nil)
+		m.create()
+		succeed(m.t, m.change(mirrorapi.KeyPaused, "true"))
+		time.Sleep(time.Second)
+		m.write("in", 7)
+		m.purge("in", 8)
+		m.write("unused", 4)
+		m.purge("unused", 4)
+		succeed(m.t, m.change(mirrorapi.KeyPaused, "false"))
+		expect := func(recently bool) {
+			m.t.Helper()
+			m.await(func(s mirrorapi.Status) bool {
+				in, out, unused := s.Topics[0], s.Topics[1], s.Topics[2]
+				return s.Lag() == 0 && in.RecordsMissed == 5 && in.MissedRecently == recently && out.RecordsMissed == 0 && unused.RecordsMissed == 4
+			})
+		}
+		expect(true)
+		m.restart()
+		expect(false)
+	})
+}
+
+func TestMirrorReportsAnImportThatALocalCommitStops(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.create()
+		m.commit(m.at, 1)
+		m.commit(m.source, 2)
+		m.await(func(s mirrorapi.Status) bool { return s.OffsetsAgeSeconds > 20 && s.Groups[0].Blocked })
+		m.deleteGroup(m.at, "app")
+		m.await(func(s mirrorapi.Status) bool { return s.OffsetsAgeSeconds < 10 && !s.Groups[0].Blocked })
+	})
+}
