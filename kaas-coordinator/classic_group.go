@@ -2,6 +2,7 @@ package coordinator
 
 import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
@@ -24,6 +25,8 @@ func (l *leadership) newClassic(id string) *classicGroup {
 func (l *leadership) restoreClassic(id string, s group.Snapshot) *classicGroup {
 	g := &classicGroup{led: l, id: id, stored: true}
 	g.live = group.RestoreLive(g.liveOptions(), s)
+	// A snapshot with the placeholder is due to rebalance. Any other ignores this request.
+	g.leave([]group.LeaveRequest{{MemberID: consumergroup.Departed, Reason: "the group returned to the classic protocol"}})
 	return g
 }
 

@@ -20,7 +20,7 @@ import (
 // leaves the group of the last acknowledged step or of the next, and never a mixture.
 func TestMigrationCrashAtEveryCall(t *testing.T) {
 	options, _ := withConsumers(partitionCounts{"t": 3})
-	after := []string{"none", "classic 1", "consumer 2", "consumer 3", "consumer 2", "classic 2"} // the last has the placeholder
+	after := []string{"none", "classic 1", "consumer 2", "consumer 3", "consumer 2", "classic 1"}
 	crashAtEveryCall(t, options, []string{"g"}, func(p *process) (aftermath, bool) {
 		ctx := context.Background()
 		x, y := &reader{group: "g", id: "x"}, &reader{group: "g", id: "y"}

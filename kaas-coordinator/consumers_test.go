@@ -186,11 +186,8 @@ func TestMigrationKeepsMembersAndOffsets(t *testing.T) {
 		must(t, x.leave(ctx, p))
 		expectGroup(t, p, group.Classic, group.PreparingRebalance, 1)
 
-		// The rebalance is not stored, but the next coordinator starts it too.
+		// The next coordinator starts the rebalance, too.
 		p = start(t, filesystem, options, "g")
-		time.Sleep(6 * time.Second)
-		must(t, p.Heartbeat(ctx, "g", classic))
-		time.Sleep(6 * time.Second)
 		wants(t, p.Heartbeat(ctx, "g", classic), group.ErrRebalancing)
 		if got := p.fetch("g", at("t", 0)).Offset; got != 7 {
 			t.Errorf("offset is %d", got)

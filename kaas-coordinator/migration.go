@@ -54,16 +54,12 @@ func (l *leadership) convert(id string, next membership) {
 
 // downgrade turns the group into a classic one, as the current event has left it.
 func (g *consumerGroup) downgrade(env consumergroup.Env) error {
-	snapshot, rebalance := g.machine.Downgrade(env)
+	snapshot := g.machine.Downgrade(env)
 	g.machine.Rollback() // the tombstones are for the keys that are stored
 	if err := g.led.storeSnapshot(g.id, snapshot, g.tombstones()...); err != nil {
 		return appendError(err)
 	}
-	classic := g.led.restoreClassic(g.id, snapshot)
-	if rebalance {
-		classic.leave([]group.LeaveRequest{{MemberID: consumergroup.Departed, Reason: "the group returned to the classic protocol"}})
-	}
-	g.led.convert(g.id, classic)
+	g.led.convert(g.id, g.led.restoreClassic(g.id, snapshot))
 	return nil
 }
 

@@ -156,11 +156,7 @@ func (c *classic) decode(encoded []byte) partitionSet {
 	assigned := partitionSet{}
 	for _, t := range assignment.Topics {
 		if t.Topic != steady {
-			// A static member inherits its predecessor's assignment until the group has rebalanced.
-			if c.instance == nil {
-				c.errorf("it was assigned topic %s", t.Topic)
-			}
-			continue
+			c.errorf("it was assigned topic %s", t.Topic)
 		}
 		for _, index := range t.Partitions {
 			assigned[topicPartition{c.group.run.steadyID, index}] = true

@@ -41,10 +41,7 @@ func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 	if m.event.downgrade = replacesConsumer && m.mayDowngrade(); !m.event.downgrade {
 		m.assign(env)
 	}
-	after := m.members.rows[id]
-	if !m.event.downgrade || m.header.AssignmentEpoch == m.header.Epoch { // else the classic group rebalances
-		after = m.reconcile(env, id, resubscribed, m.withIDs(env.Topics, subscription.owned))
-	}
+	after := m.reconcile(env, id, resubscribed, m.withIDs(env.Topics, subscription.owned))
 	after.timeouts.join, after.timeouts.sync = time.Time{}, m.watch(env.Now.Add(r.RebalanceTimeout))
 	m.extendSession(env, after)
 

@@ -82,9 +82,9 @@ func TestUpgradeAndDowngrade(t *testing.T) {
 
 	r.m.config.DisableDowngrade = false
 	must(t, r.m.Leave(r.env, []group.LeaveRequest{{MemberID: "x"}})[0])
-	s, rebalance := r.m.Downgrade(r.env)
-	if !r.m.WantsDowngrade() || !rebalance || s.Generation != 8 || len(s.Members) != 2 || s.Members[1].MemberID != Departed {
-		t.Fatalf("%+v, rebalance %v", s, rebalance)
+	s := r.m.Downgrade(r.env)
+	if !r.m.WantsDowngrade() || s.Generation != 8 || len(s.Members) != 2 || s.Members[1].MemberID != Departed {
+		t.Fatalf("%+v", s)
 	}
 	if assigned, _, _ := parseAssignment(s.Members[0].Assignment); format(r.m.withIDs(r.topics, assigned)) != "a0 a1" {
 		t.Errorf("c keeps %v", assigned)

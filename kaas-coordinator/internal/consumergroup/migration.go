@@ -172,16 +172,15 @@ func (m *Machine) mayDowngrade() bool {
 func (m *Machine) WantsDowngrade() bool { return m.event.downgrade }
 
 // Departed is the id of a placeholder in a downgraded group that has to rebalance. A classic
-// group's record cannot say so. The caller lets the placeholder leave; after a crash its session
-// expires, like that of any member that left a classic group.
+// group's record cannot say so. The placeholder leaves whenever the record is restored.
 const Departed = "departed-member"
 
 // Downgrade returns the classic group that continues this one, which must have only classic members
-// or none. If rebalance is set, its last member is Departed.
-func (m *Machine) Downgrade(env Env) (s group.Snapshot, rebalance bool) {
-	s = group.Snapshot{Version: slot.Version, ProtocolType: ProtocolType, Since: m.header.EmptySince}
+// or none. If it has to rebalance, its last member is Departed.
+func (m *Machine) Downgrade(env Env) group.Snapshot {
+	s := group.Snapshot{Version: slot.Version, ProtocolType: ProtocolType, Since: m.header.EmptySince}
 	if m.Size() == 0 {
-		return s, false
+		return s
 	}
 	s.Generation, s.Protocol, s.Since = m.header.Epoch, m.classicProtocol(), env.Wall.UnixMilli()
 	for _, id := range m.members.names() {
@@ -195,12 +194,12 @@ func (m *Machine) Downgrade(env Env) (s group.Snapshot, rebalance bool) {
 	first := s.Members[0]
 	s.Leader = first.MemberID
 	if m.event.reason == "" && m.State() == group.Stable {
-		return s, false
+		return s
 	}
 	if m.members.rows[Departed] == nil {
 		s.Members = append(s.Members, group.MemberSnapshot{MemberID: Departed, SessionTimeout: first.SessionTimeout, Protocols: first.Protocols})
 	}
-	return s, true
+	return s
 }
 
 // classicProtocol is the protocol that most members prefer among those that all offer.

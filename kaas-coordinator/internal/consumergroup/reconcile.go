@@ -11,7 +11,9 @@ import (
 func (m *Machine) reconcile(env Env, id string, resubscribed bool, owned []consumer.TopicPartitions) *member {
 	current := m.members.rows[id]
 	var next *progress
-	switch waits := current.mayOwnRevoked(owned); {
+	// A downgrade computes no new target: the classic group rebalances instead.
+	obsolete := m.event.downgrade && m.header.AssignmentEpoch != m.header.Epoch
+	switch waits := obsolete || current.mayOwnRevoked(owned); {
 	case !waits && !current.isReconciled(m.header.AssignmentEpoch):
 		next = m.approachTarget(current, owned)
 	case resubscribed:
