@@ -72,6 +72,7 @@ func testHungVolume(t *testing.T, hangs func(vfs.Op) bool) {
 			return nil
 		})
 		time.Sleep(2 * time.Minute)
+		synctest.Wait() // a compaction pass is due at this instant, and must not see the appends
 		began := time.Now()
 		fill(p)
 		if waited := time.Since(began); waited > 0 {
