@@ -43,6 +43,9 @@ func rigPath(t *testing.T, parts ...string) string {
 	return filepath.Join(harness.Root(t), "rigs", "fs-rig", filepath.Join(parts...))
 }
 
+// statusNotInstalled is the exit status of up.sh for a file system that it cannot install.
+const statusNotInstalled = 77
+
 func startFileSystem(t *testing.T, name string, mounts int, env ...string) *fileSystem {
 	t.Helper()
 	// Not t.TempDir: its path is too long for the servers' Unix sockets.
@@ -56,7 +59,12 @@ func startFileSystem(t *testing.T, name string, mounts int, env ...string) *file
 		}
 	})
 	up := harness.Command{Program: rigPath(t, "up.sh"), Arguments: []string{name, dir, strconv.Itoa(mounts)}, Env: env, Timeout: 20 * time.Minute}
-	up.Run(t)
+	if result := up.Try(t); result.Status == statusNotInstalled {
+		_ = os.Remove(dir) // down.sh leaves a directory that up.sh has not used
+		harness.Missing(t, result.Errors)
+	} else if result.Status != 0 {
+		t.Fatalf("%s: status %d\n%s\n%s", up, result.Status, result.Output, result.Errors)
+	}
 	f := &fileSystem{name: name, dir: dir}
 	for i := range mounts {
 		f.mounts = append(f.mounts, i+1)
