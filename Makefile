@@ -59,7 +59,7 @@ COMMAND_CONFIG ?=
 KAFKA_VERSION ?=
 KAFKA_VERSIONS := 3.7.2 4.3.1
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
-# The file systems of `make test-file-systems`. JuiceFS needs the program juicefs on the PATH.
+# The file systems of `make test-file-systems`. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs
 
 export FUZZTIME TOOLS MODULES FULL BASE
@@ -160,7 +160,7 @@ test-cluster-race: client-suites ## Kills the brokers of a cluster under load, w
 
 .PHONY: test-file-systems
 test-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
-	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 $(if $(findstring gluster,$(FILE_SYSTEMS)),glusterd=glusterfs-server)
+	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3
 	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
 		go test -count 1 -timeout 2h $(call skip,file-systems,OnNFS) -v $(CLIENTS) ./filesystems
 
@@ -196,6 +196,10 @@ fuzz: ## Runs every fuzz target for FUZZTIME
 	scripts/each-module.sh libraries fuzz
 
 ##@ Long tests
+
+.PHONY: test-stress
+test-stress: dependencies ## Repeats the tests of `make test` beside busy loops, with GOMAXPROCS of 1, 2 and 8; RUNS=20
+	@scripts/stress.sh
 
 # Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
 .PHONY: test-schedules

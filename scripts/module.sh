@@ -3,7 +3,7 @@
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # FULL      1 includes the tests of nightly-tests.txt, and makes test play more schedules
-# THIRD     0, 1 or 2 restricts race and fuzz to about a third of their tests, and cross to one system
+# THIRD     0, 1 or 2 restricts fuzz to about a third of its targets, and cross to one system
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -69,30 +69,17 @@ test() {
     -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
 }
 
-# The root packages of modules have most of the tests, and are sampled by the tests' names. The
-# others are sampled whole, because most take longer to link than to run.
-race() {
-  local package skipped roots=() others=() status=0 thirds=('^Test[A-E]' '^Test[F-P]' '^(Test[^A-P]|Example|Fuzz)')
-  skipped=$("$root/scripts/skipped.sh" race-packages)
-  for package in "$@"; do
-    if ! has_unit_tests "$package" || [[ $(path_of "$package") =~ $skipped ]]; then
-      continue
-    elif [[ -e $package/go.mod ]]; then
-      roots+=("$package")
-    elif sampled "$package"; then
-      others+=("$package")
-    fi
-  done
-  ((${#roots[@]} == 0)) || race_test -run "${THIRD:+${thirds[THIRD]}}" "${roots[@]}" || status=$?
-  ((${#others[@]} == 0)) || race_test "${others[@]}" || status=$?
-  return "$status"
-}
-
 # Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
 # the size of the heap.
-race_test() {
+race() {
+  local package skipped tested=()
+  skipped=$("$root/scripts/skipped.sh" race-packages)
+  for package in "$@"; do
+    if has_unit_tests "$package" && [[ ! $(path_of "$package") =~ $skipped ]]; then tested+=("$package"); fi
+  done
+  ((${#tested[@]} > 0)) || return 0
   CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout 20m -race -short \
-    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "$@"
+    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "${tested[@]}"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.

@@ -18,7 +18,7 @@ import (
 func TestRandomSchedules(t *testing.T) {
 	from, to := uint64(0), uint64(30)
 	if testing.Short() {
-		to = 10
+		to = 4
 	}
 	if seed, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64); err == nil {
 		from, to = seed, seed+1

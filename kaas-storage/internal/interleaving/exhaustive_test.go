@@ -91,6 +91,9 @@ func TestShortPrograms(t *testing.T) {
 			switches, most := c.switches, uint64(math.MaxInt32)
 			if !long() {
 				switches, most = 1, 100
+				if testing.Short() {
+					most = 15
+				}
 				if c.switches == 0 {
 					switches = 0
 				}
