@@ -13,7 +13,7 @@ import (
 
 var (
 	// ErrRefused means that a declaration must change before it can be applied, so a retry is
-	// useless. The text of the wrapping error gives the reason.
+	// useless. ReasonOf gives the reason.
 	ErrRefused = errors.New("refused")
 	// ErrInvalidConfig means that the name or the value of a topic setting is not valid.
 	ErrInvalidConfig = errors.New("invalid configuration")

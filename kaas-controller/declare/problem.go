@@ -1,20 +1,9 @@
 package declare
 
-import "github.com/google/uuid"
+import (
+	"fmt"
 
-// ProblemKind classifies a Problem. Later releases may add kinds.
-type ProblemKind string
-
-const (
-	// VolumeFull means that a volume refuses records: it lacks free space or inodes, or a quota is
-	// exhausted.
-	VolumeFull ProblemKind = "VolumeFull"
-	// PartitionDamaged means that stored data of a partition is corrupt or missing.
-	PartitionDamaged ProblemKind = "PartitionDamaged"
-	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
-	RevocationPending ProblemKind = "RevocationPending"
-	// OtherProblem is described by its message alone.
-	OtherProblem ProblemKind = "Other"
+	"github.com/google/uuid"
 )
 
 // CoordinatorTopic is the Topic of a Problem in a coordinator partition.
@@ -25,7 +14,7 @@ type Problem struct {
 	Kind ProblemKind `json:"kind"`
 	// Broker is the node id of the broker that reports it, the lowest if several do.
 	Broker int32 `json:"broker"`
-	// Volume is the name of the volume that is full.
+	// Volume is the name of the volume that Message is about, if any.
 	Volume string `json:"volume,omitempty"`
 	// Topic is the name of the topic that Message names, if any.
 	Topic string `json:"topic,omitempty"`
@@ -35,6 +24,24 @@ type Problem struct {
 	// Offline is set if a damaged partition is not served. Otherwise only reads of the damaged
 	// records fail.
 	Offline bool `json:"offline,omitempty"`
+	// Warning is set if the kind has SeverityWarning, for readers that do not know the kind.
+	Warning bool `json:"warning,omitempty"`
 	// Message is one line that names the fault and the next step.
 	Message string `json:"message"`
+}
+
+// Severity is that of the kind, unless Warning is set.
+func (p Problem) Severity() Severity {
+	if p.Warning {
+		return SeverityWarning
+	}
+	return p.Kind.Class().Severity
+}
+
+// Line is the message for a list of the whole cluster. It names the broker where that matters.
+func (p Problem) Line() string {
+	if p.Kind.Class().Scope == ScopeBroker {
+		return fmt.Sprintf("broker %d: %s", p.Broker, p.Message)
+	}
+	return p.Message
 }

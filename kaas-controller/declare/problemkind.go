@@ -1,0 +1,178 @@
+package declare
+
+import (
+	"slices"
+	"strings"
+)
+
+// ProblemKind classifies a Problem. Later releases may add kinds.
+type ProblemKind string
+
+const (
+	// NoController means that a broker gets no heartbeats from an active controller.
+	NoController ProblemKind = "NoController"
+	// PartitionsOffline means that partitions have had no leader for several seconds.
+	PartitionsOffline ProblemKind = "PartitionsOffline"
+	// PartitionFailed means that a broker cannot open a partition that is assigned to it.
+	PartitionFailed ProblemKind = "PartitionFailed"
+	// CoordinatorOffline means that a coordinator partition is not served.
+	CoordinatorOffline ProblemKind = "CoordinatorOffline"
+	// PartitionDamaged means that stored data of a partition is corrupt or missing.
+	PartitionDamaged ProblemKind = "PartitionDamaged"
+	// StorageStalled means that a file operation has timed out.
+	StorageStalled ProblemKind = "StorageStalled"
+	// MountDead means that a mount is unusable until the broker restarts.
+	MountDead ProblemKind = "MountDead"
+	// VolumeFull means that a volume refuses records: it lacks free space or inodes, or a quota is
+	// exhausted.
+	VolumeFull ProblemKind = "VolumeFull"
+	// VolumeOffline means that a broker cannot use a volume.
+	VolumeOffline ProblemKind = "VolumeOffline"
+	// VolumeUnsafe means that a volume has failed a storage trial.
+	VolumeUnsafe ProblemKind = "VolumeUnsafe"
+	// ACLsStale means that a broker cannot confirm that its ACLs and users are current.
+	ACLsStale ProblemKind = "ACLsStale"
+	// ConnectionsWaiting means that a listener is at a connection limit, or cannot accept.
+	ConnectionsWaiting ProblemKind = "ConnectionsWaiting"
+	// BrokerFenced means that the active controller has fenced a broker.
+	BrokerFenced ProblemKind = "BrokerFenced"
+	// BrokerUnreachable means that a broker that is not fenced does not answer on its peer port.
+	BrokerUnreachable ProblemKind = "BrokerUnreachable"
+	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
+	RevocationPending ProblemKind = "RevocationPending"
+	// CertificateExpired means that a listener's TLS certificate has expired.
+	CertificateExpired ProblemKind = "CertificateExpired"
+	// TransactionHanging means that a transaction has been open for over an hour.
+	TransactionHanging ProblemKind = "TransactionHanging"
+	// TieringStopped means that topics are tiered, and a broker cannot use the remote store.
+	TieringStopped ProblemKind = "TieringStopped"
+	// RemoteRequestsFailing means that uploads, deletions or remote reads of a partition fail.
+	RemoteRequestsFailing ProblemKind = "RemoteRequestsFailing"
+	// MirrorStopped means that a mirror has failed, or has failed or blocked topics.
+	MirrorStopped ProblemKind = "MirrorStopped"
+	// MirrorStalled means that a mirror keeps failing to read its source or to store records.
+	MirrorStalled ProblemKind = "MirrorStalled"
+	// OtherProblem is described by its message alone.
+	OtherProblem ProblemKind = "Other"
+	// VolumeAlmostFull means that less than a tenth of a volume is free.
+	VolumeAlmostFull ProblemKind = "VolumeAlmostFull"
+	// CommitsSlow means that syncs on a volume take over a second on average.
+	CommitsSlow ProblemKind = "CommitsSlow"
+	// CompactionFailing means that a partition's last compaction failed or skipped batches.
+	CompactionFailing ProblemKind = "CompactionFailing"
+	// MoveFailing means that a partition cannot be moved to another volume.
+	MoveFailing ProblemKind = "MoveFailing"
+	// ConnectionsRefused means that an address exceeds its connection limit or quota.
+	ConnectionsRefused ProblemKind = "ConnectionsRefused"
+	// CertificateExpiring means that a listener's TLS certificate expires within seven days.
+	CertificateExpiring ProblemKind = "CertificateExpiring"
+	// TieringBehind means that a topic's uploads to the remote store lag.
+	TieringBehind ProblemKind = "TieringBehind"
+	// MirrorBehind means that a mirror is over five minutes behind its source.
+	MirrorBehind ProblemKind = "MirrorBehind"
+	// MirrorOffsetsStale means that a mirror does not import some group offsets.
+	MirrorOffsetsStale ProblemKind = "MirrorOffsetsStale"
+	// MirrorRecordsMissed means that a source has deleted records before they were copied.
+	MirrorRecordsMissed ProblemKind = "MirrorRecordsMissed"
+	// MirrorRecordsLeftBehind means that a source has records that a promoted topic lacks.
+	MirrorRecordsLeftBehind ProblemKind = "MirrorRecordsLeftBehind"
+	// MirrorEpochsLow means that the leader epochs for mirrored topics are running out.
+	MirrorEpochsLow ProblemKind = "MirrorEpochsLow"
+)
+
+// Severity says how urgent a problem is.
+type Severity string
+
+const (
+	// SeverityCritical is SeverityError with a critical alert.
+	SeverityCritical Severity = "critical"
+	// SeverityError makes `kaas status` fail and /healthz say "degraded".
+	SeverityError Severity = "error"
+	// SeverityWarning is listed everywhere, and changes neither.
+	SeverityWarning Severity = "warning"
+)
+
+// ProblemScope says how the reports of several brokers are merged and shown.
+type ProblemScope int
+
+const (
+	// ScopeBroker is shown with the broker that reports it.
+	ScopeBroker ProblemScope = iota
+	// ScopeCluster is shown without the broker.
+	ScopeCluster
+	// ScopeSubject is ScopeCluster, listed once for each volume or partition even if the brokers'
+	// messages differ, as in a path or a figure.
+	ScopeSubject
+)
+
+// ProblemClass is what all problems of one kind share.
+type ProblemClass struct {
+	Kind     ProblemKind
+	Severity Severity
+	Scope    ProblemScope
+	// Alert names the chart's alert rule, and the section of the runbook.
+	Alert string
+}
+
+var problemClasses = [...]ProblemClass{
+	{NoController, SeverityCritical, ScopeBroker, "KaasNoController"},
+	{PartitionsOffline, SeverityCritical, ScopeSubject, "KaasPartitionsWithoutLeader"},
+	{PartitionFailed, SeverityCritical, ScopeBroker, "KaasPartitionsWithoutLeader"},
+	{CoordinatorOffline, SeverityCritical, ScopeBroker, "KaasCoordinatorSlotsNotServed"},
+	{PartitionDamaged, SeverityCritical, ScopeSubject, "KaasPartitionDamaged"},
+	{StorageStalled, SeverityCritical, ScopeBroker, "KaasStorageStalled"},
+	{MountDead, SeverityCritical, ScopeBroker, "KaasStorageStalled"},
+	{VolumeFull, SeverityCritical, ScopeSubject, "KaasVolumeFull"},
+	{VolumeOffline, SeverityCritical, ScopeBroker, "KaasVolumeAway"},
+	{VolumeUnsafe, SeverityCritical, ScopeBroker, "KaasVolumeUnsafe"},
+	{ACLsStale, SeverityCritical, ScopeBroker, "KaasACLsStale"},
+	{ConnectionsWaiting, SeverityCritical, ScopeBroker, "KaasConnectionsWaiting"},
+	{BrokerFenced, SeverityError, ScopeCluster, "KaasBrokerGone"},
+	{BrokerUnreachable, SeverityError, ScopeBroker, "KaasProblem"},
+	{RevocationPending, SeverityError, ScopeCluster, "KaasRevocationPending"},
+	{CertificateExpired, SeverityError, ScopeBroker, "KaasCertificateExpiring"},
+	{TransactionHanging, SeverityError, ScopeBroker, "KaasTransactionHangs"},
+	{TieringStopped, SeverityError, ScopeBroker, "KaasTieringStopped"},
+	{RemoteRequestsFailing, SeverityError, ScopeBroker, "KaasRemoteRequestsFailing"},
+	{MirrorStopped, SeverityError, ScopeCluster, "KaasMirrorTopicsStopped"},
+	{MirrorStalled, SeverityError, ScopeCluster, "KaasMirrorStalled"},
+	{OtherProblem, SeverityError, ScopeBroker, "KaasProblem"},
+	{VolumeAlmostFull, SeverityWarning, ScopeSubject, "KaasVolumeAlmostFull"},
+	{CommitsSlow, SeverityWarning, ScopeSubject, "KaasCommitsSlow"},
+	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
+	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},
+	{TieringBehind, SeverityWarning, ScopeBroker, "KaasTieringBehind"},
+	{MirrorBehind, SeverityWarning, ScopeCluster, "KaasMirrorBehind"},
+	{MirrorOffsetsStale, SeverityWarning, ScopeCluster, "KaasMirrorOffsetsStale"},
+	{MirrorRecordsMissed, SeverityWarning, ScopeCluster, "KaasMirrorRecordsMissed"},
+	{MirrorRecordsLeftBehind, SeverityWarning, ScopeCluster, "KaasMirrorRecordsLeftBehind"},
+	{MirrorEpochsLow, SeverityWarning, ScopeCluster, "KaasProblem"},
+}
+
+// ProblemClasses lists the kinds of this release, the gravest first.
+func ProblemClasses() []ProblemClass { return slices.Clone(problemClasses[:]) }
+
+// Class returns the class of OtherProblem for a kind that this release does not know.
+func (k ProblemKind) Class() ProblemClass {
+	for _, class := range &problemClasses {
+		if class.Kind == k {
+			return class
+		}
+	}
+	return OtherProblem.Class()
+}
+
+// Condition is the type and the reason of the Kubernetes condition, and the reason of its events.
+func (c ProblemClass) Condition() string {
+	if c.Kind == OtherProblem {
+		return "OtherProblem"
+	}
+	return string(c.Kind)
+}
+
+// Runbook is the URL of the section that says what to do.
+func (c ProblemClass) Runbook() string {
+	return "https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#" + strings.ToLower(c.Alert)
+}
