@@ -41,6 +41,15 @@ func (p *Partition) Compact(ctx context.Context) error {
 	return err
 }
 
+// CompactionError returns why the last background compaction failed, or why the last compaction
+// kept a batch that it could not read. It is nil after a complete one, and without Config.Compact.
+func (p *Partition) CompactionError() error {
+	if err := p.uncompacted.Load(); err != nil && p.Config().Compact {
+		return *err
+	}
+	return nil
+}
+
 // compact runs one compaction on a goroutine that the partition's closing waits for, and waits for
 // it: at the end of ctx or of the leadership it ends within one file call. The caller holds the
 // volume's token.
@@ -110,6 +119,7 @@ type compactionRun struct {
 	cleaned    int64
 	memory     []byte // of the batch that was filtered last
 	named      bool   // a manifest with the outputs may be on the disk
+	damage     error  // the first batch with a wrong checksum, at its place in the outputs
 }
 
 func newCompactionRun(p *Partition, c compactionCandidate, generation uint32) *compactionRun {
@@ -132,6 +142,7 @@ func (r *compactionRun) carryOut(ctx context.Context) error {
 		}
 		return fmt.Errorf("compact %s: %w", r.p.label, asFull(err))
 	}
+	_ = r.p.failedRead(r.damage) // for Damage: the compaction itself has succeeded
 	return nil
 }
 
@@ -225,6 +236,7 @@ func (r *compactionRun) tellUnreadable() {
 		r.p.logger().Error().Err(stats.FirstUnreadable).Int64("batches", stats.Unreadable).Msg("compaction leaves batches as they are that cannot be read")
 	}
 	r.p.unreadable = stats.Unreadable
+	r.p.uncompacted.Store(&stats.FirstUnreadable)
 }
 
 // giveUp closes the outputs, and removes them unless a manifest may name them. A failure leaves

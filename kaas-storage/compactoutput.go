@@ -68,7 +68,11 @@ func (r *compactionRun) filterInto(ctx context.Context, group []*segment) error 
 
 func (r *compactionRun) filterBatch(b batch.Batch, out *outputWriter) error {
 	r.aborted.see(b)
+	unreadable := r.plan.Stats().Unreadable
 	result, err := r.plan.Filter(b, r.memory)
+	if r.damage == nil && r.plan.Stats().Unreadable > unreadable && !b.ValidCRC() {
+		r.damage = out.segment.wrongChecksum(out.segment.size, b) // the batch is copied as it is
+	}
 	switch {
 	case err != nil:
 		return err

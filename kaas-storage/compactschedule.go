@@ -85,6 +85,9 @@ func (e *Engine) compactDue(c *compactions, partitions []*Partition) {
 			e.compactionFailed(p, err)
 		} else if worth {
 			all = append(all, due{p, candidate})
+		} else if _, failed := c.failing[p]; failed { // and has nothing to do any more
+			delete(c.failing, p)
+			p.uncompacted.Store(nil)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b due) int {
@@ -127,6 +130,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	if errors.Is(err, errInputsGone) || p.Err() != nil || errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) {
 		return
 	}
+	p.uncompacted.Store(&err)
 	failure, again := p.volume.compactions.failing[p]
 	if !again {
 		p.logger().Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")

@@ -29,11 +29,12 @@ type Partition struct {
 
 	essential bool // see TakeOptions.Essential
 
-	journaling journaling
-	mirror     mirroring
-	tier       tiering
-	damage     atomic.Pointer[CorruptionError] // the first that a read has found
-	repaired   *Repair
+	journaling  journaling
+	mirror      mirroring
+	tier        tiering
+	damage      atomic.Pointer[CorruptionError] // the first that a read or a compaction has found
+	uncompacted atomic.Pointer[error]           // see CompactionError
+	repaired    *Repair
 
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]

@@ -12,8 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Damage returns the first *CorruptionError that a read of this leadership has found, or nil.
-// Appends and reads of other offsets continue.
+// Damage returns the first *CorruptionError that a read or a compaction of this leadership has
+// found, or nil. Appends and reads of other offsets continue.
 func (p *Partition) Damage() error {
 	if found := p.damage.Load(); found != nil {
 		return found

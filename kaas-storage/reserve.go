@@ -44,11 +44,28 @@ type reserve struct {
 	unfinished time.Time // since when the file is shorter than it should be
 }
 
+// VolumeFullError says why a volume refuses writes. It matches ErrStorageFull.
+type VolumeFullError struct {
+	Volume string
+	// Reason has the volume as its subject: "has reached its minimum of 1 GB of free space".
+	Reason string
+}
+
+func (e *VolumeFullError) Error() string {
+	return fmt.Sprintf("%v: volume %s %s", ErrStorageFull, e.Volume, e.Reason)
+}
+
+func (*VolumeFullError) Unwrap() error { return ErrStorageFull }
+
+func (v *Volume) fullf(format string, arguments ...any) error {
+	return &VolumeFullError{Volume: v.id, Reason: fmt.Sprintf(format, arguments...)}
+}
+
 // Full reports whether the volume refuses appends; see FullError.
 func (v *Volume) Full() bool { return v.reserve.full.Load() != nil }
 
-// FullError returns nil while the volume takes appends. Otherwise the error matches ErrStorageFull,
-// and names the volume and the cause: free bytes, free inodes, or a write that was refused, as by a
+// FullError returns nil while the volume takes appends. Otherwise the error is a
+// *VolumeFullError with the cause: free bytes, free inodes, or a write that was refused, as by a
 // quota. It makes no file call; Refresh brings it up to date.
 func (v *Volume) FullError() error {
 	if err := v.reserve.full.Load(); err != nil {
@@ -102,7 +119,7 @@ func (v *Volume) noteRefusal(cause error) {
 func (v *Volume) markRefused(cause error) {
 	var errno syscall.Errno
 	errors.As(cause, &errno)
-	err := fmt.Errorf("%w: volume %s has refused a write (%s): check its free space and its quota", ErrStorageFull, v.id, errno.Error())
+	err := v.fullf("has refused a write (%s): check its free space and its quota", errno.Error())
 	v.reserve.refused.Store(true)
 	v.reserve.full.Store(&err)
 }
@@ -144,7 +161,7 @@ func (v *Volume) Refresh() error {
 		if m.inodes < inodes {
 			wanted = fmt.Sprint(inodes, " free inodes")
 		}
-		if err := fmt.Errorf("%w: volume %s takes writes again from %s", ErrStorageFull, v.id, wanted); !v.reserve.refused.Load() {
+		if err := v.fullf("takes writes again from %s", wanted); !v.reserve.refused.Load() {
 			v.reserve.full.Store(&err)
 		}
 		return nil
@@ -182,7 +199,7 @@ func (v *Volume) reopen(root vfs.Dir, m *measurement) error {
 		r.full.Store(nil)
 		return nil
 	case !whole && m.usage.Free-wanted < r.size-entry.Size:
-		err := fmt.Errorf("%w: volume %s has no free space for its reserve of %s", ErrStorageFull, v.id, printable.Bytes(r.size))
+		err := v.fullf("has no free space for its reserve of %s", printable.Bytes(r.size))
 		r.full.CompareAndSwap(nil, &err)
 		return nil
 	case time.Now().Before(r.retryAt), time.Since(r.unfinished) < reserveWriteTime:

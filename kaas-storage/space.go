@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"fmt"
 	"math"
 	"sync/atomic"
 
@@ -174,7 +173,7 @@ func (v *Volume) admit(size, tail int64, essential bool) error {
 	// Other brokers have queued appends too, which no measurement shows. And a slow checkpoint must
 	// not let a tail outgrow the space for its copy.
 	if queued := v.space.admitted.Load() - v.space.written.Load(); bytes-2*queued < m.floor-m.margin/2 || tail > bytes/2 {
-		return fmt.Errorf("%w: volume %s has little free space, and earlier writes must finish first", ErrStorageFull, v.id)
+		return v.fullf("has little free space, and earlier writes must finish first")
 	}
 	return nil
 }
@@ -191,7 +190,7 @@ func (v *Volume) AdmitPartitions(n int) error {
 		bytes, inodes, m = v.space.left()
 	}
 	if n > 0 && (bytes-files*fileBlock < m.margin || inodes-files < m.inodeMargin) {
-		return fmt.Errorf("%w: volume %s has too few free bytes or inodes for %d new partitions", ErrStorageFull, v.id, n)
+		return v.fullf("has too few free bytes or inodes for %d new partitions", n)
 	}
 	v.space.chargeFiles(files)
 	return nil
@@ -201,9 +200,9 @@ func (v *Volume) AdmitPartitions(n int) error {
 func (v *Volume) shortage(bytes, inodes int64, m *measurement) error {
 	switch {
 	case bytes < m.floor:
-		return fmt.Errorf("%w: volume %s has reached its minimum of %s of free space", ErrStorageFull, v.id, printable.Bytes(m.floor))
+		return v.fullf("has reached its minimum of %s of free space", printable.Bytes(m.floor))
 	case inodes < m.inodeMargin:
-		return fmt.Errorf("%w: volume %s has reached its minimum of %d free inodes", ErrStorageFull, v.id, m.inodeMargin)
+		return v.fullf("has reached its minimum of %d free inodes", m.inodeMargin)
 	}
 	return nil
 }
