@@ -23,6 +23,7 @@ type listener struct {
 	certificates *certificates // nil on plaintext
 	rate         *rate.Limiter
 	bound        net.Listener
+	overload     overloadLog
 
 	acceptTrouble sometimes
 	fullTrouble   sometimes
@@ -64,6 +65,7 @@ func (l *listener) accept(ctx, serving context.Context) {
 		if ctx.Err() != nil || errors.Is(err, net.ErrClosed) {
 			return
 		}
+		l.overload.failed(err)
 		pause = min(max(2*pause, acceptPauseFirst), acceptPauseMax)
 		if skipped, ok := l.acceptTrouble.allow(time.Now()); ok {
 			l.server.config.Logger.Error().Err(err).Str("listener", l.config.Name).Dur("retry", pause).
@@ -82,10 +84,12 @@ func (l *listener) take(ctx, serving context.Context, transport net.Conn) {
 	address := addressOf(transport.RemoteAddr())
 	if quotas := l.server.config.Quotas; quotas != nil && address.IsValid() && !quotas.Connect(address) {
 		transport.Close()
+		l.overload.refused()
 		l.server.meters.turnedAway(ctx, l.config.Name, "quota")
 		return
 	}
 	err := l.server.admission.admit(ctx, l, address)
+	l.overload.setWaiting(false)
 	if err == nil {
 		if l.server.adopt(serving, l, transport, address) {
 			return
@@ -96,6 +100,7 @@ func (l *listener) take(ctx, serving context.Context, transport net.Conn) {
 	if !errors.Is(err, errTooManyOfIP) {
 		return // the server stops
 	}
+	l.overload.refused()
 	l.server.meters.turnedAway(ctx, l.config.Name, "address")
 	if skipped, ok := l.ipTrouble.allow(time.Now()); ok {
 		l.server.config.Logger.Warn().Str("listener", l.config.Name).Str("address", address.String()).
@@ -105,6 +110,7 @@ func (l *listener) take(ctx, serving context.Context, transport net.Conn) {
 
 // full notes that accepting waits for a connection to end.
 func (l *listener) full() {
+	l.overload.setWaiting(true)
 	if skipped, ok := l.fullTrouble.allow(time.Now()); ok {
 		l.server.config.Logger.Warn().Str("listener", l.config.Name).Int("left_out", skipped).
 			Msg("as many connections as allowed: new ones wait")
