@@ -54,6 +54,18 @@ func (c *Coordinator) Census(maxOffsets int) Census {
 	return census
 }
 
+// OldestTransaction is Census.OldestTransaction, without the cost of counting groups.
+func (c *Coordinator) OldestTransaction() time.Duration {
+	census, now := Census{Transactions: map[txn.State]int{}}, c.options.Clock.Now()
+	for _, led := range c.all() {
+		if led.enter() == nil {
+			census.addTransactions(led, now)
+			led.Unlock()
+		}
+	}
+	return census.OldestTransaction
+}
+
 // addTransactions needs the slot's lock.
 func (c *Census) addTransactions(led *leadership, now time.Time) {
 	for _, t := range led.transactions {
