@@ -16,13 +16,14 @@ func (b *Broker) statusPageHandler() http.Handler {
 	return b.statusPage
 }
 
-// runStatusPage logs new problems, and supplies the page with data if it is on, until ctx ends.
+// runStatusPage samples and logs problems, and supplies the page with data, until ctx ends.
 func (b *Broker) runStatusPage(ctx context.Context) error {
-	var page sync.WaitGroup
+	var work sync.WaitGroup
+	work.Go(func() { b.observed.Sample(ctx) })
 	if !b.statusPage.Off {
-		page.Go(func() { b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient) })
+		work.Go(func() { b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient) })
 	}
 	b.observed.Problems.Log(ctx, b.log)
-	page.Wait()
+	work.Wait()
 	return nil
 }

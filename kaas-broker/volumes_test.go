@@ -28,6 +28,9 @@ func TestMissingVolume(t *testing.T) {
 	})
 	serve(t, b)
 	awaitReady(t, b)
+	for ctx := within(t); len(b.Report().VolumesAway) == 0 && ctx.Err() == nil; { // until the first attempt to open it
+		time.Sleep(time.Millisecond)
+	}
 	if r := b.Report(); r.Status != "degraded" || len(r.VolumesAway) != 1 || r.VolumesAway[0].Volume != "bulk" || r.VolumesAway[0].Path != "/vols/bulk" {
 		t.Errorf("without the volume: %+v", r)
 	}

@@ -7,6 +7,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -65,10 +66,12 @@ func (w waitingBroker) awaitSpace(ctx context.Context) error {
 // Report does not say "failed": a restart would not help.
 func (w waitingBroker) Report() health.Report {
 	c := w.options.Config
-	return health.Report{
-		Status: "degraded", Version: w.options.Version, Mode: string(c.Mode), BrokerID: c.BrokerID,
+	r := health.Report{
+		Version: w.options.Version, Mode: string(c.Mode), BrokerID: c.BrokerID,
 		UptimeMs: time.Since(w.started).Milliseconds(), StorageFull: true, Problems: []string{w.reason.Error()},
 	}
+	r.SetProblems([]declare.Problem{{Kind: declare.VolumeFull, Message: w.reason.Error()}})
+	return r
 }
 
 func (w waitingBroker) Ready() error { return w.reason }

@@ -66,8 +66,8 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		case err != nil:
 		case asksOnlyFor(request, softdelete.ListKey):
 			entries, err = h.softDeletedEntry(r.Conn)
-		case asksOnlyFor(request, problems.Key):
-			entries, err = h.problemsEntry(r.Conn)
+		case asksOnlyFor(request, problems.Key), asksOnlyFor(request, problems.KeyWithWarnings):
+			entries, err = h.problemsEntry(r.Conn, wanted.ConfigNames[0])
 		}
 		if repeats > maxRepeats {
 			entries, err = nil, refuse(kerr.InvalidRequest, "the request repeats too many resources")

@@ -42,6 +42,7 @@ func (h *Handlers) describeLogDirs(ctx context.Context, r *protocol.Request, req
 		tiersizes.Put(&response.UnknownTags, h.tierSizes(request))
 		return response, nil
 	}
+	h.Volumes.AwaitOpening(ctx) // the response could only call them offline
 	dirs := h.logDirs()
 	for _, held := range h.measure(ctx, h.askedFor(request), dirs) {
 		dirs.add(held)

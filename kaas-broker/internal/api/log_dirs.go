@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"path/filepath"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -19,6 +20,8 @@ type Volumes interface {
 	// Volume returns an open volume without waiting for it. Errors: volumes.ErrUnknown,
 	// volumes.ErrAway.
 	Volume(name string) (*storage.Volume, error)
+	// AwaitOpening waits briefly for the volumes that a broker opens after its start.
+	AwaitOpening(context.Context)
 }
 
 // Moves are the partitions that this broker moves to other volumes. See ownership.Manager.

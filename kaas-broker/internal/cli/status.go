@@ -16,7 +16,7 @@ func statusCommand(p *Process) *cobra.Command {
 
 Problems are a missing controller, brokers that are fenced or do not answer, partitions without a leader or with
 replicas out of sync, and volumes that are offline or full. Warnings do not change the exit code.
-Against kaas it shows the shared volumes by name, damaged partitions, and the other problems that brokers report;
+Against kaas it shows the shared volumes by name, and every problem and warning that the brokers list;
 against Apache Kafka, each broker's log directories.
 
 Exit codes: 0 no problems; 1 problems, or no broker answers; 2 wrong usage.`,
@@ -67,7 +67,7 @@ func writeStatus(p *page, s admin.Status) {
 	for _, problem := range s.Problems {
 		p.linef("Problem: %s", problem)
 	}
-	if s.Healthy {
+	if s.AllClear() {
 		p.linef("No problems.")
 	}
 }

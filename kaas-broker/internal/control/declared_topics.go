@@ -96,7 +96,7 @@ func (t DeclaredTopics) Move(ctx context.Context, topic *assignment.Topic, volum
 		t.logChange(objectOf(topic), "MoveTopic", topic.Name, "volume="+volume, err)
 	}
 	if errors.Is(err, volumes.ErrUnknown) || errors.Is(err, metastore.ErrCordoned) {
-		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		return declare.Refuse(err)
 	}
 	return classify(err)
 }
@@ -119,7 +119,7 @@ func classify(err error) error {
 	case errors.Is(err, metastore.ErrUnknownTopic):
 		return fmt.Errorf("%w: %w", ErrNoTopic, err)
 	case slices.ContainsFunc(refusals, func(refusal error) bool { return errors.Is(err, refusal) }):
-		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		return declare.Refuse(err)
 	}
 	return err
 }

@@ -60,7 +60,7 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 		err = scram.Check(d.Password.Mechanism, d.Password.Verifier)
 	}
 	if err != nil {
-		return "", fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		return "", declare.Refuse(err)
 	}
 	err = u.batcher.change(ctx, func(next *policy.Policy) error {
 		err := next.Declare(d.Name, policy.Declaration{
@@ -81,7 +81,7 @@ func (u *DeclaredUsers) Declare(ctx context.Context, d declare.DeclaredUser) (pr
 		err = u.awaitConfirmed(ctx)
 	}
 	if errors.Is(err, policy.ErrDeclaredTwice) || errors.Is(err, policy.ErrTooLarge) {
-		err = fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		err = declare.Refuse(err)
 	}
 	return user.Principal, err
 }

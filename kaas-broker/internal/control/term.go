@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
@@ -185,7 +184,7 @@ func (t *Term) Node() Node { return t.controller.node }
 // RemoveBroker forgets a dead broker. The error wraps declare.ErrRefused.
 func (t *Term) RemoveBroker(node int32) error {
 	if err := t.brokers.Remove(node); err != nil {
-		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		return declare.Refuse(err)
 	}
 	return nil
 }

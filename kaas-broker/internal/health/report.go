@@ -1,12 +1,15 @@
 package health
 
+import "github.com/kaas-rs/kaas/kaas-controller/declare"
+
 // The field comments in this file are published in docs/reference/health.md.
 
 // Report is the body of /healthz. Pointers are null while there is no measurement.
 type Report struct {
-	// "ok"; "degraded" if a partition has failed or is damaged, a volume is offline, unsafe or full,
-	// or there are problems; "failed" if the broker needs a restart.
+	// "ok"; "degraded" if problem_list has more than warnings; "failed" if the broker needs a restart.
 	Status string `json:"status"`
+	// All problems and warnings that this broker knows of.
+	ProblemList []Problem `json:"problem_list"`
 	// Version of kaas.
 	Version string `json:"version"`
 	// "dev" in memory, "single" alone on a data directory, or "cluster".
@@ -78,12 +81,37 @@ type Report struct {
 	VolumesAway []AwayVolume `json:"volumes_away"`
 	// The file system of each volume and of the cluster directory.
 	FileSystems []FileSystem `json:"file_systems"`
-	// Other faults, such as stale ACLs, invalid topic manifests and unreadable coordinator records.
+	// The messages of problem_list that have no field of their own, without warnings.
 	Problems []string `json:"problems"`
 	// Number of batches whose records were decoded, by call site.
 	RecordDecodes map[string]int64 `json:"codec_record_decode"`
 	// Number of batches that were re-encoded, by call site.
 	BatchReencodes map[string]int64 `json:"codec_batch_reencode"`
+}
+
+// Problem is an entry of the broker's list of problems.
+type Problem struct {
+	// Kind of the problem, such as "VolumeFull". Later releases may add kinds.
+	Kind string `json:"kind"`
+	// "critical", "error" or "warning".
+	Severity string `json:"severity"`
+	// The fault and the next step.
+	Message string `json:"message"`
+	// URL of the runbook's section.
+	Runbook string `json:"runbook"`
+}
+
+// SetProblems sets ProblemList, and the Status that follows from it.
+func (r *Report) SetProblems(all []declare.Problem) {
+	r.Status, r.ProblemList = "ok", make([]Problem, len(all))
+	for i, p := range all {
+		r.ProblemList[i] = Problem{string(p.Kind), string(p.Severity()), p.Message, p.Kind.Class().Runbook()}
+		if p.Kind == declare.MountDead { // a restart cures no other kind
+			r.Status = StatusFailed
+		} else if p.Severity() != declare.SeverityWarning && r.Status != StatusFailed {
+			r.Status = "degraded"
+		}
+	}
 }
 
 // FailedPartition is a partition that cannot be served.

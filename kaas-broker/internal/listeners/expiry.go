@@ -19,10 +19,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-const expiryInterval = time.Minute
+const (
+	expiryInterval = time.Minute
+	expiryWarning  = 7 * 24 * time.Hour // as in the alert KaasCertificateExpiring
+)
 
-// WatchExpiry measures when the listeners' certificates expire, and reports the expired ones, until
-// ctx ends. provider may be nil.
+// WatchExpiry measures when the listeners' certificates expire, and reports those that have or soon
+// will, until ctx ends. provider may be nil.
 func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.MeterProvider, report func([]declare.Problem)) error {
 	all = slices.DeleteFunc(slices.Clone(all), func(l config.Listener) bool { return l.TLS == nil })
 	if provider == nil {
@@ -42,9 +45,8 @@ func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.Met
 				expiries[i] = expiry
 				gauge.Record(ctx, expiry.Unix(), metric.WithAttributes(attribute.String("listener", l.Name)))
 			}
-			if !expiries[i].IsZero() && time.Now().After(expiries[i]) {
-				problems = append(problems, declare.Problem{Message: fmt.Sprintf(
-					"the TLS certificate of listener %s expired at %s, so clients cannot connect; renew it", l.Name, expiries[i].UTC().Format(time.RFC3339))})
+			if !expiries[i].IsZero() && time.Until(expiries[i]) < expiryWarning {
+				problems = append(problems, expiryProblem(l.Name, expiries[i]))
 			}
 		}
 		report(problems)
@@ -52,6 +54,14 @@ func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.Met
 			return nil //nolint:nilerr // the end of ctx is no failure
 		}
 	}
+}
+
+func expiryProblem(listener string, expiry time.Time) declare.Problem {
+	kind, format := declare.CertificateExpiring, "the TLS certificate of listener %s expires at %s; renew it"
+	if time.Now().After(expiry) {
+		kind, format = declare.CertificateExpired, "the TLS certificate of listener %s expired at %s, so clients cannot connect; renew it"
+	}
+	return declare.Problem{Kind: kind, Message: fmt.Sprintf(format, listener, expiry.UTC().Format(time.RFC3339))}
 }
 
 // readExpiry returns the earliest expiry in a listener's chain. A root does not count, because

@@ -64,16 +64,16 @@ func TestExpiryIsMeasuredAndReported(t *testing.T) {
 		var problems atomic.Pointer[[]declare.Problem]
 		go listeners.WatchExpiry(t.Context(), all, measured, func(p []declare.Problem) { problems.Store(&p) })
 
-		first, second := time.Now().Add(15*time.Minute), time.Now().Add(time.Hour)
+		first, second := time.Now().Add(15*time.Minute), time.Now().Add(8*24*time.Hour)
 		for _, step := range []struct {
 			when    string
 			content []byte
 			expiry  time.Time
-			expired int
+			want    string
 		}{
-			{"valid", certificateUntil(t, first), first, 0},
-			{"expired, and replaced by an unusable file", []byte("nonsense"), first, 1},
-			{"renewed", certificateUntil(t, second), second, 0},
+			{"valid", certificateUntil(t, first), first, "CertificateExpiring: the TLS certificate of listener SSL expires"},
+			{"expired, and replaced by an unusable file", []byte("nonsense"), first, "CertificateExpired: the TLS certificate of listener SSL expired"},
+			{"renewed", certificateUntil(t, second), second, ""},
 		} {
 			synctest.Wait()
 			if err := os.WriteFile(file, step.content, 0o600); err != nil {
@@ -84,7 +84,12 @@ func TestExpiryIsMeasuredAndReported(t *testing.T) {
 			if got := measured.value.Load(); got != step.expiry.Unix() {
 				t.Errorf("%s: measured %d, want %d", step.when, got, step.expiry.Unix())
 			}
-			if got := *problems.Load(); len(got) != step.expired || len(got) > 0 && !strings.Contains(got[0].Message, "listener SSL expired") {
+			got := ""
+			for _, p := range *problems.Load() {
+				text, _, _ := strings.Cut(p.Message, " at ")
+				got += string(p.Kind) + ": " + text
+			}
+			if got != step.want {
 				t.Errorf("%s: the problems are %+v", step.when, got)
 			}
 		}

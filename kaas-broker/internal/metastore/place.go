@@ -2,18 +2,18 @@ package metastore
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // eligible names the volumes that new partitions of a topic with this configuration can be made on.
 func (s *Store) eligible(config map[string]string) ([]string, error) {
 	names, err := affinity.Of(config).Eligible(s.options.Volumes.Members())
 	if err != nil {
-		return nil, fmt.Errorf("%w: %w", ErrInvalidVolumeBinding, err)
+		return nil, &declare.ReasonError{Sentinel: ErrInvalidVolumeBinding, Reason: err}
 	}
 	return names, nil
 }

@@ -34,7 +34,7 @@ func (g *Manager) Declare(ctx context.Context, d declare.DeclaredMirror) error {
 	}
 	_, temporary := errors.AsType[temporaryError](err)
 	if errors.Is(err, kerr.InvalidConfig) && !temporary || errors.Is(err, policy.ErrTooLarge) {
-		return fmt.Errorf("%w: %w", declare.ErrRefused, err)
+		return declare.Refuse(err)
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package observe
 
 import (
+	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -15,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/traffic"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -36,7 +38,11 @@ type Broker struct {
 	Throttle   *throttle.Throttle
 	Traffic    *traffic.Topics
 	Tripwires  *batch.Tripwires
+	Server     *protocol.Server
 	Problems   *problems.Board
+
+	grace   gracePeriods
+	sampled atomic.Pointer[findings] // see Sample
 }
 
 // partitionHealth counts all assigned partitions and slots, including those that the manager has not

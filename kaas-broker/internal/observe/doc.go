@@ -1,8 +1,9 @@
-// Package observe shows the state of a broker: metrics, trace ids in the log, the body of /healthz
-// and the answer of /readyz.
+// Package observe shows the state of a broker: its problems, metrics, trace ids in the log, the
+// body of /healthz and the answer of /readyz.
 //
 // It reads memory only, and takes no lock that is held during a file operation. A file server that
-// hangs must not take the metrics away when they are needed most.
+// hangs must not take the metrics away when they are needed most. Only [Broker.Sample] uses
+// the network.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //

@@ -9,7 +9,6 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/ownership"
-	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // maxGroupOffsets bounds the series of committed offsets of one broker. A group has one for each
@@ -25,7 +24,7 @@ type Gauges struct {
 	brokers, topics, allPartitions, leaderless        metric.Int64Observable
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
 	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
-	controllerChanges, damaged, revocations           metric.Int64Observable
+	controllerChanges, damaged, revocations, problems metric.Int64Observable
 	remoteSize, copyLag, remoteOwner                  metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
@@ -62,6 +61,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		into                    *metric.Int64Observable
 		name, unit, description string
 	}{
+		{&g.problems, "kaas.problems", "{problem}", "Problems that this broker lists, by kind and severity. Several brokers may list the same one."},
 		{&g.controller, "kaas.controller", "", "1 on the active controller, 0 on the other brokers."},
 		{&g.partitions, "kaas.partitions", "{partition}", "Partitions assigned to this broker, by state: led, recovering (being taken over) or failed."},
 		{&g.slots, "kaas.coordinator.slots", "{slot}", "Coordinator partitions (slots) assigned to this broker, by state: led, recovering or failed."},
@@ -157,7 +157,6 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	health := g.broker.partitionHealth()
 	g.observeCounts(o, g.partitions, health.Counts)
 	g.observeCounts(o, g.slots, health.Slots)
-	o.ObserveInt64(g.stalled, oneIf(health.Stalled))
 	o.ObserveFloat64(g.aclsAge, g.broker.Cluster.PolicyAge().Seconds())
 	controller := g.broker.Cluster.IsController()
 	o.ObserveInt64(g.controller, oneIf(controller))
@@ -193,33 +192,11 @@ func (g *Gauges) observeCounts(o metric.Observer, gauge metric.Int64Observable, 
 	}
 }
 
-func (g *Gauges) observeProblems(o metric.Observer) {
-	var offline, all, pending int64
-	for _, p := range g.broker.Problems.List() {
-		pending |= oneIf(p.Kind == declare.RevocationPending)
-		if p.Kind == declare.PartitionDamaged {
-			offline, all = offline+oneIf(p.Offline), all+1
-		}
-	}
-	o.ObserveInt64(g.revocations, pending)
-	o.ObserveInt64(g.damaged, offline, attributes(attribute.String("state", "offline")))
-	o.ObserveInt64(g.damaged, all-offline, attributes(attribute.String("state", "serving")))
-}
-
 func (g *Gauges) observeVolumes(o metric.Observer) {
 	for _, v := range g.broker.Stores.Online() {
 		of, usage := attributes(attribute.String("volume", v.ID())), v.Usage()
 		o.ObserveInt64(g.volumeTotal, usage.Total, of)
 		o.ObserveInt64(g.volumeUsable, usage.Free, of)
-		o.ObserveInt64(g.volumeFull, oneIf(v.Full()), of)
-	}
-	pool := g.broker.Stores.Volumes
-	for _, m := range pool.Members() {
-		_, err := pool.Volume(m.Name)
-		o.ObserveInt64(g.volumeAway, oneIf(err != nil), attributes(attribute.String("volume", m.Name)))
-	}
-	for name, unsafe := range g.broker.Cluster.Trials().Verdicts() {
-		o.ObserveInt64(g.volumeUnsafe, oneIf(unsafe), attributes(attribute.String("volume", name)))
 	}
 }
 

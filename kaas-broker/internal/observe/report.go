@@ -1,8 +1,6 @@
 package observe
 
 import (
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
@@ -17,7 +15,6 @@ func (b *Broker) Report() health.Report {
 	partitions := b.partitionHealth()
 	id, controller := b.Config.BrokerID, b.Cluster.View().Controller()
 	r := health.Report{
-		Status:               "ok",
 		Version:              b.Version,
 		Mode:                 string(b.Config.Mode),
 		ClusterID:            b.Stores.Cluster.ClusterID(),
@@ -49,25 +46,24 @@ func (b *Broker) Report() health.Report {
 	if session, has := b.Cluster.Session(); has {
 		reportSession(&r, session)
 	}
-	for _, f := range slices.Concat(partitions.Failed, partitions.Slots.Failed) {
-		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition(f))
+	for _, f := range b.failures(&partitions) {
+		r.PartitionsFailed = append(r.PartitionsFailed, health.FailedPartition{Partition: f.Partition, Reason: f.Reason})
 	}
 	r.ACLsAgeMs = b.Cluster.PolicyAge().Milliseconds()
 	b.reportProblems(&r)
 	for site, counts := range b.Tripwires.Snapshot() {
 		addCounts(&r, site, counts)
 	}
-	if len(r.PartitionsFailed)+len(r.PartitionsDamaged)+len(r.VolumesAway)+len(r.VolumesUnsafe)+len(r.Problems) > 0 || r.StorageFull {
-		r.Status = "degraded"
-	}
 	if err := b.Stores.DeadMount(); err != nil {
-		r.Status, r.DeadMount = health.StatusFailed, err.Error()
+		r.DeadMount = err.Error()
 	}
 	return r
 }
 
 func (b *Broker) reportProblems(r *health.Report) {
-	for _, p := range b.Problems.List() {
+	all := b.Problems.List()
+	r.SetProblems(all)
+	for _, p := range all {
 		switch p.Kind {
 		case declare.VolumeFull:
 			r.StorageFull = true
@@ -76,8 +72,12 @@ func (b *Broker) reportProblems(r *health.Report) {
 			r.PartitionsDamaged = append(r.PartitionsDamaged, health.DamagedPartition{
 				Topic: p.Topic, Partition: p.Partition, Offline: p.Offline, Reason: p.Message,
 			})
+		case declare.PartitionFailed, declare.StorageStalled, declare.MountDead, declare.VolumeOffline, declare.VolumeUnsafe:
+			// Report has filled their own keys.
 		default:
-			r.Problems = append(r.Problems, p.Message)
+			if !p.Warning {
+				r.Problems = append(r.Problems, p.Message)
+			}
 		}
 	}
 }
@@ -95,18 +95,6 @@ func (b *Broker) reportFormat(r *health.Report) {
 	r.FormatLevel, r.FormatLevelSupported, r.FormatLevelNote = int(level), int(clusterdir.MaxLevel()), b.Format.Note()
 }
 
-// StalePolicy is the age of the policy from which /healthz reports a problem. It is longer than an
-// election of the controller, and well within the minute in which changes name a fenced broker.
-const StalePolicy = 10 * time.Second
-
-func policyProblems(age time.Duration) []string {
-	if age < StalePolicy {
-		return nil
-	}
-	return []string{fmt.Sprintf("ACLs and users have not been refreshed for %v, and may be out of date: "+
-		"this broker cannot read the cluster directory", age.Round(time.Second))}
-}
-
 func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
 	all := []health.UnsafeVolume{}
 	for _, f := range b.Cluster.Trials().Failures() {
@@ -120,7 +108,7 @@ func (b *Broker) volumesUnsafe() []health.UnsafeVolume {
 func (b *Broker) volumesAway() []health.AwayVolume {
 	away := []health.AwayVolume{}
 	for _, m := range b.Stores.Volumes.Members() {
-		if _, err := b.Stores.Volumes.Volume(m.Name); err != nil {
+		if _, err := b.Stores.Volumes.Volume(m.Name); err != nil && !b.Stores.Volumes.Opening(err) {
 			away = append(away, health.AwayVolume{Volume: m.Name, Path: m.Path, Reason: err.Error()})
 		}
 	}

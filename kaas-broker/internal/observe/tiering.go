@@ -2,7 +2,6 @@ package observe
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -13,15 +12,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/tiersizes"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-)
-
-const (
-	// TieringStopped begins the message of a broker that may not upload.
-	TieringStopped = "tiered storage has stopped: "
-	// TieringFails begins the message of a partition whose uploads, deletions or remote reads fail.
-	TieringFails = "tiered storage fails for partition "
-
-	maxTieringFailures = 10 // a full store fails every topic
 )
 
 // tieredTopics sums the tiered partitions that this broker leads, by topic.
@@ -51,23 +41,23 @@ func (b *Broker) reportTiering(r *health.Report) {
 
 // tieringFailures names one failing partition for each topic. Engine.RemoteError would not do: any
 // successful request clears it, and its text can name a topic that the client may not describe.
-func (b *Broker) tieringFailures() (all []declare.Problem) {
+func (b *Broker) tieringFailures() (all findings) {
 	for _, led := range b.Partitions.Leading() {
 		if err := led.Partition.RemoteError(); err != nil {
 			cause := strings.ReplaceAll(err.Error(), "\n", "; ")
-			all = append(all, declare.Problem{Topic: led.Topic, Message: fmt.Sprintf("%s%s-%d: %s", TieringFails, led.Topic, led.Index, cause)})
+			all.topicf(declare.RemoteRequestsFailing, led.Topic, "tiered storage fails for partition %s-%d: %s", led.Topic, led.Index, cause)
 		}
 	}
 	slices.SortFunc(all, func(a, b declare.Problem) int {
 		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Message, b.Message))
 	})
 	all = slices.CompactFunc(all, func(a, b declare.Problem) bool { return a.Topic == b.Topic })
-	return all[:min(len(all), maxTieringFailures)]
+	return all[:min(len(all), maxListed)]
 }
 
 // tieringProblems reports a store that this broker cannot use, unless no topic needs it. With a
 // usable store it reports the partitions that fail.
-func (b *Broker) tieringProblems() []declare.Problem {
+func (b *Broker) tieringProblems() findings {
 	var reason string
 	switch state, err := b.RemoteOwner.Status(); {
 	case b.Config.RemoteStorage.URL == "":
@@ -79,7 +69,7 @@ func (b *Broker) tieringProblems() []declare.Problem {
 	}
 	for _, topic := range b.Catalog.Snapshot().Topics() {
 		if topic.Effective.Remote.Enabled {
-			return []declare.Problem{{Message: TieringStopped + reason}}
+			return findings{{Kind: declare.TieringStopped, Message: "tiered storage has stopped: " + reason}}
 		}
 	}
 	return nil

@@ -41,6 +41,8 @@ type Counts struct {
 type Failure struct {
 	Partition string
 	Reason    string
+	Key       assignment.Key
+	Err       error
 }
 
 // Health looks at every partition.
@@ -102,7 +104,7 @@ func (c *Counts) add(e *entry) {
 	case errors.Is(e.failure, storage.ErrClosed): // on its way to another volume
 		c.Recovering++
 	case e.failure != nil:
-		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error()})
+		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error(), Key: e.key, Err: e.failure})
 	case e.partition == nil:
 		c.Recovering++
 	default:

@@ -6,6 +6,7 @@ package problems
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"sync"
@@ -17,11 +18,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// Key is a broker setting that is described only to a client that asks for nothing else, with
-// DescribeConfigs v4 or later. Its value is a JSON array of that broker's declare.Problem.
-const Key = "kaas.problems"
+// These broker settings are described only to a client that asks for nothing else, with
+// DescribeConfigs v4 or later. Each value is a JSON array of that broker's declare.Problem.
+const (
+	// KeyWithWarnings lists all of them.
+	KeyWithWarnings = "kaas.problems.all"
+	// Key leaves out the warnings, for which `kaas status` of v0.0.4 would fail.
+	Key = "kaas.problems"
+)
 
-// logInterval is how often Log looks for changes.
+// logInterval is how often Log looks for changes. That also starts the grace periods of the finder.
 const logInterval = time.Second
 
 // Board lists the problems of one broker. It is safe for concurrent use, and never waits for storage.
@@ -64,6 +70,7 @@ func (b *Board) List() []declare.Problem {
 	for i := range all {
 		p := &all[i]
 		p.Kind, p.Broker, p.Message = cmp.Or(p.Kind, declare.OtherProblem), b.node, printable.Text(p.Message)
+		p.Warning = p.Severity() == declare.SeverityWarning
 	}
 	return Merge(all)
 }
@@ -77,15 +84,37 @@ func Merge(lists ...[]declare.Problem) []declare.Problem {
 	return slices.CompactFunc(all, func(a, b declare.Problem) bool { return compareSubjects(a, b) == 0 })
 }
 
-// compareSubjects ignores the messages about a volume or a partition: they contain paths, which may
-// differ between brokers.
 func compareSubjects(a, b declare.Problem) int {
 	order := cmp.Or(cmp.Compare(a.Kind, b.Kind), cmp.Compare(a.Volume, b.Volume),
 		cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition, b.Partition))
-	if a.Kind == declare.VolumeFull || a.Kind == declare.PartitionDamaged {
+	if a.Kind.Class().Scope == declare.ScopeSubject {
 		return order
 	}
 	return cmp.Or(order, cmp.Compare(a.Message, b.Message))
+}
+
+// Fenced is the problem of a fenced broker. `kaas status` finds it on Apache Kafka too.
+func Fenced(node int32) declare.Problem {
+	return declare.Problem{
+		Kind:    declare.BrokerFenced,
+		Message: fmt.Sprintf("broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", node),
+	}
+}
+
+// Abridge keeps the first limit problems of each kind. The last of them counts the others.
+func Abridge(all []declare.Problem, limit int) (kept []declare.Problem) {
+	counts, last := map[declare.ProblemKind]int{}, map[declare.ProblemKind]int{}
+	for _, p := range all {
+		if counts[p.Kind]++; counts[p.Kind] <= limit {
+			last[p.Kind], kept = len(kept), append(kept, p)
+		}
+	}
+	for kind, count := range counts {
+		if count > limit {
+			kept[last[kind]].Message += fmt.Sprintf(" (and %d more)", count-limit)
+		}
+	}
+	return kept
 }
 
 // Log logs each damaged partition and each added problem once, however often the broker meets it,
@@ -101,9 +130,13 @@ func (b *Board) Log(ctx context.Context, logger zerolog.Logger) {
 		case <-tick.C:
 		}
 		present := map[string]bool{}
-		for _, message := range b.unlogged() {
+		for _, p := range b.unlogged() {
+			message, level := printable.Text(p.Message), zerolog.ErrorLevel
+			if p.Severity() == declare.SeverityWarning {
+				level = zerolog.WarnLevel
+			}
 			if !logged[message] && !present[message] {
-				logger.Error().Str("problem", message).Msg("a problem needs an operator")
+				logger.WithLevel(level).Str("problem", message).Msg("a problem needs an operator")
 			}
 			present[message] = true
 		}
@@ -111,18 +144,12 @@ func (b *Board) Log(ctx context.Context, logger zerolog.Logger) {
 	}
 }
 
-func (b *Board) unlogged() (messages []string) {
-	for _, p := range b.List() {
-		if p.Kind == declare.PartitionDamaged {
-			messages = append(messages, p.Message)
-		}
-	}
+func (b *Board) unlogged() []declare.Problem {
+	all := slices.DeleteFunc(b.List(), func(p declare.Problem) bool { return p.Kind != declare.PartitionDamaged })
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for _, added := range b.added {
-		for _, p := range added {
-			messages = append(messages, printable.Text(p.Message))
-		}
+		all = append(all, added...)
 	}
-	return messages
+	return all
 }

@@ -57,12 +57,12 @@ func (b Broker) Metadata() Metadata {
 
 // Part implements Source.
 func (b Broker) Part() *Part {
-	report := b.Report()
+	report, listed := b.Report(), b.Problems.List()
 	groups, omitted := b.Groups.Summaries(maxGroups, maxOffsets)
 	p := &Part{
 		Node: report.BrokerID, Version: report.Version, UptimeMs: report.UptimeMs, Controller: report.IsController,
-		Problems: brokerProblems(&report, b.Groups.Census(0).OldestTransaction),
-		Volumes:  b.volumes(&report), Logs: map[string][]Log{}, OmittedGroups: omitted,
+		ProblemList: listed, Problems: forOlderPages(listed),
+		Volumes: b.volumes(&report), Logs: map[string][]Log{}, OmittedGroups: omitted,
 	}
 	if report.HeartbeatAgeMs != nil {
 		p.HeartbeatAgeMs = *report.HeartbeatAgeMs
@@ -85,8 +85,7 @@ func (b Broker) Part() *Part {
 	}
 	if p.Controller {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)
-		mirrors := b.Cluster.Mirrors().Statuses()
-		p.MirrorTopics, p.Problems = mirrorTopics(mirrors), append(p.Problems, mirrorProblems(mirrors)...)
+		p.MirrorTopics = mirrorTopics(b.Cluster.Mirrors().Statuses())
 	}
 	return p
 }

@@ -2,7 +2,6 @@ package statuspage
 
 import (
 	"cmp"
-	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
@@ -27,32 +26,10 @@ func mirrorTopics(mirrors []mirrorapi.Status) (rows []MirrorTopic) {
 			} else if t.Note == "" && m.SourceError != "" {
 				t.Note = "the source cannot be read; see kaas mirror describe"
 			}
-			rows = append(rows, MirrorTopic{m.Name, displayName(t.Name), t.State, t.LagRecords, t.LagSeconds, printable.Text(t.Note)})
+			rows = append(rows, MirrorTopic{m.Name, displayName(t.Name), t.State, t.Lag(), t.LagSeconds, printable.Text(t.Note)})
 		}
 	}
 	return rows
-}
-
-func mirrorProblems(mirrors []mirrorapi.Status) (problems []Problem) {
-	for _, m := range mirrors {
-		var stopped, leftBehind int64
-		for _, t := range m.Topics {
-			leftBehind += t.RecordsLeftBehind
-			if t.State == mirrorapi.Failed || t.State == mirrorapi.Blocked {
-				stopped++
-			}
-		}
-		if stopped > 0 {
-			problems = append(problems, Problem{alertMirrorStopped, fmt.Sprintf("Failed or blocked topics of mirror %s: %d", m.Name, stopped)})
-		}
-		if m.LagSeconds > mirrorBehind.Seconds() {
-			problems = append(problems, Problem{alertMirrorBehind, fmt.Sprintf("Mirror %s is %.0f minutes behind", m.Name, m.LagSeconds/60)})
-		}
-		if leftBehind > 0 {
-			problems = append(problems, Problem{alertLeftBehind, fmt.Sprintf("Records left on the source of mirror %s: %d", m.Name, leftBehind)})
-		}
-	}
-	return problems
 }
 
 var mirrorColumns = columns[MirrorTopic]{

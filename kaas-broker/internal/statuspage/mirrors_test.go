@@ -24,16 +24,3 @@ func TestMirroredTopicsComeFromTheController(t *testing.T) {
 		})
 	})
 }
-
-func TestMirrorProblems(t *testing.T) {
-	equal(t, "problems", mirrorProblems([]mirrorapi.Status{
-		{Name: "fine", Topics: []mirrorapi.Topic{{State: mirrorapi.Mirroring}}},
-		{Name: "old", Progress: mirrorapi.Progress{LagSeconds: 600}, Topics: []mirrorapi.Topic{
-			{State: mirrorapi.Failed}, {State: mirrorapi.Blocked}, {State: mirrorapi.Promoted, RecordsLeftBehind: 3},
-		}},
-	}), []Problem{
-		{alertMirrorStopped, "Failed or blocked topics of mirror old: 2"},
-		{alertMirrorBehind, "Mirror old is 10 minutes behind"},
-		{alertLeftBehind, "Records left on the source of mirror old: 3"},
-	})
-}

@@ -39,7 +39,7 @@ type partitionMove struct {
 
 func (m partitionMove) label() string {
 	if m.topic == nil {
-		return fmt.Sprintf("%s%d", slotPrefix, m.partition)
+		return fmt.Sprintf("coordinator-%d", m.partition)
 	}
 	return fmt.Sprintf("%s-%d", m.topic.Name, m.partition)
 }

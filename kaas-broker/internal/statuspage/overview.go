@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// maxProblems bounds the list on the page. Critical problems come first.
-const maxProblems = 50
+// controllerSilenceMs is the age of a heartbeat at which the controller counts as gone.
+const controllerSilenceMs = 5000
 
 // overview is everything on the page except the paged tables.
 type overview struct {
@@ -64,12 +64,6 @@ type volumeRow struct {
 	AlmostFull  bool   `json:"almost_full"`
 	Partitions  int    `json:"partitions"`
 	SyncMs      Series `json:"sync_ms"`
-}
-
-type problemRow struct {
-	Problem
-	Critical bool   `json:"critical"`
-	Runbook  string `json:"runbook"`
 }
 
 // cluster is the input of a snapshot.
@@ -126,7 +120,7 @@ func (c *cluster) overview() *overview {
 		}
 	}
 	o.SyncMs, o.Brokers, o.Volumes = syncs.meanMs(), c.brokers(leads), c.volumes(stored)
-	o.Problems = c.problems(o)
+	o.Problems = c.problems()
 	return o
 }
 
@@ -170,22 +164,6 @@ func (c *cluster) volumes(partitions map[string]int) []volumeRow {
 			Volume: v, Partitions: partitions[name], SyncMs: syncs[name].meanMs(),
 			UsedPercent: display.UsedPercent(v.FreeBytes, v.TotalBytes), AlmostFull: display.AlmostFull(v.FreeBytes, v.TotalBytes),
 		})
-	}
-	return rows
-}
-
-func (c *cluster) problems(o *overview) []problemRow {
-	all := clusterProblems(o, c.controller() != assignment.NoBroker)
-	for _, p := range c.orderedParts() {
-		all = append(all, p.Problems...)
-	}
-	var rows []problemRow
-	for _, critical := range []bool{true, false} {
-		for _, p := range all {
-			if p.Alert.critical() == critical && len(rows) < maxProblems {
-				rows = append(rows, problemRow{p, critical, p.Alert.url()})
-			}
-		}
 	}
 	return rows
 }

@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 )
 
@@ -49,7 +50,7 @@ type caches struct {
 }
 
 // Run samples the source and serves its data until ctx ends. peers returns the HTTP client that
-// authenticates this broker to the others. It is never called in a cluster of one.
+// authenticates this broker to the others. It may return nil in a cluster of one.
 func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client) {
 	var samples sampler
 	samples.record(time.Now(), source.Counters())
@@ -62,7 +63,7 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 	merged := newCache(func() *snapshot {
 		own, _ := local.get(context.WithoutCancel(ctx))
 		c := &cluster{Metadata: source.Metadata(), self: own.Node}
-		c.parts, c.missing = gather(ctx, peers, c.self, c.Brokers)
+		c.parts, c.missing = gather(ctx, peers(), c.self, c.Brokers)
 		c.parts[c.self] = own
 		return newSnapshot(c)
 	})
@@ -134,7 +135,7 @@ var queries = map[string]query{
 func (p *Page) serveQuery(w http.ResponseWriter, r *http.Request, run query) {
 	running := p.running.Load()
 	if running == nil {
-		http.Error(w, "this broker "+errStarting.Error(), http.StatusServiceUnavailable)
+		http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	answer, err := running.answer(r.Context(), run, r.URL.Query())

@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 func equal[T any](t *testing.T, what string, got, want T) {
@@ -98,33 +98,39 @@ func TestMissingPartIsExplained(t *testing.T) {
 	}
 }
 
-func TestClusterProblems(t *testing.T) {
-	for name, test := range map[string]struct {
-		change func(*fakeCluster)
-		want   []Alert
-	}{
-		"controller of an older release": {func(c *fakeCluster) { c.brokers[0].peer = http.NotFoundHandler() }, nil},
-		"controller has resigned":        {func(c *fakeCluster) { c.brokers[0].part.Controller = false }, []Alert{alertNoController}},
-		"controller is dead": {func(c *fakeCluster) {
-			c.Brokers[0].Peer, c.brokers[1].part.HeartbeatAgeMs = "nowhere", 6000
-		}, []Alert{alertNoController}},
-		"fenced broker": {func(c *fakeCluster) {
-			c.Brokers[2].State, c.Topics[0].Partitions[2].Leader = assignment.Fenced, assignment.NoBroker
-		}, []Alert{alertLeaderless, alertBrokerGone}},
-		"volume almost full": {func(c *fakeCluster) { c.brokers[0].part.Volumes[0].FreeBytes = 9 }, []Alert{alertVolumeAlmostFull}},
-		"volume full on one": {func(c *fakeCluster) { c.brokers[2].part.Volumes[0].Full = true }, []Alert{alertVolumeFull}},
-		"critical ones first": {func(c *fakeCluster) {
-			c.brokers[0].part.Problems = slices.Repeat([]Problem{{Alert: alertTransactionHangs}}, 2*maxProblems)
-			c.brokers[2].part.Problems = []Problem{{Alert: alertStorageStalled}}
-		}, append([]Alert{alertStorageStalled}, slices.Repeat([]Alert{alertTransactionHangs}, maxProblems-1)...)},
-	} {
-		synctest.Test(t, func(t *testing.T) {
-			c := ordersCluster()
-			test.change(c)
-			c.start(t)
-			equal(t, name, alerts(get[overview](t, c.brokers[1], "overview")), test.want)
+func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		for id, b := range c.brokers[:2] {
+			b.part.ProblemList = []declare.Problem{
+				{Kind: declare.VolumeFull, Volume: "default", Message: fmt.Sprint("full at /mnt/", id)},
+				{Kind: "FromALaterRelease", Broker: int32(id), Message: "odd"},
+			}
+			b.part.Problems = forOlderPages(b.part.ProblemList)
+		}
+		equal(t, "for v0.0.4", c.brokers[1].part.Problems, []Problem{{"KaasProblem", "Broker 1: odd"}})
+		c.brokers[2].part.Problems = []Problem{{"", "Broker 2: old"}, {"KaasStorageStalled", "Broker 2: stalled"}}
+		c.start(t)
+		var got []string
+		for _, p := range get[overview](t, c.brokers[1], "overview").Problems {
+			got = append(got, fmt.Sprint(p.Critical, p.Problem))
+		}
+		equal(t, "problems", got, []string{
+			"true {KaasStorageStalled Broker 2: stalled}", "true {KaasVolumeFull Full at /mnt/0}",
+			"false {KaasProblem Broker 2: old}", "false {KaasProblem Broker 0: odd}",
 		})
+	})
+}
+
+func TestProblemsAreBounded(t *testing.T) {
+	damaged := &Part{}
+	for i := range int32(1000) {
+		damaged.ProblemList = append(damaged.ProblemList, declare.Problem{Kind: declare.PartitionDamaged, Partition: i, Message: "damaged"})
 	}
+	older := &Part{Node: 1, Problems: slices.Repeat([]Problem{{Text: "other"}}, 2*maxProblems)}
+	rows := (&cluster{parts: map[int32]*Part{0: damaged, 1: older}}).problems()
+	equal(t, "rows", len(rows), maxProblems)
+	equal(t, "last of its kind", rows[problemsPerKind-1].Text, "Damaged (and 995 more)")
 }
 
 func TestViewersShareOneSnapshot(t *testing.T) {

@@ -1,7 +1,6 @@
 package statuspage
 
 import (
-	"io/fs"
 	"slices"
 	"strings"
 	"testing"
@@ -10,10 +9,8 @@ import (
 
 	"github.com/google/uuid"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
 func TestSamplerSurvivesRestartedCounters(t *testing.T) {
@@ -70,33 +67,6 @@ func TestFailureSeparatesTwoRebalances(t *testing.T) {
 		got = append(got, m.Slots)
 	}
 	equal(t, "sizes of the events", got, []int{2, 2, 1})
-}
-
-func TestDamagedPartitionIsListedOnce(t *testing.T) {
-	problems := brokerProblems(&health.Report{
-		PartitionsFailed:  []health.FailedPartition{{Partition: "orders-1"}, {Partition: "coordinator-2"}},
-		PartitionsDamaged: []health.DamagedPartition{{Topic: "orders", Partition: 1, Reason: "a"}, {Topic: "__coordinator", Partition: 2, Reason: "b"}},
-	}, 0)
-	equal(t, "problems", problems, []Problem{{alertPartitionDamaged, "Broker 0: a"}, {alertPartitionDamaged, "Broker 0: b"}})
-}
-
-func TestBrokerProblems(t *testing.T) {
-	failed := slices.Repeat([]health.FailedPartition{{Partition: "t-0", Reason: "broken\n"}}, 10_000)
-	problems := brokerProblems(&health.Report{
-		BrokerID: 7, StorageStalled: true,
-		VolumesUnsafe: []health.UnsafeVolume{{}}, VolumesAway: []health.AwayVolume{{}},
-		PartitionsFailed: append(failed, health.FailedPartition{Partition: "coordinator-3"}),
-		Problems:         []string{"ACLs and users have not been refreshed", coordinator.Problem{Err: fs.ErrInvalid}.String(), "revocation pending", "the TLS certificate of listener A expired", "other"},
-	}, 2*time.Hour)
-	var got []Alert
-	for _, p := range problems {
-		got = append(got, p.Alert)
-	}
-	equal(t, "alerts", got, []Alert{
-		alertStorageStalled, alertVolumeUnsafe, alertVolumeAway, alertLeaderless, alertLeaderless, alertLeaderless,
-		alertSlotsNotServed, alertACLsStale, alertSlotsNotServed, alertRevocation, alertCertificate, "", alertTransactionHangs,
-	})
-	equal(t, "text", problems[5].Text, `Broker 7: partition t-0 is not served: broken\n (9997 more in /healthz)`)
 }
 
 func TestDisplayName(t *testing.T) {

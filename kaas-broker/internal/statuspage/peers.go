@@ -2,31 +2,22 @@ package statuspage
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
-	"sync"
-	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 const (
-	servicePath  = "/kaas.status.v1/"
-	partPath     = servicePath + "part"
-	peerTimeout  = 3 * time.Second
-	maxPartBytes = 64 << 20
+	servicePath = "/kaas.status.v1/"
+	partPath    = servicePath + "part"
 )
 
-// Why a part is missing. The page shows these after "Broker N".
-var (
-	errNoPage   = errors.New("runs an older release, or has its status page turned off")
-	errStarting = errors.New("is starting or stopping")
-	errTimeout  = errors.New("did not answer in time")
-)
+// errNoPage follows "Broker N" on the page, as the errors of peerjson do.
+var errNoPage = errors.New("runs an older release, or has its status page turned off")
 
 // PeerHandler serves this broker's part and problems to other brokers, which the caller must
 // authenticate. A page that is off answers 404 for its part, as a release without a status page does.
@@ -44,7 +35,7 @@ func (p *Page) PeerHandler() (path string, handler http.Handler) {
 func (p *Page) servePart(w http.ResponseWriter, r *http.Request) {
 	running := p.running.Load()
 	if running == nil {
-		http.Error(w, "this broker "+errStarting.Error(), http.StatusServiceUnavailable)
+		http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
 		return
 	}
 	if part, err := running.part.get(r.Context()); err == nil {
@@ -54,59 +45,19 @@ func (p *Page) servePart(w http.ResponseWriter, r *http.Request) {
 
 // gather fetches the parts of all other brokers that are not fenced. A broker is in one of the two
 // results.
-func gather(ctx context.Context, client func() *http.Client, self int32, brokers []assignment.Broker) (map[int32]*Part, map[int32]error) {
-	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
-	defer cancel()
+func gather(ctx context.Context, client *http.Client, self int32, brokers []assignment.Broker) (map[int32]*Part, map[int32]error) {
 	parts, missing := map[int32]*Part{}, map[int32]error{}
-	var mu sync.Mutex
-	var fetches sync.WaitGroup
-	for _, b := range brokers {
-		if b.ID == self || b.State == assignment.Fenced {
-			continue
+	for _, a := range peerjson.GetAll[Part](ctx, client, self, brokers, partPath) {
+		switch id := a.Broker.ID; {
+		case errors.Is(a.Err, peerjson.ErrNotServed):
+			missing[id] = errNoPage
+		case a.Err != nil:
+			missing[id] = a.Err
+		case a.Value.Node != id:
+			missing[id] = fmt.Errorf("is not at %s: broker %d answered there", a.Broker.Peer, a.Value.Node)
+		default:
+			parts[id] = &a.Value
 		}
-		fetches.Go(func() {
-			part, err := fetchPart(ctx, client(), b)
-			mu.Lock()
-			defer mu.Unlock()
-			switch {
-			case err == nil:
-				parts[b.ID] = part
-			case ctx.Err() != nil:
-				missing[b.ID] = errTimeout
-			default:
-				missing[b.ID] = err
-			}
-		})
 	}
-	fetches.Wait()
 	return parts, missing
-}
-
-func fetchPart(ctx context.Context, client *http.Client, b assignment.Broker) (*Part, error) {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+b.Peer+partPath, nil)
-	if err != nil {
-		return nil, fmt.Errorf("has an invalid peer address: %w", err)
-	}
-	response, err := client.Do(request)
-	if err != nil {
-		return nil, fmt.Errorf("cannot be reached at %s", b.Peer)
-	}
-	defer response.Body.Close()
-	switch response.StatusCode {
-	case http.StatusOK:
-	case http.StatusNotFound:
-		return nil, errNoPage
-	case http.StatusServiceUnavailable:
-		return nil, errStarting
-	default:
-		return nil, fmt.Errorf("answered %s", response.Status)
-	}
-	var part Part
-	if err := json.NewDecoder(io.LimitReader(response.Body, maxPartBytes)).Decode(&part); err != nil {
-		return nil, fmt.Errorf("sent a malformed response: %w", err)
-	}
-	if part.Node != b.ID {
-		return nil, fmt.Errorf("is not at %s: broker %d answered there", b.Peer, part.Node)
-	}
-	return &part, nil
 }

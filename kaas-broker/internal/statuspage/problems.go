@@ -1,186 +1,80 @@
 package statuspage
 
 import (
-	"fmt"
-	"strings"
-	"time"
+	"unicode"
+	"unicode/utf8"
 
-	"github.com/kaas-rs/kaas/kaas-auth/printable"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/observe"
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// runbookURL is the address that the chart's alert rules link to.
-const runbookURL = "https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md"
-
-// Alert is the name of an alert rule, and of its section in the runbook.
-type Alert string
-
 const (
-	alertNoController     Alert = "KaasNoController"
-	alertLeaderless       Alert = "KaasPartitionsWithoutLeader"
-	alertSlotsNotServed   Alert = "KaasCoordinatorSlotsNotServed"
-	alertBrokerGone       Alert = "KaasBrokerGone"
-	alertACLsStale        Alert = "KaasACLsStale"
-	alertRevocation       Alert = "KaasRevocationPending"
-	alertCertificate      Alert = "KaasCertificateExpiring"
-	alertStorageStalled   Alert = "KaasStorageStalled"
-	alertPartitionDamaged Alert = "KaasPartitionDamaged"
-	alertVolumeFull       Alert = "KaasVolumeFull"
-	alertVolumeAway       Alert = "KaasVolumeAway"
-	alertVolumeUnsafe     Alert = "KaasVolumeUnsafe"
-	alertVolumeAlmostFull Alert = "KaasVolumeAlmostFull"
-	alertTieringStopped   Alert = "KaasTieringStopped"
-	alertRemoteFailing    Alert = "KaasRemoteRequestsFailing"
-	alertCommitsSlow      Alert = "KaasCommitsSlow"
-	alertTransactionHangs Alert = "KaasTransactionHangs"
-	alertMirrorStopped    Alert = "KaasMirrorTopicsStopped"
-	alertMirrorBehind     Alert = "KaasMirrorBehind"
-	alertLeftBehind       Alert = "KaasMirrorRecordsLeftBehind"
+	// maxProblems bounds the list on the page. Critical problems come first.
+	maxProblems = 50
+	// problemsPerKind keeps one cause from filling that list.
+	problemsPerKind = 5
 )
 
-func (a Alert) url() string {
-	if a == "" {
-		return runbookURL
-	}
-	return runbookURL + "#" + strings.ToLower(string(a))
-}
-
-// critical reports whether the alert rule has that severity.
-func (a Alert) critical() bool {
-	switch a {
-	case alertNoController, alertLeaderless, alertSlotsNotServed, alertStorageStalled, alertVolumeFull, alertVolumeAway, alertVolumeUnsafe,
-		alertPartitionDamaged, alertACLsStale:
-		return true
-	default:
-		return false
-	}
-}
-
-// The thresholds of the alert rules.
-const (
-	slowSyncMs      = 1000
-	hungTransaction = time.Hour
-	mirrorBehind    = 5 * time.Minute
-)
-
-const (
-	// controllerSilenceMs is the age of a heartbeat at which the controller counts as gone.
-	controllerSilenceMs = 5000
-	// problemsPerAlert bounds one broker's problems of one kind. /healthz lists all of them.
-	problemsPerAlert = 3
-	slotPrefix       = "coordinator-"
-)
-
-// Problem is something that needs an operator's attention.
+// Problem is a problem as the page shows it, and as v0.0.4 exchanges it.
 type Problem struct {
-	Alert Alert  `json:"alert"` // empty if the runbook has no section for it
+	Alert string `json:"alert"`
 	Text  string `json:"text"`
 }
 
-// brokerProblems lists what is wrong with one broker.
-func brokerProblems(r *health.Report, oldestTransaction time.Duration) []Problem {
-	var problems []Problem
-	counts := map[Alert]int{}
-	add := func(alert Alert, format string, arguments ...any) {
-		if counts[alert]++; counts[alert] <= problemsPerAlert {
-			text := fmt.Sprintf("Broker %d: ", r.BrokerID) + fmt.Sprintf(format, arguments...)
-			problems = append(problems, Problem{alert, printable.Text(text)})
+type problemRow struct {
+	Problem
+	Critical bool   `json:"critical"`
+	Runbook  string `json:"runbook"`
+}
+
+func rowOf(class declare.ProblemClass, text string) problemRow {
+	first, size := utf8.DecodeRuneInString(text)
+	text = string(unicode.ToUpper(first)) + text[size:]
+	return problemRow{Problem{class.Alert, text}, class.Severity == declare.SeverityCritical, class.Runbook()}
+}
+
+// problems merges the brokers' lists.
+func (c *cluster) problems() []problemRow {
+	var listed []declare.Problem
+	var all []problemRow
+	for _, part := range c.orderedParts() {
+		if listed = append(listed, part.ProblemList...); len(part.ProblemList) == 0 {
+			for _, p := range part.Problems {
+				all = append(all, rowOf(classOfAlert(p.Alert), p.Text))
+			}
 		}
 	}
-	if r.DeadMount != "" {
-		add(alertStorageStalled, "a mount is dead, and the broker needs a restart: %s", r.DeadMount)
+	for _, p := range problems.Abridge(problems.Merge(listed), problemsPerKind) {
+		all = append(all, rowOf(p.Kind.Class(), p.Line()))
 	}
-	if r.StorageStalled {
-		add(alertStorageStalled, "the file system did not answer in time")
-	}
-	for _, v := range r.VolumesUnsafe {
-		add(alertVolumeUnsafe, "volume %s is unsafe: %s", v.Volume, v.Reason)
-	}
-	for _, v := range r.VolumesAway {
-		add(alertVolumeAway, "%s", v.Reason)
-	}
-	damaged := map[string]bool{}
-	for _, p := range r.PartitionsDamaged {
-		add(alertPartitionDamaged, "%s", p.Reason)
-		if p.Topic == declare.CoordinatorTopic {
-			damaged[fmt.Sprintf("%s%d", slotPrefix, p.Partition)] = true
-		} else {
-			damaged[fmt.Sprintf("%s-%d", p.Topic, p.Partition)] = true
+	var rows []problemRow
+	for _, critical := range []bool{true, false} {
+		for _, row := range all {
+			if row.Critical == critical && len(rows) < maxProblems {
+				rows = append(rows, row)
+			}
 		}
 	}
-	for _, p := range r.PartitionsFailed {
-		switch {
-		case damaged[p.Partition]:
-		case strings.HasPrefix(p.Partition, slotPrefix):
-			add(alertSlotsNotServed, "%s is not served: %s", p.Partition, p.Reason)
+	return rows
+}
+
+func classOfAlert(alert string) declare.ProblemClass {
+	for _, class := range declare.ProblemClasses() {
+		if class.Alert == alert {
+			return class
+		}
+	}
+	return declare.OtherProblem.Class()
+}
+
+// forOlderPages renders a list for the page of v0.0.4, without the kinds that it finds by itself.
+func forOlderPages(all []declare.Problem) (rendered []Problem) {
+	for _, p := range problems.Abridge(all, problemsPerKind) {
+		switch p.Kind {
+		case declare.NoController, declare.PartitionsOffline, declare.BrokerFenced, declare.VolumeFull, declare.VolumeAlmostFull, declare.CommitsSlow:
 		default:
-			add(alertLeaderless, "partition %s is not served: %s", p.Partition, p.Reason)
+			rendered = append(rendered, rowOf(p.Kind.Class(), p.Line()).Problem)
 		}
 	}
-	for _, text := range r.Problems {
-		add(alertOf(text), "%s", text)
-	}
-	if oldestTransaction > hungTransaction {
-		add(alertTransactionHangs, "a transaction has been open for %v", oldestTransaction.Round(time.Minute))
-	}
-	for i := len(problems) - 1; i >= 0; i-- {
-		if more := counts[problems[i].Alert] - problemsPerAlert; more > 0 {
-			problems[i].Text += fmt.Sprintf(" (%d more in /healthz)", more)
-			delete(counts, problems[i].Alert)
-		}
-	}
-	return problems
-}
-
-// alertOf classifies an entry of health.Report.Problems, which is free text.
-func alertOf(text string) Alert {
-	switch {
-	case strings.HasPrefix(text, "ACLs "):
-		return alertACLsStale
-	case strings.HasPrefix(text, "revocation"), strings.HasPrefix(text, "revoked "):
-		return alertRevocation
-	case strings.HasPrefix(text, "the TLS certificate "):
-		return alertCertificate
-	case strings.HasPrefix(text, observe.TieringStopped):
-		return alertTieringStopped
-	case strings.HasPrefix(text, observe.TieringFails):
-		return alertRemoteFailing
-	case strings.HasPrefix(text, "coordinator partition "):
-		return alertSlotsNotServed
-	default:
-		return ""
-	}
-}
-
-// clusterProblems lists what is wrong with the cluster as a whole.
-func clusterProblems(o *overview, hasController bool) []Problem {
-	var problems []Problem
-	add := func(alert Alert, format string, arguments ...any) {
-		problems = append(problems, Problem{alert, fmt.Sprintf(format, arguments...)})
-	}
-	if !hasController {
-		add(alertNoController, "There is no active controller")
-	}
-	if o.Leaderless > 0 {
-		add(alertLeaderless, "Partitions without a leader: %d", o.Leaderless)
-	}
-	for _, b := range o.Brokers {
-		if b.State == string(assignment.Fenced) {
-			add(alertBrokerGone, "Broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", b.ID)
-		}
-	}
-	for _, v := range o.Volumes {
-		if v.Full {
-			add(alertVolumeFull, "Volume %s is full, and producers are stopped", v.Name)
-		} else if v.AlmostFull {
-			add(alertVolumeAlmostFull, "Volume %s (%s) is %d%% full", v.Name, v.Path, v.UsedPercent)
-		}
-		if ms := v.SyncMs.last(); ms > slowSyncMs {
-			add(alertCommitsSlow, "Syncs on volume %s take %.1f s", v.Name, ms/1000)
-		}
-	}
-	return problems
+	return rendered
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Source is the local broker. Its methods never wait for storage or for the network.
@@ -60,7 +61,9 @@ type Part struct {
 	Controller     bool   `json:"controller"` // it is the active controller
 	HeartbeatAgeMs int64  `json:"heartbeat_age_ms"`
 
-	Problems      []Problem        `json:"problems"`
+	ProblemList []declare.Problem `json:"problem_list"`
+	Problems    []Problem         `json:"problems"` // from and for v0.0.4, which has no ProblemList
+
 	Volumes       []Volume         `json:"volumes"`
 	Logs          map[string][]Log `json:"logs"` // the partitions that it leads, by topic
 	Groups        []Group          `json:"groups"`

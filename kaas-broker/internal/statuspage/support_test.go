@@ -109,11 +109,3 @@ func get[T any](t *testing.T, h http.Handler, query string) T {
 	}
 	return answer
 }
-
-func alerts(o overview) []Alert {
-	var all []Alert
-	for _, p := range o.Problems {
-		all = append(all, p.Alert)
-	}
-	return all
-}

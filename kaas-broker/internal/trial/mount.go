@@ -189,7 +189,7 @@ func (m *mount) probe(ctx context.Context) error {
 		}
 		defer trials.Close()
 		if err := storage.CheckFencing(trials); errors.Is(err, storage.ErrNotFencing) {
-			return fmt.Errorf("%w: %w", ErrUnsafe, err)
+			return &unsafeError{err}
 		} else if err != nil {
 			return err
 		}

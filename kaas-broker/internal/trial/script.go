@@ -27,6 +27,13 @@ const (
 // ErrUnsafe means that a volume broke one of the rules on which fencing rests.
 var ErrUnsafe = errors.New("the file system is not safe for kaas")
 
+// unsafeError is an ErrUnsafe with the rule that was broken.
+type unsafeError struct{ Reason error }
+
+func (e *unsafeError) Error() string { return ErrUnsafe.Error() + ": " + e.Reason.Error() }
+
+func (e *unsafeError) Unwrap() []error { return []error{ErrUnsafe, e.Reason} }
+
 var errUnconfirmed = errors.New("a trial failed, and the failure did not recur")
 
 // side is one of the two brokers of a trial.
@@ -72,7 +79,7 @@ func play(ctx context.Context, actor, observer side) error {
 	if _, err := actor.step(ctx, name, peerv1.TrialStep_TRIAL_STEP_INTACT); err != nil {
 		return err
 	}
-	return fmt.Errorf("%w: %s", ErrUnsafe, fmt.Sprintf(violation, observer.node, actor.node))
+	return &unsafeError{fmt.Errorf(violation, observer.node, actor.node)}
 }
 
 // Violations, as formats for the node ids of observer and actor, each with what to change.

@@ -2,9 +2,9 @@ package trial
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
-	"strings"
 
 	"connectrpc.com/connect"
 
@@ -41,14 +41,17 @@ func (p *Prover) Recheck(ctx context.Context, r *peerv1.RecheckRequest) (*peerv1
 		return nil, err
 	}
 	// The caller's death must not cut short the trials that would clear this broker.
-	p.recheck(context.WithoutCancel(ctx), m, fmt.Errorf("%w: %s", ErrUnsafe, r.GetFailure()))
+	p.recheck(context.WithoutCancel(ctx), m, &unsafeError{errors.New(r.GetFailure())})
 	m.askForRound() // the broker that this one last passed with may be out of service now
 	return &peerv1.RecheckResponse{Unsafe: m.unsafe() != nil}, nil
 }
 
 // describe is a failure as Recheck takes it.
 func describe(failure error) string {
-	return strings.TrimPrefix(failure.Error(), ErrUnsafe.Error()+": ")
+	if unsafe, is := errors.AsType[*unsafeError](failure); is {
+		return unsafe.Reason.Error()
+	}
+	return failure.Error()
 }
 
 // find refuses a request for another broker, whose address this one may have now.

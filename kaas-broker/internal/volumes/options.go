@@ -46,5 +46,6 @@ const (
 func New(o Options) *Pool {
 	p := Fixed(o.Members, map[string]*storage.Volume{assignment.DefaultVolume: o.Default})
 	p.options = o
+	p.started.Store(nil)
 	return p
 }

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -23,6 +25,7 @@ var (
 type Pool struct {
 	members []config.Volume
 	options Options
+	started atomic.Pointer[time.Time] // of Run; nil before
 
 	mu       sync.Mutex
 	states   map[string]state
@@ -51,6 +54,7 @@ func Only(path string, v *storage.Volume) *Pool {
 // default one among them. Replace changes that.
 func Fixed(members []config.Volume, open map[string]*storage.Volume) *Pool {
 	p := &Pool{members: members, states: make(map[string]state), refused: make(map[string]error), watchers: make(map[*watcher]struct{})}
+	p.started.Store(&time.Time{}) // no volume is being opened
 	for _, m := range members {
 		p.states[m.Name] = state{away: errNotOpened}
 		if v := open[m.Name]; v != nil {
@@ -108,7 +112,7 @@ func (p *Pool) Usable() []string {
 		if p.refused[name] != nil {
 			continue
 		}
-		if name != assignment.DefaultVolume && (s.away == nil || errors.Is(s.away, errNotOpened) || errors.Is(s.away, errNew)) {
+		if name != assignment.DefaultVolume && (s.away == nil || isUnopened(s.away)) {
 			names = append(names, name)
 		}
 	}
@@ -133,7 +137,7 @@ func (p *Pool) Replace(name string, v *storage.Volume, away error) {
 		v = before.volume // it may come back as it was
 	}
 	p.states[name] = state{volume: v, away: away}
-	if before.volume == v && (before.away == nil) == (away == nil) {
+	if before.volume == v && (before.away == nil) == (away == nil) && isUnopened(before.away) == isUnopened(away) {
 		return
 	}
 	p.notifyLocked()

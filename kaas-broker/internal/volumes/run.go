@@ -19,10 +19,11 @@ var errHangs = errors.New("it does not answer; check its file server")
 // Run opens the volumes and looks after them, each by itself, until ctx ends. Those that are open
 // then stay so until Close.
 func (p *Pool) Run(ctx context.Context) error {
+	p.started.Store(new(time.Now()))
 	var work sync.WaitGroup
 	for _, m := range p.members {
 		if m.Name != assignment.DefaultVolume {
-			k := &keeper{pool: p, member: m, began: time.Now()}
+			k := &keeper{pool: p, member: m}
 			work.Go(func() { k.run(ctx) })
 		}
 	}
@@ -47,7 +48,6 @@ func (p *Pool) Close() error {
 type keeper struct {
 	pool   *Pool
 	member config.Volume
-	began  time.Time
 	told   time.Time // when a warning was logged last
 	warned bool      // since the volume was open
 }
@@ -100,7 +100,7 @@ func (k *keeper) tell(err error) {
 	case err == nil && k.warned:
 		k.warned = false
 		log.Info().Str("volume", k.member.Name).Str("path", k.member.Path).Msg("volume can be used again")
-	case errors.Is(err, errNew) && time.Since(k.began) < patience:
+	case k.pool.Opening(err):
 	case err != nil && (k.told.IsZero() || time.Since(k.told) >= tellAgain):
 		k.warned, k.told = true, time.Now()
 		log.Warn().Err(err).Str("volume", k.member.Name).Str("path", k.member.Path).

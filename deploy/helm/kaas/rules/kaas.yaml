@@ -1,7 +1,8 @@
 # Rules for Prometheus. The chart makes a PrometheusRule of them with
 # observability.alerts.enabled=true. Without the Prometheus operator, name this file under
 # rule_files. docs/runbook.md says what to do about each alert. An alert's threshold stands at the
-# end of its expression, where observability.alerts.rules replaces it.
+# end of its expression, where observability.alerts.rules replaces it. kaas_problems counts what
+# `kaas status` lists; the other metrics give a threshold or a label, and cover older brokers.
 groups:
   - name: kaas.recordings
     rules:
@@ -24,28 +25,33 @@ groups:
           summary: 'No kaas broker is measured'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasnotmeasured
       - alert: KaasNoController
-        expr: max by (job, namespace) (kaas_controller) == 0
+        expr: |-
+          max by (job, namespace) (kaas_problems{kind="NoController"}) > 0
+            or max by (job, namespace) (kaas_controller) == 0
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: 'The cluster has no controller'
+          summary: 'The cluster has no controller, or a broker cannot reach it'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasnocontroller
       - alert: KaasPartitionsWithoutLeader
-        expr: max by (job, namespace) (kaas_cluster_partitions_leaderless) > 0
+        expr: max by (job, namespace) (kaas_cluster_partitions_leaderless or kaas_problems{kind=~"PartitionsOffline|PartitionFailed"}) > 0
         for: 2m
         labels: {severity: critical}
         annotations:
           summary: 'Partitions without a leader: {{ $value }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaaspartitionswithoutleader
       - alert: KaasCoordinatorSlotsNotServed
-        expr: sum by (job, namespace) (kaas_coordinator_slots{state!="led"}) > 0
+        expr: |-
+          max by (job, namespace) (
+            sum by (job, namespace) (kaas_coordinator_slots{state!="led"}) or kaas_problems{kind="CoordinatorOffline"}
+          ) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: 'Coordinator partitions that are not served: {{ $value }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascoordinatorslotsnotserved
       - alert: KaasBrokerGone
-        expr: max by (job, namespace) (kaas_cluster_brokers{state="fenced"}) > 0
+        expr: max by (job, namespace) (kaas_cluster_brokers{state="fenced"} or kaas_problems{kind="BrokerFenced"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -118,6 +124,20 @@ groups:
         annotations:
           summary: 'The certificate of listener {{ $labels.listener }} expires soon, or has expired'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascertificateexpiring
+      - alert: KaasConnectionsWaiting
+        expr: max by (job, namespace) (kaas_problems{kind="ConnectionsWaiting"}) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: 'A broker does not accept new connections'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasconnectionswaiting
+      - alert: KaasProblem
+        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|CompactionFailing|MoveFailing|ConnectionsRefused|MirrorEpochsLow"}) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'kaas status lists a problem of the kind {{ $labels.kind }}'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasproblem
       - alert: KaasServerErrors
         expr: sum by (job, namespace, api, error) (rate(kaas_response_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[5m])) > 0
         for: 10m
@@ -169,6 +189,20 @@ groups:
         annotations:
           summary: 'Mirror {{ $labels.mirror }} has {{ $labels.state }} topics: {{ $value }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrortopicsstopped
+      - alert: KaasMirrorStalled
+        expr: max by (job, namespace) (kaas_problems{kind="MirrorStalled"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A mirror cannot read its source or store its records. kaas status names it'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorstalled
+      - alert: KaasMirrorRecordsMissed
+        expr: max by (job, namespace) (kaas_problems{kind="MirrorRecordsMissed"}) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A source has deleted records before its mirror copied them'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorrecordsmissed
       - alert: KaasMirrorBehind
         # A paused mirror counts too: deleting a KafkaMirror by mistake pauses it.
         expr: max by (job, namespace, mirror) (kaas_mirror_lag_seconds) > 300
@@ -197,7 +231,9 @@ groups:
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasmirrorrecordsleftbehind
       - alert: KaasTieringStopped
         # A broker that has just started waits up to two minutes.
-        expr: kaas_storage_remote_owner == 0
+        expr: |-
+          max without (kind, severity) (kaas_problems{kind="TieringStopped"}) > 0
+            or kaas_storage_remote_owner == 0
         for: 10m
         labels: {severity: warning}
         annotations:
@@ -216,14 +252,15 @@ groups:
       - alert: KaasRemoteRequestsFailing
         # Object stores fail a few requests in normal operation. A damaged object is never normal.
         expr: |-
-          sum by (job, namespace, operation) (rate(kaas_storage_remote_requests_total{outcome="failed"}[5m]))
+          max by (job, namespace) (kaas_problems{kind="RemoteRequestsFailing"}) > 0
+          or sum by (job, namespace, operation) (rate(kaas_storage_remote_requests_total{outcome="failed"}[5m]))
             / sum by (job, namespace, operation) (rate(kaas_storage_remote_requests_total[5m])) > 0.05
           or sum by (job, namespace, operation) (rate(kaas_storage_remote_requests_total{outcome="damaged"}[5m]))
             / sum by (job, namespace, operation) (rate(kaas_storage_remote_requests_total[5m])) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value | humanizePercentage }} of the {{ $labels.operation }} requests to the remote store fail'
+          summary: '{{ if $labels.operation }}{{ $value | humanizePercentage }} of the {{ $labels.operation }}{{ else }}Some{{ end }} requests to the remote store fail'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasremoterequestsfailing
       # Every operator built on controller-runtime has these metrics. The Lease's name tells ours.
       - alert: KaasOperatorDown

@@ -17,6 +17,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -35,6 +36,8 @@ type Status struct {
 	Problems   []string       `json:"problems"`
 	// Warnings say what may become a problem, and what could not be checked.
 	Warnings []string `json:"warnings"`
+	// Reported has the kinds of the problems and warnings that brokers of kaas have listed.
+	Reported []declare.Problem `json:"reported,omitempty"`
 }
 
 // BrokerStatus is one broker of a Status.
@@ -85,7 +88,6 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		quorum               kmsg.DescribeQuorumResponseTopicPartition
 		fenced               []BrokerStatus
 		volumes              []VolumeStatus
-		reported             []declare.Problem
 		unchecked            []int32
 		software             implementation
 		quorumErr, volumeErr error
@@ -110,14 +112,14 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		}
 		volumes, volumeErr = c.volumes(ctx, ids, software)
 	})
-	checks.Go(func() { reported, unchecked = c.reportedProblems(ctx, ids) })
+	checks.Go(func() { s.Reported, unchecked = c.reportedProblems(ctx, ids) })
 	checks.Wait()
 	s.addBrokers(pings, fenced)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
 	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
-	s.addVolumes(volumes, volumeErr, reported)
-	s.addReported(reported, unchecked)
+	s.addVolumes(volumes, volumeErr)
+	s.addReported(unchecked)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
 }
@@ -181,7 +183,7 @@ func (s *Status) addBrokers(pings []error, fenced []BrokerStatus) {
 	}
 	for _, b := range fenced {
 		s.Brokers = append(slices.DeleteFunc(s.Brokers, func(listed BrokerStatus) bool { return listed.ID == b.ID }), b)
-		s.problemf("broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", b.ID)
+		s.add(problems.Fenced(b.ID))
 	}
 	slices.SortFunc(s.Brokers, func(a, b BrokerStatus) int { return cmp.Compare(a.ID, b.ID) })
 }
@@ -218,10 +220,11 @@ func (s *Status) addController(quorum *kmsg.DescribeQuorumResponseTopicPartition
 		s.Controller = quorum.LeaderID
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		s.warnf("the controller was not checked: that needs Describe on the cluster")
+	case s.reports(declare.NoController, ""):
 	case !errors.Is(err, errNoQuorum) && s.Controller >= 0:
 		s.problemf("the active controller does not answer: %v", err)
 	}
-	if s.Controller < 0 {
+	if s.Controller < 0 && !s.reports(declare.NoController, "") {
 		s.problemf("there is no active controller")
 	}
 	for _, replica := range slices.Concat(quorum.CurrentVoters, quorum.Observers) {
@@ -261,7 +264,7 @@ func (s *Status) addPartitions(topics []kmsg.MetadataResponseTopic, replicated b
 		}
 	}
 	if len(leaderless) > 0 {
-		s.problemf("partitions without a leader: %s", abridge(leaderless))
+		s.addLeaderless(leaderless)
 	}
 	if len(underReplicated) > 0 {
 		s.problemf("under-replicated partitions: %s", abridge(underReplicated))

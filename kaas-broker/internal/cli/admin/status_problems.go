@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"slices"
 	"strconv"
 	"sync"
 
@@ -36,23 +37,56 @@ func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []d
 	return problems.Merge(lists...), unchecked
 }
 
-// problemsOf returns none for Apache Kafka and for older releases, which do not know the key.
+// problemsOf returns none for Apache Kafka and for releases that know neither key.
 func (c *Client) problemsOf(ctx context.Context, broker int32) (list []declare.Problem, err error) {
-	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), problems.Key)
-	if err != nil || len(settings) != 1 || settings[0].Key != problems.Key || settings[0].Value == nil {
-		return nil, err
+	for _, key := range []string{problems.KeyWithWarnings, problems.Key} {
+		settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(broker))), key)
+		if err != nil {
+			return nil, err
+		}
+		if len(settings) == 1 && settings[0].Key == key && settings[0].Value != nil {
+			err = json.Unmarshal([]byte(*settings[0].Value), &list)
+			return list, err
+		}
 	}
-	err = json.Unmarshal([]byte(*settings[0].Value), &list)
-	return list, err
+	return nil, nil
 }
 
-func (s *Status) addReported(reported []declare.Problem, unchecked []int32) {
-	for _, p := range reported {
-		if p.Kind == declare.OtherProblem {
-			s.problemf("broker %d: %s", p.Broker, p.Message)
-		} else {
-			s.problemf("%s", p.Message)
-		}
+// reports says whether a broker has listed such a problem. The command's own check then yields: it
+// is for Apache Kafka, older releases, and users who may not read the list.
+func (s *Status) reports(kind declare.ProblemKind, volume string) bool {
+	return slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind == kind && p.Volume == volume })
+}
+
+// AllClear reports whether to say "No problems". Scripts rely on that line beside a volume that is
+// almost full, but no other warning of a broker goes with it.
+func (s *Status) AllClear() bool {
+	return s.Healthy && !slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind != declare.VolumeAlmostFull })
+}
+
+// addLeaderless names the partitions. Brokers only count them, because ACLs may hide their topics.
+func (s *Status) addLeaderless(partitions []string) {
+	found := declare.Problem{Kind: declare.PartitionsOffline, Message: "partitions without a leader: " + abridge(partitions)}
+	if i := slices.IndexFunc(s.Reported, func(p declare.Problem) bool { return p.Kind == found.Kind }); i >= 0 {
+		s.Reported[i].Message = found.Message
+	}
+	s.add(found)
+}
+
+// add lists a problem once.
+func (s *Status) add(p declare.Problem) {
+	list := &s.Problems
+	if p.Severity() == declare.SeverityWarning {
+		list = &s.Warnings
+	}
+	if line := p.Line(); !slices.Contains(*list, line) {
+		*list = append(*list, line)
+	}
+}
+
+func (s *Status) addReported(unchecked []int32) {
+	for _, p := range s.Reported {
+		s.add(p)
 	}
 	for _, id := range unchecked {
 		if b := s.broker(id); b != nil && b.State == brokerUp {

@@ -32,7 +32,7 @@ type VolumeStatus struct {
 // with Apache Kafka.
 const fullBytes = 8 << 20
 
-func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declare.Problem) {
+func (s *Status) addVolumes(volumes []VolumeStatus, err error) {
 	switch {
 	case errors.Is(err, kerr.ClusterAuthorizationFailed):
 		s.warnf("the volumes were not checked for space or damage: that needs Describe and DescribeConfigs on the cluster")
@@ -42,13 +42,14 @@ func (s *Status) addVolumes(volumes []VolumeStatus, err error, reported []declar
 	s.Volumes = append(s.Volumes, volumes...)
 	for _, v := range volumes {
 		switch {
+		case s.reports(declare.VolumeOffline, v.Name):
 		case v.Error != "":
 			s.problemf("volume %s (%s) is offline: %s", v.Name, v.Path, v.Error)
-		case slices.ContainsFunc(reported, func(p declare.Problem) bool { return p.Kind == declare.VolumeFull && p.Volume == v.Name }):
+		case s.reports(declare.VolumeFull, v.Name):
 		case v.TotalBytes <= 0 || v.FreeBytes < 0:
 		case v.FreeBytes < min(fullBytes, v.TotalBytes/100):
 			s.problemf("volume %s (%s) is full", v.Name, v.Path)
-		case display.AlmostFull(v.FreeBytes, v.TotalBytes):
+		case display.AlmostFull(v.FreeBytes, v.TotalBytes) && !s.reports(declare.VolumeAlmostFull, v.Name):
 			s.warnf("volume %s (%s) is %d%% full", v.Name, v.Path, v.UsedPercent())
 		}
 	}

@@ -6,6 +6,10 @@
       attributes: [state]
       advice: >-
         `recovering` for minutes, or any `failed`: `/healthz` names the partitions and the cause.
+    - name: kaas.problems
+      attributes: [kind, severity]
+      advice: >-
+        Above 0: `kaas status` describes each [problem](../operate/problems.md).
     - name: kaas.partitions.damaged
       attributes: [state]
       advice: >-
