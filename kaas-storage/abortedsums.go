@@ -18,7 +18,8 @@ type abortedSum struct {
 	Checksum *uint32 `json:"crc,omitempty"` // CRC-32C of the entries; nil until a file of an earlier release is read
 }
 
-// abortedSums are by the name of the index file.
+// abortedSums are by the name of the index file. Unless the map is nil, an index without a sum is
+// known to be empty.
 type abortedSums map[string]abortedSum
 
 // add describes the transaction indexes as they are once they hold the entries below end.

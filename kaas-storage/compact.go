@@ -87,6 +87,9 @@ func (p *Partition) compact(ctx context.Context, c compactionCandidate) error {
 		p.mu.Unlock()
 		return err
 	}
+	if p.repaired != nil {
+		p.generation = max(p.generation, repairGeneration)
+	}
 	p.generation++
 	generation := p.generation
 	p.work.Go(func() {

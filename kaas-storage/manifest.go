@@ -70,7 +70,7 @@ type manifest struct {
 	// Synced is the end of the takeover's copy. A log that ends before it is damaged, not torn.
 	// Earlier releases ignore this field and the next.
 	Synced  int64       `json:"synced,omitempty"`
-	Aborted abortedSums `json:"abortedSums,omitempty"`
+	Aborted abortedSums `json:"abortedSums,omitzero"`
 	// Modified says by the names of log files without timestamps when they were last appended to,
 	// in ms since 1970, where a move has made younger copies of them.
 	Modified     map[string]int64 `json:"modified,omitempty"`

@@ -1,12 +1,10 @@
 package storage
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -17,7 +15,7 @@ import (
 type RemoteRestore struct {
 	// Highest is the highest epoch of any key, or NoEpoch. The next leader must be above it.
 	Highest Epoch
-	// RemoteEnd is the end of the newest segment, if that is past the log end.
+	// RemoteEnd is the end of the newest segment, if the log lacks records of it.
 	RemoteEnd int64
 	// Obstacle says why a rebuild would lose local records, or is empty.
 	Obstacle string
@@ -28,8 +26,16 @@ type RemoteRestore struct {
 	LogStart, Expired int64
 	// Missing are the ranges of offsets, each without its end, that neither tier has.
 	Missing [][2]int64
+	// Skipped counts the offsets before LogStart whose segments are missing for an unknown reason. A
+	// rebuild begins after them, so that the log is readable from its start.
+	Skipped int64
+	// Saved are the files in the partition's directory that preserve replaced segments whose records
+	// the store may lack. They include those of earlier recoveries.
+	Saved []string
 
 	manifest *manifest
+	save     []string // segments
+	copied   int      // of save
 }
 
 // RemoteRestoreOptions are the arguments of PlanRemoteRestore.
@@ -41,6 +47,8 @@ type RemoteRestoreOptions struct {
 	// LastHeader is the header of the batch that ends there, if the volume has it.
 	LastHeader string
 	// Unexpired is the result of Partition.HasUnexpiredFiles in that leadership.
+	//
+	// Deprecated: It is ignored. A rebuild saves the files that the store may lack.
 	Unexpired bool
 	// Rebuild permits replacing a log that ends below the newest segment.
 	Rebuild bool
@@ -48,7 +56,7 @@ type RemoteRestoreOptions struct {
 
 // HasUnexpiredFiles reports whether the volume may have a record within Config.RetentionAge.
 //
-// It is exported for kaas-broker. Programs that embed a log do not need it.
+// Deprecated: PlanRemoteRestore no longer needs it.
 func (p *Partition) HasUnexpiredFiles() bool {
 	end, expired := p.logEnd.Load(), int64(0)
 	now := p.engine.options.Clock.Now() // the clock of a restored volume resumes at its backup
@@ -61,8 +69,7 @@ func (p *Partition) HasUnexpiredFiles() bool {
 	return err != nil || max(expired, p.tier.current().localStart()) < end
 }
 
-// PlanRemoteRestore compares a partition with the store. It changes nothing, and reads at most one
-// block of records.
+// PlanRemoteRestore compares a partition with the store. It changes nothing.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions) (*RemoteRestore, error) {
@@ -77,94 +84,85 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	if err != nil {
 		return nil, err
 	}
-	plan := &RemoteRestore{Highest: NoEpoch}
+	plan := &RemoteRestore{Highest: NoEpoch, LogStart: m.LogStart}
 	if len(segments) > 0 {
-		newest := newestSegment(segments)
-		if plan.Highest = newest.Epoch; newest.End > o.LogEnd {
-			_, rebuilt, err := readRecovery(ctx, o.Store, o.Prefix, newest)
-			if err != nil {
-				return nil, err
-			}
-			plan.RemoteEnd, plan.Obstacle = newest.End, rebuildObstacle(m, rebuilt, segments)
-			if plan.Obstacle == "" {
-				if plan.Obstacle, err = o.compareLastBatch(ctx, rebuilt.tiers(), segments); err != nil {
-					return nil, err
-				}
-			}
-			if plan.Rebuilds = o.Rebuild && plan.Obstacle == ""; plan.Rebuilds {
-				rebuilt.Epoch, rebuilt.LogStart = max(names.highest, newest.Epoch)+1, rebuilt.firstStored(segments, m.LogStart)
-				m = rebuilt
-			}
+		rebuild := remoteRebuild{RemoteRestoreOptions: o, dir: dir, local: m, segments: segments}
+		if m, err = plan.choose(ctx, &rebuild, names); err != nil {
+			return nil, err
 		}
 	}
-	plan.LogStart = m.expiredEnd(segments)
-	plan.Expired = plan.LogStart - m.LogStart
+	if plan.Saved, err = listReplaced(dir, plan.save); err != nil {
+		return nil, err
+	}
 	v := m.tiers()
 	v.inUse, v.logStart, v.Adopted = true, plan.LogStart, max(v.Adopted, plan.Highest+1)
 	m.setTiers(v)
 	m.LeaderEpochs = m.LeaderEpochs.trim(m.LogStart)
 	m.pruneFiles()
-	plan.Missing, plan.manifest = m.missingRemote(segments, m.LogStart, m.localStart()), m
+	plan.Missing, plan.manifest = m.missingRemote(segments, m.LogStart, v.remoteEnd()), m
 	return plan, m.validate()
 }
 
-// Apply writes the planned manifest. The next takeover removes the files that it does not name.
-//
-// Atomic? Yes, one rename. Repeatable? Yes. Other writers? None: all brokers are stopped, and the
-// caller's takeover has fenced a frozen one. Names again? The epoch is the caller's own, or new.
-func (r *RemoteRestore) Apply(dir vfs.Dir) error {
-	_, err := r.manifest.write(dir)
-	return err
-}
-
-// rebuildObstacle requires each local record to be in the store, or below the rebuilt log start.
-func rebuildObstacle(local, rebuilt *manifest, segments []RemoteSegment) string {
-	end, last := local.RecoveryPoint, local.LeaderEpochs.last()
-	if local.LogStart == end {
-		return ""
+// choose returns the manifest to continue from, and plans its log start.
+func (r *RemoteRestore) choose(ctx context.Context, b *remoteRebuild, names *partitionNames) (_ *manifest, err error) {
+	newest := newestSegment(b.segments)
+	if _, b.stored, err = readRecovery(ctx, b.Store, b.Prefix, newest); err != nil {
+		return nil, err
 	}
-	if stored := rebuilt.LeaderEpochs.holder(end - 1); last > rebuilt.Epoch || stored != NoEpoch && stored != last {
-		return "it was written to after an earlier restore"
+	local, stored := b.local, b.stored
+	deleted := stored.expiredEnd(b.segments)
+	r.Highest, r.LogStart = newest.Epoch, max(local.expiredEnd(b.segments), local.firstStored(b.segments, min(deleted, local.localStart())))
+	if r.Expired = r.LogStart - local.LogStart; !local.lacks(newest) {
+		return local, nil
 	}
-	if gaps := rebuilt.missingRemote(segments, max(local.localStart(), rebuilt.LogStart), end); len(gaps) > 0 {
-		return fmt.Sprintf("only the volume has offsets %d to %d", gaps[0][0], gaps[0][1]-1)
+	listing := repairPlan{old: local, names: names}
+	listing.listSources()
+	b.files = slices.DeleteFunc(listing.sources, func(s *repairSource) bool { return s.tail || !names.has(s.name) })
+	uploadedStart := stored.LogStart
+	stored.LogStart = stored.firstStored(b.segments, newest.End)
+	obstacle, save, err := b.compare(ctx)
+	if r.RemoteEnd, r.Obstacle = newest.End, obstacle; err != nil || obstacle != "" || !b.Rebuild {
+		return local, err
 	}
-	return ""
-}
-
-// compareLastBatch finds the obstacle that epochs do not show: a copy of the volume that started
-// without a repair has used the same epochs as its original. Without both batches to compare, only
-// expired records may be replaced.
-func (o RemoteRestoreOptions) compareLastBatch(ctx context.Context, v tierView, segments []RemoteSegment) (obstacle string, _ error) {
-	last := o.LogEnd - 1
-	i := slices.IndexFunc(segments, func(s RemoteSegment) bool { return v.serves(s.RemoteKey, last) })
-	switch {
-	case o.Unexpired && i < 0:
-		return fmt.Sprintf("only the volume has offset %d, and its records have not expired", last), nil
-	case o.Unexpired && o.LastHeader == "":
-		return fmt.Sprintf("offset %d cannot be read on the volume, so the store may lack its records", last), nil
-	case i < 0 || o.LastHeader == "":
-		return "", nil
-	}
-	key := o.Prefix + segments[i].String()
-	read := objectReader(ctx, o.Store, key)
-	index, err := object.ReadIndex(read, segments[i].Size)
+	r.Rebuilds, r.save, r.LogStart = true, save, stored.LogStart
+	r.Expired, r.Skipped = deleted-uploadedStart, max(r.LogStart-max(deleted, local.LogStart), 0)
+	stored.Epoch = max(names.highest, newest.Epoch) + 1
+	index, err := readObjectIndex(ctx, b.Store, b.Prefix, newest)
 	if err != nil {
-		return "", fmt.Errorf("read index of %s: %w", key, err)
+		return nil, err
 	}
-	if blocks := index.From(last); len(blocks) > 0 && blocks[0].Size > 0 {
-		data := make([]byte, blocks[0].Size)
-		if err := read(data, blocks[0].Position); err != nil || bytes.Contains(data, []byte(o.LastHeader)) {
-			return "", err
+	stored.Producers = unfinishedAborts(index)
+	// Consumers would never reach a log end after a gap. The abort of an empty transaction ends it.
+	if last := index.Blocks[len(index.Blocks)-1]; last.Size == 0 && stored.Producers == nil && stored.Mirror.Phase != phaseCopying {
+		stored.Producers = []producer{producerWithTransaction(0, newest.End-1)}
+	}
+	return stored, nil
+}
+
+// Apply saves the replaced segments that the store may lack, and writes the planned manifest. The
+// next takeover removes the other files that it does not name. Call Partition.SettleTransactions in
+// that leadership.
+//
+// Atomic? Yes, the manifest's rename. Repeatable? Yes. Other writers? None: all brokers are stopped,
+// and the caller's takeover has fenced a frozen one. Names again? The epoch is the caller's own, or new.
+func (r *RemoteRestore) Apply(dir vfs.Dir) error {
+	for ; r.copied < len(r.save); r.copied++ {
+		if err := saveReplaced(dir, r.save[r.copied]); err != nil {
+			return err
 		}
 	}
-	return fmt.Sprintf("the volume and the store differ at offset %d", last), nil
+	if _, err := r.manifest.write(dir); err != nil {
+		return err
+	}
+	for _, name := range r.save {
+		_ = dir.Remove(name) // frees the space for the next partition's copies
+	}
+	return nil
 }
 
-// firstStored raises the log start towards that of the volume, but not past a stored record: a
-// restored volume may have run with outdated retention.
-func (m *manifest) firstStored(segments []RemoteSegment, volumeStart int64) int64 {
-	if gaps := m.missingRemote(segments, m.LogStart, volumeStart); len(gaps) > 0 && gaps[0][0] == m.LogStart {
+// firstStored returns the first offset from the log start on that the store has, or limit.
+func (m *manifest) firstStored(segments []RemoteSegment, limit int64) int64 {
+	if gaps := m.missingRemote(segments, m.LogStart, limit); len(gaps) > 0 && gaps[0][0] == m.LogStart {
 		return gaps[0][1]
 	}
 	return m.LogStart

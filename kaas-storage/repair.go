@@ -83,18 +83,22 @@ func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOption
 type repairPlan struct {
 	report Repair
 
-	dir      vfs.Dir
-	config   Config
-	old      *manifest // made up if it is lost
-	rebuilt  bool      // it is
-	names    *partitionNames
-	sources  []*repairSource
-	journal  journal.Records
-	saved    []filePart
-	next     int64 // offset after the last batch that was accepted
-	epochs   leaderEpochs
-	mirror   storedMirror
-	outcomes transactionOutcomes
+	dir     vfs.Dir
+	config  Config
+	old     *manifest // made up if it is lost
+	rebuilt bool      // it is
+	names   *partitionNames
+	sources []*repairSource
+	journal journal.Records
+	saved   []filePart
+	next    int64 // offset after the last batch that was accepted
+	epochs  leaderEpochs
+	mirror  storedMirror
+	scanned transactionScan
+
+	hasRecords  bool
+	unfinished  []producer // with aborted transactions that reach from the store into lost files
+	finalAborts []int64    // producers whose abort marker has no place before the log end
 }
 
 // planRepair fences the journal if it is given the claim of a takeover that has settled.

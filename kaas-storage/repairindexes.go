@@ -7,6 +7,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
+const indexDisagrees = "the index does not agree with the log"
+
 // indexAudit compares the sparse indexes of a repair's source with its batches.
 type indexAudit struct {
 	verifier       verifier
@@ -60,24 +62,59 @@ func (s *sourceScan) settleIndexes() {
 		wrong = a.findings[:min(len(a.findings), 1)]
 		source.counts.OffsetEntries, source.counts.TimeEntries = int64(len(a.offsets.entries)), int64(len(a.times.entries))
 	}
-	if s.outcomes.keeps(source) {
-		source.aborted = source.stored
+	if source.indexAgrees(s.scanned.dense) {
+		source.aborted = slices.Clone(source.stored)
 	} else if !source.tail {
-		wrong = append(wrong, Finding{s.segmentOf(source).transactions.name.String(), -1, "the index does not agree with the log", true})
+		wrong = append(wrong, Finding{s.segmentOf(source).transactions.name.String(), -1, indexDisagrees, true})
 	}
-	source.counts.AbortedEntries = int64(len(source.aborted))
 	source.rewrite = source.rewrite || len(wrong) > 0
 	if !s.rebuilt { // without a manifest, nothing says how much of an index was durable
 		s.report.Findings = append(s.report.Findings, wrong...)
 	}
 	if source.name.generation > 0 {
-		s.outcomes.dense = source.end
+		s.scanned.dense = source.end
 	}
 }
 
-// readTransactionIndexes precedes the scan, because a later entry can tell how a transaction ended.
+// indexAgrees reports whether the stored transaction index has each abort that the batches show.
+// It can know better only where batches may be missing: below dense, and in a compacted file.
+func (s *repairSource) indexAgrees(dense int64) bool {
+	sparse := func(a AbortedTransaction) bool { return a.FirstOffset < dense || s.name.generation > 0 }
+	for _, found := range s.aborted {
+		if s.trust == checksumVerified && sparse(found) {
+			continue
+		}
+		i, listed := findAborted(s.stored, found.LastOffset)
+		if !listed {
+			return false
+		}
+		if a := s.stored[i]; a.ProducerID != found.ProducerID || a.FirstOffset > found.FirstOffset || a.FirstOffset < found.FirstOffset && !sparse(a) {
+			return false
+		}
+	}
+	return s.trust != checksumExpected
+}
+
+// finishTransactionIndexes restores the rule by which a read stops searching: no transaction that is
+// aborted later begins below an entry's last stable offset. A changed index needs a rewrite.
+func (r *repairPlan) finishTransactionIndexes() {
+	earliest := newTransactions(r.scanned.producers).firstUnstable()
+	for _, source := range slices.Backward(r.sources) {
+		for i, a := range slices.Backward(source.aborted) {
+			source.aborted[i].LastStable, earliest = min(a.LastStable, earliest), min(a.FirstOffset, earliest)
+		}
+		source.counts.AbortedEntries = int64(len(source.aborted))
+		if !source.rewrite && !slices.Equal(source.aborted, source.stored) {
+			if source.rewrite = true; len(r.report.Findings) == 0 {
+				r.damagedf(r.segmentOf(source).transactions.name.String(), -1, indexDisagrees)
+			}
+		}
+	}
+}
+
+// readTransactionIndexes precedes the scan, and decides how far each index can be trusted.
 func (r *repairPlan) readTransactionIndexes() error {
-	r.outcomes = newTransactionOutcomes(r.old)
+	r.scanned = newTransactionScan(r.old.localStart(), r.unfinished)
 	for _, source := range r.sources {
 		if source.trust = checksumExpected; source.tail {
 			continue
@@ -96,6 +133,8 @@ func (r *repairPlan) readTransactionIndexes() error {
 		}
 		switch {
 		case !sound:
+		case count == 0 && (r.old.Aborted != nil || source.counts.AbortedEntries == 0):
+			source.trust = checksumVerified
 		case sum.Checksum == nil || count > sum.Entries:
 			source.trust = checksumUnknown
 		case *sum.Checksum == crc32.Checksum(slices.Concat(entries...), castagnoli):
@@ -103,9 +142,6 @@ func (r *repairPlan) readTransactionIndexes() error {
 		}
 		if source.trust == checksumExpected {
 			source.stored = nil
-		}
-		for _, a := range source.stored {
-			r.outcomes.known[a.ProducerID] = append(r.outcomes.known[a.ProducerID], a)
 		}
 	}
 	return nil

@@ -48,17 +48,20 @@ func (r *repairPlan) scan(ctx context.Context) error {
 	r.epochs = slices.Clone(r.old.LeaderEpochs)
 	for _, source := range r.sources {
 		if source.tail && source.base == r.old.RecoveryPoint && !r.rebuilt {
-			r.outcomes.resume(r.old.Producers)
+			r.scanned.resume(r.old)
 		}
 		r.next = source.base
 		if err := (&sourceScan{repairPlan: r, source: source, journaled: journaled}).run(ctx); err != nil {
 			return err
 		}
 	}
+	r.settleTransactions()
+	if r.rebuilt && !r.hasRecords && r.next >= resumeWithoutFiles {
+		r.report.EndUnknown = true // an interrupted repair has made the jump, and may not have reported it
+	}
 	r.report.NextOffset = r.next
 	if len(r.report.Findings) > 0 {
-		r.report.NextOffset += 1 + int64(len(r.outcomes.doomed)) // see closeRepaired
-		r.report.Aborted = append(r.report.Aborted, r.outcomes.abortsFrom(r.next+1)...)
+		r.report.NextOffset += 1 + int64(len(r.finalAborts)) // see closeRepaired
 	}
 	return nil
 }
@@ -109,7 +112,8 @@ func (s *sourceScan) run(ctx context.Context) error {
 func (s *sourceScan) endSource(position, size int64) error {
 	whole := s.file.file != nil && position == s.file.size && (s.source.size == unbounded || size >= s.source.size)
 	switch {
-	case s.file.gaps && whole:
+	// Without a manifest, a gap that an earlier repair has left looks like a missing file after it.
+	case s.file.gaps && whole && (!s.rebuilt || s.config.Compact):
 	case s.next < s.source.end:
 		return s.bridge(position, max(s.file.size, position), s.source.end)
 	case !whole && !s.source.tail && !s.rebuilt: // where a takeover has copied the rest, it stays in the file
@@ -257,11 +261,24 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 		s.report.Lost = append(s.report.Lost, OffsetRange{first, last})
 	}
 	if mayHoldMarkers {
-		for _, marker := range s.markersFor(s.next, end) {
-			s.accept(marker, -1)
+		s.restoreAborts(end)
+		s.scanned.noteGap(s.source, s.next, end)
+	}
+	s.next, s.scanned.dense = end, end
+}
+
+// restoreAborts puts back the lost markers below end that a verified index lists. Any other index is
+// dropped, because the log can no longer confirm it.
+func (s *sourceScan) restoreAborts(end int64) {
+	if s.source.trust != checksumVerified {
+		s.source.stored = nil
+	}
+	for _, a := range s.source.stored {
+		if a.LastOffset >= s.next && a.LastOffset < end {
+			s.scanned.noteGap(s.source, s.next, a.LastOffset)
+			s.accept(s.scanned.newMarker(s.scanned.producer(a.ProducerID), a.LastOffset, NoEpoch, false), -1)
 		}
 	}
-	s.next, s.outcomes.dense = end, end
 }
 
 // accept adds a batch to the repaired log. position is where the source's file has it, or -1.
@@ -276,19 +293,20 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 		b, position = slices.Clone(b), -1
 		b.SetLeaderEpoch(int32(epoch))
 	}
-	if abort := s.noteTransaction(b); abort != nil {
-		b, position = abort, -1
-	}
+	mayChange := s.scanned.noteBatch(s.source, b)
 	s.epochs, s.next = s.epochs.note(Epoch(b.LeaderEpoch()), b.BaseOffset()), b.LastOffset()+1
 	s.mirror.note(b)
+	s.hasRecords = s.hasRecords || b.Count() > 0
 	parts := s.source.parts
 	switch n := len(parts); {
 	case position < 0:
-		s.source.parts, s.source.rewrite = append(parts, repairPart{batch: b}), true
+		s.source.put(b)
+	case mayChange:
+		s.source.parts = append(parts, repairPart{offset: b.BaseOffset(), batch: slices.Clone(b)})
 	case n > 0 && parts[n-1].batch == nil && parts[n-1].position+parts[n-1].size == position:
 		parts[n-1].size += int64(len(b))
 	default:
-		s.source.parts = append(parts, repairPart{position: position, size: int64(len(b))})
+		s.source.parts = append(parts, repairPart{offset: b.BaseOffset(), position: position, size: int64(len(b))})
 	}
 }
 

@@ -24,6 +24,7 @@ type repairSource struct {
 
 // repairPart is a run of intact batches in the source's file, or one batch from elsewhere.
 type repairPart struct {
+	offset         int64 // of its first batch
 	position, size int64
 	batch          []byte
 }
@@ -112,11 +113,21 @@ func (r *repairPlan) guessSources() {
 		last = &repairSource{name: name, base: name.base, end: openEnd, size: unbounded, counts: uncounted()}
 		r.sources = append(r.sources, last)
 	}
-	if last == nil {
+	// A log ends in a compacted file only if the rest is lost, or a repair of that loss was interrupted.
+	if last == nil || last.name.generation > 0 {
 		// Nothing says how far the log had come. The clock keeps a second loss above the first.
 		base := resumeWithoutFiles + max(time.Now().UnixMicro(), 0)
+		if last != nil {
+			base = max(base, last.base+math.MaxInt32)
+			last.end = base
+		}
 		last = &repairSource{name: segmentName{base: base, suffix: logSuffix}, base: base, end: openEnd, size: unbounded}
 		r.sources, r.report.EndUnknown = append(r.sources, last), true
 	}
 	last.tail, r.old.LogStart = true, r.sources[0].base
+	for _, name := range r.names.segments {
+		if name.generation == 0 && name.epoch == newest && name.base > last.base { // an index has outlived its segment
+			r.old.Synced, r.report.EndUnknown = name.base, true
+		}
+	}
 }

@@ -2,158 +2,171 @@ package storage
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// transactionOutcomes follows the transactions of a log while a repair reads it. Where batches are
-// lost, an open transaction may have lost its marker, and the producer's next commit would commit it.
-type transactionOutcomes struct {
+// transactionScan collects evidence about transactions while a repair reads the log. A transaction
+// that is open at a gap may have lost its marker, and the producer's next marker would end it.
+type transactionScan struct {
 	producers    producerTable
 	transactions *transactions
 	seen         int64
+	dense        int64 // no batch is missing from this offset on
 
-	// known has, by producer, the transactions that the indexes say were aborted, and the one that is
-	// open at the recovery point.
-	known map[int64][]AbortedTransaction
-	// doomed has the producers whose transaction is aborted at their next marker, or at the log end.
-	doomed map[int64]bool
-	// changed is set once the repair has aborted a transaction in the present source.
-	changed bool
-	dense   int64 // no batch is missing from this offset on
+	gaps    []*markerGap
+	broken  []*brokenTransaction
+	unended map[int64]*brokenTransaction // by producer: those without a marker so far
 }
 
-func newTransactionOutcomes(old *manifest) transactionOutcomes {
-	o := transactionOutcomes{
-		producers: producerTable{}, transactions: newTransactions(nil), seen: time.Now().UnixMilli(),
-		known: map[int64][]AbortedTransaction{}, doomed: map[int64]bool{}, dense: old.localStart(),
+// markerGap is lost offsets that may have held markers.
+type markerGap struct {
+	source    *repairSource
+	free, end int64 // the offsets that no new marker has taken
+}
+
+// brokenTransaction is a producer's records between two of its surviving markers, with gaps among
+// them. Each fragment may have been a transaction of its own.
+type brokenTransaction struct {
+	producerID int64
+	fragments  []*fragment
+	marker     batch.Batch   // that follows them; nil at the log end
+	source     *repairSource // of marker
+}
+
+// fragment is records that certainly belong to one transaction.
+type fragment struct {
+	first    int64
+	gap      int64    // the offset of the gap after it, or unbounded
+	producer producer // as of that gap
+	evidence evidence
+	ended    bool // before the recovery point, so later damage does not concern it
+
+	outcome outcome
+	limit   int64         // a marker for it must be below this offset
+	marker  int64         // the offset of its new marker, if source is set
+	source  *repairSource // of marker
+}
+
+func newTransactionScan(start int64, open []producer) transactionScan {
+	producers := newProducerTable(open)
+	return transactionScan{
+		producers: producers, transactions: newTransactions(producers), seen: time.Now().UnixMilli(),
+		dense: start, unended: map[int64]*brokenTransaction{},
 	}
-	for _, p := range old.Producers {
-		if first := p.transaction().Start; first >= 0 {
-			o.known[p.ID] = append(o.known[p.ID], AbortedTransaction{ProducerID: p.ID, FirstOffset: first, LastOffset: unbounded})
-		}
-	}
-	return o
 }
 
 // resume continues with the producers of the recovery point, which lack nothing.
-func (o *transactionOutcomes) resume(stored []producer) {
-	producers := newProducerTable(stored)
-	for id := range o.doomed {
-		producers[id] = o.producers[id]
+func (t *transactionScan) resume(m *manifest) {
+	t.producers = newProducerTable(m.Producers)
+	t.transactions = newTransactions(t.producers)
+	for id, broken := range t.unended {
+		broken.beginsAt(t.producer(id).transaction().Start)
+		for _, f := range broken.fragments {
+			f.ended = f.gap != unbounded
+		}
 	}
-	o.producers, o.transactions = producers, newTransactions(producers)
-	clear(o.known)
 }
 
-// markersFor returns the markers that take the place of the lost offsets from first to end.
-func (s *sourceScan) markersFor(first, end int64) (markers []batch.Batch) {
-	o := &s.outcomes
-	placed := map[int64]batch.Batch{} // by offset
-	for _, a := range s.source.stored {
-		if a.LastOffset >= first && a.LastOffset < end {
-			placed[a.LastOffset] = o.marker(a.ProducerID, a.LastOffset, false)
-		}
-	}
-	free := first
-	for _, open := range slices.Clone(o.transactions.ongoing) {
-		id := open.producerID
-		goesOn := func(a AbortedTransaction) bool { return a.FirstOffset < first && a.LastOffset >= first }
-		if o.doomed[id] || slices.ContainsFunc(o.known[id], goesOn) {
-			continue
-		}
-		// If sound indexes have no abort for it, it was committed. Consumers need no marker for that,
-		// but a later repair would apply the producer's next abort to it.
-		committed := s.source.trust != checksumExpected && !s.rebuilt
-		for placed[free] != nil {
-			free++
-		}
-		if free < end {
-			placed[free] = o.marker(id, free, committed)
-		}
-		if committed {
-			o.transactions.note(o.producers, o.marker(id, first, true), &batch.Marker{Commit: true}, o.seen)
-		} else {
-			o.doomed[id] = true
-		}
-	}
-	for _, offset := range slices.Sorted(maps.Keys(placed)) {
-		markers = append(markers, placed[offset])
-	}
-	return markers
+func (t *transactionScan) producer(id int64) *producer {
+	return cmp.Or(t.producers[id], &producer{ID: id})
 }
 
-// marker ends a producer's transaction as an administrator's abort does, without an identity.
-func (o *transactionOutcomes) marker(id, offset int64, commit bool) batch.Batch {
-	p := cmp.Or(o.producers[id], &producer{})
+// noteGap records that markers may be lost from first to end.
+func (t *transactionScan) noteGap(source *repairSource, first, end int64) {
+	if first >= end {
+		return
+	}
+	t.gaps = append(t.gaps, &markerGap{source, first, end})
+	for _, open := range t.transactions.ongoing {
+		broken := t.unended[open.producerID]
+		if broken == nil {
+			broken = &brokenTransaction{producerID: open.producerID}
+			broken.beginsAt(open.first)
+			t.broken, t.unended[open.producerID] = append(t.broken, broken), broken
+		}
+		if f := broken.growing(); f != nil {
+			f.gap, f.producer, f.evidence.gapsIndexed = first, *t.producer(open.producerID).clone(), true
+		}
+	}
+	if source.trust != checksumVerified {
+		for _, broken := range t.unended {
+			broken.lacksIndex()
+		}
+	}
+}
+
+// noteBatch reports whether the batch is the marker of a broken transaction.
+func (t *transactionScan) noteBatch(source *repairSource, b batch.Batch) bool {
+	if b.Count() == 0 {
+		return false // compaction has emptied it
+	}
+	marker, _ := markerOf(b) // Append lets none in that cannot be read
+	if entry, is := t.transactions.note(t.producers, b, marker, t.seen); is {
+		source.aborted = append(source.aborted, entry)
+	}
+	t.transactions.advance(b.LastOffset() + 1)
+	switch broken := t.unended[b.ProducerID()]; {
+	case broken == nil:
+	case marker != nil:
+		broken.endWith(source, b, marker)
+		delete(t.unended, b.ProducerID())
+		return true
+	case b.Transactional() && !b.Control() && broken.growing() == nil:
+		broken.beginsAt(b.BaseOffset())
+	}
+	return false
+}
+
+func (b *brokenTransaction) endWith(source *repairSource, control batch.Batch, marker *batch.Marker) {
+	b.marker, b.source = slices.Clone(control), source
+	switch i, indexed := findAborted(source.stored, control.BaseOffset()); {
+	case marker.Commit:
+	case source.trust != checksumVerified:
+		b.lacksIndex()
+	case indexed:
+		b.beginsAt(source.stored[i].FirstOffset)
+	default:
+		b.beginsAt(-1)
+	}
+}
+
+// beginsAt records that the producer's present transaction has its records from first on, across any
+// gaps. -1 means that it has none.
+func (b *brokenTransaction) beginsAt(first int64) {
+	b.fragments = slices.DeleteFunc(b.fragments, func(f *fragment) bool { return f.gap == unbounded || first >= 0 && f.gap > first })
+	if first >= 0 {
+		b.fragments = append(b.fragments, &fragment{first: first, gap: unbounded})
+	}
+}
+
+// growing returns the last fragment, or nil if a gap has ended it.
+func (b *brokenTransaction) growing() *fragment {
+	if n := len(b.fragments); n > 0 && b.fragments[n-1].gap == unbounded {
+		return b.fragments[n-1]
+	}
+	return nil
+}
+
+// lacksIndex records that the fragments so far may have been aborted without an index saying so.
+func (b *brokenTransaction) lacksIndex() {
+	for _, f := range b.fragments {
+		f.evidence.gapsIndexed = f.evidence.gapsIndexed && f.ended
+	}
+}
+
+// newMarker ends a producer's transaction as an administrator's abort does, without an identity.
+func (t *transactionScan) newMarker(p *producer, offset int64, epoch Epoch, commit bool) batch.Batch {
 	marker := batch.Marker{Commit: commit, CoordinatorEpoch: max(p.transaction().CoordinatorEpoch, 0)}
-	b, _ := batch.NewMarkerBatch(marker, id, p.Epoch, o.seen) // fails only for large records
+	b, _ := batch.NewMarkerBatch(marker, p.ID, p.Epoch, t.seen) // fails only for large records
 	b.SetBaseOffset(offset)
-	b.SetLeaderEpoch(int32(NoEpoch))
+	b.SetLeaderEpoch(int32(epoch))
 	return b
 }
 
-// noteTransaction learns from a batch. For the commit of a doomed transaction it returns an abort.
-func (s *sourceScan) noteTransaction(b batch.Batch) (abort batch.Batch) {
-	o, id := &s.outcomes, b.ProducerID()
-	if b.Count() == 0 {
-		return nil // compaction has emptied it
-	}
-	marker, _ := markerOf(b) // Append lets none in that cannot be read
-	doomed := marker != nil && o.doomed[id]
-	if doomed && marker.Commit {
-		marker.Commit = false
-		abort, _ = batch.NewMarkerBatch(*marker, id, b.ProducerEpoch(), b.MaxTimestamp())
-		abort.SetBaseOffset(b.BaseOffset())
-		abort.SetLeaderEpoch(b.LeaderEpoch())
-	}
-	aborted, is := o.transactions.note(o.producers, b, marker, o.seen)
-	o.transactions.advance(b.LastOffset() + 1)
-	if is {
-		s.source.aborted = append(s.source.aborted, aborted)
-	}
-	if doomed {
-		delete(o.doomed, id)
-		s.report.Aborted, o.changed = append(s.report.Aborted, aborted), true
-	}
-	return abort
-}
-
-// abortsFrom describes the markers that end the doomed transactions, from offset on.
-func (o *transactionOutcomes) abortsFrom(offset int64) (aborts []AbortedTransaction) {
-	for _, open := range o.transactions.ongoing {
-		if o.doomed[open.producerID] {
-			aborts = append(aborts, AbortedTransaction{ProducerID: open.producerID, FirstOffset: open.first, LastOffset: offset + int64(len(aborts))})
-		}
-	}
-	return aborts
-}
-
-// keeps reports whether a source's stored transaction index stays, now that the source has been read.
-func (o *transactionOutcomes) keeps(source *repairSource) bool {
-	changed := o.changed || len(o.doomed) > 0
-	if o.changed = false; changed || source.trust != checksumUnknown {
-		return !changed && source.trust == checksumVerified
-	}
-	// An index without a checksum must have each abort that the log shows. Only where batches are
-	// missing can it know more.
-	stored := source.stored
-	for _, found := range source.aborted {
-		for len(stored) > 0 && stored[0].LastOffset < found.LastOffset {
-			stored = stored[1:]
-		}
-		if len(stored) == 0 {
-			return false
-		}
-		a := stored[0]
-		earlier := a.FirstOffset < found.FirstOffset && (a.FirstOffset < o.dense || source.name.generation > 0)
-		if a.LastOffset != found.LastOffset || a.ProducerID != found.ProducerID || a.LastStable > found.LastStable ||
-			a.FirstOffset != found.FirstOffset && !earlier {
-			return false
-		}
-	}
-	return true
+// findAborted searches an index for the entry of a marker.
+func findAborted(index []AbortedTransaction, marker int64) (int, bool) {
+	return slices.BinarySearchFunc(index, marker, func(a AbortedTransaction, offset int64) int { return cmp.Compare(a.LastOffset, offset) })
 }

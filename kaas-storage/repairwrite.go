@@ -8,6 +8,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
+// repairGeneration is in the names of a repair's files. Compactions of that leadership follow it.
+const repairGeneration = 1
+
 // repair finishes the takeover from step 3 on, unless the log is sound. Damaged segments and the tail
 // become compacted files, which may have gaps.
 //
@@ -36,7 +39,7 @@ func (t *takeover) repair(ctx context.Context, dir vfs.Dir, o TakeOptions) error
 			continue
 		}
 		if source.rewrite {
-			s = newCompacted(dir, source.base, m.Epoch, 1, fileMissing)
+			s = newCompacted(dir, source.base, m.Epoch, repairGeneration, fileMissing)
 			if err := r.rewrite(ctx, source, s, o.Volume); err != nil {
 				return err
 			}
@@ -139,7 +142,7 @@ func (s *segment) eachBatch(ctx context.Context, part repairPart, visit func(bat
 // empty: a consumer in a gap at the end of the log would wait there. The aborts that had no place in a
 // gap follow.
 func (t *takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
-	m, o := t.manifest, &r.outcomes
+	m, o := t.manifest, &r.scanned
 	t.tail = newTail(&manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: o.producers.snapshot()}, m.Epoch, r.config)
 	r.mirror.seal() // these batches take offsets that a mirror's source uses too
 	m.Mirror, t.tail.mirror = r.mirror, r.mirror
@@ -151,10 +154,8 @@ func (t *takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 		return err
 	}
 	run := one.Emptied(nil)
-	for _, abort := range o.abortsFrom(r.next + 1) {
-		marker := o.marker(abort.ProducerID, abort.LastOffset, false)
-		marker.SetLeaderEpoch(int32(m.Epoch))
-		run = append(run, marker...)
+	for i, id := range r.finalAborts {
+		run = append(run, o.newMarker(o.producer(id), r.next+1+int64(i), m.Epoch, false)...)
 	}
 	if err := t.tail.append(dir, run); err != nil {
 		return err

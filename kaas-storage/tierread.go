@@ -84,13 +84,24 @@ func (r *remoteSection) extend(cached *rangecache.Set, room, pinnable int64) (ad
 			break
 		}
 		size := int64(len(blockOf(e).data))
-		if e.First != r.end() || added+size > room || r.pinned+e.Size > pinnable {
+		if e.First != r.end() || added+size > room || r.pinned+e.Size > pinnable || !r.abortsContinueIn(blockOf(e)) {
 			e.Release(false)
 			break
 		}
 		r.blocks, r.pinned, added = append(r.blocks, e), r.pinned+e.Size, added+size
 	}
 	return added
+}
+
+// abortsContinueIn reports whether the next block has the same unfinished aborts. After a repair it
+// may lack their markers, and a consumer would skip their producers to the end of the section.
+func (r *remoteSection) abortsContinueIn(next *remoteBlock) bool {
+	for _, a := range blockOf(r.blocks[len(r.blocks)-1]).aborted {
+		if a.LastOffset >= r.end() && !slices.Contains(next.aborted, a) {
+			return false
+		}
+	}
+	return true
 }
 
 func (r *remoteSection) end() int64 { return r.blocks[len(r.blocks)-1].End }

@@ -67,3 +67,30 @@ func readRecovery(ctx context.Context, store remote.Store, prefix string, s Remo
 	}
 	return recovery.Description, m, nil
 }
+
+func readObjectIndex(ctx context.Context, store remote.Store, prefix string, s RemoteSegment) (*object.Index, error) {
+	key := prefix + s.String()
+	index, err := object.ReadIndex(objectReader(ctx, store, key), s.Size)
+	if err != nil {
+		return nil, fmt.Errorf("read index of %s: %w", key, err)
+	}
+	return index, nil
+}
+
+// unfinishedAborts returns, as open, the aborted transactions whose markers are past the end of an
+// object. A log that continues there needs new markers for them, or consumers would skip their
+// producers' next records. The index lists every abort, so all other transactions were committed.
+func unfinishedAborts(index *object.Index) (open []producer) {
+	for _, a := range index.Aborted {
+		if a.LastOffset >= index.End() {
+			open = append(open, producerWithTransaction(a.ProducerID, a.FirstOffset))
+		}
+	}
+	return open
+}
+
+func producerWithTransaction(id, first int64) producer {
+	state := noTransaction
+	state.Start = first
+	return producer{ID: id, Transaction: &state}
+}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -15,7 +16,9 @@ import (
 // rebuilt from the files alone would begin after the remote segments, and they would be deleted.
 type storedLog struct {
 	segments []RemoteSegment
-	manifest *manifest // of the newest; nil without segments
+	manifest *manifest     // of the newest; nil without segments
+	index    *object.Index // of the newest
+	skipped  []OffsetRange // before the first object that exists
 }
 
 // findStoredLog asks the store if a repair will have to rebuild the manifest. It does so before the
@@ -38,6 +41,9 @@ func (e *Engine) findStoredLog(ctx context.Context, dir vfs.Dir, o *TakeOptions)
 		newest := newestSegment(segments)
 		o.MinEpoch = max(o.MinEpoch, newest.Epoch+1)
 		_, o.stored.manifest, err = readRecovery(ctx, store, o.RemotePrefix, newest)
+		if err == nil {
+			o.stored.index, err = readObjectIndex(ctx, store, o.RemotePrefix, newest)
+		}
 	}
 	if err != nil {
 		closeDir()
@@ -63,17 +69,22 @@ func (r *repairPlan) attachStoredLog(ctx context.Context, o TakeOptions) error {
 	if next, end := r.sources[0], v.nextUpload(); next.base > end {
 		name := segmentName{base: end, epoch: next.name.epoch, suffix: logSuffix}
 		r.sources = slices.Insert(r.sources, 0, &repairSource{name: name, base: end, end: next.base, size: unbounded, counts: uncounted()})
+		r.unfinished = unfinishedAborts(o.stored.index)
 	}
 	v.LocalStart = r.sources[0].base
 	v.logStart = max(v.logStart, min(o.stored.manifest.expiredEnd(o.stored.segments), v.LocalStart))
+	// Reads must not begin at missing objects. Retention can have deleted them since the last upload.
+	if first := o.stored.manifest.firstStored(o.stored.segments, v.LocalStart); v.logStart < min(first, v.LocalStart) {
+		o.stored.skipped, v.logStart = []OffsetRange{{v.logStart, first - 1}}, first
+	}
 	r.sources = slices.DeleteFunc(r.sources, func(s *repairSource) bool { return s.end != openEnd && s.end <= v.logStart })
 	r.old.setTiers(v)
-	r.old.LeaderEpochs, r.old.Synced = o.stored.manifest.LeaderEpochs.below(v.LocalStart), v.nextUpload()
+	r.old.LeaderEpochs, r.old.Synced = o.stored.manifest.LeaderEpochs.below(v.LocalStart), max(r.old.Synced, v.nextUpload())
 	return nil
 }
 
 // sharedTiers returns the part of the stored log that the local batches do not contradict. After a
-// restore, the newest object can be from a history that was abandoned. As in rebuildObstacle, two
+// restore, the newest object can be from a history that was abandoned. Two
 // logs are equal up to a batch that has the same epoch in both.
 func (r *repairPlan) sharedTiers(ctx context.Context, stored *storedLog) (tierView, error) {
 	m, first := stored.manifest, r.sources[0].base
@@ -147,6 +158,7 @@ func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 	}
 	r.report.Lost = slices.DeleteFunc(r.report.Lost, func(lost OffsetRange) bool { return lost.First > lost.Last })
 	if r.rebuilt {
+		r.report.Lost = slices.Concat(stored.skipped, r.report.Lost)
 		v.Repaired = max(v.Repaired, r.rewrittenEnd(stored.segments))
 		// Only the lost manifest knew whether the newest objects are copies of these files.
 		v.cut(v.remoteEnd(), stored.segments)
