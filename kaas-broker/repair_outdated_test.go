@@ -73,11 +73,8 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 		b = d.start(backup, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		for reason, copied := range map[string]vfs.FS{
-			"differ at offset 1":      backup.PowerCut(vfs.SurviveAll),
-			"offset 1 cannot be read": unreadableOnce(backup.PowerCut(vfs.SurviveAll)),
-		} {
-			d.mustRepair(copied, broker.RecoverRemote, "is NOT recovered", reason)
+		for _, copied := range []vfs.FS{backup.PowerCut(vfs.SurviveAll), unreadableOnce(backup.PowerCut(vfs.SurviveAll))} {
+			d.incompleteRepair(copied, broker.RecoverRemote, "is NOT recovered", "differ at offset 1")
 			b = d.start(copied, d.store)
 			d.expect("the records", b.read("t"), []string{"t-0@0 a", "t-0@1 x"})
 			b.stop()
@@ -101,7 +98,7 @@ func unreadableOnce(volume vfs.FS) vfs.FS {
 }
 
 // The store has no batch left to compare with that of the copy.
-func TestRepairKeepsUnexpiredRecordsBelowTheRemoteLogStart(t *testing.T) {
+func TestRepairSavesRecordsBelowTheRemoteLogStart(t *testing.T) {
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		b := d.start(volume, d.store)
@@ -121,13 +118,10 @@ func TestRepairKeepsUnexpiredRecordsBelowTheRemoteLogStart(t *testing.T) {
 		b.write("t", 0, "x")
 		b.stop()
 
-		d.mustRepair(written, broker.RecoverRemote, "is NOT recovered", "have not expired")
-		b = d.start(written, d.store)
-		b.deleteRecords("t", 1) // neither tier has offset 0
-		d.expect("the copy that was written to", b.read("t"), []string{"t-0@1 b", "t-0@2 x"})
-		b.stop()
-
-		d.mustRepair(backup, broker.RecoverRemote, "recovered offsets 3 to 3")
+		for _, copied := range []vfs.FS{written, backup} {
+			d.mustRepair(copied, broker.RecoverRemote, "recovered offsets 3 to 3", "*.replaced.saved")
+			d.mustRepair(copied, broker.RecoverRemote, "*.replaced.saved")
+		}
 	})
 }
 

@@ -2,6 +2,7 @@ package broker_test
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/repair"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -66,8 +68,20 @@ func (d *drill) repair(volume vfs.FS, store remote.Store, mode broker.RemoteRepa
 
 func (d *drill) mustRepair(volume vfs.FS, mode broker.RemoteRepair, lines ...string) {
 	d.Helper()
+	d.expectRepair(nil, volume, mode, lines)
+}
+
+func (d *drill) incompleteRepair(volume vfs.FS, mode broker.RemoteRepair, lines ...string) {
+	d.Helper()
+	d.expectRepair(repair.ErrIncomplete, volume, mode, append(lines, "Left to do:\n  1. REQUIRED"))
+}
+
+func (d *drill) expectRepair(want error, volume vfs.FS, mode broker.RemoteRepair, lines []string) {
+	d.Helper()
 	report, err := d.repair(volume, d.store, mode)
-	d.must(err)
+	if !errors.Is(err, want) {
+		d.Fatalf("%v, want %v, after:\n%s", err, want, report)
+	}
 	for _, line := range lines {
 		if !strings.Contains(report, line) {
 			d.Errorf("the report lacks %q:\n%s", line, report)

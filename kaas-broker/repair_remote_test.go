@@ -96,11 +96,11 @@ func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
 		b = d.start(volume, wrong)
 		b.tier("orders", 0, "b")
 		b.stop()
-		if report, err := d.repair(volume, wrong, broker.RecoverRemote); err != nil || !strings.Contains(report, "offsets 0 to 0 are MISSING") {
+		if report, err := d.repair(volume, wrong, broker.RecoverRemote); err == nil || !strings.Contains(report, "offsets 0 to 0 are MISSING") {
 			d.Errorf("%v after:\n%s", err, report)
 		}
 
-		d.mustRepair(volume, broker.AdoptRemote, "offsets 1 to 1 are MISSING")
+		d.incompleteRepair(volume, broker.AdoptRemote, "offsets 1 to 1 are MISSING")
 		b = d.start(volume, d.store)
 		time.Sleep(20 * time.Minute)
 		d.expect("the store", d.segments(), before)
@@ -186,9 +186,8 @@ func TestRepairOfALostVolumeNamesTheNextStep(t *testing.T) {
 				d.Errorf("the error does not name the setting: %v", err)
 			}
 		}
-		for _, mode := range []broker.RemoteRepair{broker.AdoptRemote, broker.RecoverRemote} {
-			d.mustRepair(blank, mode, "delete the other topic")
-		}
+		d.incompleteRepair(blank, broker.RecoverRemote, "delete the other topic", "run --adopt-remote")
+		d.mustRepair(blank, broker.AdoptRemote, "delete the other topic")
 		b = d.start(blank, d.store)
 		b.delete("t")
 		b.stop()
@@ -269,10 +268,11 @@ func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
 		b := d.start(written, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		d.mustRepair(written, broker.RecoverRemote, "it was written to after an earlier restore")
+		d.incompleteRepair(written, broker.RecoverRemote, "it was written to after an earlier restore", "run --adopt-remote")
+		d.mustRepair(written, broker.AdoptRemote, "keeps the volume's records")
 
 		d.must(d.store.Delete(d.Context(), d.segments()[2]))
-		d.mustRepair(backup, broker.RecoverRemote, "only the volume has offsets 2 to 2")
+		d.incompleteRepair(backup, broker.RecoverRemote, "only the volume has offsets 2 to 2")
 		want := []string{"t-0@0 a", "t-0@1 b", "t-0@2 c", "t-0@3 x"}
 		d.expect("after a write", d.start(written, d.store).read("t"), want)
 		d.expect("after a lost object", d.start(backup, d.store).read("t"), want[:3])

@@ -27,11 +27,17 @@ func (r *repair) repairMirror(t *topic) {
 
 // settleTransactions leaves no transaction open, unless its marker will come from a mirror's source.
 func (r *repair) settleTransactions(ctx context.Context, p *storage.Partition, t *topic, index int32, state *coordinatorState) error {
-	if t.row.Mirror.Follows() && p.Following() {
-		return nil
+	report := func(open storage.ProducerState) {
+		r.reportf("partition %s: aborted the transaction that was open from offset %d (producer %d)", p.Label(), open.TransactionStart, open.ID)
 	}
-	if err := p.Promote(ctx); err != nil {
-		return err
+	if p.Following() && !t.row.Mirror.Follows() {
+		for _, producer := range p.Producers() {
+			if producer.TransactionStart >= 0 {
+				report(producer)
+			}
+		}
+		return p.Promote(ctx) // aborts them: this cluster's coordinators know nothing of the source's producers
 	}
-	return r.endTransactions(ctx, p, partitionID{t.row.ID, index}, state)
+	commitDecided := func(open storage.ProducerState) bool { return state.commitsIn(open, partitionID{t.row.ID, index}) }
+	return p.SettleTransactions(ctx, commitDecided, report)
 }

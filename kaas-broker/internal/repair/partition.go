@@ -6,7 +6,6 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
-	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
@@ -102,32 +101,8 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	case recovers && topicconfig.Tiered(t.row.Config):
 		r.reportf("partition %s: is on no volume and not in remote storage, and starts EMPTY; records that were not uploaded are lost", label)
 	default:
-		r.reportf("partition %s: is on no volume, and starts EMPTY; it was created, deleted or moved between the snapshots", label)
+		r.reportf("partition %s: is on no volume, and starts EMPTY at offset 0; "+
+			"its volume was lost, or it was created, deleted or moved between the snapshots", label)
 	}
 	return home, nil
-}
-
-// endTransactions writes a marker for each open transaction. No coordinator would end one that it
-// does not know, and read_committed consumers would wait behind it for ever.
-func (r *repair) endTransactions(ctx context.Context, p *storage.Partition, id partitionID, state *coordinatorState) error {
-	for _, producer := range p.Producers() {
-		if producer.TransactionStart < 0 {
-			continue
-		}
-		commit := state.commitsIn(producer, id)
-		ticket, err := p.AppendMarker(storage.MarkerAppend{
-			ProducerID: producer.ID, Epoch: producer.Epoch,
-			Marker: batch.Marker{Commit: commit, CoordinatorEpoch: max(producer.CoordinatorEpoch, 0)},
-		})
-		if err == nil {
-			err = ticket.WaitDurable(ctx)
-		}
-		if err != nil {
-			return fmt.Errorf("end the transaction of producer %d: %w", producer.ID, err)
-		}
-		if !commit {
-			r.reportf("partition %s: aborted the transaction that was open from offset %d", p.Label(), producer.TransactionStart)
-		}
-	}
-	return nil
 }

@@ -3,6 +3,8 @@ package repair
 import (
 	"context"
 	"errors"
+	"fmt"
+	"syscall"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -14,6 +16,8 @@ import (
 const (
 	storeAttempts = 4
 	storeTimeout  = 5 * time.Minute // covers the listing of a whole partition
+
+	recoverAdvice = "to get back what only remote storage has, run --recover-remote before any broker starts"
 )
 
 // repairRemote makes the partitions agree with the store. It precedes the other repairs, whose
@@ -54,7 +58,7 @@ func (r *repair) planRemote(ctx context.Context, t *topic, index int32) error {
 	}
 	o := storage.RemoteRestoreOptions{
 		Store: r.Remote.Store, Prefix: r.remotePrefix(t.row.Name, t.row.ID, index), LogEnd: p.Offsets().LogEnd, Rebuild: r.Remote.Mode == Recover,
-		LastHeader: lastHeader(p), Unexpired: p.HasUnexpiredFiles(),
+		LastHeader: lastHeader(p),
 	}
 	if err := p.Handover(ctx); err != nil {
 		return err
@@ -95,31 +99,59 @@ func (r *repair) plan(t *topic, index int32) *storage.RemoteRestore {
 }
 
 func (r *repair) applyRemote(_ context.Context, t *topic, index int32) error {
-	plan, label := r.plan(t, index), t.label(index)
+	plan := r.plan(t, index)
 	if plan == nil {
 		return nil
 	}
-	if err := r.inPartition(t, index, plan.Apply); err != nil {
+	return r.inPartition(t, index, func(dir vfs.Dir) error {
+		err := plan.Apply(dir)
+		switch {
+		case err == nil:
+			r.reportRecovery(plan, t.label(index), dir.Path())
+			r.reportMissing(plan, t.label(index))
+		case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
+			err = fmt.Errorf("%w; free space on the volume or enlarge it, and run this command again", err)
+		}
 		return err
-	}
-	switch {
+	})
+}
+
+func (r *repair) reportRecovery(plan *storage.RemoteRestore, label, path string) {
+	switch last := plan.RemoteEnd - 1; {
 	case plan.Rebuilds:
-		r.reportf("partition %s: recovered offsets %d to %d from remote storage", label, plan.LogStart, plan.RemoteEnd-1)
+		r.reportf("partition %s: recovered offsets %d to %d from remote storage; later records, if any, were not uploaded and are lost",
+			label, plan.LogStart, last)
+	case plan.Obstacle != "" && r.Remote.Mode == Recover:
+		r.reportf("partition %s: is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
+		r.requiref("partition %s: to prefer the remote records, move its directory %s off the volume and run --recover-remote; "+
+			"to prefer the volume's, run --adopt-remote", label, path)
 	case plan.Obstacle != "":
-		r.reportf("partition %s: is NOT recovered up to offset %d, because %s; to prefer the remote records, "+
-			"move its directory off the volume and run --recover-remote", label, plan.RemoteEnd-1, plan.Obstacle)
+		r.reportf("partition %s: keeps the volume's records, and is NOT recovered up to offset %d, because %s", label, last, plan.Obstacle)
 	case plan.RemoteEnd > 0:
-		r.reportf("partition %s: remote storage has later records, up to offset %d; "+
-			"to get them back, run --recover-remote before any broker starts", label, plan.RemoteEnd-1)
+		r.reportf("partition %s: remote storage has later records, up to offset %d, whose offsets will be used again", label, last)
+		r.advisef(recoverAdvice)
 	}
+	if len(plan.Saved) > 0 {
+		r.advisef("partition %s: records that only the volume may have had are saved in %s/*.replaced.saved; "+
+			"copy these segment files elsewhere if you need them, and delete them", label, path)
+	}
+}
+
+func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
 	if plan.Expired > 0 && !plan.Rebuilds {
 		r.reportf("partition %s: the log start moves to %d, past remote segments that have expired", label, plan.LogStart)
 	}
-	for _, gap := range plan.Missing {
-		r.reportf("partition %s: offsets %d to %d are MISSING in remote storage, and reads of them fail; "+
-			"restore their objects, or delete the records before offset %d", label, gap[0], gap[1]-1, gap[1])
+	if plan.Skipped > 0 {
+		r.reportf("partition %s: offsets %d to %d have expired or are LOST in remote storage, so the log starts after them",
+			label, plan.LogStart-plan.Skipped, plan.LogStart-1)
 	}
-	return nil
+	for _, gap := range plan.Missing {
+		r.reportf("partition %s: offsets %d to %d are MISSING in remote storage, and reads of them fail", label, gap[0], gap[1]-1)
+	}
+	if n := len(plan.Missing); n > 0 {
+		r.requiref("partition %s: restore the missing objects and run this command again, or start the brokers and "+
+			"delete the records before offset %d with kafka-delete-records.sh", label, plan.Missing[n-1][1])
+	}
 }
 
 func (r *repair) inPartition(t *topic, index int32, work func(vfs.Dir) error) error {

@@ -44,5 +44,8 @@ func (r *repair) protectRemoteRecords(t *topic) {
 		r.reportf("topic %s: retention is OFF until you set it again, because it may be outdated; retention.ms was %s, and retention.bytes %s",
 			t.row.Name, cmp.Or(old[retentionMs], "the default"), cmp.Or(old[retentionBytes], "the default"))
 	}
+	// Also if it was off already: an interrupted repair may have done that.
+	r.advisef("topic %[1]s: has unlimited retention; when the brokers run, limit it with "+
+		"kaas topics alter %[1]s --config retention.ms=MS --config retention.bytes=BYTES", t.row.Name)
 	t.row.Config = next
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/affinity"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/remoteowner"
@@ -120,17 +121,17 @@ func parseDescription(text string) (d remoteowner.Description, _ error) {
 // addStored tells the topics which partitions the store has. A recovery adds those that the volumes
 // lack.
 func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*storedTopic) ([]*topic, error) {
-	byID, taken := make(map[uuid.UUID]*topic), make(map[string]bool)
+	byID, taken := make(map[uuid.UUID]*topic), make(map[string]*topic)
 	for _, t := range topics {
 		if byID[t.row.ID] = t; t.row.HoldsName() {
-			taken[catalog.Fold(t.row.Name)] = true
+			taken[catalog.Fold(t.row.Name)] = t
 		}
 	}
 	stored = slices.DeleteFunc(stored, func(s *storedTopic) bool {
 		row, listed := r.Ledger.Current().Topic(s.id)
 		deleted := listed && row.State == assignment.Deleting
 		if deleted {
-			r.reportf("topic %s: with id %s is deleted, and its remote records will be DELETED when brokers run; "+
+			r.advisef("topic %s: with id %s is deleted, and its remote records will be DELETED when brokers run; "+
 				"to keep them, recover onto a backup from before the deletion instead", s.name, s.id)
 		}
 		return deleted
@@ -144,28 +145,63 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 	slices.SortFunc(stored, func(a, b *storedTopic) int { return cmp.Or(cmp.Compare(b.epoch, a.epoch), cmp.Compare(a.name, b.name)) })
 	for _, s := range stored {
 		t := byID[s.id]
-		switch {
-		case t != nil:
-		case taken[catalog.Fold(s.name)]: // as a soft-deleted topic it would expire, with its objects
-			r.reportf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage. "+
-				"To get it instead, start the brokers, delete the other topic, stop them, and run --recover-remote", s.name, s.id)
-			continue
-		case r.Remote.Mode != Recover:
-			r.reportf("topic %s: with id %s is only in remote storage, and stays there; --recover-remote adds it", s.name, s.id)
-			continue
-		default:
-			t = &topic{row: &assignment.Topic{Name: s.name, ID: s.id, State: assignment.Live, Config: s.Config}}
-			topics, taken[catalog.Fold(s.name)] = append(topics, t), true
-			t.growTo(int(s.Partitions))
-			r.reportf("topic %s: is added from remote storage, with a partition count of %d", s.name, s.Partitions)
+		if t == nil {
+			if t = r.addTopic(s, taken); t == nil {
+				continue
+			}
+			topics = append(topics, t)
+		} else if int(s.Partitions) > len(t.row.Partitions) {
+			r.reportf("topic %s: its partition count rises from %d to %d, as in remote storage", s.name, len(t.row.Partitions), s.Partitions)
 		}
 		// Also without a recovery: a partition that is added later would delete these objects.
-		if t.stored = s.partitions; int(s.Partitions) > len(t.row.Partitions) {
-			r.reportf("topic %s: its partition count rises from %d to %d, as in remote storage", s.name, len(t.row.Partitions), s.Partitions)
-			t.growTo(int(s.Partitions))
+		t.stored = s.partitions
+		if err := r.addPartitions(t, int(s.Partitions)); err != nil {
+			return nil, err
 		}
 	}
 	return topics, nil
+}
+
+// addTopic returns a topic without partitions for one that only the store has, or nil.
+func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
+	const replace = "topic %s: to get the one with id %s instead, start the brokers, delete the other topic, stop them, and run --recover-remote"
+	switch other := names[catalog.Fold(s.name)]; {
+	case other != nil: // as a soft-deleted topic it would expire, with its objects
+		r.reportf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage", s.name, s.id)
+		// If the other topic has later objects, this one is its deleted predecessor.
+		if r.Remote.Mode == Recover && other.stored == nil {
+			r.requiref(replace+"; to keep the other topic, run --adopt-remote", s.name, s.id)
+		} else {
+			r.advisef(replace, s.name, s.id)
+		}
+		return nil
+	case r.Remote.Mode != Recover:
+		r.reportf("topic %s: with id %s is only in remote storage, and stays there", s.name, s.id)
+		r.advisef(recoverAdvice)
+		return nil
+	}
+	t := &topic{row: &assignment.Topic{Name: s.name, ID: s.id, State: assignment.Live, Config: s.Config}}
+	names[catalog.Fold(s.name)] = t
+	r.reportf("topic %s: is added from remote storage, with a partition count of %d", s.name, s.Partitions)
+	return t
+}
+
+// addPartitions spreads new partitions over the volumes that the topic may use. The choice ignores
+// their load, so that a repeated repair finds the directories that it has created.
+func (r *repair) addPartitions(t *topic, count int) error {
+	first := len(t.row.Partitions)
+	if t.growTo(count); first >= count || len(r.Members) == 0 {
+		return nil
+	}
+	eligible, err := affinity.Of(t.row.Config).Eligible(r.Members)
+	if err != nil {
+		return fmt.Errorf("topic %s cannot be recovered: %w; add a volume that it may use to --log-dirs (in the chart: storage.pool), "+
+			"run kaas once with it, and repeat this command", t.row.Name, err)
+	}
+	for index := first; index < count; index++ {
+		t.row.Partitions[index].Volume = eligible[(int(t.row.ID[0])+index)%len(eligible)]
+	}
+	return nil
 }
 
 // reviseSoftDeletion restores a soft-deleted topic that is about to be rebuilt, because its objects
@@ -192,6 +228,6 @@ func (r *repair) reviseSoftDeletion(t *topic, topics []*topic) {
 		return
 	}
 	row.KeepFor = max(row.KeepFor, keepUnlisted) // it may have been restored after the snapshot
-	r.reportf("topic %s: with id %s is soft-deleted, and its remote records will be DELETED in %s; to keep them, %s",
+	r.advisef("topic %s: with id %s is soft-deleted, and its remote records will be DELETED in %s; to keep them, %s",
 		row.Name, row.ID, row.KeepFor.Truncate(time.Second), remedy)
 }
