@@ -73,12 +73,18 @@ func (s *store) explain(action string, api smithy.APIError, response *http.Respo
 		return errors.New("the session token has expired or is invalid: check AWS_SESSION_TOKEN")
 	case "RequestTimeTooSkewed":
 		return errors.New("this machine's clock differs too much from the server's")
+	case "InvalidStorageClass":
+		return errors.New("the server does not have this storage class: check storage_class")
 	case "InvalidObjectState":
 		return errors.New("the object is archived: restore it, and remove the rule that archives objects")
 	}
 	switch response.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return fmt.Errorf("access denied: the credentials need s3:%s on bucket %s, and access to its KMS key if it has one", action, s.bucket)
+		var policy string
+		if action == "PutObject" { // the response does not say which condition of a policy has failed
+			policy = "if a bucket policy demands a header, set encryption, kms_key_id or storage_class in the URL to match it; otherwise "
+		}
+		return fmt.Errorf("access denied: %sthe credentials need s3:%s on bucket %s, and access to its KMS key if it has one", policy, action, s.bucket)
 	case http.StatusRequestedRangeNotSatisfiable:
 		return remote.ErrRange
 	case http.StatusTooManyRequests:
@@ -88,13 +94,19 @@ func (s *store) explain(action string, api smithy.APIError, response *http.Respo
 }
 
 // markedCredentials tells the errors of a credentials provider, such as STS, from those of S3.
-type markedCredentials struct{ provider aws.CredentialsProvider }
+type markedCredentials struct {
+	provider     aws.CredentialsProvider
+	instanceRole bool
+}
 
 func (m markedCredentials) Retrieve(ctx context.Context) (aws.Credentials, error) {
 	credentials, err := m.provider.Retrieve(ctx)
 	if errors.As(err, new(*processcreds.ProviderError)) {
 		// The SDK's error may quote the process's output.
 		err = errors.New("the profile's credential_process failed, or its output is invalid")
+	}
+	if err != nil && !m.instanceRole {
+		err = fmt.Errorf("the role of an EC2 instance needs instance_role=true in the URL; %w", err)
 	}
 	if err != nil {
 		return aws.Credentials{}, credentialsError{err}

@@ -34,9 +34,14 @@ const (
 // and the store needs no closing. The parameters are:
 //
 //   - region: by default AWS_REGION or the profile's region, or else us-east-1 with an endpoint.
-//   - endpoint: the URL of a server other than Amazon's. It turns EC2 instance metadata off.
+//   - endpoint: the URL of a VPC endpoint, or of a server other than Amazon's.
 //   - path_style: whether the bucket goes into the path instead of the host name. The default is
 //     true with an endpoint.
+//   - instance_role: whether credentials may come from EC2 instance metadata. The default is false
+//     with an endpoint.
+//   - encryption: AES256, aws:kms or aws:kms:dsse. A Put fails unless the server confirms it.
+//   - kms_key_id: the id, alias or ARN of a KMS key. It makes aws:kms the default encryption.
+//   - storage_class: for example STANDARD_IA. Classes that need a restore are refused.
 //
 // Credentials come from the AWS SDK's default chain, never from the URL.
 func Open(ctx context.Context, url string) (remote.Store, error) {
@@ -63,7 +68,7 @@ func Open(ctx context.Context, url string) (remote.Store, error) {
 		}
 		o.Region, o.UsePathStyle = l.region, l.pathStyle
 		o.HTTPClient = client.WithTimeout(0).WithTransportOptions(tuneTransport)
-		o.Credentials = markedCredentials{c.Credentials}
+		o.Credentials = markedCredentials{c.Credentials, l.instanceRole}
 		o.Retryer, o.RetryMaxAttempts = aws.NopRetryer{}, 0
 		// Other servers refuse or ignore the SDK's own checksums. Content-MD5 is signed instead.
 		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
@@ -74,7 +79,7 @@ func Open(ctx context.Context, url string) (remote.Store, error) {
 
 func loadConfig(ctx context.Context, l location) (aws.Config, error) {
 	metadata := imds.ClientDefaultEnableState
-	if l.endpoint != "" {
+	if !l.instanceRole {
 		metadata = imds.ClientDisabled
 	}
 	client := awshttp.NewBuildableClient().WithTimeout(credentialsTimeout)

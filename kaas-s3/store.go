@@ -23,6 +23,7 @@ type store struct {
 	location
 	client      *sdk.Client
 	credentials aws.CredentialsProvider
+	writes      writePacer
 }
 
 func (s *store) Put(ctx context.Context, key string, body remote.Body) error {
@@ -32,19 +33,30 @@ func (s *store) Put(ctx context.Context, key string, body remote.Body) error {
 	if body.Size < 0 || body.Size > maxObjectBytes {
 		return s.wrap(ctx, "PutObject", key, fmt.Errorf("the size must be 0 to 5 GiB, not %d bytes", body.Size))
 	}
+	done, err := s.writes.begin(ctx, key)
+	if err != nil {
+		return s.wrap(ctx, "PutObject", key, err)
+	}
+	defer done()
 	// net/http may go on reading a body after the response has arrived.
 	body, revoke := body.Revocable()
 	defer revoke()
 	input := &sdk.PutObjectInput{
 		Bucket: &s.bucket, Key: new(s.prefix + key),
 		ContentLength: &body.Size, ContentMD5: new(base64.StdEncoding.EncodeToString(body.MD5[:])),
+		ServerSideEncryption: s.encryption, SSEKMSKeyId: s.kmsKeyID, StorageClass: s.storageClass,
 	}
 	if body.Size > 0 { // an empty reader would be sent in chunks, which S3 refuses
 		input.Body = body.Reader
 	}
 	output, err := s.client.PutObject(ctx, input)
-	if err == nil && output.ETag == nil {
+	switch {
+	case err != nil:
+	case output.ETag == nil:
 		err = errNotS3
+	case s.encryption != "" && output.ServerSideEncryption != s.encryption:
+		err = fmt.Errorf("the server did not confirm encryption=%s, so the object may be unencrypted: "+
+			"enable that encryption on the server, or remove it from the URL", s.encryption)
 	}
 	return s.wrap(ctx, "PutObject", key, err)
 }
@@ -107,7 +119,12 @@ func (s *store) Delete(ctx context.Context, key string) error {
 	if err := remote.CheckKey(key); err != nil {
 		return err
 	}
-	_, err := s.client.DeleteObject(ctx, &sdk.DeleteObjectInput{Bucket: &s.bucket, Key: new(s.prefix + key)})
+	done, err := s.writes.begin(ctx, key)
+	if err != nil {
+		return s.wrap(ctx, "DeleteObject", key, err)
+	}
+	defer done()
+	_, err = s.client.DeleteObject(ctx, &sdk.DeleteObjectInput{Bucket: &s.bucket, Key: new(s.prefix + key)})
 	// Unlike Amazon, some servers report a missing key.
 	if err = s.wrap(ctx, "DeleteObject", key, err); errors.Is(err, remote.ErrNotFound) {
 		return nil

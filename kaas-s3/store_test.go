@@ -13,6 +13,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	s3 "github.com/kaas-rs/kaas/kaas-s3"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -91,18 +92,25 @@ func page(next string, keys ...string) string {
 func TestInvalidURLs(t *testing.T) {
 	isolate(t, "id", secret)
 	for url, want := range map[string]string{
-		"gs://bucket":                              "expected s3://",
-		"s3://id:" + secret + "/x@bucket":          "must not contain credentials",
-		"s3://bucket?secret_key=" + secret:         "parameter other than",
-		"s3://127.0.0.1:9000/bucket":               "goes into ?endpoint",
-		"s3://fast--use1-az4--x-s3":                "S3 Express",
-		"s3://bucket/a/../b":                       "plain path",
-		"s3://bucket/" + strings.Repeat("a/", 129): "less than 256 bytes",
-		"s3://bucket":                              "region of bucket bucket is not set",
-		"s3://bucket?region=a/b":                   "region must be",
-		"s3://bucket?region=a&region=b":            "more than once",
-		"s3://bucket?endpoint=127.0.0.1:9000":      "endpoint must be",
-		"s3://bucket?path_style=maybe":             "true or false",
+		"gs://bucket":                                "expected s3://",
+		"s3://id:" + secret + "/x@bucket":            "must not contain credentials",
+		"s3://bucket?secret_key=" + secret:           "parameter other than",
+		"s3://127.0.0.1:9000/bucket":                 "goes into ?endpoint",
+		"s3://fast--use1-az4--x-s3":                  "S3 Express",
+		"s3://bucket/a/../b":                         "plain path",
+		"s3://bucket/" + strings.Repeat("a/", 129):   "less than 256 bytes",
+		"s3://bucket":                                "region of bucket bucket is not set",
+		"s3://bucket?region=a/b":                     "region must be",
+		"s3://bucket?region=a&region=b":              "more than once",
+		"s3://bucket?endpoint=127.0.0.1:9000":        "endpoint must be",
+		"s3://bucket?instance_role=":                 "true or false",
+		"s3://bucket?encryption=" + secret:           "encryption must be",
+		"s3://bucket?encryption=AES256&kms_key_id=a": "kms_key_id needs",
+		"s3://bucket?kms_key_id=":                    "kms_key_id must be",
+		"s3://bucket?kms_key_id=a%0Ab":               "kms_key_id must be",
+		"s3://bucket?storage_class=glacier":          "in capitals",
+		"s3://bucket?storage_class=GLACIER":          "without a restore",
+		"s3://bucket?path_style=maybe":               "true or false",
 	} {
 		_, err := s3.Open(t.Context(), url)
 		expectError(t, err, want)
@@ -218,6 +226,77 @@ func TestPodIdentityTokenIsRenewed(t *testing.T) {
 	}))
 	expectError(t, list(t, store), "expired")
 	if err := list(t, store); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestInstanceRole(t *testing.T) {
+	isolate(t, "", "")
+	var asked atomic.Bool
+	// Instance metadata is enabled only after its address has become that of this mock.
+	t.Setenv("AWS_EC2_METADATA_SERVICE_ENDPOINT", serve(t, func(w http.ResponseWriter, r *http.Request) {
+		asked.Store(true)
+		w.Header().Set("X-Aws-Ec2-Metadata-Token-Ttl-Seconds", "60")
+		if !strings.HasSuffix(r.URL.Path, "/role") {
+			io.WriteString(w, "role") // as the session token, and as the list of roles
+			return
+		}
+		io.WriteString(w, `{"Code":"Success","AccessKeyId":"instance","SecretAccessKey":"key","Expiration":"2999-01-01T00:00:00Z"}`)
+	}))
+	t.Setenv("AWS_EC2_METADATA_DISABLED", "")
+	endpoint := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(r.Header.Get("Authorization"), "Credential=instance/") {
+			io.WriteString(w, page(""))
+		}
+	})
+	url := "s3://bucket?endpoint=" + endpoint
+	for _, off := range []string{"", "&instance_role=false"} {
+		expectError(t, list(t, open(t, url+off)), "instance_role=true")
+	}
+	if asked.Load() {
+		t.Error("instance metadata was queried")
+	}
+	if err := list(t, open(t, url+"&instance_role=true")); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestBucketPolicyDemandsHeaders(t *testing.T) {
+	const header, arn = "X-Amz-Server-Side-Encryption", "arn:aws:kms:eu-west-1:111122223333:key/a-b"
+	isolate(t, "id", secret)
+	for parameters, demanded := range map[string][3]string{
+		"&encryption=AES256":                          {"AES256"},
+		"&kms_key_id=" + arn:                          {"aws:kms", arn},
+		"&encryption=aws:kms:dsse&kms_key_id=alias/a": {"aws:kms:dsse", "alias/a"},
+		"&storage_class=STANDARD_IA":                  {2: "STANDARD_IA"},
+	} {
+		url := "s3://bucket?endpoint=" + serve(t, func(w http.ResponseWriter, r *http.Request) {
+			if [3]string{r.Header.Get(header), r.Header.Get(header + "-Aws-Kms-Key-Id"), r.Header.Get("X-Amz-Storage-Class")} != demanded {
+				http.Error(w, "<Error><Code>AccessDenied</Code></Error>", http.StatusForbidden)
+				return
+			}
+			w.Header().Set(header, demanded[0])
+			w.Header().Set("ETag", `"1"`)
+		})
+		expectError(t, open(t, url).Put(t.Context(), "a", remote.Bytes(nil)), "set encryption, kms_key_id or storage_class")
+		if err := open(t, url+parameters).Put(t.Context(), "a", remote.Bytes(nil)); err != nil {
+			t.Errorf("%s: %v", parameters, err)
+		}
+	}
+	ignoring := serve(t, func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("ETag", `"1"`) })
+	expectError(t, open(t, "s3://bucket?encryption=AES256&endpoint="+ignoring).Put(t.Context(), "a", remote.Bytes(nil)), "did not confirm")
+}
+
+// The server's limit is a lower bound on time, so a slow machine cannot fail the test.
+func TestOneWriteASecondForAKey(t *testing.T) {
+	var last atomic.Pointer[time.Time]
+	store := scripted(t, func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("ETag", `"1"`)
+		if previous := last.Swap(new(time.Now())); previous != nil && time.Since(*previous) < time.Second {
+			w.WriteHeader(http.StatusTooManyRequests)
+		}
+	})
+	if err := errors.Join(store.Put(t.Context(), "a", remote.Bytes(nil)), store.Delete(t.Context(), "a")); err != nil {
 		t.Error(err)
 	}
 }

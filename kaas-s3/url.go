@@ -1,12 +1,15 @@
 package s3
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
 	"regexp"
 	"strconv"
 	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
@@ -18,15 +21,22 @@ const maxPrefixBytes = 1024 - remote.MaxKeyBytes
 var (
 	bucketName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]{2,254}$`)
 	regionName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9-]{0,62}$`)
+	kmsKeyName = regexp.MustCompile(`^[!-~]+$`)
+	className  = regexp.MustCompile(`^[A-Z][A-Z0-9_-]{0,62}$`)
 )
 
 // location is a parsed URL.
 type location struct {
-	bucket    string
-	prefix    string // empty, or ending with a slash
-	region    string
-	endpoint  string
-	pathStyle bool
+	bucket       string
+	prefix       string // empty, or ending with a slash
+	region       string
+	endpoint     string
+	pathStyle    bool
+	instanceRole bool
+
+	encryption   types.ServerSideEncryption
+	kmsKeyID     *string
+	storageClass types.StorageClass
 }
 
 // parseURL quotes nothing in its errors, because a mistaken URL may contain a credential.
@@ -52,13 +62,18 @@ func parseURL(text string) (location, error) {
 	if err != nil {
 		return location{}, errors.New("its parameters must have the form ?NAME=VALUE&NAME=VALUE")
 	}
-	l.pathStyle = query.Has("endpoint")
+	l.pathStyle, l.instanceRole = query.Has("endpoint"), !query.Has("endpoint")
 	for name, values := range query {
 		if err := l.set(name, values[0]); err != nil {
 			return location{}, err
 		}
 		if len(values) > 1 {
 			return location{}, fmt.Errorf("%s is given more than once", name)
+		}
+	}
+	if l.kmsKeyID != nil {
+		if l.encryption = cmp.Or(l.encryption, types.ServerSideEncryptionAwsKms); l.encryption == types.ServerSideEncryptionAes256 {
+			return location{}, errors.New("kms_key_id needs encryption=aws:kms or encryption=aws:kms:dsse")
 		}
 	}
 	return l, nil
@@ -81,8 +96,30 @@ func (l *location) set(name, value string) (err error) {
 		if l.pathStyle, err = strconv.ParseBool(value); err != nil {
 			return errors.New("path_style must be true or false")
 		}
+	case "instance_role":
+		if l.instanceRole, err = strconv.ParseBool(value); err != nil {
+			return errors.New("instance_role must be true or false")
+		}
+	case "encryption":
+		if value != "AES256" && value != "aws:kms" && value != "aws:kms:dsse" {
+			return errors.New("encryption must be AES256, aws:kms or aws:kms:dsse")
+		}
+		l.encryption = types.ServerSideEncryption(value)
+	case "kms_key_id":
+		if !kmsKeyName.MatchString(value) {
+			return errors.New("kms_key_id must be the id, alias or ARN of a key")
+		}
+		l.kmsKeyID = &value
+	case "storage_class":
+		if !className.MatchString(value) {
+			return errors.New("storage_class must be a name in capitals, such as STANDARD_IA")
+		}
+		if value == "GLACIER" || value == "DEEP_ARCHIVE" {
+			return errors.New("storage_class must allow reads without a restore, as GLACIER_IR does")
+		}
+		l.storageClass = types.StorageClass(value)
 	default:
-		return errors.New("it has a parameter other than region, endpoint and path_style")
+		return errors.New("it has a parameter other than region, endpoint, path_style, instance_role, encryption, kms_key_id and storage_class")
 	}
 	return nil
 }
