@@ -6,8 +6,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Config holds the settings of one partition, which can change while it is open. The zero value is
-// not valid: start from DefaultConfig. Names in brackets are Kafka's topic configurations.
+// Config holds the settings of one partition, which can change while it is open. Zero is a limit
+// like any other, so start from DefaultConfig; WithConfig has the one exception.
+// Names in brackets are Kafka's topic configurations.
 type Config struct {
 	// SegmentBytes is the largest size of a segment, from 14 bytes to 2 GiB - 1 [segment.bytes].
 	SegmentBytes int64
@@ -22,7 +23,7 @@ type Config struct {
 	// RetentionBytes deletes closed segments while the log is larger. Negative means no limit
 	// [retention.bytes].
 	RetentionBytes int64
-	// Delete lets retention and DeleteRecords remove records [cleanup.policy has delete].
+	// Delete enables retention. DeleteRecords works without it [cleanup.policy has delete].
 	Delete bool
 	// Compact enables compaction [cleanup.policy has compact].
 	Compact bool
@@ -72,7 +73,8 @@ type RemoteConfig struct {
 	// DeleteOnDisable deletes the remote segments if Enabled is false, and moves the log start to the
 	// first local offset. Otherwise they stay readable [remote.log.delete.on.disable].
 	DeleteOnDisable bool
-	// LocalRetentionAge removes uploaded files whose newest record is older. Negative means no limit
+	// LocalRetentionAge removes uploaded files whose newest record or last append is older. It also
+	// bounds the wait for an upload, and the age of the active segment. Negative means no limit
 	// [local.retention.ms].
 	LocalRetentionAge time.Duration
 	// LocalRetentionBytes removes uploaded files, except the last, while the local log is larger.

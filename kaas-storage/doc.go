@@ -1,12 +1,21 @@
-// Package storage is a log engine: partitions of record batches in directories of a file system,
-// each with one fenced writer.
+// Package storage keeps durable logs of records in a file system, each with one fenced writer.
+// [OpenLog] opens or creates a log:
 //
-// It owns the files of a partition and everything that keeps an acknowledged record from being
-// lost: claims, takeover, group commit, recovery point, removal. It reads only the headers of
-// record batches, knows a cluster only by the id in a volume's identity file, and knows nothing of
-// requests or topics. DESIGN.md explains the internals.
+//	disk, err := vfs.OS("/var/lib/shop")
+//	orders, err := storage.OpenLog(ctx, disk, "orders")
+//	offset, err := orders.Append(ctx, storage.Record{Value: []byte("two apples")})
+//	for record, err := range orders.ReadContext(ctx, offset) { ... }
+//	err = orders.Close(ctx)
 //
-// # Life cycle
+// Most programs need only [Log], [Record] and the options [WithConfig], [WithRepair] and
+// [WithRemotePrefix]. For several logs, use [OpenVolume], [NewEngine] and [Engine.OpenLog];
+// [WithJournal] lets them share their syncs.
+//
+// # For brokers
+//
+// The other names are for brokers and their tools: partitions of raw record batches, epochs and
+// claims, transactions, mirrors, moves between volumes, and the inspection and recovery of files and
+// remote segments. The package knows nothing of requests or topics. DESIGN.md explains the internals.
 //
 // [NewEngine] starts the background work of a process; [Engine.Close] ends it. [InitPartition]
 // prepares a directory once. [Engine.Take] makes this process its leader and returns a [Partition].

@@ -9,7 +9,7 @@ import (
 )
 
 // errNeedsVolume is returned where a journal must be fenced and its place is unknown.
-var errNeedsVolume = errors.New("the partition is bound to a journal, which only a caller that passes its Volume can reach")
+var errNeedsVolume = errors.New("the partition is bound to a journal: open it with Engine.OpenLog, or pass its Volume")
 
 // readJournal fences the journal that the old manifest names, and returns the partition's batches
 // in it. The order matters:

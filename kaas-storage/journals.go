@@ -103,6 +103,14 @@ func await(ctx context.Context, done <-chan struct{}) error {
 	}
 }
 
+// enableOnce enables the journal unless it has an owner already, and returns the owner.
+func (j *journals) enableOnce(owner string) string {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.owner = cmp.Or(j.owner, owner)
+	return j.owner
+}
+
 func (j *journals) currentOwner() string {
 	j.mu.Lock()
 	defer j.mu.Unlock()

@@ -33,9 +33,15 @@ type Record struct {
 // After an error the records may still have been written: canceling ctx does not cancel the write,
 // and a disk can fail after it. A retry can therefore create duplicates, so give records an id if
 // that matters. A disk error or ErrFenced ends the log: open it again to continue.
+//
+// With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
 	builder := batch.NewBuilder()
-	for _, r := range records {
+	compacted := l.partition.config.Load().Compact
+	for i, r := range records {
+		if compacted && r.Key == nil {
+			return 0, fmt.Errorf("append: %w: record %d has no key, so compaction would drop it", batch.ErrInvalidRecord, i)
+		}
 		if r.Timestamp.IsZero() {
 			r.Timestamp = time.Now()
 		}
@@ -75,8 +81,14 @@ func (l *Log) Trim(ctx context.Context, offset int64) error {
 // below the start or above the end yields ErrOffsetOutOfRange. An error ends the iteration. The
 // caller may retain the records. If the remote store fails or times out, the error is ErrRemote.
 func (l *Log) Read(from int64) iter.Seq2[Record, error] {
+	return l.ReadContext(context.Background(), from)
+}
+
+// ReadContext is like Read, but ends with the error of ctx. It checks ctx before each read of a
+// file, and while it waits for the remote store.
+func (l *Log) ReadContext(ctx context.Context, from int64) iter.Seq2[Record, error] {
 	return func(yield func(Record, error) bool) {
-		if _, err := l.readOn(context.Background(), from, yield); err != nil && !errors.Is(err, errStopped) {
+		if _, err := l.readOn(ctx, from, yield); err != nil && !errors.Is(err, errStopped) {
 			yield(Record{}, err)
 		}
 	}
@@ -123,6 +135,9 @@ const readSize = 256 << 10
 // readOn yields the records from an offset to the watermark and returns the offset to go on at.
 func (l *Log) readOn(ctx context.Context, from int64, yield func(Record, error) bool) (int64, error) {
 	for {
+		if ctx.Err() != nil {
+			return from, context.Cause(ctx)
+		}
 		section, err := l.partition.ReadWait(ctx, from, ReadOptions{MaxBytes: readSize, AtLeastOneBatch: true})
 		if err != nil || section == nil {
 			return from, err

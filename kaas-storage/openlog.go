@@ -1,7 +1,9 @@
 package storage
 
 import (
+	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 
@@ -21,8 +23,9 @@ func DefaultLogConfig() Config {
 type LogOption func(*logOptions)
 
 type logOptions struct {
-	engine *Options
-	take   TakeOptions
+	engine  *Options
+	take    TakeOptions
+	journal bool
 }
 
 func newLogOptions(path string, opts []LogOption) logOptions {
@@ -38,7 +41,39 @@ func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = 
 
 // WithConfig replaces the log's configuration. Begin with DefaultLogConfig: DefaultConfig deletes
 // records after a week.
-func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config = c } }
+//
+// If SegmentBytes is 0, as in a short literal, every number that is 0 gets the value of
+// DefaultLogConfig. Otherwise 0 is a limit: RetentionBytes 0 with Delete keeps no record.
+func WithConfig(c Config) LogOption {
+	return func(l *logOptions) { l.take.Config = c.withLogDefaults() }
+}
+
+func (c Config) withLogDefaults() Config {
+	if c.SegmentBytes != 0 {
+		return c
+	}
+	d := DefaultLogConfig()
+	c.SegmentBytes = d.SegmentBytes
+	c.SegmentAge = cmp.Or(c.SegmentAge, d.SegmentAge)
+	c.IndexInterval = cmp.Or(c.IndexInterval, d.IndexInterval)
+	c.RetentionAge = cmp.Or(c.RetentionAge, d.RetentionAge)
+	c.RetentionBytes = cmp.Or(c.RetentionBytes, d.RetentionBytes)
+	c.FlushMessages = cmp.Or(c.FlushMessages, d.FlushMessages)
+	c.FlushInterval = cmp.Or(c.FlushInterval, d.FlushInterval)
+	c.ProducerExpiry = cmp.Or(c.ProducerExpiry, d.ProducerExpiry)
+	c.MinCleanableDirtyRatio = cmp.Or(c.MinCleanableDirtyRatio, d.MinCleanableDirtyRatio)
+	c.DeleteRetention = cmp.Or(c.DeleteRetention, d.DeleteRetention)
+	c.Remote.LocalRetentionAge = cmp.Or(c.Remote.LocalRetentionAge, d.Remote.LocalRetentionAge)
+	c.Remote.LocalRetentionBytes = cmp.Or(c.Remote.LocalRetentionBytes, d.Remote.LocalRetentionBytes)
+	return c
+}
+
+// WithJournal lets the small appends of the engine's logs share one sync. It is for Engine.OpenLog,
+// and combines Volume.AllowJournals, Engine.EnableJournal and Engine.SweepJournals.
+//
+// It takes the journals of other processes for left over from a crash. A running process would lose
+// its journal, but no record. If several processes share the volume, call those methods instead.
+func WithJournal() LogOption { return func(l *logOptions) { l.journal = true } }
 
 // WithRemotePrefix lets the log keep records in the store of Options.Remote, if Config.Remote enables
 // that. The prefix ends with a slash, and belongs to this directory for good: the log deletes the
@@ -61,7 +96,12 @@ func WithRepair() LogOption { return func(l *logOptions) { l.take.Repair = true 
 // ErrFenced if another process opens it at the same time, *StorageError.
 func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOption) (*Log, error) {
 	o := newLogOptions(path, opts)
-	if o.engine == nil {
+	switch {
+	case filesystem == nil:
+		return nil, fmt.Errorf("open log %s: the file system is nil; pass one from vfs.OS or vfs.NewMem", path)
+	case o.journal:
+		return nil, fmt.Errorf("open log %s: WithJournal needs Engine.OpenLog, because several logs share a journal", path)
+	case o.engine == nil:
 		o.engine = &Options{}
 	}
 	engine, err := NewEngine(*o.engine)
@@ -77,7 +117,7 @@ func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOpt
 }
 
 // OpenLog is like the package's OpenLog, for one of several logs on a volume. They share this
-// engine, the volume's free space and, after EnableJournal, its journal. Close them before the
+// engine, the volume's free space and, with WithJournal, its journal. Close them before the
 // engine.
 //
 // A log that a crash has left bound to a journal opens only through this method.
@@ -86,8 +126,30 @@ func (e *Engine) OpenLog(ctx context.Context, v *Volume, path string, opts ...Lo
 	if o.engine != nil {
 		return nil, fmt.Errorf("open log %s: WithOptions cannot change a running engine; pass them to NewEngine", path)
 	}
+	if v == nil || v.fs == nil {
+		return nil, fmt.Errorf("open log %s: it needs a volume from OpenVolume", path)
+	}
 	o.take.Volume, o.take.Path = v, path
+	if o.journal {
+		return e.openJournaledLog(ctx, v, path, o.take)
+	}
 	return e.openLog(ctx, v.fs, path, o.take)
+}
+
+func (e *Engine) openJournaledLog(ctx context.Context, v *Volume, path string, o TakeOptions) (*Log, error) {
+	if err := e.blocking(ctx, v, func() error { return v.AllowJournals(true) }); err != nil {
+		return nil, fmt.Errorf("open log %s: %w", path, err)
+	}
+	self := e.journals.enableOnce(rand.Text())
+	log, err := e.openLog(ctx, v.fs, path, o)
+	if err != nil {
+		return nil, err
+	}
+	// An earlier journal is removed with the takeover of the last log that needs it.
+	if _, err := e.SweepJournals(ctx, v, "", func(owner string) bool { return owner != self }); err != nil {
+		e.options.Logger.Warn().Err(err).Msg("journals of earlier processes could not be removed")
+	}
+	return log, nil
 }
 
 func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o TakeOptions) (*Log, error) {

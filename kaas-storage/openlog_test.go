@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 
@@ -18,20 +19,16 @@ func ExampleEngine_OpenLog() {
 		if err != nil {
 			return err
 		}
-		if err := volume.AllowJournals(true); err != nil {
-			return err
-		}
 		engine, err := storage.NewEngine(storage.Options{})
 		if err != nil {
 			return err
 		}
 		defer func() { err = errors.Join(err, engine.Close()) }()
-		engine.EnableJournal("second-run") // a new name for each process
 
 		config := storage.DefaultLogConfig()
 		config.SegmentBytes = 64 << 20
 		for _, name := range []string{"orders", "payments"} {
-			log, err := engine.OpenLog(ctx, volume, name, storage.WithConfig(config))
+			log, err := engine.OpenLog(ctx, volume, name, storage.WithConfig(config), storage.WithJournal())
 			if err != nil {
 				return err
 			}
@@ -42,9 +39,7 @@ func ExampleEngine_OpenLog() {
 			}
 			fmt.Println(name, offset)
 		}
-		// With all logs open, the journals of earlier processes can go.
-		_, err = engine.SweepJournals(ctx, volume, "", func(owner string) bool { return owner != "second-run" })
-		return err
+		return nil
 	}
 	if err := run(context.Background(), vfs.NewMem(64<<20)); err != nil {
 		fmt.Println(err)
@@ -75,6 +70,35 @@ func TestLogsShareAnEngineAndItsJournal(t *testing.T) {
 		}
 		if _, err := b.engine.OpenLog(t.Context(), b.volume, "other", storage.WithOptions(storage.Options{})); err == nil {
 			t.Error("options for a running engine are ignored")
+		}
+	})
+}
+
+func TestLogWithJournalAfterPowerCuts(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		disk := vfs.NewCrash(0)
+		for run := range int64(3) {
+			volume, err := storage.OpenVolume(disk, storage.VolumeOptions{})
+			must(t, err)
+			engine, err := storage.NewEngine(alwaysJournaled)
+			must(t, err)
+			defer engine.Close()
+			for _, name := range []string{"a", "b"} {
+				log, err := engine.OpenLog(t.Context(), volume, name, storage.WithJournal())
+				must(t, err)
+				if offset, err := log.Append(t.Context(), storage.Record{}); offset != run || err != nil {
+					t.Fatalf("run %d, log %s: offset %d, %v", run, name, offset, err)
+				}
+			}
+			if left, err := engine.SweepJournals(t.Context(), volume, "", func(string) bool { return false }); left != 1 || err != nil {
+				t.Errorf("run %d: %d journals, %v", run, left, err)
+			}
+			disk = disk.PowerCut(vfs.SurviveNone)
+		}
+		for _, options := range [][]storage.LogOption{nil, {storage.WithJournal()}} {
+			if _, err := storage.OpenLog(t.Context(), disk, "a", options...); err == nil || !strings.Contains(err.Error(), "Engine.OpenLog") {
+				t.Errorf("without the volume: %v", err)
+			}
 		}
 	})
 }

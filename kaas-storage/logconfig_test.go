@@ -1,0 +1,70 @@
+package storage_test
+
+import (
+	"errors"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func TestLogDefaultsTheZerosOfALiteral(t *testing.T) {
+	for name, c := range map[string]struct {
+		config storage.Config
+		start  int64
+	}{
+		"age":                    {storage.Config{Delete: true, RetentionAge: 24 * time.Hour}, 0},
+		"size":                   {storage.Config{Delete: true, RetentionBytes: 1 << 20}, 0},
+		"no limit":               {storage.Config{Delete: true}, 0},
+		"age that has passed":    {storage.Config{Delete: true, RetentionAge: time.Minute}, 20},
+		"zero with SegmentBytes": {storage.Config{Delete: true, RetentionAge: -1, SegmentBytes: 1 << 20}, 20},
+	} {
+		inBubble(t, name, func(t *testing.T) {
+			log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(c.config))
+			must(t, err)
+			defer log.Close(t.Context())
+			_, err = log.Append(t.Context(), make([]storage.Record, 20)...)
+			must(t, err)
+			time.Sleep(11 * time.Minute)
+			if start, end := log.Bounds(); start != c.start || end != 20 {
+				t.Errorf("the log has offsets %d to %d", start, end)
+			}
+		})
+	}
+}
+
+func TestCompactedLogRefusesRecordsWithoutAKey(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(storage.Config{Compact: true}))
+		must(t, err)
+		defer log.Close(t.Context())
+		want := storage.DefaultLogConfig()
+		want.Compact, want.Delete, want.VerifyTransactions = true, false, false
+		if got := log.Partition().Config(); got != want {
+			t.Errorf("a number has no default: %+v", got)
+		}
+		if _, err := log.Append(t.Context(), storage.Record{Key: []byte("a")}, storage.Record{}); !errors.Is(err, batch.ErrInvalidRecord) {
+			t.Errorf("without a key: %v", err)
+		}
+		if offset, err := log.Append(t.Context(), storage.Record{Key: []byte{}}); offset != 0 || err != nil {
+			t.Errorf("with an empty key: offset %d, %v", offset, err)
+		}
+	})
+}
+
+func TestOpenLogRefusesNil(t *testing.T) {
+	engine, err := storage.NewEngine(storage.Options{})
+	must(t, err)
+	defer engine.Close()
+	for _, volume := range []*storage.Volume{nil, {}} {
+		if _, err := engine.OpenLog(t.Context(), volume, "log"); err == nil {
+			t.Error("a log opens without a volume")
+		}
+	}
+	if _, err := storage.OpenLog(t.Context(), nil, "log"); err == nil {
+		t.Error("a log opens without a file system")
+	}
+}
