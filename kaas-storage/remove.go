@@ -91,6 +91,11 @@ func (p *Partition) retentionStart(c Config, now time.Time) (int64, error) {
 // each is too old or the log is too large without it. The newest segment can go too, by age, as in
 // Kafka; its records must all be below limit.
 func expiredEnd(segments []*segment, age time.Duration, bytes, limit int64, now time.Time) (int64, error) {
+	return removableEnd(segments, bytes, limit, func(s *segment) (bool, error) { return s.expired(age, now) })
+}
+
+// removableEnd is expiredEnd with the caller's rule for a segment's age.
+func removableEnd(segments []*segment, bytes, limit int64, tooOld func(*segment) (bool, error)) (int64, error) {
 	var start, size int64
 	for _, s := range segments {
 		size += s.committed.Load()
@@ -101,7 +106,7 @@ func expiredEnd(segments []*segment, age time.Duration, bytes, limit int64, now 
 			break
 		}
 		if size -= s.committed.Load(); bytes < 0 || size < bytes {
-			if expired, err := s.expired(age, now); err != nil || !expired {
+			if expired, err := tooOld(s); err != nil || !expired {
 				return start, err
 			}
 		}

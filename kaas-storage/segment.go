@@ -49,6 +49,7 @@ type segment struct {
 	size    int64     // bytes, queued ones included
 	created time.Time // first append here, or the takeover
 	first   int64     // largest timestamp of the first batch, ms since 1970; negative when it has none
+	sealed  bool      // the next batch begins a new segment
 }
 
 // newSegment describes a file without touching it. mode says whether it is another epoch's or ours
@@ -95,7 +96,7 @@ func (s *segment) close() {
 // fits reports whether a batch may follow in this segment: positions and relative offsets are
 // stored in 32 bits.
 func (s *segment) fits(size, lastOffset, limit int64) bool {
-	return s.size == 0 || (s.size+size <= min(limit, math.MaxInt32) && lastOffset-s.base <= math.MaxInt32)
+	return s.size == 0 || (!s.sealed && s.size+size <= min(limit, math.MaxInt32) && lastOffset-s.base <= math.MaxInt32)
 }
 
 // tooOldFor reports whether a batch is too new to follow in this segment. As in Kafka

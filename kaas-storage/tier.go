@@ -28,6 +28,7 @@ type tiering struct {
 	pressure  atomic.Int64                  // offset below which a memory volume wants the files gone
 	passError atomic.Pointer[error]         // while passes keep failing
 	reader    remoteReader
+	backlog   backlog
 
 	// pass holds a token while a pass runs, and guards the rest.
 	pass     chan struct{}
@@ -47,6 +48,9 @@ func (t *tiering) start(p *Partition, prefix string, m *manifest) {
 	t.ctx, t.stop = context.WithCancel(e.ctx)
 	t.view.Store(new(m.tiers()))
 	t.reader.open(t)
+	if m.Remote != nil && m.Remote.LastUpload > 0 { // or frequent takeovers would defer the upload
+		t.noteArrivals(time.UnixMilli(m.Remote.LastUpload))
+	}
 	t.pass, t.nextPass = make(chan struct{}, 1), time.Now().Add(e.remote.options.TaskInterval)
 	t.uploader = uploader{p: p, tier: t}
 	t.sweeper = sweeper{p: p, tier: t, below: m.LogStart, fullAt: e.remote.afterLatePuts()}
@@ -60,6 +64,14 @@ func (t *tiering) ownsStore() bool {
 	return t.store != nil && (owner == nil || owner())
 }
 
+// verifyStore confirms that the preceding requests have gone to the right store.
+func (t *tiering) verifyStore(ctx context.Context) error {
+	if verify := t.p.engine.remote.options.Verify; verify != nil {
+		return verify(ctx)
+	}
+	return nil
+}
+
 // uploads reports whether the settings ask for uploads and local retention.
 func (c *Config) uploads() bool { return c.Remote.Enabled && !c.Remote.CopyDisabled && !c.Compact }
 
@@ -70,7 +82,10 @@ func (t *tiering) mayCompact() bool { return !t.uploading.Load() && len(t.curren
 // startIfDueLocked is called once a second.
 func (t *tiering) startIfDueLocked() {
 	c, interval := t.p.config.Load(), t.p.engine.remote.options.TaskInterval
-	if interval < 0 || !c.Remote.Enabled && !t.current().inUse {
+	if !c.Remote.Enabled && !t.current().inUse {
+		return
+	}
+	if t.noteArrivals(time.Now()); interval < 0 {
 		return
 	}
 	select {
@@ -79,7 +94,7 @@ func (t *tiering) startIfDueLocked() {
 		return
 	}
 	tiers := t.p.Tiers()
-	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.pressure.Load() > tiers.LocalStart)
+	urgent := t.failures == 0 && (tiers.CopyLagBytes >= c.uploadBytes() || t.pressure.Load() > tiers.LocalStart || t.overdue())
 	if !urgent && time.Now().Before(t.nextPass) {
 		<-t.pass
 		return
@@ -133,6 +148,8 @@ func (t *tiering) runPass(ctx context.Context) error {
 	}
 	var errs [len(steps)]error
 	t.passEnd = t.p.Offsets().LastStable
+	t.noteArrivals(time.Now())
+	t.sealIfOld()
 	retryAt := time.Now().Add(time.Minute)
 	for again := true; again && (cmp.Or(errs[:]...) == nil || time.Now().Before(retryAt)); {
 		leave, err := t.p.engine.remote.enterCopier(ctx)

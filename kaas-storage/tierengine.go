@@ -23,6 +23,10 @@ type RemoteOptions struct {
 	// retention now. It must be false on a copy of the volume, which would delete the original's
 	// objects. It must not block. nil means always.
 	Owner func() bool
+	// Verify checks that Store still leads to the right bucket or directory. The engine calls it
+	// after each upload, and between a listing and the deletions that rely on it. It must not return
+	// the result of an earlier check. nil means that Store is always right.
+	Verify func(ctx context.Context) error
 	// CacheBytes bounds the memory of remote reads. Zero means 128 MiB.
 	CacheBytes int64
 	// TaskInterval is the longest time between two passes over a partition; see Partition.Tier. Zero
@@ -34,6 +38,9 @@ type RemoteOptions struct {
 	// CopyBytesPerSecond bounds the average rate of all uploads. Zero means no limit
 	// [remote.log.manager.copy.max.bytes.per.second].
 	CopyBytesPerSecond int64
+	// CopyMaxAge starts an upload when a record has waited that long; see Partition.CopyAge. Zero
+	// means no limit.
+	CopyMaxAge time.Duration
 }
 
 const (
@@ -89,12 +96,12 @@ func (e *Engine) SetRemoteLimits(copiers int, bytesPerSecond int64) {
 	r.share, r.rate = copierShares/int64(cmp.Or(max(copiers, 0), 10)), float64(bytesPerSecond)
 }
 
-// RemoteStore returns RemoteOptions.Store with the engine's timeouts and metrics, or nil.
+// RemoteStore returns RemoteOptions.Store with the engine's timeouts, retries and metrics, or nil.
 func (e *Engine) RemoteStore() remote.Store {
 	if e.remote.store == nil {
 		return nil
 	}
-	return e.remote.store
+	return remote.WithRetries(e.remote.store)
 }
 
 // RemoteError returns the error of a kind of store request whose last attempt has failed, or nil.

@@ -88,7 +88,7 @@ func (t *tiering) listHeld(ctx context.Context, v tierView, offset int64, pageSi
 	if store == nil {
 		return nil, errNoStore
 	}
-	after, next, later := fmt.Sprintf("%s%020d", prefix, offset+1), offset, 0
+	after, next, later := t.keysAbove(offset), offset, 0
 	// Only the last segment of a run that was cut can sort after later segments of the log.
 	for later < remote.PageSize {
 		page, err := store.List(ctx, prefix, after, pageSize)
@@ -114,6 +114,27 @@ func (t *tiering) listHeld(ctx context.Context, v tierView, offset int64, pageSi
 	}
 	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; restore it, or skip it with DeleteRecords", errMissingSegment, prefix, offset)
 }
+
+// nextInRun returns the first listed segment of a run that begins above offset. Without one it
+// returns an empty segment at the run's end, which has no object.
+func (t *tiering) nextInRun(ctx context.Context, run RemoteRun, offset int64) (RemoteSegment, error) {
+	for o, err := range remote.All(ctx, t.store, t.prefix, t.keysAbove(offset)) {
+		if err != nil {
+			return RemoteSegment{}, err
+		}
+		s, valid := parseListed(t.prefix, o)
+		if valid && s.Base >= run.End {
+			break
+		}
+		if valid && s.Run == run.ID && s.Base > offset {
+			return s, nil
+		}
+	}
+	return RemoteSegment{RemoteKey: RemoteKey{Base: run.End, End: run.End, Position: run.Bytes}}, nil
+}
+
+// keysAbove is where a listing of the segments that end above offset begins.
+func (t *tiering) keysAbove(offset int64) string { return fmt.Sprintf("%s%020d", t.prefix, offset+1) }
 
 // beforeTruncated ends consecutive segments before an object that is too small for its batches, as
 // after an interrupted copy of the store.

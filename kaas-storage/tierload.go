@@ -227,19 +227,13 @@ func (l blockLoad) cacheRange() rangecache.Range {
 // startDownload loads consecutive blocks of one object with one GET, and finishes their entries.
 func (r *remoteReader) startDownload(k RemoteKey, loads []blockLoad) {
 	key := r.tier.prefix + k.String()
-	failRest := func(err error) {
-		for _, l := range loads {
+	fail := func(rest []blockLoad, err error) {
+		for _, l := range rest {
 			l.entry.Finish(nil, fmt.Errorf("read %s: %w", key, err))
 		}
 	}
-	err := r.p.engine.start(func() {
-		failRest(retrySilent(func() (err error) {
-			loads, err = r.download(r.tier.ctx, key, loads)
-			return err
-		}))
-	})
-	if err != nil {
-		failRest(err)
+	if err := r.p.engine.start(func() { fail(r.download(r.tier.ctx, key, loads)) }); err != nil {
+		fail(loads, err)
 	}
 }
 

@@ -38,6 +38,9 @@ func (r *remoteReader) failedLookup(ctx context.Context, v tierView, err error) 
 // the time ms or later.
 func (r *remoteReader) segmentsSince(ctx context.Context, v tierView, ms int64) iter.Seq2[RemoteSegment, error] {
 	return func(yield func(RemoteSegment, error) bool) {
+		if v.maxTimestampBelow(v.remoteEnd()) < ms {
+			return
+		}
 		for _, run := range v.Runs {
 			if run.MaxTimestamp < ms {
 				continue

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
@@ -66,8 +65,7 @@ func (t *tiering) expireRemote(ctx context.Context) (more bool, err error) {
 	})
 }
 
-// firstRetained judges the oldest segments by their keys, one page at most. It stops at a missing
-// one, whose age is unknown.
+// firstRetained judges the oldest segments by their keys, one page at most.
 func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, error) {
 	v, start := r.view, r.view.logStart
 	keeps := func(s *oldestSegment) bool { return !r.expired(v.runsFrom(start), s.endPosition, s.Timestamp) }
@@ -78,12 +76,24 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 	if errors.Is(err, errMissingSegment) && !v.needsStore() {
 		return start, t.uploadAgain(ctx, start, err)
 	}
+	if errors.Is(err, errMissingSegment) {
+		return t.pastMissing(ctx, r, err)
+	}
 	for i, listed := range held {
-		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: v.runsFrom(start)[0].Bytes}
-		if i+1 < len(held) && held[i+1].Run == s.Run {
+		run := v.runsFrom(start)[0]
+		s := &oldestSegment{RemoteKey: listed.RemoteKey, endPosition: run.Bytes}
+		switch {
+		case s.End >= run.End:
+		case i+1 < len(held):
 			s.endPosition = held[i+1].Position
-		} else if i > 0 && s.End < v.runsFrom(start)[0].End {
-			break // the next page says how large it is
+		case i > 0:
+			return start, nil // the next page says how large it is
+		default:
+			next, err := t.nextInRun(ctx, run, start)
+			if err != nil {
+				return start, err
+			}
+			s.endPosition = next.Position
 		}
 		if keeps(s) {
 			t.oldest.Store(s)
@@ -94,70 +104,24 @@ func (t *tiering) firstRetained(ctx context.Context, r remoteRetention) (int64, 
 	return start, err
 }
 
-// localRetentionStart is the end of the last file up to limit that local retention would remove.
-func (t *tiering) localRetentionStart(limit int64) (start int64, err error) {
-	c, now := t.p.Config().Remote, t.p.now()
-	if c.LocalRetentionBytes == 0 {
-		c.LocalRetentionBytes = 1 // keeps the active file, or each append would cause an upload
-	}
-	err = t.p.withFiles(func() (err error) {
-		segments := *t.p.segments.Load()
-		start, err = expiredEnd(segments, c.LocalRetentionAge, c.LocalRetentionBytes, limit, now)
-		for _, s := range segments {
-			if end := s.end.Load(); end <= min(limit, t.pressure.Load()) {
-				start = max(start, end)
-			}
-		}
-		return err
-	})
-	return start, err
-}
-
-// evictLocal applies local retention, but only to records that a new listing shows: a manifest from
-// a backup can hold segments that were deleted since.
-func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
-	v := t.current()
-	allowed := func() bool { return t.p.config.Load().uploads() && t.ownsStore() }
-	if !allowed() || v.nextUpload() == v.localStart() {
-		return false, nil
-	}
-	start, err := t.localRetentionStart(v.nextUpload())
-	if err != nil || start <= v.localStart() {
-		return false, err
-	}
-	listed := v.localStart()
-	for s, err := range t.heldSegments(ctx, v, listed, start) {
-		if errors.Is(err, errMissingSegment) {
-			return true, t.uploadAgain(ctx, listed, err)
-		}
-		if err != nil {
-			return false, err
-		}
-		listed = v.endOf(s.RemoteKey)
-	}
-	freed := t.p.bytesBelow(start)
-	err = t.changeTiers(ctx, func(v *tierView) bool {
-		v.LocalStart = start
-		return allowed()
-	})
-	t.p.engine.metrics.freed.Add(ctx, freed-t.p.bytesBelow(start), volumeAttribute(t.p.volume))
-	return false, err
-}
-
-// uploadAgain ends the runs at the offset of a missing segment, if the local files have all records
-// from there on. It still returns an error, so that a store that loses every object gets a backoff.
-func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) error {
-	if offset < t.current().remoteEnd() || !t.ownsStore() {
-		return missing
-	}
-	listed, err := ListRemoteSegments(ctx, t.store, t.prefix)
+// pastMissing judges the missing segments at the log start together. They may come back, so they
+// expire only by upper bounds: the next segment's position, and the run's largest timestamp at the
+// time of that segment's upload. Until then it returns the error missing.
+func (t *tiering) pastMissing(ctx context.Context, r remoteRetention, missing error) (int64, error) {
+	start := r.view.logStart
+	runs := r.view.runsFrom(start)
+	next, err := t.nextInRun(ctx, runs[0], start)
 	if err != nil {
-		return err
+		return start, err
 	}
-	t.uploader.abandonRun()
-	err = t.changeTiers(ctx, func(v *tierView) bool {
-		v.cut(offset, listed)
-		return true
-	})
-	return cmp.Or(err, fmt.Errorf("%w at offset %d, and will be uploaded again", errMissingSegment, offset))
+	newest := runs[0].MaxTimestamp
+	if next.Size > 0 && r.expired(runs, next.Position, next.Timestamp) {
+		if _, m, err := readRecovery(ctx, t.store, t.prefix, next); err == nil {
+			newest = m.tiers().lastRun().MaxTimestamp
+		}
+	}
+	if !r.expired(runs, next.Position, newest) {
+		return start, missing
+	}
+	return next.Base, nil
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"sort"
 
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,6 +24,11 @@ type RemoteState struct {
 	// Adopted is above the epochs that the store had when this log was restored, or its manifest
 	// rebuilt. Their keys may belong to another history, so they stay until the log start passes them.
 	Adopted Epoch `json:"adopted,omitempty"`
+	// No record below the offset Evicted has a timestamp above EvictedMaxTimestamp. Earlier releases
+	// drop both fields, and a repair can outdate them, so they count only while local reads begin at
+	// Evicted.
+	Evicted             int64 `json:"evicted,omitempty"`
+	EvictedMaxTimestamp int64 `json:"evictedMaxTimestamp,omitempty"`
 }
 
 // RemoteRun is a gapless series of remote segments from one leadership.
@@ -91,6 +97,27 @@ func (v tierView) remoteEnd() int64 { return max(v.LocalStart, v.Repaired) }
 
 // needsStore reports whether only the store has some records.
 func (v tierView) needsStore() bool { return v.logStart < v.remoteEnd() }
+
+// maxTimestampBelow is an upper bound for the timestamps from the log start to a tiered offset.
+func (v tierView) maxTimestampBelow(end int64) int64 {
+	newest := batch.NoTimestamp
+	for _, run := range v.Runs {
+		if max(run.First, v.logStart) < end {
+			newest = max(newest, run.MaxTimestamp)
+		}
+	}
+	if end == v.Evicted {
+		return min(newest, v.EvictedMaxTimestamp)
+	}
+	return newest
+}
+
+// evict moves the local start past files whose timestamps are at most newest.
+func (v *tierView) evict(start, newest int64) {
+	newest = max(newest, v.maxTimestampBelow(v.remoteEnd()))
+	v.LocalStart = start
+	v.Evicted, v.EvictedMaxTimestamp = v.remoteEnd(), newest
+}
 
 // nextUpload is the tiered end, or the log start if nothing is tiered.
 func (v tierView) nextUpload() int64 { return max(v.logStart, v.lastRun().End) }

@@ -34,9 +34,6 @@ var (
 	storeDelete = storeOperation{3, "delete", 20 * time.Second}
 )
 
-// getAttempts bounds the repetitions of a silent GET. A new connection usually answers.
-const getAttempts = 3
-
 type remoteMetrics struct {
 	requests, bytes metric.Int64Counter
 	duration        metric.Float64Histogram
@@ -164,17 +161,8 @@ func (r *storeRequest) end(err error) error {
 	return err
 }
 
-func retrySilent(get func() error) (err error) {
-	for range getAttempts {
-		if err = get(); !errors.Is(err, errSilent) {
-			break
-		}
-	}
-	return err
-}
-
 func objectReader(ctx context.Context, store remote.Store, key string) func([]byte, int64) error {
 	return func(p []byte, position int64) error {
-		return retrySilent(func() error { return remote.ReadAt(ctx, store, key, p, position) })
+		return remote.ReadAt(ctx, store, key, p, position)
 	}
 }

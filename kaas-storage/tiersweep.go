@@ -77,6 +77,9 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 	if !s.final || s.deleted > 0 {
 		return false, nil
 	}
+	if err := w.tier.verifyStore(ctx); err != nil {
+		return false, err
+	}
 	return false, w.tier.changeTiers(ctx, func(v *tierView) bool {
 		v.inUse = false
 		return w.doneWithStore()
@@ -103,6 +106,9 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 		}
 		return nil
 	})
+	if err == nil && len(garbage) > 0 {
+		err = w.tier.verifyStore(ctx)
+	}
 	if err == nil {
 		err = w.deleteObjects(ctx, garbage)
 	}

@@ -64,7 +64,8 @@ func (up *uploader) uploadNext(ctx context.Context) (more bool, err error) {
 	return true, err
 }
 
-// put sends the object, unless the store has confirmed it or the rate limit defers it.
+// put sends the object, unless the store has confirmed it or the rate limit defers it. After a
+// failure the next pass repeats it, at least a second later.
 func (up *uploader) put(ctx context.Context, u *upload) error {
 	if u.stored || !up.tier.ownsStore() {
 		return nil
@@ -75,6 +76,9 @@ func (up *uploader) put(ctx context.Context, u *upload) error {
 	}
 	batches := &uploadReader{ctx: ctx, p: up.p, parts: u.parts}
 	err := up.tier.store.Put(ctx, up.tier.prefix+u.key.String(), u.body(batches))
+	if err == nil {
+		err = up.tier.verifyStore(ctx)
+	}
 	if u.stored = err == nil; u.stored {
 		return nil
 	}
@@ -149,7 +153,10 @@ func (up *uploader) due(ctx context.Context, bounds Offsets) (bool, error) {
 		return true, nil
 	case v.nextUpload() >= up.tier.passEnd:
 		return false, nil // or a busy log with short times would be uploaded batch by batch
-	case up.p.now().UnixMilli()-v.LastUpload >= c.SegmentAge.Milliseconds():
+	case up.p.now().UnixMilli()-v.LastUpload >= c.SegmentAge.Milliseconds(), up.tier.overdue():
+		return true, nil
+	}
+	if age := up.tier.localRetentionAge(); age >= 0 && up.p.CopyAge() > age {
 		return true, nil
 	}
 	wanted, err := up.tier.localRetentionStart(bounds.LastStable)

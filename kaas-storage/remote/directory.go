@@ -23,16 +23,21 @@ const (
 
 // directory keeps each object in a file whose path is the key.
 type directory struct {
-	name    string
-	open    func() (vfs.FS, error)
-	permits chan struct{}
+	name     string
+	open     func() (vfs.FS, error)
+	permits  chan struct{}
+	identity *identity // nil if the root stays open, and so cannot be replaced
 }
 
 // NewDirectory returns a store in an existing directory, on Linux. Several machines may share it.
 // Each call opens the directory anew, so it may be unavailable at first, or be mounted again.
+//
+// The first Put adds an identity file. Once the store has written or listed an object, its calls
+// fail while that file is missing, so nothing is written to the mount point of an unmounted store.
+// To be safe also if it is unmounted at the start, use a directory below the mount point.
 func NewDirectory(root string, modes vfs.Modes) Store {
 	open := func() (vfs.FS, error) { return vfs.OSWith(root, vfs.OSOptions{Modes: modes}) }
-	return &directory{name: root, open: open, permits: make(chan struct{}, maxCalls)}
+	return &directory{name: root, open: open, permits: make(chan struct{}, maxCalls), identity: &identity{}}
 }
 
 // NewFS is NewDirectory for the root of any file system, which it never closes. With [vfs.NewMem]
@@ -57,6 +62,10 @@ func (d *directory) run(ctx context.Context, call func(vfs.FS) error, discard fu
 			return fmt.Errorf("the store's directory is not available: %w", err)
 		}
 		defer fsys.Close()
+		// The check and the call use one handle of the root, so no unmount comes between them.
+		if err := d.identity.check(fsys); err != nil {
+			return err
+		}
 		return call(fsys)
 	})
 }
@@ -82,6 +91,9 @@ func (d *directory) Put(ctx context.Context, key string, body Body) error {
 	body, revoke := body.Revocable()
 	defer revoke()
 	return d.wrap("put", key, d.run(ctx, func(fsys vfs.FS) error {
+		if err := d.identity.learn(fsys, true); err != nil {
+			return err
+		}
 		temporary := temporaryPrefix + rand.Text()
 		dir, file, err := create(fsys, path.Dir(key), temporary)
 		// A Delete removes the directories that it leaves empty, possibly these.

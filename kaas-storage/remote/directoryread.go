@@ -100,7 +100,13 @@ func (d *directory) List(ctx context.Context, prefix, after string, limit int) (
 		return nil, err
 	}
 	l := listing{after: after, limit: limit}
-	if err := d.run(ctx, func(fsys vfs.FS) error { return l.descend(fsys, prefix) }, nil); err != nil {
+	err := d.run(ctx, func(fsys vfs.FS) error {
+		if err := l.descend(fsys, prefix); err != nil || len(l.objects) == 0 {
+			return err
+		}
+		return d.identity.learn(fsys, false)
+	}, nil)
+	if err != nil {
 		return nil, d.wrap("list", prefix, err)
 	}
 	return l.objects, nil
@@ -149,6 +155,7 @@ func (l *listing) walk(fsys vfs.FS, prefix string) error {
 		case len(l.objects) == l.limit:
 			return nil
 		case key == "lost+found/": // only root may read it
+		case isIdentity(key):
 		case strings.HasPrefix(name, temporaryPrefix):
 			if entry, err := dir.Stat(name); err == nil && time.Since(entry.ModTime) > temporaryMaxAge {
 				_ = dir.Remove(name) // the mount may be read-only

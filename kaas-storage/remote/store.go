@@ -42,7 +42,7 @@ const (
 // Store holds immutable objects. Each call sees the effect of all calls that have succeeded before.
 //
 // Implementations are safe for concurrent use, and return when the context ends. Timeouts and
-// retries are the caller's job.
+// retries are the caller's job; see [WithRetries].
 type Store interface {
 	// Put stores an object atomically and durably. It may be repeated with the same content. It does
 	// not use the body after it has returned.

@@ -2,7 +2,6 @@ package interleaving
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -43,7 +42,7 @@ func (b *bucket) open(o *Owner) remote.Store {
 				_ = op.Apply() // nobody waits for the result
 			}
 		})
-		return errors.New("timeout")
+		return context.Canceled // is not retried: the schedule decides when the next attempt comes
 	})
 }
 
