@@ -15,7 +15,9 @@ const (
 	maxAttempts = 5
 	// retryWindow ends the retries of slow failures, such as timeouts.
 	retryWindow = 12 * time.Second
-	readBackoff = 100 * time.Millisecond
+	// readBackoff lets a Fetch report an outage within its default wait of 500 ms.
+	readBackoff      = 25 * time.Millisecond
+	throttledBackoff = 200 * time.Millisecond
 	// writeBackoff is longer because some stores allow only one write a second for a key.
 	writeBackoff = time.Second
 )
@@ -73,6 +75,9 @@ func repeat(ctx context.Context, backoff time.Duration, call func() error) error
 		err := call()
 		if err == nil || isFinal(err) || attempt == maxAttempts || time.Since(began) > retryWindow {
 			return err
+		}
+		if errors.Is(err, ErrThrottled) {
+			backoff = max(backoff, throttledBackoff)
 		}
 		delay := retry.Delay(backoff, writeBackoff, attempt)
 		if retry.Sleep(ctx, delay+rand.N(delay/4)) != nil {
