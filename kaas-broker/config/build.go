@@ -225,6 +225,7 @@ func (b *builder) topics() Topics {
 		AutoCreate:    b.values.value("auto.create.topics.enable").Bool(),
 		DeleteEnabled: b.values.value("delete.topic.enable").Bool(),
 		Partitions:    int32(b.integer("num.partitions")),
+		SoftDelete:    b.values.value(keySoftDelete).Milliseconds(),
 	}
 }
 

@@ -129,6 +129,8 @@ type Topics struct {
 	DeleteEnabled bool
 	// Partitions is the count for topics that do not name one; 1 or more.
 	Partitions int32
+	// SoftDelete is how long a topic can be restored after DeleteTopics; 0 makes the deletion final.
+	SoftDelete time.Duration
 }
 
 // Fetch is about consumers.

@@ -38,6 +38,7 @@ const (
 	keyJournal         = "kaas.journal.enable"
 	keyCommitInterval  = "kaas.commit.interval.ms"
 	keyTailCacheBytes  = "kaas.tail.cache.bytes"
+	keySoftDelete      = "kaas.topic.soft.delete.ms"
 	keyMirrorNetworks  = "kaas.mirror.allowed.networks"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
@@ -106,9 +107,13 @@ var ownKeys = append([]Key{
 	served(keyMemoryBytes, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"Memory for records when there is no data directory. 0 means a quarter of the machine's memory, at most 1 GiB."),
 	served(keyRemoteURL, configdef.TypeString, null, static, nil,
-		"Remote store for tiered storage, the same on all brokers: s3://BUCKET/PREFIX with the optional parameters region, endpoint and path_style, or file:///DIRECTORY."),
+		"Remote store for tiered storage, the same on all brokers: s3://BUCKET/PREFIX with the optional parameters region, endpoint, path_style, instance_role, encryption, kms_key_id and storage_class, or file:///DIRECTORY."),
 	served(keyRemoteCache, configdef.TypeLong, "134217728", static, configdef.AtLeast(1<<20),
 		"Memory for records, indexes and listings that were read from the remote store."),
+	served(keyRemoteCopyAge, configdef.TypeLong, "3600000", static, configdef.AtLeast(-1),
+		"Longest time that a record of a tiered topic waits for the start of its upload. -1 means no limit."),
+	served(keySoftDelete, configdef.TypeLong, "0", static, configdef.AtLeast(0),
+		"How long kaas topics restore can bring back a topic that a client has deleted. 0 deletes its records at once. Set it on all brokers."),
 	served(keyMirrorNetworks, configdef.TypeList, null, static, nil,
 		"Networks that mirrors may connect to, such as 10.0.0.0/8, separated by commas, or none. The default is loopback for a broker that listens only on loopback. For other brokers it is none without an authorizer, and all but loopback and link-local addresses with one."),
 	served(keyCertificateFile, configdef.TypeString, null, static, nil,

@@ -5,6 +5,7 @@ import "github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 const (
 	keyRemoteURL         = "kaas.remote.storage.url"
 	keyRemoteCache       = "kaas.remote.cache.bytes"
+	keyRemoteCopyAge     = "kaas.remote.copy.max.age.ms"
 	keyRemoteEnable      = "remote.log.storage.system.enable"
 	keyRemoteInterval    = "remote.log.manager.task.interval.ms"
 	keyRemoteCopiers     = "remote.log.manager.copier.thread.pool.size"

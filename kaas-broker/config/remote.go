@@ -21,6 +21,8 @@ type RemoteStorage struct {
 	Copiers int
 	// CopyBytesPerSecond limits all uploads of this broker together; 0 means no limit.
 	CopyBytesPerSecond int64
+	// CopyMaxAge is how long a record may wait for its upload; 0 means no limit.
+	CopyMaxAge time.Duration
 	// FetchMaxWait is how long a Fetch without records waits for the store.
 	FetchMaxWait time.Duration
 	// ListOffsetsTimeout bounds a search of the store, unless the request has a timeout of its own.
@@ -40,6 +42,9 @@ func (v Values) RemoteStorage() RemoteStorage {
 	}
 	if r.CopyBytesPerSecond == math.MaxInt64 {
 		r.CopyBytesPerSecond = 0
+	}
+	if age := v.value(keyRemoteCopyAge).Milliseconds(); age >= 0 {
+		r.CopyMaxAge = max(age, time.Millisecond)
 	}
 	return r
 }

@@ -13,7 +13,7 @@ const systemEnable = "remote.log.storage.system.enable"
 func TestRemoteStorage(t *testing.T) {
 	c := load(t, []string{"--data-dir", "/data", "--remote-storage", "file:///data-cold"}, nil, "")
 	want := config.RemoteStorage{
-		URL: "file:///data-cold", CacheBytes: 128 << 20, TaskInterval: 30 * time.Second, Copiers: 10,
+		URL: "file:///data-cold", CacheBytes: 128 << 20, TaskInterval: 30 * time.Second, Copiers: 10, CopyMaxAge: time.Hour,
 		FetchMaxWait: 500 * time.Millisecond, ListOffsetsTimeout: 30 * time.Second,
 	}
 	if enabled, _ := c.Values.Lookup(systemEnable); c.RemoteStorage != want || !enabled.Bool() || len(c.Warnings) > 0 {

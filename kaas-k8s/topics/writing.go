@@ -95,7 +95,10 @@ func (r *reconciler) remove(ctx context.Context, row *assignment.Topic) error {
 		}
 		r.view.remove(gone)
 		if mine && err == nil {
-			r.tellOfClient(ctx, o, reasonDropped, fmt.Sprintf("a client has deleted topic %s with its records, so this KafkaTopic is deleted", row.Name))
+			r.tellOfClient(ctx, o, reasonDropped, fmt.Sprintf("a client has deleted topic %s, so this KafkaTopic is deleted", row.Name))
+			if row.State == assignment.Kept {
+				r.tellKept(ctx, o, row, row.KeepFor)
+			}
 		}
 	}
 	return r.term.Undeclare(ctx, row.ID)

@@ -7,6 +7,7 @@ package api
 // topics may be deleted, as in Kafka.
 //
 // Deviations:
+//   - With kaas.topic.soft.delete.ms the records stay for that time, and the topic can be restored.
 //   - A topic that is named both by name and by id gets two results (Kafka: one).
 
 import (

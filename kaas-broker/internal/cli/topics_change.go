@@ -62,7 +62,11 @@ func alterTopics(c *connection) *cobra.Command {
 
 func deleteTopics(c *connection) *cobra.Command {
 	var ifExists, dryRun bool
-	cmd := &cobra.Command{Use: "delete TOPIC...", Short: "Delete topics and their records permanently", SuggestFor: []string{"remove", "rm", "drop"}}
+	cmd := &cobra.Command{
+		Use: "delete TOPIC...", Short: "Delete topics and their records", SuggestFor: []string{"remove", "rm", "drop"},
+		Long: `kaas topics delete deletes topics and their records. That is final, unless the brokers set
+kaas.topic.soft.delete.ms: for that time, kaas topics restore brings a topic back.`,
+	}
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if a topic does not exist")
 	addDryRun(cmd.Flags(), &dryRun)
 	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
@@ -82,8 +86,8 @@ func restoreTopic(c *connection) *cobra.Command {
 		Long: `kaas topics restore brings back a soft-deleted topic, with its records and settings.
 
 kaas soft-deletes a topic when its KafkaTopic resource is deleted. A deletion through Kafka's API, as by
-kaas topics delete, is final. The name must be free. The client needs Create on the topic, and Alter and
-DescribeConfigs on the cluster.`,
+kaas topics delete, is final unless the brokers set kaas.topic.soft.delete.ms. The name must be free.
+The client needs Create on the topic, and Alter and DescribeConfigs on the cluster.`,
 		Example: `See what can be restored, and restore it:
   kaas topics list --deleted
   kaas topics restore orders`,

@@ -3,6 +3,7 @@ package metastore
 import (
 	"context"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -11,16 +12,26 @@ import (
 
 // DeleteTopics deletes the topics of one request, by id: a namesake that was made since is not
 // meant. Those without an error are out of the catalog when it returns, and their names are free;
-// Run removes their directories. Errors are ErrUnknownTopic, ErrGuarded, or one of the ledger's.
+// Run removes their directories. With Options.SoftDelete they are soft-deleted first, as by Keep.
+// Errors are ErrUnknownTopic, ErrGuarded, or one of the ledger's.
 //
-// Atomic? Yes, one write of the assignment for all. Repeatable? Yes: "deleting" is final, and
-// whoever is controller carries it out. One writer? The ledger. Names again? An id that was deleted
-// never comes back.
+// Atomic? Yes, one write of the assignment for all. Repeatable? Yes: the topic records the
+// request, and any controller finishes the deletion. One writer? The ledger. Names again? An id in
+// the state "deleting" never comes back.
 func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
+	return s.deleteTopics(ctx, ids, s.options.SoftDelete)
+}
+
+// DeletePermanently is DeleteTopics without Options.SoftDelete, for a live or soft-deleted topic.
+func (s *Store) DeletePermanently(ctx context.Context, id uuid.UUID) error {
+	return s.deleteTopics(ctx, []uuid.UUID{id}, 0)[0]
+}
+
+func (s *Store) deleteTopics(ctx context.Context, ids []uuid.UUID, keepFor time.Duration) []error {
 	errs := make([]error, len(ids))
 	err := s.change(ctx, func(draft *assignment.Draft) error {
 		for i, id := range ids {
-			errs[i] = s.deleteRow(draft, id, requestOf(ctx))
+			errs[i] = s.deleteRow(draft, id, requestOf(ctx), keepFor)
 		}
 		return nil
 	})
@@ -32,19 +43,25 @@ func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	return errs
 }
 
-func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string) error {
+func (s *Store) deleteRow(draft *assignment.Draft, id uuid.UUID, request string, keepFor time.Duration) error {
 	row, found := draft.Topic(id)
-	if found && row.State == assignment.Deleting && request != "" && row.Request == request {
+	if found && isDeleted(row) && request != "" && row.Request == request {
 		return nil // by an earlier attempt, which may still be under way
 	}
-	if !found || row.State != assignment.Live && row.State != assignment.Kept {
+	if !found || row.State != assignment.Live && (row.State != assignment.Kept || keepFor > 0) {
 		return ErrUnknownTopic
 	}
 	if err := s.mayDelete(row); err != nil {
 		return err
 	}
-	next := row.Clone()
-	next.State, next.Request, next.Maker, next.KeepFor = assignment.Deleting, request, row.Request, 0
+	next := softDeleted(row, keepFor)
+	// The declaration stays until its resource is deleted too, which would otherwise restore the topic.
+	next.Request, next.Maker, next.Declared = request, row.Request, row.Declared
 	draft.Put(next)
 	return nil
+}
+
+// isDeleted includes soft-deleted topics.
+func isDeleted(row *assignment.Topic) bool {
+	return row.State == assignment.Deleting || row.State == assignment.Kept
 }

@@ -92,7 +92,8 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID) (*assignment.Top
 		return nil, err
 	}
 	next := row.Clone()
-	next.State, next.KeepFor = assignment.Live, 0
+	// The resource of a former declaration may be about to go, and must not take the topic with it.
+	next.State, next.KeepFor, next.Declared = assignment.Live, 0, nil
 	s.place(draft, next, 0)
 	draft.Put(next)
 	return next, nil

@@ -75,7 +75,7 @@ func (s *Store) Deleted(ctx context.Context, name string, id uuid.UUID) (uuid.UU
 		return uuid.Nil, false
 	}
 	for _, row := range s.options.Ledger.Current().Topics() {
-		if row.Request == request && row.State == assignment.Deleting && (row.ID == id || id == uuid.Nil && row.Name == name) {
+		if row.Request == request && isDeleted(row) && (row.ID == id || id == uuid.Nil && row.Name == name) {
 			return row.ID, true
 		}
 	}

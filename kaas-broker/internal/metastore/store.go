@@ -59,6 +59,8 @@ type Options struct {
 	Purge func(ctx context.Context, topic string, id uuid.UUID) error
 	// Requests is the directory with the files of RequestDeletion. nil if there are none.
 	Requests vfs.Dir
+	// SoftDelete is how long a topic can be restored after DeleteTopics.
+	SoftDelete time.Duration
 	// EnforceGuards makes the guards of topics count. Without a declarer nobody could lift them.
 	EnforceGuards bool
 	// HasMirror reports whether the policy has a mirror. It must not block. nil if there are none.

@@ -107,7 +107,7 @@ func onlyDeleted(deleted []softdelete.Topic, name string) (id uuid.UUID, err err
 	}
 	switch len(ids) {
 	case 0:
-		return id, fmt.Errorf("%s is not among the soft-deleted topics%s; a deletion through Kafka's API is final", name, didYouMean(name, names))
+		return id, fmt.Errorf("%s is not among the soft-deleted topics%s; a deletion through Kafka's API is final without kaas.topic.soft.delete.ms", name, didYouMean(name, names))
 	case 1:
 		return id, nil
 	default:
