@@ -48,7 +48,9 @@ func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, repo
 			return err
 		}
 	}
-	return errors.Join(repair.Volumes(ctx, o.stores(), remote, report), closeRemoteStore(remote.Store))
+	opened := remote.Store
+	remote.Store = withRetries(opened)
+	return errors.Join(repair.Volumes(ctx, o.stores(), remote, report), closeRemoteStore(opened))
 }
 
 func (o *Options) stores() stores.Options {

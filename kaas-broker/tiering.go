@@ -26,6 +26,14 @@ func (o *Options) openRemoteStore(ctx context.Context) (remote.Store, error) {
 	return remotestore.Open(ctx, c.RemoteStorage.URL, c.Storage.GroupAccess, o.OpenRemoteStore)
 }
 
+// withRetries is for a store that is used without the log engine. nil stays nil.
+func withRetries(store remote.Store) remote.Store {
+	if store == nil {
+		return nil
+	}
+	return remote.WithRetries(store)
+}
+
 func closeRemoteStore(store remote.Store) error {
 	if closer, is := store.(io.Closer); is {
 		return closer.Close()
@@ -36,7 +44,8 @@ func closeRemoteStore(store remote.Store) error {
 func (b *Broker) remoteOptions() storage.RemoteOptions {
 	c := b.config.RemoteStorage
 	return storage.RemoteOptions{
-		Store: b.remote.store, Owner: b.mayChangeRemoteStore,
+		Store: b.remote.store, Owner: b.mayChangeRemoteStore, CopyMaxAge: c.CopyMaxAge,
+		Verify:     func(ctx context.Context) error { return b.remote.owner.Verify(ctx) }, // the monitor is created later
 		CacheBytes: c.CacheBytes, TaskInterval: c.TaskInterval, Copiers: c.Copiers, CopyBytesPerSecond: c.CopyBytesPerSecond,
 	}
 }

@@ -35,11 +35,7 @@ func (p *Process) checkRemoteStore(ctx context.Context, cmd *cobra.Command, url 
 	if err != nil {
 		return err
 	}
-	store, err := remotestore.Open(ctx, url, false, p.OpenRemoteStore)
-	if err != nil {
-		return err
-	}
-	passed, failure := remotestore.Check(ctx, store)
+	passed, failure := remotestore.CheckURL(ctx, url, p.OpenRemoteStore)
 	if asJSON {
 		result := remoteCheckResult{Safe: failure == nil, Passed: passed}
 		if failure != nil {

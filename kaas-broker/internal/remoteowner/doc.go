@@ -9,6 +9,7 @@
 //   - The owner's active controller adds a token every 30 s, which leaves every copy behind.
 //   - A broker writes only by a token that was created after its start. A controller without one
 //     first watches the store for 90 s, in which a running original would add a token.
+//   - A broker checks again after each upload and before each deletion; see [Monitor.Verify].
 //   - Only token 0 goes to an empty store, and it permits no writes. So a cluster that has uploaded
 //     anything never takes a wrong URL for a new store.
 //

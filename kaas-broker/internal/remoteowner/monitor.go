@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -31,7 +33,7 @@ var (
 	errNotOwner = errors.New("remote storage belongs to another copy of this cluster's volume: " +
 		"if that copy is gone for good, stop the brokers and run kaas repair-volumes --recover-remote")
 	errEmpty = errors.New("this cluster has used remote storage, but the store has none of its owner tokens: " +
-		"correct --remote-storage, or if the store is lost, stop the brokers and run kaas repair-volumes --release-remote")
+		"mount it or correct --remote-storage, or if the store is lost, stop the brokers and run kaas repair-volumes --release-remote")
 )
 
 // minInterval limits the checks that waiting uploads ask for.
@@ -52,6 +54,8 @@ type Monitor struct {
 
 	checking  chan struct{} // held during a check, so that results are recorded in order
 	inherited *int64        // the volume's highest number at the first check
+	begun     atomic.Int64  // number of checks
+	last      view          // of the last check that was not canceled
 
 	mu       sync.Mutex
 	state    State
@@ -94,6 +98,18 @@ func (m *Monitor) OK() bool {
 	return state == OK
 }
 
+// Verify returns nil if a check that began after the call shows the state OK. So it notices at once
+// that the URL leads to another store, as after an unmount.
+func (m *Monitor) Verify(ctx context.Context) error {
+	v := m.check(ctx)
+	if v.state == OK {
+		return nil
+	}
+	return cmp.Or(v.err, context.Cause(ctx), stateError(v.state))
+}
+
+func stateError(state State) error { return fmt.Errorf("the state of remote storage is %s", state) }
+
 // Status returns the state, and the current problem if there is one.
 func (m *Monitor) Status() (State, error) {
 	m.mu.Lock()
@@ -107,21 +123,28 @@ func (m *Monitor) Status() (State, error) {
 
 // view is the result of one check.
 type view struct {
+	number        int64
 	state         State
 	err           error
 	store, volume tokens
 	fresh         bool // the store's highest token was created after the broker's start
 }
 
+// check shares one listing among the callers that were waiting when it began.
 func (m *Monitor) check(ctx context.Context) view {
+	earlier := m.begun.Load()
 	select {
 	case m.checking <- struct{}{}:
 		defer func() { <-m.checking }()
 	case <-ctx.Done():
 		return view{state: Unreachable}
 	}
-	began := time.Now()
+	if m.last.number > earlier {
+		return m.last
+	}
+	began, number := time.Now(), m.begun.Add(1)
 	v, err := m.list(ctx)
+	v.number = number
 	highest := v.store.highest()
 	switch foreign := func(t token) bool { return t.number == highest && !slices.Contains(v.volume, t) }; {
 	case err != nil:
@@ -138,6 +161,7 @@ func (m *Monitor) check(ctx context.Context) view {
 		v.state = Waiting
 	}
 	if ctx.Err() == nil {
+		m.last = v
 		m.record(v, began)
 	}
 	return v

@@ -3,7 +3,6 @@ package remoteowner
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"golang.org/x/sync/errgroup"
 
@@ -27,7 +26,10 @@ func (m *Monitor) Purge(ctx context.Context, prefix string) error {
 		}
 		listing, cancel := context.WithTimeout(ctx, QuietPeriod)
 		page, err := m.site.Store.List(listing, prefix, "", remote.PageSize)
-		if cancel(); err != nil || len(page) == 0 {
+		if cancel(); err == nil {
+			err = m.Verify(ctx)
+		}
+		if err != nil || len(page) == 0 {
 			return err
 		}
 		if err := m.deleteAll(ctx, page); err != nil {
@@ -52,7 +54,7 @@ func (m *Monitor) deleteAll(ctx context.Context, objects []remote.Object) error 
 
 func (m *Monitor) requireOK() error {
 	if state, _ := m.Status(); state != OK {
-		return fmt.Errorf("the state of remote storage is %s", state)
+		return stateError(state)
 	}
 	return nil
 }

@@ -43,6 +43,9 @@ func (m *Monitor) Renew(ctx context.Context, tiered func() bool, checkClaim func
 			if m.recordRenewal(err); v.state == OK {
 				break
 			}
+			if err != nil { // some stores allow one write a second for a key
+				_ = retry.Sleep(ctx, time.Second)
+			}
 			if v = m.check(ctx); v.state == OK {
 				break
 			}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // ErrUnsafe is a store that responds, but wrongly.
@@ -26,10 +27,35 @@ type Step struct {
 	Milliseconds int64  `json:"milliseconds"`
 }
 
+// CheckURL is Check for the store at a URL, which it opens like Open. It holds a directory open
+// instead, so that it leaves no identity file behind.
+func CheckURL(ctx context.Context, location string, other Opener) ([]Step, error) {
+	dir, err := directoryOf(location)
+	if err != nil || dir == "" {
+		store, err := Open(ctx, location, false, other)
+		if err != nil {
+			return nil, err
+		}
+		return Check(ctx, store)
+	}
+	var root vfs.FS
+	err = withTimeout(ctx, func(ctx context.Context) error {
+		return vfs.BoundedCall{}.Run(ctx, func() (err error) {
+			root, err = vfs.OS(dir)
+			return err
+		})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("access: the store's directory is not available: %w", err)
+	}
+	defer root.Close()
+	return Check(ctx, remote.NewFS(root))
+}
+
 // Check tests what tiered storage relies on, up to the first failure. It writes only below a new
 // prefix, and deletes what it wrote.
 func Check(ctx context.Context, store remote.Store) (passed []Step, err error) {
-	c := &check{store: store, prefix: "kaas-check-" + rand.Text() + "/", sample: make([]byte, sampleBytes)}
+	c := &check{store: remote.WithRetries(store), prefix: "kaas-check-" + rand.Text() + "/", sample: make([]byte, sampleBytes)}
 	_, _ = rand.Read(c.sample) // never fails
 	for _, step := range []struct {
 		name string

@@ -72,3 +72,18 @@ func TestCheckTimesOut(t *testing.T) {
 		}
 	})
 }
+
+func TestCheckRetries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		fails := false
+		store := remotetest.NewFault(remote.NewFS(vfs.NewMem(0)), func(_ context.Context, op remotetest.Op) error {
+			if fails = !fails && !op.After; fails {
+				return remote.ErrThrottled
+			}
+			return nil
+		})
+		if _, err := remotestore.Check(t.Context(), store); err != nil {
+			t.Error(err)
+		}
+	})
+}

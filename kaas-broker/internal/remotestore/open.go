@@ -19,19 +19,27 @@ type Opener = func(ctx context.Context, url string) (remote.Store, error)
 // Open makes no call to the store. It passes every URL but file:// to other, which may be nil. Its
 // errors do not quote the URL, which may contain a credential by mistake.
 func Open(ctx context.Context, location string, groupAccess bool, other Opener) (remote.Store, error) {
+	switch dir, err := directoryOf(location); {
+	case err != nil:
+		return nil, err
+	case dir != "" && groupAccess:
+		return remote.NewDirectory(dir, filemodes.Shared()), nil
+	case dir != "":
+		return remote.NewDirectory(dir, vfs.Modes{}), nil
+	case other == nil:
+		return nil, errors.New("this program supports only file:// as remote storage; for S3, set OpenRemoteStore to Open of the module kaas-s3")
+	}
+	return other(ctx, location)
+}
+
+// directoryOf returns the path of a file:// URL, and nothing for other schemes.
+func directoryOf(location string) (string, error) {
 	if scheme, _, _ := strings.Cut(location, ":"); !strings.EqualFold(scheme, "file") {
-		if other == nil {
-			return nil, errors.New("this program supports only file:// as remote storage; for S3, set OpenRemoteStore to Open of the module kaas-s3")
-		}
-		return other(ctx, location)
+		return "", nil
 	}
 	u, err := url.Parse(location)
 	if err != nil || u.Host != "" || u.User != nil || !path.IsAbs(u.Path) || strings.ContainsAny(location, "?#") {
-		return nil, errors.New("a directory's URL has three slashes and no parameters, as in file:///mnt/cold")
+		return "", errors.New("a directory's URL has three slashes and no parameters, as in file:///mnt/cold")
 	}
-	var modes vfs.Modes
-	if groupAccess {
-		modes = filemodes.Shared()
-	}
-	return remote.NewDirectory(path.Clean(u.Path), modes), nil
+	return path.Clean(u.Path), nil
 }

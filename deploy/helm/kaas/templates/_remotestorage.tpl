@@ -26,10 +26,10 @@
 {{- define "kaas.checkRemoteStorage" -}}
 {{- with include "kaas.remoteStorage" . | fromYaml -}}
 {{- /* No message repeats the URL, which may contain a credential. */ -}}
-{{- $parameter := "(region|endpoint|path_style)=[^&@]+" -}}
+{{- $parameter := "(region|endpoint|path_style|instance_role|encryption|kms_key_id|storage_class)=[^&@]+" -}}
 {{- $pattern := printf "^(s3://[^/?@:]+(/[^?@]*)?([?]%s(&%s)*)?|file:///[A-Za-z0-9_][A-Za-z0-9_./-]*)$" $parameter $parameter -}}
 {{- if and .url (not (regexMatch $pattern .url)) }}
-remoteStorage.url must be s3://BUCKET/PREFIX, optionally with region, endpoint and path_style, or file:///DIRECTORY. Credentials belong in remoteStorage.existingSecret.
+remoteStorage.url must be s3://BUCKET/PREFIX, optionally with region, endpoint, path_style, instance_role, encryption, kms_key_id and storage_class, or file:///DIRECTORY. Credentials belong in remoteStorage.existingSecret.
 {{ end -}}
 {{- if ne (empty .mountPath) (empty .existingClaim) }}
 remoteStorage: a file:// URL and existingClaim need each other. The claim is mounted at the URL's path, such as file:///cold.

@@ -1,0 +1,2 @@
+# expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_REMOTE_STORAGE_URL" }}{{ .value }}{{ end }}{{ end }} = s3://cold/kaas?endpoint=https://s3.example&instance_role=true&encryption=aws:kms&kms_key_id=arn:aws:kms:eu-west-1:111122223333:key/a-b&storage_class=STANDARD_IA
+remoteStorage: {url: "s3://cold/kaas?endpoint=https://s3.example&instance_role=true&encryption=aws:kms&kms_key_id=arn:aws:kms:eu-west-1:111122223333:key/a-b&storage_class=STANDARD_IA"}
