@@ -72,7 +72,7 @@ func (t DeclaredTopics) Restore(ctx context.Context, id uuid.UUID) (topic *assig
 
 // Delete deletes a topic with its data.
 func (t DeclaredTopics) Delete(ctx context.Context, id uuid.UUID) error {
-	return t.audited("DeleteTopic", id, func() error { return t.term.store.DeleteTopics(ctx, []uuid.UUID{id})[0] })
+	return t.audited("DeleteTopic", id, func() error { return t.term.store.DeletePermanently(ctx, id) })
 }
 
 // Size is how many bytes a topic takes on its volumes.

@@ -91,6 +91,7 @@ func (t *Term) storeOptions() metastore.Options {
 		RoomFor:     t.Files.Check,
 		Abandon:     t.DataPlane.CloseTopic,
 		HasMirror:   t.hasMirror,
+		SoftDelete:  t.Config.Topics.SoftDelete,
 		Purge:       t.purgeRemote,
 		Forget:      t.DataPlane.DeleteOffsets,
 		Logger:      t.Logger,

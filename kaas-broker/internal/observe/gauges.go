@@ -25,7 +25,7 @@ type Gauges struct {
 	volumeTotal, volumeUsable, volumeFull, volumeAway metric.Int64Observable
 	volumeUnsafe, moves, moveLeft, calls              metric.Int64Observable
 	controllerChanges, damaged, revocations, problems metric.Int64Observable
-	remoteSize, copyLag, remoteOwner                  metric.Int64Observable
+	remoteSize, copyLag, copyAge, remoteOwner         metric.Int64Observable
 	logStart, highWatermark, size                     metric.Int64Observable
 	records, received, sent, decoded, reencoded       metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions metric.Int64Observable
@@ -81,6 +81,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "Bytes still to be copied for partitions that are moving to a volume."},
 		{&g.remoteSize, "kaas.storage.remote.size", "By", "Bytes in the remote store of the partitions that this broker leads, by topic."},
 		{&g.copyLag, "kaas.storage.remote.copy.lag", "By", "Bytes that this broker has yet to upload to the remote store, by topic."},
+		{&g.copyAge, "kaas.storage.remote.copy.age", "s", "How long the oldest record that this broker has yet to upload has waited, by topic."},
 		{&g.remoteOwner, "kaas.storage.remote.owner", "", "1 while this broker may change the remote store. Reported while it leads a tiered partition."},
 		{&g.logStart, "kaas.partition.log_start", "{offset}", "Log start offset of each partition that this broker leads."},
 		{&g.highWatermark, "kaas.partition.high_watermark", "{offset}", "High watermark of each partition that this broker leads."},

@@ -76,11 +76,15 @@ func (b *Broker) tieringProblems() findings {
 }
 
 func (g *Gauges) observeTiering(o metric.Observer) {
-	topics := g.broker.tieredTopics()
+	topics, waited := g.broker.tieredTopics(), map[string]int64{}
+	for _, led := range g.broker.Partitions.Leading() {
+		waited[led.Topic] = max(waited[led.Topic], int64(led.Partition.CopyAge().Seconds()))
+	}
 	for topic, sizes := range topics {
 		of := attributes(attribute.String("topic", topic))
 		o.ObserveInt64(g.remoteSize, sizes.RemoteBytes, of)
 		o.ObserveInt64(g.copyLag, sizes.CopyLagBytes, of)
+		o.ObserveInt64(g.copyAge, waited[topic], of)
 	}
 	if len(topics) > 0 {
 		o.ObserveInt64(g.remoteOwner, oneIf(g.broker.RemoteOwner.OK()))

@@ -318,6 +318,10 @@
       attributes: [topic]
       advice: >-
         Up to 128 MiB for each partition is normal.
+    - name: kaas.storage.remote.copy.age
+      attributes: [topic]
+      advice: >-
+        Above `kaas.remote.copy.max.age.ms`: uploads fail or are too slow, or a transaction is open.
     - name: kaas.storage.remote.size
       attributes: [topic]
       advice: >-
