@@ -144,7 +144,7 @@ func outlived(now *assignment.Assignment, topic string) (found []*assignment.Top
 		if t.Name != topic {
 			break
 		}
-		if t.State == assignment.Deleting && t.Declared != nil {
+		if (t.State == assignment.Deleting || t.State == assignment.Kept) && t.Declared != nil {
 			found = append(found, t)
 		}
 	}
