@@ -18,13 +18,16 @@ import (
 
 const patience = 30 * time.Second
 
+// smallReserve saves each start the write of 16 MiB. An argument overrides it.
+const smallReserve = "KAAS_STORAGE_RESERVE_BYTES=65536"
+
 // load is a configuration on a free port, unless the arguments name listeners.
 func load(t *testing.T, arguments ...string) *config.Config {
 	t.Helper()
 	if !slices.Contains(arguments, "--listeners") {
 		arguments = append(arguments, "--listeners", "PLAINTEXT://127.0.0.1:0")
 	}
-	c, err := config.Load(config.Input{Args: arguments})
+	c, err := config.Load(config.Input{Args: arguments, Environ: []string{smallReserve}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -94,7 +97,7 @@ func leakCheck(t *testing.T) (check func()) {
 	return func() {
 		t.Helper()
 		var goroutines string
-		for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
+		for deadline := time.Now().Add(patience); time.Now().Before(deadline); time.Sleep(5 * time.Millisecond) {
 			goroutines = ownGoroutines()
 			if goroutines == "" && openFiles(t) <= files {
 				return

@@ -75,9 +75,10 @@ func TestCertificateIsReloaded(t *testing.T) {
 	if err := os.WriteFile(files.CertFile, []byte("more nonsense"), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	eventually(t, "a log line", func() bool { return logged.count("not usable") > unusable })
 	time.Sleep(100 * time.Millisecond)
 	// Two when the file was read while it was being written.
-	if got := logged.count("not usable") - unusable; got < 1 || got > 2 {
+	if got := logged.count("not usable") - unusable; got > 2 {
 		t.Errorf("%d log lines about one unusable file, want 1", got)
 	}
 

@@ -45,7 +45,8 @@ func launchCommand(t *testing.T, command *exec.Cmd) *process {
 	t.Helper()
 	// Variables of the tests would be settings of kaas.
 	others := slices.DeleteFunc(command.Environ(), func(entry string) bool { return strings.HasPrefix(entry, "KAAS_") })
-	command.Env = append([]string{asKaas + "=machine"}, others...) // of two values the last one counts
+	// Of two values the last one counts. The small reserve saves each start the write of 16 MiB.
+	command.Env = append([]string{asKaas + "=machine", "KAAS_STORAGE_RESERVE_BYTES=65536"}, others...)
 	log := filepath.Join(t.TempDir(), "kaas.log")
 	started, err := launcher.Start(command, log)
 	if err != nil {

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -100,14 +99,16 @@ func TestNearest(t *testing.T) {
 func TestNearestOfLongNamesIsQuick(t *testing.T) {
 	names := []string{"retention.ms", "retention.bytes", "segment.ms"}
 	wanted := strings.Repeat("retention.ms", 2700)
-	began := time.Now()
-	for range 1000 {
-		if got := configdef.Nearest(wanted, names); got != "" {
-			t.Fatalf("%q", got)
-		}
+	// Each comparison allocates, so the allocations count them.
+	allocations := func(names []string) float64 {
+		return testing.AllocsPerRun(10, func() {
+			if got := configdef.Nearest(wanted, names); got != "" {
+				t.Fatalf("%q", got)
+			}
+		})
 	}
-	if took := time.Since(began); took > 2*time.Second {
-		t.Errorf("a thousand names took %v", took)
+	if with, without := allocations(names), allocations(nil); with > without {
+		t.Errorf("%v allocations with the names, %v without", with, without)
 	}
 }
 
