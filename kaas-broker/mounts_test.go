@@ -91,11 +91,11 @@ func TestUnsafeVolumeIsNotUsed(t *testing.T) {
 	})
 	serve(t, b)
 	for deadline := time.Now().Add(patience); ; time.Sleep(10 * time.Millisecond) {
-		away := b.Report().VolumesAway
+		away := b.Report().VolumesAway // empty until the first attempt to open the volume has ended
 		if len(away) == 1 && strings.Contains(away[0].Reason, "unsafe storage") {
 			return
 		}
-		if len(away) == 0 || time.Now().After(deadline) {
+		if time.Now().After(deadline) {
 			t.Fatalf("%+v", b.Report())
 		}
 	}

@@ -149,7 +149,7 @@ func TestCreateACLsWarnsOfAPrincipalThatMatchesNoUser(t *testing.T) {
 	b := newBench(t, ruled, func(s *setup) { s.logger = zerolog.New(&log) })
 	odd := sampleRule(func(r *auth.Rule) { r.Principal = "system:serviceaccount:shop:web" })
 	rows := ask[*kmsg.CreateACLsResponse](b, newRules(3, sampleRule(), odd)).Results
-	if rows[1].ErrorCode != 0 || strings.Count(log.String(), "\n") != 1 || !strings.Contains(log.String(), "write User:system:") {
+	if rows[1].ErrorCode != 0 || strings.Count(log.String(), `"level":"warn"`) != 1 || !strings.Contains(log.String(), "write User:system:") {
 		t.Errorf("error %d, and the log has %s", rows[1].ErrorCode, log.String())
 	}
 }

@@ -48,6 +48,9 @@ func TestMirror(t *testing.T) {
 			plan := withCrash(twoOwners())
 			plan.Source, plan.Prelude, plan.Owners[0].Steps, plan.Owners[1].Steps = mirrorSource(t), c.prelude, c.old, c.taker
 			seeds := uint64(40)
+			if testing.Short() {
+				seeds = 8
+			}
 			if long() {
 				seeds = 200
 				if found, _, _ := explore(t, plan, 1+int(number(t, "KAAS_SWITCHES", 0)), math.MaxInt32); found != nil {

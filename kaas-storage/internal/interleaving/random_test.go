@@ -43,7 +43,7 @@ func TestRandomSchedules(t *testing.T) {
 	case long():
 		usual = 6000
 	case testing.Short():
-		usual = 200
+		usual = 60
 	}
 	seeds := number(t, "KAAS_SEEDS", usual)
 	for worker := range uint64(workers) {

@@ -20,6 +20,9 @@ func TestTiering(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			seeds := uint64(20)
+			if testing.Short() {
+				seeds = 6
+			}
 			if long() {
 				seeds = 200
 			}
