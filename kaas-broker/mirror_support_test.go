@@ -34,6 +34,7 @@ type mirrored struct {
 	there      *kgo.Client
 	holdFetch  atomic.Bool                         // the source leaves fetches unanswered
 	editAnswer atomic.Pointer[func(kmsg.Response)] // changes the source's responses
+	limitAPI   func(*protocol.API)                 // applies when the source starts
 }
 
 // playMirrored runs a single broker, or a cluster of more.
@@ -67,6 +68,9 @@ func (m *mirrored) startSource() {
 }
 
 func (m *mirrored) intercept(served protocol.API) protocol.API {
+	if m.limitAPI != nil {
+		m.limitAPI(&served)
+	}
 	start := served.Start
 	served.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
 		finish := start(ctx, r)

@@ -149,6 +149,13 @@ func TestMirrorNeedsClusterACLs(t *testing.T) {
 		_, err = m.status()
 		m.expectError(err, kerr.ResourceNotFound, "")
 		m.expectError(m.tryCreate(), kerr.ClusterAuthorizationFailed, "Alter")
+		allow(`"Describe"`)
+		for _, key := range []string{mirrorapi.KeyCheck, mirrorapi.KeyCheckOffline, mirrorapi.KeyLocalRecords + "id"} {
+			request := mirrorapi.StatusRequest(mirrorName)
+			request.Resources[0].ConfigNames = []string{key}
+			_, err = mirrorapi.StatusResult(m.request(m.at, request).(*kmsg.DescribeConfigsResponse))
+			m.expectError(err, kerr.ClusterAuthorizationFailed, "Alter")
+		}
 		allow(`"Alter"`)
 		m.create(mirrorapi.KeySource, sourceProperties+"# hunter2")
 		if status, _ := m.status(); strings.Contains(fmt.Sprint(status), "hunter2") {

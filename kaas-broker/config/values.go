@@ -115,6 +115,9 @@ func (v Values) Describe(names []string) []configdef.Entry {
 	if volumes, _ := find(keyVolumes); v.Set(keyVolumes) {
 		keys = append(keys, volumes)
 	}
+	if key, _ := find(keyAllowUnruled); v.Set(keyAllowUnruled) && asked(keyAllowUnruled) { // for kaas mirror check
+		keys = append(keys, key)
+	}
 	for _, name := range v.changed() {
 		if _, known := find(name); !known {
 			key, _ := FindRunning(name)

@@ -108,6 +108,10 @@ type Topic struct {
 	Guard Guard `json:"guard,omitzero"`
 	// Mirror is set on a topic that a mirror has created, until that mirror is deleted.
 	Mirror Mirror `json:"mirror,omitzero"`
+	// Inherited are the settings that a mirror has copied from the broker defaults of its source. They
+	// outlast the mirror, and are not sent to brokers. The map is replaced, never modified. Earlier
+	// releases drop it.
+	Inherited map[string]string `json:"inherited,omitempty"`
 }
 
 // Guard limits what happens to a declared topic. The zero value limits nothing.

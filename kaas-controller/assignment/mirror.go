@@ -1,6 +1,10 @@
 package assignment
 
-import "github.com/google/uuid"
+import (
+	"maps"
+
+	"github.com/google/uuid"
+)
 
 // MirrorState is the progress of a mirror topic toward accepting writes.
 type MirrorState string
@@ -24,3 +28,18 @@ type Mirror struct {
 
 // Follows reports whether the topic gets its records from the source instead of producers.
 func (m Mirror) Follows() bool { return m.State == Following || m.State == Promoting }
+
+// WithInherited completes the settings of a manifest with the inherited ones that the topic still
+// has. A manifest that was written for the source relies on them without naming them.
+func (t *Topic) WithInherited(declared map[string]string) map[string]string {
+	if len(t.Inherited) == 0 {
+		return declared
+	}
+	settings := maps.Clone(t.Inherited)
+	maps.DeleteFunc(settings, func(key, inherited string) bool {
+		value, set := t.Config[key]
+		return !set || value != inherited
+	})
+	maps.Copy(settings, declared)
+	return settings
+}

@@ -18,6 +18,9 @@ type DeclaredMirror struct {
 	Promote []string
 	// Force promotes them without asking the source.
 	Force bool
+	// PromoteExcludeTopics and PromoteExcludeGroups are regular expressions for the topics that "*"
+	// leaves out, and for the groups that the promotion does not wait for.
+	PromoteExcludeTopics, PromoteExcludeGroups string
 }
 
 // MirrorStatus describes a mirror.

@@ -25,19 +25,30 @@ type Mirror struct {
 	// Promotions are the planned promotions under way. Each lists topics that are promoted together,
 	// or is "*" alone for all topics.
 	Promotions [][]string `json:"promotions,omitempty"`
+	// Excluded is what promotions leave out. Earlier releases ignore it.
+	Excluded MirrorExclusion `json:"excluded,omitzero"`
 	// ProducerIDsUsed means that this cluster had given out producer ids before the mirror existed.
 	ProducerIDsUsed bool `json:"producerIdsUsed,omitzero"`
 	// Declared is zero unless an object outside of the cluster declares the mirror.
 	Declared MirrorDeclaration `json:"declared,omitzero"`
 }
 
+// MirrorExclusion has regular expressions that match whole names.
+type MirrorExclusion struct {
+	// Topics are no part of the promotion of all topics.
+	Topics string `json:"topics,omitempty"`
+	// Groups do not hold up the planned promotions under way.
+	Groups string `json:"groups,omitempty"`
+}
+
 // MirrorDeclaration is what has been applied of the object that declares a mirror.
 type MirrorDeclaration struct {
 	// Digest identifies its options.
 	Digest string `json:"digest"`
-	// Promote and Force are its promotion.
-	Promote []string `json:"promote,omitempty"`
-	Force   bool     `json:"force,omitzero"`
+	// Promote, Force and Excluded are its promotion.
+	Promote  []string        `json:"promote,omitempty"`
+	Force    bool            `json:"force,omitzero"`
+	Excluded MirrorExclusion `json:"excluded,omitzero"`
 }
 
 // cloneMirrors makes a deep copy. The result is never nil.

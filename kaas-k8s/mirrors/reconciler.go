@@ -76,6 +76,7 @@ func (r *reconciler) apply(ctx context.Context, o *v1alpha1.KafkaMirror) error {
 	}
 	if p := o.Spec.Promote; p != nil {
 		d.Promote, d.Force = p.Topics, p.Force
+		d.PromoteExcludeTopics, d.PromoteExcludeGroups = p.ExcludeTopics, p.ExcludeGroups
 	}
 	if r.declareErr == nil || !reflect.DeepEqual(d, r.declared) || time.Now().After(r.retryAt) {
 		r.declared, r.declareErr = d, r.term.DeclareMirror(ctx, d)

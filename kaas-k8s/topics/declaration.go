@@ -27,7 +27,11 @@ func sameDeclaration(former *assignment.Declaration, d assignment.Declaration) b
 
 // agree reports whether a topic is what its declaration says. If not, a client has changed it.
 func agree(row *assignment.Topic, d assignment.Declaration) bool {
-	return (d.Partitions == 0 || int(d.Partitions) == len(row.Partitions)) && maps.Equal(spelled(row.Config), spelled(d.Config))
+	return (d.Partitions == 0 || int(d.Partitions) == len(row.Partitions)) && sameSettings(row, d)
+}
+
+func sameSettings(row *assignment.Topic, d assignment.Declaration) bool {
+	return maps.Equal(spelled(row.Config), spelled(row.WithInherited(d.Config)))
 }
 
 // spelled is a configuration as resources say it: clients may write lists of volumes in other ways.

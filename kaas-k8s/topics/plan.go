@@ -2,7 +2,6 @@ package topics
 
 import (
 	"fmt"
-	"maps"
 
 	"github.com/google/uuid"
 
@@ -150,7 +149,7 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 		return step{do: declare, declaration: d}
 	case int(d.Partitions) > len(s.live.Partitions):
 		return planShrunk(s, o, d)
-	case s.live.Guard.Locked && !maps.Equal(spelled(s.live.Config), spelled(d.Config)):
+	case s.live.Guard.Locked && !sameSettings(s.live, d):
 		// A client changed the topic while it was not locked. With that change as the former
 		// declaration, the next step undoes it.
 		d.Config = s.live.Config

@@ -1,13 +1,11 @@
 package api
 
 import (
-	"net/netip"
-	"strings"
-
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -53,40 +51,11 @@ func withText(code int16, message *string) (int16, *string) {
 	return code, message
 }
 
-// checkRule judges a rule that somebody wants to make, in Kafka's order.
 func checkRule(rule auth.Rule) error {
-	switch {
-	case rule.Resource == auth.Cluster && rule.Name != auth.ClusterName:
-		return refuse(kerr.InvalidRequest, "The only valid name for the CLUSTER resource is %s", auth.ClusterName)
-	case rule.Name == "":
-		return refuse(kerr.InvalidRequest, "Invalid empty resource name")
-	case !among(rule.Resource, auth.Topic, auth.User):
-		return refuse(kerr.InvalidRequest, "Invalid resourceType %s", rule.Resource)
-	case !among(rule.Pattern, auth.Literal, auth.Prefixed):
-		return refuse(kerr.InvalidRequest, "Invalid patternType %s", rule.Pattern)
-	case !among(rule.Operation, auth.All, auth.DescribeTokens):
-		return refuse(kerr.InvalidRequest, "Invalid operation %s", rule.Operation)
-	case !among(rule.Permission, auth.Deny, auth.Allow):
-		return refuse(kerr.InvalidRequest, "Invalid permissionType %s", rule.Permission)
-	}
-	if kind, name, _ := strings.Cut(rule.Principal, ":"); kind == "" || name == "" {
-		return refuse(kerr.InvalidRequest, "the principal %.200q has to be TYPE:NAME, such as User:ada", rule.Principal)
-	}
-	if !isHost(rule.Host) {
-		return refuse(kerr.InvalidRequest, "the host %.200q has to be an IP address, a network such as 10.0.0.0/8, or *: names are not looked up", rule.Host)
+	if err := access.CheckACL(rule); err != nil {
+		return refuse(kerr.InvalidRequest, "%v", err)
 	}
 	return nil
-}
-
-func isHost(host string) bool {
-	if host == auth.Wildcard {
-		return true
-	}
-	if _, err := netip.ParseAddr(host); err == nil {
-		return true
-	}
-	_, err := netip.ParsePrefix(host)
-	return err == nil
 }
 
 func among[T ~int8](value, first, last T) bool { return first <= value && value <= last }

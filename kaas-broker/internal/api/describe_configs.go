@@ -62,7 +62,7 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		entries, err := h.configEntries(r.Conn, view, resource, wanted.ConfigNames)
 		switch {
 		case asksForMirrors(request):
-			entries, err = h.mirrorsEntry(ctx, r.Conn, resource.name)
+			entries, err = h.mirrorsEntry(ctx, r.Conn, resource.name, wanted.ConfigNames)
 		case err != nil:
 		case asksOnlyFor(request, softdelete.ListKey):
 			entries, err = h.softDeletedEntry(r.Conn)

@@ -1,8 +1,11 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
+	"maps"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -21,6 +24,10 @@ type Mirrors interface {
 	Change(ctx context.Context, name string, keys map[string]string, validateOnly bool) error
 	// Describe describes one mirror, or for "" all.
 	Describe(ctx context.Context, name string) ([]mirrorapi.Status, error)
+	Check(ctx context.Context, name string, askSource bool) ([]mirrorapi.Finding, error)
+	LocalRecords(ctx context.Context, name, topicID string) ([]mirrorapi.LocalRecords, error)
+	// Inherited has the settings that topics have from the defaults of a source, by topic.
+	Inherited(ctx context.Context) (map[string]map[string]string, error)
 }
 
 // changeMirror needs Alter and not AlterConfigs: a mirror makes brokers connect to other hosts, and
@@ -58,26 +65,62 @@ func (h *Handlers) mayHaveMirrors() bool {
 	return len(h.Policies.Current().Mirrors) > 0 || h.Format != nil && h.Format.Writable() >= clusterdir.MirrorLevel
 }
 
-func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name string) (_ []configdef.Entry, err error) {
-	all := []mirrorapi.Status{}
-	switch {
-	case !h.mayCluster(conn, auth.Describe):
-		err = refuse(kerr.ClusterAuthorizationFailed, "describing mirrors needs an ACL for Describe on the cluster")
-	case h.mayHaveMirrors():
-		ctx, cancel := context.WithTimeout(ctx, alterPatience)
-		defer cancel()
-		all, err = h.Mirrors.Describe(ctx, name)
-	case name != "":
-		err = refuse(kerr.ResourceNotFound, "this cluster has no mirrors; see kaas mirror create")
+func (h *Handlers) mirrorsEntry(ctx context.Context, conn *protocol.Conn, name string, keys []string) (_ []configdef.Entry, err error) {
+	ctx, cancel := context.WithTimeout(ctx, alterPatience)
+	defer cancel()
+	var value any
+	key := cmp.Or(keys...)
+	switch topicID, compares := strings.CutPrefix(key, mirrorapi.KeyLocalRecords); {
+	case key == mirrorapi.KeyInherited:
+		value, err = h.inheritedSettings(ctx, conn)
+	case key == mirrorapi.KeyCheck || key == mirrorapi.KeyCheckOffline:
+		operation := auth.DescribeConfigs // the findings have settings of both clusters
+		if h.hasClusterACL(conn, auth.Alter) {
+			operation = auth.Alter
+		}
+		if err = h.mayReadMirror(conn, operation, name); err == nil {
+			value, err = h.Mirrors.Check(ctx, name, key == mirrorapi.KeyCheck)
+		}
+	case compares:
+		if err = h.mayReadMirror(conn, auth.Alter, name); err == nil {
+			value, err = h.Mirrors.LocalRecords(ctx, name, topicID)
+		}
+	default:
+		key, value = mirrorapi.KeyStatus, []mirrorapi.Status{}
+		if err = h.mayReadMirror(conn, auth.Describe, name); err == nil && h.mayHaveMirrors() {
+			value, err = h.Mirrors.Describe(ctx, name)
+		}
 	}
 	if err != nil {
 		return nil, err
 	}
-	list, err := json.Marshal(all)
+	text, err := json.Marshal(value)
 	if err != nil {
 		return nil, err
 	}
 	return []configdef.Entry{{
-		Name: mirrorapi.KeyStatus, Value: new(string(list)), Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault,
+		Name: key, Value: new(string(text)), Type: configdef.TypeString, ReadOnly: true, Source: configdef.SourceDefault,
 	}}, nil
+}
+
+func (h *Handlers) mayReadMirror(conn *protocol.Conn, operation auth.Operation, name string) error {
+	switch {
+	case !h.mayCluster(conn, operation):
+		return refuse(kerr.ClusterAuthorizationFailed, "describing mirrors needs an ACL for Describe on the cluster, "+
+			"a check for DescribeConfigs or Alter, and a resync for Alter")
+	case !h.mayHaveMirrors() && name != "":
+		return refuse(kerr.ResourceNotFound, "this cluster has no mirrors; see kaas mirror create")
+	}
+	return nil
+}
+
+func (h *Handlers) inheritedSettings(ctx context.Context, conn *protocol.Conn) (map[string]map[string]string, error) {
+	if !h.mayHaveMirrors() {
+		return nil, nil
+	}
+	all, err := h.Mirrors.Inherited(ctx)
+	maps.DeleteFunc(all, func(topic string, _ map[string]string) bool {
+		return !h.hasACL(conn, auth.DescribeConfigs, auth.Topic, topic)
+	})
+	return all, err
 }

@@ -21,12 +21,13 @@ topic is read-only until it is promoted. A change needs Alter on the cluster; li
 		Example: `Move in from Kafka. Stop its clients before the last command:
   kaas mirror create old --source-config old.properties
   kaas mirror describe old --watch
+  kaas mirror check old
   kaas mirror promote old --all`,
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listMirrors(c))
 	cmd.AddCommand(
-		createMirror(c), alterMirror(c), describeMirror(c), promoteMirror(c), resyncMirror(c), copyACLs(c),
+		createMirror(c), alterMirror(c), describeMirror(c), checkMirror(c), promoteMirror(c), resyncMirror(c), copyACLs(c),
 		setMirrorKey(c, admin.Paused, mirrorapi.KeyPaused, "true", &cobra.Command{
 			Use: "pause NAME", Short: "Stop copying; the topics stay read-only", SuggestFor: []string{"stop"},
 		}),
@@ -77,27 +78,4 @@ func mirrorAndTopics(flag string, set *bool) cobra.PositionalArgs {
 		}
 		return nil
 	}
-}
-
-func resyncMirror(c *connection) *cobra.Command {
-	var empty, dryRun bool
-	cmd := &cobra.Command{
-		Use: "resync NAME [TOPIC...]", Short: "Replace blocked or failed topics with a new copy",
-		Long: `kaas mirror resync soft-deletes topics here, and copies them again from the source.
-
-The old topics keep their records for seven days, and kaas topics list --deleted shows them. Restart their consumers:
-the new topics have new ids.`,
-		Args: mirrorAndTopics("empty", &empty), ValidArgsFunction: c.completeMirror,
-		RunE: func(cmd *cobra.Command, args []string) error {
-			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-				if empty {
-					return client.ResyncEmpty(ctx, args[0], dryRun)
-				}
-				return client.ResyncTopics(ctx, args[0], args[1:], dryRun)
-			})
-		},
-	}
-	cmd.Flags().BoolVar(&empty, "empty", false, "replace all blocked topics without records")
-	addDryRun(cmd.Flags(), &dryRun)
-	return cmd
 }

@@ -22,7 +22,10 @@ func copyACLs(c *connection) *cobra.Command {
 		Long: `kaas mirror copy-acls lists the ACLs and quotas that only the source has, and then adds them here.
 
 It removes nothing, keeps limits that are set here, and names the SCRAM users that need a password here. It needs
-no mirror: the command connects to both clusters. On the source it needs Describe and DescribeConfigs on the cluster.`,
+no mirror: the command connects to both clusters. On the source it needs Describe and DescribeConfigs on the cluster.
+
+It lists what kaas refuses, such as an ACL for a host name, and withholds each ALLOW that an uncopied DENY overlaps.
+It copies the rest, and then exits with 1, also in a dry run.`,
 		Example: `Review the changes, then make them:
   kaas mirror copy-acls --source-config old.properties --dry-run
   kaas mirror copy-acls --source-config old.properties`,
@@ -93,6 +96,12 @@ func writeACLPlan(p *page, plan *admin.ACLCopy) {
 
 func writeACLCopy(p *page, plan *admin.ACLCopy) {
 	p.warnings = plan.Warnings
+	for _, skipped := range plan.Skipped {
+		p.linef("not copied: %s: %s", skipped.Name, skipped.Reason)
+	}
+	if len(plan.Skipped) > 0 {
+		p.failed("the copy is incomplete", "correct what is not copied on the source and repeat the command, or create replacements here")
+	}
 	if added := counted(len(plan.ACLs), "ACL") + " and " + counted(len(plan.Quotas), "quota"); plan.Done {
 		p.linef("added %s", added)
 	} else {

@@ -100,6 +100,7 @@ func createMirror(c *connection) *cobra.Command {
 	cmd := &cobra.Command{
 		Use: "create NAME --source-config FILE", Short: "Start to copy a cluster", SuggestFor: []string{"add", "new"},
 		Long: `kaas mirror create starts to copy a cluster, including the topics and groups that it gets later.
+It prints the findings of kaas mirror check.
 
 The source's user needs Read, Describe and DescribeConfigs on the topics, and Describe on the groups. The command
 reads the key stores and config providers that FILE names, and sends the credentials to kaas, which stores them
@@ -132,7 +133,9 @@ func writeNewMirrors(p *page, created []admin.NewMirror) {
 		blocked := countTopics(s, mirrorapi.Blocked)
 		p.linef("%s: mirroring %s of cluster %s, and the offsets of %s",
 			m.Name, counted(len(s.Topics)-blocked, "topic"), s.SourceClusterID, counted(len(s.Groups), "group"))
-		p.warnings = append(p.warnings, m.Warnings...)
+		for _, f := range m.Findings {
+			p.warnings = append(p.warnings, findingLine(f))
+		}
 		if blocked > 0 {
 			p.warnings = append(p.warnings, counted(blocked, "topic")+" cannot be copied yet; kaas mirror describe "+m.Name+" says why")
 		}

@@ -21,6 +21,9 @@ Stop the topics' clients on the source first. The promotion waits until records 
 have not changed for ten seconds, and then promotes all named topics together. The command says what it waits for.
 It waits without a limit unless --timeout is given. The promotion goes on if the command ends; --cancel ends it.
 
+It first prints the findings of kaas mirror check. To leave behind what cannot be stopped, repeat the command with
+--exclude-topics or --exclude-groups. An excluded topic stays read-only, and keeps following the source.
+
 --force does not ask the source. Records that were not copied are missing here, and open transactions are aborted.`
 
 func promoteMirror(c *connection) *cobra.Command {
@@ -42,32 +45,47 @@ func promoteMirror(c *connection) *cobra.Command {
 			switch promotion.Mirror, promotion.Topics = args[0], args[1:]; {
 			case cancel && promotion.Force:
 				return usagef("--cancel and --force exclude each other")
+			case cancel && promotion.ExcludeTopics+promotion.ExcludeGroups != "":
+				return usagef("--cancel takes no exclusions")
+			case !all && promotion.ExcludeTopics != "":
+				return usagef("--exclude-topics needs --all")
 			case cancel:
 				return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 					return client.CancelPromotion(ctx, promotion)
 				})
 			}
-			promotion.Warn = func(text string) { c.process.notice(cmd)("warning: " + text) }
-			return c.session(func(ctx context.Context, client *admin.Client) error {
-				if cmd.Flags().Changed("timeout") {
-					var stop context.CancelFunc
-					ctx, stop = context.WithTimeout(ctx, c.timeout)
-					defer stop()
-				}
-				results, err := client.Promote(ctx, promotion, reportWaits(c.process.Stderr))
-				if err != nil {
-					return err
-				}
-				return printResult(cmd, c, "results", writePromoted, results)
-			})
+			return runPromotion(cmd, c, promotion)
 		},
 	}
 	flags := cmd.Flags()
 	flags.BoolVar(&all, "all", false, "promote all topics, and copy nothing more")
 	flags.BoolVar(&promotion.Force, "force", false, "do not wait for the source, and lose what has not been copied")
 	flags.BoolVar(&cancel, "cancel", false, "end a promotion that is still waiting; without topics, all of them")
+	flags.StringVar(&promotion.ExcludeTopics, "exclude-topics", "", "with --all, leave out the topics that match `REGEX`")
+	flags.StringVar(&promotion.ExcludeGroups, "exclude-groups", "", "do not wait for the groups that match `REGEX`")
+	completeFlag(cmd, "exclude-topics", cobra.NoFileCompletions)
+	completeFlag(cmd, "exclude-groups", cobra.NoFileCompletions)
 	addDryRun(flags, &promotion.DryRun)
 	return cmd
+}
+
+func runPromotion(cmd *cobra.Command, c *connection, promotion admin.Promotion) error {
+	if err := cmp.Or(checkPattern("exclude-topics", promotion.ExcludeTopics), checkPattern("exclude-groups", promotion.ExcludeGroups)); err != nil {
+		return err
+	}
+	promotion.Warn = func(f mirrorapi.Finding) { c.process.notice(cmd)("warning: " + findingLine(f)) }
+	return c.session(func(ctx context.Context, client *admin.Client) error {
+		if cmd.Flags().Changed("timeout") {
+			var stop context.CancelFunc
+			ctx, stop = context.WithTimeout(ctx, c.timeout)
+			defer stop()
+		}
+		results, err := client.Promote(ctx, promotion, reportWaits(c.process.Stderr))
+		if err != nil {
+			return err
+		}
+		return printResult(cmd, c, "results", writePromoted, results)
+	})
 }
 
 // Bounds on what a waiting promotion prints.
@@ -141,9 +159,16 @@ func writePromoted(p *page, topics []admin.PromotedTopic) {
 }
 
 func comparedWithSource(t *admin.PromotedTopic) string {
-	text := fmt.Sprintf("%s and %s match the source", counted(t.Partitions, "partition"), counted(max(t.Groups-len(t.GroupsAhead), 0), "group"))
+	groups := max(t.Groups-len(t.GroupsAhead)-len(t.GroupsExcluded), 0)
+	text := fmt.Sprintf("%s and %s match the source", counted(t.Partitions, "partition"), counted(groups, "group"))
+	if t.Unverified {
+		text = "its offsets equal the source's, but its records are not verified, because the source reports no topic id"
+	}
 	if len(t.GroupsAhead) > 0 {
 		text += "; local groups that are ahead of it: " + strings.Join(t.GroupsAhead, ", ")
+	}
+	if len(t.GroupsExcluded) > 0 {
+		text += "; excluded groups: " + strings.Join(t.GroupsExcluded, ", ")
 	}
 	return text
 }

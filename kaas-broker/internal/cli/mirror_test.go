@@ -37,6 +37,7 @@ func TestMirror(t *testing.T) {
 	sh.Await("__complete mirror pause ''", 0, "old :4")
 	sh.Await("__complete mirror promote old clicks ''", 0, "audit orders :4")
 
+	sh.Expect("mirror list", 0, "old blocked 3 - -", "2 topics blocked")
 	sh.Expect("mirror resync old --empty", 0, "clicks: resynced", "!audit")
 	sh.Expect("mirror resync old audit --dry-run", 0, "would be resynced")
 	sh.Expect("topics list --deleted", 0, "clicks", "!audit")

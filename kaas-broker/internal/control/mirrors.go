@@ -57,6 +57,39 @@ func (m Mirrors) Describe(ctx context.Context, name string) ([]mirrorapi.Status,
 	return []mirrorapi.Status{status}, err
 }
 
+// Check implements api.Mirrors.
+func (m Mirrors) Check(ctx context.Context, name string, askSource bool) ([]mirrorapi.Finding, error) {
+	term, err := m.controller.awaitTerm(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return term.mirrors.Check(ctx, name, askSource)
+}
+
+// LocalRecords implements api.Mirrors.
+func (m Mirrors) LocalRecords(ctx context.Context, name, topicID string) ([]mirrorapi.LocalRecords, error) {
+	term, err := m.controller.awaitTerm(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return term.mirrors.LocalRecords(ctx, name, topicID)
+}
+
+// Inherited implements api.Mirrors.
+func (m Mirrors) Inherited(ctx context.Context) (map[string]map[string]string, error) {
+	term, err := m.controller.awaitTerm(ctx)
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]map[string]string{}
+	for _, row := range term.assignments.Current().Topics() {
+		if settings := row.WithInherited(nil); row.HoldsName() && len(settings) > 0 {
+			all[row.Name] = settings
+		}
+	}
+	return all, nil
+}
+
 // Statuses describes all mirrors from memory. It is nil unless this broker is the active
 // controller.
 func (m Mirrors) Statuses() []mirrorapi.Status {

@@ -19,7 +19,8 @@ import (
 // Clients may change a declared topic, too. So the row remembers the declaration that the topic
 // followed last, and only what differs between that one and the new one is changed. What clients
 // have changed since stays, and the caller finds it by comparing the row with the declaration. A
-// topic that nobody has declared yet becomes what the declaration says, as a whole.
+// topic that nobody has declared yet becomes what the declaration says, as a whole. No declaration
+// removes a setting that a mirror has copied from the defaults of its source.
 //
 // A declaration without a UID is that of an object which is about to be written for a topic of
 // clients. It says what the topic is at the moment of the change, whatever it said when it was
@@ -52,7 +53,7 @@ func (s *Store) Declare(ctx context.Context, topic string, d *assignment.Declara
 		return nil, err
 	}
 	return s.changeDeclared(ctx, row.ID, d.UID, func(next *assignment.Topic) error {
-		config := merge(next.Config, next.Declared, d)
+		config := next.WithInherited(merge(next.Config, next.Declared, d))
 		_, invalid := s.options.Resolve(config)
 		if err := topicconfig.CheckTransition(next.Config, config, invalid); err != nil {
 			return fmt.Errorf("%w: %w", ErrInvalidConfig, err)

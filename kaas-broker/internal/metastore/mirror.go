@@ -16,9 +16,9 @@ import (
 )
 
 const (
-	// sourceEpochMargin is how many more leaders a source partition can have before its epochs reach
+	// SourceEpochMargin is how many more leaders a source partition can have before its epochs reach
 	// those here. Truncation detection (KIP-320) needs each epoch to belong to one cluster.
-	sourceEpochMargin = 1 << 20
+	SourceEpochMargin = 1 << 20
 	// resyncRetention is how long a replaced topic can be restored.
 	resyncRetention = 7 * 24 * time.Hour
 )
@@ -28,8 +28,10 @@ type MirrorTopic struct {
 	Name       string
 	Partitions int32
 	// Config are the overrides that the topic gets here.
-	Config   map[string]string
-	SourceID uuid.UUID
+	Config map[string]string
+	// Inherited is the part of Config that comes from the broker defaults of the source.
+	Inherited map[string]string
+	SourceID  uuid.UUID
 	// SourceEpoch is the highest leader epoch of its partitions in the source.
 	SourceEpoch int32
 	// Replaces is the id of the local topic that a resync soft-deletes; otherwise zero.
@@ -115,6 +117,7 @@ func (c *checks) putMirrored(mirror string, m MirrorTopic) (_ *assignment.Topic,
 		return nil, err
 	}
 	row.Mirror = assignment.Mirror{Name: mirror, State: assignment.Following, SourceID: m.SourceID}
+	row.Inherited = m.Inherited
 	if resync {
 		row.Declared, row.Guard, row.ReplicationFactor = replaced.Declared, replaced.Guard, replaced.ReplicationFactor
 		c.draft.Put(softDeleted(replaced, resyncRetention))
@@ -134,7 +137,7 @@ func (s *Store) raiseFloorAboveSource(topics []MirrorTopic) []error {
 		}
 		highest = max(highest, m.SourceEpoch)
 	}
-	if err := s.options.Floor.RaiseEpochFloor(storage.Epoch(highest + sourceEpochMargin)); err != nil {
+	if err := s.options.Floor.RaiseEpochFloor(storage.Epoch(highest + SourceEpochMargin)); err != nil {
 		return slices.Repeat([]error{err}, len(topics))
 	}
 	return errs
@@ -161,7 +164,7 @@ func (s *Store) UpdateMirrored(ctx context.Context, mirror string, topics []Mirr
 			if errs[i] = m.checkSourceOf(row, mirror); errs[i] != nil {
 				continue
 			}
-			errs[i] = s.copySettings(draft, row, m.Config)
+			errs[i] = s.copySettings(draft, row, m)
 			if int(m.Partitions) > len(row.Partitions) {
 				growing, at = append(growing, m), append(at, i)
 			}

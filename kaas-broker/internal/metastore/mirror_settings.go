@@ -33,18 +33,18 @@ func withLocalSettings(source, local map[string]string) map[string]string {
 	return config
 }
 
-func (s *Store) copySettings(draft *assignment.Draft, row *assignment.Topic, source map[string]string) error {
-	copied := maps.Clone(source)
+func (s *Store) copySettings(draft *assignment.Draft, row *assignment.Topic, source MirrorTopic) error {
+	copied := maps.Clone(source.Config)
 	maps.DeleteFunc(copied, func(key, _ string) bool { return !IsCopied(key) })
 	config := withLocalSettings(copied, row.Config)
-	if maps.Equal(config, row.Config) {
+	if maps.Equal(config, row.Config) && maps.Equal(source.Inherited, row.Inherited) {
 		return nil
 	}
 	if _, err := s.options.Resolve(config); err != nil {
 		return fmt.Errorf("%w: %w", ErrInvalidConfig, err)
 	}
 	next := row.Clone()
-	next.Config = config
+	next.Config, next.Inherited = config, source.Inherited
 	draft.Put(next)
 	return nil
 }

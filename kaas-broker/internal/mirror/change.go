@@ -52,7 +52,8 @@ func (g *Manager) Change(ctx context.Context, name string, keys map[string]strin
 	case mirrorapi.KeyDelete:
 		return m.exclusively(ctx, func() error { return g.delete(ctx, m, validateOnly) })
 	default:
-		return m.exclusively(ctx, func() error { return m.changePromotion(ctx, action, selection, validateOnly) })
+		excluded := policy.MirrorExclusion{Topics: keys[mirrorapi.KeyPromoteExcludeTopics], Groups: keys[mirrorapi.KeyPromoteExcludeGroups]}
+		return m.exclusively(ctx, func() error { return m.changePromotion(ctx, action, selection, excluded, validateOnly) })
 	}
 }
 
@@ -63,7 +64,7 @@ func actionOf(keys map[string]string) (string, error) {
 	} {
 		switch value, set := keys[action]; {
 		case !set:
-		case action != mirrorapi.KeyCreate && len(keys) > 1:
+		case slices.ContainsFunc(slices.Collect(maps.Keys(keys)), func(key string) bool { return !goesWith(action, key) }):
 			return "", refuse("%s must be the only key of its request", action)
 		case (action == mirrorapi.KeyCreate || action == mirrorapi.KeyDelete) && value != "true":
 			return "", refuse("%s must be true", action)
@@ -72,6 +73,23 @@ func actionOf(keys map[string]string) (string, error) {
 		}
 	}
 	return "", nil
+}
+
+// goesWith reports whether a request with an action may have a key.
+func goesWith(action, key string) bool {
+	promotes := action == mirrorapi.KeyPromote || action == mirrorapi.KeyForcePromote
+	excludes := key == mirrorapi.KeyPromoteExcludeTopics || key == mirrorapi.KeyPromoteExcludeGroups
+	return key == action || action == mirrorapi.KeyCreate || promotes && excludes
+}
+
+func checkPattern(key, pattern string) error {
+	if len(pattern) > maxPatternBytes {
+		return refuse("%s is longer than %d bytes", key, maxPatternBytes)
+	}
+	if _, err := mirrorapi.Compile(pattern); err != nil {
+		return refuse("%s must be a regular expression, such as orders|visits.*: %v", key, err)
+	}
+	return nil
 }
 
 // setOptions checks the options among keys, and puts them into a definition.
@@ -84,11 +102,8 @@ func setOptions(d *policy.Mirror, keys map[string]string) error {
 		case mirrorapi.KeySource: // checked by identify
 			d.Source = clientconfig.ForStorage(value)
 		case mirrorapi.KeyTopics, mirrorapi.KeyExcludeTopics, mirrorapi.KeyGroups:
-			if len(value) > maxPatternBytes {
-				return refuse("%s is longer than %d bytes", key, maxPatternBytes)
-			}
-			if _, err := compile(value); err != nil {
-				return refuse("%s must be a regular expression, such as orders|visits.*: %v", key, err)
+			if err := checkPattern(key, value); err != nil {
+				return err
 			}
 			*patterns[key] = value
 		case mirrorapi.KeyMaxBytesPerSecond:
@@ -115,7 +130,10 @@ func (o *Options) identify(ctx context.Context, d policy.Mirror) (string, error)
 		return "", refuse("client properties of the source: %v", err)
 	}
 	defer r.close()
-	l, err := r.list(ctx)
+	var l listing
+	if err = r.checkVersions(ctx); err == nil {
+		l, err = r.list(ctx)
+	}
 	switch _, unreachable := errors.AsType[net.Error](err); {
 	case unreachable:
 		return "", refuseForNow(fmt.Errorf("%w; check that the source runs, and that the brokers of this cluster can reach its bootstrap.servers", err))
@@ -220,8 +238,8 @@ func (m *mirror) alter(ctx context.Context, keys map[string]string, digest strin
 	})
 }
 
-func (m *mirror) changePromotion(ctx context.Context, action string, topics []string, validateOnly bool) error {
-	err := m.checkSelection(topics)
+func (m *mirror) changePromotion(ctx context.Context, action string, topics []string, excluded policy.MirrorExclusion, validateOnly bool) error {
+	err := cmp.Or(m.checkSelection(topics), m.checkExclusion(topics, excluded))
 	if err == nil && action == mirrorapi.KeyCancelPromote {
 		err = m.checkCancellation(topics)
 	}
@@ -233,12 +251,15 @@ func (m *mirror) changePromotion(ctx context.Context, action string, topics []st
 		return err
 	case action == mirrorapi.KeyCancelPromote:
 		return m.cancel(ctx, topics)
-	case action == mirrorapi.KeyForcePromote:
-		m.log.Warn().Strs("topics", topics).Msg("forced promotion: records that are not copied yet stay on the source")
-		return m.promote(ctx, topics)
-	default:
-		return m.plan(ctx, topics)
 	}
+	if err := m.exclude(ctx, topics, excluded); err != nil {
+		return err
+	}
+	if action == mirrorapi.KeyForcePromote {
+		m.log.Warn().Strs("topics", topics).Msg("forced promotion: records that are not copied yet stay on the source")
+		return m.promote(ctx, topics, true)
+	}
+	return m.plan(ctx, topics)
 }
 
 // delete removes a mirror with its credentials, and keeps its topics.

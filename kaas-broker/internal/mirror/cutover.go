@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/progress"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
 // quietTime is how long a topic must not change on the source before a planned promotion. A mirror
@@ -42,6 +43,9 @@ type cutover struct {
 	starts map[assignment.Key]int64 // the source's log starts
 	led    map[assignment.Key]progress.Partition
 	waits  map[uuid.UUID]string
+	// excluded is the exclusion under which excludedGroups were taken out of the snapshot.
+	excluded       policy.MirrorExclusion
+	excludedGroups []*sourceGroup
 }
 
 // advancePromotions completes the planned promotions that are ready, and notes what the others wait
@@ -50,7 +54,8 @@ func (s *session) advancePromotions(ctx context.Context) error {
 	if err := s.commit(ctx, func() error { return s.alignRows(ctx) }); err != nil {
 		return err
 	}
-	planned := s.definition().Promotions
+	d := s.definition()
+	planned := d.Promotions
 	if len(planned) == 0 {
 		s.quiet = nil
 		return nil
@@ -60,8 +65,12 @@ func (s *session) advancePromotions(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	excludes := matcher(d.Excluded.Groups)
+	isExcluded := func(g *sourceGroup) bool { return excludes(g.name) }
+	excludedGroups := filter(snap.groups, isExcluded)
+	snap.groups = slices.DeleteFunc(snap.groups, isExcluded)
 	s.noteActivity(snap, rows)
-	c := cutover{s, snap, s.remote.bounds(ctx, snap.listing, rows, earliest), s.measure(ctx), map[uuid.UUID]string{}}
+	c := cutover{s, snap, s.remote.bounds(ctx, snap.listing, rows, earliest), s.measure(ctx), map[uuid.UUID]string{}, d.Excluded, excludedGroups}
 	for _, topics := range planned {
 		err = errors.Join(err, c.advance(ctx, topics))
 	}
@@ -111,9 +120,9 @@ func activity(before, after map[position]int64) string {
 		return cmp.Or(cmp.Compare(a.group, b.group), cmp.Compare(a.partition, b.partition))
 	})
 	if first.group != "" {
-		return fmt.Sprintf("group %.255q is still committing offsets on the source; stop it", first.group)
+		return fmt.Sprintf("group %.255q is still committing offsets on the source; stop it, or promote with --exclude-groups", first.group)
 	}
-	return fmt.Sprintf("the source is still being written to (partition %d); stop its producers", first.partition)
+	return fmt.Sprintf("the source is still being written to (partition %d); stop its producers, or promote with --all --exclude-topics", first.partition)
 }
 
 // advance promotes the topics of one promotion, if nothing stands against any of them.
@@ -127,13 +136,13 @@ func (c *cutover) advance(ctx context.Context, topics []string) error {
 	}
 	return c.commit(ctx, func() error {
 		wanted := slices.ContainsFunc(c.definition().Promotions, func(planned []string) bool { return slices.Equal(planned, topics) })
-		unchanged := slices.EqualFunc(rows, c.among(topics), func(a, b *assignment.Topic) bool {
+		unchanged := c.definition().Excluded == c.excluded && slices.EqualFunc(rows, c.among(topics), func(a, b *assignment.Topic) bool {
 			return a.ID == b.ID && len(a.Partitions) == len(b.Partitions)
 		})
 		if !wanted || !unchanged || c.waitForAny(rows, c.metadataObstacle) || c.waitForAll(rows, c.missingTopics(topics)) {
 			return nil
 		}
-		return c.promote(ctx, topics)
+		return c.promote(ctx, topics, false)
 	})
 }
 
@@ -201,8 +210,8 @@ func (c *cutover) metadataObstacle(row *assignment.Topic) (note string) {
 func (c *cutover) missingTopics(topics []string) (note string) {
 	if isAll(topics) {
 		c.observe(func(o *observations) {
-			if missing := c.missing(o.listing); len(missing) > 0 {
-				note = fmt.Sprintf("not all topics are copied (%[1]s); see kaas mirror describe %[2]s, or leave them out with kaas mirror alter %[2]s --exclude-topics",
+			if missing := filter(c.missing(o.listing), selector(c.definition(), topics)); len(missing) > 0 {
+				note = fmt.Sprintf("not all topics are copied (%[1]s); see kaas mirror describe %[2]s, or leave them out with kaas mirror promote %[2]s --all --exclude-topics",
 					some(missing), c.name)
 			}
 		})
@@ -215,7 +224,12 @@ func (c *cutover) importGroups(ctx context.Context, rows []*assignment.Topic) st
 	if err := c.snap.importedErr; err != nil {
 		return fmt.Sprintf("the groups of this cluster cannot be listed: %v; if this persists, see kaas status", err)
 	}
-	ahead, onSource := map[string][]string{}, map[string][]string{}
+	ahead, onSource, excluded := map[string][]string{}, map[string][]string{}, map[string][]string{}
+	for _, g := range c.excludedGroups {
+		for _, topic := range topicsOf(g.offsets) {
+			excluded[topic] = append(excluded[topic], g.name)
+		}
+	}
 	for _, g := range c.importOffsets(ctx, c.snap, c.snap.number, rows, c.led) {
 		if note := g.obstacle(); note != "" && !g.isHidden() {
 			return fmt.Sprintf("group %.255q %s", g.name, note)
@@ -231,7 +245,7 @@ func (c *cutover) importGroups(ctx context.Context, rows []*assignment.Topic) st
 	}
 	c.record(func(o *observations) {
 		for _, row := range rows {
-			o.promotedGroups[row.ID] = mirrorapi.PromotedGroups{GroupsAhead: ahead[row.Name], GroupsOnSource: onSource[row.Name]}
+			o.promotedGroups[row.ID] = mirrorapi.PromotedGroups{GroupsAhead: ahead[row.Name], GroupsOnSource: onSource[row.Name], GroupsExcluded: excluded[row.Name]}
 		}
 	})
 	return ""

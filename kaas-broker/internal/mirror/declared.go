@@ -30,7 +30,7 @@ func (g *Manager) Declare(ctx context.Context, d declare.DeclaredMirror) error {
 	err := g.declareOptions(ctx, d)
 	// A failover must not depend on new client properties, which only the source can confirm.
 	if m, missing := g.find(d.Name); missing == nil && (err == nil || d.Force) {
-		err = cmp.Or(m.exclusively(ctx, func() error { return m.declarePromotion(ctx, setOf(d.Promote), d.Force) }), err)
+		err = cmp.Or(m.exclusively(ctx, func() error { return m.declarePromotion(ctx, d) }), err)
 	}
 	_, temporary := errors.AsType[temporaryError](err)
 	if errors.Is(err, kerr.InvalidConfig) && !temporary || errors.Is(err, policy.ErrTooLarge) {
@@ -63,9 +63,11 @@ func (g *Manager) declareOptions(ctx context.Context, d declare.DeclaredMirror) 
 }
 
 // declarePromotion notes the promotion last, so that an interrupted one is repeated.
-func (m *mirror) declarePromotion(ctx context.Context, topics []string, force bool) error {
+func (m *mirror) declarePromotion(ctx context.Context, d declare.DeclaredMirror) error {
+	topics, force := setOf(d.Promote), d.Force
+	excluded := policy.MirrorExclusion{Topics: d.PromoteExcludeTopics, Groups: d.PromoteExcludeGroups}
 	last := m.definition().Declared
-	if slices.Equal(last.Promote, topics) && last.Force == force {
+	if slices.Equal(last.Promote, topics) && last.Force == force && last.Excluded == excluded {
 		return nil
 	}
 	if removed := without(last.Promote, topics); len(removed) > 0 {
@@ -78,11 +80,13 @@ func (m *mirror) declarePromotion(ctx context.Context, topics []string, force bo
 		action = mirrorapi.KeyForcePromote
 	}
 	if len(topics) > 0 {
-		if err := m.changePromotion(ctx, action, topics, false); err != nil {
+		if err := m.changePromotion(ctx, action, topics, excluded, false); err != nil {
 			return err
 		}
 	}
-	return m.edit(ctx, func(d *policy.Mirror) { d.Declared.Promote, d.Declared.Force = topics, force })
+	return m.edit(ctx, func(d *policy.Mirror) {
+		d.Declared.Promote, d.Declared.Force, d.Declared.Excluded = topics, force, excluded
+	})
 }
 
 // Undeclare pauses a declared mirror, and cancels the planned promotion of its declaration.
@@ -95,7 +99,7 @@ func (g *Manager) Undeclare(ctx context.Context, name string) error {
 		return err
 	}
 	return m.exclusively(ctx, func() error {
-		if err := m.declarePromotion(ctx, nil, false); err != nil {
+		if err := m.declarePromotion(ctx, declare.DeclaredMirror{}); err != nil {
 			return err
 		}
 		return m.edit(ctx, func(d *policy.Mirror) { d.Paused, d.Declared = true, policy.MirrorDeclaration{} })

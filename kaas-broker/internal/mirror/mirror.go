@@ -61,6 +61,7 @@ type observations struct {
 	noGroups    bool // the source lists none
 
 	promotedAt     time.Time // of the last promotion
+	forced         map[uuid.UUID]bool
 	promotedGroups map[uuid.UUID]mirrorapi.PromotedGroups
 }
 
@@ -68,7 +69,10 @@ func newMirror(g *Manager, name string) *mirror {
 	return &mirror{
 		Options: &g.options, name: name, log: g.options.Logger.With().Str("mirror", name).Logger(), snapshots: &g.snapshots,
 		turn: make(chan struct{}, 1), wakeTopics: newSignal(), wakePromotions: newSignal(),
-		seen: observations{since: time.Now(), groupCounts: map[string]int{}, promotedGroups: map[uuid.UUID]mirrorapi.PromotedGroups{}},
+		seen: observations{
+			since: time.Now(), groupCounts: map[string]int{},
+			forced: map[uuid.UUID]bool{}, promotedGroups: map[uuid.UUID]mirrorapi.PromotedGroups{},
+		},
 	}
 }
 

@@ -18,13 +18,15 @@ const takeEffectPoll = 50 * time.Millisecond
 
 func isAll(topics []string) bool { return has(topics, mirrorapi.All) }
 
-func isPlanned(d policy.Mirror, topic string) bool {
-	return slices.ContainsFunc(d.Promotions, func(planned []string) bool { return isAll(planned) || has(planned, topic) })
-}
-
 // among returns the topics of a selection that follow.
 func (m *mirror) among(topics []string) []*assignment.Topic {
-	return filter(m.following(), func(row *assignment.Topic) bool { return isAll(topics) || has(topics, row.Name) })
+	selected := selector(m.definition(), topics)
+	return filter(m.following(), func(row *assignment.Topic) bool { return selected(row.Name) })
+}
+
+// isComplete reports whether the promotion of all topics has finished.
+func (m *mirror) isComplete() bool {
+	return m.definition().Final && len(m.among([]string{mirrorapi.All})) == 0
 }
 
 // checkSelection accepts promoted topics, so that a request can be repeated.
@@ -45,7 +47,7 @@ func (m *mirror) checkSelection(topics []string) error {
 func (m *mirror) checkCancellation(topics []string) error {
 	d := m.definition()
 	if isAll(topics) {
-		if d.Final && len(m.following()) == 0 {
+		if m.isComplete() && len(d.Promotions) == 0 {
 			return m.checkNotFinal()
 		}
 		return nil
@@ -90,10 +92,13 @@ func (m *mirror) plan(ctx context.Context, topics []string) error {
 
 // cancel ends planned promotions. It also undoes the first write of an interrupted promote.
 func (m *mirror) cancel(ctx context.Context, topics []string) error {
-	staying := setOf(namesOf(m.among(topics)))
+	staying, complete := setOf(namesOf(m.among(topics))), m.isComplete()
 	err := m.edit(ctx, func(d *policy.Mirror) {
 		unplan(d, topics)
-		d.Promoted, d.Final = without(d.Promoted, staying), d.Final && len(staying) == 0
+		d.Promoted, d.Final = without(d.Promoted, staying), d.Final && (complete || len(staying) == 0)
+		if isAll(topics) && !d.Final {
+			d.Excluded = policy.MirrorExclusion{}
+		}
 	})
 	if err != nil {
 		return err
@@ -111,10 +116,11 @@ func unplan(d *policy.Mirror, topics []string) {
 // alignRows gives exactly the topics of planned promotions the state in which producers retry.
 func (m *mirror) alignRows(ctx context.Context) error {
 	d := m.definition()
+	planned := selector(d, d.Promotions...)
 	changes := map[assignment.MirrorState][]*assignment.Topic{}
 	for _, row := range m.following() {
 		state := assignment.Following
-		if isPlanned(d, row.Name) {
+		if planned(row.Name) {
 			state = assignment.Promoting
 		}
 		if row.Mirror.State != state {
@@ -149,7 +155,7 @@ func (m *mirror) setState(ctx context.Context, rows []*assignment.Topic, state a
 // a promoted topic that is deleted is never copied again. Repeatable? Yes. A planned promotion
 // stays in the policy until the end, and the next controller checks it again. One writer? The
 // ledgers. Names again? Only a resync makes a promoted name follow.
-func (m *mirror) promote(ctx context.Context, topics []string) error {
+func (m *mirror) promote(ctx context.Context, topics []string, forced bool) error {
 	rows := m.among(topics)
 	err := m.edit(ctx, func(d *policy.Mirror) {
 		d.Promoted, d.Final = setOf(d.Promoted, namesOf(rows)), d.Final || isAll(topics)
@@ -157,7 +163,12 @@ func (m *mirror) promote(ctx context.Context, topics []string) error {
 	if err != nil {
 		return err
 	}
-	m.observe(func(o *observations) { o.promotedAt = time.Now() })
+	m.observe(func(o *observations) {
+		o.promotedAt = time.Now()
+		for _, row := range rows {
+			o.forced[row.ID] = forced
+		}
+	})
 	if err := m.setState(ctx, rows, assignment.Promoted); err != nil {
 		return err
 	}

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"regexp"
 	"slices"
+	"strconv"
 	"sync"
 	"time"
 
@@ -14,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -33,7 +36,7 @@ var validClusterID = regexp.MustCompile(`^[!-~]{1,255}$`)
 
 // remote reads the metadata of a source cluster. Its errors are safe to show.
 type remote struct {
-	client                        kmsg.Requestor
+	client                        *source.Client
 	close                         func()
 	clusterID                     string // empty: any
 	topics, excludeTopics, groups *regexp.Regexp
@@ -41,9 +44,9 @@ type remote struct {
 
 // connect makes no request yet. The caller must close the remote.
 func connect(ctx context.Context, dialer source.Dialer, s scope) (*remote, error) {
-	topics, badTopics := compile(s.topics)
-	excludeTopics, badExclusion := compile(s.excludeTopics)
-	groups, badGroups := compile(s.groups)
+	topics, badTopics := mirrorapi.Compile(s.topics)
+	excludeTopics, badExclusion := mirrorapi.Compile(s.excludeTopics)
+	groups, badGroups := mirrorapi.Compile(s.groups)
 	if err := cmp.Or(badTopics, badExclusion, badGroups); err != nil {
 		return nil, err
 	}
@@ -54,14 +57,6 @@ func connect(ctx context.Context, dialer source.Dialer, s scope) (*remote, error
 	r := &remote{client, sync.OnceFunc(client.Close), s.clusterID, topics, excludeTopics, groups}
 	context.AfterFunc(ctx, r.close) // some lookups of the client ignore the context of a request
 	return r, nil
-}
-
-// compile returns an expression that matches whole names.
-func compile(pattern string) (*regexp.Regexp, error) {
-	if _, err := regexp.Compile(pattern); err != nil { // the parentheses below would complete "a)|(b"
-		return nil, err
-	}
-	return regexp.Compile(`^(?s:` + pattern + `)$`)
 }
 
 func ask[R kmsg.Response](ctx context.Context, r *remote, request kmsg.Request) (R, error) {
@@ -80,6 +75,7 @@ type listing struct {
 	at        time.Time
 	clusterID string
 	topics    map[string]sourceTopic
+	brokers   map[int32]string // addresses by node id
 }
 
 type sourceTopic struct {
@@ -87,6 +83,8 @@ type sourceTopic struct {
 	partitions int32
 	epoch      int32 // the highest of its leaders
 	selected   bool  // by the patterns
+	internal   bool
+	leaders    map[int32]int32 // node ids by partition
 	err        error
 }
 
@@ -106,7 +104,7 @@ func (l listing) missingPartitions(row *assignment.Topic) int {
 
 // list also checks the id of the cluster.
 func (r *remote) list(ctx context.Context) (listing, error) {
-	l := listing{at: time.Now(), topics: map[string]sourceTopic{}}
+	l := listing{at: time.Now(), topics: map[string]sourceTopic{}, brokers: map[int32]string{}}
 	response, err := ask[*kmsg.MetadataResponse](ctx, r, kmsg.NewPtrMetadataRequest())
 	switch {
 	case err != nil:
@@ -115,10 +113,13 @@ func (r *remote) list(ctx context.Context) (listing, error) {
 		return listing{}, source.ErrMalformed
 	case r.clusterID != "" && r.clusterID != *response.ClusterID:
 		return listing{}, fmt.Errorf("%w: %s instead of %s; correct the address, or create a new mirror", errOtherCluster, *response.ClusterID, r.clusterID)
-	case response.Version < 10:
-		return listing{}, errors.New("the source is older than Kafka 2.8 and has no topic ids; use MirrorMaker 2")
+	case response.Version < metadataWithIDs:
+		return listing{}, tooOld(requirement{kmsg.Metadata, metadataWithIDs}.above(response.Version))
 	}
 	l.clusterID = *response.ClusterID
+	for _, b := range response.Brokers {
+		l.brokers[b.NodeID] = net.JoinHostPort(b.Host, strconv.Itoa(int(b.Port)))
+	}
 	for _, t := range response.Topics {
 		name := *cmp.Or(t.Topic, new(""))
 		if errors.Is(catalog.ValidateName(name), catalog.ErrInvalidName) {
@@ -127,26 +128,27 @@ func (r *remote) list(ctx context.Context) (listing, error) {
 		topic := sourceTopic{
 			id: t.TopicID, partitions: int32(len(t.Partitions)), err: source.ErrorFor(t.ErrorCode),
 			selected: !t.IsInternal && r.topics.MatchString(name) && !r.excludeTopics.MatchString(name),
+			internal: t.IsInternal, leaders: make(map[int32]int32, len(t.Partitions)),
 		}
 		for _, p := range t.Partitions {
-			topic.epoch = max(topic.epoch, p.LeaderEpoch)
+			topic.epoch, topic.leaders[p.Partition] = max(topic.epoch, p.LeaderEpoch), p.Leader
 		}
 		l.topics[name] = topic
 	}
 	return l, nil
 }
 
-// settings describes topics. The result may lack some.
-func (r *remote) settings(ctx context.Context, topics []string) (map[string]kmsg.DescribeConfigsResponseResource, error) {
+// settings describes topics or groups. The result may lack some.
+func (r *remote) settings(ctx context.Context, kind kmsg.ConfigResourceType, names []string) (map[string]kmsg.DescribeConfigsResponseResource, error) {
 	all := map[string]kmsg.DescribeConfigsResponseResource{}
-	for chunk := range slices.Chunk(topics, topicsPerRequest) {
+	for chunk := range slices.Chunk(names, topicsPerRequest) {
 		request := kmsg.NewPtrDescribeConfigsRequest()
 		for _, name := range chunk {
-			request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name})
+			request.Resources = append(request.Resources, kmsg.DescribeConfigsRequestResource{ResourceType: kind, ResourceName: name})
 		}
 		response, err := ask[*kmsg.DescribeConfigsResponse](ctx, r, request)
 		if err != nil {
-			return nil, fmt.Errorf("read the settings of topics: %w", err)
+			return nil, fmt.Errorf("read settings: %w", err)
 		}
 		for _, resource := range response.Resources {
 			if slices.Contains(chunk, resource.ResourceName) {
@@ -160,7 +162,12 @@ func (r *remote) settings(ctx context.Context, topics []string) (map[string]kmsg
 // bounds returns the latest or the earliest offsets of topics. It leaves out the partitions that
 // fail, so that one offline leader does not stop the rest.
 func (r *remote) bounds(ctx context.Context, l listing, rows []*assignment.Topic, timestamp int64) map[assignment.Key]int64 {
-	if rows = filter(rows, l.matches); len(rows) == 0 {
+	return r.namesakeBounds(ctx, l, filter(rows, l.matches), timestamp)
+}
+
+// namesakeBounds is bounds for the source's topics of the same names, whatever their ids.
+func (r *remote) namesakeBounds(ctx context.Context, l listing, rows []*assignment.Topic, timestamp int64) map[assignment.Key]int64 {
+	if len(rows) == 0 {
 		return nil
 	}
 	request, ids := kmsg.NewPtrListOffsetsRequest(), map[string]uuid.UUID{}

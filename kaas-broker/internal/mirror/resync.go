@@ -16,21 +16,16 @@ import (
 
 // resync replaces topics with new copies. selection is the value of mirrorapi.KeyResync.
 func (m *mirror) resync(ctx context.Context, selection []string, validateOnly bool) error {
-	d := m.definition()
 	if err := m.checkNotFinal(); err != nil {
 		return err
 	}
 	probing, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
-	r, err := connect(probing, m.Dialer, scopeOf(d))
-	if err != nil {
-		return refuse("%v", err)
-	}
-	defer r.close()
-	l, err := r.list(probing)
+	r, l, err := m.openSource(probing)
 	if err != nil {
 		return refuseForNow(fmt.Errorf("a resync needs the source: %w", err))
 	}
+	defer r.close()
 	rows, err := m.selectForResync(ctx, l, selection)
 	if err != nil {
 		return err
@@ -54,6 +49,21 @@ func (m *mirror) resync(ctx context.Context, selection []string, validateOnly bo
 	m.observe(func(o *observations) { o.noteListing(l) })
 	defer m.wakeTopics.send()
 	return m.exclusively(ctx, func() error { return m.replace(ctx, topics) })
+}
+
+// openSource connects for one command, and lists the source's topics. The caller must close the
+// remote.
+func (m *mirror) openSource(ctx context.Context) (*remote, listing, error) {
+	r, err := connect(ctx, m.Dialer, scopeOf(m.definition()))
+	if err != nil {
+		return nil, listing{}, err
+	}
+	l, err := r.list(ctx)
+	if err != nil {
+		r.close()
+		return nil, listing{}, err
+	}
+	return r, l, nil
 }
 
 func (m *mirror) checkNotFinal() error {

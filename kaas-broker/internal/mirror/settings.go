@@ -65,6 +65,17 @@ func (t translator) translate(described kmsg.DescribeConfigsResponseResource) (o
 	return overrides, setOf(skipped), nil
 }
 
+// inherited returns the overrides that are not set on the source's topic itself.
+func inherited(described kmsg.DescribeConfigsResponseResource, overrides map[string]string) map[string]string {
+	defaults := maps.Clone(overrides)
+	for _, c := range described.Configs {
+		if c.Source == kmsg.ConfigSourceDynamicTopicConfig {
+			delete(defaults, c.Name)
+		}
+	}
+	return defaults
+}
+
 // tiers reports whether a topic is tiered in the source, and can be here.
 func (t translator) tiers(settings []kmsg.DescribeConfigsResponseResourceConfig) bool {
 	return slices.ContainsFunc(settings, func(c kmsg.DescribeConfigsResponseResourceConfig) bool {

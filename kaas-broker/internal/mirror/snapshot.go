@@ -195,7 +195,7 @@ func (g *groupImport) obstacle() string {
 	case g.isHidden():
 		return "is hidden from the mirror's user, so its offsets here may be outdated; allow Describe on it there, or delete it here"
 	case g.err != nil:
-		return fmt.Sprintf("cannot be copied: %v; if this persists, leave it out with kaas mirror alter --groups", g.err)
+		return fmt.Sprintf("cannot be copied: %v; if this persists, leave it out with kaas mirror promote --exclude-groups", g.err)
 	case g.differing == nil:
 		return ""
 	}

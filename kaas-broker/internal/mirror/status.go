@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -30,11 +32,14 @@ type view struct {
 
 	defined policy.Mirror
 	err     error // of the source
+	// planned selects the topics of the planned promotions.
+	planned func(topic string) bool
 }
 
 func (m *mirror) status() (status mirrorapi.Status) {
 	m.observe(func(o *observations) {
-		v := view{m, o, m.definition(), cmp.Or(o.errors[:]...)}
+		d := m.definition()
+		v := view{m, o, d, cmp.Or(o.errors[:]...), selector(d, d.Promotions...)}
 		status = v.build()
 	})
 	return status
@@ -48,6 +53,9 @@ func (v *view) build() mirrorapi.Status {
 		Synced: v.groupsFor == scopeOf(d), Warnings: v.warnings(),
 		Topics: []mirrorapi.Topic{}, Groups: []mirrorapi.Group{}, OffsetsAgeSeconds: mirrorapi.Unknown,
 	}
+	if warning := epochWarning(v.listing); warning != "" && !d.Final {
+		s.EpochWarning, s.Warnings = warning, append(s.Warnings, warning)
+	}
 	if v.err != nil {
 		s.SourceError, s.SourceErrorSeconds = v.err.Error(), time.Since(v.failingSince).Seconds()
 	}
@@ -59,6 +67,13 @@ func (v *view) build() mirrorapi.Status {
 		s.Topics = append(s.Topics, v.missingTopic(name))
 	}
 	slices.SortFunc(s.Topics, func(a, b mirrorapi.Topic) int { return cmp.Compare(a.Name, b.Name) })
+	excluded := matcher(d.Excluded.Topics)
+	for i := range s.Topics {
+		t := &s.Topics[i]
+		if t.Excluded = t.State != mirrorapi.Promoted && excluded(t.Name); t.Excluded {
+			t.Note = cmp.Or(t.Note, "excluded from the promotion; delete the topic here, or keep it with kaas mirror promote --force")
+		}
+	}
 	following := v.following()
 	s.State, s.Progress = v.state(s), v.progressOf(following...)
 	s.LagOutdated = !d.Final && !v.readsSource() || slices.ContainsFunc(s.Topics, func(t mirrorapi.Topic) bool { return t.LagOutdated })
@@ -84,7 +99,7 @@ func (v *view) state(s mirrorapi.Status) mirrorapi.State {
 		states[t.State]++
 	}
 	switch {
-	case v.defined.Final && states[mirrorapi.Promoted] == len(s.Topics):
+	case v.defined.Final && !slices.ContainsFunc(s.Topics, func(t mirrorapi.Topic) bool { return t.State != mirrorapi.Promoted && !t.Excluded }):
 		return mirrorapi.Promoted
 	case states[mirrorapi.Failed] > 0 || errors.Is(v.err, errOtherCluster):
 		return mirrorapi.Failed
@@ -108,7 +123,7 @@ func (v *view) warnings() (all []string) {
 	if d.ProducerIDsUsed && !d.Final {
 		all = append(all, "this cluster had producers before the mirror, and their ids may equal those of the source: restart producers when you move them")
 	}
-	if d.Final && len(d.Promotions) == 0 && len(v.following()) > 0 {
+	if d.Final && len(d.Promotions) == 0 && !v.isComplete() {
 		all = append(all, "a forced promotion has not finished: repeat kaas mirror promote --force --all "+v.name)
 	}
 	if !d.Final && v.topicsFor == scopeOf(d) && len(v.copies) == 0 && len(v.rows()) == 0 {
@@ -125,7 +140,7 @@ func (v *view) topic(row *assignment.Topic) mirrorapi.Topic {
 	t := mirrorapi.Topic{
 		Name: row.Name, ID: row.ID, Partitions: len(row.Partitions), MissingPartitions: v.listing.missingPartitions(row),
 		Groups: v.groupCounts[row.Name], SkippedSettings: v.copies[row.Name].skipped,
-		RecordsMissed: sum.missed, MissedRecently: sum.missedRecently,
+		RecordsMissed: sum.missed, MissedRecently: sum.missedRecently, NoSourceID: row.Mirror.SourceID == uuid.Nil,
 	}
 	switch {
 	case row.Mirror.Follows():
@@ -138,7 +153,7 @@ func (v *view) topic(row *assignment.Topic) mirrorapi.Topic {
 			t.Note += "; if this persists, see kaas status"
 		}
 	default:
-		t.State, t.PromotedGroups = mirrorapi.Promoted, v.promotedGroups[row.ID]
+		t.State, t.PromotedGroups, t.Forced = mirrorapi.Promoted, v.promotedGroups[row.ID], v.forced[row.ID]
 		t.RecordsLeftBehind, t.Note = v.leftBehind(row, sum)
 	}
 	if t.Note == "" && t.RecordsMissed > 0 {
@@ -166,7 +181,7 @@ func (v *view) followingState(row *assignment.Topic, sum totals) (mirrorapi.Stat
 	if err := v.copies[row.Name].err; err != nil {
 		note = cmp.Or(note, err.Error())
 	}
-	promoting := isPlanned(v.defined, row.Name)
+	promoting := v.planned(row.Name)
 	switch listed, found := v.listing.topics[row.Name]; {
 	case !found && !v.listing.at.IsZero():
 		return mirrorapi.Failed, "the source has deleted the topic, or hides it from the mirror's user; " +
@@ -200,7 +215,7 @@ func (v *view) followingState(row *assignment.Topic, sum totals) (mirrorapi.Stat
 }
 
 func (v *view) missingTopic(name string) mirrorapi.Topic {
-	t := mirrorapi.Topic{Name: name, State: mirrorapi.Blocked, Partitions: int(v.listing.topics[name].partitions), Progress: unknownProgress()}
+	t := mirrorapi.Topic{Name: name, State: mirrorapi.Blocked, Partitions: int(v.listing.topics[name].partitions), Progress: mirrorapi.UnknownProgress()}
 	row, taken := v.Assignments.Current().Named(name)
 	switch c := v.copies[name]; {
 	case taken && row.Mirror.Follows():
@@ -219,17 +234,12 @@ func (v *view) missingTopic(name string) mirrorapi.Topic {
 	return t
 }
 
-func unknownProgress() mirrorapi.Progress {
-	const unknown = mirrorapi.Unknown
-	return mirrorapi.Progress{CopiedRecords: unknown, LagRecords: unknown, LagSeconds: unknown, RecordsPerSecond: unknown, SecondsLeft: unknown}
-}
-
 // progressOf sums up some topics. Their lag is unknown unless it covers all partitions.
 func (o *observations) progressOf(rows ...*assignment.Topic) mirrorapi.Progress {
 	if len(rows) == 0 {
 		return mirrorapi.Progress{}
 	}
-	p := unknownProgress()
+	p := mirrorapi.UnknownProgress()
 	var gaining float64
 	complete, missingPartitions := true, 0
 	for _, row := range rows {

@@ -5,6 +5,8 @@ import (
 	"context"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -74,7 +76,7 @@ func (m *mirror) missing(l listing) (names []string) {
 
 // describe reads what some of the listed topics should be here.
 func (m *mirror) describe(ctx context.Context, r *remote, l listing, names []string) (map[string]topicCopy, error) {
-	described, err := r.settings(ctx, names)
+	described, err := r.settings(ctx, kmsg.ConfigResourceTypeTopic, names)
 	if err != nil {
 		return nil, err
 	}
@@ -83,8 +85,11 @@ func (m *mirror) describe(ctx context.Context, r *remote, l listing, names []str
 		t := l.topics[name]
 		overrides, skipped, err := settings.translate(described[name])
 		copies[name] = topicCopy{
-			MirrorTopic: metastore.MirrorTopic{Name: name, Partitions: t.partitions, Config: overrides, SourceID: t.id, SourceEpoch: t.epoch},
-			skipped:     skipped, err: cmp.Or(t.err, err),
+			MirrorTopic: metastore.MirrorTopic{
+				Name: name, Partitions: t.partitions, SourceID: t.id, SourceEpoch: t.epoch,
+				Config: overrides, Inherited: inherited(described[name], overrides),
+			},
+			skipped: skipped, err: cmp.Or(t.err, err),
 		}
 	}
 	return copies, nil

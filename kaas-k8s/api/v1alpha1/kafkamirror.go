@@ -75,6 +75,14 @@ type MirrorPromotion struct {
 	// Promotes at once, without asking the source. Records that are not copied
 	// yet are lost.
 	Force bool `json:"force,omitempty"`
+	// Regular expression for the topics that "*" leaves out. They stay
+	// read-only, and keep following the source.
+	// +kubebuilder:validation:MaxLength=4096
+	ExcludeTopics string `json:"excludeTopics,omitempty"`
+	// Regular expression for the groups that stay on the source. The promotion
+	// does not wait for them.
+	// +kubebuilder:validation:MaxLength=4096
+	ExcludeGroups string `json:"excludeGroups,omitempty"`
 }
 
 // KafkaMirrorStatus summarizes a mirror.

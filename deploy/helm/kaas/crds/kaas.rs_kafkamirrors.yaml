@@ -99,6 +99,18 @@ spec:
                 description: Makes topics writable and ends their mirroring, which
                   is final.
                 properties:
+                  excludeGroups:
+                    description: |-
+                      Regular expression for the groups that stay on the source. The promotion
+                      does not wait for them.
+                    maxLength: 4096
+                    type: string
+                  excludeTopics:
+                    description: |-
+                      Regular expression for the topics that "*" leaves out. They stay
+                      read-only, and keep following the source.
+                    maxLength: 4096
+                    type: string
                   force:
                     description: |-
                       Promotes at once, without asking the source. Records that are not copied

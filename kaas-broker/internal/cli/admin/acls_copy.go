@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,56 +23,66 @@ type ACLCopy struct {
 	Quotas []users.Quota `json:"quotas"`
 	// NeedPassword are SCRAM users. Kafka does not reveal their credentials.
 	NeedPassword []string `json:"needPassword"`
-	Warnings     []string `json:"warnings,omitempty"`
+	// Skipped are the ACLs and quotas that are not copied.
+	Skipped  []Skipped `json:"skipped,omitempty"`
+	Warnings []string  `json:"warnings,omitempty"`
 	// Done is false in a dry run.
 	Done bool `json:"done"`
 }
 
-// access is the ACLs, quotas and SCRAM users of a cluster.
-type access struct {
+// Skipped is something that cannot be copied.
+type Skipped struct {
+	Name   string `json:"name"`
+	Reason string `json:"reason"`
+}
+
+// clusterAccess is the ACLs, quotas and SCRAM users of a cluster.
+type clusterAccess struct {
 	acls      []auth.Rule
 	quotas    []users.Quota
 	passwords map[string][]string
 	// noAuthorizer is why the cluster can have no ACLs, or nil.
 	noAuthorizer error
+	// quotasErr and passwordsErr are why those could not be read.
+	quotasErr, passwordsErr error
 }
 
-func (c *Client) access(ctx context.Context) (a access, err error) {
+func (c *Client) access(ctx context.Context) (a clusterAccess, err error) {
 	if a.acls, err = c.ListACLs(ctx, ""); users.Unruled(err) {
 		a.noAuthorizer = err
 	} else if err != nil {
 		return a, err
 	}
-	if a.quotas, err = c.ListQuotas(ctx, nil); err != nil && !errors.Is(err, users.ErrNoQuotas) {
-		return a, err
+	if a.quotas, err = c.ListQuotas(ctx, nil); !errors.Is(err, users.ErrNoQuotas) {
+		a.quotasErr = err
 	}
-	a.passwords, err = users.Passwords(ctx, c.raw)
-	return a, err
+	a.passwords, a.passwordsErr = users.Passwords(ctx, c.raw)
+	return a, nil
 }
 
 // PlanACLCopy compares this cluster with a source, and changes neither.
 func (c *Client) PlanACLCopy(ctx context.Context, source *Client) (*ACLCopy, error) {
 	from, err := source.access(ctx)
-	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
-		return nil, errors.New("the user in --source-config needs Describe and DescribeConfigs on the source cluster")
-	}
 	if err != nil {
-		return nil, fmt.Errorf("read the source: %w", err)
+		return nil, sourceRefusal(err)
 	}
 	here, err := c.access(ctx)
-	if err != nil {
+	if err := cmp.Or(err, here.quotasErr, here.passwordsErr); err != nil {
 		return nil, err
 	}
 	if len(from.acls) > 0 && here.noAuthorizer != nil {
 		return nil, here.noAuthorizer
 	}
-	plan := &ACLCopy{Quotas: []users.Quota{}, NeedPassword: []string{}}
-	plan.ACLs = slices.DeleteFunc(from.acls, func(rule auth.Rule) bool {
-		_, exists := slices.BinarySearchFunc(here.acls, rule, compareRules)
-		return exists
-	})
-	if plan.Warnings = users.Warnings(plan.ACLs); from.noAuthorizer != nil {
+	plan := &ACLCopy{ACLs: []auth.Rule{}, Quotas: []users.Quota{}, NeedPassword: []string{}}
+	plan.addACLs(from.acls, here.acls)
+	if plan.Warnings = append(plan.Warnings, users.Warnings(plan.ACLs)...); from.noAuthorizer != nil {
 		plan.Warnings = append(plan.Warnings, "the source has no authorizer, and so no ACLs")
+	}
+	if from.quotasErr != nil {
+		plan.Skipped = append(plan.Skipped, Skipped{"the source's quotas", sourceRefusal(from.quotasErr).Error()})
+	}
+	if from.passwordsErr != nil {
+		plan.Warnings = append(plan.Warnings, "the source's SCRAM users are unknown: "+sourceRefusal(from.passwordsErr).Error())
 	}
 	plan.addQuotas(from.quotas, here.quotas)
 	for _, user := range slices.Sorted(maps.Keys(from.passwords)) {
@@ -79,7 +90,31 @@ func (c *Client) PlanACLCopy(ctx context.Context, source *Client) (*ACLCopy, err
 			plan.NeedPassword = append(plan.NeedPassword, user)
 		}
 	}
-	return plan, nil
+	return plan, c.skipInvalidQuotas(ctx, plan)
+}
+
+func sourceRefusal(err error) error {
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return errors.New("the user in --source-config needs Describe and DescribeConfigs on the source cluster")
+	}
+	return fmt.Errorf("read the source: %w", err)
+}
+
+// skipInvalidQuotas lets the brokers validate each limit.
+func (c *Client) skipInvalidQuotas(ctx context.Context, plan *ACLCopy) error {
+	for _, q := range plan.Quotas {
+		for _, key := range slices.Sorted(maps.Keys(q.Limits)) {
+			err := users.AlterQuotas(ctx, c.raw, q.Entity, []users.Limit{{Key: key, To: new(q.Limits[key])}}, true)
+			if errors.Is(err, kerr.InvalidRequest) {
+				plan.Skipped = append(plan.Skipped, Skipped{fmt.Sprintf("%s %s", q.Entity, key), err.Error()})
+				delete(q.Limits, key)
+			} else if err != nil {
+				return err
+			}
+		}
+	}
+	plan.Quotas = slices.DeleteFunc(plan.Quotas, func(q users.Quota) bool { return len(q.Limits) == 0 })
+	return nil
 }
 
 func (p *ACLCopy) addQuotas(source, here []users.Quota) {

@@ -129,6 +129,8 @@ type NewMirror struct {
 	Outcome
 	// Status is nil in a dry run, and if the source's topics have not been listed in time.
 	Status *mirrorapi.Status `json:"status,omitempty"`
+	// Findings are those of CheckMirror, if there is a Status.
+	Findings []mirrorapi.Finding `json:"findings,omitempty"`
 }
 
 // CreateMirror creates a mirror with options of package mirrorapi, and waits for its topics.
@@ -154,6 +156,8 @@ func (c *Client) CreateMirror(ctx context.Context, name string, options map[stri
 	})
 	if err != nil {
 		created.Warnings = append(created.Warnings, "its topics are still being created; see kaas mirror describe "+name)
+	} else if created.Status != nil {
+		created.Findings = c.findings(ctx, created.Status, mirrorapi.KeyCheck)
 	}
 	return []NewMirror{created}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -18,8 +19,10 @@ type Promotion struct {
 	// Topics is empty for all topics.
 	Topics        []string
 	Force, DryRun bool
-	// Warn is called before the wait, while a planned promotion can still be canceled.
-	Warn func(text string)
+	// ExcludeTopics and ExcludeGroups are regular expressions, or empty.
+	ExcludeTopics, ExcludeGroups string
+	// Warn gets the findings of a check, before the promotion starts.
+	Warn func(mirrorapi.Finding)
 }
 
 func (p Promotion) all() bool { return len(p.Topics) == 0 }
@@ -29,7 +32,20 @@ func (p Promotion) cancelCommand() string {
 }
 
 func (p Promotion) keys(action string) map[string]string {
-	return map[string]string{action: cmp.Or(strings.Join(unique(p.Topics), ","), mirrorapi.All)}
+	keys := map[string]string{
+		action:                            cmp.Or(strings.Join(unique(p.Topics), ","), mirrorapi.All),
+		mirrorapi.KeyPromoteExcludeTopics: p.ExcludeTopics, mirrorapi.KeyPromoteExcludeGroups: p.ExcludeGroups,
+	}
+	maps.DeleteFunc(keys, func(_, value string) bool { return value == "" })
+	return keys
+}
+
+// excludes is false for all topics if the pattern is invalid, which the broker refuses.
+func (p Promotion) excludes() func(mirrorapi.Topic) bool {
+	pattern, err := mirrorapi.Compile(p.ExcludeTopics)
+	return func(t mirrorapi.Topic) bool {
+		return err == nil && t.State != mirrorapi.Promoted && pattern.MatchString(t.Name)
+	}
 }
 
 func (p Promotion) topics(s *mirrorapi.Status) ([]mirrorapi.Topic, error) {
@@ -45,6 +61,8 @@ type PromotedTopic struct {
 	Partitions int `json:"partitions"`
 	Groups     int `json:"groups"`
 	mirrorapi.PromotedGroups
+	// Unverified means that only offsets were compared, because the source has no topic ids.
+	Unverified bool `json:"unverified,omitzero"`
 	// LastKnown is the progress before a forced promotion, and nil for a planned one.
 	LastKnown *mirrorapi.Progress `json:"lastKnown,omitempty"`
 }
@@ -60,15 +78,15 @@ func (c *Client) Promote(ctx context.Context, p Promotion, waiting func([]mirror
 	if err != nil {
 		return nil, err
 	}
-	action := mirrorapi.KeyPromote
+	action, check := mirrorapi.KeyPromote, mirrorapi.KeyCheck
 	if p.Force {
-		action = mirrorapi.KeyForcePromote
+		action, check = mirrorapi.KeyForcePromote, mirrorapi.KeyCheckOffline
+	}
+	for _, f := range c.findings(ctx, s, check) {
+		p.Warn(f)
 	}
 	if err := c.setMirror(ctx, p.Mirror, p.keys(action), p.DryRun); err != nil {
 		return nil, err
-	}
-	if slices.Contains(s.Warnings, mirrorapi.WarningNoGroups) {
-		p.Warn(mirrorapi.WarningNoGroups)
 	}
 	after := before
 	if !p.DryRun {
@@ -84,7 +102,7 @@ func (c *Client) awaitPromotion(ctx context.Context, p Promotion, waiting func([
 		if topics, err = p.topics(s); err != nil {
 			return false, err
 		}
-		pending := slices.DeleteFunc(slices.Clone(topics), func(t mirrorapi.Topic) bool { return t.State == mirrorapi.Promoted })
+		pending := slices.DeleteFunc(slices.Clone(topics), func(t mirrorapi.Topic) bool { return t.State == mirrorapi.Promoted || p.all() && t.Excluded })
 		if len(pending) == 0 && (!p.all() || s.State == mirrorapi.Promoted) {
 			return true, nil
 		}
@@ -130,21 +148,23 @@ func (p Promotion) results(before, after []mirrorapi.Topic) []PromotedTopic {
 			after = append(after, t)
 		}
 	}
-	results := make([]PromotedTopic, len(after))
+	results, excludes := make([]PromotedTopic, len(after)), p.excludes()
 	for i, t := range after {
 		old, known := earlier[t.Name]
-		r := PromotedTopic{Outcome: Outcome{Name: t.Name, Action: Promoted}, Partitions: t.Partitions, Groups: cmp.Or(t.Groups, old.Groups)}
+		r := PromotedTopic{Outcome: Outcome{Name: t.Name, Action: Promoted}, Partitions: t.Partitions, Groups: t.Groups}
 		switch {
 		case t.NotCopied():
 			r.Action, r.Warnings = Unchanged, []string{t.Name + " is blocked, so the source's records were not copied"}
+		case excludes(t), !p.DryRun && t.Excluded:
+			r.Action, r.Warnings = Unchanged, []string{t.Name + " is excluded and stays read-only; delete it here, or keep it with kaas mirror promote --force"}
 		case old.State == mirrorapi.Promoted:
 			r.Action = Unchanged
 		case p.Force && known:
 			r.LastKnown = &old.Progress
-		case p.Force:
-			r.LastKnown = &t.Progress
+		case p.Force || t.Forced: // it is new, or another client has forced it during the wait
+			r.LastKnown = new(mirrorapi.UnknownProgress())
 		default:
-			r.PromotedGroups = t.PromotedGroups
+			r.PromotedGroups, r.Unverified = t.PromotedGroups, t.NoSourceID
 		}
 		if t.MissingPartitions > 0 {
 			r.Warnings = append(r.Warnings, fmt.Sprintf("%s lacks %d of the source's partitions, with all their records", t.Name, t.MissingPartitions))

@@ -2,6 +2,7 @@ package apply
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/manifest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 )
 
 // look compares topics with their manifests and changes nothing. What is impossible is among the
@@ -23,7 +25,36 @@ func look(ctx context.Context, cluster kmsg.Requestor, topics []manifest.Topic) 
 	for _, t := range topics {
 		changes = append(changes, compare(t, states[t.Name]))
 	}
+	if !slices.ContainsFunc(changes, removesSettings) {
+		return changes, nil
+	}
+	inherited, err := inheritedSettings(ctx, cluster)
+	if err != nil {
+		return nil, err
+	}
+	for i, t := range topics {
+		if settings := inherited[t.Name]; len(settings) > 0 {
+			maps.Copy(settings, t.Config)
+			t.Config = settings
+			changes[i] = compare(t, states[t.Name])
+		}
+	}
 	return changes, nil
+}
+
+func removesSettings(c Change) bool {
+	return slices.ContainsFunc(c.Config, func(s Setting) bool { return s.To == nil })
+}
+
+// inheritedSettings returns what mirrors have copied from the defaults of their sources, by topic.
+// A manifest does not remove those. Brokers that refuse the request for good have none.
+func inheritedSettings(ctx context.Context, cluster kmsg.Requestor) (map[string]map[string]string, error) {
+	inherited, err := mirrorapi.Read[map[string]map[string]string](ctx, cluster, "", mirrorapi.KeyInherited)
+	refusal, refused := errors.AsType[*mirrorapi.Error](err)
+	if err == nil || errors.Is(err, mirrorapi.ErrUnknownKey) || refused && !refusal.Code.Retriable {
+		return inherited, nil
+	}
+	return nil, fmt.Errorf("read the settings that mirrors have copied: %w", err)
 }
 
 func compare(t manifest.Topic, s *state) Change {

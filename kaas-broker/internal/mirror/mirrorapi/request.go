@@ -7,10 +7,12 @@
 package mirrorapi
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -43,7 +45,16 @@ const (
 	DefaultGroups        = ".*"
 )
 
-// The actions are write-only keys. A request has at most one, and only KeyCreate goes with options.
+// Compile returns an expression that matches whole names.
+func Compile(pattern string) (*regexp.Regexp, error) {
+	if _, err := regexp.Compile(pattern); err != nil { // the parentheses below would complete "a)|(b"
+		return nil, err
+	}
+	return regexp.Compile(`^(?s:` + pattern + `)$`)
+}
+
+// The actions are write-only keys. A request has at most one. Only KeyCreate and promotions have
+// options.
 // A list of topics is separated by commas, or is All.
 const (
 	// KeyCreate is "true", and needs KeySource. The source must be reachable. Repeating it with the
@@ -70,8 +81,30 @@ const (
 	Empty = "empty"
 )
 
-// KeyStatus is the only key that can be read. Its value is a JSON array of Status, sorted by name.
-const KeyStatus = "status"
+// The options of a promotion are regular expressions that match whole names.
+const (
+	// KeyPromoteExcludeTopics goes with All. These topics stay read-only, and keep following.
+	KeyPromoteExcludeTopics = "promote.exclude.topics"
+	// KeyPromoteExcludeGroups selects groups that a planned promotion neither waits for nor compares.
+	KeyPromoteExcludeGroups = "promote.exclude.groups"
+)
+
+// The keys that can be read, one for each request. Their values are JSON.
+const (
+	// KeyStatus is an array of Status, sorted by name.
+	KeyStatus = "status"
+	// KeyCheck is an array of Finding, for which the controller reads the source. It needs Alter or
+	// DescribeConfigs on the cluster.
+	KeyCheck = "check"
+	// KeyCheckOffline is KeyCheck from the controller's memory alone.
+	KeyCheckOffline = "check.offline"
+	// KeyLocalRecords, followed by a Topic.ID, is the array of LocalRecords that a resync of that topic
+	// would remove. It needs Alter on the cluster.
+	KeyLocalRecords = "local.records."
+	// KeyInherited, of the mirror "", has the settings that topics have from the defaults of a source,
+	// by topic. It covers the topics on which the client has DescribeConfigs.
+	KeyInherited = "inherited"
+)
 
 // Error is a broker's refusal. Code is RESOURCE_NOT_FOUND for an unknown mirror, DUPLICATE_RESOURCE
 // for a name in use, and INVALID_CONFIG for a change that cannot be made. NOT_CONTROLLER and
@@ -83,6 +116,9 @@ type Error struct {
 
 func (e *Error) Error() string { return e.Message }
 func (e *Error) Unwrap() error { return e.Code }
+
+// ErrUnknownKey means that the broker has not answered with the key that was asked for.
+var ErrUnknownKey = errors.New("the brokers do not support this request; upgrade them")
 
 var errMalformed = errors.New("the broker's response does not match the request")
 
@@ -105,33 +141,48 @@ func ChangeResult(response *kmsg.IncrementalAlterConfigsResponse) error {
 }
 
 // StatusRequest returns the request for the status of a mirror, or with "" of all mirrors.
-func StatusRequest(name string) *kmsg.DescribeConfigsRequest {
+func StatusRequest(name string) *kmsg.DescribeConfigsRequest { return readRequest(name, KeyStatus) }
+
+func readRequest(name, key string) *kmsg.DescribeConfigsRequest {
 	return &kmsg.DescribeConfigsRequest{
 		Version:   4,
-		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: ResourceType, ResourceName: name, ConfigNames: []string{KeyStatus}}},
+		Resources: []kmsg.DescribeConfigsRequestResource{{ResourceType: ResourceType, ResourceName: name, ConfigNames: []string{key}}},
 	}
 }
 
 // StatusResult reads the response to a StatusRequest. A refusal is an *Error.
 func StatusResult(response *kmsg.DescribeConfigsResponse) ([]Status, error) {
-	if len(response.Resources) != 1 {
+	all, err := readResult[[]Status](response, KeyStatus)
+	if err == nil && response.Resources[0].ResourceName != "" && len(all) != 1 {
 		return nil, errMalformed
+	}
+	return all, err
+}
+
+// Read returns the value of a key of a mirror. A refusal is an *Error.
+func Read[T any](ctx context.Context, cluster kmsg.Requestor, name, key string) (value T, _ error) {
+	response, err := readRequest(name, key).RequestWith(ctx, cluster)
+	if err != nil {
+		return value, err
+	}
+	return readResult[T](response, key)
+}
+
+func readResult[T any](response *kmsg.DescribeConfigsResponse, key string) (value T, _ error) {
+	if len(response.Resources) != 1 {
+		return value, ErrUnknownKey
 	}
 	resource := response.Resources[0]
 	if err := errorOf(resource.ErrorCode, resource.ErrorMessage); err != nil {
-		return nil, err
+		return value, err
 	}
-	if len(resource.Configs) != 1 || resource.Configs[0].Value == nil {
-		return nil, errMalformed
+	if len(resource.Configs) != 1 || resource.Configs[0].Name != key || resource.Configs[0].Value == nil {
+		return value, ErrUnknownKey // v0.0.4 answers each key with the status
 	}
-	var all []Status
-	if err := json.Unmarshal([]byte(*resource.Configs[0].Value), &all); err != nil {
-		return nil, fmt.Errorf("decode the status of mirrors: %w", err)
+	if err := json.Unmarshal([]byte(*resource.Configs[0].Value), &value); err != nil {
+		return value, fmt.Errorf("decode the key %s of a mirror: %w", key, err)
 	}
-	if resource.ResourceName != "" && len(all) != 1 {
-		return nil, errMalformed
-	}
-	return all, nil
+	return value, nil
 }
 
 func errorOf(code int16, message *string) error {

@@ -82,6 +82,11 @@ type Progress struct {
 	SecondsLeft float64 `json:"secondsLeft"`
 }
 
+// UnknownProgress has no measured number.
+func UnknownProgress() Progress {
+	return Progress{CopiedRecords: Unknown, LagRecords: Unknown, LagSeconds: Unknown, RecordsPerSecond: Unknown, SecondsLeft: Unknown}
+}
+
 // Lag is LagRecords if that covers all that the source has, and otherwise Unknown.
 func (p Progress) Lag() int64 {
 	if p.LagOutdated {
@@ -102,6 +107,12 @@ type Topic struct {
 	Progress
 	// Note says what is wrong or what the topic waits for, and what to do.
 	Note string `json:"note,omitempty"`
+	// NoSourceID means that the source reports no topic id, so a recreated topic may go unnoticed.
+	NoSourceID bool `json:"noSourceId,omitzero"`
+	// Forced means that this controller has promoted the topic without comparing it.
+	Forced bool `json:"forced,omitzero"`
+	// Excluded means that the promotion of All leaves the topic out.
+	Excluded bool `json:"excluded,omitzero"`
 	// Groups counts the source's groups with offsets in this topic.
 	Groups int `json:"groups"`
 	PromotedGroups
@@ -126,6 +137,8 @@ type PromotedGroups struct {
 	GroupsAhead []string `json:"groupsAhead,omitempty"`
 	// GroupsOnSource still had members on the source.
 	GroupsOnSource []string `json:"groupsOnSource,omitempty"`
+	// GroupsExcluded were not compared with the source.
+	GroupsExcluded []string `json:"groupsExcluded,omitempty"`
 }
 
 // Group is a group of the source that has offsets in mirrored topics.

@@ -7,6 +7,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/access"
 )
 
 // Rules returns the rules of a principal such as User:ada, or all rules if that is empty.
@@ -24,16 +25,7 @@ func Rules(ctx context.Context, cluster kmsg.Requestor, principal string) ([]aut
 	if err != nil {
 		return nil, fmt.Errorf("describe ACLs: %w", err)
 	}
-	var rules []auth.Rule
-	for _, resource := range response.Resources {
-		for _, entry := range resource.ACLs {
-			rules = append(rules, auth.Rule{
-				Resource: auth.ResourceType(resource.ResourceType), Name: resource.ResourceName, Pattern: auth.PatternType(resource.ResourcePatternType),
-				Principal: entry.Principal, Host: entry.Host, Operation: auth.Operation(entry.Operation), Permission: auth.Permission(entry.PermissionType),
-			})
-		}
-	}
-	return rules, nil
+	return access.DescribedACLs(response), nil
 }
 
 // AddRules makes rules. Those that exist stay as they are. The first error is returned; other rules

@@ -1,0 +1,79 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
+)
+
+func readMirrorKey[T any](ctx context.Context, c *Client, name, key string) (value T, err error) {
+	err = c.askController(ctx, func(ctx context.Context) error {
+		value, err = mirrorapi.Read[T](ctx, c.raw, name, key)
+		return err
+	})
+	return value, err
+}
+
+// CheckMirror lists what will not arrive from a mirror's source, or will behave differently here.
+func (c *Client) CheckMirror(ctx context.Context, name string) ([]mirrorapi.Finding, error) {
+	return readMirrorKey[[]mirrorapi.Finding](ctx, c, name, mirrorapi.KeyCheck)
+}
+
+// findings is for a command that goes on if the check fails. key selects the check.
+func (c *Client) findings(ctx context.Context, s *mirrorapi.Status, key string) []mirrorapi.Finding {
+	found, err := readMirrorKey[[]mirrorapi.Finding](ctx, c, s.Name, key)
+	if err == nil {
+		return found
+	}
+	return append(mirrorapi.WarningFindings(s), mirrorapi.Finding{
+		Kind: mirrorapi.NotChecked, Severity: mirrorapi.SeverityWarning, Message: "the check has failed: " + err.Error(), Advice: "run kaas mirror check " + s.Name,
+	})
+}
+
+// Resync is the replacement of one topic.
+type Resync struct {
+	Outcome
+	ID uuid.UUID `json:"id"`
+	// LocalRecords are those that only this cluster has.
+	LocalRecords []mirrorapi.LocalRecords `json:"localRecords"`
+}
+
+// PlanResync compares each blocked or failed topic with the source. One that cannot be replaced has
+// an Error.
+func (c *Client) PlanResync(ctx context.Context, name string) ([]Resync, error) {
+	s, err := c.Mirror(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if !s.Synced || s.SourceError != "" {
+		return nil, fmt.Errorf("mirror %s does not know the source's topics: %s", name, cmp.Or(s.SourceError, "resume it if it is paused, and try again"))
+	}
+	plan := []Resync{}
+	for _, t := range s.Topics {
+		if t.ID == uuid.Nil || !t.NotCopied() && t.State != mirrorapi.Failed {
+			continue
+		}
+		records, err := readMirrorKey[[]mirrorapi.LocalRecords](ctx, c, name, mirrorapi.KeyLocalRecords+t.ID.String())
+		if err != nil && !errors.Is(err, kerr.InvalidConfig) {
+			return nil, fmt.Errorf("compare %s with the source: %w", t.Name, err)
+		}
+		plan = append(plan, Resync{Outcome{Name: t.Name, Action: Resynced, Error: errorText(err)}, t.ID, append([]mirrorapi.LocalRecords{}, records...)})
+	}
+	return plan, nil
+}
+
+// ResyncPlanned replaces the topics of a plan, and records the outcomes in it. It names them by id,
+// so it replaces no topic that was created after the comparison.
+func (c *Client) ResyncPlanned(ctx context.Context, name string, plan []Resync, dryRun bool) {
+	for i := range plan {
+		if r := &plan[i]; r.Error == "" {
+			r.finish(dryRun, c.setMirror(ctx, name, map[string]string{mirrorapi.KeyResync: r.ID.String()}, dryRun))
+		}
+	}
+}

@@ -1,0 +1,230 @@
+package broker
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// findings returns those of one kind as text.
+func (m *mirrored) findings(kind mirrorapi.FindingKind) string {
+	m.t.Helper()
+	client := m.client(m.at)
+	defer client.Close()
+	all, err := mirrorapi.Read[[]mirrorapi.Finding](m.t.Context(), client, mirrorName, mirrorapi.KeyCheck)
+	succeed(m.t, err)
+	if i := slices.IndexFunc(all, func(f mirrorapi.Finding) bool { return f.Advice == "" }); i >= 0 {
+		m.t.Errorf("a finding without advice: %+v", all[i])
+	}
+	return fmt.Sprint(slices.DeleteFunc(all, func(f mirrorapi.Finding) bool { return f.Kind != kind }))
+}
+
+// editing makes the source change its responses of one type.
+func editing[R kmsg.Response](change func(R)) func(*mirrored) {
+	return func(m *mirrored) {
+		m.edit(func(r kmsg.Response) {
+			if typed, is := r.(R); is {
+				change(typed)
+			}
+		})
+	}
+}
+
+func TestMirrorCheck(t *testing.T) {
+	broker := func(change func(*kmsg.DescribeConfigsResponseResource)) func(*mirrored) {
+		return editing(func(r *kmsg.DescribeConfigsResponse) {
+			if r.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker {
+				change(&r.Resources[0])
+			}
+		})
+	}
+	setting := func(name string, value *string) func(*mirrored) {
+		return broker(func(r *kmsg.DescribeConfigsResponseResource) {
+			r.Configs = append(r.Configs, kmsg.DescribeConfigsResponseResourceConfig{Name: name, Value: value})
+		})
+	}
+	topic := func(name string) func(*mirrored) { return func(m *mirrored) { m.createThere(name, nil) } }
+	for _, c := range []struct {
+		kind  mirrorapi.FindingKind
+		text  string
+		cause func(m *mirrored)
+	}{
+		{mirrorapi.TopicsNotSelected, "[__connect] to include them, run kaas mirror alter old --exclude-topics ''", topic("__connect")},
+		{mirrorapi.TopicsOfBrokers, "[_confluent-metrics]", topic("_confluent-metrics")},
+		{mirrorapi.TopicsStopped, "[orders] see kaas mirror resync", topic("orders")},
+		{mirrorapi.DefaultDiffers, "cleanup.policy is compact on the source, and delete here", setting("log.cleanup.policy", new("compact"))},
+		{mirrorapi.DefaultDiffers, "segment.ms is 7200000", setting("log.roll.hours", new("2"))},
+		{mirrorapi.BrokerSetting, "num.partitions is 12", setting("num.partitions", new("12"))},
+		{mirrorapi.BrokerSetting, "example.Policy", setting("create.topic.policy.class.name", new("example.Policy"))},
+		{mirrorapi.Authorization, "sets allow.everyone.if.no.acl.found and hides", setting("allow.everyone.if.no.acl.found", nil)},
+		{mirrorapi.NotChecked, "allow.everyone.if.no.acl.found", broker(func(r *kmsg.DescribeConfigsResponseResource) {
+			r.ErrorCode = kerr.ClusterAuthorizationFailed.Code
+		})},
+		{mirrorapi.StreamsGroups, "[counter]", editing(func(r *kmsg.ListGroupsResponse) {
+			r.Groups = []kmsg.ListGroupsResponseGroup{{Group: "counter", GroupType: "Streams"}}
+		})},
+		{mirrorapi.ShareGroups, "no start offset", func(m *mirrored) {
+			m.resetShare(m.source, "workers", 1)
+			editing(func(r *kmsg.DescribeShareGroupOffsetsResponse) { r.Groups[0].Topics[0].Partitions[0].StartOffset = -1 })(m)
+		}},
+		{mirrorapi.NoTopicIDs, "[without-id]", func(m *mirrored) {
+			editing(func(r *kmsg.MetadataResponse) {
+				for i := range r.Topics {
+					r.Topics[i].TopicID = uuid.Nil
+				}
+			})(m)
+			m.createThere("without-id", nil)
+		}},
+		{mirrorapi.LeaderEpochs, "about 383 more turns", func(m *mirrored) {
+			succeed(m.t, m.source.stores.Cluster.RaiseEpochFloor(storage.MaxMirroredEpoch/4))
+			m.createThere("aged", nil)
+			m.await(func(s mirrorapi.Status) bool { return strings.Contains(fmt.Sprint(s.Warnings), "leader epoch") })
+		}},
+		{mirrorapi.SourceNotRead, "unknown", func(m *mirrored) { m.network.Cut(m.at.host, m.source.host) }},
+	} {
+		t.Run(string(c.kind), func(t *testing.T) {
+			playMirrored(t, 1, func(m *mirrored) {
+				m.create()
+				if before := m.findings(c.kind); strings.Contains(before, c.text) {
+					t.Errorf("without a cause: %s", before)
+				}
+				c.cause(m)
+				time.Sleep(10 * time.Second) // virtual
+				if after := m.findings(c.kind); !strings.Contains(after, c.text) {
+					t.Errorf("%q is missing in %s", c.text, after)
+				}
+			})
+		})
+	}
+}
+
+func TestMirrorNamesTheRequestVersionThatASourceLacks(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		for key, want := range map[kmsg.Key]string{kmsg.Metadata: "Metadata v10 (it has up to v9)", kmsg.Fetch: "Fetch v11 (it has up to v9)"} {
+			m.source.stop()
+			time.Sleep(time.Minute) // virtual
+			m.limitAPI = func(api *protocol.API) {
+				if api.Key == key.Int16() {
+					api.MaxVersion = func() int16 { return 9 }
+				}
+			}
+			m.startSource()
+			m.expectError(m.tryCreate(), kerr.InvalidConfig, want)
+		}
+		m.source.stop()
+	})
+}
+
+// The source keeps records for one hour, by a broker default.
+func TestMirroredDefaultsOutlastAManifest(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.createThere("own", map[string]string{"retention.ms": "3600000"})
+		m.create()
+		declareTopic := func(topic, uid string, settings map[string]string, want string) {
+			m.t.Helper()
+			row, err := m.at.term.Load().Declare(m.t.Context(), topic, assignment.Declaration{Name: topic, UID: uid, Config: settings})
+			if succeed(m.t, err); row.Config["retention.ms"] != want {
+				m.t.Errorf("%s has %v, want retention.ms=%s", topic, row.Config, want)
+			}
+		}
+		declareTopic("in", "", nil, "3600000") // the resource that kaas writes has all settings
+		m.promoteAll()
+		succeed(m.t, m.change(mirrorapi.KeyDelete, "true"))
+		m.restart()
+		time.Sleep(time.Minute) // virtual
+		declareTopic("in", "1", nil, "3600000")
+		declareTopic("out", "2", nil, "3600000")
+		declareTopic("out", "2", map[string]string{"retention.ms": "5000000"}, "5000000")
+		declareTopic("own", "3", nil, "")
+	})
+}
+
+func TestMirrorPromotionLeavesOutWhatCannotBeStopped(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.create()
+		m.createThere("orders", nil) // blocked
+		m.expectError(m.change(mirrorapi.KeyPromote, "in", mirrorapi.KeyPromoteExcludeTopics, "out"), kerr.InvalidConfig, "all topics")
+		m.expectError(m.change(mirrorapi.KeyPromote, mirrorapi.All, mirrorapi.KeyPromoteExcludeTopics, ".*"), kerr.InvalidConfig, "no topic")
+		m.expectError(m.change(mirrorapi.KeyPromote, "in", mirrorapi.KeyPromoteExcludeGroups, "("), kerr.InvalidConfig, "regular expression")
+		stayBusy := func() mirrorapi.Status {
+			for i := range int64(10) {
+				m.write("out", 1)
+				m.commit(m.source, i%2)
+				time.Sleep(3 * time.Second) // virtual
+			}
+			return m.await(func(mirrorapi.Status) bool { return true })
+		}
+		succeed(m.t, m.change(mirrorapi.KeyPromote, mirrorapi.All))
+		if s := stayBusy(); !strings.Contains(s.Topics[0].Note, "--exclude-groups") || !strings.Contains(s.Topics[2].Note, "--exclude-topics") {
+			m.t.Fatalf("without exclusions: %+v", s.Topics)
+		}
+		succeed(m.t, m.at.term.Load().DeclareMirror(m.t.Context(), declare.DeclaredMirror{
+			Name: mirrorName, Promote: []string{mirrorapi.All}, PromoteExcludeTopics: "o.*", PromoteExcludeGroups: "app",
+		}))
+		m.restart()
+		s := stayBusy()
+		if in, out := s.Topics[0], s.Topics[1]; s.State != mirrorapi.Promoted || len(in.GroupsExcluded) != 1 || !out.Excluded || len(s.Warnings) > 0 {
+			m.t.Fatalf("with exclusions: %+v", s)
+		}
+		m.expectNextOffset("in", 3)
+		if _, err := m.writeHere("out"); !errors.Is(err, kerr.PolicyViolation) {
+			m.t.Errorf("a write to the excluded topic: %v", err)
+		}
+		m.deleteTopic(m.at, "out")
+		time.Sleep(time.Minute) // the topic must not come back
+		succeed(m.t, m.change(mirrorapi.KeyDelete, "true"))
+	})
+}
+
+func TestMirrorListsTheRecordsThatAResyncRemoves(t *testing.T) {
+	playMirrored(t, 2, func(m *mirrored) {
+		cases := map[string]struct {
+			shared, here, there int
+			purged              int64
+			want                string
+		}{
+			"equal":     {5, 0, 0, 0, "[]"},
+			"behind":    {5, 0, 3, 0, "[]"},
+			"ahead":     {5, 2, 0, 0, "[{0 5 7 }]"},
+			"diverged":  {9, 13, 20, 0, "[{0 9 22 }]"},
+			"unrelated": {0, 4, 4, 0, "[{0 0 4 }]"},
+			"purged":    {5, 1, 1, 2, "[{0 0 2 } {0 5 6 }]"},
+			"overtaken": {2, 1, 5, 6, "[{0 0 3 }]"},
+		}
+		for topic, c := range cases {
+			m.createThere(topic, nil)
+			m.write(topic, c.shared)
+		}
+		m.create()
+		m.promoteAll()
+		succeed(m.t, m.change(mirrorapi.KeyDelete, "true"))
+		succeed(m.t, m.tryCreate())
+		client := m.client(m.at)
+		defer client.Close()
+		for topic, c := range cases {
+			for range c.here {
+				succeed(m.t, client.ProduceSync(m.t.Context(), &kgo.Record{Topic: topic}).FirstErr())
+			}
+			m.write(topic, c.there)
+			m.purge(topic, c.purged)
+			got, err := mirrorapi.Read[[]mirrorapi.LocalRecords](m.t.Context(), client, mirrorName, mirrorapi.KeyLocalRecords+m.topicHere(topic).ID.String())
+			if fmt.Sprint(got) != c.want || err != nil {
+				m.t.Errorf("%s: %v and error %v, want %s", topic, got, err, c.want)
+			}
+		}
+	})
+}
