@@ -80,7 +80,9 @@ func (c *checker) checkACLs(ctx context.Context) error {
 }
 
 func (c *checker) checkUsers(ctx context.Context) error {
-	response, err := ask[*kmsg.DescribeUserSCRAMCredentialsResponse](ctx, c.remote, kmsg.NewPtrDescribeUserSCRAMCredentialsRequest())
+	// An empty list means all users, as a null one does. Kafka 4.3.1 never answers if it denies the latter.
+	request := &kmsg.DescribeUserSCRAMCredentialsRequest{Users: []kmsg.DescribeUserSCRAMCredentialsRequestUser{}}
+	response, err := ask[*kmsg.DescribeUserSCRAMCredentialsResponse](ctx, c.remote, request)
 	if err != nil {
 		return err
 	}
