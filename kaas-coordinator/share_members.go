@@ -21,7 +21,7 @@ func (c *Coordinator) ShareHeartbeat(ctx context.Context, id string, h share.Hea
 	if err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
-	led, err := c.enter(id)
+	led, err := c.enterUnlessStalled(id)
 	if err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
@@ -32,7 +32,7 @@ func (c *Coordinator) ShareHeartbeat(ctx context.Context, id string, h share.Hea
 	if refusal == nil { // no partition is exclusive, so an outdated assignment does no harm
 		arrived = arrived.Add(-heartbeatGrace)
 	}
-	if _, err := answer.settle(ctx, led, arrived); err != nil {
+	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
 	return result, nil

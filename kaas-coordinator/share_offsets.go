@@ -34,9 +34,10 @@ func (c *Coordinator) shareOffsets(led *leadership, id string) (offsets []ShareO
 	if g == nil {
 		return nil
 	}
-	for _, p := range g.states.sorted() {
+	states := g.statesWithAdded()
+	for _, p := range states.sorted() {
 		if current, known := c.topicID(p.Topic); known && (current == p.TopicID || current == uuid.Nil) {
-			offsets = append(offsets, ShareOffset{Partition: p, State: *g.states[p]})
+			offsets = append(offsets, ShareOffset{Partition: p, State: *states[p]})
 		}
 	}
 	return offsets

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -34,11 +35,14 @@ func (c *Coordinator) LoadShares(ctx context.Context, id string, loads []share.L
 		if g == nil {
 			return results, nil
 		}
-		changes, epoch := shareStates{}, led.slot.Next()
+		changes, epoch, initial := shareStates{}, led.slot.Next(), sync.OnceValue(g.states.initialCounts)
 		for i, load := range loads {
 			stored := cmp.Or(changes[load.Partition], g.states[load.Partition])
 			if stored == nil && !g.members.Subscribes(load.Partition.Topic) {
 				continue
+			}
+			if stored == nil && initial().isAdded(load.Partition) {
+				load.Start = 0
 			}
 			state, err := load.Apply(stored, epoch)
 			if results[i] = (share.Loaded{State: state, Err: err}); err == nil {
@@ -74,6 +78,7 @@ func (c *Coordinator) WriteShares(ctx context.Context, id string, writes []share
 // store appends states, where nil removes one. Share-partitions are independent of each other, so a
 // large change is split into batches, and memory follows each.
 func (g *shareGroup) store(changes shareStates) error {
+	g.setInitialCounts(changes)
 	partitions := changes.sorted()
 	records := make([]slot.Record, len(partitions))
 	for i, p := range partitions {

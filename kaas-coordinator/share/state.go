@@ -48,6 +48,9 @@ type State struct {
 	// Imported is the snapshot of another cluster that the start offset was imported from. A load or
 	// a reset clears it.
 	Imported offset.Snapshot
+	// InitialPartitions is the topic's partition count when the group first had state of it, or 0 if
+	// that is unknown. Partitions that are added later start at offset 0.
+	InitialPartitions int32
 }
 
 // Load asks for the state of a share-partition, and fences the writes of earlier loads.
