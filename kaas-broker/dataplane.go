@@ -60,6 +60,7 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		Offsets: coordinator.OffsetConfig{
 			Retention:     c.OffsetRetention,
 			CheckInterval: c.OffsetCheckInterval,
+			CommitTimeout: c.OffsetCommitTimeout,
 			MaxMetadata:   cmp.Or(max(c.MaxOffsetMetadata, 0), -1), // the coordinator's 0 is its default
 		},
 		Transactions: transactionOptions(initialTransactions(b.config)),

@@ -42,14 +42,14 @@ type CommitOffset struct {
 // Commit is an OffsetCommit request. It returns when the offsets are durable. The results are one
 // error for each offset: nil, ErrMetadataTooLarge, which does not hold the others up, or
 // ErrCommitTooLarge, which all the others get. With an error nothing was committed,
-// ErrNotCoordinator and ctx's excepted, where it is not known.
+// ErrNotCoordinator, group.ErrNotAvailable and ctx's excepted, where it is not known.
 //
 // Errors: ErrLoading, ErrNotCoordinator, those of packages group and consumer for commits, and
 // ctx's.
 func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([]error, error) {
 	id = normal(id)
 	arrived := time.Now()
-	led, err := c.enter(id)
+	led, err := c.enterUnlessStalled(id)
 	if err != nil {
 		return nil, err
 	}
@@ -58,7 +58,7 @@ func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([
 	if err != nil {
 		return nil, err
 	}
-	return answer.settle(ctx, led, arrived)
+	return c.settleInTime(ctx, led, answer, arrived)
 }
 
 // committed is the answer to a commit.
@@ -81,6 +81,7 @@ func (a committed) settle(ctx context.Context, led *leadership, arrived time.Tim
 	if err != nil {
 		return nil, err
 	}
+	led.noteAnswer()
 	return a.results, a.refusal
 }
 

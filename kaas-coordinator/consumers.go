@@ -27,7 +27,7 @@ func (c *Coordinator) ConsumerHeartbeat(ctx context.Context, id string, h consum
 	if r.MemberID == "" && r.Epoch == consumer.JoinEpoch {
 		r.MemberID = newMemberID()
 	}
-	led, err := c.enter(id)
+	led, err := c.enterUnlessStalled(id)
 	if err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
@@ -37,7 +37,7 @@ func (c *Coordinator) ConsumerHeartbeat(ctx context.Context, id string, h consum
 	if refusal == nil && result.Assignment == nil {
 		arrived = arrived.Add(-heartbeatGrace)
 	}
-	if _, err := answer.settle(ctx, led, arrived); err != nil {
+	if _, err := c.settleInTime(ctx, led, answer, arrived); err != nil {
 		return consumer.HeartbeatResult{}, err
 	}
 	return result, nil

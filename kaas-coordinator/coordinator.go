@@ -86,8 +86,9 @@ const (
 // keep serves one slot again and again.
 func (c *Coordinator) keep(ctx context.Context, number int) {
 	backoff := retry.Backoff{Initial: firstPause, Max: lastPause}
+	var past pastLeadership
 	for ctx.Err() == nil {
-		served, err := c.acquireAndServe(ctx, number)
+		served, err := c.acquireAndServe(ctx, number, &past)
 		if ctx.Err() != nil {
 			break
 		}
@@ -105,8 +106,8 @@ func (c *Coordinator) keep(ctx context.Context, number int) {
 	c.seats[number].Store(nil)
 }
 
-// acquireAndServe reports whether the slot was served at all.
-func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (bool, error) {
+// acquireAndServe reports whether the slot was served at all, and then updates past.
+func (c *Coordinator) acquireAndServe(ctx context.Context, number int, past *pastLeadership) (bool, error) {
 	p, err := c.options.Source.Acquire(ctx, number)
 	if err != nil {
 		return false, fmt.Errorf("acquire: %w", err)
@@ -115,12 +116,16 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (bool, er
 		return false, fmt.Errorf("acquired %s after its end: %w", p.Label(), err)
 	}
 	defer c.seats[number].Store(nil)
-	c.seats[number].Store(&seat{})
+	outage := past.outage(int32(p.Epoch()))
+	if outage == 0 { // a loading slot accepts heartbeats, which promises whole sessions
+		c.seats[number].Store(&seat{})
+	}
 	began := time.Now()
 	led, err := c.load(ctx, p)
 	if err != nil {
 		return false, err
 	}
+	led.shortenSessions(outage)
 	c.serve(number, led)
 	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.count()).Dur("took", time.Since(began)).Msg("coordinator partition is served")
 	select {
@@ -130,6 +135,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (bool, er
 	// Whoever comes from now on is sent away; those who wait are told by close.
 	c.seats[number].Store(nil)
 	led.close()
+	*past = led.past()
 	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator partition is no longer served")
 	return true, nil
 }

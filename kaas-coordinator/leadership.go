@@ -3,6 +3,7 @@ package coordinator
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -23,6 +24,10 @@ type leadership struct {
 	groups map[string]*entry
 	timers sync.WaitGroup // of all groups
 	ended  bool
+
+	stalled       bool // a request has timed out, and the volume has not responded since
+	began         time.Time
+	answeredAfter atomic.Int64 // from began to the last response; needs no lock
 
 	consumers *consumers
 	lookups   sync.WaitGroup // of consumer groups

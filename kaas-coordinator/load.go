@@ -26,7 +26,7 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 	if err != nil {
 		return nil, err
 	}
-	led.slot, led.epoch = opened, int32(p.Epoch())
+	led.slot, led.epoch, led.began = opened, int32(p.Epoch()), time.Now()
 	led.ctx, led.cancel = context.WithCancel(context.Background())
 	if err := c.restore(led, &loaded); err != nil {
 		led.close()

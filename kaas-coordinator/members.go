@@ -37,7 +37,7 @@ func await[T any](ctx context.Context, led *leadership, parked pending[T], kept 
 	}
 	answer, err := parked.Wait(ctx)
 	if err == nil {
-		err = settle(ctx, led, answer.Rests, answer.At)
+		_, err = committed{rests: answer.Rests}.settle(ctx, led, answer.At)
 	}
 	return answer.Result, err
 }
@@ -103,19 +103,22 @@ func (c *Coordinator) Heartbeat(ctx context.Context, id string, member group.Ide
 	if err != nil {
 		return err
 	}
-	answer := group.ErrUnknownMember
-	err = c.settled(ctx, id, time.Now().Add(-heartbeatGrace), func(led *leadership) {
-		if e := led.groups[id]; e != nil {
-			answer = e.heartbeat(member)
-		}
-	})
+	notBefore := time.Now().Add(-heartbeatGrace)
+	led, err := c.enterUnlessStalled(id)
 	switch {
 	case errors.Is(err, ErrLoading):
 		return nil
 	case err != nil:
 		return err
 	}
-	return answer
+	answer := committed{refusal: group.ErrUnknownMember}
+	if e := led.groups[id]; e != nil {
+		answer.refusal = e.heartbeat(member)
+	}
+	answer.rests = led.Barrier()
+	led.Unlock()
+	_, err = c.settleInTime(ctx, led, answer, notBefore)
+	return err
 }
 
 // Leave is a LeaveGroup request. The results are one error for each member, nil for those who left.

@@ -99,6 +99,9 @@ type OffsetConfig struct {
 	Retention     time.Duration // of offsets that nobody uses [offsets.retention.minutes]; 0 means 7 days
 	CheckInterval time.Duration // between looks for expired offsets [offsets.retention.check.interval.ms]; 0 means 10 min, negative never
 	MaxMetadata   int           // letters (UTF-16) of metadata of an offset [offset.metadata.max.bytes]; 0 means 4096, negative none
+	// CommitTimeout is how long a commit or a heartbeat waits for the volume before it fails with
+	// group.ErrNotAvailable [offsets.commit.timeout.ms]; 0 or less means no limit.
+	CommitTimeout time.Duration
 }
 
 // largeMembers is how many bytes all members may take that take more than usual, unless Options say

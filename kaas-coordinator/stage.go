@@ -36,7 +36,11 @@ type StageRequest struct {
 // ErrFeatureDisabled.
 func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageRequest) ([]error, error) {
 	arrived := time.Now()
-	id, led, err := c.enterGroup(id)
+	id, err := groupID(id)
+	if err != nil {
+		return nil, err
+	}
+	led, err := c.enterUnlessStalled(id)
 	if err != nil {
 		return nil, err
 	}
@@ -63,7 +67,7 @@ func (c *Coordinator) StageOffsets(ctx context.Context, id string, r StageReques
 	if err != nil {
 		return nil, err
 	}
-	return answer.settle(ctx, led, arrived)
+	return c.settleInTime(ctx, led, answer, arrived)
 }
 
 // isStaging reports whether the producer is known to have an open transaction here. The caller

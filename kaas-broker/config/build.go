@@ -237,6 +237,7 @@ func (b *builder) groups() Groups {
 		MaxSize:               b.integer("group.max.size"),
 		OffsetRetention:       time.Duration(b.integer("offsets.retention.minutes")) * time.Minute,
 		OffsetCheckInterval:   b.milliseconds("offsets.retention.check.interval.ms"),
+		OffsetCommitTimeout:   b.milliseconds("offsets.commit.timeout.ms"),
 		MaxOffsetMetadata:     b.integer("offset.metadata.max.bytes"),
 		Consumer:              b.consumerGroups(),
 		Share:                 b.shareGroups(),

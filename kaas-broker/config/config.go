@@ -153,6 +153,8 @@ type Groups struct {
 	OffsetRetention time.Duration
 	// OffsetCheckInterval is the time between two looks for such offsets.
 	OffsetCheckInterval time.Duration
+	// OffsetCommitTimeout is how long a commit or a heartbeat waits for the volume; 0 or less: no limit.
+	OffsetCommitTimeout time.Duration
 	// MaxOffsetMetadata is how many letters of metadata an offset may have; 0 or less: none.
 	MaxOffsetMetadata int
 	// Consumer is about groups that use the consumer group protocol (KIP-848). Of the fields above,

@@ -19,7 +19,7 @@ func (m *Machine) Heartbeat(i Identity) (Effects, error) {
 func (m *Machine) CheckCommit(i Identity, transactional bool) (Effects, error) {
 	err := m.checkCommit(i, transactional)
 	if err == nil && !transactional {
-		if member := m.members.byID[i.MemberID]; member != nil {
+		if member := m.members.byID[i.MemberID]; member != nil && !member.shortened {
 			m.beat(member)
 		}
 	}

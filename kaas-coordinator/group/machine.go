@@ -174,5 +174,6 @@ func (m *Machine) unparkSync(member *member, result SyncResult) bool {
 
 // beat lets a member's session begin anew.
 func (m *Machine) beat(member *member) {
+	member.shortened = false
 	m.startTimer(SessionTimer, member.id, member.session)
 }

@@ -21,6 +21,10 @@ type member struct {
 	join  RequestID // parked join, 0 for none
 	sync  RequestID // parked sync, 0 for none
 	isNew bool      // in its first join: its session runs although it waits
+
+	// shortened means that a commit does not renew the session: after an outage, librdkafka retries
+	// commits with a member id that it has discarded.
+	shortened bool
 }
 
 func newMember(id string, r JoinRequest) *member {

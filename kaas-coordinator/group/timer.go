@@ -10,6 +10,17 @@ type deadline struct {
 	timer *time.Timer
 }
 
+// ShortenSessions takes elapsed off the sessions that RestoreLive has started, but leaves each at
+// least grace, or its whole timeout if that is shorter. The caller holds the lock.
+func (l *Live) ShortenSessions(elapsed, grace time.Duration) {
+	m := l.machine
+	for _, member := range m.members.order {
+		member.shortened = elapsed > 0
+		m.startTimer(SessionTimer, member.id, min(max(member.session-elapsed, grace), member.session))
+	}
+	l.apply(m.State(), m.take())
+}
+
 // change sets or stops a timer. The caller holds the lock.
 func (l *Live) change(c TimerChange) {
 	d := l.timers[c.Timer]
