@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/loglevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/fetcher"
@@ -47,6 +48,7 @@ type Broker struct {
 	apis       []protocol.API
 	server     *protocol.Server
 	limiting   sync.Mutex // held while the server gets its limits
+	admission  limits.Admission
 	health     *health.Server
 	statusPage *statuspage.Page
 

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/limits"
@@ -33,23 +34,31 @@ func (b *Broker) fileBudget() limits.FileBudget {
 }
 
 // limitConnections applies the connection limits of the settings, lowered to the files that the
-// partitions leave. Connections above a lowered limit stay.
+// partitions leave.
 func (b *Broker) limitConnections() {
 	b.limiting.Lock()
 	defer b.limiting.Unlock()
 	values, budget := b.settings.Values(), b.fileBudget()
 	budget.MaxConnections = values.Network().MaxConnections
-	listeners.ApplyLimits(b.server, b.config.Listeners, values, budget.Connections(b.catalog.Snapshot().Partitions()))
+	b.admission.Configure(limits.AdmissionOptions{
+		Budget: budget, Partitions: b.catalog.Snapshot().Partitions(), Server: b.server, OpenFiles: limits.OpenFiles, Logger: b.log,
+		SetLimit: func(connections int) { listeners.ApplyLimits(b.server, b.config.Listeners, values, connections) },
+	})
 }
 
-// followPartitionCount calls limitConnections after each change of the topics, until ctx ends.
-func (b *Broker) followPartitionCount(ctx context.Context) error {
+// followOpenFiles adjusts the connection limit to the topics and to the files in use, until ctx ends.
+func (b *Broker) followOpenFiles(ctx context.Context) error {
 	changed := make(chan struct{}, 1)
 	defer b.catalog.Watch(changed)()
+	ticker := time.NewTicker(time.Second)
+	defer ticker.Stop()
+	b.limitConnections()
 	for {
-		b.limitConnections()
 		select {
 		case <-changed:
+			b.limitConnections()
+		case <-ticker.C:
+			b.admission.Adjust()
 		case <-ctx.Done():
 			return nil
 		}

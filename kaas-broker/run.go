@@ -61,7 +61,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"mirror fetcher":  b.fetcher.Run,
 		"share groups":    b.sharePartitions.Run,
 		"listeners":       b.server.Serve,
-		"open files":      b.followPartitionCount,
+		"open files":      b.followOpenFiles,
 		"remote store":    b.monitorRemoteStore,
 		"format level":    b.format.Run,
 		"keys of issuers": b.authentication.Run,

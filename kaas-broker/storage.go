@@ -24,7 +24,9 @@ func (b *Broker) openStorage(ctx context.Context) (err error) {
 	if b.remote.store, err = b.options.openRemoteStore(ctx); err != nil {
 		return err
 	}
-	if b.stores, err = stores.Open(ctx, b.options.stores()); err != nil {
+	o := b.options.stores()
+	o.Reclaimer = &b.admission
+	if b.stores, err = stores.Open(ctx, o); err != nil {
 		return err
 	}
 	if err := b.openEngine(); err != nil {

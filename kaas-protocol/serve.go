@@ -96,6 +96,7 @@ func (s *Server) adopt(ctx context.Context, l *listener, transport net.Conn, add
 		s.meters.ended(ctx, l.config.Name, endLabel(c.reason))
 		s.mutex.Lock()
 		delete(s.connections, c)
+		delete(s.shed, c)
 		s.mutex.Unlock()
 		select {
 		case s.ended <- struct{}{}:

@@ -42,7 +42,8 @@ type Server struct {
 	mutex       sync.Mutex
 	phase       phase
 	connections map[*connection]struct{}
-	ended       chan struct{} // holds one token when a connection has ended
+	shed        map[*connection]bool // those of connections that Shed has closed
+	ended       chan struct{}        // holds one token when a connection has ended
 	goroutines  sync.WaitGroup
 }
 
@@ -68,6 +69,7 @@ func New(config Config) (*Server, error) {
 		config:      config,
 		limits:      limits,
 		tracer:      newTracer(config.TracerProvider),
+		shed:        make(map[*connection]bool),
 		records:     &budget{limit: limits.TotalInFlightBytes},
 		plain:       &budget{limit: limits.TotalPlainBytes},
 		admission:   newAdmission(limits),

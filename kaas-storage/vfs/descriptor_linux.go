@@ -81,13 +81,28 @@ func (d *descriptor) close() error { return d.file.Close() }
 func (d *descriptor) openAt(operation, name string, flags int, mode uint32) (*descriptor, error) {
 	var opened int
 	err := d.use(operation, name, func(fd int) (err error) {
-		opened, err = d.mount.openat(fd, name, flags|unix.O_CLOEXEC|unix.O_NOFOLLOW, mode)
+		opened, err = d.mount.open(fd, name, flags|unix.O_CLOEXEC|unix.O_NOFOLLOW, mode)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
 	return newDescriptor(opened, path.Join(d.path, name), d.mount)
+}
+
+// maxReclaims bounds the attempts of one open: others may take the descriptors that were freed.
+const maxReclaims = 8
+
+// open is openat, repeated after EMFILE. That is safe with O_EXCL too, because the kernel reserves
+// the descriptor before it creates the file.
+func (m *osMount) open(dir int, name string, flags int, mode uint32) (int, error) {
+	for attempt := 0; ; attempt++ {
+		fd, err := m.openat(dir, name, flags, mode)
+		if !errors.Is(err, unix.EMFILE) || m.reclaimer == nil || attempt == maxReclaims {
+			return fd, err
+		}
+		m.reclaimer.ReclaimDescriptors()
+	}
 }
 
 // openWithoutDelegation is openAt for a file on NFSv4. With O_DIRECT the client asks the server for

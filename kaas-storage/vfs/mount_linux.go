@@ -17,6 +17,7 @@ type osMount struct {
 	forced    ClaimCheck
 	mountinfo string // path
 	modes     Modes
+	reclaimer Reclaimer
 	counter   atomic.Pointer[CallCounter]
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
@@ -50,10 +51,10 @@ func (d *descriptor) mountKey(operation string) (mountKey, error) {
 func (d *descriptor) followMount(operation string) error {
 	key, err := d.mountKey(operation)
 	if err == nil && key != d.mount.key {
-		modes, counter := d.mount.modes, d.mount.counter.Load()
+		parent := d.mount
 		d.mount = describeMount(key, d.mount.forced, d.mount.mountinfo)
-		d.mount.modes = modes
-		d.mount.counter.Store(counter)
+		d.mount.modes, d.mount.reclaimer = parent.modes, parent.reclaimer
+		d.mount.counter.Store(parent.counter.Load())
 	}
 	return err
 }

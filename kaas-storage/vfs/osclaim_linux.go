@@ -62,7 +62,7 @@ const absentAttribute = "user.kaas.check"
 // setxattr opens the claim for the call, because an O_PATH handle does not take it.
 func (c *osClaim) setxattr() error {
 	return c.handle.use("check (setxattr)", "", func(fd int) error {
-		opened, err := unix.Openat(fd, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
+		opened, err := c.handle.mount.open(fd, ".", unix.O_RDONLY|unix.O_DIRECTORY|unix.O_CLOEXEC, 0)
 		if err != nil {
 			return err
 		}

@@ -5,6 +5,15 @@ type OSOptions struct {
 	// Check forces a claim check. A weaker one than the mount needs can lose records.
 	Check ClaimCheck
 	Modes Modes
+	// Reclaimer, if set, is called when an open fails with EMFILE. The open is then tried again.
+	Reclaimer Reclaimer
+}
+
+// Reclaimer owns file descriptors that matter less than those of a file system.
+type Reclaimer interface {
+	// ReclaimDescriptors closes some of them. It is called concurrently, and must not use the file
+	// system.
+	ReclaimDescriptors()
 }
 
 // OSWithCheck is OS with a forced claim check.

@@ -74,15 +74,18 @@ func (b FileBudget) Check(partitions int) error {
 	return nil
 }
 
-// Connections is how many the broker accepts beside that many partitions. A flood of them would
-// otherwise make appends fail.
+// Connections is how many fit beside that many busy partitions. Admission may allow more.
 func (b FileBudget) Connections(partitions int) int {
 	if b.Limit <= 0 {
 		return b.MaxConnections
 	}
 	_, busy := b.files(partitions)
-	left := b.limit() - max(busy, b.limit()/partitionShare, leastForPartitions)
+	left := min(b.limit()-busy, b.mostConnections())
 	return b.atMostConfigured(max(left, b.leastConnections()))
+}
+
+func (b FileBudget) mostConnections() int {
+	return b.limit() - max(b.limit()/partitionShare, leastForPartitions)
 }
 
 func (b FileBudget) leastConnections() int { return max(b.limit()/connectionShare, fewConnections) }

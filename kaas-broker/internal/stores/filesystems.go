@@ -63,7 +63,7 @@ func (f *fileSystems) openVolume(v config.Volume) (vfs.FS, error) {
 	o := f.options
 	open := o.OpenVolume
 	if open == nil {
-		open = func(v config.Volume) (vfs.FS, error) { return openDisk(o.Config, v.Path) }
+		open = func(v config.Volume) (vfs.FS, error) { return o.openDisk(v.Path) }
 	}
 	opened, err := open(v)
 	if err != nil {
@@ -84,7 +84,7 @@ func (f *fileSystems) openDirectory(volume, path, what string) (vfs.FS, error) {
 	if err := makeDirectory(path, fileModes(o.Config)); err != nil {
 		return nil, fmt.Errorf("make %s %s: %w", what, path, err)
 	}
-	opened, err := openDisk(o.Config, path)
+	opened, err := o.openDisk(path)
 	if err != nil {
 		return nil, fmt.Errorf("open %s %s: %w", what, path, err)
 	}
@@ -107,12 +107,12 @@ func (f *fileSystems) close() error {
 	return errors.Join(errs...)
 }
 
-func openDisk(c *config.Config, path string) (vfs.FS, error) {
-	check, err := vfs.ParseClaimCheck(c.Storage.ClaimCheck)
+func (o Options) openDisk(path string) (vfs.FS, error) {
+	check, err := vfs.ParseClaimCheck(o.Config.Storage.ClaimCheck)
 	if err != nil {
 		return nil, err
 	}
-	return vfs.OSWith(path, vfs.OSOptions{Check: check, Modes: fileModes(c)})
+	return vfs.OSWith(path, vfs.OSOptions{Check: check, Modes: fileModes(o.Config), Reclaimer: o.Reclaimer})
 }
 
 // makeDirectory creates a directory and its missing parents, durably: acknowledged records must not

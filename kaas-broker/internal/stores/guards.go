@@ -127,7 +127,7 @@ func refuseUnused(c *config.Config) error {
 	if c.Mode == config.ModeDev {
 		return errors.New("name the data directory with --data-dir")
 	}
-	disk, err := openDisk(c, c.DataDir)
+	disk, err := (Options{Config: c}).openDisk(c.DataDir)
 	if err != nil {
 		return err
 	}

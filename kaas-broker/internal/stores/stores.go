@@ -24,6 +24,7 @@ type Options struct {
 	Memory     vfs.FS
 	OpenVolume func(config.Volume) (vfs.FS, error)
 	WrapFS     func(vfs.FS) vfs.FS
+	Reclaimer  vfs.Reclaimer
 	Logger     zerolog.Logger
 	// Repair opens directories that are refused until they are repaired.
 	Repair bool

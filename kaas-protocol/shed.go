@@ -1,0 +1,50 @@
+package protocol
+
+import (
+	"errors"
+	"slices"
+	"time"
+)
+
+var errShed = errors.New("closed to free a file descriptor")
+
+// Connections returns the number of admitted connections that are open.
+func (s *Server) Connections() int {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	return len(s.connections) - len(s.shed)
+}
+
+// Shed closes connections until at most keep are left, and returns how many it has closed. Those
+// that have been idle longest go first. Their file descriptors are free when it returns. Call Bound
+// first, or new connections take their places.
+func (s *Server) Shed(keep int) int {
+	chosen := s.chooseToShed(max(keep, 0))
+	for _, c := range chosen {
+		c.because(errShed)
+		c.socket.Close()
+	}
+	return len(chosen)
+}
+
+func (s *Server) chooseToShed(keep int) []*connection {
+	s.mutex.Lock()
+	defer s.mutex.Unlock()
+	var open []*connection
+	now, active := time.Now(), make(map[*connection]time.Time, len(s.connections))
+	for c := range s.connections {
+		if s.shed[c] {
+			continue
+		}
+		open, active[c] = append(open, c), now
+		if since, idle := c.pipeline.idleSince(); idle {
+			active[c] = since
+		}
+	}
+	slices.SortFunc(open, func(a, b *connection) int { return active[a].Compare(active[b]) })
+	chosen := open[:max(len(open)-keep, 0)]
+	for _, c := range chosen {
+		s.shed[c] = true
+	}
+	return chosen
+}
