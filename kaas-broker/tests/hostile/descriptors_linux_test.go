@@ -16,7 +16,7 @@ import (
 // Connections get the files that idle partitions leave, and lose them when all partitions become
 // busy at once.
 func TestConnectionsBorrowTheFilesOfIdlePartitions(t *testing.T) {
-	const partitions, connections = 600, 2000
+	const partitions, connections = 600, 2900
 	limited := filepath.Join(t.TempDir(), "kaas")
 	script := fmt.Sprintf("#!/bin/sh\nulimit -n 4096\nexec '%s' \"$@\"\n", harness.Binary(t))
 	if err := os.WriteFile(limited, []byte(script), 0o700); err != nil {
