@@ -10,6 +10,7 @@ import (
 const (
 	Java37 = "3.7.2"
 	Java43 = "4.3.1"
+	Java44 = "4.4.0"
 )
 
 // Java returns the command that runs a class of ../java with that version of Kafka's clients.

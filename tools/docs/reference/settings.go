@@ -62,7 +62,7 @@ func writeSettings(p *page, f facts) {
 func writeTopicSettings(p *page, f facts) {
 	p.paragraph("## Topic settings")
 	p.paragraph("All of these can be changed on a running cluster. A topic without its own value follows the broker setting. " +
-		"To set a compression level, `internal.segment.bytes` or a `remote.log.*` key on a topic, the cluster needs format level 3.")
+		"To set a key that is newer than Kafka 3.7 on a topic, such as a compression level, the cluster needs format level 3.")
 	var rows [][]string
 	for _, s := range f.TopicKeys {
 		rows = append(rows, []string{code(s.Name), p.describe("topic setting "+s.Name, s.Doc), s.fallback(), s.values(), code(s.Broker)})
