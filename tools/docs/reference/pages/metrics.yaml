@@ -65,6 +65,7 @@
       attributes: [listener, reason]
       advice: >-
         `client`, `idle` and `shutdown` are normal. `refused`: malformed or unsupported requests.
+        `files`: partitions needed the file descriptors; raise `ulimit -n`.
         `login`: failed authentication. `session`: late re-authentication. `slow`: the client does
         not read. `error`, `panic`: see the log.
     - name: kaas.client.software
