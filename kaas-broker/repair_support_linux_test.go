@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -64,8 +65,14 @@ func runOn(t *testing.T, o broker.Options) *running {
 	r := &running{T: t, broker: open(t, o)}
 	r.stop = serve(t, r.broker)
 	r.admin = r.client(kgo.MaxVersions(kversion.V4_0_0())) // commits still name their topics
-	r.until("the broker is ready", func() bool { return r.broker.Ready() == nil && len(r.broker.Report().VolumesAway) == 0 })
+	r.until("the broker is ready", func() bool { return r.broker.Ready() == nil && r.volumesAreOpen() })
 	return r
+}
+
+// volumesAreOpen asks DescribeLogDirs, because /healthz omits a volume that is still opening.
+func (r *running) volumesAreOpen() bool {
+	response, err := kmsg.NewPtrDescribeLogDirsRequest().RequestWith(r.Context(), r.admin)
+	return err == nil && !slices.ContainsFunc(response.Dirs, func(d kmsg.DescribeLogDirsResponseDir) bool { return d.ErrorCode != 0 })
 }
 
 func (r *running) must(err error) {
