@@ -9,4 +9,8 @@ java_options=(-Xmx256m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData
 ((major >= 4)) || java_options+=("-Dlog4j.configuration=file:$here/log4j.properties")
 
 # column TOOL NUMBER: prints that column of the tool's row in classes.txt, or nothing if this version has no such tool.
-column() { awk -v tool="$1" -v major="$major" -v number="$2" '$1 == tool && index($2, major) { print $number }' "$here/classes.txt"; }
+# The last row that names the major or the minor version applies.
+column() {
+  awk -v tool="$1" -v version="(^|,)($major|${KAFKA_VERSION%.*})(,|$)" -v number="$2" \
+    '$1 == tool && $2 ~ version { found = $number } END { print found }' "$here/classes.txt"
+}
