@@ -63,3 +63,16 @@ func TestLoadWaitsForMemory(t *testing.T) {
 		})
 	}
 }
+
+func TestLoadReplacesShorterEntries(t *testing.T) {
+	for _, stale := range []int64{0, 3} {
+		s := New(100, 8, func(int64) {}).NewSet()
+		s.LoadAhead(block(stale)).Finish("stale", nil)
+		if e, created := s.Load(Range{First: 0, End: 10}); created {
+			e.Finish("new", nil)
+		}
+		if got := s.Get(5); got != "new" {
+			t.Errorf("after an entry at offset %d, offset 5 has %v", stale, got)
+		}
+	}
+}

@@ -82,6 +82,7 @@ func (s *Set) Load(r Range) (e *Entry, created bool) {
 	c := s.cache
 	c.lock()
 	defer c.unlock()
+	s.removeHiding(r)
 	i, found := s.search(r.First)
 	if found {
 		e = s.entries[i]
@@ -90,6 +91,18 @@ func (s *Set) Load(r Range) (e *Entry, created bool) {
 	}
 	e.pins++
 	return e, !found
+}
+
+// removeHiding drops the loaded entries that would hide the end of r, so that every read of it would
+// miss. They are from offsets that have since been uploaded again, with other boundaries.
+func (s *Set) removeHiding(r Range) {
+	from, _ := s.search(r.First)
+	to, _ := s.search(r.End)
+	for _, e := range slices.Backward(s.entries[from:to]) {
+		if e.End < r.End && !e.loadedAt.IsZero() {
+			e.remove()
+		}
+	}
 }
 
 // LoadAhead creates an entry with reserved memory and without a pin, for which the caller calls
