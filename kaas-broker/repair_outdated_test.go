@@ -73,16 +73,13 @@ func TestRepairKeepsTheRecordsOfAnUnrepairedCopy(t *testing.T) {
 		b = d.start(backup, d.store)
 		b.write("t", 0, "x")
 		b.stop()
-		for _, copied := range []vfs.FS{backup.PowerCut(vfs.SurviveAll), unreadableOnce(backup.PowerCut(vfs.SurviveAll))} {
-			d.incompleteRepair(copied, broker.RecoverRemote, "is NOT recovered", "differ at offset 1")
-			b = d.start(copied, d.store)
-			d.expect("the records", b.read("t"), []string{"t-0@0 a", "t-0@1 x"})
-			b.stop()
-		}
+		d.expectRepair(syscall.EIO, unreadableOnce(backup), broker.RecoverRemote, nil)
+		d.incompleteRepair(backup, broker.RecoverRemote, "is NOT recovered", "differ at offset 1")
+		d.expect("the records", d.start(backup, d.store).read("t"), []string{"t-0@0 a", "t-0@1 x"})
 	})
 }
 
-// unreadableOnce fails reads of the records of topic t, from its first takeover until the handover.
+// unreadableOnce fails reads of the records of topic t, from its first takeover until the next manifest.
 func unreadableOnce(volume vfs.FS) vfs.FS {
 	var manifests atomic.Int32
 	return vfs.NewFault(volume, func(op vfs.Op) error {
