@@ -18,8 +18,6 @@ const (
 	slowJoin = 10 * time.Second
 	// upkeepInterval is also how long a request counts as evidence that clients reach this broker.
 	upkeepInterval = 5 * time.Second
-	// peerRenewal is how often the connections to peers are replaced, to use the current certificate.
-	peerRenewal = 12 * time.Hour
 )
 
 // join makes the broker a member of the cluster that its directory belongs to. It returns when the
@@ -84,7 +82,6 @@ func (m *Member) enter(ctx context.Context) error {
 func (m *Member) upkeep(ctx context.Context) {
 	tick := time.NewTicker(upkeepInterval)
 	defer tick.Stop()
-	renewed := time.Now()
 	reach := reachCheck{membership: m.membership}
 	for {
 		select {
@@ -94,10 +91,6 @@ func (m *Member) upkeep(ctx context.Context) {
 		}
 		m.reporter.reached.Store(false)
 		reach.advance(ctx)
-		if time.Since(renewed) > peerRenewal {
-			m.peers.renew()
-			renewed = time.Now()
-		}
 	}
 }
 

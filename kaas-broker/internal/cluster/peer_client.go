@@ -4,10 +4,12 @@ import (
 	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"net"
 	"net/http"
 	"sync/atomic"
 	"syscall"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/peer"
@@ -16,6 +18,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
+
+const handshakeTimeout = 5 * time.Second
 
 // peerClient connects to other brokers with this broker's certificate. It is safe for concurrent use.
 type peerClient struct {
@@ -28,17 +32,36 @@ type peerClient struct {
 }
 
 func (p *peerClient) open(certificates *trust.Trust) {
+	client := session.NewHTTPClient(certificates.ClientTLS(trust.Anyone), p.dial)
+	client.Transport.(*http.Transport).DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		// Each connection takes the current keys and certificate, which change while a broker runs.
+		return p.dialTLS(ctx, network, address, certificates.ClientTLS(trust.Anyone))
+	}
+	p.http.Store(client)
+	p.client.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
 	p.trust.Store(certificates)
-	p.renew()
 }
 
 func (p *peerClient) ready() bool { return p.trust.Load() != nil }
 
-// renew makes further calls use new connections.
-func (p *peerClient) renew() {
-	client := session.NewHTTPClient(p.clientTLS(trust.Anyone), p.dial)
-	p.http.Store(client)
-	p.client.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
+func (p *peerClient) dialTLS(ctx context.Context, network, address string, config *tls.Config) (net.Conn, error) {
+	dial := p.dial
+	if dial == nil {
+		dial = new(net.Dialer).DialContext
+	}
+	plain, err := dial(ctx, network, address)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+	defer cancel()
+	config.NextProtos = []string{"h2"}
+	conn := tls.Client(plain, config)
+	if err := conn.HandshakeContext(ctx); err != nil {
+		_ = plain.Close()
+		return nil, fmt.Errorf("TLS handshake: %w", err)
+	}
+	return conn, nil
 }
 
 // clientTLS requires the server to prove that node id.
