@@ -141,7 +141,7 @@ func TestStoresOfTheImages(t *testing.T) {
 func TestUsersOfTheImages(t *testing.T) {
 	const apache = "KAFKA_ADVERTISED_LISTENERS=SASL_PLAINTEXT://h:1\nKAFKA_SASL_ENABLED_MECHANISMS=PLAIN\nKAFKA_OPTS=-Xss1m -Djava.security.auth.login.config="
 	const bitnami = "KAFKA_CFG_LISTENERS=SASL_PLAINTEXT://:1\nKAFKA_CFG_SASL_ENABLED_MECHANISMS=SCRAM-SHA-256\n"
-	all := "KafkaServer {\r\n" + plainModule + "\r\n user_ada=\"a\";\r\n};\r\n"
+	all := "KafkaServer {\r\n" + plainModule + "\r\n debug=true user_ada=\"a\";\r\n};\r\n"
 	mounted := files{"/all": "\ufeff" + all, "/own": all + "sasl_plaintext.KafkaServer {" + plainModule + `user_bob="b"; };`}
 	for variables, want := range map[string]string{
 		apache + "/all": "PLAIN:ada=a",

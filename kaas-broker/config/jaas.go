@@ -141,6 +141,7 @@ func (j *jaasSettings) add(mechanism, option string, options map[string]string) 
 	case mechanism == MechanismOAuth && slices.Contains(trustOptions, option):
 		j.issuerCAs = trustStore(options)
 		return keystore.CheckType(options["ssl.truststore.type"])
+	case option == "debug": // customary in JAAS files, and ignored by Kafka's login modules
 	case slices.Contains(clientOptions, option):
 	case !slices.ContainsFunc(clientPrefixes, func(prefix string) bool { return strings.HasPrefix(option, prefix) }):
 		return fmt.Errorf("%w: JAAS option %.100q; docs/security/authentication.md has the settings of %s", ErrNotServed, option, mechanism)
