@@ -17,12 +17,15 @@ import (
 // Join is a JoinGroup request. r.NewMemberID must be set.
 func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 	id := cmp.Or(validText(r.MemberID), r.NewMemberID)
-	subscription, err := m.checkJoin(id, r)
-	if err != nil {
+	if err := m.checkJoin(id, r); err != nil {
 		return group.JoinResult{}, err
 	}
 	if r.MemberID == "" && r.InstanceID == nil && r.RequireMemberID {
 		return group.JoinResult{MemberID: id}, group.ErrMemberIDRequired
+	}
+	subscription, valid := parseSubscription(r.Protocols[0].Metadata)
+	if !valid {
+		return group.JoinResult{}, group.ErrInconsistentProtocol
 	}
 	before, err := m.admitClassic(id, r)
 	if err != nil {
@@ -52,24 +55,20 @@ func (m *Machine) Join(env Env, r group.JoinRequest) (group.JoinResult, error) {
 	return result, nil
 }
 
-func (m *Machine) checkJoin(id string, r group.JoinRequest) (classicSubscription, error) {
+func (m *Machine) checkJoin(id string, r group.JoinRequest) error {
 	if m.config.DisableUpgrade && m.config.DisableDowngrade {
-		return classicSubscription{}, group.ErrInconsistentProtocol
+		return group.ErrInconsistentProtocol
 	}
 	if err := m.checkCapacity(id); err != nil {
-		return classicSubscription{}, err
+		return err
 	}
 	if r.ProtocolType != ProtocolType || !slices.ContainsFunc(r.Protocols, m.isCommon) {
-		return classicSubscription{}, group.ErrInconsistentProtocol
+		return group.ErrInconsistentProtocol
 	}
 	if sizeOfProtocols(r.Protocols) > maxSubscriptionBytes {
-		return classicSubscription{}, group.ErrGroupMaxSize
+		return group.ErrGroupMaxSize
 	}
-	subscription, valid := parseSubscription(r.Protocols[0].Metadata)
-	if !valid {
-		return classicSubscription{}, group.ErrInconsistentProtocol
-	}
-	return subscription, nil
+	return nil
 }
 
 // isCommon reports whether all classic members offer a protocol.

@@ -3,6 +3,7 @@ package consumergroup
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"strings"
 	"testing"
 	"time"
@@ -146,6 +147,19 @@ func TestClassicMemberThatDoesNotRejoinIsRemoved(t *testing.T) {
 		r.wait(10 * time.Second)
 	}
 	r.expectMembers("x")
+}
+
+func TestMemberIDIsIssuedBeforeTheSubscriptionIsParsed(t *testing.T) {
+	r := settled(t)
+	request := group.JoinRequest{NewMemberID: "new", RequireMemberID: true, ProtocolType: ProtocolType, Protocols: []group.Protocol{{Name: "range"}}}
+	joined, err := r.m.Join(r.env, request)
+	if !errors.Is(r.finish(err), group.ErrMemberIDRequired) || joined.MemberID != "new" {
+		t.Fatalf("first join: %+v, %v", joined, err)
+	}
+	request.MemberID = joined.MemberID
+	if _, err = r.m.Join(r.env, request); !errors.Is(r.finish(err), group.ErrInconsistentProtocol) {
+		t.Errorf("second join without a subscription: %v", err)
+	}
 }
 
 func TestRefusedUpgrades(t *testing.T) {
