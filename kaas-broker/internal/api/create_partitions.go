@@ -91,7 +91,7 @@ func (h *Handlers) checkGrowth(conn *protocol.Conn, snapshot *catalog.Snapshot, 
 	case err != nil:
 		return 0, err
 	case wanted.Count == topic.Partitions:
-		return 0, refuse(kerr.InvalidPartitions, "the topic has %d partitions already", topic.Partitions)
+		return 0, refuse(kerr.InvalidPartitions, "Topic already has %d partition(s).", topic.Partitions) // scripts search for Kafka's text
 	case wanted.Count < topic.Partitions:
 		return 0, refuse(kerr.InvalidPartitions, "the topic has %d partitions; %d would be fewer", topic.Partitions, wanted.Count)
 	case wanted.Assignment == nil:

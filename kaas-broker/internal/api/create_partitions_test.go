@@ -69,7 +69,7 @@ func TestCreatePartitionsJudges(t *testing.T) {
 		says   string
 	}{
 		{"none", nil, nil, ""},
-		{"as many", []kmsg.CreatePartitionsRequestTopic{growTo("t", 3)}, []outcome{{"t", 37}}, "3 partitions already"},
+		{"as many", []kmsg.CreatePartitionsRequestTopic{growTo("t", 3)}, []outcome{{"t", 37}}, "Topic already has 3 partition"},
 		{"fewer", []kmsg.CreatePartitionsRequestTopic{growTo("t", 2)}, []outcome{{"t", 37}}, "fewer"},
 		{"zero", []kmsg.CreatePartitionsRequestTopic{growTo("t", 0)}, []outcome{{"t", 37}}, ""},
 		{"negative", []kmsg.CreatePartitionsRequestTopic{growTo("t", -1)}, []outcome{{"t", 37}}, ""},

@@ -131,7 +131,7 @@ func checkNewName(snapshot *catalog.Snapshot, name string) error {
 		return refuse(kerr.InvalidTopicException, "topic %s differs from the existing topic %s in dots and underscores only", name, other)
 	}
 	if _, exists := snapshot.ByName(name); exists {
-		return refuse(kerr.TopicAlreadyExists, "topic %s exists already", name)
+		return refuse(kerr.TopicAlreadyExists, "Topic '%s' already exists.", name) // scripts search for Kafka's text
 	}
 	return nil
 }

@@ -125,7 +125,7 @@ func TestCreateTopicsJudges(t *testing.T) {
 		{"path", wantTopic("../escape", 1, 1), kerr.InvalidTopicException, "character"},
 		{"letter outside ASCII", wantTopic("é", 1, 1), kerr.InvalidTopicException, "character"},
 		{"Kafka's metadata log", wantTopic("__cluster_metadata", 1, 1), kerr.TopicAuthorizationFailed, ""},
-		{"exists", wantTopic("old.topic", 1, 1), kerr.TopicAlreadyExists, "old.topic"},
+		{"exists", wantTopic("old.topic", 1, 1), kerr.TopicAlreadyExists, "Topic 'old.topic' already exists."},
 		{"exists comes first", wantTopic("old.topic", 0, 0, "nope", "1"), kerr.TopicAlreadyExists, ""},
 		{"collides", wantTopic("old_topic", 1, 1), kerr.InvalidTopicException, "old.topic"},
 		{"no partitions", wantTopic("t", 0, 1), kerr.InvalidPartitions, ""},

@@ -3,7 +3,8 @@ package api
 // DescribeProducers, key 61, v0 (KIP-664).
 //
 // Lists each producer in a partition's producer state, with its open transaction. The coordinator
-// epoch is -1 for a producer that has never used transactions.
+// epoch is -1 for a producer that has never used transactions. A producer without an open
+// transaction is listed until it has been idle for producer.id.expiration.ms.
 //
 // Deviations:
 //   - The last timestamp is the broker's time of the producer's last write (Kafka: the timestamp of
@@ -13,6 +14,7 @@ package api
 
 import (
 	"context"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -67,7 +69,12 @@ func (h *Handlers) producersOf(
 	if err := p.Confirm(ctx, r.Received); err != nil {
 		return err
 	}
+	// The log drops expired producers at its next checkpoint, which an idle partition never reaches.
+	expiredAt := time.Now().Add(-topic.Effective.ProducerExpiry).UnixMilli()
 	for _, known := range producers {
+		if known.LastSeen <= expiredAt && known.TransactionStart < 0 {
+			continue
+		}
 		row.ActiveProducers = append(row.ActiveProducers, kmsg.DescribeProducersResponseTopicPartitionActiveProducer{
 			ProducerID: known.ID, ProducerEpoch: int32(known.Epoch), LastSequence: known.LastSequence, LastTimestamp: known.LastSeen,
 			CoordinatorEpoch: known.CoordinatorEpoch, CurrentTxnStartOffset: known.TransactionStart,

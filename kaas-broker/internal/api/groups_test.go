@@ -238,6 +238,19 @@ func TestOffsetFetch(t *testing.T) {
 	expectCode(t, "v0", b.committed(0, "alone", "events", 1).ErrorCode, kerr.UnsupportedVersion)
 }
 
+func TestOffsetFetchListsFailedTopicsLast(t *testing.T) {
+	b := groupBench(t)
+	events, _ := b.catalog.Snapshot().ByName("events")
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Version = 10
+	request.Groups = []kmsg.OffsetFetchRequestGroup{{Group: "g", MemberEpoch: -1, Topics: []kmsg.OffsetFetchRequestGroupTopic{
+		{TopicID: [16]byte{7}, Partitions: []int32{0}}, {TopicID: events.ID, Partitions: []int32{0}},
+	}}}
+	topics := ask[*kmsg.OffsetFetchResponse](b, request).Groups[0].Topics
+	expectCode(t, "first", topics[0].Partitions[0].ErrorCode, nil)
+	expectCode(t, "last", topics[1].Partitions[0].ErrorCode, kerr.UnknownTopicID)
+}
+
 func TestOffsetFetchOfEverything(t *testing.T) {
 	b := groupBench(t)
 	expectCode(t, "commit", b.commit(commitOf(9, "alone", "events", 1, 42)), nil)

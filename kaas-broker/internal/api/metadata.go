@@ -14,6 +14,7 @@ package api
 //   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
 //     for a colliding name).
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
+//   - v0 lists an offline replica, as later versions do (Kafka: REPLICA_NOT_AVAILABLE).
 //   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
 //   - In v10 and v11, topics by id or without a name get INVALID_REQUEST as in Kafka, but the
 //     response still lists the brokers.

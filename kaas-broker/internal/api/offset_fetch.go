@@ -143,14 +143,15 @@ func (h *Handlers) allOffsets(
 	return topics, err
 }
 
-// someOffsets answers what is asked for, in that order.
+// someOffsets answers what is asked for. As in Kafka, topics that failed come last.
 func (h *Handlers) someOffsets(
 	ctx context.Context, conn *protocol.Conn, room *answerRoom, request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup,
 ) ([]kmsg.OffsetFetchResponseGroupTopic, error) {
 	snapshot, names := h.Catalog.Snapshot(), make([]string, len(wanted.Topics))
-	topics := rowsOf(wanted, func(t int) (err error) {
-		names[t], err = h.offsetTopic(conn, snapshot, auth.Describe, request.Version, wanted.Topics[t].Topic, wanted.Topics[t].TopicID)
-		return err
+	errs := make([]error, len(wanted.Topics))
+	topics := rowsOf(wanted, func(t int) error {
+		names[t], errs[t] = h.offsetTopic(conn, snapshot, auth.Describe, request.Version, wanted.Topics[t].Topic, wanted.Topics[t].TopicID)
+		return errs[t]
 	})
 	partitions := []offset.Partition{} // never nil, which would mean all
 	var rows []*kmsg.OffsetFetchResponseGroupTopicPartition
@@ -169,7 +170,15 @@ func (h *Handlers) someOffsets(
 	for i, f := range fetched {
 		*rows[i] = offsetRow(f)
 	}
-	return topics, nil
+	served, failed := topics[:0], []kmsg.OffsetFetchResponseGroupTopic(nil)
+	for t, topic := range topics {
+		if errs[t] == nil {
+			served = append(served, topic)
+		} else {
+			failed = append(failed, topic)
+		}
+	}
+	return append(served, failed...), nil
 }
 
 func offsetsRequest(request *kmsg.OffsetFetchRequest, wanted *kmsg.OffsetFetchRequestGroup, partitions []offset.Partition) coordinator.FetchRequest {
