@@ -14,6 +14,8 @@ WATCH   := $(CACHE)/clients/collector
 SOURCES := kaas-broker/tests/java
 KAFKAS  := $(CACHE)/kafka-tools
 KAFKA   := $(KAFKAS)/3.7.2
+APACHE  := $(CACHE)/apache
+ADAPTER := kaas-broker/tests/apache
 RELEASE := $(CACHE)/bin/release
 ROOT    := '$(CURDIR)'
 TIMED   := scripts/timed.sh
@@ -50,6 +52,10 @@ FEATURE_SEEDS ?= 1000
 BENCH ?=
 # Further arguments of go test in `make test-clients`, for example CLIENTS='-run TestKcat -v'.
 CLIENTS ?=
+# Which tests `make test-apache` runs: classes, methods, sample or failed; all unless set.
+TESTS ?=
+# How many of them run at a time. They mostly wait, so there are more than cores.
+WORKERS ?= $(if $(value TESTS),4,10)
 # Which of Apache's shell tools `make kafka-tools` runs, for example TOOL=kafka-topics; all unless set.
 TOOL ?=
 # HOST:PORT of an existing cluster for those tools, and a file with its client properties for TLS and SASL.
@@ -145,6 +151,12 @@ kafka-tools: kafka-jars build ## Runs Kafka's shell tools against bin/kaas or BO
 		KAFKA_HOME=$(ROOT)/$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
 		((status < 2)) || break; \
 	done; exit $$status
+
+.PHONY: test-apache
+test-apache: $(APACHE)/tests.txt build ## Runs Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
+	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
+	@$(TIMED) "Apache Kafka's tests" java @$(ADAPTER)/jvm.options -cp '$(APACHE)/classes:$(APACHE)/libraries/*' rs.kaas.apache.runner.Suite \
+		$(ADAPTER) $(ROOT)/$(APACHE) $(ROOT)/bin/kaas $(WORKERS) '$(value TESTS)'
 
 .PHONY: test-simulation
 test-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
@@ -452,6 +464,15 @@ $(JAVA)/.complete: $(SOURCES)/pom.xml $(wildcard $(SOURCES)/src/main/java/rs/kaa
 	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
 	mvn -q -B -f $< -Dinto=$(ROOT)/$(JAVA) compile dependency:copy-dependencies
 	touch $@
+
+$(APACHE)/libraries/.complete: $(ADAPTER)/pom.xml
+	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven
+	rm -rf $(@D)
+	mvn -q -B -f $< -Dinto=$(ROOT)/$(APACHE) dependency:copy-dependencies
+	touch $@
+
+$(APACHE)/tests.txt: $(APACHE)/libraries/.complete $(ADAPTER)/build.sh $(shell find $(ADAPTER)/src $(ADAPTER)/resources -type f)
+	$(ADAPTER)/build.sh $(APACHE)
 
 $(WATCH): $(wildcard tools/collector/*)
 	@scripts/dependencies.sh go=golang

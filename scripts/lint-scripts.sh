@@ -24,7 +24,7 @@ while IFS= read -rd '' file; do
   elif [[ $file == rigs/*.py || $file == tools/*.py ]]; then
     python+=("$file")
   fi
-done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs tools/docs)
+done < <(git ls-files -z --cached --others --exclude-standard scripts .ci deploy rigs tools/docs kaas-broker/tests/apache)
 
 status=0
 shellcheck --external-sources --source-path SCRIPTDIR "${shell[@]}" || status=1

@@ -37,6 +37,7 @@ jobs:
           - stages: static
           - stages: simulation
           - stages: clients
+          - stages: apache
           - stages: cluster
           - stages: kubernetes
           - stages: install packaged

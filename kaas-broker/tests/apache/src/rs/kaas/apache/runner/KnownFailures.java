@@ -1,0 +1,49 @@
+package rs.kaas.apache.runner;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/** The file known-failures.txt, whose first lines describe its format. */
+final class KnownFailures {
+    /** The kind of the tests that may pass or fail, and are never counted as passed. */
+    static final String UNSTABLE = "unstable";
+
+    private static final Pattern HEADING = Pattern.compile("(internals|feature|difference|" + UNSTABLE + "): .+");
+
+    private final Map<TestPattern, String> kinds = new LinkedHashMap<>();
+
+    KnownFailures(Path file, List<String> allTests) throws IOException {
+        String kind = null;
+        for (String line : Files.readAllLines(file)) {
+            Matcher heading = HEADING.matcher(line);
+            if (line.isBlank() || line.startsWith("#")) {
+                continue;
+            } else if (heading.matches()) {
+                kind = heading.group(1);
+            } else if (kind != null && line.startsWith(" ")) {
+                kinds.put(TestPattern.parse(line.strip()).requireIn(allTests), kind);
+            } else {
+                throw new IllegalArgumentException(file + ": neither a reason nor a test: " + line);
+            }
+        }
+    }
+
+    Optional<String> kind(String test) {
+        return kinds.entrySet().stream().filter(entry -> entry.getKey().matches(test)).map(Map.Entry::getValue).findFirst();
+    }
+
+    boolean expects(Result result) {
+        return switch (result.outcome()) {
+            case PASSED -> kind(result.test()).map(UNSTABLE::equals).orElse(true);
+            case FAILED -> kind(result.test()).isPresent();
+            case IGNORED -> true;
+        };
+    }
+}

@@ -1,0 +1,168 @@
+package rs.kaas.apache.runner;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Random;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.apache.kafka.common.utils.Utils;
+import rs.kaas.apache.runner.Result.Outcome;
+
+/** Distributes the chosen tests among workers, and compares the results with known-failures.txt. */
+public final class Suite {
+    /** More failures than this are not explained by a busy machine. */
+    private static final int REPEAT_LIMIT = 30;
+
+    private final Path sources;
+    private final Path built;
+    private final List<String> workerCommand;
+    private final List<Job> catalog;
+    private final List<String> allTests;
+    private final KnownFailures known;
+    private final Map<String, Result> results = new TreeMap<>();
+    private final Set<String> repeated = new TreeSet<>();
+
+    private Suite(Path sources, Path built, String kaas) throws IOException {
+        this.sources = sources;
+        this.built = built;
+        workerCommand = List.of(sources.resolve("worker.sh").toString(), built.toString(), kaas);
+        catalog = Files.readAllLines(built.resolve("tests.txt")).stream().map(Job::parse).toList();
+        allTests = catalog.stream().flatMap(job -> job.tests().stream()).toList();
+        known = new KnownFailures(sources.resolve("known-failures.txt"), allTests);
+    }
+
+    /** The arguments are the adapter's directory, that of build.sh, kaas, the number of workers, and the tests. */
+    public static void main(String[] arguments) throws IOException, InterruptedException, ExecutionException {
+        Suite suite;
+        List<Job> jobs;
+        int workers = Integer.parseInt(arguments[3]);
+        try {
+            suite = new Suite(Path.of(arguments[0]), Path.of(arguments[1]), arguments[2]);
+            jobs = suite.select(arguments[4]);
+        } catch (IllegalArgumentException e) {
+            System.err.println(e.getMessage());
+            System.exit(2);
+            return;
+        }
+        Utils.delete(suite.built.resolve("logs").toFile());
+        Files.writeString(suite.resultsFile(), "");
+        Runtime.getRuntime().addShutdownHook(new Thread(() -> ProcessHandle.current().children().forEach(ProcessHandle::destroyForcibly)));
+        suite.run(jobs, workers);
+        suite.repeatFailures();
+        System.exit(suite.summarize() ? 0 : 1);
+    }
+
+    private Path resultsFile() {
+        return built.resolve("results.tsv");
+    }
+
+    private List<Job> select(String choice) throws IOException {
+        Stream<String> words = switch (choice.strip()) {
+            case "" -> Stream.of("*");
+            case "sample" -> Files.readAllLines(sources.resolve("sample.txt")).stream().filter(line -> !line.isBlank() && !line.startsWith("#"));
+            case "failed" -> Files.readAllLines(resultsFile()).stream().map(Result::parse)
+                .filter(result -> !known.expects(result)).map(Result::test);
+            default -> Stream.of(choice.strip().split("\\s+"));
+        };
+        List<TestPattern> patterns = words.map(word -> TestPattern.parse(word).requireIn(allTests)).toList();
+        return Job.select(catalog, test -> patterns.stream().anyMatch(pattern -> pattern.matches(test)));
+    }
+
+    private void run(List<Job> jobs, int workers) throws InterruptedException, ExecutionException {
+        System.out.printf("running %d methods in %d JVMs%n", jobs.stream().mapToInt(job -> job.methods().size()).sum(), workers);
+        // A fixed shuffle mixes tests that compute with tests that wait.
+        List<Job> order = new ArrayList<>(jobs);
+        Collections.shuffle(order, new Random(0));
+        Queue<Job> queue = new ConcurrentLinkedQueue<>(order);
+        Callable<Void> drain = () -> {
+            try (WorkerProcess worker = new WorkerProcess(workerCommand)) {
+                for (Job job; (job = queue.poll()) != null;) {
+                    worker.run(job, this::record);
+                    deleteLogsUnlessFailed(job);
+                }
+            }
+            return null;
+        };
+        ExecutorService threads = Executors.newFixedThreadPool(workers);
+        try {
+            for (Future<Void> worker : threads.invokeAll(Collections.nCopies(workers, drain))) {
+                worker.get();
+            }
+        } finally {
+            threads.shutdown();
+        }
+    }
+
+    /** Many of Kafka's tests have wall-clock limits, which they can miss beside the other workers. */
+    private void repeatFailures() throws InterruptedException, ExecutionException {
+        List<String> failed = results.values().stream()
+            .filter(result -> result.outcome() == Outcome.FAILED && !known.expects(result)).map(Result::test).toList();
+        if (failed.isEmpty() || failed.size() > REPEAT_LIMIT) {
+            return;
+        }
+        failed.forEach(results::remove);
+        repeated.addAll(failed);
+        run(Job.select(catalog, failed::contains), 2);
+    }
+
+    private synchronized void record(Result result) {
+        // Overloads share a name, and a failure of either counts.
+        results.merge(result.test(), result, (earlier, later) -> earlier.outcome() == Outcome.FAILED ? earlier : later);
+        try {
+            Files.writeString(resultsFile(), result.line() + "\n", StandardOpenOption.APPEND);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        if (!known.expects(result)) {
+            System.out.println(result.line());
+        }
+        if (results.size() % 100 == 0) {
+            System.out.println(results.size() + " methods done");
+        }
+    }
+
+    private synchronized void deleteLogsUnlessFailed(Job job) throws IOException {
+        if (job.tests().stream().noneMatch(test -> repeated.contains(test) || results.get(test).outcome() == Outcome.FAILED)) {
+            Utils.delete(built.resolve("logs").resolve(job.name()).toFile());
+        }
+    }
+
+    /** Prints the counts, and reports whether every result was expected. */
+    private boolean summarize() {
+        results.values().stream().collect(Collectors.groupingBy(this::verdict, TreeMap::new, Collectors.counting()))
+            .forEach((verdict, count) -> System.out.printf("%5d  %s%n", count, verdict));
+        List<Result> unexpected = results.values().stream().filter(result -> !known.expects(result)).toList();
+        repeated.stream().filter(test -> known.expects(results.get(test)))
+            .forEach(test -> System.out.println("passed only at the second attempt: " + test));
+        unexpected.forEach(result -> System.out.println(verdict(result) + ": " + result.test()));
+        System.out.println("results.tsv and the logs of failed tests are in " + built);
+        return unexpected.isEmpty();
+    }
+
+    private String verdict(Result result) {
+        if (result.outcome() == Outcome.IGNORED) {
+            return "not counted: " + result.detail();
+        }
+        if (!known.expects(result)) {
+            return result.outcome() == Outcome.PASSED ? "PASSED, but listed in known-failures.txt" : "FAILED";
+        }
+        return known.kind(result.test()).map(kind -> "known failure: " + kind).orElse("passed");
+    }
+}
