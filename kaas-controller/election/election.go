@@ -2,9 +2,7 @@ package election
 
 import (
 	"context"
-	"errors"
 	"fmt"
-	"io/fs"
 	"strings"
 	"sync"
 	"time"
@@ -13,7 +11,6 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Options are what an election needs to know. Without a comment that says otherwise, all must be
@@ -70,7 +67,7 @@ type Election struct {
 	options Options
 	calls   *calls
 	self    sign // of this broker
-	signs   vfs.Dir
+	signs   *clusterdir.Subdir
 	vain    int // terms in a row that were given up soon; only attempt uses it
 
 	mu         sync.Mutex
@@ -133,13 +130,7 @@ func (e *Election) Run(ctx context.Context) error {
 
 // open opens the directory of signs, and makes it if this broker is the first.
 func (e *Election) open(ctx context.Context) error {
-	root := e.options.Dir.Root()
-	signs, err := limit(ctx, e.calls, patienceAtStart, func() (vfs.Dir, error) {
-		if err := root.Mkdir(signsName); err != nil && !errors.Is(err, fs.ErrExist) {
-			return nil, err
-		}
-		return root.OpenDir(signsName)
-	})
+	signs, err := limit(ctx, e.calls, patienceAtStart, func() (*clusterdir.Subdir, error) { return e.options.Dir.OpenSubdir(signsName) })
 	e.signs = signs
 	return err
 }

@@ -7,13 +7,14 @@ import (
 	"io/fs"
 	"strings"
 
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // pulse renews one sign. One goroutine uses it.
 type pulse struct {
 	calls *calls
-	dir   vfs.Dir
+	dir   *clusterdir.Subdir
 	sign  sign
 	// known: the sign's name is what sign says. Not so before the first beat, and after one of
 	// unknown fate.
@@ -37,10 +38,10 @@ func (p *pulse) beat(ctx context.Context, detail string) error {
 	to, owner := p.sign.name(), p.sign.owner()
 	err := fs.ErrNotExist
 	if known {
-		err = p.calls.run(ctx, silence, func() error { return p.dir.Rename(from, to) })
+		err = p.call(ctx, func(dir vfs.Dir) error { return dir.Rename(from, to) })
 	}
 	if errors.Is(err, fs.ErrNotExist) {
-		err = p.calls.run(ctx, silence, func() error { return showAnew(p.dir, owner, to) })
+		err = p.call(ctx, func(dir vfs.Dir) error { return showAnew(dir, owner, to) })
 	}
 	if err != nil {
 		return fmt.Errorf("renew the heartbeat file: %w", err)
@@ -53,13 +54,17 @@ func (p *pulse) beat(ctx context.Context, detail string) error {
 // while.
 func (p *pulse) remove(ctx context.Context) error {
 	owner := p.sign.owner()
-	err := p.calls.run(context.WithoutCancel(ctx), silence, func() error {
-		return removeSigns(p.dir, func(s sign) bool { return s.owner() == owner })
+	err := p.call(context.WithoutCancel(ctx), func(dir vfs.Dir) error {
+		return removeSigns(dir, func(s sign) bool { return s.owner() == owner })
 	})
 	if err != nil {
 		return fmt.Errorf("remove a heartbeat file: %w", err)
 	}
 	return nil
+}
+
+func (p *pulse) call(ctx context.Context, work func(vfs.Dir) error) error {
+	return p.calls.run(ctx, silence, func() error { return p.dir.Do(work) })
 }
 
 // showAnew makes an owner's sign where it is not known under which name it is, or whether it is

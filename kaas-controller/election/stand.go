@@ -9,6 +9,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -96,7 +97,9 @@ func (e *Election) clean(ctx context.Context, v view) {
 		if s.controller && !holds || !s.controller && s.node != e.options.Node {
 			continue
 		}
-		err := e.calls.run(ctx, lookLimit, func() error { return e.signs.Rmdir(s.name()) })
+		err := e.calls.run(ctx, lookLimit, func() error {
+			return e.signs.Do(func(dir vfs.Dir) error { return dir.Rmdir(s.name()) })
+		})
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
 			e.options.Logger.Debug().Err(err).Msg("an old heartbeat file could not be removed")
 		}

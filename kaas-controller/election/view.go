@@ -22,9 +22,13 @@ type view struct {
 
 // read lists the signs and the claims: two calls, however many brokers there are. The claims come
 // last, because a new claim is what must not be overlooked.
-func read(cluster *clusterdir.Dir, signs vfs.Dir) (view, error) {
+func read(cluster *clusterdir.Dir, signs *clusterdir.Subdir) (view, error) {
 	v := view{began: time.Now(), brokers: map[int32]sign{}}
-	entries, err := signs.List()
+	var entries []vfs.Entry
+	err := signs.Do(func(dir vfs.Dir) (err error) {
+		entries, err = dir.List()
+		return err
+	})
 	if err != nil {
 		return view{}, fmt.Errorf("read the heartbeat files: %w", err)
 	}

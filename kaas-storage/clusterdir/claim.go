@@ -29,7 +29,10 @@ type claim struct {
 // identity? No: the claim is held by a handle, and a directory of the same name made later is not
 // the same one.
 func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
-	taken, err := takeClaim(ctx, d.root, d.removeClaim)
+	d.mutex.Lock()
+	least := d.unseen
+	d.mutex.Unlock()
+	taken, err := takeClaim(ctx, d.root, least, d.removeClaim)
 	if err != nil {
 		return 0, err
 	}
@@ -38,15 +41,15 @@ func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
 	if d.claim != nil {
 		_ = d.claim.held.Close()
 	}
-	d.claim = taken
+	d.claim, d.unseen = taken, max(d.unseen, int64(taken.epoch)+1)
 	return taken.epoch, nil
 }
 
 // claimRemover is storage.RemoveClaim, or a variant of it.
 type claimRemover func(dir vfs.Dir, name string) error
 
-func takeClaim(ctx context.Context, dir vfs.Dir, remove claimRemover) (*claim, error) {
-	names := numbers{dir: dir, format: claimFormat}
+func takeClaim(ctx context.Context, dir vfs.Dir, least int64, remove claimRemover) (*claim, error) {
+	names := numbers{dir: dir, format: claimFormat, least: least}
 	epoch, err := names.takeNext()
 	if err != nil {
 		return nil, fmt.Errorf("claim cluster directory: %w", err)
@@ -122,7 +125,25 @@ func (d *Dir) Claimed() (storage.Epoch, bool, error) {
 	if len(l.taken) == 0 {
 		return 0, false, nil
 	}
-	return storage.Epoch(l.taken[len(l.taken)-1]), true, nil
+	highest := l.taken[len(l.taken)-1]
+	d.mutex.Lock()
+	defer d.mutex.Unlock()
+	d.unseen = max(d.unseen, highest+1)
+	return storage.Epoch(highest), true, nil
+}
+
+// CheckNoSuccessor returns nil if the directory still has this cluster's id, and shows no epoch above
+// the given one. A claim of that epoch that is gone was then removed by another program, not by a
+// broker. The error is ErrFenced if there is a higher epoch.
+func (d *Dir) CheckNoSuccessor(epoch storage.Epoch) error {
+	highest, err := numbers{dir: d.root, format: claimFormat}.highest()
+	if err != nil {
+		return fmt.Errorf("look for claims: %w", err)
+	}
+	if highest > int64(epoch) {
+		return ErrFenced
+	}
+	return d.checkIdentity()
 }
 
 // CheckClaim returns nil while the claim exists, ErrFenced once another process has removed it. Any

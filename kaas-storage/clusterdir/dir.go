@@ -1,6 +1,7 @@
 package clusterdir
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"sync"
@@ -44,9 +45,9 @@ type Dir struct {
 	root         vfs.Dir
 	unguarded    vfs.Dir // the same handle as root
 	allowUnsafe  bool
-	floor        numbers
-	producers    numbers
-	incarnations numbers
+	floor        counter
+	producers    counter
+	incarnations counter
 	clusterID    string
 	interval     time.Duration
 	logger       zerolog.Logger
@@ -55,6 +56,8 @@ type Dir struct {
 
 	mutex sync.Mutex
 	claim *claim // nil until Claim succeeds
+	// unseen is above every claim that this process has seen, whose name may have been removed since.
+	unseen int64
 }
 
 // Open opens the cluster directory in fs, making it when it does not exist. The cluster id is made
@@ -90,23 +93,20 @@ func (d *Dir) open(ctx context.Context, o Options) error {
 	if d.clusterID, err = clusterIdentity(ctx, d.root, o); err != nil {
 		return err
 	}
-	if d.floor.dir, err = openMade(d.fs, join(o.Path, floorName)); err != nil {
+	d.unguarded, d.root = d.root, vfs.Guard(d.root, d.CheckMounted)
+	if d.floor.dir, err = d.OpenSubdir(floorName); err != nil {
 		return err
 	}
 	d.floor.format = epochFormat
-	if d.producers.dir, err = openMade(d.fs, join(o.Path, producerName)); err != nil {
+	if d.producers.dir, err = d.OpenSubdir(producerName); err != nil {
 		return err
 	}
 	d.producers.format, d.producers.resume = blockFormat, d.resumeLost(producerName)
-	if d.incarnations.dir, err = openMade(d.fs, join(o.Path, incarnationName)); err != nil {
+	if d.incarnations.dir, err = d.OpenSubdir(incarnationName); err != nil {
 		return err
 	}
 	d.incarnations.format, d.incarnations.resume = incarnationFormat, d.resumeLost(incarnationName)
-	d.unguarded = d.root
-	for _, dir := range []*vfs.Dir{&d.root, &d.floor.dir, &d.producers.dir, &d.incarnations.dir} {
-		*dir = vfs.Guard(*dir, d.CheckMounted)
-	}
-	return nil
+	return d.root.Sync()
 }
 
 // CheckMounted returns nil while the cluster directory can be reached, vfs.ErrMountLost if its
@@ -131,13 +131,13 @@ func (d *Dir) Close() error {
 		first = d.claim.held.Close()
 		d.claim = nil
 	}
-	for _, dir := range []vfs.Dir{d.incarnations.dir, d.producers.dir, d.floor.dir, d.root} {
-		if dir == nil {
-			continue
+	for _, dir := range []*Subdir{d.incarnations.dir, d.producers.dir, d.floor.dir} {
+		if dir != nil {
+			first = cmp.Or(first, dir.Close())
 		}
-		if err := dir.Close(); err != nil && first == nil {
-			first = err
-		}
+	}
+	if d.root != nil {
+		first = cmp.Or(first, d.root.Close())
 	}
 	return first
 }

@@ -34,8 +34,8 @@ func (d *Dir) RaiseEpochFloor(epoch storage.Epoch) error {
 }
 
 // tidy trims, and only logs when it cannot: leftovers harm nobody.
-func (d *Dir) tidy(n numbers, durable int64) {
-	if err := n.trim(durable); err != nil {
-		d.logger.Debug().Err(err).Str("dir", n.dir.Path()).Msg("old numbers could not be removed")
+func (d *Dir) tidy(c counter, durable int64) {
+	if err := c.do(func(n numbers) error { return n.trim(durable) }); err != nil {
+		d.logger.Debug().Err(err).Str("dir", c.dir.name).Msg("old numbers could not be removed")
 	}
 }

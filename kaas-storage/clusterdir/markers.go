@@ -42,17 +42,20 @@ func (f numberFormat) parseMarker(name string) (int64, bool) {
 }
 
 // mark creates the marker of a number that has been taken. The number counts without it, so a
-// failure, as on a full volume, is ignored.
+// failure, as on a full volume, is ignored. If the marker existed, another process has taken the
+// number, and its directory was removed.
 //
 // Atomic? The creation is. Idempotent? Yes. One writer? Any number. Name as identity? The name is
 // the number.
-func (n numbers) mark(number int64) {
+func (n numbers) mark(number int64) (existed bool) {
 	if n.format.claims {
-		return
+		return false
 	}
-	if file, err := n.dir.Create(n.format.name(number) + markerSuffix); err == nil {
+	file, err := n.dir.Create(n.format.name(number) + markerSuffix)
+	if err == nil {
 		_ = file.Close()
 	}
+	return errors.Is(err, fs.ErrExist)
 }
 
 // markIntact prepares the counters of a directory that has no cluster id yet. It needs no sync:

@@ -171,7 +171,7 @@ func (m *move) revert(ctx context.Context) error {
 
 // withClaim claims root and runs work, which calls check before each change.
 func (m *move) withClaim(ctx context.Context, root vfs.Dir, work func(check func() error) error) error {
-	own, err := takeClaim(ctx, root, storage.RemoveClaim)
+	own, err := takeClaim(ctx, root, 0, storage.RemoveClaim)
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func takeClaimsBelow(ctx context.Context, root vfs.Dir) error {
 			if highest < 0 {
 				return takeClaimsBelow(ctx, dir)
 			}
-			taken, err := takeClaim(ctx, dir, storage.RemoveClaim)
+			taken, err := takeClaim(ctx, dir, 0, storage.RemoveClaim)
 			if err != nil {
 				return err
 			}

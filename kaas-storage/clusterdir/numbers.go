@@ -57,6 +57,7 @@ const keepBelow = 4
 type numbers struct {
 	dir    vfs.Dir
 	format numberFormat
+	least  int64 // takeNext takes no lower number
 	// resume returns the next number of a counter that has lost its directories. nil: the markers
 	// are complete.
 	resume func(highest int64) int64
@@ -104,7 +105,7 @@ func (n numbers) takeNext() (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		number := l.highest() + 1
+		number := max(l.highest()+1, n.least)
 		if n.resume != nil && len(l.taken) == 0 && !l.intact {
 			number = n.resume(l.highest())
 		}
@@ -123,10 +124,9 @@ func (n numbers) takeNext() (int64, error) {
 		if err != nil {
 			return 0, err
 		}
-		if seen > number {
+		if seen > number || n.mark(number) {
 			continue
 		}
-		n.mark(number)
 		if err := n.dir.Sync(); err != nil {
 			return 0, fmt.Errorf("sync a taken number: %w", err)
 		}
