@@ -95,7 +95,7 @@ func (p *Partition) startCheckpointLocked() {
 //
 //  1. freeze the state at the log end;
 //  2. wait until everything below it is synced and checked: a recovery point beyond that would hide
-//     a torn tail from the scan;
+//     a torn tail from the scan; then see that its files still exist;
 //  3. write and sync the index entries below it: a taker does not look at the log below the point
 //     again;
 //  4. write the manifest under one's own epoch, synced with its name;
@@ -109,10 +109,14 @@ func (p *Partition) checkpoint(ctx context.Context, change func(*manifest)) erro
 	if err := p.committer.syncTo(ctx, state.end); err != nil {
 		return err
 	}
+	if err := p.checkFiles(ctx, state); err != nil {
+		return err
+	}
 	return p.persistOrFail(state, change)
 }
 
-func (p *Partition) persist(state frozen, change func(*manifest)) error {
+// withDeadline makes file calls with a permit of the volume. One that hangs ends the leadership.
+func (p *Partition) withDeadline(calls func(*watchdog) error) error {
 	watch := newWatchdog(p.engine.options.IODeadline, func() {
 		p.fail(fmt.Errorf("checkpoint of %s: %w", p.label, ErrStalled))
 	})
@@ -121,6 +125,10 @@ func (p *Partition) persist(state frozen, change func(*manifest)) error {
 		return err
 	}
 	defer p.volume.leave()
+	return calls(watch)
+}
+
+func (p *Partition) persist(watch *watchdog, state frozen, change func(*manifest)) error {
 	if err := p.persistIndexes(watch, state); err != nil {
 		return err
 	}

@@ -226,9 +226,13 @@ func (c *committer) dropInFlightLocked(count int) {
 
 // fail ends every commit in flight, and the leadership unless the partition can be suspended.
 func (c *committer) fail(err error) {
-	if !c.p.suspend(err) {
-		c.p.fail(c.p.claim.explain(err))
+	if c.p.suspend(err) {
+		return
 	}
+	if err = c.p.claim.explain(err); isGone(err) {
+		c.p.noteRemovalInCommit()
+	}
+	c.p.fail(err)
 }
 
 // syncSoonLocked asks for a sync of what is written, and does not wait for it.

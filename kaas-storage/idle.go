@@ -98,6 +98,7 @@ func (p *Partition) housekeep(keepOpen, retain bool) {
 		p.tidying = true
 		p.work.Go(func() { p.closeIdle(quiet, directory) })
 	}
+	p.checkActiveIfDueLocked(idle)
 	p.tier.startIfDueLocked()
 	if retain && !p.retaining {
 		p.retaining = true

@@ -95,6 +95,7 @@ type dirtyBytes struct {
 	limit        int64
 	segments     int64     // that were begun
 	last         time.Time // of the last append
+	verified     time.Time // see checkActiveIfDueLocked
 	retryAt      time.Time // of a checkpoint that has found no space
 	checkpointed bool      // a checkpoint is under way
 }

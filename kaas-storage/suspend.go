@@ -122,7 +122,7 @@ func (v *Volume) resume(partitions []*Partition) {
 func (p *Partition) persistOrFail(state frozen, change func(*manifest)) error {
 	var fatal error
 	err := p.volume.RetryWhenFull(func() error {
-		err := p.persist(state, change)
+		err := p.withDeadline(func(watch *watchdog) error { return p.persist(watch, state, change) })
 		if isFull(err) && errors.Is(err, vfs.ErrNotReplaced) {
 			return err
 		}

@@ -1,0 +1,205 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// ErrSegmentRestored ends a leadership whose open segment another program has removed. The leader
+// has written the file again, so the next takeover finds its records.
+var ErrSegmentRestored = errors.New("the file was removed while it was in use, and has been restored")
+
+// removalCheckInterval bounds how long a partition that is never idle, and so has few checkpoints,
+// appends to a removed file.
+const removalCheckInterval = time.Minute
+
+// checkFiles looks for files below the frozen log end that another program has removed. Writes and
+// syncs of a removed file succeed, so no commit notices. The caller holds maintenance.
+func (p *Partition) checkFiles(ctx context.Context, state frozen) error {
+	var removed []*segment
+	var first *fileHandle
+	err := p.withDeadline(func(*watchdog) (err error) {
+		removed, first, err = p.findRemoved(state)
+		return err
+	})
+	if err == nil && first != nil {
+		damage := &CorruptionError{Dir: p.dir.Path(), File: first.name.String(), Offset: -1, Cause: "the file was removed"}
+		if slices.ContainsFunc(removed, func(s *segment) bool { return p.grows(s) || s.log.opened.Load() }) {
+			err = p.restoreRemoved(ctx, removed, damage)
+		} else {
+			_ = p.failedRead(damage) // records it; appends do not need the file
+		}
+	}
+	if err != nil {
+		p.fail(err)
+	}
+	return err
+}
+
+// findRemoved returns the segments without a log file, and the first missing file that a takeover
+// needs. It can do without offset and time indexes.
+func (p *Partition) findRemoved(state frozen) (removed []*segment, first *fileHandle, _ error) {
+	if len(state.segments) == 0 {
+		return nil, nil, nil
+	}
+	names, err := listPartition(p.dir)
+	if errors.Is(err, ErrDeleted) {
+		return nil, nil, p.claim.check()
+	} else if err != nil {
+		return nil, nil, err
+	}
+	for _, s := range slices.Backward(state.segments) {
+		switch {
+		case s.base >= state.end:
+		case !names.has(s.log.name) && s.log.isRemoved():
+			removed, first = append(removed, s), &s.log
+		case removed == nil && s.aborted.count() > 0 && !names.has(s.transactions.name) && s.transactions.isRemoved():
+			first = &s.transactions
+		}
+	}
+	if first == nil {
+		return nil, nil, nil
+	}
+	return removed, first, p.claim.check() // a new leader removes files too
+}
+
+// isRemoved opens the file, because a listing or a stat may come from a cache.
+func (h *fileHandle) isRemoved() bool {
+	if h.missing() {
+		return false
+	}
+	file, err := h.dir.Open(h.name.String())
+	if err == nil {
+		_ = file.Close()
+	}
+	return isGone(err)
+}
+
+// restoreRemoved stops appends, and copies back the segments that are still open. It returns why
+// the leadership ends: its handles still refer to the removed files.
+func (p *Partition) restoreRemoved(ctx context.Context, removed []*segment, damage *CorruptionError) error {
+	if err := p.pauseAndSync(context.WithoutCancel(ctx)); err != nil {
+		return err
+	}
+	return p.withDeadline(func(watch *watchdog) error {
+		failed := p.recordSyncedEnd()
+		for _, s := range removed {
+			failed = errors.Join(failed, p.restoreSegment(watch, s))
+		}
+		if err := p.claim.check(); err != nil {
+			return err
+		}
+		if failed != nil {
+			return fmt.Errorf("%w, and cannot be restored: %s", damage, failed.Error())
+		}
+		return &StorageError{Op: "check segment", Path: damage.Dir + "/" + damage.File, Err: ErrSegmentRestored}
+	})
+}
+
+func (p *Partition) pauseAndSync(ctx context.Context) error {
+	p.mu.Lock()
+	p.paused = true
+	p.mu.Unlock()
+	return p.committer.syncTo(ctx, p.logEnd.Load())
+}
+
+// restoreSegment copies a removed log file from its open handle. The copy is named like an
+// unfinished manifest, which the next leader of any release removes.
+//
+// Atomic? Yes, a rename. Repeatable? No: after a crash the next takeover reports the loss. Other
+// writers? None write this name. Name again? Yes, for the same bytes; if a later leader has dropped
+// the file, a late copy is garbage.
+func (p *Partition) restoreSegment(watch *watchdog, s *segment) error {
+	source, err := s.log.acquire()
+	if err != nil {
+		return err
+	}
+	defer s.log.release()
+	size := s.committed.Load()
+	if !p.volume.spare(size, p.essential) {
+		return ErrStorageFull
+	}
+	name := fmt.Sprintf(".%s.%d.tmp", manifestName(p.claim.epoch), s.base)
+	target, err := p.dir.Create(name)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(copySynced(watch, target, source, size), target.Close()); err != nil {
+		return errors.Join(err, p.dir.Remove(name))
+	}
+	if err := p.dir.Rename(name, s.log.name.String()); err != nil {
+		return err
+	}
+	return p.dir.Sync()
+}
+
+// copySynced syncs in pieces, so that no single call of a large copy reaches the deadline.
+func copySynced(watch *watchdog, target, source vfs.File, size int64) error {
+	for at := int64(0); at < size; at += checkpointBytes {
+		watch.begin()
+		piece := min(size-at, checkpointBytes)
+		if _, err := io.CopyN(io.NewOffsetWriter(target, at), io.NewSectionReader(source, at, piece), piece); err != nil {
+			return err
+		}
+		if err := target.Sync(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// recordSyncedEnd stores how far the log was durable. Without that, the next leader would take a
+// missing tail for a crash, and reuse its offsets. The caller holds maintenance. The four questions
+// are answered at manifest.write.
+func (p *Partition) recordSyncedEnd() error {
+	m := *p.manifest
+	p.mu.Lock()
+	m.Synced = p.committer.synced
+	ended := p.err
+	p.mu.Unlock()
+	if ended != nil {
+		return ended
+	}
+	_, err := m.write(p.dir)
+	return err
+}
+
+// noteRemovalInCommit is for a commit that has found its segment gone. It does not wait for
+// maintenance, whose holder may be waiting for this commit.
+func (p *Partition) noteRemovalInCommit() {
+	select {
+	case p.maintenance <- struct{}{}:
+		defer p.unlockMaintenance()
+		_ = p.withDeadline(func(*watchdog) error { return p.recordSyncedEnd() }) // the commit's error is reported
+	default:
+	}
+}
+
+// checkActiveIfDueLocked starts a checkpoint if the segment that takes appends has been removed.
+func (p *Partition) checkActiveIfDueLocked(idle bool) {
+	if idle || p.dirty.verified.IsZero() {
+		p.dirty.verified = time.Now()
+	}
+	if time.Since(p.dirty.verified) < removalCheckInterval || p.active == nil {
+		return
+	}
+	p.dirty.verified = time.Now()
+	log := &p.active.log
+	p.work.Go(func() {
+		if p.enterVolume() != nil {
+			return
+		}
+		defer p.volume.leave()
+		if log.isRemoved() {
+			p.mu.Lock()
+			defer p.mu.Unlock()
+			p.startCheckpointLocked()
+		}
+	})
+}
