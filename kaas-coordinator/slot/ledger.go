@@ -1,14 +1,16 @@
 package slot
 
-// ledger knows, for each live key, where it was last written. The values stay in the log.
+// ledger has the last record of each live key. It keeps the values, so that trimming can replace a
+// log that has been damaged since the replay.
 type ledger struct {
 	keys  map[Key]place
 	bytes int64 // of the records that are live
 	log   int64 // of all batches from the log start on
 }
 
-// place is where a key was last written.
+// place is where a key was last written, and what.
 type place struct {
+	value  []byte // overwritten by the next one
 	offset int64
 	bytes  int32
 }
@@ -36,15 +38,24 @@ func (l *ledger) record(r Record, offset int64) {
 		delete(l.keys, r.Key)
 		return
 	}
-	after := place{offset: offset, bytes: recordBytes(r)}
+	after := place{value: append(before.value[:0], r.Value...), offset: offset, bytes: recordBytes(r)}
 	l.keys[r.Key] = after
 	l.bytes += int64(after.bytes)
 }
 
-// isLast reports whether the key was last written at offset.
-func (l *ledger) isLast(key Key, offset int64) bool {
-	at, live := l.keys[key]
-	return live && at.offset == offset
+// written is a key with the offset of its last record.
+type written struct {
+	key    Key
+	offset int64
+}
+
+// all returns the live keys in no order.
+func (l *ledger) all() []written {
+	all := make([]written, 0, len(l.keys))
+	for key, at := range l.keys {
+		all = append(all, written{key, at.offset})
+	}
+	return all
 }
 
 // trimFactor is how many times the live state the log may be.

@@ -1,11 +1,11 @@
 package slot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-
-	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"slices"
 )
 
 // noteGrowthLocked wakes trimming when the log is worth it.
@@ -45,24 +45,20 @@ func (s *Slot) trimIfGrown(ctx context.Context) error {
 	return s.Trim(ctx)
 }
 
-// Trim appends again, from the log's front, what is still live, and then removes the front. It runs
+// Trim appends again, from memory, what is still live, and then removes the log's front. It runs
 // by itself when the log has grown past four times the live state. A crash at any point leaves a
 // log with the same state.
 func (s *Slot) Trim(ctx context.Context) error {
 	s.trimming.Lock()
 	defer s.trimming.Unlock()
 	s.mu.Lock()
-	end, size, barrier := s.Next(), s.live.log, s.Barrier()
+	end, size, live := s.Next(), s.live.log, s.live.all()
 	s.mu.Unlock()
-	// Only what is below the watermark can be read.
-	if err := barrier.Wait(ctx); err != nil {
-		return fmt.Errorf("trim: %w", err)
-	}
-	if err := s.carry(ctx, end); err != nil {
+	if err := s.carry(ctx, live); err != nil {
 		return fmt.Errorf("trim below offset %d: %w", end, err)
 	}
 	s.mu.Lock()
-	barrier = s.Barrier()
+	barrier := s.Barrier()
 	s.mu.Unlock()
 	if err := barrier.Wait(ctx); err != nil {
 		return fmt.Errorf("trim: %w", err)
@@ -78,37 +74,34 @@ func (s *Slot) Trim(ctx context.Context) error {
 	return nil
 }
 
-// carry appends again, batch by batch, what was last written below end. The records go in the order
-// of the log. Reading happens outside the lock: whether a record is still the last word on its key
-// is asked under the same hold under which it is appended.
-func (s *Slot) carry(ctx context.Context, end int64) error {
-	start := s.partition.Offsets().LogStart
-	return s.scan(ctx, start, end, func(b batch.Batch) error {
-		var records []Record
-		var offsets []int64
-		err := s.decode(b, start, func(r Record, offset int64) error {
-			records, offsets = append(records, r), append(offsets, offset)
-			return nil
-		})
+// carryBytes is about how much is appended again under one hold of the lock.
+const carryBytes = 64 << 10
+
+// carry appends the live records again, in the order of the log.
+func (s *Slot) carry(ctx context.Context, live []written) error {
+	slices.SortFunc(live, func(a, b written) int { return cmp.Compare(a.offset, b.offset) })
+	for len(live) > 0 {
+		err := context.Cause(ctx)
+		if err == nil {
+			live, err = s.carryBatch(live)
+		}
 		if err != nil {
 			return err
 		}
-		return s.carryBatch(records, offsets)
-	})
+	}
+	return nil
 }
 
-func (s *Slot) carryBatch(records []Record, offsets []int64) error {
+// carryBatch skips the keys that have been written since, and returns those that are left.
+func (s *Slot) carryBatch(live []written) ([]written, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	kept := records[:0]
-	for i, r := range records {
-		if s.live.isLast(r.Key, offsets[i]) {
-			kept = append(kept, r)
+	var records []Record
+	for size := int32(0); len(live) > 0 && size < carryBytes; live = live[1:] {
+		if at, found := s.live.keys[live[0].key]; found && at.offset == live[0].offset {
+			records, size = append(records, Record{Key: live[0].key, Value: at.value}), size+at.bytes
 		}
 	}
-	if len(kept) == 0 {
-		return nil
-	}
-	_, err := s.Append(kept...)
-	return err
+	_, err := s.Append(records...)
+	return live, err
 }
