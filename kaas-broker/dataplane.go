@@ -34,7 +34,8 @@ func (b *Broker) ownershipOptions() ownership.Options {
 		Engine: b.engine, Volumes: b.stores.Volumes, Catalog: b.catalog, ClusterID: b.ClusterID(),
 		Slots: &ownership.Slots{
 			Count: slots.Count(), Config: slot.Config(), Volume: slots.Volume, JournalRoot: slots.JournalRoot,
-			Path: stores.SlotPath, Open: slots.OpenSlot,
+			Path: stores.SlotPath, Open: slots.OpenSlot, Replace: slots.ReplaceSlot,
+			Rewrite: func(ctx context.Context, number int) error { return b.groups.Rewrite(ctx, number) },
 		},
 		Parallel: limits.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
 		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,

@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -39,7 +40,7 @@ func openSingle(o Options) (*Single, error) {
 	s := &Single{singleState: singleState{options: &o, trials: o.Stores.NewProver(nil)}}
 	s.governor = &governor{
 		options: &o, controller: control.New(o.Options, s),
-		brokers: soleBroker{options: &o, journalOwner: journals.SingleOwner(o.Stores.Claim.Epoch())},
+		brokers: soleBroker{options: &o, journalOwner: journals.SingleOwner(o.Stores.Claim.Epoch()), claimRemoved: make(chan struct{})},
 	}
 	return s, nil
 }
@@ -114,9 +115,17 @@ func (s *Single) Office() api.Office {
 
 func (s *Single) inMemory() bool { return s.options.Config.Mode == config.ModeDev }
 
-// watchClaim ends the broker when the cluster directory's claim, or its mount, is lost.
+// watchClaim ends the broker when another process has the cluster directory, or its mount is lost. If
+// the claim was only removed, it ends the term, and the next one takes a higher epoch.
 func (s *Single) watchClaim(ctx context.Context) error {
 	err := s.options.Stores.Cluster.Watch(ctx)
+	for errors.Is(err, clusterdir.ErrFenced) && !s.options.Stores.Claim.Superseded() {
+		select {
+		case s.governor.brokers.claimRemoved <- struct{}{}:
+		default: // no term is running
+		}
+		err = s.options.Stores.Cluster.Watch(ctx)
+	}
 	if errors.Is(err, vfs.ErrMountLost) {
 		return err // no other process has taken over, so a supervisor should restart this one
 	}

@@ -57,7 +57,7 @@ func (g *governor) run(ctx context.Context) {
 			g.term = nil
 			backoff.Reset()
 		}
-		if errors.Is(g.failure, clusterdir.ErrFenced) {
+		if errors.Is(g.failure, clusterdir.ErrFenced) && g.options.Stores.Claim.Superseded() {
 			return
 		}
 		delay := backoff.Next()
@@ -82,6 +82,7 @@ func (g *governor) close() {
 type soleBroker struct {
 	options      *Options
 	journalOwner string
+	claimRemoved chan struct{} // ends the term
 }
 
 func (b soleBroker) Publish(a *assignment.Assignment) { b.options.Follower.Apply(a) }
@@ -100,9 +101,13 @@ func (b soleBroker) ConfigureFormat(t *formatlevel.Term) {
 	t.Dead = func(owner string) bool { return owner != b.journalOwner }
 }
 
-func (soleBroker) Run(ctx context.Context) error {
-	<-ctx.Done()
-	return nil
+func (b soleBroker) Run(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case <-b.claimRemoved:
+		return errors.New("the claim on the cluster directory was removed; exclude the volume from cleanups of empty directories")
+	}
 }
 
 func (soleBroker) Close() {}

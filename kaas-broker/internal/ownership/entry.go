@@ -2,6 +2,7 @@ package ownership
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -33,6 +34,7 @@ type entry struct {
 	changed   chan struct{} // closed and replaced at each change
 	state     queueState
 	move      move
+	restored  *restoration // the last one, or nil
 }
 
 // term identifies one leadership before there is a partition for it: it may end before it is known
@@ -41,6 +43,9 @@ type term struct {
 	home  assignment.Home // where the partition lies during it
 	moved bool            // an attempt to move it has begun, see attempt
 	swept bool            // the directories that it had before are being removed
+
+	epoch   atomic.Int32 // 0 until the partition is open
+	yielded atomic.Bool  // see Manager.yields
 }
 
 // taking is a takeover under way.

@@ -8,7 +8,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/partitionrepair"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -42,7 +41,7 @@ func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.
 // Four questions: mkdir is atomic; a repeated repair finds the directory, and skips this step; only
 // a repair can take a directory without a manifest, under its claim; the name is used again, so the
 // repair continues above every offset that the lost log can have had.
-func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at topicPlace, home assignment.Home) (vfs.Dir, error) {
+func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at place, home assignment.Home) (vfs.Dir, error) {
 	volume, err := at.volume(home)
 	if err != nil {
 		return nil, err
@@ -50,7 +49,5 @@ func (m *Manager) replaceLost(ctx context.Context, k assignment.Key, at topicPla
 	if err := m.entitled(k, at, home); err != nil {
 		return nil, fmt.Errorf("replace the lost directory: %w", err)
 	}
-	return openDir(ctx, func() (vfs.Dir, error) {
-		return topicdir.MakeCopy(volume, at.directories(), at.index, storage.Epoch(home.Copy))
-	})
+	return openDir(ctx, func() (vfs.Dir, error) { return at.replace(volume, home) })
 }

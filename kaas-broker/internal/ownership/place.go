@@ -22,6 +22,8 @@ type place interface {
 	// volume and open find the files. Only open may take long.
 	volume(home assignment.Home) (*storage.Volume, error)
 	open(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
+	// replace makes an empty directory in place of a lost one.
+	replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error)
 	// journal returns storage.TakeOptions.JournalRoot and Path.
 	journal(home assignment.Home) (root, path string)
 	// left returns a MovedError if the catalog has the partition in a later home by now. Its
@@ -72,6 +74,10 @@ func (p topicPlace) open(v *storage.Volume, home assignment.Home) (vfs.Dir, erro
 	return topicdir.OpenPartition(v, p.directories(), p.index, storage.Epoch(home.Copy))
 }
 
+func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error) {
+	return topicdir.MakeCopy(v, p.directories(), p.index, storage.Epoch(home.Copy))
+}
+
 func (p topicPlace) journal(home assignment.Home) (root, path string) {
 	return "", topicdir.PartitionPath(p.directories(), p.index, storage.Epoch(home.Copy))
 }
@@ -116,6 +122,10 @@ func (p slotPlace) volume(assignment.Home) (*storage.Volume, error) {
 
 func (p slotPlace) open(*storage.Volume, assignment.Home) (vfs.Dir, error) {
 	return p.options.Slots.Open(p.slot)
+}
+
+func (p slotPlace) replace(*storage.Volume, assignment.Home) (vfs.Dir, error) {
+	return p.options.Slots.Replace(p.slot)
 }
 
 func (p slotPlace) journal(assignment.Home) (root, path string) {

@@ -34,17 +34,36 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (pa
 		return partitionrepair.Report{}, fmt.Errorf("%w: the repair needs %s more free space on volume %s",
 			storage.ErrStorageFull, display.Bytes(report.MissingBytes), report.Volume)
 	}
+	if err := m.rewriteSlot(ctx, e); err != nil {
+		return partitionrepair.Report{}, err
+	}
 	p, err := m.takeToRepair(ctx, e, new(report.Repair))
 	if err != nil {
 		m.options.Logger.Error().Ctx(ctx).Err(err).Str("partition", e.label).Msg("partition could not be repaired")
 		return partitionrepair.Report{}, err
 	}
-	report.Repair = *p.Repaired()
+	planned := report.Findings
+	if report.Repair = *p.Repaired(); len(report.Findings) == 0 {
+		report.Findings = planned // the rewrite or the handover has removed the damage
+	}
 	report.Done = len(report.Findings) > 0
 	if report.Done {
 		m.options.Logger.Warn().Ctx(ctx).Str("partition", e.label).Interface("repair", report).Msg("partition was repaired")
 	}
 	return report, nil
+}
+
+// rewriteSlot saves the state of a slot that the coordinator serves, before the repair drops it from
+// memory. A slot that is offline, or whose leadership ends, is repaired from its files.
+func (m *Manager) rewriteSlot(ctx context.Context, e *entry) error {
+	if !e.key.IsSlot() || m.options.Slots.Rewrite == nil {
+		return nil
+	}
+	err := m.options.Slots.Rewrite(ctx, int(e.key.Partition))
+	if err != nil && (ctx.Err() != nil || errors.Is(err, storage.ErrStorageFull)) {
+		return fmt.Errorf("save the coordinator's state: %w", err)
+	}
+	return nil
 }
 
 func (m *Manager) beginRepair(k assignment.Key) (*entry, error) {
@@ -91,13 +110,13 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (partit
 	}
 	m.mu.Unlock()
 	dir, o, err := openToTake(ctx, e, at, home)
-	if place, is := at.(topicPlace); is && errors.Is(err, errNoDirectory) {
-		switch err = m.search(ctx, place, home, err); {
+	if errors.Is(err, errNoDirectory) {
+		switch err = m.locate(ctx, at, home, err); {
 		case !errors.Is(err, errLostDirectory):
 		case dryRun:
 			return m.planLost(ctx, home, o)
 		default:
-			dir, err = m.replaceLost(ctx, e.key, place, home)
+			dir, err = m.replaceLost(ctx, e.key, at, home)
 		}
 	}
 	if err != nil {

@@ -20,6 +20,17 @@ func isLost(err error) bool {
 		(errors.Is(err, fs.ErrNotExist) || errors.Is(err, storage.ErrDeleted) || errors.Is(err, storage.ErrNoManifest))
 }
 
+// locate is search for any partition. A slot never moves, so without its directory it is lost.
+func (m *Manager) locate(ctx context.Context, at place, home assignment.Home, lost error) error {
+	if topic, is := at.(topicPlace); is {
+		return m.search(ctx, topic, home, lost)
+	}
+	if errors.Is(lost, errNoDirectory) && m.options.Slots.Replace != nil {
+		return fmt.Errorf("%w: %w", errLostDirectory, lost)
+	}
+	return lost
+}
+
 // search looks on all volumes for a partition that is not in its home. That is so when the
 // assignment was restored from a backup, which is older than the last move. The error is a
 // MovedError if the partition was found, else lost, which is why it was looked for.
@@ -51,7 +62,7 @@ func (m *Manager) search(ctx context.Context, at topicPlace, home assignment.Hom
 			last = later(last, assignment.Home{Volume: member.Name, Copy: int32(c.Of)})
 		}
 		if exists && errors.Is(lost, errNoDirectory) {
-			lost, nowhere = fmt.Errorf("%w; volume %s has a directory of the partition: see kaas repair-volumes", lost, member.Name), false
+			lost, nowhere = fmt.Errorf("%w; volume %s has a directory of the partition: stop all brokers, and run kaas repair-volumes", lost, member.Name), false
 		}
 	}
 	if nowhere && errors.Is(lost, errNoDirectory) {

@@ -19,6 +19,10 @@ type Slots struct {
 	// Without Path slots use no journal.
 	JournalRoot string
 	Path        func(slot int) string
+	// Replace makes an empty directory in place of a slot's lost one. It may be nil.
+	Replace func(slot int) (vfs.Dir, error)
+	// Rewrite is coordinator.Coordinator.Rewrite. It may be nil.
+	Rewrite func(ctx context.Context, slot int) error
 }
 
 func (m *Manager) adoptSlotsLocked() {

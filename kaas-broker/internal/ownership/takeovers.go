@@ -64,8 +64,8 @@ func (m *Manager) beginTakeoverLocked(e *entry, cancel context.CancelFunc, repai
 		defer close(done)
 		ctx, span := m.options.Tracer.Start(ctx, "takeover", trace.WithAttributes(attribute.String("kafka.partition", e.label)))
 		p, err := m.take(ctx, e, at, t, asked, repair)
-		if place, is := at.(topicPlace); is && isLost(err) {
-			err = m.search(ctx, place, t.home, err)
+		if isLost(err) {
+			err = m.locate(ctx, at, t.home, err)
 		}
 		cancel()
 		m.reportUnsafe(e.key, t.home, err)
@@ -100,7 +100,7 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 		return nil, err
 	}
 	o.Repair, o.Plan = repair != nil, repair
-	o.Ended = func(err error) { m.ended(e, t, err) }
+	o.Ended = func(err error) { m.ended(e, at, t, err) }
 	o.Entitled = func() error { return m.entitled(e.key, at, t.home) }
 	return m.options.Engine.Take(ctx, dir, o)
 }
@@ -199,6 +199,7 @@ func (m *Manager) discard(p *storage.Partition) {
 }
 
 func (m *Manager) openedLocked(ctx context.Context, e *entry, t *term, p *storage.Partition) {
+	t.epoch.Store(int32(p.Epoch()))
 	old := e.partition
 	e.partition, e.term, e.failure, e.attempts, e.followed = p, t, nil, 0, false
 	configureLocked(e, e.place) // which may have changed meanwhile
@@ -254,12 +255,16 @@ func (m *Manager) retryLocked(e *entry, delay time.Duration) {
 }
 
 // ended is told by the engine that a leadership ended.
-func (m *Manager) ended(e *entry, t *term, err error) {
-	if errors.Is(err, storage.ErrFenced) && m.leavesFenced(t) {
+func (m *Manager) ended(e *entry, at place, t *term, err error) {
+	if errors.Is(err, storage.ErrFenced) && m.yields(at, t) {
+		t.yielded.Store(true)
 		m.options.Fenced(e.label, err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
+	if errors.Is(err, storage.ErrSegmentRestored) {
+		e.restored = &restoration{time.Now(), err}
+	}
 	// A term that is not recorded, or whose end is known, is dealt with by openedLocked: to act
 	// twice would take over what is led by then.
 	if e.gone || m.closed || e.term != t || e.failure != nil {
@@ -281,14 +286,7 @@ func (m *Manager) resumeLocked(e *entry) {
 		m.evictLocked(e)
 	case !fenced:
 		m.enqueueLocked(e, true)
-	case !m.leavesFenced(e.term):
+	case !e.term.yielded.Load():
 		m.retryLocked(e, firstRetry)
 	}
-}
-
-// leavesFenced reports whether another process that has taken a partition over keeps it. On a volume
-// other than the default one the claim may be gone with everything else there, which is no reason to
-// give up what lies on the others; a process that takes over the cluster is noticed all the same.
-func (m *Manager) leavesFenced(t *term) bool {
-	return m.options.Fenced != nil && (t.home.Volume == "" || t.home.Volume == assignment.DefaultVolume)
 }

@@ -13,11 +13,13 @@ import (
 var ErrFenced = errors.New("another process has taken over this broker's directory")
 
 // Claim is the fencing token on the cluster directory. A single broker takes it here; in a cluster
-// the election does. Only Check is safe for concurrent use.
+// the election does. Only Check and Superseded are safe for concurrent use.
 type Claim struct {
 	dir     *clusterdir.Dir
 	private bool // dev mode: no other process can reach the directory, so nothing is claimed
 	epoch   storage.Epoch
+	// renewing holds a token during Renew, whose new claim must not be taken for a successor's.
+	renewing chan struct{}
 }
 
 // Epoch is that of the last Take or Renew.
@@ -38,12 +40,30 @@ func (c *Claim) Renew(ctx context.Context) error {
 	if c.private {
 		return nil
 	}
-	if err := c.dir.CheckClaim(); err != nil {
+	c.renewing <- struct{}{}
+	defer func() { <-c.renewing }()
+	if err := c.checkSuccessor(); err != nil {
 		return err
 	}
 	epoch, err := c.dir.Claim(ctx)
 	if err == nil {
 		c.epoch = epoch
+	}
+	return err
+}
+
+// Superseded reports whether another process has taken the directory over. If the claim was only
+// removed, Renew takes a higher one.
+func (c *Claim) Superseded() bool {
+	c.renewing <- struct{}{}
+	defer func() { <-c.renewing }()
+	return errors.Is(c.checkSuccessor(), clusterdir.ErrFenced)
+}
+
+func (c *Claim) checkSuccessor() error {
+	err := c.dir.CheckClaim()
+	if errors.Is(err, clusterdir.ErrFenced) && c.dir.CheckNoSuccessor(c.epoch) == nil {
+		return nil
 	}
 	return err
 }

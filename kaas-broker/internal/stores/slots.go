@@ -103,6 +103,18 @@ func (s *Slots) Count() int { return int(s.count.Load()) }
 // OpenSlot opens the directory of one slot.
 func (s *Slots) OpenSlot(number int) (vfs.Dir, error) { return s.dir.OpenDir(slot.DirName(number)) }
 
+// ReplaceSlot creates an empty directory in place of a slot's lost one, for a repair. The four
+// questions are answered at ownership.Manager.replaceLost.
+func (s *Slots) ReplaceSlot(number int) (vfs.Dir, error) {
+	if err := s.dir.Mkdir(slot.DirName(number)); err != nil && !errors.Is(err, fs.ErrExist) {
+		return nil, fmt.Errorf("make directory %s: %w", SlotPath(number), err)
+	}
+	if err := s.dir.Sync(); err != nil {
+		return nil, fmt.Errorf("sync %s: %w", slotsName, err)
+	}
+	return s.OpenSlot(number)
+}
+
 func (s *Slots) close() error {
 	if s.dir == nil {
 		return nil

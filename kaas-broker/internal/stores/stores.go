@@ -73,7 +73,7 @@ func (s *Stores) open(ctx context.Context) error {
 	if s.Cluster, err = openClusterDir(ctx, o, data, reserveFS{cluster, s.retryWhenFull(data, cluster)}, path); err != nil {
 		return err
 	}
-	s.Claim = &Claim{dir: s.Cluster, private: c.Mode == config.ModeDev}
+	s.Claim = &Claim{dir: s.Cluster, private: c.Mode == config.ModeDev, renewing: make(chan struct{}, 1)}
 	if err := s.admitClusterDir(ctx); err != nil {
 		return s.ClusterDirError(err)
 	}
