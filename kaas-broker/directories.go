@@ -41,7 +41,19 @@ const (
 )
 
 // RepairTieredVolumes is RepairVolumes for a cluster that may have used tiered storage.
-func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) (err error) {
+func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) error {
+	return repairVolumes(ctx, o, mode, false, report)
+}
+
+// RebuildAssignment is RepairTieredVolumes for a cluster whose assignment.*.json is damaged or missing.
+// It lists the topics by their directories, and needs all volumes. Each topic gets
+// kaas.cleanup.paused=true, because the settings in its directory may be outdated. mode is empty
+// without tiered storage.
+func RebuildAssignment(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) error {
+	return repairVolumes(ctx, o, mode, true, report)
+}
+
+func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, rebuild bool, report func(line string)) (err error) {
 	remote := repair.Remote{Mode: repair.RemoteMode(mode)}
 	if mode == AdoptRemote || mode == RecoverRemote {
 		if remote.Store, err = o.openRemoteStore(ctx); err != nil {
@@ -50,7 +62,7 @@ func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, repo
 	}
 	opened := remote.Store
 	remote.Store = withRetries(opened)
-	return errors.Join(repair.Volumes(ctx, o.stores(), remote, report), closeRemoteStore(opened))
+	return errors.Join(repair.Volumes(ctx, o.stores(), repair.Choices{Remote: remote, RebuildAssignment: rebuild}, report), closeRemoteStore(opened))
 }
 
 func (o *Options) stores() stores.Options {

@@ -106,6 +106,9 @@ func (l *Ledger) finish(base, next *Assignment, err error) {
 		l.endLocked(fmt.Errorf("%w: %w", ErrEnded, err))
 		return
 	}
+	if next != base {
+		l.stored.Store(new(next.Version))
+	}
 	for _, edit := range l.told {
 		next = next.Edit(edit)
 	}

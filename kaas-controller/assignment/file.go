@@ -24,6 +24,8 @@ const (
 	mirrorsVersion = 2
 	formatVersion  = mirrorsVersion
 	fileLimit      = 1 << 30
+
+	rebuildAdvice = "the records are still there: stop all brokers, and run kaas repair-volumes --rebuild-assignment"
 )
 
 // head is everything of a file but the topics.
@@ -63,13 +65,13 @@ func checkNewest(dir vfs.Dir) error {
 	if err != nil || found >= proven {
 		return err
 	}
-	return fmt.Errorf(`%w; restore it from a backup under this name, or write {"version":1} into it to begin without topics`,
+	return fmt.Errorf("%w; "+rebuildAdvice,
 		&storage.CorruptionError{Dir: dir.Path(), File: files.Name(proven), Offset: -1, Cause: "the list of topics is missing"})
 }
 
 func parse(path, name string, data []byte) (*Assignment, error) {
 	damaged := func(cause string) error {
-		return fmt.Errorf("%w; restore the file from a backup: nothing else lists the topics, whose records are still there",
+		return fmt.Errorf("%w; "+rebuildAdvice,
 			&storage.CorruptionError{Dir: path, File: name, Offset: -1, Cause: cause})
 	}
 	var c content

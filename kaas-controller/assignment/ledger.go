@@ -41,6 +41,10 @@ type Options struct {
 	// Import is asked for the topics of a directory that has no assignment yet; nil: there are
 	// none.
 	Import func() ([]*Topic, error)
+	// Known is as for ReadAtLeast.
+	Known Version
+	// Replacement, for a repair, is written in place of the stored assignment, which is not read.
+	Replacement *Assignment
 	// Publish is called with each new assignment, in order, before anybody is answered by it. It
 	// must not call the ledger. May be nil.
 	Publish func(*Assignment)
@@ -58,6 +62,7 @@ type Ledger struct {
 	dir     vfs.Dir
 	encoder encoder
 	current atomic.Pointer[Assignment]
+	stored  atomic.Pointer[Version]
 	work    sync.WaitGroup
 
 	mu       sync.Mutex
@@ -92,7 +97,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		options: o, dir: dir, done: make(chan struct{}), watchers: map[*chan<- struct{}]chan<- struct{}{},
 	}
 	a, err := l.inherit()
-	if err == nil {
+	if err == nil && o.Replacement == nil {
 		err = checkNewest(dir)
 	}
 	if err != nil {
@@ -103,6 +108,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	if err := l.save(&next); err != nil {
 		return nil, err
 	}
+	l.stored.Store(new(next.Version))
 	l.publish(&next)
 	// A file server may have lent these files to a machine that is frozen, and then waits for it
 	// before it removes them. Nobody should wait for that.
@@ -116,7 +122,10 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 
 // inherit returns what earlier controllers have left.
 func (l *Ledger) inherit() (*Assignment, error) {
-	a, err := Read(l.dir)
+	if a := l.options.Replacement; a != nil {
+		return a, nil
+	}
+	a, err := readAtLeast(l.dir, l.options.Known)
 	if !errors.Is(err, fs.ErrNotExist) {
 		return a, err
 	}

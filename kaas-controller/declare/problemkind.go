@@ -62,6 +62,10 @@ const (
 	CompactionFailing ProblemKind = "CompactionFailing"
 	// MoveFailing means that a partition cannot be moved to another volume.
 	MoveFailing ProblemKind = "MoveFailing"
+	// CleanupPaused means that a topic's retention and compaction are off until its settings are confirmed.
+	CleanupPaused ProblemKind = "CleanupPaused"
+	// FileRemoved means that another program has removed a segment, which its leader could restore.
+	FileRemoved ProblemKind = "FileRemoved"
 	// ConnectionsRefused means that an address exceeds its connection limit or quota.
 	ConnectionsRefused ProblemKind = "ConnectionsRefused"
 	// CertificateExpiring means that a listener's TLS certificate expires within seven days.
@@ -141,6 +145,8 @@ var problemClasses = [...]ProblemClass{
 	{CommitsSlow, SeverityWarning, ScopeSubject, "KaasCommitsSlow"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{FileRemoved, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
 	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},
 	{TieringBehind, SeverityWarning, ScopeBroker, "KaasTieringBehind"},

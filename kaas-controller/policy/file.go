@@ -51,7 +51,8 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 	case errors.Is(err, storage.ErrFutureVersion):
 		return nil, fmt.Errorf("%s/%s: %w", dir.Path(), name, err)
 	case err != nil:
-		return nil, fmt.Errorf("%w; restore the file from a backup: nothing else has the users and ACLs",
+		return nil, fmt.Errorf("%w; stop all brokers, overwrite it with users.*.json from a backup, and run kaas repair-volumes; "+
+			`without a backup, write {"version":1} into it instead, which has no users or ACLs`,
 			&storage.CorruptionError{Dir: dir.Path(), File: name, Offset: -1, Cause: err.Error()})
 	case name < files.Name(known.Epoch) && p.Generation > 0: // 0: written by hand, as ErrMissing advises
 		return nil, fmt.Errorf("%s is outdated, and is used only if it is renamed to %s: %w", name, files.Name(known.Epoch), ErrMissing)

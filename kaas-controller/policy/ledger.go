@@ -20,7 +20,8 @@ import (
 // ErrMissing says that the assignment names a policy and that there is no file. To go on without it
 // would let in whom a rule keeps out.
 var ErrMissing = errors.New(`the file users.*.json, which has the users and ACLs, is missing: ` +
-	`restore it from a backup; to begin without any, write {"version":1} into users.00000001.json`)
+	`stop all brokers, restore it from a backup, and run kaas repair-volumes; ` +
+	`without a backup, write {"version":1} into users.00000001.json instead, which has no users or ACLs`)
 
 // ErrNotWritten says that a change could not be written, for lack of room or another reason. Nothing
 // was changed, and the ledger goes on.
@@ -106,6 +107,13 @@ func (l *Ledger) Current() *Policy { return l.current.Load() }
 
 // Unsaved reports whether the file lacks a revocation; see ErrNotStored. It never blocks.
 func (l *Ledger) Unsaved() bool { return l.unsaved.Load() }
+
+// Rewrite writes the file again, for a caller that has found it missing. Errors are those of Change.
+func (l *Ledger) Rewrite(ctx context.Context) error {
+	l.unsaved.Store(true)
+	_, err := l.Change(ctx, func(*Policy) error { return nil })
+	return err
+}
 
 // Change runs edit on a copy of the newest policy and returns the policy that has it; without a
 // write when nothing differs. An error of edit is returned as it is, after a check of the claim,

@@ -106,8 +106,8 @@ func checkSlots(dir vfs.Dir, count int) error {
 	}
 	for i := range count {
 		if !found[DirName(i)] {
-			return fmt.Errorf("coordinator partition %d of %s: %w; restore it from a backup, or accept the loss of its offsets and transactions: "+
-				"create it as an empty directory, remove %s, and run kaas repair-volumes", i, dir.Path(), ErrIncomplete, stampName)
+			return fmt.Errorf("coordinator partition %d of %s: %w; stop all brokers, restore it from a backup, and run kaas repair-volumes; "+
+				"to accept the loss of its offsets and transactions, create it as an empty directory and remove %s instead", i, dir.Path(), ErrIncomplete, stampName)
 		}
 	}
 	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.

@@ -37,6 +37,8 @@ storage:
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
   # Then set it to false again. docs/operate/backup.md has the commands.
   repair: false
+  # With repair: rebuild a damaged or missing list of topics. See docs/operate/cluster-files.md.
+  rebuildAssignment: false
   # A separate volume for the cluster directory, so that a full data volume cannot stop the active
   # controller.
   controlPlane:

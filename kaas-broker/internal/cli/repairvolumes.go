@@ -3,6 +3,7 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
@@ -19,9 +20,12 @@ brokers' flags, variables and configuration file. After a failure, run it again.
 
 It finds topics and partitions on all volumes, creates missing partitions empty, ends open
 transactions, moves committed offsets back to the log end, and has all producers get new ids.
+Where a topic's settings may be outdated, it turns retention and compaction off until you confirm them.
 
-A cluster with tiered storage needs one of the three flags. To adopt or recover, add
+A cluster with tiered storage needs one of the three remote flags. To adopt or recover, add
 --remote-storage; the command then waits 90 seconds to see that the original has stopped.`
+
+const rebuildFlag = "--rebuild-assignment"
 
 func repairVolumesCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
@@ -29,6 +33,10 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 		Short: "Make restored volumes agree with each other", Long: repairVolumesHelp,
 		DisableFlagParsing: true, // they are the broker's
 		RunE: func(cmd *cobra.Command, args []string) error {
+			repair := broker.RepairTieredVolumes
+			if slices.Contains(args, rebuildFlag) {
+				repair, args = broker.RebuildAssignment, slices.DeleteFunc(args, func(arg string) bool { return arg == rebuildFlag })
+			}
 			mode, args, err := cutRemoteRepair(args)
 			if err != nil {
 				return usageError{err}
@@ -47,14 +55,15 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			ctx, stop := interruptible()
 			defer stop()
 			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log.Level(max(log.GetLevel(), zerolog.WarnLevel))}
-			if err := broker.RepairTieredVolumes(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {
+			if err := repair(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {
 				return err
 			}
 			fmt.Fprintln(p.Stdout, "The volumes agree. Start the brokers, then restart all clients.")
 			return nil
 		},
 	}
-	// For help and completion only: cutRemoteRepair parses them.
+	// For help and completion only: RunE parses them.
+	cmd.Flags().Bool("rebuild-assignment", false, "list the topics by their directories, because assignment.*.json is damaged or missing")
 	cmd.Flags().Bool("release-remote", false, "never change remote storage, because this is a copy beside the original")
 	cmd.Flags().Bool("adopt-remote", false, "take remote storage over from the original")
 	cmd.Flags().Bool("recover-remote", false, "adopt remote storage, and bring back the topics and records that only it has")

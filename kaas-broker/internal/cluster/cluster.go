@@ -157,7 +157,13 @@ func Open(ctx context.Context, o Options) (Cluster, error) {
 // readMetadata reads the assignment from the cluster directory, and applies the policy that it names.
 func (o *Options) readMetadata() (*assignment.Assignment, error) {
 	root := o.Stores.Cluster.Root()
-	a, err := assignment.Read(root)
+	var a *assignment.Assignment
+	var err error
+	if o.Policies.Known() { // a running broker ignores an assignment that is older than its own
+		a, err = assignment.Read(root)
+	} else {
+		a, err = assignment.ReadAtLeast(root, o.Stores.AssignmentVersion(context.Background()))
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -50,6 +50,7 @@ func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error)
 	root := t.Stores.Cluster.Root()
 	t.assignments, err = assignment.Open(root, assignment.Options{
 		Epoch: int32(epoch), Controller: t.Config.BrokerID,
+		Known:   t.Stores.AssignmentVersion(ctx),
 		Check:   t.Stores.Claim.Check,
 		Import:  func() ([]*assignment.Topic, error) { return metastore.Import(root, t.Stores.Data) },
 		Publish: t.brokers.Publish,
@@ -127,6 +128,7 @@ func (t *Term) Run(ctx context.Context) error {
 		}
 	})
 	work.Go(func() { t.arrivals.record(ctx, t.store, t.Logger) })
+	work.Go(func() { t.protectFiles(ctx) })
 	work.Go(func() { t.controlFormat(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })
 	work.Go(func() { t.renewRemoteOwner(ctx) })

@@ -15,7 +15,7 @@ import (
 )
 
 // writeConfigs writes the configuration of each topic into its directories, on each volume that has
-// partitions of it, where people and tools find it beside the data. No broker reads it. It goes
+// partitions of it, where people and tools find it beside the data. Only a repair reads it. It goes
 // from topic to topic slowly, so that nobody who waits for the disk notices; a file that cannot be
 // written is tried again with the topic's next change, and when its volume is back.
 func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) {

@@ -35,7 +35,8 @@ type state struct {
 // ErrNoAssignment means that the volume has topics, and nothing says which of them there are. To
 // begin without them would be to lose them: also when the assignment was only overlooked, by a
 // listing that ran while another controller replaced it.
-var ErrNoAssignment = errors.New("the file assignment.*.json, which lists the topics, is missing: restore it from a backup; to begin without topics, move their directories away")
+var ErrNoAssignment = errors.New("the file assignment.*.json, which lists the topics, is missing: " +
+	"stop all brokers, and run kaas repair-volumes --rebuild-assignment")
 
 // Import reads the topics of a cluster directory that has no assignment yet. It changes nothing, so
 // that it can be repeated until the first assignment is written. The error is ErrNoAssignment when
@@ -82,7 +83,7 @@ func refuseTopics(volume *storage.Volume) error {
 		return err
 	}
 	if found != "" {
-		return fmt.Errorf("%w; one is %s", ErrNoAssignment, found)
+		return fmt.Errorf("found the topic directory %s, but %w", found, ErrNoAssignment)
 	}
 	return nil
 }

@@ -99,6 +99,12 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID) (*assignment.Top
 	return next, nil
 }
 
+// expires reports whether a topic is soft-deleted and its time runs. With a paused cleanup the
+// deletion itself may be outdated.
+func expires(t *assignment.Topic) bool {
+	return t.State == assignment.Kept && !topicconfig.IsCleanupPaused(t.Config)
+}
+
 // firstToGo returns the kept topic with the least time left on a volume that is full, so that who
 // deletes topics to get room gets it. One goes after the other: its room may be enough. It returns
 // nil when none has to go.
@@ -117,7 +123,7 @@ func (s *Store) firstToGo(ctx context.Context, a *assignment.Assignment) *assign
 func (s *Store) firstOn(a *assignment.Assignment, volume string) *assignment.Topic {
 	var first *assignment.Topic
 	for _, t := range a.Topics() {
-		kept := t.State == assignment.Kept && !topicconfig.Tiered(t.Config) && (first == nil || t.KeepFor < first.KeepFor)
+		kept := expires(t) && !topicconfig.Tiered(t.Config) && (first == nil || t.KeepFor < first.KeepFor)
 		going := t.State == assignment.Deleting && t.Cleared.IsZero()
 		if !kept && !going || !slices.Contains(volumesOf(t), volume) {
 			continue
@@ -149,7 +155,7 @@ func (s *Store) countKept(ctx context.Context, a *assignment.Assignment, now tim
 	next, due := clearedAge, false
 	countedAt := make(map[uuid.UUID]time.Time)
 	for _, t := range a.Topics() {
-		if t.State != assignment.Kept {
+		if !expires(t) {
 			continue
 		}
 		since, known := s.countedAt[t.ID]

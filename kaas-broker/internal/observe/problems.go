@@ -24,6 +24,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.volumeProblems(),
 		b.partitionProblems(&partitions),
 		b.maintenanceProblems(),
+		b.repairProblems(),
 		b.leadershipProblems(&partitions),
 		b.clusterProblems(),
 		connectionProblems(b.Server.Overloads()),

@@ -12,7 +12,7 @@ func (m *Manager) Restored() (all []Failure) {
 	defer m.mu.Unlock()
 	for _, e := range m.entries {
 		if r := e.restored; r != nil && time.Since(r.at) < restoredFor {
-			all = append(all, Failure{Partition: e.label, Reason: r.err.Error()})
+			all = append(all, Failure{Key: e.key, Err: r.err, Partition: e.label, Reason: r.err.Error()})
 		}
 	}
 	return all

@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -38,7 +39,7 @@ func readSlots(ctx context.Context, partitions []*storage.Partition) (*coordinat
 		var err error
 		if s.log, err = slot.Open(ctx, p, s.apply, slot.Options{}); err != nil {
 			state.close()
-			return nil, fmt.Errorf("read coordinator partition %d: %w", number, err)
+			return nil, fmt.Errorf("read coordinator partition %d: %w", number, adviseRepair(err, declare.CoordinatorTopic, number))
 		}
 		state.slots = append(state.slots, s)
 		for _, t := range s.transactions {

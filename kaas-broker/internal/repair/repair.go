@@ -4,6 +4,8 @@
 //	difference                                       repair
 //	a volume has a topic or partition that is        it joins the assignment
 //	not in the assignment
+//	the assignment is damaged or missing             it is rebuilt from the directories, on request
+//	a topic's settings may be outdated               its retention and compaction are paused
 //	a partition is not in its recorded directory     its newest directory counts, or an empty one
 //	a transaction is open in a partition             it ends as the coordinator had decided, or aborts
 //	a mirror topic is promoted only in part          all of it is promoted
@@ -36,6 +38,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -74,6 +77,7 @@ type partitionID struct {
 type repair struct {
 	Options
 
+	before   metadata                      // zero if the caller has opened the ledger
 	loadedBy map[partitionID]storage.Epoch // the highest leader epochs that share groups know
 
 	mutex    sync.Mutex
@@ -91,16 +95,23 @@ func Run(ctx context.Context, o Options) error {
 		}
 		return o.Summary.Finish(o.Report)
 	}
-	r := &repair{
+	return newRepair(o).run(ctx)
+}
+
+func newRepair(o Options) *repair {
+	return &repair{
 		Options: o, ends: make(map[partitionID]int64), plans: make(map[partitionID]*storage.RemoteRestore), reported: make(map[string]bool),
 	}
-	state, err := readSlots(ctx, o.Slots)
+}
+
+func (r *repair) run(ctx context.Context) error {
+	state, err := readSlots(ctx, r.Slots)
 	if err != nil {
 		return err
 	}
 	defer state.close()
 	r.loadedBy = state.shareLeaderEpochs()
-	if o.Remote.adopts() {
+	if r.Remote.adopts() {
 		if err := r.repairRemote(ctx); err != nil {
 			return err
 		}
@@ -148,7 +159,7 @@ func (r *repair) eachPartition(ctx context.Context, topics []*topic, do func(con
 				if err := do(ctx, t, index); err != nil {
 					r.mutex.Lock()
 					defer r.mutex.Unlock()
-					failures = append(failures, fmt.Errorf("partition %s: %w", t.label(index), err))
+					failures = append(failures, fmt.Errorf("partition %s: %w", t.label(index), adviseRepair(err, t.row.Name, int(index))))
 				}
 				return nil
 			})
@@ -156,6 +167,16 @@ func (r *repair) eachPartition(ctx context.Context, topics []*topic, do func(con
 	}
 	_ = work.Wait()
 	return cmp.Or(context.Cause(ctx), errors.Join(failures...))
+}
+
+// adviseRepair adds the way out to an error about a damaged log, which only a broker repairs. Brokers
+// can start by then, because the assignment has been written and the producer ids skipped.
+func adviseRepair(err error, topic string, partition int) error {
+	if !isDamage(err) && !errors.Is(err, storage.ErrNoManifest) && !errors.Is(err, slot.ErrCorrupt) {
+		return err
+	}
+	return fmt.Errorf("%w; start the brokers without clients, run kaas repair-partition -- %s %d, stop them, and run this command again",
+		err, topic, partition)
 }
 
 func (r *repair) reportf(format string, arguments ...any) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"slices"
 	"time"
@@ -17,7 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// keepUnlisted is how long the records of an unlisted topic stay when another topic has its name.
+// keepUnlisted is the time left to a topic that a repair soft-deletes, unless its cleanup is paused.
 const keepUnlisted = 7 * 24 * time.Hour
 
 // topic is a row of the assignment, which may be changed, and what the volumes have of it.
@@ -46,7 +45,7 @@ func (t *topic) label(index int32) string { return fmt.Sprintf("%s-%d", t.row.Na
 // survey returns all topics that are not deleted. It writes nothing.
 func (r *repair) survey() ([]*topic, error) {
 	byID := make(map[uuid.UUID]*topic)
-	for _, row := range r.Ledger.Current().Topics() {
+	for _, row := range r.listed().Topics() {
 		byID[row.ID] = &topic{row: row.Clone(), dirs: make(map[int32][]directory)}
 	}
 	for name, volume := range r.Volumes {
@@ -57,27 +56,29 @@ func (r *repair) survey() ([]*topic, error) {
 	all := slices.SortedFunc(maps.Values(byID), func(a, b *topic) int {
 		return cmp.Or(cmp.Compare(a.row.Name, b.row.Name), slices.Compare(a.row.ID[:], b.row.ID[:]))
 	})
-	var topics []*topic
-	adopted := make(map[string]bool)
-	for _, t := range all {
-		_, listed := r.Ledger.Current().Topic(t.row.ID)
-		if t.row.State == assignment.Deleting || !listed && t.withRecords() == 0 {
-			continue
-		}
+	topics := slices.DeleteFunc(all, func(t *topic) bool {
+		_, listed := r.listed().Topic(t.row.ID)
+		return t.row.State == assignment.Deleting || !listed && r.partitionsFound(t) == 0
+	})
+	for _, t := range topics {
 		if err := r.checkVolumes(t.row); err != nil {
 			return nil, err
 		}
-		if !listed {
-			if err := r.adopt(t, adopted); err != nil {
-				return nil, err
-			}
-		} else if count := t.withRecords(); count > len(t.row.Partitions) {
+	}
+	r.assignNames(topics)
+	for _, t := range topics {
+		_, listed := r.listed().Topic(t.row.ID)
+		if count := r.partitionsFound(t); !listed {
+			r.adopt(t, count)
+		} else if count > len(t.row.Partitions) {
 			r.reportf("topic %s: grows from %d to the %d partitions that the volumes have", t.row.Name, len(t.row.Partitions), count)
 			t.growTo(count)
 		}
+		if err := r.reviewSettings(t, listed); err != nil {
+			return nil, err
+		}
 		r.repairMirror(t)
 		r.repairTiering(t)
-		topics = append(topics, t)
 	}
 	return topics, nil
 }
@@ -133,26 +134,30 @@ func readDirectory(dir vfs.Dir, home assignment.Home) (directory, error) {
 func (r *repair) checkVolumes(row *assignment.Topic) error {
 	for _, p := range row.Partitions {
 		if name := p.Home().Volume; r.Volumes[name] == nil {
-			return fmt.Errorf("topic %s is stored on the volume %s: add it to --log-dirs (in the chart: storage.pool)", row.Name, name)
+			return fmt.Errorf("topic %s is stored on the volume %s: add it to --log-dirs (in the chart: storage.pool), "+
+				"as an empty directory if it is lost", row.Name, name)
 		}
 	}
 	return nil
 }
 
-// withRecords is the number of partitions that the directories show, 0 if none has a segment. Empty
-// directories beyond the row's partitions are what an unfinished creation leaves, so they count only
-// beside a partition that was written to.
-func (t *topic) withRecords() int {
-	count, written := 0, false
+// partitionsFound is the number of partitions that the directories show beyond the row's, or 0. If the
+// assignment is current, empty ones are what an unfinished creation leaves, and count only beside a
+// partition that was written to.
+func (r *repair) partitionsFound(t *topic) int {
+	count, counts := 0, r.before.outdated
 	for index, dirs := range t.dirs {
 		for _, d := range dirs {
-			if d.usable() && int(index) >= len(t.row.Partitions) {
-				count, written = max(count, int(index)+1), written || d.HasSegments || d.tiered
+			if (d.HasManifest || d.HasSegments) && !d.Deleted && int(index) >= len(t.row.Partitions) {
+				count, counts = max(count, int(index)+1), counts || d.HasSegments || d.tiered
 			}
 		}
 	}
-	if !written {
+	if !counts {
 		return 0
+	}
+	if hint := r.before.hints[t.row.ID]; hint != nil && count > 0 {
+		return max(count, len(hint.Partitions)) // the last directory may be lost too
 	}
 	return count
 }
@@ -160,34 +165,17 @@ func (t *topic) withRecords() int {
 // growTo adds partitions. A missing one is created on the volume of the last partition.
 func (t *topic) growTo(count int) {
 	last, _ := newest(t.dirs[int32(count-1)])
-	for len(t.row.Partitions) < count {
+	for index := int32(len(t.row.Partitions)); int(index) < count; index++ {
+		home := assignment.Home{Volume: last.home.Volume}
+		if d, found := newest(t.dirs[index]); found {
+			home = d.home
+		} else if dirs := t.dirs[index]; len(dirs) > 0 {
+			home = dirs[0].home
+		}
 		t.row.Partitions = append(t.row.Partitions, assignment.Partition{
-			Volume: last.home.Volume, Assigned: assignment.NoBroker, Leader: assignment.NoBroker,
+			Volume: home.Volume, Copy: home.Copy, Assigned: assignment.NoBroker, Leader: assignment.NoBroker,
 		})
 	}
-}
-
-// adopt completes the row of a topic that was created after the cluster directory's snapshot.
-func (r *repair) adopt(t *topic, adopted map[string]bool) error {
-	for _, name := range slices.Sorted(maps.Keys(r.Volumes)) {
-		config, err := topicdir.ReadConfig(r.Volumes[name], t.onDisk())
-		if err == nil {
-			t.row.Config = config
-			break
-		}
-		if !errors.Is(err, fs.ErrNotExist) {
-			return err
-		}
-	}
-	t.growTo(t.withRecords())
-	if _, taken := r.Ledger.Current().Named(t.row.Name); taken || adopted[t.row.Name] {
-		t.row.State, t.row.KeepFor = assignment.Kept, keepUnlisted
-		r.reportf("topic %s: the volumes have another topic of this name, with id %s; it is soft-deleted, and kept for 7 days", t.row.Name, t.row.ID)
-		return nil
-	}
-	t.row.State, adopted[t.row.Name] = assignment.Live, true
-	r.reportf("topic %s: is only on the volumes, and is added with %d partitions; check its configuration", t.row.Name, len(t.row.Partitions))
-	return nil
 }
 
 // newest chooses the directory with the most recent log. A move names its target for the mover's

@@ -4,24 +4,33 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
+
+	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/topicconfig"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
+
+// Choices are the flags of a repair.
+type Choices struct {
+	Remote Remote
+	// RebuildAssignment lists the topics by their directories, also if the assignment is damaged or
+	// missing.
+	RebuildAssignment bool
+}
 
 // Volumes opens and claims the directories of a stopped cluster, and repairs them. report gets a
 // line for each change that clients can notice.
-func Volumes(ctx context.Context, o stores.Options, remote Remote, report func(line string)) (err error) {
+func Volumes(ctx context.Context, o stores.Options, choices Choices, report func(line string)) (err error) {
+	remote := choices.Remote
 	if o.Memory == nil {
 		if err := stores.RefuseUnused(o.Config); err != nil {
 			return remote.explainUnused(err)
@@ -39,15 +48,15 @@ func Volumes(ctx context.Context, o stores.Options, remote Remote, report func(l
 	if err != nil {
 		return err
 	}
-	if err := s.Cluster.CheckIdle(ctx); err != nil {
-		return s.ClusterDirError(err)
-	}
-	online, err := awaitVolumes(ctx, s.Volumes)
-	if err != nil {
+	r := newRepair(Options{
+		Report: report, ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: new(Summary), Members: s.Volumes.Members(),
+		Config: func(overrides map[string]string) (storage.Config, error) {
+			effective, err := topicconfig.Resolve(c.Values, overrides)
+			return effective.Storage(), err
+		},
+	})
+	if err := r.claim(ctx, s, choices.RebuildAssignment); err != nil {
 		return err
-	}
-	if err := s.Claim.Take(ctx); err != nil {
-		return s.ClusterDirError(err)
 	}
 	// The store is released first and adopted last, so a repair that fails gains no ownership.
 	if remote.Mode == Release {
@@ -56,8 +65,7 @@ func Volumes(ctx context.Context, o stores.Options, remote Remote, report func(l
 		}
 		report("remote storage: released; this cluster can read a store that is in use, but never changes it")
 	}
-	var summary Summary
-	if err := repairClaimed(ctx, s, o, online, remote, report, &summary); err != nil {
+	if err := r.runClaimed(ctx, s, o.Logger); err != nil {
 		return err
 	}
 	if adoption != nil {
@@ -66,90 +74,98 @@ func Volumes(ctx context.Context, o stores.Options, remote Remote, report func(l
 		}
 		report("remote storage: now belongs to this cluster")
 	}
-	return summary.Finish(report)
+	return r.Summary.Finish(report)
 }
 
-// awaitVolumes opens all volumes, and fails if one cannot be used.
-func awaitVolumes(ctx context.Context, pool *volumes.Pool) (map[string]*storage.Volume, error) {
-	ctx, cancel := context.WithCancel(ctx)
-	var running sync.WaitGroup
-	defer running.Wait()
-	defer cancel()
-	running.Go(func() { _ = pool.Run(ctx) })
-	opened := make(map[string]*storage.Volume)
-	for _, m := range pool.Members() {
-		for opened[m.Name] == nil {
-			pending := slices.Contains(pool.Usable(), m.Name)
-			v, err := pool.Volume(m.Name)
-			if err != nil && (!pending || ctx.Err() != nil) {
-				return nil, err
-			}
-			if opened[m.Name] = v; err != nil {
-				_ = retry.Sleep(ctx, 10*time.Millisecond) // the next round sees that ctx has ended
-			}
+// claim takes the cluster directory, opens the volumes and reads the metadata. An offline volume is
+// refused before the claim, and a new one gets its identity file after it.
+func (r *repair) claim(ctx context.Context, s *stores.Stores, rebuild bool) error {
+	if err := s.Cluster.CheckIdle(ctx); err != nil {
+		return s.ClusterDirError(err)
+	}
+	_, unstamped, err := s.Volumes.OpenAll(ctx)
+	if err == nil && rebuild {
+		err = requireAllVolumes(s, unstamped)
+	}
+	if err != nil {
+		return err
+	}
+	if err := s.Claim.Take(ctx); err != nil {
+		return s.ClusterDirError(err)
+	}
+	if r.before, err = readMetadata(ctx, s, rebuild); err != nil {
+		return err
+	}
+	for _, name := range unstamped {
+		r.reportf("volume %s: has no identity file, and is set up as a new volume", name)
+	}
+	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); len(unstamped) > 0 {
+		return s.ClusterDirError(stores.ErrFenced)
+	}
+	return err
+}
+
+// requireAllVolumes keeps a rebuild from dropping the topics of a volume that is not mounted.
+func requireAllVolumes(s *stores.Stores, unstamped []string) error {
+	if len(unstamped) > 0 {
+		return fmt.Errorf("volume %s has no identity file: mount it, or if it is new, leave it out of --log-dirs for the rebuild", unstamped[0])
+	}
+	known, err := s.Cluster.KnownVolumes()
+	for _, name := range known {
+		if _, configured := s.Volumes.Member(name); !configured {
+			return fmt.Errorf("the rebuild needs the volume %s: add it to --log-dirs, or if it is gone for good, remove %s/%[1]s from the cluster directory",
+				name, clusterdir.VolumesName)
 		}
 	}
-	return opened, nil
+	return err
 }
 
-func repairClaimed(ctx context.Context, s *stores.Stores, o stores.Options, online map[string]*storage.Volume, remote Remote, report func(string), summary *Summary) (err error) {
-	root := s.Cluster.Root()
-	if _, err := assignment.Read(root); err != nil { // assignment.Open would begin an empty one
-		return fmt.Errorf("read the list of topics: %w", err)
-	}
+func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.Logger) (err error) {
 	if err := s.Cluster.SkipProducerIDs(time.Now()); err != nil {
 		return err
 	}
-	floor, err := s.Cluster.EpochFloor()
+	if r.Floor, err = s.Cluster.EpochFloor(); err != nil {
+		return err
+	}
+	err = r.openLedger(ctx, s, assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: log})
 	if err != nil {
 		return err
 	}
-	ledger, err := assignment.Open(root, assignment.Options{
-		Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check, Logger: o.Logger,
-	})
-	if err != nil {
+	defer r.Ledger.Close()
+	if r.Engine, err = storage.NewEngine(storage.Options{Logger: log, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
 		return err
 	}
-	defer ledger.Close()
-	engine, err := storage.NewEngine(storage.Options{Logger: o.Logger, RetentionInterval: -1, CompactionInterval: -1})
-	if err != nil {
+	defer func() { err = errors.Join(err, r.Engine.Close()) }()
+	if r.Slots, err = r.takeSlots(ctx, s); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, engine.Close()) }()
-	slots, err := takeSlots(ctx, s, engine)
-	if err != nil {
-		return err
-	}
-	err = Run(ctx, Options{
-		Ledger: ledger, Volumes: online, Engine: engine, Slots: slots, Floor: floor, Report: report,
-		ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: summary, Members: s.Volumes.Members(),
-		Config: func(overrides map[string]string) (storage.Config, error) {
-			effective, err := topicconfig.Resolve(o.Config.Values, overrides)
-			return effective.Storage(), err
-		},
-	})
-	for _, p := range slots {
+	err = r.run(ctx)
+	for _, p := range r.Slots {
 		err = errors.Join(err, p.Handover(ctx))
 	}
 	return err
 }
 
 // takeSlots takes over all of the coordinator's partitions. The engine closes them.
-func takeSlots(ctx context.Context, s *stores.Stores, engine *storage.Engine) ([]*storage.Partition, error) {
+func (r *repair) takeSlots(ctx context.Context, s *stores.Stores) ([]*storage.Partition, error) {
 	if err := s.EnsureSlots(); err != nil {
 		return nil, err
 	}
 	slots := make([]*storage.Partition, s.Slots.Count())
 	for number := range slots {
+		var known storage.Epoch // the controller ignores a leader below it, as a restored slot would have
+		if rows := r.Ledger.Current().Slots; number < len(rows) {
+			known = storage.Epoch(rows[number].Epoch)
+		}
 		dir, err := s.Slots.OpenSlot(number)
 		if err == nil {
-			slots[number], err = engine.Take(ctx, dir, storage.TakeOptions{
+			slots[number], err = r.Engine.Take(ctx, dir, storage.TakeOptions{
 				Label: fmt.Sprintf("coordinator-%d", number), Volume: s.Slots.Volume, JournalRoot: s.Slots.JournalRoot, Config: slot.Config(),
-				Essential: true,
+				Essential: true, MinEpoch: known + 1,
 			})
 		}
 		if err != nil {
-			return nil, fmt.Errorf("coordinator partition %d: %w", number, err)
+			return nil, fmt.Errorf("coordinator partition %d: %w", number, adviseRepair(err, declare.CoordinatorTopic, number))
 		}
 	}
 	return slots, nil

@@ -1,6 +1,7 @@
 package stores
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -51,7 +53,7 @@ func (s *Slots) Create(count int) (int, error) {
 		return 0, fmt.Errorf("open directory %s: %w", slotsName, err)
 	}
 	defer func() { _ = dir.Close() }()
-	if err := refuseLostSlots(root, dir, count); err != nil {
+	if count, err = existingSlots(root, dir, count); err != nil {
 		return 0, err
 	}
 	floor, err := s.cluster.EpochFloor()
@@ -61,31 +63,42 @@ func (s *Slots) Create(count int) (int, error) {
 	return slot.EnsureSlots(dir, count, floor)
 }
 
-// refuseLostSlots keeps empty slots from replacing lost ones. slot.EnsureSlots sees to that while
-// its layout file is there. Without that file, an assignment proves that the slots were created.
-func refuseLostSlots(root, dir vfs.Dir, count int) error {
+// existingSlots returns the number of slots in a used directory that has lost its layout file, and
+// otherwise count. Another number would move groups to slots without their offsets. It also keeps
+// empty slots from replacing lost ones, as slot.EnsureSlots does while the file is there.
+func existingSlots(root, dir vfs.Dir, count int) (int, error) {
 	epoch, err := epochfile.Kind("assignment").NewestEpoch(root)
 	if err != nil || epoch < 0 {
-		return err
+		return count, err
 	}
 	entries, err := dir.List()
 	if err != nil {
-		return fmt.Errorf("list %s: %w", slotsName, err)
+		return 0, fmt.Errorf("list %s: %w", slotsName, err)
 	}
 	has := func(name string) bool {
 		return slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == name })
 	}
 	if has(layoutName) {
-		return nil
+		return count, nil
+	}
+	a, err := assignment.Read(root)
+	if err != nil {
+		return 0, err
+	}
+	count = cmp.Or(len(a.Slots), slot.DefaultCount) // a single broker lists none
+	for number := count; number < slot.MaxCount; number++ {
+		if has(slot.DirName(number)) {
+			count = number + 1
+		}
 	}
 	for number := range count {
 		if !has(slot.DirName(number)) {
-			return fmt.Errorf("%s is missing: %w; restore %s from a backup, or accept the loss of committed offsets and "+
-				"transactions: create the missing ones of its directories 0 to %d, and run kaas repair-volumes",
+			return 0, fmt.Errorf("%s is missing: %w; stop all brokers, restore %s from a backup, and run kaas repair-volumes; to accept the "+
+				"loss of committed offsets and transactions, create the missing ones of its directories 0 to %d instead",
 				SlotPath(number), slot.ErrIncomplete, slotsName, count-1)
 		}
 	}
-	return nil
+	return count, nil
 }
 
 // Open opens the coordinator's directory, which has count slots.

@@ -26,6 +26,7 @@ type Effective struct {
 	RetentionBytes int64
 	// Delete and Compact are the words of cleanup.policy; both may be false.
 	Delete, Compact      bool
+	CleanupPaused        bool // the engine does neither
 	DeleteRetention      time.Duration
 	MinCompactionLag     time.Duration
 	MaxCompactionLag     time.Duration
@@ -122,6 +123,7 @@ func (r resolver) effective() Effective {
 		RetentionBytes:       r.value("retention.bytes").Int64(),
 		Delete:               slices.Contains(policy, "delete"),
 		Compact:              slices.Contains(policy, "compact"),
+		CleanupPaused:        r.value(CleanupPaused).Bool(),
 		DeleteRetention:      r.duration("delete.retention.ms"),
 		MinCompactionLag:     r.duration("min.compaction.lag.ms"),
 		MaxCompactionLag:     r.duration("max.compaction.lag.ms"),

@@ -9,14 +9,15 @@ import (
 
 // Storage returns what the log engine needs to know of the topic.
 func (e Effective) Storage() storage.Config {
+	e.Remote.DeleteOnDisable = e.Remote.DeleteOnDisable && !e.CleanupPaused
 	return storage.Config{
 		SegmentBytes:   e.SegmentBytes,
 		SegmentAge:     e.segmentAge(),
 		IndexInterval:  e.IndexIntervalBytes,
 		RetentionAge:   e.RetentionAge,
 		RetentionBytes: e.RetentionBytes,
-		Delete:         e.Delete,
-		Compact:        e.Compact,
+		Delete:         e.Delete && !e.CleanupPaused,
+		Compact:        e.Compact && !e.CleanupPaused,
 		FlushMessages:  e.FlushMessages,
 		FlushInterval:  e.FlushInterval,
 		AppendTime:     e.AppendTime,

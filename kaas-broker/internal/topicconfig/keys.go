@@ -52,6 +52,8 @@ var keys = []Key{
 		"No effect: kaas does not replicate."),
 	key("index.interval.bytes", configdef.TypeInt, "4096", "log.index.interval.bytes", configdef.AtLeast(0),
 		"Bytes of log between two entries of the offset index."),
+	key(CleanupPaused, configdef.TypeBoolean, "false", "", nil,
+		"Turns retention and compaction off. kaas repair-volumes sets it where the other settings may be outdated; delete it to confirm them."),
 	key(VolumeSelector, configdef.TypeList, "", "", selector,
 		"Labels, each as label=value, that a volume must have to get new partitions of the topic. It excludes kaas.volumes."),
 	key(Volumes, configdef.TypeList, "", "", names,

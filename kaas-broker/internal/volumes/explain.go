@@ -33,8 +33,8 @@ func (k *keeper) explainStamp(err error, known bool) error {
 	case !errors.Is(err, storage.ErrUnstamped):
 		return explain(err)
 	case known:
-		return fmt.Errorf("its file system is probably not mounted: mount it. If it is lost for good and the name is for a new one, "+
-			"remove %s/%s from the cluster directory: %w", clusterdir.VolumesName, k.member.Name, err)
+		return fmt.Errorf("its file system is probably not mounted: mount it. If it is lost for good and this is its replacement, "+
+			"stop all brokers, remove %s/%s from the cluster directory, and run kaas repair-volumes: %w", clusterdir.VolumesName, k.member.Name, err)
 	default:
 		return fmt.Errorf("%w %w", errNew, err)
 	}

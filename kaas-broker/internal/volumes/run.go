@@ -23,7 +23,7 @@ func (p *Pool) Run(ctx context.Context) error {
 	var work sync.WaitGroup
 	for _, m := range p.members {
 		if m.Name != assignment.DefaultVolume {
-			k := &keeper{pool: p, member: m}
+			k := &keeper{pool: p, member: m, recording: make(chan struct{}, 1)}
 			work.Go(func() { k.run(ctx) })
 		}
 	}
@@ -50,6 +50,8 @@ type keeper struct {
 	member config.Volume
 	told   time.Time // when a warning was logged last
 	warned bool      // since the volume was open
+
+	recording chan struct{} // holds a token during keepKnown
 }
 
 func (k *keeper) run(ctx context.Context) {
@@ -60,6 +62,7 @@ func (k *keeper) run(ctx context.Context) {
 		switch {
 		case err == nil:
 			backoff.Reset()
+			k.keepKnown(ctx)
 		case errors.Is(err, errNew):
 			wait = firstRetry // a cluster that starts has a controller soon
 		default:
@@ -147,6 +150,21 @@ func (k *keeper) examine(fs vfs.FS) (*storage.Volume, error) {
 		// It was mounted anew, and what was opened before is of no use any more.
 	}
 	return k.open(fs, o)
+}
+
+// keepKnown records an online volume again after a cleanup of empty directories. Without the record,
+// the next start would take its bare mount point for a new volume. It does not wait long, because a
+// cluster directory that hangs must not stop the checks of this volume.
+func (k *keeper) keepKnown(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, grace)
+	defer cancel()
+	cluster := k.pool.options.Cluster
+	_ = vfs.BoundedCall{Slots: k.recording}.Run(ctx, func() error { // the next check repeats it
+		if known, err := cluster.VolumeKnown(k.member.Name); err != nil || known {
+			return err
+		}
+		return cluster.KnowVolume(k.member.Name)
+	})
 }
 
 func (p *Pool) last(name string) *storage.Volume {

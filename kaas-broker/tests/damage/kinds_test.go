@@ -42,6 +42,7 @@ const (
 var kinds = append(append([]kind{
 	{name: "volume stamp", pattern: volume + `\.kaas-volume\.json`, blame: `identity file`},
 	{name: "clock file", pattern: volume + `\.kaas-clock`},
+	{name: "assignment version", pattern: volume + `\.kaas-assignment`},
 	{name: "reserve", pattern: volume + `\.kaas-reserve`},
 	{name: "storage trials", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-trials(?:/.*)?`, transient: true},
 	{name: "test for free space", pattern: `.*/\.kaas-(?:space\..*|reserve\.trial)`, transient: true},

@@ -14,6 +14,7 @@
 {{- $volumes = append $volumes (dict "name" (printf "vol-%s" .name) "path" (printf "/vols/%s" .name) "claim" .claim) }}
 {{- end }}
 {{- with include "kaas.logDirs" . }}{{ $args = concat $args (list "--log-dirs" .) }}{{ end }}
+{{- if $storage.rebuildAssignment }}{{ $args = append $args "--rebuild-assignment" }}{{ end }}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml }}
 {{- with $remote.url }}{{ $args = concat $args (list "--remote-storage" .) }}{{ end }}
 {{- with $remote.onRepair }}{{ $args = append $args (printf "--%s-remote" .) }}{{ end }}
