@@ -3,6 +3,7 @@
 # existing cluster: it starts a Connect worker with an open REST port
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
+needs_jar connect-file
 
 printf '%s\n' one two three >"$work/lines"
 port=$(free_port)

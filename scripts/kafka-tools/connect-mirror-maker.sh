@@ -3,6 +3,7 @@
 # existing cluster: it creates internal topics whose names have no prefix
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
+needs_jar connect-mirror
 
 writes "$me" 1 2 3
 printf '%s\n' clusters=here,there "here.bootstrap.servers=$BOOTSTRAP" "there.bootstrap.servers=$BOOTSTRAP" 'here->there.enabled=true' \

@@ -3,6 +3,7 @@
 # existing cluster: it starts a Connect worker with an open REST port
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
+needs_jar connect-file
 
 printf '%s\n' one two three >"$work/lines"
 printf '%s\n' "bootstrap.servers=$BOOTSTRAP" {key,value}.converter=org.apache.kafka.connect.storage.StringConverter plugin.discovery=service_load \

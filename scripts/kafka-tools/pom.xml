@@ -8,16 +8,12 @@
   <!-- The jars that Apache Kafka's shell tools run with. -->
   <properties>
     <kafka.version>3.7.2</kafka.version>
-    <extras.version>${kafka.version}</extras.version>
     <into>${project.basedir}</into>
   </properties>
   <dependencies>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>${kafka.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>kafka-tools</artifactId><version>${kafka.version}</version></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>trogdor</artifactId><version>${extras.version}</version></dependency>
     <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-runtime</artifactId><version>${kafka.version}</version></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${extras.version}</version></dependency>
-    <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-mirror</artifactId><version>${extras.version}</version></dependency>
   </dependencies>
   <!-- One profile for each major version. Kafka 3 brings a logging back end, Kafka 4 does not. -->
   <profiles>
@@ -28,11 +24,15 @@
         <dependency><groupId>org.slf4j</groupId><artifactId>slf4j-simple</artifactId><version>1.7.36</version></dependency>
       </dependencies>
     </profile>
-    <!-- Trogdor and the file and mirror connectors could not be resolved at this version. -->
+    <!-- Trogdor and the file and mirror connectors could not be resolved at 4.4.0. -->
     <profile>
-      <id>older-extras</id>
-      <activation><property><name>kafka.version</name><value>4.4.0</value></property></activation>
-      <properties><extras.version>4.3.1</extras.version></properties>
+      <id>extras</id>
+      <activation><property><name>kafka.version</name><value>!4.4.0</value></property></activation>
+      <dependencies>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>trogdor</artifactId><version>${kafka.version}</version></dependency>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-file</artifactId><version>${kafka.version}</version></dependency>
+        <dependency><groupId>org.apache.kafka</groupId><artifactId>connect-mirror</artifactId><version>${kafka.version}</version></dependency>
+      </dependencies>
     </profile>
   </profiles>
   <build>

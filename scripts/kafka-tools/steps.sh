@@ -102,6 +102,9 @@ skip() {
   exit 77
 }
 
+# needs_jar NAME: skips the tool if pom.xml leaves that jar out for this version.
+needs_jar() { [[ -e $KAFKA_HOME/libs/$1-$KAFKA_VERSION.jar ]] || skip "$1 $KAFKA_VERSION is not installed"; }
+
 wrong() {
   echo "WRONG: $*"
   exit 1

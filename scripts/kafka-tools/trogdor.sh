@@ -3,6 +3,7 @@
 # existing cluster: it starts an agent with an open REST port
 # shellcheck source=scripts/kafka-tools/steps.sh
 source "${0%/*}/steps.sh"
+needs_jar trogdor
 
 port=$(free_port)
 echo "{\"platform\": \"org.apache.kafka.trogdor.basic.BasicPlatform\", \"nodes\": {\"here\": {\"hostname\": \"127.0.0.1\", \"trogdor.agent.port\": $port}}}" >"$work/agent"
