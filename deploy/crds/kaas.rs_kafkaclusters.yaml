@@ -523,8 +523,8 @@ spec:
                 description: |-
                   Ready is true when a broker is ready, every partition has a leader, and every
                   listener has its addresses, routes and certificate. It is Unknown while no
-                  operator runs. DataMissing, VolumeFull and CoordinatorDamaged are present while
-                  that fault lasts, and make Ready false.
+                  operator runs. Each kind of problem has a condition while it lasts. DataMissing,
+                  VolumeFull, CoordinatorDamaged and TieringStopped make Ready false.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

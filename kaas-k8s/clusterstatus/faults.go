@@ -1,10 +1,12 @@
 package clusterstatus
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -15,8 +17,39 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/event"
 )
 
-// maxNamed bounds the topics or problems that one condition names.
-const maxNamed = 5
+const (
+	// maxNamed bounds the topics or problems that one condition names.
+	maxNamed = 5
+	// faultGrace is how long a problem must last to become a condition, so that a rolling restart
+	// writes none. It is also the least time between two changes of the message.
+	faultGrace = 30 * time.Second
+)
+
+// isImmediate names the conditions that never pass by themselves. They have no grace period, and
+// each change of their message is an event.
+func isImmediate(condition string) bool {
+	switch condition {
+	case v1alpha1.ConditionDataMissing, v1alpha1.ConditionVolumeFull, v1alpha1.ConditionCoordinatorDamaged, v1alpha1.ConditionRevocationPending:
+		return true
+	}
+	return false
+}
+
+// problemConditions lists every result of conditionOf.
+func problemConditions() []string {
+	all := []string{v1alpha1.ConditionCoordinatorDamaged}
+	for _, class := range declare.ProblemClasses() {
+		all = append(all, class.Condition())
+	}
+	return all
+}
+
+func conditionOf(p declare.Problem) string {
+	if p.Kind == declare.PartitionDamaged && p.Topic == declare.CoordinatorTopic {
+		return v1alpha1.ConditionCoordinatorDamaged
+	}
+	return p.Kind.Class().Condition()
+}
 
 // describeFaults sets a condition for each kind of fault, and removes it when the fault is
 // known to be over.
@@ -34,19 +67,23 @@ func (w *writer) describeFaults(ctx context.Context, c *v1alpha1.KafkaCluster) {
 		return
 	}
 	problems, complete := w.Problems(ctx)
-	var full, damaged, pending []string
+	lines := map[string][]string{}
 	for _, p := range problems {
-		if p.Kind == declare.VolumeFull {
-			full = append(full, p.Message)
-		} else if p.Kind == declare.PartitionDamaged && p.Topic == declare.CoordinatorTopic {
-			damaged = append(damaged, p.Message)
-		} else if p.Kind == declare.RevocationPending {
-			pending = append(pending, p.Message)
-		}
+		lines[conditionOf(p)] = append(lines[conditionOf(p)], p.Line())
 	}
-	setFault(c, v1alpha1.ConditionVolumeFull, abridged(full, " | "), complete)
-	setFault(c, v1alpha1.ConditionCoordinatorDamaged, abridged(damaged, " | "), complete)
-	setFault(c, v1alpha1.ConditionRevocationPending, abridged(pending, " | "), complete)
+	pending := map[string]time.Time{}
+	for _, condition := range problemConditions() {
+		message := fmt.Sprintf("%.4000s", abridged(lines[condition], " | "))
+		shown := meta.FindStatusCondition(c.Status.Conditions, condition)
+		if message != "" && !isImmediate(condition) && (shown == nil || shown.Message != message) {
+			if since := cmp.Or(w.pending[condition], time.Now()); time.Since(since) < faultGrace {
+				pending[condition] = since
+				continue
+			}
+		}
+		setFault(c, condition, message, complete)
+	}
+	w.pending = pending
 }
 
 func setFault(c *v1alpha1.KafkaCluster, kind, message string, complete bool) {
@@ -66,12 +103,12 @@ func abridged(all []string, separator string) string {
 	return fmt.Sprintf("%s and %d more", strings.Join(all[:maxNamed], separator), len(all)-maxNamed)
 }
 
-// announceFaults writes an event for each fault that is new in the stored status, or has changed.
+// announceFaults writes an event for each fault that is new in the stored status.
 func (w *writer) announceFaults(ctx context.Context, before, stored *v1alpha1.KafkaCluster) {
 	for _, c := range stored.Status.Conditions {
 		old := meta.FindStatusCondition(before.Status.Conditions, c.Type)
-		isFault := c.Type == v1alpha1.ConditionRevocationPending || slices.Contains(v1alpha1.FaultConditions(), c.Type)
-		if !isFault || old != nil && old.Message == c.Message {
+		changed := isImmediate(c.Type) && (old == nil || old.Message != c.Message)
+		if isNew := old == nil && slices.Contains(problemConditions(), c.Type); !isNew && !changed {
 			continue
 		}
 		if err := event.Write(ctx, w.Client, "KafkaCluster", stored, corev1.EventTypeWarning, c.Reason, c.Message); err != nil {

@@ -78,6 +78,7 @@ type writer struct {
 	leaseVersion   string
 	leaseUnchanged int
 	warnedOfCRD    bool
+	pending        map[string]time.Time // since when a condition waits for faultGrace
 }
 
 // write returns when it is to be called again.

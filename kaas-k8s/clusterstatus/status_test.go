@@ -192,13 +192,13 @@ func TestFaultsAreConditionsWithOneEvent(t *testing.T) {
 		w.must(w.api.List(w.t.Context(), events))
 		for kind, want := range map[string]string{
 			"DataMissing": "the volume lacks the data of the topics a, b, c, d, e and 2 more", "VolumeFull": "volume bulk is full", "CoordinatorDamaged": "slot 3 is damaged",
-			"RevocationPending": "ada keeps her ACLs",
+			"RevocationPending": "ada keeps her ACLs", "PartitionDamaged": "orders-0", "OtherProblem": "broker 0: something else",
 		} {
 			c := meta.FindStatusCondition(conditions, kind)
 			if c == nil || !strings.HasPrefix(c.Message, want) {
 				w.t.Fatalf("%s is %+v, want %q", kind, c, want)
 			}
-			if len(events.Items) != 4 || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == kind && e.Message == c.Message }) {
+			if len(events.Items) != 6 || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return e.Reason == kind && e.Message == c.Message }) {
 				w.t.Errorf("%s: the events are %+v", kind, events.Items)
 			}
 		}
@@ -219,6 +219,28 @@ func TestFencedBrokers(t *testing.T) {
 			if got := w.after(5 * time.Second).FencedBrokers; !slices.Equal(got, step.want) {
 				w.t.Errorf("fenced: %v, want %v", got, step.want)
 			}
+		}
+	})
+}
+
+func TestBriefAndChangingProblemsCauseFewWrites(t *testing.T) {
+	play(t, func(w *world) {
+		for range 3 { // a rolling restart
+			w.faults.Store(&faults{problems: []declare.Problem{{Kind: declare.BrokerFenced, Message: "fenced"}}, complete: true})
+			w.after(20 * time.Second)
+			w.faults.Store(&faults{complete: true})
+			w.after(5 * time.Second)
+		}
+		if w.writes.Load() != 1 {
+			w.t.Errorf("%d writes during a rolling restart", w.writes.Load())
+		}
+		for age := range 24 {
+			w.faults.Store(&faults{problems: []declare.Problem{{Kind: declare.ACLsStale, Message: fmt.Sprint("age ", age)}}})
+			w.after(5 * time.Second)
+		}
+		events := &corev1.EventList{}
+		if w.must(w.api.List(w.t.Context(), events)); len(events.Items) != 1 || w.writes.Load() != 4 {
+			w.t.Errorf("%d events and %d writes in two minutes", len(events.Items), w.writes.Load())
 		}
 	})
 }

@@ -202,6 +202,7 @@ func TestConditions(t *testing.T) {
 		"source retired": {status{State: "promoted", SourceError: "down"}, "*", "Ready", "True Promoted"},
 		"failed":         {status{State: "failed", Topics: failed}, "*", "Ready", "False TopicsFailed: " + strings.Repeat("a: why. ", 5) + "kaas mirror describe shows 2 more"},
 		"blocked":        {status{State: "copying", Topics: topics{{Name: "a", State: "blocked"}}}, "*", "Ready", "False TopicsBlocked: a"},
+		"stalled":        {status{State: "stalled", Topics: topics{{Name: "a", State: "stalled", Note: "full"}}}, "*", "Ready", "False TopicsStalled: a: full"},
 		"warning":        {status{State: "copying", Warnings: []string{"why"}}, "*", "Warning", "True NeedsAttention: why"},
 		"one promoted":   {partly, "a", "Promoted", "True"},
 		"one waits":      {partly, "a b", "Promoted", "False PromotionPending: b: why"},

@@ -26,6 +26,7 @@ const (
 	reasonSource            = "SourceUnavailable"
 	reasonFailed            = "TopicsFailed"
 	reasonBlocked           = "TopicsBlocked"
+	reasonStalled           = "TopicsStalled"
 	reasonPromotionPending  = "PromotionPending"
 	reasonPromotionComplete = "PromotionComplete"
 	reasonWarning           = "NeedsAttention"
@@ -36,6 +37,7 @@ const (
 const (
 	stateFailed   = "failed"
 	stateBlocked  = "blocked"
+	stateStalled  = "stalled"
 	statePromoted = "promoted"
 )
 
@@ -68,7 +70,7 @@ func ready(o *v1alpha1.KafkaMirror, m declare.MirrorStatus, applyErr error) *met
 		return condition(metav1.ConditionUnknown, v1alpha1.ConditionPaused,
 			"changes are not applied until the annotation pause-reconciliation is removed")
 	case errors.Is(applyErr, declare.ErrRefused):
-		return condition(metav1.ConditionFalse, reasonRefused, strings.TrimPrefix(applyErr.Error(), declare.ErrRefused.Error()+": "))
+		return condition(metav1.ConditionFalse, reasonRefused, declare.ReasonOf(applyErr))
 	case errors.Is(applyErr, errSecret):
 		return condition(metav1.ConditionFalse, reasonSecret, applyErr.Error())
 	case applyErr != nil:
@@ -81,6 +83,8 @@ func ready(o *v1alpha1.KafkaMirror, m declare.MirrorStatus, applyErr error) *met
 		return condition(metav1.ConditionFalse, reasonFailed, listTopics(failed))
 	case len(blocked) > 0:
 		return condition(metav1.ConditionFalse, reasonBlocked, listTopics(blocked))
+	case len(inState(m, stateStalled)) > 0:
+		return condition(metav1.ConditionFalse, reasonStalled, listTopics(inState(m, stateStalled)))
 	}
 	return condition(metav1.ConditionTrue, strings.ToUpper(m.State[:1])+m.State[1:], "kaas mirror describe "+o.Name+" shows each topic")
 }
@@ -126,7 +130,7 @@ func totalLag(m declare.MirrorStatus) *int64 {
 	var total int64
 	for _, t := range m.Topics {
 		switch {
-		case t.State == statePromoted || t.State == stateBlocked:
+		case t.State == statePromoted:
 		case t.LagRecords < 0:
 			return nil
 		default:

@@ -52,15 +52,15 @@ func unavailable(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string)
 	if missing := s.pool.missing(s.live); missing != "" {
 		return reasonNoVolume, missingVolumeText(missing)
 	}
-	if text := s.damage.byTopic[s.live.ID]; text != "" {
-		return reasonDamaged, text
+	if f := s.damage.byTopic[s.live.ID]; f.stopsClients() {
+		return f.why, f.text
 	}
-	if text := shownDamage(o); text != "" && !s.damage.complete {
-		return reasonDamaged, text
+	if f := shownFault(o); f.text != "" && !s.damage.complete {
+		return f.why, f.text
 	}
 	// A new controller's grace must not make a topic ready that was not.
 	ready := meta.FindStatusCondition(o.Status.Conditions, conditionReady)
-	already := shownDamage(o) != "" || ready != nil && (ready.Reason == string(reasonOffline) || ready.Reason == string(reasonNoVolume))
+	already := shownFault(o).why == reasonDamaged || ready != nil && (ready.Reason == string(reasonOffline) || ready.Reason == string(reasonNoVolume))
 	if count := leaderless(s.live); count > 0 && (s.offline || already) {
 		return reasonOffline, fmt.Sprintf("%d of %d partitions have no leader: the brokers' logs and /healthz say why",
 			count, len(s.live.Partitions))

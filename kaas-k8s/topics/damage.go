@@ -1,22 +1,37 @@
 package topics
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
 const damageInterval = 10 * time.Second
 
-// damageReport is what the brokers have said about damaged partitions. It is never changed.
+// fault is a problem as a topic's condition shows it. The zero value is none.
+type fault struct {
+	why  reason
+	text string
+}
+
+// stopsClients tells the faults that make a topic not ready from those of the condition Warning.
+func (f fault) stopsClients() bool { return f.why == reasonDamaged || f.why == reasonTieringStopped }
+
+// damageReport is what the brokers' problems mean for the topics. It is never changed.
 type damageReport struct {
-	byTopic map[uuid.UUID]string // the message for the topic's condition
+	byTopic map[uuid.UUID]fault // the gravest
 	// complete is false until all brokers have answered once in this term. Until then a resource
 	// keeps the damage that an earlier controller has reported.
 	complete bool
@@ -31,11 +46,19 @@ func (r *reconciler) watchDamage(ctx context.Context) {
 	}
 	for {
 		problems, complete := r.options.Problems(ctx)
-		before, now := r.damage.Load(), &damageReport{byTopic: map[uuid.UUID]string{}}
+		before, now := r.damage.Load(), &damageReport{byTopic: map[uuid.UUID]fault{}}
 		if now.complete = complete || before.complete; !complete {
 			maps.Copy(now.byTopic, before.byTopic)
 		}
-		maps.Copy(now.byTopic, damageMessages(problems))
+		for id, f := range faultsOf(problems, r.term.Assignment()) {
+			switch former := before.byTopic[id]; {
+			case !complete && former.stopsClients() && !f.stopsClients():
+			case former.why == f.why && f.why != reasonDamaged:
+				now.byTopic[id] = former // the error of each retry may read differently
+			default:
+				now.byTopic[id] = f
+			}
+		}
 		r.damage.Store(now)
 		for _, t := range r.term.Assignment().Topics() {
 			if now.complete != before.complete || now.byTopic[t.ID] != before.byTopic[t.ID] {
@@ -44,6 +67,66 @@ func (r *reconciler) watchDamage(ctx context.Context) {
 		}
 		if !resources.Sleep(ctx, damageInterval) {
 			return
+		}
+	}
+}
+
+// faultsOf finds the gravest problem of each topic.
+func faultsOf(problems []decl.Problem, a *assignment.Assignment) map[uuid.UUID]fault {
+	faults := map[uuid.UUID]fault{}
+	for id, message := range damageMessages(problems) {
+		faults[id] = fault{reasonDamaged, message}
+	}
+	for _, class := range decl.ProblemClasses() {
+		for _, p := range problems {
+			if p.Kind.Class() != class {
+				continue
+			}
+			for _, t := range affectedBy(p, a) {
+				faults[t.ID] = cmp.Or(faults[t.ID], fault{reason(class.Condition()), fmt.Sprintf("%.2000s", p.Line())})
+			}
+		}
+	}
+	return faults
+}
+
+func affectedBy(p decl.Problem, a *assignment.Assignment) (topics []*assignment.Topic) {
+	switch p.Kind {
+	case decl.PartitionDamaged, decl.PartitionFailed: // see damageMessages and outages
+	case decl.TieringStopped:
+		for _, t := range a.Topics() {
+			if strings.EqualFold(strings.TrimSpace(t.Config["remote.storage.enable"]), "true") {
+				topics = append(topics, t)
+			}
+		}
+	default:
+		if t, exists := a.Named(p.Topic); exists {
+			topics = append(topics, t)
+		}
+	}
+	return topics
+}
+
+// shownFault is the fault for which a resource's status says that it is not ready.
+func shownFault(o *v1alpha1.KafkaTopic) fault {
+	if f := shownIn(o, conditionReady); f.stopsClients() {
+		return f
+	}
+	return fault{}
+}
+
+func shownIn(o *v1alpha1.KafkaTopic, condition string) fault {
+	if c := meta.FindStatusCondition(o.Status.Conditions, condition); c != nil {
+		return fault{reason(c.Reason), c.Message}
+	}
+	return fault{}
+}
+
+// announceFault writes an event if the topic's fault is new in a resource's status.
+func (r *reconciler) announceFault(ctx context.Context, before, stored *v1alpha1.KafkaTopic, f fault) {
+	for _, condition := range []string{conditionReady, conditionWarning} {
+		if f.text != "" && shownIn(stored, condition) == f && shownIn(before, condition) != f {
+			r.tell(ctx, before, corev1.EventTypeWarning, f.why, f.text)
 		}
 	}
 }

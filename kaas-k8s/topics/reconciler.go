@@ -107,16 +107,11 @@ func refusal(do verb, err error) (outcome step, permanent bool) {
 	case errors.Is(err, decl.ErrInvalidVolumeBinding) && (do == declare || do == restore):
 		return refused(reasonInvalidBinding, "%s", bindingSentence(err)), true
 	case errors.Is(err, decl.ErrRefused) && (do == declare || do == restore):
-		return refused(reasonRefused, "%s", sentenceOf(err)), true
+		return refused(reasonRefused, "%s", decl.ReasonOf(err)), true
 	case do == follow && (apierrors.IsInvalid(err) || apierrors.IsForbidden(err) || apierrors.IsBadRequest(err)):
 		return refused(reasonRefused, "a client has changed the topic, and this KafkaTopic cannot follow: %v", err), true
 	}
 	return step{}, false
-}
-
-// sentenceOf is what a refusal says to people.
-func sentenceOf(err error) string {
-	return strings.TrimPrefix(err.Error(), decl.ErrRefused.Error()+": ")
 }
 
 // situation is how things are now.

@@ -25,19 +25,20 @@ const (
 type reason string
 
 const (
-	reasonServed       reason = "Served"
-	reasonConflict     reason = "ResourceConflict" // another resource has the topic
-	reasonInvalid      reason = "InvalidSpec"
-	reasonNotSupported reason = "NotSupported"
-	reasonRefused      reason = "Refused" // by the cluster
-	reasonTrouble      reason = "Trouble" // in the cluster; nobody knows how long
-	reasonDataMissing  reason = "DataMissing"
-	reasonNoEffect     reason = "NoEffect"
-	reasonStartsEmpty  reason = "StartsEmpty"
-	reasonNoVolume     reason = "VolumeMissing"
-	reasonOffline      reason = "PartitionsOffline"
-	reasonDamaged      reason = "PartitionDamaged"
-	reasonMoved        reason = "Moved" // as the annotation says, which is of no more use
+	reasonServed         reason = "Served"
+	reasonConflict       reason = "ResourceConflict" // another resource has the topic
+	reasonInvalid        reason = "InvalidSpec"
+	reasonNotSupported   reason = "NotSupported"
+	reasonRefused        reason = "Refused" // by the cluster
+	reasonTrouble        reason = "Trouble" // in the cluster; nobody knows how long
+	reasonDataMissing    reason = "DataMissing"
+	reasonNoEffect       reason = "NoEffect"
+	reasonStartsEmpty    reason = "StartsEmpty"
+	reasonNoVolume       reason = "VolumeMissing"
+	reasonOffline        reason = "PartitionsOffline"
+	reasonDamaged        reason = "PartitionDamaged"
+	reasonTieringStopped reason = v1alpha1.ConditionTieringStopped
+	reasonMoved          reason = "Moved" // as the annotation says, which is of no more use
 
 	// reasonInvalidBinding: there is no volume that the topic may be on.
 	reasonInvalidBinding reason = v1alpha1.ReasonInvalidVolumeBinding
@@ -71,19 +72,11 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 		_ = r.view.Update(changed)
 		if i == 0 && outcome.do == refuse {
 			r.tell(ctx, o, corev1.EventTypeWarning, outcome.reason, outcome.message)
-		} else if text := shownDamage(changed); text != "" && text != shownDamage(o) {
-			r.tell(ctx, o, corev1.EventTypeWarning, reasonDamaged, text)
+		} else if s.live != nil {
+			r.announceFault(ctx, o, changed, s.damage.byTopic[s.live.ID])
 		}
 	}
 	return nil
-}
-
-// shownDamage is the damage that a resource's status reports; empty if none.
-func shownDamage(o *v1alpha1.KafkaTopic) string {
-	if ready := meta.FindStatusCondition(o.Status.Conditions, conditionReady); ready != nil && ready.Reason == string(reasonDamaged) {
-		return ready.Message
-	}
-	return ""
 }
 
 func readiness(why reason) metav1.ConditionStatus {
@@ -149,6 +142,9 @@ func conflictStatus(o *v1alpha1.KafkaTopic, owner, topic string) v1alpha1.KafkaT
 func warning(o *v1alpha1.KafkaTopic, s *situation) (why reason, text string) {
 	if missing := s.pool.missing(s.live); missing != "" {
 		return reasonNoVolume, missingVolumeText(missing)
+	}
+	if f := s.damage.byTopic[s.live.ID]; f.text != "" && !f.stopsClients() {
+		return f.why, f.text
 	}
 	aboutMove, sentence := s.pool.aboutMove(o, s.live)
 	switch {

@@ -71,7 +71,7 @@ var fieldNames = strings.NewReplacer(v1alpha1.ConfigVolumes, "spec.storage.volum
 
 // bindingSentence tells the author of a resource which volumes are not possible.
 func bindingSentence(err error) string {
-	return fieldNames.Replace(strings.TrimPrefix(sentenceOf(err), decl.ErrInvalidVolumeBinding.Error()+": "))
+	return fieldNames.Replace(decl.ReasonOf(err))
 }
 
 // headedFor is the volume that a partition lies on when nothing moves any more.

@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -37,7 +36,7 @@ func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	switch {
 	case errors.Is(err, declare.ErrRefused):
 		r.queue.AddAfter(o.Name, refusedPause)
-		became := refused(strings.TrimPrefix(err.Error(), declare.ErrRefused.Error()+": "))
+		became := refused(declare.ReasonOf(err))
 		revokePassword := isRevoked(o) || !o.Spec.Authentication.HasPassword()
 		return errors.Join(r.keepFormer(ctx, o, password, revokePassword), r.show(ctx, o, became))
 	case err == nil && dropped != "":

@@ -25,6 +25,8 @@ const (
 	// ConditionCoordinatorDamaged names the damaged partitions of the group and transaction
 	// coordinator.
 	ConditionCoordinatorDamaged = "CoordinatorDamaged"
+	// ConditionTieringStopped says why a broker cannot use the remote store that topics need.
+	ConditionTieringStopped = "TieringStopped"
 )
 
 // ConditionRevocationPending is True on a KafkaCluster while revoked access may still be in force,
@@ -34,5 +36,5 @@ const ConditionRevocationPending = "RevocationPending"
 
 // FaultConditions lists the conditions that make a KafkaCluster not ready, the gravest first.
 func FaultConditions() []string {
-	return []string{ConditionDataMissing, ConditionVolumeFull, ConditionCoordinatorDamaged}
+	return []string{ConditionDataMissing, ConditionVolumeFull, ConditionCoordinatorDamaged, ConditionTieringStopped}
 }

@@ -66,8 +66,8 @@ type KafkaClusterStatus struct {
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Ready is true when a broker is ready, every partition has a leader, and every
 	// listener has its addresses, routes and certificate. It is Unknown while no
-	// operator runs. DataMissing, VolumeFull and CoordinatorDamaged are present while
-	// that fault lasts, and make Ready false.
+	// operator runs. Each kind of problem has a condition while it lasts. DataMissing,
+	// VolumeFull, CoordinatorDamaged and TieringStopped make Ready false.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`

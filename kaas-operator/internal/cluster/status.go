@@ -50,6 +50,10 @@ func summarize(c *v1alpha1.KafkaCluster, problems []problem) metav1.Condition {
 		return ready(problems)
 	}
 	meta.RemoveStatusCondition(&c.Status.Conditions, v1alpha1.ConditionReady)
+	// No controller is left to remove what it reported while the brokers stopped.
+	for _, kind := range []string{"BrokerFenced", "PartitionsOffline", "CoordinatorOffline"} {
+		meta.RemoveStatusCondition(&c.Status.Conditions, kind)
+	}
 	return condition.True(conditionStopped, reasonStopped, ready(problems).Message)
 }
 
