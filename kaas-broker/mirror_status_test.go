@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -31,6 +32,9 @@ func (m *mirrored) restart() {
 }
 
 func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
+	kindOfState := map[mirrorapi.State]declare.ProblemKind{
+		mirrorapi.Blocked: declare.MirrorStopped, mirrorapi.Failed: declare.MirrorStopped, mirrorapi.Stalled: declare.MirrorStalled,
+	}
 	for name, c := range map[string]struct {
 		state   mirrorapi.State
 		lag     int64
@@ -77,8 +81,12 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 				heal := c.disturb(m)
 				m.write("in", 2)
 				m.await(func(s mirrorapi.Status) bool { return s.State == c.state && s.Lag() == c.lag })
+				if kind := kindOfState[c.state]; kind != "" {
+					m.awaitProblem(kind)
+				}
 				heal()
 				m.await(func(s mirrorapi.Status) bool { return s.State == mirrorapi.Mirroring && s.Lag() == 0 })
+				m.expectKinds(m.at)
 			})
 		})
 	}
@@ -102,8 +110,10 @@ func TestMirrorCountsPartitionsThatItCannotCreate(t *testing.T) {
 		}
 		m.awaitTopic("out", mirrorapi.Blocked, "the source has 2 partitions")
 		m.await(func(s mirrorapi.Status) bool { return s.State == mirrorapi.Blocked && s.Lag() == 20 })
+		m.awaitProblem(declare.MirrorStopped)
 		succeed(m.t, m.change(mirrorapi.KeyForcePromote, mirrorapi.All))
 		m.awaitTopic("out", mirrorapi.Promoted, "left behind on the source: 20")
+		m.awaitProblem(declare.MirrorRecordsLeftBehind)
 
 		m.kill(m.source)
 		m.awaitTopic("out", mirrorapi.Promoted, "at least 20")
@@ -133,6 +143,7 @@ func TestMirrorCountsMissedRecords(t *testing.T) {
 			})
 		}
 		expect(true)
+		m.awaitProblem(declare.MirrorRecordsMissed)
 		m.restart()
 		expect(false)
 	})
@@ -144,6 +155,7 @@ func TestMirrorReportsAnImportThatALocalCommitStops(t *testing.T) {
 		m.commit(m.at, 1)
 		m.commit(m.source, 2)
 		m.await(func(s mirrorapi.Status) bool { return s.OffsetsAgeSeconds > 20 && s.Groups[0].Blocked })
+		m.awaitProblem(declare.MirrorOffsetsStale)
 		m.deleteGroup(m.at, "app")
 		m.await(func(s mirrorapi.Status) bool { return s.OffsetsAgeSeconds < 10 && !s.Groups[0].Blocked })
 	})

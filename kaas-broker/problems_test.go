@@ -57,10 +57,10 @@ func newDamageable(t *testing.T, partitions int32) *damageable {
 	return d
 }
 
-func (d *damageable) start() {
+func (d *damageable) start(flags ...string) {
 	d.log, d.gauges = &lines{}, &gauges{}
 	d.Broker = open(d.t, broker.Options{
-		Config: load(d.t, "--health-addr", "off", "--data-dir", d.dir, "--override", "kaas.storage.reserve.bytes=0"),
+		Config: load(d.t, append(flags, "--health-addr", "off", "--data-dir", d.dir, "--override", "kaas.storage.reserve.bytes=0")...),
 		Logger: zerolog.New(d.log).Level(zerolog.InfoLevel), MeterProvider: d.gauges,
 	})
 	d.stop = serve(d.t, d.Broker)
@@ -70,7 +70,7 @@ func (d *damageable) start() {
 
 func (d *damageable) produce(partition int32) {
 	d.t.Helper()
-	if err := d.client.ProduceSync(within(d.t), &kgo.Record{Topic: "orders", Partition: partition, Value: []byte("order")}).FirstErr(); err != nil {
+	if err := d.client.ProduceSync(within(d.t), &kgo.Record{Topic: "orders", Partition: partition, Key: []byte("k"), Value: []byte("order")}).FirstErr(); err != nil {
 		d.t.Fatal(err)
 	}
 }
@@ -167,6 +167,20 @@ func TestDamageThatAReadFindsIsReported(t *testing.T) {
 		t.Errorf("%+v, want file %s", p, file)
 	}
 	d.produce(0)
+}
+
+func TestDamageThatACompactionFindsIsReported(t *testing.T) {
+	t.Parallel()
+	d := newDamageable(t, 1)
+	d.damage(func(content []byte) []byte {
+		content[68] ^= 1 // in the first record
+		return content
+	}, "orders/*/*")
+	d.start("--override", "log.cleanup.policy=compact", "--override", "log.cleaner.backoff.ms=1")
+	d.produce(0) // begins a new segment: the last one is never compacted
+	if p := d.expectDamage(0, 1)[0]; !strings.Contains(p.Message, "offset 0 has a wrong checksum") {
+		t.Errorf("%+v", p)
+	}
 }
 
 func TestDamageThatTheCoordinatorFindsIsReported(t *testing.T) {

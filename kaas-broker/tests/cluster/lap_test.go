@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/stalls"
 )
 
 const partitions = 6
@@ -84,8 +85,18 @@ func (l *lap) goOn() {
 	l.t.Helper()
 	for _, w := range l.workers {
 		target := w.progress.Load() + enough
+		l.awaitProgress(w)
 		l.eventually(w.name+" goes on", func() bool { return w.progress.Load() >= target })
 	}
+}
+
+// awaitProgress wants a listed problem if a client does nothing for a minute.
+func (l *lap) awaitProgress(w *worker) {
+	l.t.Helper()
+	judge := stalls.Judge{Listed: func() bool { return l.cluster.Problems() != nil }, Errorf: l.t.Errorf}
+	defer judge.Watch(w.name)()
+	before := w.progress.Load()
+	l.eventually(w.name+" makes progress", func() bool { return w.progress.Load() > before })
 }
 
 func (l *lap) eventually(what string, holds func() bool) {
@@ -154,6 +165,7 @@ func (l *lap) play(number int) {
 	l.check(l.records, l.ledger, retrying, once...)
 	l.check(orders, ordersLedger, nil, ordering)
 	admin.judge()
+	harness.Eventually(l.t, patience, l.cluster.Problems)
 	for _, topic := range []string{l.records, orders, copies} {
 		admin.delete(topic)
 	}

@@ -202,4 +202,16 @@ func (c *client) expectWrites() {
 	c.track("after", 1)
 	must(c.t, c.write("after", 1, 100))
 	c.expectRecords("after")
+	c.expectStatus(0, "")
+}
+
+// expectStatus waits for an exit code and a text of kaas status.
+func (c *client) expectStatus(code int, text string) {
+	c.t.Helper()
+	harness.Eventually(c.t, timeout, func() error {
+		if result := c.admin("status").Try(c.t); result.Status != code || !strings.Contains(result.Output, text) {
+			return fmt.Errorf("kaas status: %+v", result)
+		}
+		return nil
+	})
 }

@@ -160,6 +160,7 @@ func TestBelowMinimumFreeSpace(t *testing.T) {
 		err := errors.Join(raw.BeginTransaction(), raw.ProduceSync(ctx, &kgo.Record{Topic: "payments"}).FirstErr())
 		v.fillTo(t, 75)
 		c.writeUntilFull("orders")
+		c.expectStatus(1, "is full")
 		return errors.Join(err, raw.EndTransaction(ctx, kgo.TryCommit))
 	}, kgo.TransactionalID("payer")))
 	must(t, c.with(func(ctx context.Context, raw *kgo.Client) error { return raw.PollFetches(ctx).Err() },

@@ -18,6 +18,7 @@ import (
 	"github.com/rs/zerolog"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/stalls"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -46,6 +47,7 @@ type Cluster struct {
 	output    io.Writer         // of the logger
 	witnesses map[string]vfs.FS // the volumes, through clients that no trouble meets
 	operator  *operator
+	stalls    stalls.Judge
 
 	conversions atomic.Int64 // of groups from one protocol to the other
 
@@ -82,6 +84,7 @@ func startCluster(t Verdict, seed uint64, brokers int, network *memnet.Network, 
 		settings: settings, output: io.Discard, witnesses: map[string]vfs.FS{}, limits: map[string][]*vfs.Limits{},
 	}
 	c.operator = newOperator(c)
+	c.stalls.Listed, c.stalls.Errorf = c.listsProblem, t.Errorf
 	if os.Getenv("KAAS_VERBOSE") != "" {
 		c.output = zerolog.ConsoleWriter{Out: os.Stderr, NoColor: true, FormatTimestamp: func(any) string { return c.now() }}
 		c.logger = zerolog.New(c.output).With().Timestamp().Logger()

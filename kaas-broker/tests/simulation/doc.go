@@ -48,6 +48,8 @@
 //     more.
 //   - A minute after the last trouble each partition lies on the volume that it was sent to.
 //   - A broker that ends in order has nothing to complain of.
+//   - While a client has waited for a minute, a problem is listed. Once all is healed, none is.
+//     TestStallsAreListed makes each kind of trouble last that long.
 //   - No storage trial takes a volume for unsafe.
 //   - No log line and no /healthz names damage before any is injected. After that /healthz names
 //     only the damaged partition or, for a journal, partitions of topics.

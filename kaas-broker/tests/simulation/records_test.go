@@ -62,8 +62,10 @@ func (r *run) produce(ctx context.Context, number int) {
 			s := ledger.Stamp{Producer: number, Number: sent[partition]}
 			sent[partition]++
 			waiting.Add(1)
+			done := r.cluster.stalls.Watch("produce")
 			client.Produce(context.Background(), &kgo.Record{Partition: int32(partition), Value: []byte(s.String())}, func(record *kgo.Record, err error) {
 				defer waiting.Done()
+				done()
 				if err != nil {
 					r.t.Errorf("%s-%d: %v was not taken: %v", steady, record.Partition, s, err)
 					return

@@ -108,6 +108,7 @@ func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	leaver.judge()
 	r.counts.groups = groups.judge()
 	r.counts.records, r.counts.topics, r.counts.passwords = r.records.Acks(), topics.made, users.changes
+	r.cluster.ExpectNoProblems()
 	r.cluster.Notef("judged")
 	return r
 }

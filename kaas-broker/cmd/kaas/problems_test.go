@@ -1,0 +1,256 @@
+//go:build kubernetes
+
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
+	"sigs.k8s.io/controller-runtime/pkg/client/fake"
+
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/command"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-telemetry"
+)
+
+// measurements fire the alerts that read what a problem is found from, because they have a threshold
+// or a label of their own. All other alerts must fire from the listed problem alone.
+var measurements = map[declare.ProblemKind][]string{
+	declare.ACLsStale:               {"kaas_acls_age_seconds 31"},
+	declare.CertificateExpired:      {"kaas_certificate_expiry_seconds 0"},
+	declare.CertificateExpiring:     {"kaas_certificate_expiry_seconds 600000"},
+	declare.TransactionHanging:      {"kaas_transactions_oldest_age_seconds 3601"},
+	declare.VolumeAlmostFull:        {"kaas_log_dir_usable_bytes 9", "kaas_log_dir_total_bytes 100"},
+	declare.TieringBehind:           {"kaas_storage_remote_copy_lag_bytes 268435457", "kaas_partition_size_bytes 1"},
+	declare.MirrorStopped:           {`kaas_mirror_topics{state="blocked"} 1`},
+	declare.MirrorBehind:            {"kaas_mirror_lag_seconds 301"},
+	declare.MirrorOffsetsStale:      {"kaas_mirror_offsets_age_seconds 301"},
+	declare.MirrorRecordsLeftBehind: {"kaas_mirror_records_left_behind 1"},
+	declare.CommitsSlow: {
+		`kaas_storage_commit_duration_seconds_bucket{le="2"} 0+1`, `kaas_storage_commit_duration_seconds_bucket{le="+Inf"} 0+1`,
+	},
+}
+
+const (
+	problemText = "42 things are wrong"
+	repository  = "../../.."
+)
+
+func TestEveryKindOfProblemShowsEverywhere(t *testing.T) {
+	for _, class := range declare.ProblemClasses() {
+		t.Run(string(class.Kind), func(t *testing.T) {
+			t.Parallel()
+			s := showProblem(t, class)
+			t.Run("kaas status", s.inStatus)
+			t.Run("healthz", s.inHealth)
+			t.Run("status page", s.onPage)
+			t.Run("metric", s.inMetric)
+			t.Run("manual", s.inManual)
+			t.Run("alert", s.inAlert)
+			t.Run("condition and event", s.inKubernetes)
+		})
+	}
+}
+
+// shownProblem is a ready broker that lists one problem.
+type shownProblem struct {
+	declare.ProblemClass
+	broker *broker.Broker
+}
+
+func showProblem(t *testing.T, class declare.ProblemClass) shownProblem {
+	c, err := config.Load(config.Input{Args: []string{
+		"--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", "127.0.0.1:0", "--data-dir", "/in-memory", "--override", "kaas.storage.reserve.bytes=0",
+	}})
+	succeed(t, err)
+	metrics, err := telemetry.New(t.Context(), telemetry.Options{})
+	succeed(t, err)
+	b, err := broker.Open(t.Context(), broker.Options{
+		Config: c, Memory: vfs.NewMem(1 << 30), MeterProvider: metrics.MeterProvider(), MetricsHandler: metrics.Handler(),
+	})
+	succeed(t, err)
+	b.SetProblems("test", []declare.Problem{{Kind: class.Kind, Volume: "default", Message: problemText}})
+	ended := make(chan error, 1)
+	go func() { ended <- b.Run(t.Context()) }()
+	t.Cleanup(func() { succeed(t, errors.Join(<-ended, metrics.Close())) })
+	s := shownProblem{class, b}
+	for _, path := range []string{"/readyz", "/status/overview"} {
+		for deadline := time.Now().Add(time.Minute); !strings.HasPrefix(s.get(t, path), "200"); time.Sleep(10 * time.Millisecond) {
+			if time.Now().After(deadline) {
+				t.Fatal(s.get(t, path))
+			}
+		}
+	}
+	return s
+}
+
+// get returns the status line and the body.
+func (s shownProblem) get(t *testing.T, path string) string {
+	address, _ := s.broker.HealthAddr()
+	response, err := (&http.Client{Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + address.String() + path)
+	succeed(t, err)
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	succeed(t, err)
+	return response.Status + "\n" + string(body)
+}
+
+func (s shownProblem) inStatus(t *testing.T) {
+	var out strings.Builder
+	code := command.Main([]string{"status", "-b", s.broker.Addr("PLAINTEXT").String()}, nil, strings.NewReader(""), &out, &out, nil)
+	label, want := "Problem: ", 1
+	if s.Severity == declare.SeverityWarning {
+		label, want = "Warning: ", 0
+	}
+	expectParts(t, out.String(), label, problemText)
+	if code != want || strings.Contains(out.String(), "No problems") != (s.Kind == declare.VolumeAlmostFull) {
+		t.Errorf("exit code %d, want %d:\n%s", code, want, &out)
+	}
+}
+
+func (s shownProblem) inHealth(t *testing.T) {
+	code, status := "200 OK", "degraded"
+	if s.Kind == declare.MountDead {
+		code, status = "503 Service", "failed"
+	} else if s.Severity == declare.SeverityWarning {
+		status = "ok"
+	}
+	expectParts(t, s.get(t, "/healthz"), code, `"status": "`+status, `"kind": "`+string(s.Kind), problemText, s.Runbook())
+}
+
+func (s shownProblem) onPage(t *testing.T) {
+	expectParts(t, s.get(t, "/status/overview"), problemText, s.Runbook(), fmt.Sprint(`"critical":`, s.Severity == declare.SeverityCritical))
+}
+
+func (s shownProblem) inMetric(t *testing.T) {
+	raised := regexp.MustCompile(`(?m)^kaas_problems\{.*\} 1$`).FindAllString(s.get(t, "/metrics"), -1)
+	if len(raised) != 1 {
+		t.Fatalf("want one series, got %q", raised)
+	}
+	expectParts(t, raised[0], fmt.Sprintf("kind=%q", s.Kind), fmt.Sprintf("severity=%q", s.Severity))
+}
+
+func (s shownProblem) inManual(t *testing.T) {
+	for page, want := range map[string]string{
+		"docs/runbook.md":          "## " + s.Alert + "\n",
+		"docs/operate/problems.md": fmt.Sprintf("[`%s`](../runbook.md#%s) | %s |", s.Kind, strings.ToLower(s.Alert), s.Severity),
+	} {
+		if text, err := os.ReadFile(inRepository(t, page)); !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q: %v", page, want, err)
+		}
+	}
+}
+
+// inAlert gives the broker's metrics to the chart's rules for an hour. Exactly one alert must fire.
+func (s shownProblem) inAlert(t *testing.T) {
+	promtool, err := exec.LookPath("promtool")
+	if err != nil {
+		promtool = inRepository(t, ".cache/bin/promtool") // from scripts/promtool.sh
+	}
+	series := map[string]string{}
+	for _, line := range append(strings.Split(s.get(t, "/metrics"), "\n"), measurements[s.Kind]...) {
+		if at := strings.LastIndex(line, " "); strings.HasPrefix(line, "kaas_") {
+			series[line[:at]] = line[at+1:]
+		}
+	}
+	inputs, severity := "", "warning"
+	for name, value := range series {
+		inputs += fmt.Sprintf("{series: %q, values: %sx60}, ", name, value)
+	}
+	if s.Severity == declare.SeverityCritical {
+		severity = "critical"
+	}
+	file := filepath.Join(t.TempDir(), "test.yaml")
+	succeed(t, os.WriteFile(file, fmt.Appendf(nil, `
+rule_files: [%q]
+evaluation_interval: 5m
+tests:
+  - interval: 1m
+    input_series: [%s]
+    promql_expr_test:
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+        eval_time: 1h
+        exp_samples: [{labels: '{alertname=%q, severity=%q}', value: 1}]
+`, inRepository(t, "deploy/helm/kaas/rules/kaas.yaml"), inputs, s.Alert, severity), 0o600))
+	if output, err := exec.CommandContext(t.Context(), promtool, "test", "rules", file).CombinedOutput(); err != nil {
+		t.Errorf("%v: %s", err, output)
+	}
+}
+
+func (s shownProblem) inKubernetes(t *testing.T) {
+	listed, complete := s.broker.ClusterProblems(t.Context())
+	options, err := clientOptions()
+	succeed(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		cluster, events := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "data", Name: "kaas"}}, &corev1.EventList{}
+		api := fake.NewClientBuilder().WithScheme(options.Scheme).WithObjects(cluster).WithStatusSubresource(cluster).Build()
+		runForAMinute := func() *metav1.Condition {
+			ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+			defer cancel()
+			clusterstatus.Run(ctx, clusterstatus.Options{
+				Client: api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-0",
+				Problems: func(context.Context) ([]declare.Problem, bool) { return listed, complete },
+			}, emptyTerm{})
+			succeed(t, errors.Join(api.Get(t.Context(), client.ObjectKeyFromObject(cluster), cluster), api.List(t.Context(), events)))
+			return meta.FindStatusCondition(cluster.Status.Conditions, s.Condition())
+		}
+		expectParts(t, runForAMinute().String(), "True", problemText)
+		listed = nil
+		if left := runForAMinute(); left != nil || len(events.Items) != 1 {
+			t.Fatalf("after the problem: condition %v, events %v", left, events.Items)
+		}
+		expectParts(t, events.Items[0].String(), corev1.EventTypeWarning, s.Condition(), problemText)
+	})
+}
+
+type emptyTerm struct{ clusterstatus.Term }
+
+func (emptyTerm) Assignment() *assignment.Assignment { return assignment.Empty() }
+
+func (emptyTerm) Partitions() (all, leaderless int) { return 0, 0 }
+
+func inRepository(t *testing.T, name string) string {
+	path, err := filepath.Abs(filepath.Join(repository, name))
+	succeed(t, err)
+	if _, err := os.Stat(path); err != nil {
+		t.Skip("needs " + name)
+	}
+	return path
+}
+
+func expectParts(t *testing.T, text string, parts ...string) {
+	t.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			t.Errorf("%q is missing from:\n%s", part, text)
+		}
+	}
+}
+
+func succeed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
