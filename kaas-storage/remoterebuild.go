@@ -44,7 +44,8 @@ func (r *remoteRebuild) compare(ctx context.Context) (obstacle string, save []st
 	}
 	if !equal && end > r.local.LogStart {
 		own, stored := r.local.LeaderEpochs.holder(end-1), r.stored.LeaderEpochs.holder(end-1)
-		if own > r.stored.Epoch || stored != NoEpoch && stored != own {
+		// The stored epochs are wrong in a gap that a repair has left, so a batch is better evidence.
+		if own > r.stored.Epoch || last == nil && stored != NoEpoch && stored != own {
 			return "it was written to after an earlier restore", nil, nil
 		}
 		// A copy of the volume that started without a repair has the same epochs as its original.

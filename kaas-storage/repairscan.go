@@ -30,6 +30,9 @@ type sourceScan struct {
 	file      *salvageReader
 	journaled []batch.Batch
 	indexes   *indexAudit
+	// standIns counts the last batches if they are markers that an interrupted repair may have put at
+	// lost offsets.
+	standIns int64
 }
 
 // scan reads every source once, and decides what the repair writes.
@@ -257,14 +260,14 @@ func (s *sourceScan) skipTo(end int64, mayHoldMarkers bool) {
 	if s.report.EndUnknown && s.source == s.sources[len(s.sources)-1] && end == s.source.end {
 		last -= resumeAbove
 	}
-	if first := max(s.next, s.old.localStart()); first <= last {
+	if first := max(s.next-s.standIns, s.old.localStart()); first <= last {
 		s.report.Lost = append(s.report.Lost, OffsetRange{first, last})
 	}
 	if mayHoldMarkers {
 		s.restoreAborts(end)
 		s.scanned.noteGap(s.source, s.next, end)
 	}
-	s.next, s.scanned.dense = end, end
+	s.next, s.scanned.dense, s.standIns = end, end, 0
 }
 
 // restoreAborts puts back the lost markers below end that a verified index lists. Any other index is
@@ -292,6 +295,11 @@ func (s *sourceScan) accept(b batch.Batch, position int64) {
 		}
 		b, position = slices.Clone(b), -1
 		b.SetLeaderEpoch(int32(epoch))
+	}
+	if marker, _ := markerOf(b); s.rebuilt && s.file.gaps && marker != nil && !marker.HasIdentity {
+		s.standIns++
+	} else {
+		s.standIns = 0
 	}
 	mayChange := s.scanned.noteBatch(s.source, b)
 	s.epochs, s.next = s.epochs.note(Epoch(b.LeaderEpoch()), b.BaseOffset()), b.LastOffset()+1

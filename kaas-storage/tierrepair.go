@@ -150,16 +150,22 @@ func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 	if !v.inUse {
 		return
 	}
+	tiered := v.nextUpload()
+	if r.rebuilt { // reads below Repaired use only the store, so it must not pass a missing object
+		if gaps := r.old.missingRemote(stored.segments, v.localStart(), tiered); len(gaps) > 0 {
+			tiered = gaps[0][0]
+		}
+	}
 	for i := range r.report.Lost {
-		if lost := &r.report.Lost[i]; lost.First < v.nextUpload() {
-			lost.First = min(lost.Last+1, v.nextUpload())
+		if lost := &r.report.Lost[i]; lost.First < tiered {
+			lost.First = min(lost.Last+1, tiered)
 			v.Repaired = max(v.Repaired, lost.First)
 		}
 	}
 	r.report.Lost = slices.DeleteFunc(r.report.Lost, func(lost OffsetRange) bool { return lost.First > lost.Last })
 	if r.rebuilt {
 		r.report.Lost = slices.Concat(stored.skipped, r.report.Lost)
-		v.Repaired = max(v.Repaired, r.rewrittenEnd(stored.segments))
+		v.Repaired = max(v.Repaired, r.rewrittenEnd(tiered))
 		// Only the lost manifest knew whether the newest objects are copies of these files.
 		v.cut(v.remoteEnd(), stored.segments)
 	}
@@ -169,14 +175,11 @@ func (r *repairPlan) useRemoteCopies(stored *storedLog) {
 
 // rewrittenEnd returns the end of the files from which an earlier repair may have removed records,
 // as far as the store can replace the local log.
-func (r *repairPlan) rewrittenEnd(segments []RemoteSegment) (end int64) {
+func (r *repairPlan) rewrittenEnd(tiered int64) (end int64) {
 	for _, s := range r.sources {
-		if tiered := r.old.tiers().nextUpload(); s.name.generation > 0 && s.base < tiered {
+		if s.name.generation > 0 && s.base < tiered {
 			end = min(s.end, tiered)
 		}
-	}
-	if gaps := r.old.missingRemote(segments, r.old.localStart(), end); len(gaps) > 0 {
-		return gaps[0][0]
 	}
 	return end
 }

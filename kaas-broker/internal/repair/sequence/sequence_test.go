@@ -3,6 +3,7 @@ package sequence
 import (
 	"math/rand/v2"
 	"os"
+	"slices"
 	"strconv"
 	"testing"
 	"testing/synctest"
@@ -11,17 +12,22 @@ import (
 )
 
 func TestSequences(t *testing.T) {
-	first, count := 0, 300
+	count := 300
 	if testing.Short() {
 		count = 30
 	}
 	if n, err := strconv.Atoi(os.Getenv("KAAS_SEEDS")); err == nil {
 		count = n
 	}
-	if n, err := strconv.Atoi(os.Getenv("KAAS_SEED")); err == nil {
-		first, count = n, 1
+	// These seeds have found rare faults.
+	seeds := slices.DeleteFunc([]int{167, 595, 2929, 3108, 4673}, func(seed int) bool { return seed < count })
+	for seed := range count {
+		seeds = append(seeds, seed)
 	}
-	for seed := first; seed < first+count; seed++ {
+	if n, err := strconv.Atoi(os.Getenv("KAAS_SEED")); err == nil {
+		seeds = []int{n}
+	}
+	for _, seed := range seeds {
 		t.Run("KAAS_SEED="+strconv.Itoa(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { play(t, rand.New(rand.NewPCG(uint64(seed), 0))) })
 		})
