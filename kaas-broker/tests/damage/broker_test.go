@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"strings"
 	"sync"
+	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kerr"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -79,6 +81,19 @@ func start(on volumes, log *warnings, overrides ...string) (*running, error) {
 	}
 	r.client = &client{rawconn.New(conn, "damage")}
 	return r, nil
+}
+
+// expectProblemIfFailed wants a listed problem if the broker has failed a request. Only the client
+// sees a wrong checksum in records that are sent without being read.
+func (r *running) expectProblemIfFailed(t *testing.T, seen facts) {
+	for name, f := range seen {
+		// A transaction is unknown once an operator has accepted the loss of its coordinator.
+		answered := f.err == nil || errors.Is(f.err, kerr.TransactionalIDNotFound) || errors.Is(f.err, kerr.InvalidProducerIDMapping)
+		if !answered && !errors.Is(f.err, errChecksum) && r.broker.Report().Status == "ok" {
+			t.Errorf("no problem is listed, although a client fails: %s: %v", name, f.err)
+			return
+		}
+	}
 }
 
 // finish stops the broker, and adds to the log what /healthz says and why the broker has failed.

@@ -155,6 +155,7 @@ func (m *matrix) observe(t *testing.T, i image) (seen facts, said string) {
 		run(func(r *running) {
 			maps.Copy(seen, r.read())
 			maps.Copy(seen, r.resume(m.history))
+			r.expectProblemIfFailed(t, seen)
 		})
 		if cmp.Or(seen["start"].err, seen["a new ACL"].err) == nil {
 			run(func(r *running) { seen.add("ACLs after a restart", r.acls) })
