@@ -138,6 +138,7 @@ keys:
   - kaas.open.files.per.partition
   - kaas.peer.listener
   - kaas.remote.cache.bytes
+  - kaas.remote.copy.max.age.ms
   - kaas.remote.storage.url
   - kaas.sasl.jaas.file
   - kaas.sasl.oauthbearer.any.audience
@@ -159,6 +160,7 @@ keys:
   - kaas.storage.min.free.percent
   - kaas.storage.reserve.bytes
   - kaas.tail.cache.bytes
+  - kaas.topic.soft.delete.ms
   - kaas.volume.move.bytes.per.second
   - kafka.metrics.polling.interval.secs
   - kafka.metrics.reporters
@@ -197,6 +199,8 @@ keys:
   - log.message.timestamp.difference.max.ms
   - log.message.timestamp.type
   - log.preallocate
+  - log.remote.copy.lag.bytes
+  - log.remote.copy.lag.ms
   - log.retention.bytes
   - log.retention.check.interval.ms
   - log.retention.hours
@@ -212,6 +216,7 @@ keys:
   - max.connections
   - max.connections.per.ip
   - max.connections.per.ip.overrides
+  - max.decompressed.message.bytes
   - max.incremental.fetch.session.cache.slots
   - max.request.partition.size.limit
   - message.max.bytes
@@ -319,6 +324,8 @@ keys:
   - sasl.login.retry.backoff.ms
   - sasl.mechanism.controller.protocol
   - sasl.mechanism.inter.broker.protocol
+  - sasl.oauthbearer.allow.unverified.audience
+  - sasl.oauthbearer.allow.unverified.issuer
   - sasl.oauthbearer.assertion.algorithm
   - sasl.oauthbearer.assertion.claim.aud
   - sasl.oauthbearer.assertion.claim.exp.seconds
@@ -428,6 +435,8 @@ keys:
 ignored:
   - advertised.host.name
   - advertised.port
+  - errors.deadletterqueue.auto.create.topics.enable
+  - errors.deadletterqueue.topic.name.prefix
   - host.name
   - internal.metadata.delete.delay.millis
   - internal.metadata.log.segment.bytes
