@@ -5,25 +5,26 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"testing"
 )
 
 // docsDir is relative to this package.
 const docsDir = "../../../docs"
 
-// The tables of docs/performance.md and of the README are made from the runs in docs/benchmarks.
+// The tables of docs/performance*.md and of the README are made from the runs in docs/benchmarks.
 // `make generate` writes them anew.
 func TestPerformancePage(t *testing.T) {
-	var tiering tieringReport
-	readRun(t, "tiering.json", &tiering)
 	checkTables(t, "performance.md", map[string]string{
 		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json").String(),
 		"benchmarks/filer.json":      fileServerTable(t, "filer.json"),
-		"benchmarks/kafka4.json":     protocolTable(t, "kafka4.json"),
-		"benchmarks/glusterfs.json":  glusterTable(t),
-		"benchmarks/mirror.json":     mirrorTable(t, "mirror.json"),
-		"benchmarks/share.json":      shareTable(t),
-		"benchmarks/tiering.json":    tiering.table(),
+	})
+	checkTables(t, "performance-glusterfs.md", map[string]string{"benchmarks/glusterfs.json": glusterTable(t)})
+	checkTables(t, "performance-features.md", map[string]string{
+		"benchmarks/kafka4.json":  protocolTable(t, "kafka4.json"),
+		"benchmarks/mirror.json":  mirrorTable(t, "mirror.json"),
+		"benchmarks/share.json":   shareTable(t),
+		"benchmarks/tiering.json": tieringTable(t),
 	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
@@ -174,7 +175,7 @@ func protocolTable(t *testing.T, file string) string {
 		{"broker CPU, % of a core", heartbeatCPU, lower},
 		{"transaction, first protocol, ms", firstProtocol, lower},
 		{"transaction, second protocol, ms", secondProtocol, lower},
-		{"second : first protocol", protocolRatio, neither},
+		{"the same, as a multiple of the first", protocolRatio, neither},
 	}).String()
 }
 
@@ -194,6 +195,14 @@ func mirrorTable(t *testing.T, file string) string {
 	return page.String()
 }
 
+// tieringTable is the report's table without its last column, the targets.
+func tieringTable(t *testing.T) string {
+	t.Helper()
+	var run tieringReport
+	readRun(t, "tiering.json", &run)
+	return regexp.MustCompile(`(?m)[^|\n]+\|$`).ReplaceAllString(run.table(), "")
+}
+
 func shareTable(t *testing.T) string {
 	t.Helper()
 	var run report
@@ -204,7 +213,8 @@ func shareTable(t *testing.T) string {
 		if line.unit == "records/s" {
 			better = higher
 		}
-		rows = append(rows, pageRow{line.title + ", " + line.unit, line.metric, better})
+		title := strings.Replace(line.title, " : idle broker", " against an idle broker", 1)
+		rows = append(rows, pageRow{title + ", " + line.unit, line.metric, better})
 	}
 	return medianTable(run, rows).String()
 }
@@ -221,11 +231,11 @@ func fileServerTable(t *testing.T, file string) string {
 	}{
 		{"floor: 1 partition, 25 records/s, p50 ms", "one", floor, lower},
 		{"1 partition, 2,000 records/s, p50 ms", "one", p50, lower},
-		{"the same : floor", "one", quotient(p50, floor), neither},
+		{"the same, as a multiple of the floor", "one", quotient(p50, floor), neither},
 		{"the same, end-to-end p50 ms", "one", consumerP50, lower},
 		{"the same, file calls/s", "one", (*measurement).callsPerSecond, lower},
 		{"300 partitions, 2,000 records/s, p50 ms", "many", p50, lower},
-		{"the same : floor", "many", quotient(p50, floor), neither},
+		{"the same, as a multiple of the floor", "many", quotient(p50, floor), neither},
 		{"the same, p99 ms", "many", p99, lower},
 		{"the same, end-to-end p50 ms", "many", consumerP50, lower},
 		{"the same, end-to-end p99 ms", "many", consumerP99, lower},
