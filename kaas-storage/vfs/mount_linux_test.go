@@ -92,7 +92,8 @@ func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
 				t.Errorf("check %v, want %v", d.Check, want)
 			}
 			opens, stats := recordFlags(dir)
-			if err := claim.Check(); err != nil || len(*opens) > 0 {
+			wantOpens := map[ClaimCheck]int{CheckSetxattr: 1}[want] // an O_PATH handle takes no attribute
+			if err := claim.Check(); err != nil || len(*opens) != wantOpens {
 				t.Fatalf("%v, %d opens", err, len(*opens))
 			}
 			requireOneForcedStat(t, *stats)
