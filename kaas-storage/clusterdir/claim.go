@@ -29,10 +29,7 @@ type claim struct {
 // identity? No: the claim is held by a handle, and a directory of the same name made later is not
 // the same one.
 func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
-	d.mutex.Lock()
-	least := d.unseen
-	d.mutex.Unlock()
-	taken, err := takeClaim(ctx, d.root, least, d.removeClaim)
+	taken, err := takeClaim(ctx, d.root, d.unseen.Load(), d.removeClaim)
 	if err != nil {
 		return 0, err
 	}
@@ -41,8 +38,16 @@ func (d *Dir) Claim(ctx context.Context) (storage.Epoch, error) {
 	if d.claim != nil {
 		_ = d.claim.held.Close()
 	}
-	d.claim, d.unseen = taken, max(d.unseen, int64(taken.epoch)+1)
+	d.claim = taken
+	d.noteClaim(int64(taken.epoch))
 	return taken.epoch, nil
+}
+
+// noteClaim does not use d.mutex, which is held during file calls that may hang.
+func (d *Dir) noteClaim(epoch int64) {
+	for unseen := d.unseen.Load(); unseen <= epoch; unseen = d.unseen.Load() {
+		d.unseen.CompareAndSwap(unseen, epoch+1)
+	}
 }
 
 // claimRemover is storage.RemoveClaim, or a variant of it.
@@ -126,9 +131,7 @@ func (d *Dir) Claimed() (storage.Epoch, bool, error) {
 		return 0, false, nil
 	}
 	highest := l.taken[len(l.taken)-1]
-	d.mutex.Lock()
-	defer d.mutex.Unlock()
-	d.unseen = max(d.unseen, highest+1)
+	d.noteClaim(highest)
 	return storage.Epoch(highest), true, nil
 }
 

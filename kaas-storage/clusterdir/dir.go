@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -56,8 +57,9 @@ type Dir struct {
 
 	mutex sync.Mutex
 	claim *claim // nil until Claim succeeds
+
 	// unseen is above every claim that this process has seen, whose name may have been removed since.
-	unseen int64
+	unseen atomic.Int64
 }
 
 // Open opens the cluster directory in fs, making it when it does not exist. The cluster id is made
