@@ -21,7 +21,7 @@ func checkFirstBatchLimits(t *testing.T, p *storage.Partition, offset int64, siz
 	}
 	for _, limit := range []int{1, 60, 61, size - 1} {
 		for o, want := range map[storage.ReadOptions]int{
-			{MaxBytes: limit}:                                                   limit,
+			{MaxBytes: limit}: limit,
 			{MaxBytes: limit, NoPartialFirstBatch: true}:                        -1,
 			{MaxBytes: limit, NoPartialFirstBatch: true, Committed: true}:       -1,
 			{MaxBytes: limit, NoPartialFirstBatch: true, AtLeastOneBatch: true}: size,
