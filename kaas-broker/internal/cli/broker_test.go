@@ -113,7 +113,7 @@ func TestCredentialsFromTheEnvironment(t *testing.T) {
 	}
 	ada := with("KAAS_CLIENT_USERNAME=ada", "KAAS_CLIENT_PASSWORD="+password)
 	ada.Await("topics describe orders secret", 1, "Topic: orders", "secret: TOPIC_AUTHORIZATION_FAILED")
-	ada.Await("status", 0, "Warning: the volumes were not checked")
+	ada.Await("status", 0, "Warning: the volumes were not checked", "problems are unknown", "!No problems")
 	b.SetProblems("test", []declare.Problem{{Topic: "orders", Message: "orders is odd"}, {Topic: "secret", Message: "secret is odd"}})
 	admin.Expect("acls create ada --allow 'describe,describe-configs cluster'", 0)
 	ada.Await("status", 1, "Problem: broker 0: orders is odd", "details need Describe on that topic", "!secret")

@@ -38,6 +38,8 @@ type Status struct {
 	Warnings []string `json:"warnings"`
 	// Reported has the kinds of the problems and warnings that brokers of kaas have listed.
 	Reported []declare.Problem `json:"reported,omitempty"`
+	// ProblemsUnknown means that ACLs keep this user from reading the brokers' lists.
+	ProblemsUnknown bool `json:"problemsUnknown,omitempty"`
 }
 
 // BrokerStatus is one broker of a Status.
@@ -88,7 +90,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		quorum               kmsg.DescribeQuorumResponseTopicPartition
 		fenced               []BrokerStatus
 		volumes              []VolumeStatus
-		unchecked            []int32
+		listErrs             []error
 		software             implementation
 		quorumErr, volumeErr error
 	)
@@ -112,14 +114,14 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		}
 		volumes, volumeErr = c.volumes(ctx, ids, software)
 	})
-	checks.Go(func() { s.Reported, unchecked = c.reportedProblems(ctx, ids) })
+	checks.Go(func() { s.Reported, listErrs = c.reportedProblems(ctx, ids) })
 	checks.Wait()
 	s.addBrokers(pings, fenced)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
 	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
 	s.addVolumes(volumes, volumeErr)
-	s.addReported(unchecked)
+	s.addReported(ids, listErrs)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
 }

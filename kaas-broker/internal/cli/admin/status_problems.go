@@ -21,20 +21,15 @@ func (c *Client) Problems(ctx context.Context) []declare.Problem {
 	return all
 }
 
-// reportedProblems asks each broker for its problems. unchecked are the brokers that gave no answer.
-func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []declare.Problem, unchecked []int32) {
+// reportedProblems asks each broker for its problems. errs has an element for each broker.
+func (c *Client) reportedProblems(ctx context.Context, brokers []int32) (all []declare.Problem, errs []error) {
 	lists, errs := make([][]declare.Problem, len(brokers)), make([]error, len(brokers))
 	var requests sync.WaitGroup
 	for i, id := range brokers {
 		requests.Go(func() { lists[i], errs[i] = c.problemsOf(ctx, id) })
 	}
 	requests.Wait()
-	for i, err := range errs {
-		if err != nil && !errors.Is(err, kerr.ClusterAuthorizationFailed) { // addVolumes warns of that
-			unchecked = append(unchecked, brokers[i])
-		}
-	}
-	return problems.Merge(lists...), unchecked
+	return problems.Merge(lists...), errs
 }
 
 // problemsOf returns none for Apache Kafka and for releases that know neither key.
@@ -61,7 +56,8 @@ func (s *Status) reports(kind declare.ProblemKind, volume string) bool {
 // AllClear reports whether to say "No problems". Scripts rely on that line beside a volume that is
 // almost full, but no other warning of a broker goes with it.
 func (s *Status) AllClear() bool {
-	return s.Healthy && !slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind != declare.VolumeAlmostFull })
+	return s.Healthy && !s.ProblemsUnknown &&
+		!slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind != declare.VolumeAlmostFull })
 }
 
 // addLeaderless names the partitions. Brokers only count them, because ACLs may hide their topics.
@@ -84,13 +80,19 @@ func (s *Status) add(p declare.Problem) {
 	}
 }
 
-func (s *Status) addReported(unchecked []int32) {
+func (s *Status) addReported(brokers []int32, errs []error) {
 	for _, p := range s.Reported {
 		s.add(p)
 	}
-	for _, id := range unchecked {
-		if b := s.broker(id); b != nil && b.State == brokerUp {
-			s.problemf("broker %d did not list its problems", id)
+	for i, err := range errs {
+		switch b := s.broker(brokers[i]); {
+		case errors.Is(err, kerr.ClusterAuthorizationFailed):
+			s.ProblemsUnknown = true
+		case err != nil && b != nil && b.State == brokerUp:
+			s.problemf("broker %d did not list its problems", b.ID)
 		}
+	}
+	if s.ProblemsUnknown {
+		s.warnf("the brokers' problems are unknown: listing them needs DescribeConfigs on the cluster")
 	}
 }
