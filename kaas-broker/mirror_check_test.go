@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -110,6 +111,29 @@ func TestMirrorCheck(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestMirrorCheckSeesChangesBeforeTheMirrorDoes(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.create()
+		succeed(m.t, m.change(mirrorapi.KeyPaused, "true")) // only the check lists the source now
+		m.createThere("fresh", nil)
+		m.createThere("orders", nil)
+		m.deleteTopic(m.source, "in")
+		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 2, "out")
+		succeed(m.t, err)
+		if got := m.findings(mirrorapi.TopicsPending); !strings.Contains(got, "[fresh out]") {
+			m.t.Errorf("pending topics: %s", got)
+		}
+		if got := m.findings(mirrorapi.TopicsStopped); !strings.Contains(got, "[in]") || !strings.Contains(got, "[orders]") {
+			m.t.Errorf("stopped topics: %s", got)
+		}
+		succeed(m.t, m.change(mirrorapi.KeyPaused, "false"))
+		m.awaitTopic("fresh", mirrorapi.Mirroring, "")
+		if got := m.findings(mirrorapi.TopicsPending); got != "[]" {
+			m.t.Errorf("pending topics after their creation: %s", got)
+		}
+	})
 }
 
 func TestMirrorNamesTheRequestVersionThatASourceLacks(t *testing.T) {

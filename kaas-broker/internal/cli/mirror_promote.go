@@ -181,7 +181,7 @@ func lastKnownLag(p *mirrorapi.Progress) string {
 	if p.LagSeconds >= 0 {
 		text += ", " + shortDuration(p.LagSeconds) + " behind"
 	}
-	if p.LagRecords >= 0 && p.LagOutdated {
+	if p.LagRecords >= 0 {
 		text += "; what the source has received since is unknown"
 	}
 	return text

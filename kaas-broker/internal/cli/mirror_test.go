@@ -51,7 +51,8 @@ func TestMirror(t *testing.T) {
 	sh.Expect("mirror promote old ordres", 1, "did you mean orders?")
 	sh.Await("mirror promote old orders --timeout 500ms", 1, "the promotion goes on")
 	sh.Expect("mirror promote old orders --cancel", 0, "promotion of orders: canceled")
-	sh.Await("mirror promote old orders --force --dry-run", 0, "would be promoted by force", "last known lag: 0 records")
+	sh.Await("mirror promote old orders --force --dry-run", 0, "would be promoted by force", "last known lag: 0 records",
+		"received since is unknown", "not asked for new topics and partitions")
 	sh.Expect("mirror promote old orders --force -o json", 0, `"done": true`, `"lagRecords": 0`)
 	sh.Expect("produce -t orders three", 0)
 	sh.Expect("mirror promote old --all --force", 0, "audit: promoted by force", "orders: unchanged")

@@ -33,19 +33,24 @@ func (g *Manager) Check(ctx context.Context, name string, askSource bool) ([]mir
 		return nil, err
 	}
 	c := &checker{
-		mirror: m, described: m.status(), defaults: newTranslator(m.Settings()).defaults,
+		mirror: m, defaults: newTranslator(m.Settings()).defaults,
 		findings: []mirrorapi.Finding{}, index: map[string]int{},
 	}
-	m.observe(func(o *observations) { c.listing = o.listing })
 	ctx, cancel := context.WithTimeout(ctx, commandTimeout)
 	defer cancel()
 	if !askSource {
-		c.warn(mirrorapi.NotChecked, "the source was not asked for its settings, groups and ACLs", "run kaas mirror check "+name+" when it is reachable")
-	} else if r, l, err := m.openSource(ctx); err != nil {
+		c.warn(mirrorapi.NotChecked, "the source was not asked for new topics and partitions, or for its settings, groups and ACLs",
+			"run kaas mirror check "+name+" when it is reachable")
+	} else if c.remote, c.listing, err = m.openSource(ctx); err == nil {
+		defer c.remote.close()
+	}
+	m.observe(func(o *observations) {
+		current := *o // the mirror's own listing is seconds old, or as old as a pause
+		current.noteListing(c.listing)
+		c.described, c.listing = m.statusOf(&current), current.listing
+	})
+	if err != nil {
 		c.described.SourceError = err.Error()
-	} else {
-		defer r.close()
-		c.remote, c.listing = r, l
 	}
 	c.checkStatus()
 	c.checkTopics()

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"slices"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/mirror/mirrorapi"
 )
 
@@ -25,6 +27,9 @@ func (c *checker) checkTopics() {
 		case copies[t.Name].err != nil:
 			cause, advice := c.splitNote(copies[t.Name].err.Error())
 			c.fail(mirrorapi.TopicsStopped, "topics do not follow the source's settings and partitions: "+cause, advice, t.Name)
+		case t.ID == uuid.Nil || t.MissingPartitions > 0:
+			c.warn(mirrorapi.TopicsPending, "the source has new topics or partitions that are not here yet",
+				"wait until kaas mirror describe "+c.name+" shows them as mirroring", t.Name)
 		case brokerTopics.MatchString(t.Name):
 			c.warn(mirrorapi.TopicsOfBrokers, "the source's brokers keep writing to topics, which holds up a promotion",
 				"leave them out with kaas mirror promote "+c.name+" --all --exclude-topics", t.Name)

@@ -37,12 +37,15 @@ type view struct {
 }
 
 func (m *mirror) status() (status mirrorapi.Status) {
-	m.observe(func(o *observations) {
-		d := m.definition()
-		v := view{m, o, d, cmp.Or(o.errors[:]...), selector(d, d.Promotions...)}
-		status = v.build()
-	})
+	m.observe(func(o *observations) { status = m.statusOf(o) })
 	return status
+}
+
+// statusOf needs the mirror's mutex.
+func (m *mirror) statusOf(o *observations) mirrorapi.Status {
+	d := m.definition()
+	v := view{m, o, d, cmp.Or(o.errors[:]...), selector(d, d.Promotions...)}
+	return v.build()
 }
 
 func (v *view) build() mirrorapi.Status {

@@ -34,6 +34,7 @@ const (
 	SourceNotRead     FindingKind = "SourceNotRead"
 	MirrorWarning     FindingKind = "MirrorWarning"
 	TopicsStopped     FindingKind = "TopicsStopped"
+	TopicsPending     FindingKind = "TopicsPending"
 	TopicsNotSelected FindingKind = "TopicsNotSelected"
 	TopicsOfBrokers   FindingKind = "TopicsOfBrokers"
 	NoTopicIDs        FindingKind = "NoTopicIds"
