@@ -248,6 +248,9 @@ func (r *repairPlan) readJournal(home *journalHome, named journalReference, fenc
 
 func (r *repairPlan) damagedf(file string, position int64, format string, values ...any) {
 	finding := Finding{file, position, fmt.Sprintf(format, values...), true}
+	if position < 0 && slices.Contains(r.report.Findings, finding) {
+		return // the scans before and after the recovery point both report the whole file
+	}
 	if n := len(r.report.Findings); n == 0 || r.report.Findings[n-1] != finding {
 		r.report.Findings = append(r.report.Findings, finding)
 	}
