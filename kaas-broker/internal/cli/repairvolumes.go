@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
@@ -56,7 +57,10 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			defer stop()
 			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log.Level(max(log.GetLevel(), zerolog.WarnLevel))}
 			if err := repair(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {
-				return err
+				for line := range strings.SplitSeq(err.Error(), "\n") { // one for each damaged partition
+					p.notice(cmd)(line)
+				}
+				return exitError(exitFailed)
 			}
 			fmt.Fprintln(p.Stdout, "The volumes agree. Start the brokers, then restart all clients.")
 			return nil

@@ -83,8 +83,8 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	home, volume := assignment.Home{Volume: recorded.Volume}, r.Volumes[recorded.Volume]
 	for _, d := range t.dirs[index] {
 		if d.home == recorded && d.HasSegments && !d.Deleted && d.Highest > storage.Epoch(d.home.Copy) {
-			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, so the snapshot is not atomic: "+
-				"restore another one, or remove the directory to start empty", d.home.Volume)
+			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, as after a snapshot that was not atomic: %w",
+				d.home.Volume, storage.ErrNoManifest)
 		}
 		if d.home == home && d.Deleted {
 			if err := topicdir.DestroyCopy(ctx, volume, t.onDisk(), topicdir.Copy{Partition: index}); err != nil {

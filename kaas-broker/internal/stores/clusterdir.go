@@ -83,7 +83,8 @@ const clusterDirAdvice = "set --cluster-dir (in the chart: storage.controlPlane.
 	"cluster directory is, or run kaas move-cluster-dir (storage.controlPlane.move)"
 
 func otherClusterDir(c *config.Config, err error) error {
-	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s",
+	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s; if it is lost for good, "+
+		"the topics can be kept: see docs/operate/cluster-files.md",
 		c.DataDir, c.ClusterDir, err, clusterDirAdvice)
 }
 

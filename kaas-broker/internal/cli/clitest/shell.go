@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/rs/zerolog"
+
+	brokerconfig "github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 )
 
@@ -44,7 +47,10 @@ func (s *Shell) Run(line string) Result {
 		args[i] = strings.Trim(args[i], "'")
 	}
 	var stdout, stderr strings.Builder
-	code := cli.Run(args, cli.Process{Environ: s.Environ, Stdin: strings.NewReader(s.Stdin), Stdout: &stdout, Stderr: &stderr, Version: "v1.2.3"})
+	code := cli.Run(args, cli.Process{
+		Environ: s.Environ, Stdin: strings.NewReader(s.Stdin), Stdout: &stdout, Stderr: &stderr, Version: "v1.2.3",
+		ActAsBroker: func(*brokerconfig.Config) (zerolog.Logger, error) { return zerolog.Nop(), nil },
+	})
 	return Result{code, stdout.String(), stderr.String()}
 }
 
