@@ -13,7 +13,7 @@ import (
 
 // CheckACL says why an ACL cannot be created, in Kafka's order and with its messages.
 //
-//nolint:staticcheck,revive // Kafka's messages are capitalized
+//nolint:staticcheck // Kafka's messages are capitalized
 func CheckACL(rule auth.Rule) error {
 	switch {
 	case rule.Resource == auth.Cluster && rule.Name != auth.ClusterName:
