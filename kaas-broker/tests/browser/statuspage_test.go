@@ -213,7 +213,7 @@ func TestStatusPageWithTenThousandPartitions(t *testing.T) {
 	t.Parallel()
 	b := openTab(t)
 	var page statuspage.Page
-	go page.Run(t.Context(), largeCluster{}, nil)
+	go page.Run(t.Context(), largeCluster{}, func() *http.Client { return nil })
 	server := httptest.NewServer(http.StripPrefix("/behind/a/proxy", &page))
 	defer server.Close()
 
