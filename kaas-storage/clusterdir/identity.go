@@ -1,6 +1,7 @@
 package clusterdir
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/base64"
@@ -146,7 +147,9 @@ func loadIdentity(root vfs.Dir) (identity, error) {
 	if err != nil {
 		return identity{}, fmt.Errorf("read %s: %w", IdentityName, err)
 	}
-	if len(data) == 0 || data[len(data)-1] != '\n' {
+	// An operator may have written it, following identityAdvice.
+	data = bytes.TrimPrefix(data, []byte("\ufeff"))
+	if !bytes.HasSuffix(data, []byte("\n")) && !json.Valid(data) {
 		return identity{}, errUnfinished
 	}
 	return parseIdentity(data)
@@ -169,10 +172,11 @@ func parseIdentity(data []byte) (identity, error) {
 			IdentityName, format.Ceiling, MaxLevel(), storage.ErrFutureVersion)
 	}
 	if !format.valid() || (format.Ceiling > BaseLevel) != (content.Version == levelVersion) {
-		return identity{}, fmt.Errorf("%w: %s has version %d and format %+v", ErrFormat, IdentityName, content.Version, format)
+		return identity{}, fmt.Errorf("%w: %s has version %d and format %+v; %s", ErrFormat, IdentityName, content.Version, format, identityAdvice)
 	}
 	if content.Version < 1 || !validClusterID(content.ClusterID) {
-		return identity{}, fmt.Errorf("%w: %s has version %d and cluster id %q", ErrFormat, IdentityName, content.Version, content.ClusterID)
+		return identity{}, fmt.Errorf("%w: %s has version %d and cluster id %q; %s",
+			ErrFormat, IdentityName, content.Version, content.ClusterID, identityAdvice)
 	}
 	return content, nil
 }

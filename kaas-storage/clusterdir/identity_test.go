@@ -144,6 +144,13 @@ func TestIdentityOfADirectoryInUseIsNotReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 		refuses("missing")
+		typed := `{"version":3,"clusterId":"` + first.ClusterID() + `","format":{"level":4,"target":4,"ceiling":4}}`
+		for _, saved := range []string{typed, "\ufeff" + typed + "\r\n"} {
+			restore([]byte(saved))
+			if again := open(t, fs, clusterdir.Options{}); again.ClusterID() != first.ClusterID() {
+				t.Errorf("%q has the id %q", saved, again.ClusterID())
+			}
+		}
 		restore(whole)
 		if again := open(t, fs, clusterdir.Options{}); again.ClusterID() != first.ClusterID() {
 			t.Errorf("ids %q and %q", first.ClusterID(), again.ClusterID())
