@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -134,6 +135,9 @@ const allowing = "an administrator can allow it with kaas acls, kaas apply or ka
 func unusable(topic string, create bool, err error) *obstacle {
 	found := &obstacle{lasts: refuses(err)}
 	switch {
+	case errors.Is(err, kerr.UnknownTopicOrPartition) && catalog.IsInternal(topic):
+		found.text = fmt.Sprintf("there is no topic %s: the name is reserved for an internal topic of Apache Kafka", topic)
+		found.lasts = create // a consumer waits, because Kafka creates the topic on first use
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && create:
 		found.text = fmt.Sprintf("there is no topic %s, and writing to it does not make it (auto.create.topics.enable=false): make it first, for example with kaas apply", topic)
 	case errors.Is(err, kerr.UnknownTopicOrPartition):
