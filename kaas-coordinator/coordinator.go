@@ -116,7 +116,7 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int, past *pas
 		return false, fmt.Errorf("acquired %s after its end: %w", p.Label(), err)
 	}
 	defer c.seats[number].Store(nil)
-	outage := past.outage(int32(p.Epoch()))
+	outage := past.outage(int32(p.PreviousEpoch()))
 	if outage == 0 { // a loading slot accepts heartbeats, which promises whole sessions
 		c.seats[number].Store(&seat{})
 	}

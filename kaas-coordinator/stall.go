@@ -69,10 +69,10 @@ func (l *leadership) past() pastLeadership {
 	return pastLeadership{epoch: l.epoch, answered: l.began.Add(time.Duration(l.answeredAfter.Load()))}
 }
 
-// outage returns for how long no coordinator has answered the members of a slot that is now led in
-// this epoch. It is 0 if another broker may have led the slot meanwhile.
-func (p pastLeadership) outage(epoch int32) time.Duration {
-	if p.answered.IsZero() || epoch != p.epoch+1 {
+// outage returns for how long no coordinator has answered the members of a slot that was taken over
+// from the epoch previous. It is 0 if another broker may have led the slot meanwhile.
+func (p pastLeadership) outage(previous int32) time.Duration {
+	if p.answered.IsZero() || previous != p.epoch {
 		return 0
 	}
 	return time.Since(p.answered)

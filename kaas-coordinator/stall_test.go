@@ -64,15 +64,27 @@ func (h handedSlots) Acquire(ctx context.Context, number int) (*storage.Partitio
 	}
 }
 
+// failTakeover uses up an epoch of a slot without leading it.
+func (p *process) failTakeover(number int) {
+	dir, err := p.fs.OpenDir("__coordinator/" + slot.DirName(number))
+	must(p.t, err)
+	_, err = p.engine.Take(p.t.Context(), dir, storage.TakeOptions{
+		Volume: p.volume, Config: slot.Config(), Entitled: func() error { return context.Canceled },
+	})
+	wants(p.t, err, context.Canceled)
+}
+
 func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 	for name, test := range map[string]struct {
 		stall, rebalance     time.Duration
 		otherLeader, returns bool
+		failedTakeover       bool
 	}{
 		"longer than the session":   {stall: 90 * time.Second, rebalance: 4 * time.Second},
 		"shorter than the session":  {stall: 35 * time.Second, rebalance: 10 * time.Second},
 		"the member returns":        {stall: 90 * time.Second, rebalance: 45 * time.Second, returns: true},
 		"another leader in between": {stall: 90 * time.Second, rebalance: 45 * time.Second, otherLeader: true},
+		"a takeover fails first":    {stall: 90 * time.Second, rebalance: 4 * time.Second, failedTakeover: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -101,6 +113,9 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 				volume.open()
 				if synctest.Wait(); test.otherLeader {
 					take()
+				}
+				if test.failedTakeover {
+					owner.failTakeover(slot.Of("g", slot.DefaultCount))
 				}
 				source <- take()
 				synctest.Wait()

@@ -27,7 +27,8 @@ type Partition struct {
 	checks checkGate
 	onEnd  func(error)
 
-	essential bool // see TakeOptions.Essential
+	essential bool  // see TakeOptions.Essential
+	previous  Epoch // see PreviousEpoch
 
 	journaling  journaling
 	mirror      mirroring
@@ -121,6 +122,7 @@ func newPartition(e *Engine, dir *partitionDir, o TakeOptions, t *takeover) *Par
 		closed: make(chan struct{}),
 
 		essential:    o.Essential,
+		previous:     t.previous,
 		maintenance:  make(chan struct{}, 1),
 		producers:    t.tail.producers,
 		transactions: t.tail.transactions,
@@ -163,6 +165,10 @@ func (p *Partition) Label() string { return p.label }
 
 // Epoch is this leadership's epoch, which it writes into the batches that it appends.
 func (p *Partition) Epoch() Epoch { return p.claim.epoch }
+
+// PreviousEpoch is the epoch that this leadership took the log over from; after a repair it may be
+// 0. Any epochs in between belong to failed takeovers, which served no request.
+func (p *Partition) PreviousEpoch() Epoch { return p.previous }
 
 // Done is closed when this leadership ends; Err then says why. Reads below the high watermark work
 // until Abandon or Handover.

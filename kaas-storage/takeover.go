@@ -15,6 +15,7 @@ type takeover struct {
 	claim    *claim
 	manifest *manifest  // one's own, as written
 	segments []*segment // all of the log, ascending; the last is one's own if the copy was not empty
+	previous Epoch      // of the manifest that this one succeeds
 	tail     tail
 	garbage  []string // names of older epochs that no later leader reads
 	dead     []deadTail
@@ -131,7 +132,7 @@ func (t *takeover) succeed(ctx context.Context, dir vfs.Dir, o TakeOptions) erro
 	if err := t.tail.seal(dir); err != nil {
 		return err
 	}
-	t.manifest = succeedManifest(old, t.claim.epoch)
+	t.manifest, t.previous = succeedManifest(old, t.claim.epoch), old.Epoch
 	t.manifest.Synced, t.replayed = t.tail.end, walk.replayed
 	if err := t.commit(dir, o, names); err != nil {
 		return err
