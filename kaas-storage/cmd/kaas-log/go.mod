@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261227194458-6eab023620ce
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261227194458-6eab023620ce
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261228015344-db8c148510d1
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261228015344-db8c148510d1
 )
 
 require (
