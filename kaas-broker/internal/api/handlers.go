@@ -152,6 +152,7 @@ type Handlers struct {
 	Deps
 
 	workDir  string // that relative paths of volumes begin at
+	started  time.Time
 	sessions *fetchsession.Cache
 	decodes  decodeLimiter
 	timers   timers
@@ -189,6 +190,7 @@ func New(d Deps) *Handlers {
 	return &Handlers{
 		Deps:     d,
 		workDir:  workDir,
+		started:  time.Now(),
 		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
 		decodes:  newDecodeLimiter(),
 	}
