@@ -42,6 +42,7 @@ var losses = []loss{
 	}},
 	{name: "pointer of a move"},
 	{name: "files of earlier releases"},
+	{name: "manifest and segments"},
 	{name: "older copy"},
 }
 
