@@ -73,6 +73,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		LogBounds:    b.cluster.Shares().LogBounds,
 		Transactions: throttle.Transactions(b.groups),
 		ProducerIDs:  b.producerIDs,
+		ExpiryClock:  b.options.now,
 
 		SharePartitions: b.sharePartitions,
 		ShareSessions:   b.shareSessions,

@@ -14,7 +14,6 @@ package api
 
 import (
 	"context"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -70,10 +69,9 @@ func (h *Handlers) producersOf(
 		return err
 	}
 	// The log drops expired producers at its next checkpoint, which an idle partition never reaches.
-	// Idle time before this broker's start does not count: a recovery only estimates LastSeen.
-	expiredAt := time.Now().Add(-topic.Effective.ProducerExpiry).UnixMilli()
+	expiredAt := h.ExpiryClock().Add(-topic.Effective.ProducerExpiry).UnixMilli()
 	for _, known := range producers {
-		if max(known.LastSeen, h.started.UnixMilli()) <= expiredAt && known.TransactionStart < 0 {
+		if known.LastSeen <= expiredAt && known.TransactionStart < 0 {
 			continue
 		}
 		row.ActiveProducers = append(row.ActiveProducers, kmsg.DescribeProducersResponseTopicPartitionActiveProducer{

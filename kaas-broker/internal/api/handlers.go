@@ -145,6 +145,8 @@ type Deps struct {
 	Leaderless func(*catalog.Topic)
 	// Now is the wall clock for record timestamps; nil is time.Now.
 	Now func() time.Time
+	// ExpiryClock is the clock by which producers expire; nil is time.Now.
+	ExpiryClock func() time.Time
 }
 
 // Handlers answer requests. New makes them, Table lists them.
@@ -152,7 +154,6 @@ type Handlers struct {
 	Deps
 
 	workDir  string // that relative paths of volumes begin at
-	started  time.Time
 	sessions *fetchsession.Cache
 	decodes  decodeLimiter
 	timers   timers
@@ -183,6 +184,9 @@ func New(d Deps) *Handlers {
 	if d.Traffic == nil {
 		d.Traffic = traffic.New()
 	}
+	if d.ExpiryClock == nil {
+		d.ExpiryClock = time.Now
+	}
 	if d.Now == nil {
 		d.Now = time.Now
 	}
@@ -190,7 +194,6 @@ func New(d Deps) *Handlers {
 	return &Handlers{
 		Deps:     d,
 		workDir:  workDir,
-		started:  time.Now(),
 		sessions: fetchsession.New(d.Config.Fetch.SessionSlots),
 		decodes:  newDecodeLimiter(),
 	}
