@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261228020806-b549c0645db6
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261228020806-b549c0645db6
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261228021431-77bbba0b5b94
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261228021431-77bbba0b5b94
 )
 
 require (
