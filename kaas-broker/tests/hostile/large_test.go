@@ -21,10 +21,13 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 	for _, tested := range []struct {
 		name    string
 		request kmsg.Request
+		clients int
 		bound   int64
 	}{
-		{"records", produceRequest(8, "large", -1, make([]byte, 99*mib)), 600 * mib},
-		{"plain", metadata, 1400 * mib},
+		// The normal producer queues behind all of these bytes, so the sample sends only enough to
+		// exceed the bound twice.
+		{"records", produceRequest(8, "large", -1, make([]byte, 99*mib)), pick(14, 200), 600 * mib},
+		{"plain", metadata, pick(60, 200), 1400 * mib},
 	} {
 		t.Run(tested.name, func(t *testing.T) {
 			broker := start(t, harness.Options{})
@@ -32,7 +35,7 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 			watch(t, broker, tested.bound)
 			runBeside(t, broker.Bootstrap())
 			frame := encode(tested.request, 1)
-			together(t, pick(60, 200), func(int) error {
+			together(t, tested.clients, func(int) error {
 				client := dial(t, broker.Bootstrap())
 				if _, err := client.Write(frame); err != nil {
 					return err
