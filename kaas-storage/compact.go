@@ -46,12 +46,19 @@ func (p *Partition) Compact(ctx context.Context) error {
 }
 
 // CompactionError returns why the last background compaction failed, or why the last compaction
-// kept a batch that it could not read. It is nil after a complete one, and without Config.Compact.
+// kept a batch that it could not read. It is nil after a complete one, once such batches are
+// deleted, and without Config.Compact.
 func (p *Partition) CompactionError() error {
-	if err := p.uncompacted.Load(); err != nil && p.Config().Compact {
-		return *err
+	if u := p.uncompacted.Load(); u != nil && u.end > p.logStart.Load() && p.Config().Compact {
+		return u.cause
 	}
 	return nil
+}
+
+// uncompacted says why records below the offset end were not compacted.
+type uncompacted struct {
+	cause error
+	end   int64
 }
 
 // compact runs one compaction on a goroutine that the partition's closing waits for, and waits for
@@ -243,7 +250,7 @@ func (r *compactionRun) logUnreadable() {
 		r.p.logger().Error().Err(stats.FirstUnreadable).Int64("batches", stats.Unreadable).Msg("compaction leaves batches as they are that cannot be read")
 	}
 	r.p.unreadable = stats.Unreadable
-	r.p.uncompacted.Store(&stats.FirstUnreadable)
+	r.p.uncompacted.Store(&uncompacted{stats.FirstUnreadable, stats.UnreadableEnd})
 }
 
 // giveUp closes the outputs, and removes them unless a manifest may name them. A failure leaves

@@ -3,6 +3,7 @@ package storage
 import (
 	"context"
 	"errors"
+	"math"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -129,7 +130,7 @@ func (e *Engine) compactionFailed(p *Partition, err error) {
 	if errors.Is(err, errInputsGone) || p.Err() != nil || errors.Is(err, ErrClosed) || errors.Is(err, context.Canceled) {
 		return
 	}
-	p.uncompacted.Store(&err)
+	p.uncompacted.Store(&uncompacted{err, math.MaxInt64})
 	failure, again := p.upkeep.compactions.failing[p]
 	if !again {
 		p.logger().Error().Err(err).Msg("compaction failed; the log is as it was, and it is tried again from time to time")

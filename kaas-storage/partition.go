@@ -41,8 +41,8 @@ type Partition struct {
 	mirror       mirroring
 	tier         tiering
 	loader       loader
-	damage       atomic.Pointer[CorruptionError] // the first that a read or a compaction has found
-	uncompacted  atomic.Pointer[error]           // see CompactionError
+	damage       damagedFiles
+	uncompacted  atomic.Pointer[uncompacted] // see CompactionError
 	repaired     *Repair
 
 	// Readers use these without a lock.

@@ -105,6 +105,7 @@ func unchanged(b batch.Batch) Result { return Result{Fate: Unchanged, Batch: b} 
 // unreadable counts a batch that stays because it cannot be decoded.
 func (p *Plan) unreadable(stays Result, cause error) Result {
 	p.stats.Unreadable++
+	p.stats.UnreadableEnd = stays.Batch.LastOffset() + 1
 	if p.stats.FirstUnreadable == nil {
 		p.stats.FirstUnreadable = fmt.Errorf("read batch at offset %d: %w", stays.Batch.BaseOffset(), cause)
 	}

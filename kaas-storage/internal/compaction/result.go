@@ -47,4 +47,6 @@ type Stats struct {
 	// the first one cannot, with its offset.
 	Unreadable      int64
 	FirstUnreadable error
+	// UnreadableEnd is the offset after the last of them.
+	UnreadableEnd int64
 }
