@@ -115,14 +115,18 @@ func (l *faultRun) loseNetwork(b *harness.Broker) {
 	l.restartIfEvicted(b)
 }
 
-// restartIfEvicted gives a broker a new mount, once its liveness probe has reported the dead one.
+// restartIfEvicted gives a broker a new mount, if the file server refuses its old one.
 func (l *faultRun) restartIfEvicted(b *harness.Broker) {
 	l.t.Helper()
-	if !b.Evicted(l.t) {
+	switch {
+	case b.Evicted(l.t):
+		l.await("the evicted broker fails its liveness probe", func() bool { return !b.Live(l.t) })
+		l.t.Log("the mount was evicted, and its broker fails its liveness probe")
+	case b.StuckInGrace(l.t):
+		l.t.Log("no program can open a file on the mount")
+	default:
 		return
 	}
-	l.await("the evicted broker fails its liveness probe", func() bool { return !b.Live(l.t) })
-	l.t.Log("the mount was evicted, and its broker fails its liveness probe")
 	b.Kill(l.t)
 	b.Remount(l.t)
 	b.Resume(l.t)

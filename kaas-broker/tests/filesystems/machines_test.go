@@ -65,6 +65,9 @@ func retire(t *testing.T, l *load, b *harness.Broker) {
 	l.awaitResults(b)
 	if !b.Evicted(t) {
 		b.Kill(t)
+		if b.StuckInGrace(t) {
+			b.Remount(t)
+		}
 		return
 	}
 	testwait.Until(t, timeout, "the evicted broker's liveness probe to fail", func() bool { return !b.Live(t) })

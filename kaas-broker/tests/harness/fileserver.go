@@ -62,6 +62,18 @@ func (b *Broker) Evicted(t testing.TB) bool {
 	return err != nil
 }
 
+// StuckInGrace reports whether NFS-Ganesha lets no program of the broker's virtual machine create a
+// file. Linux can omit RECLAIM_COMPLETE after its lease has expired: see docs/operate/nfs.md.
+func (b *Broker) StuckInGrace(t testing.TB) bool {
+	t.Helper()
+	m := b.machine(t)
+	if m.rig.Server(t) != Ganesha {
+		return false
+	}
+	_, err := m.rig.try("exec", m.name, "--", "timeout", "60", "touch", newFolder())
+	return err != nil
+}
+
 // Remount replaces the mount of a stopped broker's virtual machine. It reboots the machine, because
 // unmounting an evicted CephFS mount can crash Linux 6.12.
 func (b *Broker) Remount(t testing.TB) {
