@@ -56,10 +56,14 @@ func (l *faultRun) produce(ctx context.Context, name, topic string, history *tim
 	producer := connect(l.t, l.cluster.Bootstrap(), append([]kgo.Opt{kgo.DefaultProduceTopic(topic), kgo.ProducerBatchMaxBytes(1 << 10), kgo.MaxBufferedRecords(500)}, more...)...)
 	l.producers.Go(func() {
 		defer producer.Close()
+		// Produce blocks on a full buffer, so it needs the same deadline as Flush.
+		sending, cancel := context.WithCancel(context.Background())
+		defer cancel()
+		context.AfterFunc(ctx, func() { time.AfterFunc(waitTimeout, cancel) })
 		for ; ctx.Err() == nil; w.sent++ {
 			s := ledger.Stamp{Producer: w.id, Number: w.sent}
 			r := &kgo.Record{Partition: int32(s.Number % partitions), Value: []byte(s.String())}
-			producer.Produce(context.Background(), r, func(r *kgo.Record, err error) {
+			producer.Produce(sending, r, func(r *kgo.Record, err error) {
 				if err != nil {
 					if w.failed.CompareAndSwap(false, true) { // one tells enough
 						l.t.Errorf("%s: record %v: %v", name, s, err)
@@ -71,9 +75,7 @@ func (l *faultRun) produce(ctx context.Context, name, topic string, history *tim
 			})
 			time.Sleep(pace)
 		}
-		flushing, cancel := context.WithTimeout(context.Background(), waitTimeout)
-		defer cancel()
-		if err := producer.Flush(flushing); err != nil {
+		if err := producer.Flush(sending); err != nil {
 			l.t.Errorf("%s: %v", name, err)
 		}
 	})
