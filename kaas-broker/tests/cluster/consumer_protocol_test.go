@@ -117,7 +117,7 @@ func (g *mixedGroup) killDuringRebalances() {
 			}
 			return err
 		})
-		time.Sleep(time.Duration(l.random.Int64N(int64(2 * memberHeartbeat))))
+		time.Sleep(time.Duration(l.random.Int64N(int64(2 * consumerHeartbeat))))
 		victim.Kill(l.t)
 		victim.Resume(l.t)
 		l.settle()

@@ -43,7 +43,7 @@ type member struct {
 func (g *mixedGroup) properties(m *member) []string {
 	properties := []string{"group.protocol=consumer"}
 	if m.classic {
-		properties = []string{"group.protocol=classic", "session.timeout.ms=" + milliseconds(memberSession), "heartbeat.interval.ms=" + milliseconds(memberHeartbeat)}
+		properties = []string{"group.protocol=classic", "session.timeout.ms=" + milliseconds(memberSession), "heartbeat.interval.ms=" + milliseconds(classicHeartbeat)}
 	}
 	if m.static {
 		properties = append(properties, "group.instance.id="+m.name)
@@ -85,7 +85,7 @@ func (g *mixedGroup) startFranz(m *member) {
 	}
 	settings := []kgo.Opt{
 		kgo.ClientID(m.name), kgo.ConsumerGroup(g.name), kgo.ConsumeTopics(g.subscription), kgo.ConsumeResetOffset(kgo.NewOffset().AtStart()),
-		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.SessionTimeout(memberSession), kgo.HeartbeatInterval(memberHeartbeat),
+		kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(), kgo.SessionTimeout(memberSession), kgo.HeartbeatInterval(classicHeartbeat),
 		kgo.OnPartitionsAssigned(callback("assigned")), kgo.OnPartitionsRevoked(callback("revoked")), kgo.OnPartitionsLost(callback("lost")),
 	}
 	if m.classic {

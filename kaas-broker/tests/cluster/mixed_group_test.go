@@ -17,10 +17,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// memberSession is longer than it takes to replace a coordinator.
 const (
-	memberSession   = 12 * time.Second
-	memberHeartbeat = 300 * time.Millisecond
+	// memberSession is longer than it takes to replace a coordinator.
+	memberSession    = 12 * time.Second
+	classicHeartbeat = 300 * time.Millisecond
+	// librdkafka uses consumerHeartbeat as the request timeout too. Its retry omits the owned
+	// partitions, so it is fenced, as by Kafka, if the late response had a new epoch.
+	consumerHeartbeat = memberSession / 3
 )
 
 func milliseconds(d time.Duration) string { return strconv.FormatInt(d.Milliseconds(), 10) }
@@ -46,8 +49,8 @@ func newMixedGroup(t *testing.T, subscription string) *mixedGroup {
 		"group.initial.rebalance.delay.ms":         "0",
 		"group.consumer.session.timeout.ms":        milliseconds(memberSession),
 		"group.consumer.min.session.timeout.ms":    milliseconds(memberSession),
-		"group.consumer.heartbeat.interval.ms":     milliseconds(memberHeartbeat),
-		"group.consumer.min.heartbeat.interval.ms": milliseconds(memberHeartbeat),
+		"group.consumer.heartbeat.interval.ms":     milliseconds(consumerHeartbeat),
+		"group.consumer.min.heartbeat.interval.ms": milliseconds(consumerHeartbeat),
 	}})
 	l := &faultRun{t: t, cluster: c, settle: func() { c.Settle(t) }, random: seeded(t)}
 	g := &mixedGroup{
