@@ -110,8 +110,8 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		o.options.Logger.Info().Int32("broker", b.ID).Int64("incarnation", b.Incarnation).
 			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
 		b.recordChange(state, why, o.desk.dirHeartbeats.of[b.ID], now)
-		b.State, b.why = state, why
 		o.suspect(b, now)
+		b.State, b.why = state, why
 		o.changed = true
 		o.advance()
 		o.desk.brokersChanged(now, state == assignment.Alive)
@@ -123,7 +123,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	switch {
 	case b.gone != "":
 		return assignment.Fenced, b.gone
-	case b.left && b.said.Draining:
+	case o.finishedShutdown(b):
 		return assignment.Fenced, "it has stopped"
 	case b.silent:
 		return o.judgeSilent(b)
@@ -136,6 +136,15 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	default:
 		return assignment.Alive, "it has joined"
 	}
+}
+
+// finishedShutdown reports whether a draining broker has closed its session. One that never joined
+// this controller, such as the previous controller, must have removed its directory heartbeat.
+func (o *Office) finishedShutdown(b *broker) bool {
+	if b.session == nil && !b.reported {
+		return b.State == assignment.Draining && o.desk.dirHeartbeats.liveness(b.ID) == gone
+	}
+	return b.left && b.said.Draining
 }
 
 // judgeSilent decides about a broker that has no word for the controller. Its directory heartbeat

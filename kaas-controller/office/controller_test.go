@@ -63,6 +63,26 @@ func TestNewControllerWaits(t *testing.T) {
 	})
 }
 
+// A draining controller cannot record its own shutdown, so its successor does.
+func TestNewControllerFencesAStoppedBroker(t *testing.T) {
+	play(t, 4, 3, func(t *testing.T, w *world) {
+		w.broker(0).set(draining, true)
+		w.broker(2).set(draining, true)
+		time.Sleep(time.Second)
+		w.endOffice()
+		w.broker(0).finish()
+		w.broker(2).set(cut, true)
+		w.takeOffice(office.Options{Node: 1})
+		time.Sleep(time.Second)
+		if got := w.state(0); got != assignment.Fenced {
+			t.Errorf("the stopped broker is %s", got)
+		}
+		if got := w.state(2); got != assignment.Draining {
+			t.Errorf("the broker that still has a directory heartbeat is %s", got)
+		}
+	})
+}
+
 func TestControllerCutOff(t *testing.T) {
 	for _, c := range []struct {
 		name  string

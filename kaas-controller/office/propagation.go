@@ -73,11 +73,11 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 	return late
 }
 
-// suspect notes, when a broker's state changes, how long it may run on unseen.
+// suspect notes, before a broker's state changes, how long it may run on unseen.
 func (o *Office) suspect(b *broker, now time.Time) {
 	b.suspectUntil = now.Add(suspectFor)
 	// It has shut down if it closed its session while draining, or has removed its heartbeat.
-	if !b.silent && b.left && b.said.Draining || b.silent && o.desk.dirHeartbeats.liveness(b.ID) == gone {
+	if !b.silent && o.finishedShutdown(b) || b.silent && o.desk.dirHeartbeats.liveness(b.ID) == gone {
 		b.suspectUntil = time.Time{}
 	}
 }
