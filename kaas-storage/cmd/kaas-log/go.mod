@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261228201740-7fd98ba37308
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261228201740-7fd98ba37308
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229001042-4c702dee1c96
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229001042-4c702dee1c96
 )
 
 require (
