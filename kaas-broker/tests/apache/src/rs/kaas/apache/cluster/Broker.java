@@ -105,10 +105,10 @@ public final class Broker {
         }
     }
 
-    /** Performs a controlled shutdown. */
+    /** kaas always drains on SIGTERM, so a test that disables controlled shutdown gets SIGKILL. */
     public void stop() {
         if (ready) {
-            end(Process::destroy);
+            end(settings.controlledShutdown() ? Process::destroy : Process::destroyForcibly);
             // Kafka's controller outlives its brokers. Here the others may first have to elect one.
             Poll.until("broker " + id + " to leave",
                 () -> cluster.running().stream().noneMatch(other -> other.metadata().brokersById().containsKey(id)));

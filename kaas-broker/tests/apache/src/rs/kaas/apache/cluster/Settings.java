@@ -178,6 +178,10 @@ public final class Settings {
         return !values.getOrDefault("authorizer.class.name", "").isEmpty();
     }
 
+    boolean controlledShutdown() {
+        return Boolean.parseBoolean(values.getOrDefault("controlled.shutdown.enable", "true"));
+    }
+
     Map<String, String> forKaas() {
         Map<String, String> all = new TreeMap<>(values);
         all.put("kaas.cluster.id", cluster.id());
