@@ -51,7 +51,7 @@ func (c cluster) play(t *testing.T, namespace string, steps ...string) {
 		case "v0.0.4":
 			message, ok = c.installChart(t, releasedChart(t, v004), "kaas", namespace, words[1:]...)
 		case "annotate": // docs/kubernetes/upgrade.md asks for this with Helm 3
-			if version, _, _ := runHelm(t, "version", "--short"); strings.HasPrefix(version, "v3") {
+			if isHelm3(t) {
 				c.MustKubectl(t, "", "annotate", "--namespace", namespace, "pvc", "kaas-data", "kaas.rs/class-omitted=true")
 			}
 			continue
@@ -118,4 +118,10 @@ func (c cluster) grantsSecretNamespaces(t *testing.T) {
 	expectRoles("late shop")
 	c.play(t, namespace, "rollback 1")
 	expectRoles("")
+}
+
+func isHelm3(t *testing.T) bool {
+	t.Helper()
+	version, _, _ := runHelm(t, "version", "--short")
+	return strings.HasPrefix(version, "v3")
 }

@@ -11,9 +11,13 @@ func TestScaledReleases(t *testing.T) {
 		three = "current storage.className=nfs broker.replicaCount=3"
 		auto  = "current storage.className=nfs autoscaling.enabled=true"
 	)
+	force := " --force-conflicts" // docs/kubernetes/scaling.md asks for this without an operator
+	if isHelm3(t) {
+		force = ""
+	}
 	for namespace, steps := range map[string][]struct{ action, replicas string }{
 		"by-hand":    {{three, "3"}, {two, "2"}, {"scale", "4"}, {two, "4"}, {two, "4"}, {"rollback 3", "4"}},
-		"released":   {{"v0.0.4 storage.className=nfs broker.replicaCount=3", "3"}, {"scale", "2"}, {three, "2"}},
+		"released":   {{"v0.0.4 storage.className=nfs broker.replicaCount=3", "3"}, {"scale", "2"}, {three, "2"}, {"rollback 1" + force, "3"}},
 		"autoscaled": {{auto, "1"}, {"scale", "5"}, {auto, "5"}, {"scale", "4"}, {"rollback 1", "4"}},
 		"autoscaled-later": {
 			{three, "3"}, {auto, "3"}, {auto + " storage.repair=true", "0"}, {auto, "2"}, {"rollback 1", "3"}, {"scale", "5"}, {auto, "5"},
