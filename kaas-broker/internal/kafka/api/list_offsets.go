@@ -32,7 +32,6 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
-	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -63,10 +62,6 @@ const (
 	readCommitted   int8 = 1
 )
 
-// parallelSearches bounds the goroutines of one request. It is far above what a volume runs at a time,
-// so that the searches of a volume that hangs do not block those of the others.
-const parallelSearches = 1024
-
 // isSearch reports whether a lookup may read the log.
 func isSearch(timestamp int64) bool {
 	return timestamp != timeLatest && timestamp != timeEarliest && timestamp != timeEarliestLocal
@@ -80,8 +75,7 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 	defer cancel()
 	twice := namedTwice(request)
 	var remote []func(context.Context)
-	var searches errgroup.Group
-	searches.SetLimit(parallelSearches)
+	var searches volumeSearches
 	response.Topics = make([]kmsg.ListOffsetsResponseTopic, 0, len(request.Topics))
 	for _, wanted := range request.Topics {
 		topic, err := h.topicFor(r.Conn, snapshot, auth.Describe, wanted.Topic)
@@ -93,7 +87,7 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 			row.Default()
 			row.Partition = partition.Partition
 			name := partitionName{wanted.Topic, partition.Partition}
-			found := err
+			ticket, found := acknowledged[name], err
 			switch {
 			case !errors.Is(err, kerr.TopicAuthorizationFailed) && !twice[name] && !supportsTime(request.Version, partition.Timestamp):
 				found = kerr.UnsupportedVersion
@@ -104,23 +98,22 @@ func (h *Handlers) listOffsets(ctx context.Context, r *protocol.Request, request
 				found = kerr.UnknownServerError
 			case h.searchesRemote(topic, partition.Partition, partition.Timestamp):
 				remote = append(remote, func(ctx context.Context) {
-					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, acknowledged[name], row))
+					row.ErrorCode = codeOf(h.offsetsOf(ctx, r, request, topic, partition, ticket, row))
 				})
-			case isSearch(partition.Timestamp):
-				searches.Go(func() error {
-					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, acknowledged[name], row))
-					return nil
+			case isSearch(partition.Timestamp) && topic.HasPartition(partition.Partition):
+				searches.add(topic.Home(partition.Partition).Volume, func() {
+					row.ErrorCode = codeOf(h.offsetsOf(lookups, r, request, topic, partition, ticket, row))
 				})
 				continue
 			default:
-				found = h.offsetsOf(lookups, r, request, topic, partition, acknowledged[name], row)
+				found = h.offsetsOf(lookups, r, request, topic, partition, ticket, row)
 			}
 			row.ErrorCode = codeOf(found)
 		}
 		response.Topics = append(response.Topics, answer)
 	}
 	h.searchRemote(lookups, hasOwnTimeout(request), remote)
-	_ = searches.Wait()
+	searches.wait()
 	return response, ctx.Err()
 }
 

@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 func listRequest(version int16, topic string, partition int32, timestamp int64) *kmsg.ListOffsetsRequest {
@@ -340,4 +342,17 @@ func TestDeleteRecordsTimesOut(t *testing.T) {
 			t.Errorf("after %v: %+v", took, row)
 		}
 	})
+}
+
+func TestSearchOfUnknownPartitionWithSeveralVolumes(t *testing.T) {
+	_, volumes := withVolumes(t)
+	b := newBench(t, volumes)
+	b.topic("t", 1)
+	b.place("t", 0, func(p *assignment.Partition) { p.Volume = "bulk" })
+	for _, partition := range []int32{-1, 1} {
+		row := ask[*kmsg.ListOffsetsResponse](b, listRequest(8, "t", partition, 1000)).Topics[0].Partitions[0]
+		if row.ErrorCode != kerr.UnknownTopicOrPartition.Code {
+			t.Errorf("partition %d: error code %d", partition, row.ErrorCode)
+		}
+	}
 }
