@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229001042-4c702dee1c96
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229001042-4c702dee1c96
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229033426-2f6e49d9b344
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229033426-2f6e49d9b344
 )
 
 require (
