@@ -57,6 +57,7 @@ func (j *judge) within(limit time.Duration, what string, holds func() (bool, str
 // settles waits until no transaction is open in a topic any more. The last one was begun before, so
 // that it has timed out by then.
 func (j *judge) settles(topic string) {
+	time.Sleep(underWay) // the last Produce request of a crashed client may still begin one
 	j.within(transactionTimeout+grace, "no transaction open in "+topic, func() (bool, string) {
 		stable, ends := j.ends(topic, 1), j.ends(topic, 0)
 		return stable != nil && slices.Equal(stable, ends), fmt.Sprint(stable, " of ", ends)

@@ -115,7 +115,6 @@ func (r *run) play() {
 	disturber.Wait()
 	r.healed.Store(true)
 	r.world.heal()
-	time.Sleep(underWay)
 	r.note("quiet")
 	j := newJudge(r)
 	j.settles(input)
