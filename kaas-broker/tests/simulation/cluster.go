@@ -132,9 +132,6 @@ func (c *Cluster) start(node int) {
 	if old != nil {
 		if ip = old.ip; old.lives() {
 			ip = fmt.Sprintf("10.%d.%d.%d", node, c.subnet, len(c.all)+1)
-			old.mu.Lock()
-			old.replaced = true
-			old.mu.Unlock()
 		}
 	}
 	p := &process{cluster: c, node: node, name: fmt.Sprintf("%d.%d", node, len(c.all)+1), ip: ip, host: c.network.Host(ip), ended: make(chan struct{}), mounts: map[string]*mount{}}
@@ -150,8 +147,9 @@ func (c *Cluster) start(node int) {
 	c.running.Go(func() {
 		defer close(p.ended)
 		p.err = p.run(ctx)
+		replaced := c.isReplaced(p)
 		p.mu.Lock()
-		expected := p.killed || p.err == nil || p.replaced && errors.Is(p.err, broker.ErrFenced) || isVolumeTrouble(p.err) ||
+		expected := p.killed || p.err == nil || replaced && errors.Is(p.err, broker.ErrFenced) || isVolumeTrouble(p.err) ||
 			p.lost && (errors.Is(p.err, vfs.ErrMountLost) || errors.Is(p.err, syscall.ENOENT))
 		p.mu.Unlock()
 		if !expected {

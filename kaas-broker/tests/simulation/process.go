@@ -35,12 +35,13 @@ type process struct {
 	ended   chan struct{}
 	err     error // once ended is closed
 
-	mu       sync.Mutex
-	killed   bool
-	replaced bool // another process of this node was started while this one lived
-	frozen   bool
-	evicted  int  // troubles that make its mounts answer ENOENT
-	lost     bool // evicted has been above 0
+	incarnation atomic.Int64 // 0 until it registers
+
+	mu      sync.Mutex
+	killed  bool
+	frozen  bool
+	evicted int  // troubles that make its mounts answer ENOENT
+	lost    bool // evicted has been above 0
 }
 
 // The brokers' settings for the consumer group protocol.

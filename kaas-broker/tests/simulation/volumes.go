@@ -73,6 +73,7 @@ func (m *mount) call(op vfs.Op) error {
 		time.Sleep(m.delay(op))
 	}
 	m.process.cluster.journal.noteCall(op)
+	m.process.noteIncarnation(op)
 	for {
 		m.process.mu.Lock()
 		held, killed, full, failing := m.open, m.process.killed, m.full > 0, m.failing
