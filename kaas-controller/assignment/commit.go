@@ -3,6 +3,7 @@ package assignment
 import (
 	"fmt"
 
+	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 )
 
@@ -68,9 +69,7 @@ func edited(base *Assignment, batch []*change) *Assignment {
 // nothing was changed, since a refusal tells what topics there are.
 func (l *Ledger) settle(next *Assignment, write bool) error {
 	if write {
-		if err := l.write(next); err != nil {
-			return err
-		}
+		return l.write(next)
 	}
 	return l.check()
 }
@@ -87,7 +86,7 @@ func (l *Ledger) write(a *Assignment) error {
 	if err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
-	return nospace.Write(l.dir, files.Name(a.Epoch), data)
+	return claimed.Write(l.dir, files.Name(a.Epoch), data, l.check)
 }
 
 func (l *Ledger) check() error {

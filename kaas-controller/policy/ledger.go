@@ -13,6 +13,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -231,10 +232,7 @@ func written(p *Policy) (*Policy, []byte, error) {
 
 // save makes a policy durable, asks whether this is still the controller, and publishes it.
 func (l *Ledger) save(p *Policy, data []byte) error {
-	if err := nospace.Write(l.dir, files.Name(p.Epoch), data); err != nil {
-		return err
-	}
-	if err := l.check(); err != nil {
+	if err := claimed.Write(l.dir, files.Name(p.Epoch), data, l.check); err != nil {
 		return err
 	}
 	l.unsaved.Store(false)

@@ -1,0 +1,20 @@
+// Package claimed writes the ledgers' files under the controller's claim.
+package claimed
+
+import (
+	"errors"
+
+	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Write replaces a file durably, and then checks the claim. A lost claim outranks a failed write:
+// the new controller removes the old one's temporary file, and clients must retry on the new one.
+func Write(dir vfs.Dir, name string, data []byte, check func() error) error {
+	writeErr := nospace.Write(dir, name, data)
+	if err := check(); writeErr == nil || errors.Is(err, clusterdir.ErrFenced) {
+		return err
+	}
+	return writeErr
+}
