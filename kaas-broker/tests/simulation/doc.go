@@ -71,8 +71,8 @@
 // until one failed; the tests whose names end in Found do it again, with KAAS_SOAK=1:
 //
 //   - the check of the claim behind a write: 14 seeds
-//   - the check of the claim behind a change of topics: 90
-//   - the same behind a change of users: 63
+//   - the check of the claim after a change of topics, or of users: 1 seed of
+//     TestControllerFreezesDuringAChange
 //   - the pause of appends in the last step of a move between volumes: 9
 //   - a broker that comes to a directory that a partition has left goes where it has moved to: 11
 //   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of

@@ -15,15 +15,6 @@ func TestMistakesAreFound(t *testing.T) {
 			Old:  "if err := p.claim.Check(); err != nil {",
 			New:  "if err := error(nil); err != nil {",
 		},
-		"no check of the claim behind a change of topics": {
-			File: "../../internal/cluster/control/term.go",
-			Old:  "		Check:   t.Stores.Claim.Check,\n",
-		},
-		"no check of the claim behind a change of users": {
-			File: "../../internal/cluster/control/term.go",
-			Old:  "Policy, Check: t.Stores.Claim.Check,",
-			New:  "Policy,",
-		},
 		"whoever takes a partition does not follow it to where it has moved": {
 			File: "../../../kaas-storage/internal/logdir/listing.go",
 			Old:  "	case n.Moved != nil:\n",
@@ -35,6 +26,22 @@ func TestMistakesAreFound(t *testing.T) {
 			New:  "if err := error(nil); err != nil {",
 		},
 	}, playSeed)
+}
+
+// The controller also checks its claim before a change, so random schedules rarely need the check
+// after it.
+func TestControllerMistakesAreFound(t *testing.T) {
+	bubble.Finds(t, 2, map[string]bubble.Change{
+		"no check of the claim behind a change of topics": {
+			File: "../../internal/cluster/control/term.go",
+			Old:  "		Check:   t.Stores.Claim.Check,\n",
+		},
+		"no check of the claim behind a change of users": {
+			File: "../../internal/cluster/control/term.go",
+			Old:  "Policy, Check: t.Stores.Claim.Check,",
+			New:  "Policy,",
+		},
+	}, playInterruptedChanges)
 }
 
 // The same for the rules about damage and full volumes.

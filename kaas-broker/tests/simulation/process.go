@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 var errKilled = errors.New("the process was killed")
@@ -35,7 +36,8 @@ type process struct {
 	ended   chan struct{}
 	err     error // once ended is closed
 
-	incarnation atomic.Int64 // 0 until it registers
+	incarnation atomic.Int64                 // 0 until it registers
+	onCall      atomic.Pointer[func(vfs.Op)] // if set, runs before and after each file call
 
 	mu      sync.Mutex
 	killed  bool

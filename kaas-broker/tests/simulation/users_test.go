@@ -56,7 +56,7 @@ func (u *users) change(ctx context.Context) {
 			continue
 		}
 		u.tried++
-		code, err := u.send()
+		code, err := u.send(u.run.cluster.process(1 + u.random.IntN(u.run.cluster.size)))
 		switch failure := kerr.ErrorForCode(code); {
 		case errors.Is(err, syscall.ECONNREFUSED): // nothing was sent
 		case err != nil, errors.Is(failure, kerr.RequestTimedOut):
@@ -71,7 +71,7 @@ func (u *users) change(ctx context.Context) {
 	}
 }
 
-func (u *users) send() (code int16, err error) {
+func (u *users) send(target *process) (code int16, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Second)
 	defer cancel()
 	upsertion := kmsg.NewAlterUserSCRAMCredentialsRequestUpsertion()
@@ -79,7 +79,6 @@ func (u *users) send() (code int16, err error) {
 	upsertion.Salt, upsertion.SaltedPassword = []byte("salt"), make([]byte, 32)
 	request := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 	request.Upsertions = append(request.Upsertions, upsertion)
-	target := u.run.cluster.process(1 + u.random.IntN(u.run.cluster.size))
 	client := u.run.client(keeper, kgo.SeedBrokers(target.ip+":9092"), kgo.RequestRetries(0))
 	defer client.Close()
 	response, err := client.SeedBrokers()[0].Request(ctx, request)

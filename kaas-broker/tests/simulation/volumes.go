@@ -74,6 +74,9 @@ func (m *mount) call(op vfs.Op) error {
 	}
 	m.process.cluster.journal.noteCall(op)
 	m.process.noteIncarnation(op)
+	if hook := m.process.onCall.Load(); hook != nil {
+		(*hook)(op)
+	}
 	for {
 		m.process.mu.Lock()
 		held, killed, full, failing := m.open, m.process.killed, m.full > 0, m.failing
