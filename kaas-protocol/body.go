@@ -107,7 +107,8 @@ func (b *body) chargeMore(ctx context.Context, more int64) error {
 		from, taken = c.server.records, &b.charged.records
 	}
 	b.in.budget = from
-	if waiter := from.reserveMore(taken.waited, more); waiter != nil {
+	last := len(b.frame)+int(more) == b.size
+	if waiter := from.reservePiece(taken.waited, more, last && carriesRecords(b.frame)); waiter != nil {
 		if err := c.watch(ctx, waiter.granted, c.server.draining); err != nil {
 			from.cancel(waiter)
 			return err

@@ -10,8 +10,13 @@ import (
 // total.
 const smallRequest = 64 << 10
 
+// overtakeDivisor bounds the bytes that overtake the queue when a request passes the limit: an
+// eighth of that request's reservation, and of the limit.
+const overtakeDivisor = 8
+
 // budget bounds the bytes of all unanswered requests of a server. Waiters are served in order of
-// arrival, so that small requests do not starve a large one. One request may pass the limit.
+// arrival, so that small requests do not starve a large one. One request may pass the limit, and a
+// few much smaller ones go with it, so that they do not wait for every large request in the queue.
 type budget struct {
 	limit int64
 
@@ -34,6 +39,8 @@ type reservation struct {
 	held    int64 // what the same request has waited for before
 	since   time.Time
 	granted chan struct{}
+
+	mayOvertake bool
 }
 
 // take charges size bytes at once, whatever is in use: what is small, and may stay for as long as a
@@ -44,12 +51,19 @@ func (b *budget) take(size int64) {
 	b.used += size
 }
 
-// reserve charges size bytes: at once (nil), or when the returned reservation is granted.
-func (b *budget) reserve(size int64) *reservation { return b.reserveMore(0, size) }
+// reserve charges a frame's first piece: at once (nil), or when the reservation is granted.
+func (b *budget) reserve(size int64) *reservation { return b.reservePiece(0, size, true) }
 
 // reserveMore is reserve for a request that has waited for held bytes before, and keeps them while
 // it waits.
 func (b *budget) reserveMore(held, size int64) *reservation {
+	return b.reservePiece(held, size, false)
+}
+
+// reservePiece is reserveMore for a piece of a frame. Only the first piece, of which a connection
+// has one, and the last piece of a Produce request may overtake. Other pieces would pile up above
+// the limit while their requests wait again.
+func (b *budget) reservePiece(held, size int64, mayOvertake bool) *reservation {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()
 	if len(b.waiters) == 0 && b.used+size <= b.limit {
@@ -57,7 +71,7 @@ func (b *budget) reserveMore(held, size int64) *reservation {
 		b.waited += size
 		return nil
 	}
-	waiter := &reservation{size: size, held: held, since: time.Now(), granted: make(chan struct{})}
+	waiter := &reservation{size: size, held: held, since: time.Now(), granted: make(chan struct{}), mayOvertake: mayOvertake}
 	b.waiters = append(b.waiters, waiter)
 	b.held += held
 	b.grantLocked()
@@ -111,20 +125,38 @@ func (b *budget) release(s share) {
 
 func (b *budget) grantLocked() {
 	for len(b.waiters) > 0 {
-		next := 0
-		if b.used+b.waiters[0].size > b.limit {
-			if b.waited != b.held {
-				return
-			}
-			next = b.furthest()
+		switch {
+		case b.used+b.waiters[0].size <= b.limit:
+			b.admitLocked(0)
+		case b.waited == b.held:
+			size := b.admitLocked(b.furthest())
+			b.overtakeLocked(min(size, b.limit) / overtakeDivisor)
+		default:
+			return
 		}
-		waiter := b.waiters[next]
-		b.waiters = slices.Delete(b.waiters, next, next+1)
-		b.used += waiter.size
-		b.waited += waiter.size
-		b.held -= waiter.held
-		close(waiter.granted)
 	}
+}
+
+// overtakeLocked grants the waiters that may overtake, in order, up to allowance bytes in total.
+func (b *budget) overtakeLocked(allowance int64) {
+	for at := 0; at < len(b.waiters); {
+		if waiter := b.waiters[at]; waiter.mayOvertake && waiter.size <= allowance {
+			allowance -= b.admitLocked(at)
+		} else {
+			at++
+		}
+	}
+}
+
+// admitLocked grants the waiter at an index and returns its size.
+func (b *budget) admitLocked(at int) int64 {
+	waiter := b.waiters[at]
+	b.waiters = slices.Delete(b.waiters, at, at+1)
+	b.used += waiter.size
+	b.waited += waiter.size
+	b.held -= waiter.held
+	close(waiter.granted)
+	return waiter.size
 }
 
 // furthest is the waiter that has most already. It passes the limit when everything that was waited

@@ -124,3 +124,46 @@ func TestBudgetLetsTheSameRequestOn(t *testing.T) {
 		t.Errorf("%d bytes in use, %d waited for and %d held at the end, want 7, 0 and 0", b.used, b.waited, b.held)
 	}
 }
+
+func TestBudgetLetsSmallRequestsOvertakeLargeOnes(t *testing.T) {
+	for name, tested := range map[string]struct {
+		large     int64
+		overtakes int
+	}{
+		"an eighth of the limit":         {large: 2000, overtakes: 3},
+		"an eighth of the large request": {large: 600, overtakes: 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := &budget{limit: 800}
+			b.take(790)
+			b.reserve(tested.large)
+			second, third := b.reservePiece(0, tested.large, true), b.reservePiece(0, tested.large, true)
+			partial := b.reservePiece(0, 20, false)
+			var small []*reservation
+			for range 4 {
+				small = append(small, b.reservePiece(0, 30, true))
+			}
+
+			b.release(share{tested.large, tested.large})
+			if !granted(second) || granted(third) || granted(partial) {
+				t.Errorf("granted %v, %v and %v, want only the first", granted(second), granted(third), granted(partial))
+			}
+			for i, waiter := range small {
+				if want := i < tested.overtakes; granted(waiter) != want {
+					t.Fatalf("small request %d: granted %v, want %v", i, !want, want)
+				}
+			}
+
+			b.release(share{tested.large, tested.large})
+			if granted(third) || granted(small[3]) {
+				t.Error("more requests passed the limit while the small ones were unanswered")
+			}
+			for range tested.overtakes {
+				b.release(share{30, 30})
+			}
+			if !granted(third) || !granted(small[3]) {
+				t.Errorf("the next turn granted %v and %v, want both", granted(third), granted(small[3]))
+			}
+		})
+	}
+}

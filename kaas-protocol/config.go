@@ -166,7 +166,8 @@ type Limits struct {
 	// queued.max.request.bytes. A partly received request counts with up to 16 times the bytes that
 	// have arrived. Two exceptions prevent a deadlock: one request may exceed the limit when all
 	// others are waiting for memory, so MaxRequestBytes may be larger; and the first 64 KiB of a
-	// connection's only request are always admitted. Default 48 MiB, which a disk writes in about
+	// connection's only request are always admitted. Beside a request that exceeds the limit, much
+	// smaller ones may take another eighth of it. Default 48 MiB, which a disk writes in about
 	// 30 ms.
 	TotalInFlightBytes int64
 	// TotalPlainBytes is the same limit for all other requests, which may wait for a long time.

@@ -24,8 +24,7 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 		clients int
 		bound   int64
 	}{
-		// The normal producer queues behind all of these bytes, so the sample sends only enough to
-		// exceed the bound twice.
+		// The sample sends only enough to exceed the bound twice.
 		{"records", produceRequest(8, "large", -1, make([]byte, 99*mib)), pick(14, 200), 600 * mib},
 		{"plain", metadata, pick(60, 200), 1400 * mib},
 	} {
