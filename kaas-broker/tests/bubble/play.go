@@ -1,7 +1,9 @@
 package bubble
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"maps"
 	"os"
 	"os/exec"
@@ -49,8 +51,8 @@ func Play(t *testing.T, seeds uint64, play func(t *testing.T, seed uint64)) {
 		}
 	}
 	const tooMany = 5 // more failures say nothing new
-	played, failures := playAll(t, program, from, tooMany, func(n uint64) bool {
-		return n < limit || !deadline.IsZero() && time.Now().Before(deadline)
+	played, failures := playAll(t, program, from, func(n uint64, failures []failure) bool {
+		return len(failures) < tooMany && (n < limit || !deadline.IsZero() && time.Now().Before(deadline))
 	})
 	for _, f := range failures {
 		t.Errorf("seed %d: %v\nPlay it alone: KAAS_SEED=%d go test -run '^%s$' -v\n%s", f.seed, f.err, f.seed, t.Name(), f.output)
@@ -81,12 +83,15 @@ func Finds(t *testing.T, seeds uint64, mistakes map[string]Change, play func(t *
 			if err != nil {
 				t.Fatal(err)
 			}
-			played, failures := playAll(t, program, first(t), 1, func(n uint64) bool { return n < seeds })
-			if len(failures) == 0 {
-				t.Errorf("none of %d seeds has failed", played)
+			played, failures := playAll(t, program, first(t), func(n uint64, failures []failure) bool {
+				return n < seeds && !slices.ContainsFunc(failures, failure.isFinding)
+			})
+			at := slices.IndexFunc(failures, failure.isFinding)
+			if at < 0 {
+				t.Errorf("none of %d seeds found the mistake; %d timed out or were killed", played, len(failures))
 				return
 			}
-			t.Logf("seed %d failed, after %d seeds:\n%.2000s", failures[0].seed, played, failures[0].output)
+			t.Logf("seed %d failed, after %d seeds:\n%.2000s", failures[at].seed, played, failures[at].output)
 		})
 	}
 }
@@ -121,14 +126,20 @@ type failure struct {
 	output []byte
 }
 
-// playAll plays a seed on each processor, until enough have failed or more says that it is enough.
-func playAll(t *testing.T, program string, from uint64, enough int, more func(played uint64) bool) (played uint64, failures []failure) {
+// isFinding excludes failures that a busy machine also causes: a real-time timeout, or a kill.
+func (f failure) isFinding() bool {
+	exit, ran := errors.AsType[*exec.ExitError](f.err)
+	return ran && exit.Exited() && !bytes.Contains(f.output, []byte("panic: test timed out"))
+}
+
+// playAll plays a seed on each processor, for as long as more returns true.
+func playAll(t *testing.T, program string, from uint64, more func(played uint64, failures []failure) bool) (played uint64, failures []failure) {
 	t.Helper()
 	var mu sync.Mutex
 	next := func() (n uint64, goOn bool) {
 		mu.Lock()
 		defer mu.Unlock()
-		if len(failures) >= enough || !more(played) {
+		if !more(played, failures) {
 			return 0, false
 		}
 		played++
