@@ -68,11 +68,6 @@ func TestMistakesOverBrokersAreFound(t *testing.T) {
 			Old:  "if m.Marker.HasIdentity && m.Marker.Identity <= last.Identity {",
 			New:  "if false {",
 		},
-		"offsets by markers without identity": {
-			File: "../../../kaas-coordinator/marker.go",
-			Old:  "if found && m.Identity <= last.Identity {",
-			New:  "if found && false {",
-		},
 		"a batch does not add its partition": {
 			File: "../../../kaas-coordinator/txn/v2.go",
 			Old:  "t.Add(p, partitions, groups, at)",

@@ -78,8 +78,8 @@
 //   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of
 //     142 random schedules, since no record depends on it; 2 seeds of
 //     TestFrozenNewLeaderLeavesItsSuccessorAlone
-//   - the identity of markers in a partition, and in a slot of the coordinator: 3 and 20 seeds of
-//     package exactlyonce
+//   - the identity of markers in a partition: 7 seeds of package exactlyonce
+//   - the same in a slot of the coordinator: 2 seeds of TestLateMarkerCommitsNoOffsets
 //   - a partition is handed over only after its revocation is acknowledged: 1
 //   - a heartbeat is answered only when it is durable and the claim is checked: 4
 //   - each change of a member's epoch and assignment is stored: 3

@@ -119,6 +119,17 @@ func TestUnassignedTakeoverIsFound(t *testing.T) {
 	}}, playFrozenNewLeader)
 }
 
+// Random schedules rarely deliver a late marker while the next transaction has staged offsets.
+func TestLateMarkerIsFound(t *testing.T) {
+	bubble.Finds(t, 10, map[string]bubble.Change{
+		"offsets by markers without identity": {
+			File: "../../../kaas-coordinator/marker.go",
+			Old:  "if found && m.Identity <= last.Identity {",
+			New:  "if found && false {",
+		},
+	}, playLateMarker)
+}
+
 // The same for the rules of share groups.
 func TestShareMistakesAreFound(t *testing.T) {
 	const state, leader = "../../../kaas-coordinator/share/state.go", "../../internal/leader/sharepartition/"
