@@ -51,8 +51,8 @@ func (b *budget) take(size int64) {
 	b.used += size
 }
 
-// reserve charges a frame's first piece: at once (nil), or when the reservation is granted.
-func (b *budget) reserve(size int64) *reservation { return b.reservePiece(0, size, true) }
+// reserve charges size bytes: at once (nil), or when the returned reservation is granted.
+func (b *budget) reserve(size int64) *reservation { return b.reserveMore(0, size) }
 
 // reserveMore is reserve for a request that has waited for held bytes before, and keeps them while
 // it waits.
@@ -60,9 +60,9 @@ func (b *budget) reserveMore(held, size int64) *reservation {
 	return b.reservePiece(held, size, false)
 }
 
-// reservePiece is reserveMore for a piece of a frame. Only the first piece, of which a connection
-// has one, and the last piece of a Produce request may overtake. Other pieces would pile up above
-// the limit while their requests wait again.
+// reservePiece is reserveMore for a piece of a frame. Only the last piece of a Produce request
+// may overtake. A request that waits again would stay above the limit, and win in furthest against
+// the requests that it overtook.
 func (b *budget) reservePiece(held, size int64, mayOvertake bool) *reservation {
 	b.mutex.Lock()
 	defer b.mutex.Unlock()

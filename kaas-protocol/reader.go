@@ -107,17 +107,31 @@ func (c *connection) reserveMemory(ctx context.Context, size int) (share, error)
 		return share{}, err
 	}
 	first := int64(min(size, smallRequest))
-	if c.pipeline.outstanding() == 0 {
-		c.server.records.take(first)
-		return share{bytes: first}, nil
-	}
-	if waiter := c.server.records.reserve(first); waiter != nil {
-		if err := c.watch(ctx, waiter.granted, c.server.draining); err != nil {
-			c.server.records.cancel(waiter)
+	if c.pipeline.outstanding() > 0 {
+		switch granted, err := c.queueWhileBusy(ctx, first); {
+		case err != nil:
 			return share{}, err
+		case granted:
+			return share{bytes: first, waited: first}, nil
 		}
 	}
-	return share{bytes: first, waited: first}, nil
+	c.server.records.take(first)
+	return share{bytes: first}, nil
+}
+
+// queueWhileBusy reserves memory, and leaves the queue once the connection has no unanswered
+// request: the first piece of its only request need not wait.
+func (c *connection) queueWhileBusy(ctx context.Context, size int64) (granted bool, err error) {
+	records := c.server.records
+	waiter := records.reserve(size)
+	for waiter != nil && !records.fulfilled(waiter) {
+		err = c.watchEither(ctx, waiter.granted, c.pipeline.changed, c.server.draining)
+		if err != nil || c.pipeline.outstanding() == 0 && !records.fulfilled(waiter) {
+			records.cancel(waiter)
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // dispatch lets one frame through the gate, waits for its turn and starts it. What it is charged is

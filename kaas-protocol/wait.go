@@ -56,11 +56,18 @@ func recheckDelay(state readiness, now time.Time) time.Duration {
 // watch waits for done. It returns an error when the connection ends, the client goes, or draining
 // (which may be nil) is closed first.
 func (c *connection) watch(ctx context.Context, done, draining <-chan struct{}) error {
+	return c.watchEither(ctx, done, nil, draining)
+}
+
+// watchEither is watch for the first of two events.
+func (c *connection) watchEither(ctx context.Context, done, other, draining <-chan struct{}) error {
 	ticker := time.NewTicker(lookInterval)
 	defer ticker.Stop()
 	for {
 		select {
 		case <-done:
+			return nil
+		case <-other:
 			return nil
 		case <-ctx.Done():
 			return context.Cause(ctx)
