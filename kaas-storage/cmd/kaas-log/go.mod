@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229105103-426f5180be88
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229105103-426f5180be88
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229105752-f1ac2132cd7d
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229105752-f1ac2132cd7d
 )
 
 require (
