@@ -70,11 +70,11 @@
 // The judge can fail. These rules were taken out, one at a time, and so many seeds were played
 // until one failed; the tests whose names end in Found do it again, with KAAS_SOAK=1:
 //
-//   - the check of the claim behind a write: 14 seeds
+//   - the check of the claim behind a write: 61 seeds
 //   - the check of the claim after a change of topics, or of users: 1 seed of
 //     TestControllerFreezesDuringAChange
-//   - the pause of appends in the last step of a move between volumes: 9
-//   - a broker that comes to a directory that a partition has left goes where it has moved to: 11
+//   - the pause of appends in the last step of a move between volumes: 3
+//   - a broker that comes to a directory that a partition has left goes where it has moved to: 13
 //   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of
 //     142 random schedules, since no record depends on it; 2 seeds of
 //     TestFrozenNewLeaderLeavesItsSuccessorAlone
