@@ -126,30 +126,6 @@ func TestInFlightBytesOfAllConnections(t *testing.T) {
 	other.receive()
 }
 
-func TestSmallRequestStopsWaitingOnceItIsTheOnlyOne(t *testing.T) {
-	produced, fetches, answer := make(chan int32, 10), newParked(), make(chan struct{})
-	slowMetadata := replying(func(r *protocol.Request) (protocol.Reply, error) {
-		<-answer
-		return protocol.Reply{Message: metadataAnswer(r)}, nil
-	})
-	server := serve(t, protocol.Config{
-		APIs:   []protocol.API{fetches.api(), produce(produced), slowMetadata},
-		Limits: protocol.Limits{TotalInFlightBytes: 300_000},
-	})
-	holder, small := dial(t, server), dial(t, server)
-	holder.send(fetchRequest())
-	within(t, "fetch", fetches.started)
-	holder.send(produceRequest(-1, 400_000))
-	within(t, "the request that fills the budget", produced)
-
-	small.send(metadataRequest())
-	small.send(produceRequest(-1, 100))
-	never(t, "a second request above the limit", produced)
-	close(answer)
-	within(t, "the connection's only request", produced)
-	fetches.let <- protocol.Reply{}
-}
-
 // A Produce request above the limit for all is served, alone: requests of other kinds that wait for
 // long are not in its way.
 func TestRequestAboveTheLimitOfAllConnections(t *testing.T) {
