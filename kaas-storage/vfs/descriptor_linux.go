@@ -141,6 +141,11 @@ func (d *descriptor) force(operation string) (unix.Statx_t, error) {
 	return d.stat(operation, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC)
 }
 
+// dropCachedPages makes later reads go to the file system. It keeps pages that are not written yet.
+func (d *descriptor) dropCachedPages(operation string) error {
+	return d.use(operation, "", func(fd int) error { return d.mount.fadvise(fd, 0, 0, unix.FADV_DONTNEED) })
+}
+
 func retry(open func() (int, error)) (int, error) {
 	for {
 		fd, err := open()

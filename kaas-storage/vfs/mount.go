@@ -21,12 +21,14 @@ type Description struct {
 	Check ClaimCheck // never CheckAuto
 }
 
-// Describe returns the description of a file system from OS or of a claim on one, or of any value
-// with a method Description() Description.
+// Describe returns the description of a file system from OS, of a directory or a claim on one, or
+// of any value with a method Description() Description.
 func Describe(opened any) (Description, bool) {
 	switch opened := opened.(type) {
 	case interface{ Description() Description }:
 		return opened.Description(), true
+	case *guardedDir:
+		return Describe(opened.inner)
 	case *guardedClaim:
 		return Describe(opened.inner)
 	}
@@ -71,6 +73,11 @@ func (m Mount) Local() bool { return slices.Contains(localTypes, m.Type) }
 
 // remote reports whether calls may cross a network. An unidentified mount is not known to.
 func (m Mount) remote() bool { return m.Type != "" && !m.Local() }
+
+// CachesStalePages reports whether the page cache can hold zeros in place of synced data, until
+// File.Size drops them. After CephFS evicts a writer, a read by any program can get a file's old
+// size. The kernel fills the last page with zeros, and keeps it when the MDS has recovered the size.
+func (m Mount) CachesStalePages() bool { return m.Type == "ceph" }
 
 // NeededCheck is the cheapest check that notices a removal by another machine at once.
 func (m Mount) NeededCheck() ClaimCheck {

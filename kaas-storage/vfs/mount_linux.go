@@ -21,13 +21,14 @@ type osMount struct {
 	counter   atomic.Pointer[CallCounter]
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.
-	openat func(dirfd int, path string, flags int, mode uint32) (int, error)
-	statx  func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
+	openat  func(dirfd int, path string, flags int, mode uint32) (int, error)
+	statx   func(dirfd int, path string, flags, mask int, stat *unix.Statx_t) error
+	fadvise func(fd int, offset, length int64, advice int) error
 }
 
 // describeMount never fails: a mount that cannot be identified gets the strongest check.
 func describeMount(key mountKey, forced ClaimCheck, mountinfo string) *osMount {
-	m := &osMount{key: key, forced: forced, mountinfo: mountinfo, openat: unix.Openat, statx: unix.Statx}
+	m := &osMount{key: key, forced: forced, mountinfo: mountinfo, openat: unix.Openat, statx: unix.Statx, fadvise: unix.Fadvise}
 	if text, err := os.ReadFile(mountinfo); err == nil {
 		m.Mount = findMount(string(text), key)
 	}

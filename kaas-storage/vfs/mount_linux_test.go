@@ -69,6 +69,34 @@ func TestSizeAsksTheServer(t *testing.T) {
 	requireOneForcedStat(t, *stats)
 }
 
+func TestSizeDropsCachedPagesOnCephFS(t *testing.T) {
+	for line, drops := range map[string]bool{
+		"ceph 10.0.0.1:6789:/ rw":       true,
+		"nfs4 filer:/ rw,vers=4.1,hard": false,
+		"ext4 /dev/vda rw":              false,
+	} {
+		t.Run(line, func(t *testing.T) {
+			dir := openAs(t, t.TempDir(), line)
+			file, err := dir.Create("f")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer file.Close()
+			_, stats := recordFlags(dir)
+			dir.(*osDir).handle.mount.fadvise = func(_ int, offset, length int64, advice int) error {
+				requireOneForcedStat(t, *stats) // before it, a read could cache the wrong page again
+				if offset != 0 || length != 0 || advice != unix.FADV_DONTNEED {
+					t.Errorf("advice %d for %d bytes at %d, want to drop the whole file", advice, length, offset)
+				}
+				return syscall.EIO
+			}
+			if _, err := file.Size(); errors.Is(err, syscall.EIO) != drops {
+				t.Errorf("got %v, want the error of dropping the pages: %v", err, drops)
+			}
+		})
+	}
+}
+
 // On a local disk and on hard NFS a check only reads; the other checks write the claim's times.
 func TestClaimsUseTheCheckOfTheirMount(t *testing.T) {
 	for line, want := range map[string]ClaimCheck{

@@ -111,5 +111,8 @@ func (f *osFile) Sync() error {
 func (f *osFile) Size() (int64, error) {
 	f.handle.count(OpSize)
 	stat, err := f.handle.force("stat")
+	if err == nil && f.handle.mount.Mount.CachesStalePages() {
+		err = f.handle.dropCachedPages("stat")
+	}
 	return int64(stat.Size), err
 }

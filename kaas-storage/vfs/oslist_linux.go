@@ -32,7 +32,9 @@ func (d *osDir) List() ([]Entry, error) {
 		return nil, err
 	}
 	if d.handle.mount.Check > CheckStatx {
-		fresh.dropCachedListing()
+		// The forced statx may not have reached the server, so a cached listing could look valid. NFS
+		// and FUSE keep listings in the page cache; a file system that refuses the advice does not.
+		_ = fresh.dropCachedPages("list")
 	}
 	entries, err := fresh.list()
 	if closeErr := fresh.close(); err == nil {
@@ -43,13 +45,6 @@ func (d *osDir) List() ([]Entry, error) {
 	}
 	slices.SortFunc(entries, func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
 	return entries, nil
-}
-
-// dropCachedListing is for mounts whose forced statx may not reach the server, so that a cached
-// listing would still look valid. NFS and FUSE keep listings in the directory's page cache; a file
-// system that refuses the advice keeps none there.
-func (d *descriptor) dropCachedListing() {
-	_ = d.use("list", "", func(fd int) error { return unix.Fadvise(fd, 0, 0, unix.FADV_DONTNEED) })
 }
 
 func (d *descriptor) list() ([]Entry, error) {

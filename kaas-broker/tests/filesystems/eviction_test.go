@@ -8,29 +8,42 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
+const (
+	sessionTimeout = "fs set kaas session_timeout"
+	revokeTimeout  = "config set mds mds_cap_revoke_eviction_timeout"
+)
+
+func configureCeph(t *testing.T, rig *harness.Rig, session, revoke int) {
+	t.Helper()
+	rig.OnServer(t, fmt.Sprintf("fileserver ceph %s %d; fileserver ceph %s %d", sessionTimeout, session, revokeTimeout, revoke))
+}
+
+// readSegments reads the topic's segments on a machine, as a backup program would.
+func readSegments(t *testing.T, rig *harness.Rig, machine int, dir string) {
+	t.Helper()
+	rig.Do(t, "exec", fmt.Sprint("c", machine), "--", "sh", "-c", "cat "+dir+"/"+topic+"/*/*/*.log >/dev/null")
+}
+
 // A frozen CephFS client blocks its files until the MDS evicts it. The test logs how long that
-// takes with each documented setting. The evicted leader then wakes up to its producers' requests.
+// takes with Ceph's defaults and with each documented setting. The evicted leader then wakes up to
+// its producers' requests.
 func TestCephEvictionOnNFSRig(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.Need(t, harness.CephFS)
-	const session, revoke = "fs set kaas session_timeout", "config set mds mds_cap_revoke_eviction_timeout"
-	configure := func(sessionTimeout, revokeTimeout int) {
-		rig.OnServer(t, fmt.Sprintf("fileserver ceph %s %d; fileserver ceph %s %d", session, sessionTimeout, revoke, revokeTimeout))
-	}
-	t.Cleanup(func() { configure(60, 0) })
+	t.Cleanup(func() { configureCeph(t, rig, 60, 0) })
 	options := defaultOptions()
 	leader := rig.Start(t, options)
 	options.Dir = leader.Dir()
 	l := startLoad(t, 2, leader)
-	for _, c := range []struct{ session, revoke, successor int }{{30, 0, 2}, {60, 10, 1}} {
-		configure(c.session, c.revoke)
+	for _, c := range []struct{ session, revoke, successor int }{{60, 0, 2}, {30, 0, 1}, {60, 10, 2}} {
+		configureCeph(t, rig, c.session, c.revoke)
 		l.awaitAcks(time.Now(), nil)
 		old := leader
 		old.Freeze(t)
 		began := time.Now()
 		// A takeover waits for the same read. Timing it alone leaves out the start of a broker.
-		rig.Do(t, "exec", fmt.Sprint("c", c.successor), "--", "sh", "-c", "cat "+options.Dir+"/"+topic+"/*/*/*.log >/dev/null")
-		t.Logf("%s %d, %s %d: the segments were blocked for %.0f s", session, c.session, revoke, c.revoke, time.Since(began).Seconds())
+		readSegments(t, rig, c.successor, options.Dir)
+		t.Logf("%s %d, %s %d: the segments were blocked for %.0f s", sessionTimeout, c.session, revokeTimeout, c.revoke, time.Since(began).Seconds())
 		leader = rig.StartOn(t, c.successor, options)
 		l.produceAt(leader)
 		l.awaitAcks(time.Now(), old)
@@ -40,5 +53,32 @@ func TestCephEvictionOnNFSRig(t *testing.T) {
 		}
 		retire(t, l, old)
 	}
+	l.expectNoLoss(leader)
+}
+
+// A read right after an eviction can get the size that the evicted client last reported. The rest
+// of that page is then cached as zeros, which a takeover must not mistake for the end of the log.
+// With one partition there is no journal that would reveal the missing records.
+func TestReaderDuringCephEvictionOnNFSRig(t *testing.T) {
+	rig := harness.FindRig(t)
+	rig.Need(t, harness.CephFS)
+	t.Cleanup(func() { configureCeph(t, rig, 60, 0) })
+	configureCeph(t, rig, 60, 10)
+	options := defaultOptions()
+	old := rig.Start(t, options)
+	options.Dir = old.Dir()
+	l := startLoad(t, 1, old)
+	// Unlike a commit's fdatasync, fsync reports the size. The next records are in the same page.
+	rig.Do(t, "exec", "c1", "--", "sh", "-c", "sync "+options.Dir+"/"+topic+"/*/*/*.log")
+	for range 3 {
+		l.awaitAcks(time.Now(), nil)
+	}
+	old.Freeze(t)
+	readSegments(t, rig, 2, options.Dir)
+	leader := rig.StartOn(t, 2, options)
+	l.produceAt(leader)
+	l.awaitAcks(time.Now(), old)
+	old.Thaw(t)
+	retire(t, l, old)
 	l.expectNoLoss(leader)
 }

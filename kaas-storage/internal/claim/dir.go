@@ -18,6 +18,7 @@ type Dir struct {
 	logdir.SharedHandle[vfs.Dir]
 
 	path     string
+	mount    vfs.Description
 	claim    *Claim      // set by ReopenThrough
 	OnFenced func(error) // called when the claim turns out to be gone; set by newPartition
 
@@ -31,9 +32,13 @@ type Dir struct {
 // NewDir takes over an opened directory. It stays open until ReopenThrough.
 func NewDir(dir vfs.Dir) *Dir {
 	d := &Dir{path: dir.Path(), syncing: make(chan struct{}, 1)}
+	d.mount, _ = vfs.Describe(dir)
 	d.Adopt(dir)
 	return d
 }
+
+// Description lets vfs.Describe see the mount. It is the zero value if that is unknown.
+func (d *Dir) Description() vfs.Description { return d.mount }
 
 // ReopenThrough lets the directory be closed whenever it is unused, and begins with that: a
 // process that takes thousands of partitions over at its start cannot have as many open until each

@@ -42,9 +42,10 @@ func SizeOf(dir vfs.Dir, name SegmentName) (int64, error) {
 }
 
 // StatAtLeast describes a file. Attributes that show at least so many bytes may come from a cache:
-// they are no older than the last write that counts. Any others come from the server.
+// they are no older than the last write that counts. Any others come from the server, by SizeOf,
+// which also drops stale pages.
 func StatAtLeast(dir vfs.Dir, name SegmentName, bytes int64) (vfs.Entry, error) {
-	if bytes != math.MaxInt64 {
+	if on, _ := vfs.Describe(dir); bytes != math.MaxInt64 && !on.Mount.CachesStalePages() {
 		if stat, err := dir.Stat(name.String()); err == nil && stat.Size >= bytes || err != nil && !IsGone(err) {
 			return stat, err
 		}
