@@ -34,13 +34,14 @@ func TestTakeoversOnNFS(t *testing.T) {
 	} {
 		old, leader = leader, old
 		failure.begin(old, t)
+		failed := time.Now()
 		leader.Resume(t)
 		l.awaitAcks(time.Now(), old)
+		t.Logf("taken from a %s broker after %.0f s, including a broker's start", failure.name, time.Since(failed).Seconds())
 		if failure.end != nil {
 			failure.end(old, t)
 			retire(t, l, old)
 		}
-		t.Logf("taken from a %s broker", failure.name)
 	}
 
 	rig.Do(t, "nfs", "stop")
