@@ -94,7 +94,10 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 		Writer: owned.Writer{Client: uncached, Cluster: o.Cluster}, Cache: m.GetClient(), Reporter: reporter,
 		Namespace: o.Namespace, Allowed: strings.Fields(strings.ReplaceAll(o.SecretNamespaces, ",", " ")), Source: users.Published,
 	}
-	listeners := &cluster.Reconciler{Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(), CASecret: o.ClusterCASecret}
+	listeners := &cluster.Reconciler{
+		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
+		CASecret: o.ClusterCASecret, ClientsCASecret: o.ClientsCASecret,
+	}
 	return errors.Join(
 		listeners.AddTo(m, o.Namespace),
 		users.AddTo(ctx, m),

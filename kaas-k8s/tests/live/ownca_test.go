@@ -15,7 +15,7 @@ func TestOwnCAsAndSecretCopies(t *testing.T) {
 	inParallel(t)
 	n, shop := newNamespace(t, "own-ca"), newNamespace(t, "own-ca-shop")
 	serversCA, _ := n.createCA("servers")
-	n.createCA("people")
+	n.createCA("people", "-days", "20")
 	formerCA, formerKey := n.createCA("strimzi")
 	values := []string{
 		"operator.clusterCa.existingSecret=servers", "operator.clientsCa.existingSecret=people",
@@ -50,6 +50,10 @@ func TestOwnCAsAndSecretCopies(t *testing.T) {
 	n.awaitReason("kafkauser/cy", "CertificateNotTrusted")
 	n.copyFollowsUser("ada", shop)
 	n.eventually("the status has the format level", func() bool { return n.get("kafkacluster/kaas", "{.status.formatLevel}") == "4" })
+	n.eventually("the status warns of the CA that expires soon", func() bool {
+		warning := n.get("kafkacluster/kaas", `{.status.conditions[?(@.type=="CAExpiring")].message}`)
+		return strings.Contains(warning, "Secret people") && !strings.Contains(warning, "Secret servers")
+	})
 }
 
 func (n *namespace) copyFollowsUser(user string, target *namespace) {
@@ -68,8 +72,8 @@ func (n *namespace) copyFollowsUser(user string, target *namespace) {
 	n.eventually("the copy is gone", func() bool { return !strings.Contains(target.kubectl("get", "secrets", "-o", "name"), user) })
 }
 
-func (n *namespace) createCA(name string) (certificate, key string) {
-	certificate, key = n.newCertificate(name)
+func (n *namespace) createCA(name string, flags ...string) (certificate, key string) {
+	certificate, key = n.newCertificate(name, flags...)
 	n.kubectl("create", "secret", "generic", name, "--from-file=ca.crt="+certificate, "--from-file=ca.key="+key)
 	return certificate, key
 }

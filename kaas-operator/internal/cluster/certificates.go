@@ -73,7 +73,7 @@ func (p *pass) sign(ctx context.Context, l *v1alpha1.Listener, hosts []string) (
 	return ca.Bundle, p.Apply(ctx, p.cluster, secret, func() error {
 		pair, _, err := ca.Issue(
 			pki.Pair{Certificate: secret.Data[corev1.TLSCertKey], Key: secret.Data[corev1.TLSPrivateKeyKey]},
-			pki.Request{CommonName: p.cluster.Name, Hosts: hosts, Usage: x509.ExtKeyUsageServerAuth},
+			pki.Request{CommonName: p.cluster.Name, Hosts: hosts, Usage: x509.ExtKeyUsageServerAuth, EndWithCA: true},
 		)
 		setMetadata(secret, l, nil, nil)
 		secret.Data = map[string][]byte{

@@ -40,6 +40,8 @@ type Reconciler struct {
 	Uncached client.Reader
 	// CASecret holds an administrator's CA for the brokers' certificates. Empty: generate one.
 	CASecret string
+	// ClientsCASecret is the same for the users' certificates. It is only checked for its expiry.
+	ClientsCASecret string
 
 	leaseIsStale atomic.Bool
 	wake         chan event.GenericEvent // nil before AddTo
@@ -100,11 +102,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	changed.Status.Listeners = p.run(ctx)
 	p.releaseReplicas(ctx)
 	p.observeBrokers(&changed.Status, r.leaseIsStale.Load())
+	conditions := p.checkAuthorities(ctx, &changed.Status, r.CASecret, r.ClientsCASecret)
 	if p.stale {
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	}
-	summary := summarize(changed, p.problems)
-	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, summary); {
+	conditions = append(conditions, summarize(changed, p.problems))
+	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, conditions...); {
 	case owned.IsStale(err):
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	case err != nil:

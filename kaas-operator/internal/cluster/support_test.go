@@ -41,6 +41,8 @@ type fixture struct {
 
 	realPods     bool // false: the reconciler sees one ready broker
 	leaseIsStale bool
+
+	clusterCA, clientsCA string // the Secrets of provided CAs
 }
 
 func newFixture(t *testing.T) *fixture { return &fixture{API: operatortest.New(t), t: t} }
@@ -98,6 +100,7 @@ func (f *fixture) converge() {
 	r := &cluster.Reconciler{
 		Writer: owned.Writer{Client: api, Cluster: "kaas"}, Uncached: f.Client,
 		Reporter: condition.Reporter{Client: api, Events: f.API},
+		CASecret: f.clusterCA, ClientsCASecret: f.clientsCA,
 	}
 	r.SetLeaseStale(f.leaseIsStale)
 	f.Converge(func() error {

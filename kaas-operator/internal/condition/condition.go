@@ -12,6 +12,9 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
+// CAExpiring is the type of the one condition that is a warning while it holds.
+const CAExpiring = "CAExpiring"
+
 // True returns a condition that holds.
 func True(conditionType, reason, message string) metav1.Condition {
 	return metav1.Condition{Type: conditionType, Status: metav1.ConditionTrue, Reason: reason, Message: message}
@@ -54,7 +57,7 @@ func (r Reporter) Report(
 	}
 	for _, c := range transitions {
 		severity := corev1.EventTypeWarning
-		if c.Status == metav1.ConditionTrue {
+		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring {
 			severity = corev1.EventTypeNormal
 		}
 		// The API server refuses an event whose note is longer than 1 KiB.

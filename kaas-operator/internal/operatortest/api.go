@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	kubernetes "k8s.io/client-go/kubernetes/scheme"
 	clienttesting "k8s.io/client-go/testing"
@@ -30,6 +31,8 @@ type API struct {
 	Writes        int
 	// Events are those recorded, each as "name: reason: note".
 	Events []string
+	// Warnings are the reasons of the events of that type.
+	Warnings []string
 
 	t       *testing.T
 	crashAt int  // number of the write that the operator does not reach; 0: none
@@ -80,9 +83,12 @@ func (a *API) write(do func() error) error {
 }
 
 // Eventf makes API an events.EventRecorder.
-func (a *API) Eventf(regarding, _ runtime.Object, _, reason, _, note string, args ...any) {
+func (a *API) Eventf(regarding, _ runtime.Object, severity, reason, _, note string, args ...any) {
 	if o, ok := regarding.(client.Object); ok && !a.crashed {
 		a.Events = append(a.Events, o.GetName()+": "+reason+": "+fmt.Sprintf(note, args...))
+		if severity == corev1.EventTypeWarning {
+			a.Warnings = append(a.Warnings, reason)
+		}
 	}
 }
 

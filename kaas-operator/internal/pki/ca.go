@@ -42,8 +42,9 @@ type CA struct {
 
 	certificate *x509.Certificate
 	key         crypto.Signer
-	provided    bool   // by an administrator
-	chain       []byte // the intermediate CAs that follow an issued certificate, in PEM
+	provided    bool      // by an administrator
+	expiry      time.Time // of a provided CA, or of its first issuer to expire
+	chain       []byte    // the intermediate CAs that follow an issued certificate, in PEM
 }
 
 // Ensure returns the CA of the Secret name, and creates or renews it if necessary. Call it again
@@ -60,10 +61,11 @@ func Ensure(ctx context.Context, w owned.Writer, namespace, name string) (*CA, e
 	return ca, nil
 }
 
-// RenewAt is when the CA's own certificate is due. For a provided CA that is when it expires.
+// RenewAt is when the CA's own certificate is due. For a provided CA that is when it or one of its
+// issuers expires.
 func (ca *CA) RenewAt() time.Time {
 	if ca.provided {
-		return ca.certificate.NotAfter
+		return ca.expiry
 	}
 	return ca.certificate.NotAfter.Add(-caRenewal)
 }
@@ -89,7 +91,8 @@ func (ca *CA) loadOrRenew(secret *corev1.Secret) (err error) {
 		template.RawSubject, template.SubjectKeyId = ca.certificate.RawSubject, ca.certificate.SubjectKeyId
 	}
 	self := &CA{certificate: template, key: ca.key}
-	pair, err := self.sign(template, ca.key, caValidity)
+	now := time.Now().Truncate(time.Second)
+	pair, err := self.sign(template, ca.key, now, now.Add(caValidity))
 	if err != nil {
 		return err
 	}

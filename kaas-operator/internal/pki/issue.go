@@ -37,6 +37,9 @@ type Request struct {
 	// Validity is how long the certificate lasts; zero means 365 days. Renewal is how long before
 	// its end it is replaced; zero means 30 days.
 	Validity, Renewal time.Duration
+	// EndWithCA limits the certificate to the lifetime of a provided CA, so that whatever monitors
+	// its expiry also covers the CA's. It is then replaced when the CA is renewed.
+	EndWithCA bool
 }
 
 // Pair is a certificate, followed by any intermediate CAs, and its key (PKCS #8), all in PEM.
@@ -76,31 +79,42 @@ func (p Pair) Verify(trusted []byte, usage x509.ExtKeyUsage) error {
 // returns a new certificate with a new key. Call it again at renewAt. The error wraps ErrUnusable if
 // the CA's constraints exclude the request.
 func (ca *CA) Issue(present Pair, r Request) (pair Pair, renewAt time.Time, err error) {
-	validity, renewal := cmp.Or(r.Validity, defaultValidity), cmp.Or(r.Renewal, defaultRenewal)
-	if renewal >= validity { // every call would issue another one
+	r.Validity, r.Renewal = cmp.Or(r.Validity, defaultValidity), cmp.Or(r.Renewal, defaultRenewal)
+	if r.Renewal >= r.Validity { // every call would issue another one
 		return Pair{}, time.Time{}, errors.New("the renewal period must be shorter than the validity")
 	}
 	template := r.template()
 	if old, _, err := present.Parse(); err == nil && sameNames(old, template) && ca.isNamedBy(old) && ca.verify(present, r.Usage) == nil {
-		renewAt = old.NotAfter.Add(-renewal)
-		if old.NotAfter.Sub(old.NotBefore) == backdate+validity && time.Now().Before(renewAt) {
+		end, due := ca.term(r, old.NotBefore.Add(backdate))
+		if old.NotAfter.Equal(end) && time.Now().Before(due) {
 			if ca.provided { // an intermediate CA may have been renewed with its key
 				present.Certificate = append(encodeCertificates(old), ca.chain...)
 			}
-			return present, renewAt, nil
+			return present, due, nil
 		}
 	}
 	key, err := newKey()
 	if err != nil {
 		return Pair{}, time.Time{}, err
 	}
-	if pair, err = ca.sign(template, key, validity); err != nil {
+	now := time.Now().Truncate(time.Second)
+	end, renewAt := ca.term(r, now)
+	if pair, err = ca.sign(template, key, now, end); err != nil {
 		return Pair{}, time.Time{}, err
 	}
 	if err := ca.verify(pair, r.Usage); err != nil {
 		return Pair{}, time.Time{}, fmt.Errorf("%w for %s: %w", ErrUnusable, r.CommonName, err)
 	}
-	return pair, template.NotAfter.Add(-renewal), nil
+	return pair, renewAt, nil
+}
+
+// term returns when a certificate that was issued at a given time expires, and when it is due.
+func (ca *CA) term(r Request, issued time.Time) (end, due time.Time) {
+	end = issued.Add(r.Validity)
+	if r.EndWithCA && ca.provided && !end.Before(ca.expiry) {
+		return ca.expiry, ca.expiry // a replacement would last no longer
+	}
+	return end, end.Add(-r.Renewal)
 }
 
 func (r Request) template() *x509.Certificate {
@@ -141,9 +155,8 @@ func (ca *CA) verify(pair Pair, usage x509.ExtKeyUsage) error {
 }
 
 // sign sets the dates of template, and certifies key with it.
-func (ca *CA) sign(template *x509.Certificate, key crypto.Signer, validity time.Duration) (Pair, error) {
-	now := time.Now().Truncate(time.Second)
-	template.NotBefore, template.NotAfter = now.Add(-backdate), now.Add(validity)
+func (ca *CA) sign(template *x509.Certificate, key crypto.Signer, issued, end time.Time) (Pair, error) {
+	template.NotBefore, template.NotAfter = issued.Add(-backdate), end
 	certificate, err := x509.CreateCertificate(rand.Reader, template, ca.certificate, key.Public(), ca.key)
 	if err != nil {
 		return Pair{}, fmt.Errorf("sign a certificate: %w", err)

@@ -45,6 +45,9 @@ func (s Source) Open(ctx context.Context, w owned.Writer) (*CA, error) {
 		return nil, fmt.Errorf("read Secret %s: %w", s.Provided, err)
 	}
 	ca, chain, err := parseProvided(secret)
+	for i := 0; err == nil && i < len(chain); i++ {
+		err = checkIssuer(chain[i])
+	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: Secret %s: %w", ErrUnusable, s.Provided, err)
 	}
@@ -74,13 +77,28 @@ func parseProvided(secret *corev1.Secret) (*CA, []*x509.Certificate, error) {
 		return nil, nil, fmt.Errorf("%s: %w", CertificateKey, err)
 	}
 	chain := chainOf(certificate, slices.Concat(candidates, roots))
-	for _, c := range chain {
-		if err := checkIssuer(c); err != nil {
-			return nil, nil, err
-		}
-	}
 	intermediates := slices.DeleteFunc(slices.Clone(chain), isRoot)
-	return &CA{certificate: certificate, key: key, provided: true, chain: encodeCertificates(intermediates...)}, chain, nil
+	return &CA{
+		certificate: certificate, key: key, provided: true,
+		expiry: firstToExpire(chain).NotAfter, chain: encodeCertificates(intermediates...),
+	}, chain, nil
+}
+
+// FirstToExpire returns the certificate that ends the life of a provided CA: its own or an
+// issuer's. It is nil if the Secret is missing or holds no CA, which Source.Open reports.
+func FirstToExpire(ctx context.Context, reader client.Reader, name client.ObjectKey) (first *x509.Certificate, _ error) {
+	secret := &corev1.Secret{}
+	if err := reader.Get(ctx, name, secret); client.IgnoreNotFound(err) != nil {
+		return nil, fmt.Errorf("read Secret %s: %w", name.Name, err)
+	}
+	if _, chain, err := parseProvided(secret); err == nil {
+		first = firstToExpire(chain)
+	}
+	return first, nil
+}
+
+func firstToExpire(chain []*x509.Certificate) *x509.Certificate {
+	return slices.MinFunc(chain, func(a, b *x509.Certificate) int { return a.NotAfter.Compare(b.NotAfter) })
 }
 
 // chainOf returns a certificate and its issuers in ascending order, as far as candidates has them.

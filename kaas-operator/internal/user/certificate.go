@@ -87,6 +87,10 @@ func (r *Reconciler) provideCertificate(ctx context.Context, user *v1alpha1.Kafk
 		done.secret, done.due.UTC().Format(time.DateOnly))
 	if ca.RenewAt().Before(done.due) { // no watch reports that a provided CA has expired
 		done.due = ca.RenewAt()
+		if r.ClientsCASecret != "" {
+			done.message = fmt.Sprintf("the Secret %s has the user's certificate, which works until its CA expires on %s",
+				done.secret, done.due.UTC().Format(time.DateOnly))
+		}
 	}
 	return connection.qualify(done), err
 }

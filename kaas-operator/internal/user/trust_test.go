@@ -72,6 +72,9 @@ func TestStatusFollowsTheProvidedCA(t *testing.T) {
 		if issuer := n.certificate().Issuer.CommonName; issuer != "mine" || n.requeue != 100*24*time.Hour {
 			t.Errorf("issued by %s, and the next pass is in %s", issuer, n.requeue)
 		}
+		if !strings.Contains(n.condition(), "which works until its CA expires on 2000-04-10") {
+			t.Error(n.condition())
+		}
 		time.Sleep(n.requeue)
 		n.settle()
 		if !strings.HasPrefix(n.condition(), "False Invalid") || !strings.Contains(n.condition(), "expired") {

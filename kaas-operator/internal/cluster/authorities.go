@@ -1,0 +1,49 @@
+package cluster
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
+)
+
+// caWarning is below 30 days, at which cert-manager renews a CA with its default lifetime.
+const caWarning = 28 * pki.Day
+
+// checkAuthorities returns the condition CAExpiring if one of these Secrets holds a CA that needs
+// renewal, and otherwise removes it from status. Empty names are generated CAs.
+func (p *pass) checkAuthorities(ctx context.Context, status *v1alpha1.KafkaClusterStatus, secrets ...string) []metav1.Condition {
+	var messages []string
+	for _, name := range slices.Compact(secrets) {
+		if name == "" {
+			continue
+		}
+		first, err := pki.FirstToExpire(ctx, p.Client, p.key(name))
+		if err != nil {
+			p.fail(err)
+			return nil
+		}
+		if first == nil || time.Until(first.NotAfter) >= caWarning {
+			continue
+		}
+		verb := "expires"
+		if !time.Now().Before(first.NotAfter) {
+			verb = "expired"
+		}
+		messages = append(messages, fmt.Sprintf("the CA %q in the Secret %s %s at %s, and clients cannot connect after that; renew it",
+			first.Subject, name, verb, first.NotAfter.UTC().Format(time.RFC3339)))
+	}
+	if len(messages) == 0 {
+		meta.RemoveStatusCondition(&status.Conditions, condition.CAExpiring)
+		return nil
+	}
+	return []metav1.Condition{condition.True(condition.CAExpiring, condition.CAExpiring, strings.Join(messages, " | "))}
+}

@@ -1,0 +1,110 @@
+package cluster_test
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/client-go/util/cert"
+	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
+
+	"github.com/kaas-rs/kaas/kaas-operator/internal/operatortest"
+	"github.com/kaas-rs/kaas/kaas-operator/internal/pki"
+)
+
+// putCA writes the Secret of an administrator's CA, followed by its issuers.
+func (f *fixture) putCA(name string, ca *operatortest.CA, issuers ...*operatortest.CA) {
+	f.t.Helper()
+	secret := &corev1.Secret{ObjectMeta: named(name)}
+	_, err := controllerutil.CreateOrUpdate(f.t.Context(), f.Admin, secret, func() error {
+		secret.Data = ca.Data()
+		for _, issuer := range issuers {
+			secret.Data["ca.crt"] = slices.Concat(secret.Data["ca.crt"], issuer.Certificate)
+		}
+		return nil
+	})
+	f.must(err)
+}
+
+// expectCAWarning checks the condition CAExpiring. Empty words mean that it must be absent.
+func (f *fixture) expectCAWarning(words string) {
+	f.t.Helper()
+	c := meta.FindStatusCondition(f.status().Conditions, "CAExpiring")
+	if (c == nil) != (words == "") || c != nil && !strings.Contains(c.Message, words) {
+		f.t.Errorf("CAExpiring is %+v, want %q", c, words)
+	}
+}
+
+func extend(t *testing.T, ca *operatortest.CA, days int) {
+	t.Helper()
+	ca.Template.NotAfter = time.Now().Add(time.Duration(days) * pki.Day)
+	ca.Sign(t)
+}
+
+func TestProvidedCAWarnsBeforeItExpires(t *testing.T) {
+	for name, use := range map[string]func(*fixture){
+		"cluster CA": func(f *fixture) { f.clusterCA = "mine" },
+		"clients CA": func(f *fixture) { f.clientsCA = "mine" },
+	} {
+		for _, expiring := range []string{"root", "signer"} {
+			t.Run(name+"/"+expiring, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					f, root := newFixture(t), operatortest.NewCA(t, "root", nil)
+					signer := operatortest.NewCA(t, "signer", root)
+					first := map[string]*operatortest.CA{"root": root, "signer": signer}[expiring]
+					extend(t, first, 40)
+					use(f)
+					f.putCA("mine", signer, root)
+					f.declare(1, "name: a, port: 9093, tls: true, type: internal")
+					f.expectCAWarning("")
+
+					time.Sleep(13 * pki.Day)
+					f.converge()
+					f.expectCAWarning(`"CN=` + expiring + `" in the Secret mine expires at 2000-02-10`)
+					f.expectReason("ListenersReady", "")
+					f.equal("warning events", f.Warnings, "[CAExpiring]")
+
+					time.Sleep(28 * pki.Day)
+					f.converge()
+					f.expectCAWarning("expired at 2000-02-10")
+
+					extend(t, first, 40)
+					f.putCA("mine", signer, root)
+					f.converge()
+					f.expectCAWarning("")
+					f.expectReason("ListenersReady", "")
+				})
+			})
+		}
+	}
+}
+
+// Brokers measure only their own chain, so its end must be that of the CA for the alert to fire.
+func TestBrokerCertificateEndsWithItsCA(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, root := newFixture(t), operatortest.NewCA(t, "root", nil)
+		signer := operatortest.NewCA(t, "signer", root)
+		f.clusterCA = "mine"
+		lifetime := func() int {
+			chain, err := cert.ParseCertsPEM(get(f, "kaas-a-tls", &corev1.Secret{}).Data["tls.crt"])
+			f.must(err)
+			return int(time.Until(chain[0].NotAfter) / pki.Day)
+		}
+		for _, step := range []struct{ root, signer, want int }{
+			{root: 10, signer: 100, want: 10}, {root: 500, signer: 100, want: 100}, {root: 500, signer: 400, want: 365},
+		} {
+			extend(t, root, step.root)
+			extend(t, signer, step.signer)
+			f.putCA("mine", signer, root)
+			// Converging fails if each pass issues another certificate.
+			f.declare(1, "name: a, port: 9093, tls: true, type: internal")
+			if got := lifetime(); got != step.want {
+				t.Errorf("with CAs of %d and %d days the certificate lasts %d, want %d", step.root, step.signer, got, step.want)
+			}
+		}
+	})
+}
