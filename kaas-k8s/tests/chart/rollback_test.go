@@ -116,6 +116,19 @@ func (c cluster) grantsSecretNamespaces(t *testing.T) {
 	c.namespace(t, "late")
 	c.play(t, namespace, upgrade)
 	expectRoles("late shop")
+
+	// No controller runs here, so the test takes its two steps of deleting a namespace.
+	c.MustKubectl(t, "", "delete", "namespace", "late", "--wait=false")
+	c.MustKubectl(t, "", "delete", "roles,rolebindings", "--all", "--namespace", "late")
+	c.play(t, namespace, upgrade)
+	expectRoles("shop")
+	c.MustKubectl(t, `{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "late"}}`,
+		"replace", "--raw", "/api/v1/namespaces/late/finalize", "-f", "-")
+	c.play(t, namespace, upgrade, "rollback 2")
+	c.namespace(t, "late") // docs/kubernetes/secret-copies.md asks for this
+	c.play(t, namespace, "rollback 3")
+	expectRoles("late shop")
+
 	c.play(t, namespace, "rollback 1")
 	expectRoles("")
 }

@@ -21,14 +21,14 @@
 {{- end -}}
 
 {{/*
-secretNamespaces is users.secretNamespaces without the release's own, as {all, missing}. A Role in a missing namespace
-would fail the whole upgrade. Every cluster has kube-system, so without it Helm has no cluster to ask.
+secretNamespaces is users.secretNamespaces without the release's own, as {all, missing}. A Role in a missing or
+terminating namespace would fail the whole upgrade. Every cluster has kube-system, so without it Helm has no cluster to ask.
 */}}
 {{- define "kaas.secretNamespaces" -}}
 {{- $all := without ((.Values.users).secretNamespaces | default list | uniq) .Release.Namespace -}}
 {{- $missing := list -}}
 {{- range $all -}}
-{{- if and $.Values.rbac.create (not (lookup "v1" "Namespace" "" .)) (lookup "v1" "Namespace" "" "kube-system") -}}
+{{- if and $.Values.rbac.create (ne (dig "status" "phase" "" (lookup "v1" "Namespace" "" .)) "Active") (lookup "v1" "Namespace" "" "kube-system") -}}
 {{- $missing = append $missing . -}}
 {{- end -}}
 {{- end -}}

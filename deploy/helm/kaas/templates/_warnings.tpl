@@ -13,7 +13,7 @@ WARNING: remoteStorage.replaceUrl names the current store, so Helm would accept 
 
 {{ end -}}
 {{- range (include "kaas.secretNamespaces" . | fromYaml).missing -}}
-WARNING: the namespace {{ . }} of users.secretNamespaces does not exist, so it gets no Secrets. Create it and run `helm upgrade`.
+WARNING: the namespace {{ . }} of users.secretNamespaces does not exist or is being deleted, so it gets no Secrets. Create it and run `helm upgrade`.
 
 {{ end -}}
 {{- end -}}
