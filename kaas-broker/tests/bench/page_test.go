@@ -277,7 +277,7 @@ func readmeTable(t *testing.T) string {
 	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
 	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))
 	c.compare("the same, file calls/s", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
-	c.compareIfMeasured("simulated file server, read a backlog, s/GB", lower, func(server string) (float64, bool) {
+	c.compareIfMeasured("simulated file server, backlog of 100 partitions, s/GB", lower, func(server string) (float64, bool) {
 		rate, measured := backlog.Results.median(server, backlogWide+backlogRate)
 		return 1000 / rate, measured
 	})
