@@ -21,8 +21,9 @@
 {{- end -}}
 
 {{/*
-secretNamespaces is users.secretNamespaces without the release's own, as {all, missing}. A Role in a missing or
-terminating namespace would fail the whole upgrade. Every cluster has kube-system, so without it Helm has no cluster to ask.
+secretNamespaces is users.secretNamespaces without the release's own, as {all, missing}.
+A Role in a missing or terminating namespace would fail the whole upgrade. Every cluster has
+kube-system, so without it Helm has no cluster to ask.
 */}}
 {{- define "kaas.secretNamespaces" -}}
 {{- $all := without ((.Values.users).secretNamespaces | default list | uniq) .Release.Namespace -}}
