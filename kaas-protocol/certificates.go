@@ -125,9 +125,7 @@ func (c TLSConfig) read() (files tlsFiles, err error) {
 	var certificateErr, keyErr, authoritiesErr error
 	files.certificate, certificateErr = c.readFile(c.CertFile)
 	files.key, keyErr = c.readFile(c.KeyFile)
-	if c.ClientCAFile != "" {
-		files.authorities, authoritiesErr = readAuthorities(c.ClientCAFile)
-	}
+	files.authorities, authoritiesErr = c.ReadClientCAs()
 	return files, errors.Join(certificateErr, keyErr, authoritiesErr)
 }
 
@@ -138,9 +136,13 @@ func (c TLSConfig) readFile(path string) ([]byte, error) {
 	return userfile.ReadPromptly(path, userfile.MaxPEMBytes)
 }
 
-// readAuthorities returns a file as it is, or the certificates of a directory's *.crt files as PEM.
-// Each file is decoded alone, because their encodings may differ.
-func readAuthorities(path string) ([]byte, error) {
+// ReadClientCAs returns what the server decodes as the CAs of client certificates: ClientCAFile as
+// it is, the certificates of a directory's *.crt files as PEM, or nil if the name is empty.
+func (c TLSConfig) ReadClientCAs() ([]byte, error) {
+	path := c.ClientCAFile
+	if path == "" {
+		return nil, nil
+	}
 	if info, err := os.Stat(path); err != nil || !info.IsDir() {
 		return userfile.ReadPromptly(path, userfile.MaxPEMBytes)
 	}
@@ -158,6 +160,7 @@ func readAuthorities(path string) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		// Each file is decoded alone, because their encodings may differ.
 		authorities, err := userfile.Certificates(data)
 		if err != nil {
 			return nil, fmt.Errorf("load client CAs from %s: %w", file, err)

@@ -44,7 +44,7 @@ const (
 	BrokerUnreachable ProblemKind = "BrokerUnreachable"
 	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
 	RevocationPending ProblemKind = "RevocationPending"
-	// CertificateExpired means that a listener's TLS certificate has expired.
+	// CertificateExpired means that a listener's TLS certificate or client CA has expired.
 	CertificateExpired ProblemKind = "CertificateExpired"
 	// TransactionHanging means that a transaction has been open for over an hour.
 	TransactionHanging ProblemKind = "TransactionHanging"
@@ -72,7 +72,8 @@ const (
 	FileRemoved ProblemKind = "FileRemoved"
 	// ConnectionsRefused means that an address exceeds its connection limit or quota.
 	ConnectionsRefused ProblemKind = "ConnectionsRefused"
-	// CertificateExpiring means that a listener's TLS certificate expires within seven days.
+	// CertificateExpiring means that a listener's TLS certificate or client CA expires within seven
+	// days.
 	CertificateExpiring ProblemKind = "CertificateExpiring"
 	// ListenerPending means that an outside listener lacks its address, or a certificate for it.
 	ListenerPending ProblemKind = "ListenerPending"

@@ -132,11 +132,13 @@ groups:
           summary: 'One of a hundred commits takes {{ $value | humanizeDuration }} or longer'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascommitsslow
       - alert: KaasCertificateExpiring
-        expr: (min by (job, namespace, listener) (kaas_certificate_expiry_seconds) - time()) / 86400 < 7
+        expr: >-
+          (min by (job, namespace, listener) (kaas_certificate_expiry_seconds) - time()) / 86400 < 7
+          or (min by (job, namespace, listener) (kaas_client_ca_expiry_seconds) - time()) / 86400 < 7
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The certificate of listener {{ $labels.listener }} expires soon, or has expired'
+          summary: 'The certificate or the client CA of listener {{ $labels.listener }} expires soon, or has expired'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaascertificateexpiring
       - alert: KaasConnectionsWaiting
         expr: max by (job, namespace) (kaas_problems{kind="ConnectionsWaiting"}) > 0

@@ -25,29 +25,61 @@ const (
 	expiryWarning  = 7 * 24 * time.Hour // as in the alert KaasCertificateExpiring
 )
 
-// WatchExpiry measures when the listeners' certificates expire, and reports those that have or soon
-// will, until ctx ends. provider may be nil.
+// credential is a part of a TLS listener's configuration that expires.
+type credential struct {
+	name, affected      string // for a problem's message
+	metric, description string
+	// read returns the zero time if the listener has no such credential.
+	read func(config.Listener) (time.Time, error)
+}
+
+var credentials = []credential{
+	{
+		name: "TLS certificate", affected: "clients", read: readExpiry,
+		metric: "kaas.certificate.expiry", description: "Unix time at which the TLS certificate expires, by listener.",
+	},
+	{
+		name: "CA for client certificates", affected: "clients with a certificate", read: readClientCAExpiry,
+		metric: "kaas.client_ca.expiry", description: "Unix time at which the last CA for client certificates expires, by listener.",
+	},
+}
+
+// expiryWatch follows one credential of one listener.
+type expiryWatch struct {
+	credential
+	listener config.Listener
+	gauge    metric.Int64Gauge
+	expiry   time.Time
+}
+
+// WatchExpiry measures when the listeners' certificates and client CAs expire, and reports those
+// that have or soon will, until ctx ends. provider may be nil.
 func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.MeterProvider, report func([]declare.Problem)) error {
-	all = slices.DeleteFunc(slices.Clone(all), func(l config.Listener) bool { return l.TLS == nil })
 	if provider == nil {
 		provider = noop.NewMeterProvider()
 	}
-	gauge, err := provider.Meter("github.com/kaas-rs/kaas/kaas-broker").Int64Gauge("kaas.certificate.expiry", metric.WithUnit("s"),
-		metric.WithDescription("Unix time at which the TLS certificate expires, by listener."))
-	if err != nil || len(all) == 0 {
-		return err
+	meter := provider.Meter("github.com/kaas-rs/kaas/kaas-broker")
+	var watches []*expiryWatch
+	for _, c := range credentials {
+		gauge, err := meter.Int64Gauge(c.metric, metric.WithUnit("s"), metric.WithDescription(c.description))
+		if err != nil {
+			return err
+		}
+		for _, l := range all {
+			if l.TLS != nil {
+				watches = append(watches, &expiryWatch{credential: c, listener: l, gauge: gauge})
+			}
+		}
 	}
-	expiries := make([]time.Time, len(all))
+	if len(watches) == 0 {
+		return nil
+	}
 	for {
 		var problems []declare.Problem
-		for i, l := range all {
-			// While the files are unusable, the server logs that and keeps its certificate.
-			if expiry, err := readExpiry(l); err == nil {
-				expiries[i] = expiry
-				gauge.Record(ctx, expiry.Unix(), metric.WithAttributes(attribute.String("listener", l.Name)))
-			}
-			if !expiries[i].IsZero() && time.Until(expiries[i]) < expiryWarning {
-				problems = append(problems, expiryProblem(l.Name, expiries[i]))
+		for _, w := range watches {
+			w.measure(ctx)
+			if !w.expiry.IsZero() && time.Until(w.expiry) < expiryWarning {
+				problems = append(problems, w.problem())
 			}
 		}
 		report(problems)
@@ -57,12 +89,39 @@ func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.Met
 	}
 }
 
-func expiryProblem(listener string, expiry time.Time) declare.Problem {
-	kind, format := declare.CertificateExpiring, "the TLS certificate of listener %s expires at %s; renew it"
-	if time.Now().After(expiry) {
-		kind, format = declare.CertificateExpired, "the TLS certificate of listener %s expired at %s, so clients cannot connect; renew it"
+func (w *expiryWatch) measure(ctx context.Context) {
+	// While the files are unusable, the server logs that and keeps what it has loaded.
+	if expiry, err := w.read(w.listener); err == nil && !expiry.IsZero() {
+		w.expiry = expiry
+		w.gauge.Record(ctx, expiry.Unix(), metric.WithAttributes(attribute.String("listener", w.listener.Name)))
 	}
-	return declare.Problem{Kind: kind, Message: fmt.Sprintf(format, listener, expiry.UTC().Format(time.RFC3339))}
+}
+
+func (w *expiryWatch) problem() declare.Problem {
+	subject, at := fmt.Sprintf("the %s of listener %s", w.name, w.listener.Name), w.expiry.UTC().Format(time.RFC3339)
+	if time.Now().After(w.expiry) {
+		return declare.Problem{Kind: declare.CertificateExpired, Message: fmt.Sprintf("%s expired at %s, so %s cannot connect; renew it", subject, at, w.affected)}
+	}
+	return declare.Problem{Kind: declare.CertificateExpiring, Message: fmt.Sprintf("%s expires at %s; renew it", subject, at)}
+}
+
+// readClientCAExpiry returns the latest expiry among the CAs that a listener trusts. An earlier one
+// does not count, because a trust store often keeps a replaced CA beside its successor.
+func readClientCAExpiry(l config.Listener) (latest time.Time, err error) {
+	if l.TLS.ClientAuth == config.ClientAuthNone {
+		return latest, nil
+	}
+	store, err := Config(l).TLS.ReadClientCAs()
+	if err != nil {
+		return latest, err
+	}
+	trusted, err := keystore.Settings(l.TLS.Stores).Trusted(store)
+	for _, c := range trusted {
+		if c.NotAfter.After(latest) {
+			latest = c.NotAfter
+		}
+	}
+	return latest, err
 }
 
 // readExpiry returns the earliest expiry in a listener's chain. A root does not count, because

@@ -9,7 +9,9 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -23,26 +25,31 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// lastValue is a meter provider, its meter and its one gauge.
-type lastValue struct {
+// lastValues is a meter provider that keeps the last value of each gauge.
+type lastValues struct {
 	noop.MeterProvider
-	noop.Int64Gauge
-	value atomic.Int64
+	byName sync.Map
 }
 
 type meterOf struct {
 	noop.Meter
-	gauge *lastValue
+	values *lastValues
 }
 
-func (v *lastValue) Meter(string, ...metric.MeterOption) metric.Meter { return meterOf{gauge: v} }
-
-func (v *lastValue) Record(_ context.Context, value int64, _ ...metric.RecordOption) {
-	v.value.Store(value)
+type gaugeOf struct {
+	noop.Int64Gauge
+	values *lastValues
+	name   string
 }
 
-func (m meterOf) Int64Gauge(string, ...metric.Int64GaugeOption) (metric.Int64Gauge, error) {
-	return m.gauge, nil
+func (v *lastValues) Meter(string, ...metric.MeterOption) metric.Meter { return meterOf{values: v} }
+
+func (m meterOf) Int64Gauge(name string, _ ...metric.Int64GaugeOption) (metric.Int64Gauge, error) {
+	return gaugeOf{values: m.values, name: name}, nil
+}
+
+func (g gaugeOf) Record(_ context.Context, value int64, _ ...metric.RecordOption) {
+	g.values.byName.Store(g.name, value)
 }
 
 func certificateUntil(t *testing.T, expiry time.Time, hosts ...string) []byte {
@@ -57,41 +64,69 @@ func certificateUntil(t *testing.T, expiry time.Time, hosts ...string) []byte {
 	return append(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: private})...)
 }
 
+// expiryStep replaces a file. Ten minutes later, the gauge must show expiry, and the problems want.
+type expiryStep struct {
+	when    string
+	content []byte
+	expiry  time.Time
+	want    string
+}
+
+func watchExpiry(t *testing.T, settings *config.TLS, file, gauge string, steps ...expiryStep) {
+	t.Helper()
+	measured := &lastValues{}
+	var problems atomic.Pointer[[]declare.Problem]
+	all := []config.Listener{{Name: "PLAIN"}, {Name: "SSL", TLS: settings}}
+	go listeners.WatchExpiry(t.Context(), all, measured, func(p []declare.Problem) { problems.Store(&p) })
+	for _, step := range steps {
+		synctest.Wait()
+		if err := os.WriteFile(file, step.content, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(10 * time.Minute)
+		synctest.Wait()
+		if got, _ := measured.byName.Load(gauge); got != step.expiry.Unix() {
+			t.Errorf("%s: measured %v, want %d", step.when, got, step.expiry.Unix())
+		}
+		got := ""
+		for _, p := range *problems.Load() {
+			text, _, _ := strings.Cut(p.Message, " at ")
+			got += string(p.Kind) + ": " + text
+		}
+		if got != step.want {
+			t.Errorf("%s: the problems are %+v", step.when, got)
+		}
+	}
+}
+
 func TestExpiryIsMeasuredAndReported(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		file, measured := filepath.Join(t.TempDir(), "tls.pem"), &lastValue{}
-		all := []config.Listener{{Name: "PLAIN"}, {Name: "SSL", TLS: &config.TLS{CertFile: file, KeyFile: file}}}
-		var problems atomic.Pointer[[]declare.Problem]
-		go listeners.WatchExpiry(t.Context(), all, measured, func(p []declare.Problem) { problems.Store(&p) })
-
+		file := filepath.Join(t.TempDir(), "tls.pem")
 		first, second := time.Now().Add(15*time.Minute), time.Now().Add(8*24*time.Hour)
-		for _, step := range []struct {
-			when    string
-			content []byte
-			expiry  time.Time
-			want    string
-		}{
-			{"valid", certificateUntil(t, first), first, "CertificateExpiring: the TLS certificate of listener SSL expires"},
-			{"expired, and replaced by an unusable file", []byte("nonsense"), first, "CertificateExpired: the TLS certificate of listener SSL expired"},
-			{"renewed", certificateUntil(t, second), second, ""},
-		} {
-			synctest.Wait()
-			if err := os.WriteFile(file, step.content, 0o600); err != nil {
-				t.Fatal(err)
-			}
-			time.Sleep(10 * time.Minute)
-			synctest.Wait()
-			if got := measured.value.Load(); got != step.expiry.Unix() {
-				t.Errorf("%s: measured %d, want %d", step.when, got, step.expiry.Unix())
-			}
-			got := ""
-			for _, p := range *problems.Load() {
-				text, _, _ := strings.Cut(p.Message, " at ")
-				got += string(p.Kind) + ": " + text
-			}
-			if got != step.want {
-				t.Errorf("%s: the problems are %+v", step.when, got)
-			}
-		}
+		watchExpiry(t, &config.TLS{CertFile: file, KeyFile: file}, file, "kaas.certificate.expiry",
+			expiryStep{"valid", certificateUntil(t, first), first, "CertificateExpiring: the TLS certificate of listener SSL expires"},
+			expiryStep{"expired, and replaced by an unusable file", []byte("nonsense"), first, "CertificateExpired: the TLS certificate of listener SSL expired"},
+			expiryStep{"renewed", certificateUntil(t, second), second, ""})
 	})
+}
+
+func TestClientCAExpiryIsMeasuredAndReported(t *testing.T) {
+	for name, settings := range map[string]config.TLS{
+		"file":      {ClientAuth: config.ClientAuthRequired, ClientCAFile: "ca.crt"},
+		"directory": {ClientAuth: config.ClientAuthRequested, ClientCAFile: "."},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				settings.ClientCAFile = filepath.Join(dir, settings.ClientCAFile)
+				first, second := time.Now().Add(15*time.Minute), time.Now().Add(8*24*time.Hour)
+				old, renewed := certificateUntil(t, first), certificateUntil(t, second)
+				watchExpiry(t, &settings, filepath.Join(dir, "ca.crt"), "kaas.client_ca.expiry",
+					expiryStep{"valid", old, first, "CertificateExpiring: the CA for client certificates of listener SSL expires"},
+					expiryStep{"expired, and replaced by an unusable file", []byte("nonsense"), first, "CertificateExpired: the CA for client certificates of listener SSL expired"},
+					expiryStep{"successor appended", slices.Concat(old, renewed), second, ""},
+					expiryStep{"successor prepended", slices.Concat(renewed, old), second, ""})
+			})
+		})
+	}
 }

@@ -123,6 +123,11 @@
       attributes: [listener]
       advice: >-
         The earliest expiry in the chain of a TLS listener. Renew the certificate before it.
+    - name: kaas.client_ca.expiry
+      attributes: [listener]
+      advice: >-
+        Only for listeners that ask for client certificates. They accept none after that time. Other
+        CAs in the trust store may expire earlier.
 - title: Topics and partitions
   metrics:
     - name: kaas.topic.records

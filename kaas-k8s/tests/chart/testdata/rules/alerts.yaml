@@ -22,6 +22,7 @@ tests:
       - {series: 'kaas_log_dir_usable_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '500x600'}
       - {series: 'kaas_log_dir_total_bytes{job="kaas", namespace="kafka", pod="kaas-0", volume="default"}', values: '1000x600'}
       - {series: 'kaas_certificate_expiry_seconds{job="kaas", namespace="kafka", pod="kaas-0", listener="TLS"}', values: '691200x600'}
+      - {series: 'kaas_client_ca_expiry_seconds{job="kaas", namespace="kafka", pod="kaas-0", listener="TLS"}', values: '691200x600'}
       - {series: 'kaas_response_errors_total{job="kaas", namespace="kafka", api="Heartbeat", error="REBALANCE_IN_PROGRESS"}', values: '0+1x600'}
       - {series: 'kaas_transactions_oldest_age_seconds{job="kaas", namespace="kafka", pod="kaas-0"}', values: '5x600'}
       # One replica of the operator leads, and has failed once. Another operator fails all the time.
@@ -62,6 +63,8 @@ tests:
       - {series: 'kaas_storage_commit_duration_seconds_bucket{job="kaas", namespace="kafka", pod="kaas-0", le="5"}', values: '0+10x600'}
       - {series: 'kaas_storage_commit_duration_seconds_bucket{job="kaas", namespace="kafka", pod="kaas-0", le="+Inf"}', values: '0+10x600'}
       - {series: 'kaas_certificate_expiry_seconds{job="kaas", namespace="kafka", pod="kaas-0", listener="TLS"}', values: '604800x600'}
+      - {series: 'kaas_certificate_expiry_seconds{job="kaas", namespace="kafka", pod="kaas-0", listener="MTLS"}', values: '691200x600'}
+      - {series: 'kaas_client_ca_expiry_seconds{job="kaas", namespace="kafka", pod="kaas-0", listener="MTLS"}', values: '604800x600'}
       - {series: 'kaas_response_errors_total{job="kaas", namespace="kafka", pod="kaas-0", api="Produce", error="KAFKA_STORAGE_ERROR"}', values: '0x420 0+5x100'}
       - {series: 'kaas_request_panics_total{job="kaas", namespace="kafka", pod="kaas-0", api="Fetch"}', values: '_x475 1x100'}
       - {series: 'kaas_codec_batches_reencoded_total{job="kaas", namespace="kafka", pod="kaas-0", site="recompress"}', values: '0+10x600'}
@@ -90,7 +93,7 @@ tests:
           - {labels: '{alertname="KaasVolumeUnsafe"}', value: 1}
           - {labels: '{alertname="KaasVolumeAlmostFull"}', value: 1}
           - {labels: '{alertname="KaasCommitsSlow"}', value: 1}
-          - {labels: '{alertname="KaasCertificateExpiring"}', value: 1}
+          - {labels: '{alertname="KaasCertificateExpiring"}', value: 2}
           - {labels: '{alertname="KaasServerErrors"}', value: 1}
           - {labels: '{alertname="KaasPanic"}', value: 1}
           - {labels: '{alertname="KaasGroupStuck"}', value: 1}
