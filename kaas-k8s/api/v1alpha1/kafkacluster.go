@@ -74,7 +74,8 @@ type KafkaClusterStatus struct {
 	// Ready is true when a broker is ready, every partition has a leader, and every
 	// listener has its addresses, routes and certificate. It is Unknown while no
 	// operator runs. Each kind of problem has a condition while it lasts. DataMissing,
-	// VolumeFull, CoordinatorDamaged and TieringStopped make Ready false.
+	// VolumeFull, CoordinatorDamaged and TieringStopped make Ready false. CAExpiring
+	// means that a provided CA expires within 28 days, or has expired.
 	// +listType=map
 	// +listMapKey=type
 	Conditions []metav1.Condition `json:"conditions,omitempty"`

@@ -34,12 +34,11 @@ func (p *pass) checkAuthorities(ctx context.Context, status *v1alpha1.KafkaClust
 		if first == nil || time.Until(first.NotAfter) >= caWarning {
 			continue
 		}
-		verb := "expires"
+		format := "the CA %q in the Secret %s expires at %s, and clients cannot connect after that; renew it"
 		if !time.Now().Before(first.NotAfter) {
-			verb = "expired"
+			format = "the CA %q in the Secret %s expired at %s, so clients cannot connect; renew it"
 		}
-		messages = append(messages, fmt.Sprintf("the CA %q in the Secret %s %s at %s, and clients cannot connect after that; renew it",
-			first.Subject, name, verb, first.NotAfter.UTC().Format(time.RFC3339)))
+		messages = append(messages, fmt.Sprintf(format, first.Subject, name, first.NotAfter.UTC().Format(time.RFC3339)))
 	}
 	if len(messages) == 0 {
 		meta.RemoveStatusCondition(&status.Conditions, condition.CAExpiring)

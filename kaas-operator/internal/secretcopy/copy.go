@@ -134,7 +134,7 @@ func explain(err error) (reason, message string) {
 	case errors.Is(err, owned.ErrForeign):
 		return reasonForeign, "it has a Secret of that name which is not this user's copy; delete that Secret, or rename the user"
 	case apierrors.IsForbidden(err) || apierrors.IsNotFound(err): // a missing namespace has no Role either
-		return reasonUnavailable, "it is missing or refuses the operator; if you create it, run helm upgrade to add the Role: " + err.Error()
+		return reasonUnavailable, "it is missing, is being deleted or refuses the operator; if you create it, run helm upgrade to add the Role: " + err.Error()
 	}
 	return reasonFailed, err.Error()
 }

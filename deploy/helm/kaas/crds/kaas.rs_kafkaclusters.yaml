@@ -565,7 +565,8 @@ spec:
                   Ready is true when a broker is ready, every partition has a leader, and every
                   listener has its addresses, routes and certificate. It is Unknown while no
                   operator runs. Each kind of problem has a condition while it lasts. DataMissing,
-                  VolumeFull, CoordinatorDamaged and TieringStopped make Ready false.
+                  VolumeFull, CoordinatorDamaged and TieringStopped make Ready false. CAExpiring
+                  means that a provided CA expires within 28 days, or has expired.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
