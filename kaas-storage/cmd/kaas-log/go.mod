@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229195815-9ff13b48eedf
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229195815-9ff13b48eedf
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229223518-a1ac769605bf
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229223518-a1ac769605bf
 )
 
 require (
