@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -193,6 +194,38 @@ func TestLoneAndLargeCommitsAreWrittenOnce(t *testing.T) {
 			if n := b.count(vfs.OpWriteAt, storage.JournalDir, func() { appendDurable(t, p, records(t, "x", size, 1)) }); n != 0 {
 				t.Errorf("a batch of %d records made %d writes to the journal", size, n)
 			}
+		}
+	})
+}
+
+// Engine.Close waits for a sweep, and a crash loop leaves any number of journals.
+func TestCanceledSweepStopsAtTheNextJournal(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const crashes = 5
+		server := newJournalServer()
+		for i := range crashes {
+			crashed := newJournalBroker(t, server, fmt.Sprint("old", i), alwaysJournaled)
+			crashed.take("p")
+			must(t, crashed.engine.Close())
+		}
+		b := newJournalBroker(t, server, "new", alwaysJournaled)
+		b.take("p")
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		visited := 0
+		_, err := b.engine.SweepJournals(ctx, b.volume, "", func(owner string) bool {
+			if owner != "new" {
+				visited++
+				cancel()
+			}
+			return owner != "new"
+		})
+		synctest.Wait()
+		if !errors.Is(err, context.Canceled) || visited != 1 {
+			t.Errorf("the canceled sweep visited %d of %d journals, and returned %v", visited, crashes, err)
+		}
+		if left, err := b.engine.SweepJournals(t.Context(), b.volume, "", func(owner string) bool { return owner != "new" }); left != 1 || err != nil {
+			t.Errorf("the next sweep left %d journals: %v", left, err)
 		}
 	})
 }

@@ -25,6 +25,10 @@ func (f *ForeignJournals) Sweep(ctx context.Context, dead func(owner string) boo
 	}
 	var errs []error
 	for _, j := range all {
+		// A crash loop leaves any number of journals, and a shutdown waits for this call.
+		if err := context.Cause(ctx); err != nil {
+			return 0, err
+		}
 		removed := false
 		if dead(j.Owner) || !j.Unfinished && isFenced(parent, j.Name) {
 			removed, err = f.sweepOne(ctx, j)
