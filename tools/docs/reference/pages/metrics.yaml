@@ -126,8 +126,8 @@
     - name: kaas.client_ca.expiry
       attributes: [listener]
       advice: >-
-        Only for listeners that ask for client certificates. They accept none after that time. Other
-        CAs in the trust store may expire earlier.
+        Only for listeners that ask for client certificates. They refuse all of them after that time.
+        Other CAs in the trust store may expire earlier.
 - title: Topics and partitions
   metrics:
     - name: kaas.topic.records
