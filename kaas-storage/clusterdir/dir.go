@@ -32,6 +32,9 @@ type Options struct {
 	Level Level
 	// MustExist refuses a directory without a cluster id with ErrMissing, and leaves it empty.
 	MustExist bool
+	// Restore also opens a directory that is refused with ErrSnapshot, and implies MustExist. Set it
+	// only for the target of a restore: the directory's user will change its files.
+	Restore bool
 	// CheckInterval is the time between two checks of Watch; 0 means one second.
 	CheckInterval time.Duration
 	// AllowUnsafe lets Claim succeed, with an error in the log, after storage.ErrRemovalUnnoticed.
@@ -46,6 +49,7 @@ type Dir struct {
 	root         vfs.Dir
 	unguarded    vfs.Dir // the same handle as root
 	allowUnsafe  bool
+	restore      bool
 	floor        counter
 	producers    counter
 	incarnations counter
@@ -64,8 +68,8 @@ type Dir struct {
 
 // Open opens the cluster directory in fs, making it when it does not exist. The cluster id is made
 // by the first process that opens it. An error wraps storage.ErrFutureVersion, ErrFormat,
-// ErrMissing, ErrMoved or ErrForeignCluster if the directory must not be used. The file system
-// stays the caller's to close.
+// ErrMissing, ErrMoved, ErrSnapshot or ErrForeignCluster if the directory must not be used. The file
+// system stays the caller's to close.
 //
 // Atomic? No: directories, then the id. Idempotent? Yes, each step is found done. One writer? Not
 // needed: making a directory twice is making it once, and the id is created exclusively. Name as
@@ -77,7 +81,7 @@ func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 	if o.CheckInterval <= 0 {
 		o.CheckInterval = time.Second
 	}
-	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger, allowUnsafe: o.AllowUnsafe}
+	d := &Dir{fs: fs, interval: o.CheckInterval, logger: o.Logger, allowUnsafe: o.AllowUnsafe, restore: o.Restore}
 	if err := d.open(ctx, o); err != nil {
 		_ = d.Close()
 		return nil, fmt.Errorf("open: %w", err) // callers know the path of a directory that may be a root here

@@ -18,6 +18,8 @@ var (
 	ErrMissing = errors.New("there is no cluster directory")
 	// ErrMoved: the directory is the source of a Move, or the target of an unfinished one.
 	ErrMoved = errors.New("cluster directory has been moved")
+	// ErrSnapshot: the directory is part of a snapshot, or the target of an unfinished restore.
+	ErrSnapshot = errors.New("cluster directory is a snapshot, or its restore has not finished")
 	// ErrInUse: the source of a Move has changed.
 	ErrInUse = errors.New("cluster directory is in use; all brokers must be stopped")
 	// ErrExhausted: the last number of a range has been allocated.

@@ -78,7 +78,7 @@ func (d *Dir) Format() (Format, error) {
 	if _, err := d.root.List(); err != nil {
 		return Format{}, fmt.Errorf("list the cluster directory: %w", err)
 	}
-	content, err := activeIdentity(d.root)
+	content, err := usableIdentity(d.root, d.restore)
 	return content.format(), err
 }
 
@@ -102,7 +102,7 @@ func (d *Dir) SetFormat(next Format, check func() error) error {
 }
 
 func (d *Dir) replaceFormat(next Format, check func() error) error {
-	content, err := activeIdentity(d.root)
+	content, err := usableIdentity(d.root, d.restore)
 	if err != nil {
 		return err
 	}

@@ -35,8 +35,9 @@ const (
 	levelVersion = 3
 )
 
-// States of a directory that no broker may use; see Move.
+// States of a directory that no broker may use; see Move and Dir.SnapshotFiles.
 const (
+	stateSnapshot = "snapshot"
 	stateIncoming = "incoming"
 	stateMoved    = "moved"
 )
@@ -92,10 +93,11 @@ func (i identity) encode() ([]byte, error) {
 // identity.
 func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, error) {
 	create, replace := createIdentity, replaceIdentity
-	if o.MustExist {
+	if o.MustExist || o.Restore {
 		create, replace = refuseIdentity, refuseIdentity
 	}
-	id, err := readIdentity(root)
+	content, err := usableIdentity(root, o.Restore)
+	id := content.ClusterID
 	if errors.Is(err, fs.ErrNotExist) {
 		id, err = beginIdentity(root, o, create)
 	}
@@ -126,11 +128,11 @@ var errUnfinished = errors.New("cluster id is not written yet")
 
 // readIdentity returns the cluster id of a directory that brokers may use.
 func readIdentity(root vfs.Dir) (string, error) {
-	content, err := activeIdentity(root)
+	content, err := usableIdentity(root, false)
 	return content.ClusterID, err
 }
 
-func activeIdentity(root vfs.Dir) (identity, error) {
+func usableIdentity(root vfs.Dir, restore bool) (identity, error) {
 	content, err := loadIdentity(root)
 	switch {
 	case err != nil:
@@ -139,6 +141,8 @@ func activeIdentity(root vfs.Dir) (identity, error) {
 		return identity{}, fmt.Errorf("%w here only in part", ErrMoved)
 	case content.State == stateMoved:
 		return identity{}, ErrMoved
+	case content.State == stateSnapshot && !restore:
+		return identity{}, ErrSnapshot
 	}
 	return content, nil
 }
@@ -161,8 +165,8 @@ func parseIdentity(data []byte) (identity, error) {
 	if err := cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &content)); err != nil {
 		return identity{}, fmt.Errorf("%w: %s: %w; %s", ErrFormat, IdentityName, err, identityAdvice)
 	}
-	moving := content.State == stateIncoming || content.State == stateMoved
-	known := content.Version == moveVersion && moving || content.Version == levelVersion && (moving || content.State == "")
+	inactive := content.State == stateIncoming || content.State == stateMoved || content.State == stateSnapshot
+	known := content.Version == moveVersion && inactive || content.Version == levelVersion && (inactive || content.State == "")
 	if content.Version > identityVersion && !known {
 		return identity{}, fmt.Errorf("%s has format version %d, this software knows up to %d: %w",
 			IdentityName, content.Version, levelVersion, storage.ErrFutureVersion)

@@ -75,6 +75,8 @@ const (
 func planMove(source, target identity) (moveAction, error) {
 	sameMove := source.Move == target.Move
 	switch {
+	case source.State == stateSnapshot || target.State == stateSnapshot:
+		return 0, ErrSnapshot
 	case source == identity{} && target.active():
 		return skipMove, nil
 	case source == identity{}:

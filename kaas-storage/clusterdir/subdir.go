@@ -95,9 +95,9 @@ func (s *Subdir) Close() (err error) {
 
 // checkIdentity fails unless the directory is still mounted, is this cluster's, and has not moved.
 func (d *Dir) checkIdentity() error {
-	id, err := readIdentity(d.root)
-	if err == nil && id != d.clusterID {
-		return fmt.Errorf("%w: it is %s, not %s", ErrForeignCluster, id, d.clusterID)
+	content, err := usableIdentity(d.root, d.restore)
+	if err == nil && content.ClusterID != d.clusterID {
+		return fmt.Errorf("%w: it is %s, not %s", ErrForeignCluster, content.ClusterID, d.clusterID)
 	}
 	return err
 }
