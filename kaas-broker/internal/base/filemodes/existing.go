@@ -14,6 +14,10 @@ import (
 	"github.com/google/uuid"
 )
 
+// SnapshotsDir is the directory of a volume's snapshots. Sharing does not look into it: it is large,
+// and the files of a snapshot never change.
+const SnapshotsDir = ".kaas-snapshots"
+
 // ShareVolume gives the group access to the private files that this user has created on a volume,
 // and returns their number. Files that are not kaas's stay as they are. The error is the first of
 // the failures; it does not stop the rest.
@@ -73,6 +77,9 @@ func share(ctx context.Context, dir string, isOurs func(fs.FS, fs.DirEntry) bool
 			done, err := shareEntry(root, name, entry)
 			if note(err); done {
 				changed++
+			}
+			if name == SnapshotsDir && entry.IsDir() {
+				return fs.SkipDir
 			}
 		case entry.IsDir():
 			return fs.SkipDir

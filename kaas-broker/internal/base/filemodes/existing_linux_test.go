@@ -13,14 +13,15 @@ import (
 func TestOnlyOwnFilesAreShared(t *testing.T) {
 	const topic = "orders/0b0e5a2c-6f0e-4c53-9d6b-0d4f1b8d7a11"
 	want := map[string]fs.FileMode{
-		topic + "/0/manifest.00000001":  0o660,
-		".kaas-volume.json":             0o660,
-		"__cluster.journal/a/00000001":  0o660,
-		"__cluster/peer.00000001.key":   0o640,
-		"__cluster/users.00000001.json": 0o640,
-		"server.key":                    0o600,
-		"tls/server.key":                0o600,
-		".snapshot/" + topic + "/file":  0o600,
+		topic + "/0/manifest.00000001":     0o660,
+		".kaas-volume.json":                0o660,
+		"__cluster.journal/a/00000001":     0o660,
+		"__cluster/peer.00000001.key":      0o640,
+		"__cluster/users.00000001.json":    0o640,
+		".kaas-snapshots/a/inventory.json": 0o600,
+		"server.key":                       0o600,
+		"tls/server.key":                   0o600,
+		".snapshot/" + topic + "/file":     0o600,
 	}
 	dir := t.TempDir()
 	for name := range want {
@@ -36,6 +37,7 @@ func TestOnlyOwnFilesAreShared(t *testing.T) {
 		t.Fatal(err)
 	}
 	want["orders"], want["tls"] = fs.ModeDir|fs.ModeSetgid|0o770, fs.ModeDir|0o700
+	want[".kaas-snapshots"], want[".kaas-snapshots/a"] = fs.ModeDir|0o770, fs.ModeDir|0o700
 
 	if changed, err := filemodes.ShareVolume(t.Context(), dir); err != nil || changed == 0 {
 		t.Fatalf("changed %d: %v", changed, err)

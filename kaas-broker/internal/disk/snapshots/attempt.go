@@ -1,0 +1,83 @@
+package snapshots
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Attempt is one volume's directory of a snapshot that is being made. It is safe for concurrent use.
+//
+// Atomic? Nothing in it counts before Roots.Publish. Repeatable? A failed attempt is removed, and the
+// next has another id. Other writers? Each leadership and each broker has its own names, and the
+// inventory has the checksums of the parts. Names again? No: the id is random.
+type Attempt struct{ dir vfs.Dir }
+
+// OpenAttempt opens the directory that Roots.Prepare has made in the root of a volume. It never
+// creates it, so that a late broker cannot bring a removed attempt back.
+func OpenAttempt(root vfs.Dir, id string) (*Attempt, error) {
+	var dir vfs.Dir
+	// An NFS client may answer a lookup, but not a listing, from its cache of missing names.
+	_, err := root.List()
+	if err == nil {
+		err = within(root, DirName, func(all vfs.Dir) (err error) {
+			if _, err = all.List(); err == nil {
+				dir, err = all.OpenDir(attemptPrefix + id)
+			}
+			return err
+		})
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open the snapshot's directory: %w", err)
+	}
+	return &Attempt{dir}, nil
+}
+
+// Close releases the directory.
+func (a *Attempt) Close() error { return a.dir.Close() }
+
+// MakePartitionDir durably creates and opens the directory of a leadership. It ignores p.Files.
+func (a *Attempt) MakePartitionDir(p Partition) (vfs.Dir, error) {
+	dir, err := MakePath(a.dir, p.path())
+	if err != nil {
+		return nil, fmt.Errorf("make the snapshot's directory of partition %s: %w", p, err)
+	}
+	return dir, nil
+}
+
+// WritePart durably lists the partitions that a broker has linked on this volume. The result belongs
+// in Volume.Parts.
+func (a *Attempt) WritePart(node int32, partitions []Partition) (File, error) {
+	name := fmt.Sprintf("part.%d.json", node)
+	data, err := encode(storedPart{version, partitions})
+	if err == nil {
+		err = vfs.WriteFileAtomic(a.dir, name, data)
+	}
+	if err != nil {
+		return File{}, fmt.Errorf("write %s: %w", name, err)
+	}
+	return describe(name, data), nil
+}
+
+// WriteClusterFile durably writes a file of the cluster directory, or creates a directory if name
+// ends with a slash. The result belongs in Inventory.ClusterFiles.
+func (a *Attempt) WriteClusterFile(name string, data []byte) (File, error) {
+	if !isInside(strings.TrimSuffix(name, "/")) {
+		return File{}, fmt.Errorf("write %q: %w", name, vfs.ErrName)
+	}
+	parent, base := path.Split(name)
+	dir, err := MakePath(a.dir, path.Join(ClusterPath, parent))
+	if err != nil {
+		return File{}, fmt.Errorf("write %s: %w", name, err)
+	}
+	defer dir.Close()
+	if base == "" {
+		return File{Name: name}, nil
+	}
+	if err := vfs.WriteFileAtomic(dir, base, data); err != nil {
+		return File{}, fmt.Errorf("write %s: %w", name, err)
+	}
+	return describe(name, data), nil
+}

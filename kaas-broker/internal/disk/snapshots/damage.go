@@ -1,0 +1,67 @@
+package snapshots
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const (
+	damagePrefix   = ".damage."
+	maxDamageBytes = 64 << 10
+)
+
+// Damage reports a damaged file of a snapshot to the active controller, because that file is also the
+// live partition's. A partition has at most one report, which outlasts the snapshot.
+type Damage struct {
+	Topic     string    `json:"topic"`
+	TopicID   uuid.UUID `json:"topicId"` // uuid.Nil for a coordinator partition
+	Partition int32     `json:"partition"`
+	File      string    `json:"file"` // in the partition's directory
+	Reason    string    `json:"reason"`
+}
+
+func (d Damage) name() string {
+	return fmt.Sprintf("%s%s.%d.json", damagePrefix, d.TopicID, d.Partition)
+}
+
+// WriteDamage stores a report in the root of the partition's volume.
+//
+// Atomic? It appears by a rename. Repeatable? Yes. Other writers? The last report counts, and the
+// controller checks it against the live partition. Names again? Yes: a late removal loses a report,
+// until that file is verified again.
+func WriteDamage(root vfs.Dir, d Damage) error {
+	data, err := json.Marshal(d)
+	if err != nil {
+		return err
+	}
+	return within(root, DirName, func(all vfs.Dir) error { return vfs.WriteFileAtomic(all, d.name(), append(data, '\n')) })
+}
+
+// ListDamage returns the reports in the root of a volume. It skips files that are not valid reports.
+func ListDamage(root vfs.Dir) (reports []Damage, _ error) {
+	err := Root{Dir: root}.do(func(all vfs.Dir) error {
+		entries, err := all.List()
+		for _, entry := range entries {
+			if !strings.HasPrefix(entry.Name, damagePrefix) {
+				continue
+			}
+			var d Damage
+			data, unread := vfs.ReadFile(all, entry.Name, maxDamageBytes)
+			if unread == nil && json.Unmarshal(data, &d) == nil && d.name() == entry.Name {
+				reports = append(reports, d)
+			}
+		}
+		return err
+	})
+	return reports, unlessGone(err)
+}
+
+// RemoveDamage removes the report about d's partition, if there is one.
+func RemoveDamage(root vfs.Dir, d Damage) error {
+	return unlessGone(within(root, DirName, func(all vfs.Dir) error { return all.Remove(d.name()) }))
+}

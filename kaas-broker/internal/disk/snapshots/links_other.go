@@ -1,0 +1,7 @@
+//go:build !unix
+
+package snapshots
+
+import "io/fs"
+
+func hasOtherLinks(fs.FileInfo) bool { return false }

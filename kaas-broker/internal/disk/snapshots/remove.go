@@ -1,0 +1,130 @@
+package snapshots
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Remove removes a snapshot from all volumes, and needs no free space. It returns ErrNotFound if no
+// volume has it.
+//
+// Atomic? The rename on the first root decides. Repeatable? Sweep finishes it. Other writers? Any
+// number may remove the same files. Names again? Files are unlinked only below a random name, so a
+// slow removal never reaches into a later snapshot.
+func (r Roots) Remove(ctx context.Context, name string) error {
+	if err := CheckName(name); err != nil {
+		return err
+	}
+	var errs []error
+	retired := make([]string, len(r))
+	for i, root := range r {
+		var err error
+		if retired[i], err = root.retire(name); unlessGone(err) != nil {
+			if errs = append(errs, err); i == 0 {
+				return err
+			}
+		}
+	}
+	if len(errs) == 0 && slices.Max(retired) == "" {
+		return fmt.Errorf("%w: %s", ErrNotFound, name)
+	}
+	for i, root := range r {
+		if retired[i] != "" {
+			errs = append(errs, root.unlink(ctx, retired[i]))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// Sweep removes all attempts but keepID, and what interrupted publications and removals have left.
+// Only the active controller may call it, and not at the same time as Publish.
+func (r Roots) Sweep(ctx context.Context, keepID string) error {
+	// The first root is listed last, so a replaced controller that is slow here never takes a later
+	// attempt for the remains of a publication.
+	found, errs := make([][]string, len(r)), make([]error, len(r))
+	for i, root := range slices.Backward(r) {
+		found[i], errs[i] = root.directories()
+	}
+	if err := errors.Join(errs[0], r[0].retireAll(found[0], keepID, found[0])); err != nil {
+		return err
+	}
+	// The attempts are gone from the first root, so no earlier controller can add to this listing.
+	published, err := r[0].directories()
+	if err != nil {
+		return err
+	}
+	for i := 1; i < len(r); i++ {
+		errs = append(errs, r[i].retireAll(found[i], keepID, published))
+	}
+	return errors.Join(append(errs, r.FinishRemovals(ctx))...)
+}
+
+// FinishRemovals unlinks the files of snapshots and attempts whose removal has begun. Any process may
+// call it at any time.
+func (r Roots) FinishRemovals(ctx context.Context) error {
+	var errs []error
+	for _, root := range r {
+		names, err := root.directories()
+		errs = append(errs, err)
+		for _, name := range names {
+			if strings.HasPrefix(name, removedPrefix) {
+				errs = append(errs, root.unlink(ctx, name))
+			}
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// retireAll retires the attempts but keepID, and the snapshots that are not published.
+func (r Root) retireAll(names []string, keepID string, published []string) (err error) {
+	for _, name := range names {
+		id, attempt := strings.CutPrefix(name, attemptPrefix)
+		if attempt && id != keepID || CheckName(name) == nil && !slices.Contains(published, name) {
+			_, failure := r.retire(name)
+			err = errors.Join(err, unlessGone(failure))
+		}
+	}
+	return err
+}
+
+// retire durably renames a directory to a name that only removals use, and returns that name.
+func (r Root) retire(name string) (string, error) {
+	retired := removedPrefix + NewID()
+	err := r.do(func(all vfs.Dir) error {
+		err := all.Rename(name, retired)
+		if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+			// Some full file systems refuse even a rename. No reader accepts the directory without
+			// its inventory, whose removal frees a block.
+			_ = within(all, name, func(dir vfs.Dir) error { return errors.Join(dir.Remove(inventoryName), dir.Sync()) })
+			err = all.Rename(name, retired)
+		}
+		if err != nil {
+			// A file server answers a resent rename with an error.
+			if _, missing := all.Stat(retired); missing != nil {
+				return fmt.Errorf("remove %s: %w", name, err)
+			}
+		}
+		return all.Sync()
+	})
+	if err != nil {
+		return "", err
+	}
+	return retired, nil
+}
+
+func (r Root) unlink(ctx context.Context, retired string) error {
+	return r.do(func(all vfs.Dir) error {
+		return walk(ctx, all, retired, func(dir vfs.Dir, entry vfs.Entry) error {
+			if entry.IsDir {
+				return dir.Rmdir(entry.Name)
+			}
+			return dir.Remove(entry.Name)
+		})
+	})
+}
