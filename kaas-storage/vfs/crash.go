@@ -16,6 +16,8 @@ import (
 //   - Of everything else any part may survive, in any order. A write can
 //     survive in pieces; its growth of the file can survive without its bytes
 //     (they read as zeros then). A rename or a truncation survives whole or not at all.
+//   - A Move also becomes durable with a sync of either directory, and with the next change of the
+//     same entry. The earlier changes of both directories then do too.
 //
 // A file costs whole blocks of 4 KiB, preallocated ones included.
 // Durable content is kept apart from the live one and does not count against the budget.
@@ -25,11 +27,12 @@ type Crash struct {
 	// mu guards every shadow. It comes after the locks of Mem.
 	mu       sync.Mutex
 	sequence int64
+	moves    map[memNode]*change // between two directories, until they are durable
 }
 
 // NewCrash makes an empty file system of the given size in bytes (see NewMem).
 func NewCrash(budgetBytes int64) *Crash {
-	c := &Crash{mem: NewMem(budgetBytes)}
+	c := &Crash{mem: NewMem(budgetBytes), moves: make(map[memNode]*change)}
 	c.mem.root.shadow = newShadowDir()
 	c.mem.journal, c.mem.space.blocks = c, true
 	return c
@@ -85,6 +88,11 @@ type change struct {
 	shrinksTo int64
 
 	dir *memDir
+	// from is the directory that a renamed child has left, if that is not dir. The change is then
+	// pending in both.
+	from *memDir
+	// links are the other names that a renamed file has in these directories.
+	links map[*memDir][]string
 }
 
 // unlimited is the budget of durable content.
@@ -155,7 +163,9 @@ func (c *Crash) linked(dir *memDir, path, name string, child memNode) {
 		node.shadow = newShadowDir()
 	case *memFile:
 		kind = ChangeCreate
-		node.shadow = &shadowFile{path: path, name: name, modified: time.Now()}
+		if node.shadow == nil { // or it is a further link
+			node.shadow = &shadowFile{path: path, name: name, modified: time.Now()}
+		}
 	}
 	c.changedLocked(dir, &change{kind: kind, path: path, name: name, child: child})
 }
@@ -170,16 +180,36 @@ func (c *Crash) unlinked(dir *memDir, path, name string, child memNode) {
 	c.changedLocked(dir, &change{kind: kind, path: path, name: name, child: child})
 }
 
-func (c *Crash) renamed(dir *memDir, path, oldName, newName string, child memNode) {
+func (c *Crash) renamed(from, to *memDir, path, oldName, newName string, child memNode) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	changed := &change{kind: ChangeRename, path: path, name: oldName, newName: newName, child: child}
 	if file, isFile := child.(*memFile); isFile {
 		file.shadow.name = newName
+		if file.links > 1 {
+			changed.links = map[*memDir][]string{from: from.namesOf(file), to: to.namesOf(file)}
+		}
 	}
-	c.changedLocked(dir, &change{kind: ChangeRename, path: path, name: oldName, newName: newName, child: child})
+	c.changedLocked(to, changed)
+	if from != to {
+		changed.from, c.moves[child] = from, changed
+		from.shadow.modified, from.shadow.pending = time.Now(), append(from.shadow.pending, changed)
+	}
+}
+
+func (d *memDir) namesOf(file *memFile) (names []string) {
+	for name, node := range d.entries {
+		if node == file {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 func (c *Crash) changedLocked(dir *memDir, changed *change) {
+	if move := c.moves[changed.child]; move != nil {
+		c.settleLocked(move.dir, move) // or the child could survive in two directories
+	}
 	changed.sequence, changed.dir = c.nextLocked(), dir
 	dir.shadow.modified = time.Now()
 	dir.shadow.pending = append(dir.shadow.pending, changed)
@@ -188,14 +218,32 @@ func (c *Crash) changedLocked(dir *memDir, changed *change) {
 func (c *Crash) syncedDir(dir *memDir) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, changed := range dir.shadow.pending {
-		changed.applyEntry(dir.shadow.entries)
+	c.settleLocked(dir, nil)
+}
+
+// settleLocked makes the pending changes of a directory durable up to one of them, or all for nil.
+func (c *Crash) settleLocked(dir *memDir, until *change) {
+	for len(dir.shadow.pending) > 0 {
+		changed := dir.shadow.pending[0]
+		dir.shadow.pending = dir.shadow.pending[1:]
+		changed.applyEntry(dir, dir.shadow.entries)
+		if c.moves[changed.child] == changed {
+			delete(c.moves, changed.child)
+			other := changed.from
+			if other == dir {
+				other = changed.dir
+			}
+			c.settleLocked(other, changed)
+		}
+		if changed == until {
+			return
+		}
 	}
 	dir.shadow.pending = nil
 }
 
 // applyEntry makes a directory change, of which earlier ones may be missing.
-func (c *change) applyEntry(entries map[string]memNode) {
+func (c *change) applyEntry(dir *memDir, entries map[string]memNode) {
 	switch c.kind {
 	case ChangeCreate, ChangeMkdir:
 		entries[c.name] = c.child
@@ -206,8 +254,12 @@ func (c *change) applyEntry(entries map[string]memNode) {
 	case ChangeRename:
 		// An earlier rename of the same file may not have survived: the
 		// file must not end up with two names.
-		maps.DeleteFunc(entries, func(_ string, node memNode) bool { return node == c.child })
-		entries[c.newName] = c.child
+		maps.DeleteFunc(entries, func(name string, node memNode) bool {
+			return node == c.child && !slices.Contains(c.links[dir], name)
+		})
+		if dir == c.dir {
+			entries[c.newName] = c.child
+		}
 	case ChangeWrite, ChangeGrow, ChangeTruncate:
 		// Of a file, not of its directory.
 	}

@@ -2,7 +2,8 @@
 //
 // It offers exactly the calls that the engine's safety argument relies on: operations relative to
 // an opened directory, exclusive creation of directories, held directories whose removal can be
-// noticed ([Claim]), data syncs and directory syncs. Nothing here knows what a log is.
+// noticed ([Claim]), data syncs and directory syncs. Snapshots also need [Link] and [Move]. Nothing
+// here knows what a log is.
 //
 // There are five file systems:
 //

@@ -28,7 +28,7 @@ type journal interface {
 	syncedFile(file *memFile)
 	linked(dir *memDir, path, name string, child memNode)
 	unlinked(dir *memDir, path, name string, child memNode)
-	renamed(dir *memDir, path, oldName, newName string, child memNode)
+	renamed(from, to *memDir, path, oldName, newName string, child memNode)
 	syncedDir(dir *memDir)
 }
 

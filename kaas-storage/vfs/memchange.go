@@ -10,20 +10,20 @@ import (
 func (h *memDirHandle) Mkdir(name string) error {
 	h.fs.tree.Lock()
 	defer h.fs.tree.Unlock()
-	return h.link("mkdir", name, newMemDir(time.Now()))
+	return h.link("mkdir", name, newMemDir(time.Now()), 1)
 }
 
 func (h *memDirHandle) Create(name string) (File, error) {
 	h.fs.tree.Lock()
 	defer h.fs.tree.Unlock()
-	node := &memFile{space: h.fs.space, linked: true, modified: time.Now()}
-	if err := h.link("create", name, node); err != nil {
+	node := &memFile{space: h.fs.space, links: 1, modified: time.Now()}
+	if err := h.link("create", name, node, 1); err != nil {
 		return nil, err
 	}
 	return node.open(h, name, true), nil
 }
 
-func (h *memDirHandle) link(operation, name string, child memNode) error {
+func (h *memDirHandle) link(operation, name string, child memNode, inodes int64) error {
 	if err := h.begin(operation, name); err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (h *memDirHandle) link(operation, name string, child memNode) error {
 	if _, taken := h.node.entries[name]; taken {
 		return pathError(operation, h.path, name, syscall.EEXIST)
 	}
-	if err := h.fs.space.take(nodeCost, 1); err != nil {
+	if err := h.fs.space.take(nodeCost, inodes); err != nil {
 		return pathError(operation, h.path, name, err)
 	}
 	h.node.entries[name] = child
@@ -78,34 +78,7 @@ func (h *memDirHandle) unlink(name string, child memNode) {
 	}
 }
 
-func (h *memDirHandle) Rename(oldName, newName string) error {
-	h.fs.tree.Lock()
-	defer h.fs.tree.Unlock()
-	node, err := h.lookup("rename", oldName)
-	if err != nil {
-		return err
-	}
-	if err := h.begin("rename", newName); err != nil {
-		return err
-	}
-	replaced := h.node.entries[newName]
-	if replaced == node {
-		return nil
-	}
-	if err := mayReplace(node, replaced); err != nil {
-		return pathError("rename", h.path, newName, err)
-	}
-	if replaced != nil {
-		replaced.unlink(h.fs.space)
-	}
-	delete(h.node.entries, oldName)
-	h.node.entries[newName] = node
-	h.node.modified = time.Now()
-	if h.fs.journal != nil {
-		h.fs.journal.renamed(h.node, h.path, oldName, newName, node)
-	}
-	return nil
-}
+func (h *memDirHandle) Rename(oldName, newName string) error { return h.Move(oldName, h, newName) }
 
 // mayReplace is rename's rule for the kinds of both names.
 func mayReplace(node, replaced memNode) error {

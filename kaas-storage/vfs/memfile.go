@@ -15,7 +15,7 @@ type memFile struct {
 
 	mu       sync.RWMutex
 	content  chunks
-	linked   bool
+	links    int
 	handles  int
 	modified time.Time
 	shadow   *shadowFile
@@ -30,8 +30,11 @@ func (f *memFile) entry(name string) Entry {
 func (f *memFile) unlink(space *budget) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	f.linked = false
-	space.give(nodeCost, 1)
+	f.links--
+	space.give(nodeCost, 0)
+	if f.links == 0 {
+		space.give(0, 1)
+	}
 	f.releaseLocked()
 }
 
@@ -45,7 +48,7 @@ func (f *memFile) open(dir *memDirHandle, name string, writable bool) *memFileHa
 }
 
 func (f *memFile) releaseLocked() {
-	if !f.linked && f.handles == 0 {
+	if f.links == 0 && f.handles == 0 {
 		f.content.release(f.space)
 	}
 }

@@ -1,6 +1,9 @@
 package vfs
 
-import "fmt"
+import (
+	"fmt"
+	"path"
+)
 
 // OpKind says which operation a hook is called for.
 type OpKind uint8
@@ -32,6 +35,7 @@ const (
 	OpCloseDir
 	OpCloseClaim
 	OpCloseFile
+	OpLink
 )
 
 var opNames = [...]string{
@@ -40,7 +44,7 @@ var opNames = [...]string{
 	OpOpenWrite: "open for writing", OpList: "list", OpStat: "stat", OpSyncDir: "sync directory", OpHold: "hold",
 	OpCheck: "check", OpParent: "open parent", OpReadAt: "read", OpWriteAt: "write", OpWriteVec: "write vector",
 	OpExtend: "extend", OpTruncate: "truncate", OpSync: "sync", OpSize: "size", OpCloseDir: "close directory",
-	OpCloseClaim: "close claim", OpCloseFile: "close",
+	OpCloseClaim: "close claim", OpCloseFile: "close", OpLink: "link",
 }
 
 func (k OpKind) String() string {
@@ -54,7 +58,7 @@ func (k OpKind) String() string {
 // reader after a power cut, may find.
 func (k OpKind) Mutating() bool {
 	switch k {
-	case OpMkdir, OpRmdir, OpRemove, OpRename, OpCreate, OpWriteAt, OpWriteVec, OpExtend, OpTruncate, OpSync, OpSyncDir:
+	case OpMkdir, OpRmdir, OpRemove, OpRename, OpCreate, OpWriteAt, OpWriteVec, OpExtend, OpTruncate, OpSync, OpSyncDir, OpLink:
 		return true
 	default:
 		return false
@@ -70,8 +74,10 @@ type Op struct {
 	// Name is the entry within Path, empty for the directory itself. OpOpenDir
 	// of the file system has the whole path in Path.
 	Name string
-	// NewName is the second name of OpRename.
+	// NewName is the second name of OpRename and OpLink.
 	NewName string
+	// NewPath is the Dir.Path of the target of Link and Move. A Move is an OpRename.
+	NewPath string
 	// Offset and Size are the range, in bytes, of reads and writes.
 	Offset, Size int64
 	// After is set when the operation has been executed; Err is then its result.
@@ -81,8 +87,8 @@ type Op struct {
 
 func (o Op) String() string {
 	text := fmt.Sprintf("%s %s/%s", o.Kind, o.Path, o.Name)
-	if o.Kind == OpRename {
-		text += " to " + o.NewName
+	if o.Kind == OpRename || o.Kind == OpLink {
+		text += " to " + path.Join(o.NewPath, o.NewName)
 	}
 	if o.Size != 0 || o.Offset != 0 {
 		text += fmt.Sprintf(" [%d+%d]", o.Offset, o.Size)

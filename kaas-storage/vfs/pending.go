@@ -91,7 +91,9 @@ func collect(node memNode, changes []*change, seen map[memNode]bool) []*change {
 			changes = collect(child, changes, seen)
 		}
 		for _, changed := range node.shadow.pending {
-			changes = append(collect(changed.child, changes, seen), changed)
+			if changed.dir == node { // a move is listed once
+				changes = append(collect(changed.child, changes, seen), changed)
+			}
 		}
 	}
 	return changes

@@ -57,7 +57,9 @@ func (c *Crash) PowerCut(choose Choice) *Crash {
 	defer c.mu.Unlock()
 	survivors := c.pendingLocked()
 	survive := choose(describe(survivors))
-	image := &crashImage{entries: make(map[*memDir]map[string]memNode), content: make(map[*memFile]*chunks)}
+	image := &crashImage{
+		entries: make(map[*memDir]map[string]memNode), content: make(map[*memFile]*chunks), files: make(map[*memFile]*memFile),
+	}
 	for i, survivor := range survivors {
 		if i < len(survive) && survive[i] {
 			image.apply(survivor)
@@ -92,16 +94,24 @@ func describe(survivors []survivor) []Pending {
 type crashImage struct {
 	entries map[*memDir]map[string]memNode
 	content map[*memFile]*chunks
+	files   map[*memFile]*memFile // the copies, which all links share
+}
+
+func (image *crashImage) applyEntry(changed *change, dir *memDir) {
+	entries, ok := image.entries[dir]
+	if !ok {
+		entries = maps.Clone(dir.shadow.entries)
+		image.entries[dir] = entries
+	}
+	changed.applyEntry(dir, entries)
 }
 
 func (image *crashImage) apply(s survivor) {
+	if s.change.from != nil {
+		image.applyEntry(s.change, s.change.from)
+	}
 	if s.change.dir != nil {
-		entries, ok := image.entries[s.change.dir]
-		if !ok {
-			entries = maps.Clone(s.change.dir.shadow.entries)
-			image.entries[s.change.dir] = entries
-		}
-		s.change.applyEntry(entries)
+		image.applyEntry(s.change, s.change.dir)
 		return
 	}
 	content, ok := image.content[s.change.file]
@@ -131,9 +141,10 @@ func (image *crashImage) fill(mem *Mem, into, from *memDir) {
 	}
 	into.modified, into.shadow.modified = from.shadow.modified, from.shadow.modified
 	for name, node := range entries {
-		_ = mem.space.take(nodeCost, 1) // there is no limit yet
+		_ = mem.space.take(nodeCost, 0) // there is no limit yet
 		switch node := node.(type) {
 		case *memDir:
+			_ = mem.space.take(0, 1)
 			child := newMemDir(time.Time{})
 			child.shadow = newShadowDir()
 			image.fill(mem, child, node)
@@ -147,11 +158,16 @@ func (image *crashImage) fill(mem *Mem, into, from *memDir) {
 }
 
 func (image *crashImage) file(mem *Mem, from *memFile) *memFile {
+	if linked := image.files[from]; linked != nil {
+		linked.links++
+		return linked
+	}
 	content, ok := image.content[from]
 	if !ok {
 		content = &from.shadow.content
 	}
-	_ = mem.space.take(content.allocated, 0)
+	_ = mem.space.take(content.allocated, 1)
 	shadow := &shadowFile{path: from.shadow.path, content: content.clone(), liveSize: content.size, modified: from.shadow.modified}
-	return &memFile{space: mem.space, linked: true, content: content.clone(), modified: shadow.modified, shadow: shadow}
+	image.files[from] = &memFile{space: mem.space, links: 1, content: content.clone(), modified: shadow.modified, shadow: shadow}
+	return image.files[from]
 }

@@ -118,6 +118,16 @@ func (d *Dir) Rename(oldName, newName string) error {
 	})
 }
 
+// Link implements vfs.Linker.
+func (d *Dir) Link(name string, to vfs.Dir, newName string) error {
+	return d.change(func(dir vfs.Dir) error { return vfs.Link(dir, name, to, newName) })
+}
+
+// Move implements vfs.Linker.
+func (d *Dir) Move(name string, to vfs.Dir, newName string) error {
+	return d.change(func(dir vfs.Dir) error { return vfs.Move(dir, name, to, newName) })
+}
+
 // Create implements vfs.Dir.
 func (d *Dir) Create(name string) (vfs.File, error) {
 	return through(d, func(dir vfs.Dir) (vfs.File, error) {

@@ -26,10 +26,17 @@ type change struct {
 	client *Client
 	child  *inode
 	data   []byte
+
+	links    []string  // of a rename: the names that the child still has in this directory
+	transfer *transfer // of a rename between two directories
+	leaves   bool      // this is the transfer's side of the old name
 }
 
 // pieces are what can survive of a change by itself: of a write its first half, or its second.
 func (c *change) pieces() []*change {
+	if c.leaves {
+		return nil // the other side stands for it
+	}
 	if c.Entry() || len(c.data) < 2 {
 		return []*change{c}
 	}
@@ -85,7 +92,7 @@ func (s *Server) Pending() []Change {
 
 func (s *Server) crashDirectory(n *inode, survives func(Change) bool) {
 	for _, c := range n.pending {
-		if survives(c.Change) {
+		if c.survives(survives) {
 			c.applyEntry(n.durableEntries)
 		} else {
 			c.client.lost[n]++
@@ -93,6 +100,18 @@ func (s *Server) crashDirectory(n *inode, survives func(Change) bool) {
 	}
 	n.pending = nil
 	n.entries = maps.Clone(n.durableEntries)
+}
+
+// survives asks once for both sides of a transfer.
+func (c *change) survives(ask func(Change) bool) bool {
+	t := c.transfer
+	if t == nil {
+		return ask(c.Change)
+	}
+	if !t.decided {
+		t.decided, t.survives, c.child.transfer = true, ask(t.arrival), nil
+	}
+	return t.survives
 }
 
 // applyEntry makes a change of a directory, of which earlier ones may be missing.
@@ -105,8 +124,10 @@ func (c *change) applyEntry(entries map[string]*inode) {
 			delete(entries, c.Name)
 		}
 	case vfs.ChangeRename:
-		maps.DeleteFunc(entries, func(_ string, child *inode) bool { return child == c.child })
-		entries[c.Name] = c.child
+		maps.DeleteFunc(entries, func(name string, child *inode) bool { return child == c.child && !slices.Contains(c.links, name) })
+		if !c.leaves {
+			entries[c.Name] = c.child
+		}
 	default:
 	}
 }
@@ -126,10 +147,10 @@ func crashFile(n *inode, survives func(Change) bool) {
 
 // dropUnreachable ends what has no name any more; a removal that was undone gives its name back.
 func (s *Server) dropUnreachable() {
-	reached := make(map[*inode]struct{}, len(s.inodes))
+	reached := make(map[*inode]int, len(s.inodes))
 	reach(s.root, reached)
 	for n := range s.inodes {
-		if _, ok := reached[n]; ok {
+		if n.links = reached[n]; n.links > 0 {
 			n.removed, n.remover = false, nil
 			continue
 		}
@@ -138,11 +159,11 @@ func (s *Server) dropUnreachable() {
 	}
 }
 
-func reach(n *inode, reached map[*inode]struct{}) {
-	if _, ok := reached[n]; ok {
+// reach counts the names of n and of everything below it.
+func reach(n *inode, reached map[*inode]int) {
+	if reached[n]++; reached[n] > 1 {
 		return
 	}
-	reached[n] = struct{}{}
 	for _, child := range n.entries {
 		reach(child, reached)
 	}

@@ -170,10 +170,7 @@ func (d *dir) Sync() error {
 		d.lost = lost
 		return pathError("sync", d.path, "", syscall.EIO)
 	}
-	for _, c := range d.node.pending {
-		c.applyEntry(d.node.durableEntries)
-	}
-	d.node.pending = nil
+	d.node.settle(nil)
 	return nil
 }
 
@@ -204,7 +201,7 @@ type claim struct {
 	process *Process
 	server  *Server
 	node    *inode
-	parent  *inode // for good: a rename leaves an inode in its directory
+	parent  *inode // for good: no caller moves a claim to another directory
 	path    string
 	closed  bool
 }

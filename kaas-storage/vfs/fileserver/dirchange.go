@@ -11,12 +11,20 @@ import (
 // The changes of a directory. The server makes them at once, and they are durable after a sync of
 // the directory.
 
-func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) {
-	d.node.modified = time.Now()
-	d.node.pending = append(d.node.pending, &change{
-		Change: Change{Client: d.process.client.name, Kind: kind, Name: name},
-		client: d.process.client, child: child,
-	})
+func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) *change {
+	if t := child.transfer; t != nil {
+		t.sides[0].settle(t) // or the child could survive in two directories
+	}
+	c := &change{Change: Change{Client: d.process.client.name, Kind: kind, Name: name}, client: d.process.client, child: child}
+	if kind == vfs.ChangeRename && child.links > 1 {
+		for other, entry := range d.node.entries {
+			if entry == child {
+				c.links = append(c.links, other)
+			}
+		}
+	}
+	d.node.modified, d.node.pending = time.Now(), append(d.node.pending, c)
+	return c
 }
 
 func (d *dir) Mkdir(name string) error {
@@ -89,15 +97,16 @@ func (d *dir) Remove(name string) error {
 
 func (d *dir) unlink(name string, child *inode, kind vfs.ChangeKind) {
 	delete(d.node.entries, name)
-	child.removed, child.remover = true, d.process
+	d.dropName(child)
 	d.process.client.learn(d.node, name, nil)
 	d.changed(kind, name, child)
 }
 
-// openElsewhere reports whether another process of the same client has the file open.
+// openElsewhere reports whether another process of the same client has the file open by its only
+// name.
 func (d *dir) openElsewhere(n *inode) bool {
 	cached, ok := d.process.client.files[n]
-	if !ok {
+	if !ok || n.links > 1 {
 		return false
 	}
 	for p, handles := range cached.handles {
@@ -114,43 +123,23 @@ func (d *dir) hide(name string, child *inode) {
 	s.silly++
 	hidden := fmt.Sprintf(".nfs%016x", s.silly)
 	child.sillyOwner = d.process.client
-	d.move(name, hidden, child)
+	d.move(name, d, hidden, child)
 }
 
-func (d *dir) move(oldName, newName string, child *inode) {
+func (d *dir) move(oldName string, to *dir, newName string, child *inode) {
 	delete(d.node.entries, oldName)
-	d.node.entries[newName] = child
+	to.node.entries[newName] = child
 	d.process.client.learn(d.node, oldName, nil)
-	d.process.client.learn(d.node, newName, child)
-	d.changed(vfs.ChangeRename, newName, child)
+	d.process.client.learn(to.node, newName, child)
+	arrival := to.changed(vfs.ChangeRename, newName, child)
+	if to.node != d.node {
+		departure := d.changed(vfs.ChangeRename, oldName, child)
+		child.transfer = &transfer{sides: [2]*inode{d.node, to.node}, arrival: arrival.Change}
+		arrival.transfer, departure.transfer, departure.leaves = child.transfer, child.transfer, true
+	}
 }
 
-func (d *dir) Rename(oldName, newName string) error {
-	defer d.lock()()
-	child, err := d.find("rename", oldName)
-	if err != nil {
-		return err
-	}
-	if err := d.begin("rename", newName); err != nil {
-		return err
-	}
-	replaced := d.node.entries[newName]
-	if replaced == child {
-		return nil
-	}
-	if err := mayReplace(child, replaced); err != nil {
-		return pathError("rename", d.path, newName, err)
-	}
-	if replaced != nil {
-		if d.openElsewhere(replaced) {
-			d.hide(newName, replaced)
-		} else {
-			replaced.removed, replaced.remover = true, d.process
-		}
-	}
-	d.move(oldName, newName, child)
-	return nil
-}
+func (d *dir) Rename(oldName, newName string) error { return d.Move(oldName, d, newName) }
 
 // mayReplace is rename's rule for the kinds of both names.
 func mayReplace(child, replaced *inode) error {

@@ -82,6 +82,8 @@ type inode struct {
 	gone     bool // lost its name at a crash
 	removed  bool
 	remover  *Process
+	links    int       // its names
+	transfer *transfer // its last one, while that is pending
 
 	entries        map[string]*inode // nil for files
 	durableEntries map[string]*inode
@@ -106,6 +108,7 @@ func (n *inode) isDir() bool { return n.entries != nil }
 func (s *Server) add(p *Process, create func(id string) *inode) *inode {
 	p.made++
 	n := create(fmt.Sprintf("%s#%d", p.name, p.made))
+	n.links = 1
 	s.inodes[n] = struct{}{}
 	return n
 }

@@ -22,6 +22,7 @@ func Run(t *testing.T, open func(t *testing.T) vfs.FS) {
 		{"claims", claimTests()},
 		{"parents of claims", parentTests()},
 		{"renames", renameTests()},
+		{"links and moves", linkTests()},
 		{"files", fileTests()},
 		{"vectors", vectorTests()},
 		{"atomic files", atomicTests()},

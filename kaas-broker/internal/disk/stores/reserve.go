@@ -64,6 +64,9 @@ type reserveDir struct {
 	retry retrier
 }
 
+// Unwrap lets the directory take part in vfs.Link and vfs.Move.
+func (d reserveDir) Unwrap() vfs.Dir { return d.Dir }
+
 func (d reserveDir) Mkdir(name string) error {
 	return d.retry(func() error { return d.Dir.Mkdir(name) })
 }

@@ -10,7 +10,7 @@ import (
 // callKinds are the values of the attribute "kind", and the operations that each one sums up.
 var callKinds = map[string][]vfs.OpKind{
 	"open":   {vfs.OpOpen, vfs.OpOpenWrite, vfs.OpOpenDir, vfs.OpHold, vfs.OpParent},
-	"create": {vfs.OpCreate},
+	"create": {vfs.OpCreate, vfs.OpLink},
 	"close":  {vfs.OpCloseFile, vfs.OpCloseDir, vfs.OpCloseClaim},
 	"read":   {vfs.OpReadAt},
 	"write":  {vfs.OpWriteAt, vfs.OpWriteVec, vfs.OpExtend, vfs.OpTruncate},
