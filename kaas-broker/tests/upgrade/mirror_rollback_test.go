@@ -12,9 +12,16 @@ import (
 )
 
 // The directory has an imported share group, inherited settings, missed records and an exclusion.
-func TestLastReleaseContinuesAMirror(t *testing.T) {
+func TestReleaseContinuesAMirror(t *testing.T) {
 	harness.NeedKaas(t)
-	releases := harness.Releases(t)
+	for _, release := range harness.Releases(t) {
+		if release.HasLevel4() {
+			t.Run(release.String(), func(t *testing.T) { continueMirrorAs(t, release.Binary(t)) })
+		}
+	}
+}
+
+func continueMirrorAs(t *testing.T, released string) {
 	old := harness.Start(t, harness.Options{Overrides: map[string]string{"log.retention.hours": "720"}})
 	target := harness.Start(t, harness.Options{Dir: t.TempDir()})
 	expect := func(at *harness.Broker, line, want string) {
@@ -42,7 +49,7 @@ func TestLastReleaseContinuesAMirror(t *testing.T) {
 	expect(target, "mirror describe old", "before they were copied: 2")
 	target.Stop(t)
 
-	target.ResumeAs(t, releases[len(releases)-1].Binary(t))
+	target.ResumeAs(t, released)
 	expect(target, "config -t jobs", "2592000000")
 	expect(target, "consume -t jobs --share-group workers --max-messages 1", "two")
 	expect(old, "produce -t metrics four", "")
