@@ -28,6 +28,7 @@ const (
 	reasonNotAllowed  = "NamespaceNotAllowed"
 	reasonUnavailable = "NamespaceUnavailable"
 	reasonForeign     = "ForeignSecret"
+	reasonWithheld    = "PasswordNotCopyable"
 	reasonFailed      = "CopyFailed"
 )
 
@@ -38,6 +39,10 @@ const (
 	// copyTimeout keeps a slow admission webhook in one namespace from blocking the user's others.
 	copyTimeout = 10 * time.Second
 )
+
+// ErrWithheld means that a user's password must stay in its namespace. Existing copies stay as they
+// are, because their applications still need them.
+var ErrWithheld = errors.New("the password must not be copied")
 
 var errNotAllowed = errors.New("it is not in the chart's users.secretNamespaces; add it there")
 
@@ -51,7 +56,7 @@ type Reconciler struct {
 	Namespace string
 	// Allowed are the namespaces that users may name.
 	Allowed []string
-	// Source returns what is copied for a user, or nil.
+	// Source returns what is copied for a user, or nil. With ErrWithheld, it has no data.
 	Source func(context.Context, client.Reader, *v1alpha1.KafkaUser) (*corev1.Secret, error)
 }
 
@@ -62,17 +67,20 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if err != nil || !user.DeletionTimestamp.IsZero() || v1alpha1.IsPaused(user) {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
 	}
-	source, err := r.Source(ctx, r.Cache, user)
-	if err != nil {
-		return reconcile.Result{}, err
+	var source *corev1.Secret
+	var withheld error
+	if len(user.Spec.SecretNamespaces) > 0 {
+		if source, withheld = r.Source(ctx, r.Cache, user); withheld != nil && !errors.Is(withheld, ErrWithheld) {
+			return reconcile.Result{}, withheld
+		}
 	}
 	changed := user.DeepCopy()
 	conditions := &changed.Status.Conditions
-	if len(user.Spec.SecretNamespaces) == 0 || source == nil { // CredentialsReady explains a missing Secret
+	if source == nil { // CredentialsReady explains a missing Secret
 		meta.RemoveStatusCondition(conditions, v1alpha1.ConditionSecretCopied)
 		return requeue(0, r.Reporter.Report(ctx, user, changed, conditions))
 	}
-	copied, err := r.copyAll(ctx, user, source)
+	copied, err := r.copyAll(ctx, user, source, withheld)
 	if err == nil {
 		err = r.Reporter.Report(ctx, user, changed, conditions, copied)
 	}
@@ -83,10 +91,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 }
 
 // copyAll continues after a namespace has failed. The condition has the first failure's reason.
-func (r *Reconciler) copyAll(ctx context.Context, user *v1alpha1.KafkaUser, source *corev1.Secret) (_ metav1.Condition, err error) {
+func (r *Reconciler) copyAll(ctx context.Context, user *v1alpha1.KafkaUser, source *corev1.Secret, withheld error) (_ metav1.Condition, err error) {
 	var reasons, messages []string
 	for _, namespace := range user.Spec.SecretNamespaces {
-		switch failure := r.copyTo(ctx, namespace, user, source); {
+		switch failure := r.copyTo(ctx, namespace, user, source, withheld); {
 		case owned.IsStale(failure):
 			err = failure
 		case failure != nil:
@@ -102,12 +110,15 @@ func (r *Reconciler) copyAll(ctx context.Context, user *v1alpha1.KafkaUser, sour
 	return condition.True(v1alpha1.ConditionSecretCopied, reasonCopied, message), err
 }
 
-func (r *Reconciler) copyTo(ctx context.Context, namespace string, user *v1alpha1.KafkaUser, source *corev1.Secret) error {
+func (r *Reconciler) copyTo(ctx context.Context, namespace string, user *v1alpha1.KafkaUser, source *corev1.Secret, withheld error) error {
 	if namespace == r.Namespace {
 		return nil // the original is there
 	}
 	if !slices.Contains(r.Allowed, namespace) {
 		return errNotAllowed
+	}
+	if withheld != nil {
+		return withheld
 	}
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
 	defer cancel()
@@ -131,6 +142,8 @@ func explain(err error) (reason, message string) {
 	switch {
 	case errors.Is(err, errNotAllowed):
 		return reasonNotAllowed, err.Error()
+	case errors.Is(err, ErrWithheld):
+		return reasonWithheld, err.Error()
 	case errors.Is(err, owned.ErrForeign):
 		return reasonForeign, "it has a Secret of that name which is not this user's copy; delete that Secret, or rename the user"
 	case apierrors.IsForbidden(err) || apierrors.IsNotFound(err): // a missing namespace has no Role either

@@ -56,5 +56,8 @@ func (r *Reconciler) isWanted(ctx context.Context, from client.Reader, owner cli
 		return true, nil
 	}
 	source, err := r.Source(ctx, from, user)
+	if errors.Is(err, ErrWithheld) {
+		err = nil
+	}
 	return source != nil && source.Name == secret.Name && slices.Contains(user.Spec.SecretNamespaces, secret.Namespace), err
 }

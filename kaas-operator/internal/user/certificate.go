@@ -123,12 +123,12 @@ func (r *Reconciler) checkCertificate(ctx context.Context, user *v1alpha1.KafkaU
 		return outcome{}, err
 	}
 	secret := user.Spec.Authentication.CertificateRef.Name
-	text, err := r.readKey(ctx, secret, corev1.TLSCertKey)
+	named, err := r.readNamed(ctx, secret, corev1.TLSCertKey)
 	if err != nil {
 		return outcome{}, err
 	}
 	var subject string
-	chain, err := userfile.Certificates(text)
+	chain, err := userfile.Certificates(named.Data[corev1.TLSCertKey])
 	if err == nil {
 		subject, err = names.Distinguished(chain[0].RawSubject)
 	}

@@ -81,32 +81,41 @@ func (r *Reconciler) followSpec(ctx context.Context, state *passwordState, a *v1
 		state.setVerifier(mechanism, verifier)
 		return nil
 	case a.Password != nil:
-		password, err := r.readPassword(ctx, a.Password.SecretKey())
+		password, source, err := r.readPassword(ctx, a.Password.SecretKey())
 		if err != nil {
 			return err
 		}
-		return state.setPassword(mechanism, password)
+		return state.setPassword(mechanism, password, source)
 	case rotate || state.Newest == "":
-		return state.setPassword(mechanism, generatePassword())
+		return state.setPassword(mechanism, generatePassword(), &passwordSource{Copyable: true})
 	default:
-		return state.setPassword(mechanism, state.Newest)
+		source, err := r.refreshSource(ctx, r.Client, state.Newest, state.NewestSource)
+		if err != nil {
+			return err
+		}
+		return state.setPassword(mechanism, state.Newest, source)
 	}
 }
 
-func (r *Reconciler) readPassword(ctx context.Context, from v1alpha1.SecretKey) (string, error) {
-	stored, err := r.readKey(ctx, from.Name, from.Key)
+func (r *Reconciler) readPassword(ctx context.Context, from v1alpha1.SecretKey) (string, *passwordSource, error) {
+	secret, err := r.readNamed(ctx, from.Name, from.Key)
 	if err != nil {
-		return "", err
+		return "", nil, err
 	}
-	password, err := userfile.Text(stored)
+	password, err := userfile.Text(secret.Data[from.Key])
 	if err != nil || password == "" || strings.ContainsFunc(password, unicode.IsControl) {
-		return "", problemf(reasonInvalid, "the password in the Secret %s has a line break or other bytes that are "+
+		return "", nil, problemf(reasonInvalid, "the password in the Secret %s has a line break or other bytes that are "+
 			"not text; store it without them, for example with --from-literal", from.Name)
 	}
-	return password, nil
+	return password, sourceOf(secret), nil
 }
 
 func generatePassword() string { return (rand.Text() + rand.Text())[:passwordLength] }
+
+// looksGenerated reports whether generatePassword can return this password.
+func looksGenerated(password string) bool {
+	return len(password) == passwordLength && strings.Trim(password, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567") == ""
+}
 
 func passwordData(state passwordState, name string, c connection) (secretData, error) {
 	stored, err := json.Marshal(state)

@@ -20,6 +20,9 @@ type passwordState struct {
 	// until the brokers accept Newest. Both are empty for a verifier from the spec.
 	Newest    string `json:"newest,omitempty"`
 	Published string `json:"published,omitempty"`
+	// NewestSource and PublishedSource are nil in a state that v0.0.5 or an earlier release wrote.
+	NewestSource    *passwordSource `json:"newestSource,omitempty"`
+	PublishedSource *passwordSource `json:"publishedSource,omitempty"`
 	// OverlapEnd is when the password before Published stops working. Zero: no overlap is running.
 	OverlapEnd time.Time `json:"overlapEnd,omitzero"`
 }
@@ -42,12 +45,16 @@ func (s *passwordState) setVerifier(mechanism string, verifier auth.Verifier) {
 
 // setPassword starts a rotation if the password is a new one. The first password of a mechanism is
 // published at once, because no other one works.
-func (s *passwordState) setPassword(mechanism, password string) (err error) {
+func (s *passwordState) setPassword(mechanism, password string, source *passwordSource) (err error) {
+	s.NewestSource = source
+	if password == s.Published {
+		s.PublishedSource = source
+	}
 	verifier := s.Credential.Verifier
 	switch {
 	case s.Published == "" || s.Credential.Mechanism != mechanism:
 		verifier, err = scram.NewVerifier(mechanism, auth.Secret(password), 0)
-		s.Published = password
+		s.Published, s.PublishedSource = password, source
 	case password == s.Newest:
 		return nil
 	default:
@@ -64,7 +71,7 @@ func (s *passwordState) setPassword(mechanism, password string) (err error) {
 // publish shows the newest password and starts the overlap, if the brokers have applied it.
 func (s *passwordState) publish(appliedRevision string, overlap time.Duration) {
 	if s.awaitsBrokers() && appliedRevision == s.Credential.Revision {
-		s.Published, s.OverlapEnd = s.Newest, time.Now().Add(overlap).UTC()
+		s.Published, s.PublishedSource, s.OverlapEnd = s.Newest, s.NewestSource, time.Now().Add(overlap).UTC()
 	}
 }
 

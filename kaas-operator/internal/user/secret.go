@@ -70,18 +70,6 @@ func isOfPredecessor(secret *corev1.Secret, user *v1alpha1.KafkaUser) bool {
 	return owner != nil && owner.UID != user.UID
 }
 
-// Published returns what an application gets of a user's Secret, without the operator's own state.
-// It is nil while the user has no Secret. from is the cache or the API server.
-func (r *Reconciler) Published(ctx context.Context, from client.Reader, user *v1alpha1.KafkaUser) (*corev1.Secret, error) {
-	secret := r.emptySecret(r.secretName(user.Name))
-	err := from.Get(ctx, client.ObjectKeyFromObject(secret), secret)
-	if err != nil || !r.Owns(user, secret) || isOfPredecessor(secret, user) {
-		return nil, client.IgnoreNotFound(err)
-	}
-	delete(secret.Data, stateKey)
-	return secret, nil
-}
-
 // checkCurrent comes before each change of existing credentials. The caches of Secrets and of users
 // catch up separately, so a former leader that wakes up can see a new Secret beside an old user. It
 // would rotate back, and the Secret's resourceVersion would not stop it.
@@ -119,8 +107,8 @@ func isPlatformSecret(secret *corev1.Secret) bool {
 	}, secret.Type)
 }
 
-// readKey returns a value of a Secret that a user's spec names.
-func (r *Reconciler) readKey(ctx context.Context, name, key string) ([]byte, error) {
+// readNamed returns a Secret that a user's spec names, if it has a value for key.
+func (r *Reconciler) readNamed(ctx context.Context, name, key string) (*corev1.Secret, error) {
 	secret := r.emptySecret(name)
 	switch err := r.Client.Get(ctx, client.ObjectKeyFromObject(secret), secret); {
 	case apierrors.IsNotFound(err):
@@ -134,5 +122,5 @@ func (r *Reconciler) readKey(ctx context.Context, name, key string) ([]byte, err
 	case len(secret.Data[key]) == 0:
 		return nil, problemf(reasonSecretMissing, "the Secret %s has no value for the key %s; add one", name, key)
 	}
-	return secret.Data[key], nil
+	return secret, nil
 }
