@@ -1,14 +1,18 @@
 package storage
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// Config holds the settings of one partition, which can change while it is open. Zero is a limit
-// like any other, so start from DefaultConfig; WithConfig has the one exception.
-// Names in brackets are Kafka's topic configurations.
+// Config holds the settings of one partition, which can change while it is open. Names in brackets
+// are Kafka's topic configurations.
+//
+// In a literal, a number that is 0 was left out and gets the value of DefaultLogConfig, so it never
+// deletes a record. To set a limit of 0, change the result of DefaultConfig, DefaultLogConfig or
+// Partition.Config.
 type Config struct {
 	// SegmentBytes is the largest size of a segment, from 14 bytes to 2 GiB - 1 [segment.bytes].
 	SegmentBytes int64
@@ -60,11 +64,15 @@ type Config struct {
 	VerifyTransactions bool
 
 	Remote RemoteConfig
+
+	complete bool // set by DefaultConfig: zeros are limits
 }
 
 // RemoteConfig holds a partition's settings for tiered storage (KIP-405, KIP-950). RetentionAge and
 // RetentionBytes apply to both tiers together. A log with Config.Compact uploads nothing, and a log
 // with remote segments is not compacted.
+//
+// As in Config, a local retention of 0 in a literal was left out, and means no limit.
 type RemoteConfig struct {
 	// Enabled copies records to RemoteOptions.Store [remote.storage.enable].
 	Enabled bool
@@ -82,6 +90,8 @@ type RemoteConfig struct {
 	LocalRetentionBytes int64
 	// Description is UTF-8 text that is stored in each object, for a recovery without the volume.
 	Description string
+
+	complete bool // set by DefaultConfig: zeros are limits
 }
 
 // DefaultConfig returns Kafka 3.7's defaults, except that FlushMessages is 1: an acknowledged
@@ -103,8 +113,34 @@ func DefaultConfig() Config {
 
 		VerifyTransactions: true,
 
-		Remote: RemoteConfig{LocalRetentionAge: -1, LocalRetentionBytes: -1},
+		Remote: RemoteConfig{LocalRetentionAge: -1, LocalRetentionBytes: -1, complete: true},
+
+		complete: true,
 	}
+}
+
+// withDefaults fills in the numbers that a literal has left out. It applies wherever a Config
+// enters the engine.
+func (c Config) withDefaults() Config {
+	d := DefaultLogConfig()
+	if !c.complete || c.SegmentBytes == 0 { // 0 is never a valid size
+		c.SegmentBytes = cmp.Or(c.SegmentBytes, d.SegmentBytes)
+		c.SegmentAge = cmp.Or(c.SegmentAge, d.SegmentAge)
+		c.IndexInterval = cmp.Or(c.IndexInterval, d.IndexInterval)
+		c.RetentionAge = cmp.Or(c.RetentionAge, d.RetentionAge)
+		c.RetentionBytes = cmp.Or(c.RetentionBytes, d.RetentionBytes)
+		c.FlushMessages = cmp.Or(c.FlushMessages, d.FlushMessages)
+		c.FlushInterval = cmp.Or(c.FlushInterval, d.FlushInterval)
+		c.ProducerExpiry = cmp.Or(c.ProducerExpiry, d.ProducerExpiry)
+		c.MinCleanableDirtyRatio = cmp.Or(c.MinCleanableDirtyRatio, d.MinCleanableDirtyRatio)
+		c.DeleteRetention = cmp.Or(c.DeleteRetention, d.DeleteRetention)
+	}
+	if !c.Remote.complete {
+		c.Remote.LocalRetentionAge = cmp.Or(c.Remote.LocalRetentionAge, d.Remote.LocalRetentionAge)
+		c.Remote.LocalRetentionBytes = cmp.Or(c.Remote.LocalRetentionBytes, d.Remote.LocalRetentionBytes)
+	}
+	c.complete, c.Remote.complete = true, true
+	return c
 }
 
 // maxUnsynced bounds what a page-cache topic (FlushMessages > 1) can lose at a crash, together with

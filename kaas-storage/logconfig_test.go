@@ -12,15 +12,19 @@ import (
 )
 
 func TestLogDefaultsTheZerosOfALiteral(t *testing.T) {
+	noBytes := storage.DefaultLogConfig()
+	noBytes.RetentionBytes = 0
 	for name, c := range map[string]struct {
 		config storage.Config
 		start  int64
 	}{
-		"age":                    {storage.Config{Delete: true, RetentionAge: 24 * time.Hour}, 0},
-		"size":                   {storage.Config{Delete: true, RetentionBytes: 1 << 20}, 0},
-		"no limit":               {storage.Config{Delete: true}, 0},
-		"age that has passed":    {storage.Config{Delete: true, RetentionAge: time.Minute}, 20},
-		"zero with SegmentBytes": {storage.Config{Delete: true, RetentionAge: -1, SegmentBytes: 1 << 20}, 20},
+		"age":                   {storage.Config{Delete: true, RetentionAge: 24 * time.Hour}, 0},
+		"size":                  {storage.Config{Delete: true, RetentionBytes: 1 << 20}, 0},
+		"no limit":              {storage.Config{Delete: true}, 0},
+		"age that has passed":   {storage.Config{Delete: true, RetentionAge: time.Minute}, 20},
+		"age and SegmentBytes":  {storage.Config{Delete: true, RetentionAge: 24 * time.Hour, SegmentBytes: 64 << 20}, 0},
+		"size and SegmentBytes": {storage.Config{Delete: true, RetentionBytes: 1 << 30, SegmentBytes: 64 << 20}, 0},
+		"zero in the defaults":  {noBytes, 20},
 	} {
 		inBubble(t, name, func(t *testing.T) {
 			log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(c.config))
@@ -33,6 +37,14 @@ func TestLogDefaultsTheZerosOfALiteral(t *testing.T) {
 				t.Errorf("the log has offsets %d to %d", start, end)
 			}
 		})
+	}
+}
+
+func TestRemoteLiteralInTheDefaultsHasNoLocalLimit(t *testing.T) {
+	b := newBench(t, vfs.NewMem(0), storage.Options{})
+	b.config.Remote = storage.RemoteConfig{Enabled: true}
+	if got := b.take().Config().Remote; got.LocalRetentionAge >= 0 || got.LocalRetentionBytes >= 0 {
+		t.Errorf("%+v", got)
 	}
 }
 

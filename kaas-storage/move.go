@@ -71,6 +71,12 @@ var errLongPause = fmt.Errorf("the last step of the move took more than %v: %w",
 // reports success only after the sync, and a takeover syncs the pointer before following it
 // (Listing.CheckPresent).
 func (p *Partition) Move(ctx context.Context, o MoveOptions) error {
+	if o.Dir == nil {
+		return fmt.Errorf("move %s: MoveOptions.Dir is nil", p.label)
+	}
+	if o.Volume == nil || o.Volume.core == nil {
+		return errors.Join(fmt.Errorf("move %s: MoveOptions.Volume must come from OpenVolume", p.label), o.Dir.Close())
+	}
 	m := &mover{p: p, o: o, target: o.Volume.core, began: time.Now(), credit: pace.EmptyBucket(), copies: make(map[logdir.SegmentName]*fileCopy)}
 	err := m.move(ctx)
 	m.close()

@@ -1,7 +1,6 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -39,34 +38,9 @@ func newLogOptions(path string, opts []LogOption) logOptions {
 // WithOptions sets the options of the engine that OpenLog starts, such as its logger.
 func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = &o } }
 
-// WithConfig replaces the log's configuration. Begin with DefaultLogConfig: DefaultConfig deletes
-// records after a week.
-//
-// If SegmentBytes is 0, as in a short literal, every number that is 0 gets the value of
-// DefaultLogConfig. Otherwise 0 is a limit: RetentionBytes 0 with Delete keeps no record.
-func WithConfig(c Config) LogOption {
-	return func(l *logOptions) { l.take.Config = c.withLogDefaults() }
-}
-
-func (c Config) withLogDefaults() Config {
-	if c.SegmentBytes != 0 {
-		return c
-	}
-	d := DefaultLogConfig()
-	c.SegmentBytes = d.SegmentBytes
-	c.SegmentAge = cmp.Or(c.SegmentAge, d.SegmentAge)
-	c.IndexInterval = cmp.Or(c.IndexInterval, d.IndexInterval)
-	c.RetentionAge = cmp.Or(c.RetentionAge, d.RetentionAge)
-	c.RetentionBytes = cmp.Or(c.RetentionBytes, d.RetentionBytes)
-	c.FlushMessages = cmp.Or(c.FlushMessages, d.FlushMessages)
-	c.FlushInterval = cmp.Or(c.FlushInterval, d.FlushInterval)
-	c.ProducerExpiry = cmp.Or(c.ProducerExpiry, d.ProducerExpiry)
-	c.MinCleanableDirtyRatio = cmp.Or(c.MinCleanableDirtyRatio, d.MinCleanableDirtyRatio)
-	c.DeleteRetention = cmp.Or(c.DeleteRetention, d.DeleteRetention)
-	c.Remote.LocalRetentionAge = cmp.Or(c.Remote.LocalRetentionAge, d.Remote.LocalRetentionAge)
-	c.Remote.LocalRetentionBytes = cmp.Or(c.Remote.LocalRetentionBytes, d.Remote.LocalRetentionBytes)
-	return c
-}
+// WithConfig replaces the log's configuration. Pass a literal, whose zeros get defaults, or begin
+// with DefaultLogConfig: DefaultConfig deletes records after a week.
+func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config = c } }
 
 // WithJournal lets the small appends of the engine's logs share one sync. It is for Engine.OpenLog,
 // and combines Volume.AllowJournals, Engine.EnableJournal and Engine.SweepJournals.

@@ -77,6 +77,9 @@ type RemoteRestoreOptions = recovery.RemoteRestoreOptions
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions) (*RemoteRestore, error) {
+	if o.Store == nil || o.Prefix == "" {
+		return nil, fmt.Errorf("plan restore of %s: it needs RemoteRestoreOptions.Store and Prefix", dir.Path())
+	}
 	return recovery.PlanRemoteRestore(ctx, dir, o)
 }
 

@@ -49,6 +49,14 @@ type TakeOptions struct {
 	RemotePrefix string
 }
 
+func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
+	if o.Volume == nil {
+		o.Volume = e.unnamed
+	}
+	o.Config = o.Config.withDefaults()
+	return o
+}
+
 // recoveryOptions lacks Bind, which only a takeover needs. journals may be nil.
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
@@ -71,9 +79,7 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 // takeover won: read the assignment again); ErrNotFencing (the volume is unsafe, see
 // Volume.FencingError); ErrStorageFull, *StorageError and that of ctx (retriable).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
-	if o.Volume == nil {
-		o.Volume = e.unnamed
-	}
+	o = o.withDefaults(e)
 	v := o.Volume.core
 	dir, journals := claim.NewDir(v.Guard(directory)), e.journalsAt(v, o.JournalRoot)
 	r := o.recoveryOptions(journals)
@@ -174,9 +180,7 @@ func (p *Partition) Repaired() *Repair { return p.repaired }
 // It makes no claim and changes nothing, so the partition can be led meanwhile. It closes
 // directory.
 func (e *Engine) PlanRepair(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Repair, error) {
-	if o.Volume == nil {
-		o.Volume = e.unnamed
-	}
+	o = o.withDefaults(e)
 	v := o.Volume.core
 	dir, r := v.Guard(directory), o.recoveryOptions(e.journalsAt(v, o.JournalRoot))
 	if err := e.findStoredLog(ctx, dir, o, &r); err != nil {

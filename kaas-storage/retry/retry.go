@@ -4,12 +4,13 @@
 package retry
 
 import (
+	"cmp"
 	"context"
 	"time"
 )
 
-// Backoff is a sequence of delays that doubles from Initial up to Max. A copy continues
-// independently. It is not safe for concurrent use.
+// Backoff is a sequence of delays that doubles from Initial up to Max. Without Max, every
+// delay is Initial. A copy continues independently. It is not safe for concurrent use.
 type Backoff struct {
 	Initial, Max time.Duration
 
@@ -18,7 +19,8 @@ type Backoff struct {
 
 // Next returns the delay after one more failure.
 func (b *Backoff) Next() time.Duration {
-	b.last = min(max(double(b.last, b.Max), b.Initial), b.Max)
+	limit := cmp.Or(b.Max, b.Initial)
+	b.last = min(max(double(b.last, limit), b.Initial), limit)
 	return b.last
 }
 

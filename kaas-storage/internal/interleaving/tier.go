@@ -50,7 +50,9 @@ func (b *bucket) open(o *Owner) remote.Store {
 func Tier(c storage.RemoteConfig) Step {
 	return leaderStep("tier", func(_ *Owner, p *storage.Partition) error {
 		config := p.Config()
-		config.Remote = c
+		r := &config.Remote // not replaced by c: the zeros of a literal mean no limit
+		r.Enabled, r.CopyDisabled, r.DeleteOnDisable = c.Enabled, c.CopyDisabled, c.DeleteOnDisable
+		r.LocalRetentionAge, r.LocalRetentionBytes = 0, 0
 		p.SetConfig(config)
 		return p.Tier(context.Background())
 	})

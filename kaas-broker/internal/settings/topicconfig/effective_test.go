@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func brokerWith(t *testing.T, overrides ...string) config.Values {
@@ -24,6 +25,22 @@ func brokerWith(t *testing.T, overrides ...string) config.Values {
 		t.Fatal(err)
 	}
 	return c.Values
+}
+
+// The engine takes the zeros of a literal for fields that were left out.
+func TestLimitsOfZeroReachTheEngine(t *testing.T) {
+	effective, err := topicconfig.Resolve(config.Values{}, map[string]string{"retention.ms": "0", "delete.retention.ms": "0"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	log, err := storage.OpenLog(t.Context(), vfs.NewMem(0), "log", storage.WithConfig(effective.Storage()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close(t.Context())
+	if c := log.Partition().Config(); c.RetentionAge != 0 || c.DeleteRetention != 0 {
+		t.Errorf("%+v", c)
+	}
 }
 
 func TestEngineDefaults(t *testing.T) {

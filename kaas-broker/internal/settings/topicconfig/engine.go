@@ -9,29 +9,18 @@ import (
 
 // Storage returns what the log engine needs to know of the topic.
 func (e Effective) Storage() storage.Config {
-	e.Remote.DeleteOnDisable = e.Remote.DeleteOnDisable && !e.CleanupPaused
-	return storage.Config{
-		SegmentBytes:   e.SegmentBytes,
-		SegmentAge:     e.segmentAge(),
-		IndexInterval:  e.IndexIntervalBytes,
-		RetentionAge:   e.RetentionAge,
-		RetentionBytes: e.RetentionBytes,
-		Delete:         e.Delete && !e.CleanupPaused,
-		Compact:        e.Compact && !e.CleanupPaused,
-		FlushMessages:  e.FlushMessages,
-		FlushInterval:  e.FlushInterval,
-		AppendTime:     e.AppendTime,
-		ProducerExpiry: e.ProducerExpiry,
-
-		MinCleanableDirtyRatio: e.MinCleanableRatio,
-		MinCompactionLag:       e.MinCompactionLag,
-		MaxCompactionLag:       e.MaxCompactionLag,
-		DeleteRetention:        e.DeleteRetention,
-
-		CompressionLevels:  e.CompressionLevels,
-		VerifyTransactions: e.VerifyTransactions,
-		Remote:             e.Remote,
-	}
+	c := storage.DefaultConfig() // not a literal: a setting of 0 is a limit
+	c.SegmentBytes, c.SegmentAge, c.IndexInterval = e.SegmentBytes, e.segmentAge(), e.IndexIntervalBytes
+	c.RetentionAge, c.RetentionBytes = e.RetentionAge, e.RetentionBytes
+	c.Delete, c.Compact = e.Delete && !e.CleanupPaused, e.Compact && !e.CleanupPaused
+	c.FlushMessages, c.FlushInterval = e.FlushMessages, e.FlushInterval
+	c.AppendTime, c.ProducerExpiry = e.AppendTime, e.ProducerExpiry
+	c.MinCleanableDirtyRatio, c.DeleteRetention = e.MinCleanableRatio, e.DeleteRetention
+	c.MinCompactionLag, c.MaxCompactionLag = e.MinCompactionLag, e.MaxCompactionLag
+	c.CompressionLevels, c.VerifyTransactions = e.CompressionLevels, e.VerifyTransactions
+	c.Remote = e.Remote
+	c.Remote.DeleteOnDisable = e.Remote.DeleteOnDisable && !e.CleanupPaused
+	return c
 }
 
 // segmentAge closes a segment early enough for compaction to reach its records in
