@@ -3,6 +3,7 @@ package coordinator
 import (
 	"cmp"
 	"context"
+	"slices"
 	"time"
 	"unicode/utf16"
 
@@ -19,8 +20,8 @@ import (
 type CommitRequest struct {
 	group.Identity // generation -1 without a member id: a standalone consumer
 	Offsets        []CommitOffset
-	// Retention is how long the offsets are kept (v2 to v4 of OffsetCommit); negative for the
-	// broker's retention.
+	// Retention is how long the offsets are kept (v2 to v4 of OffsetCommit); 0 or negative for
+	// the broker's retention.
 	Retention time.Duration
 	// ClassicOnly is set below v9, which members of the consumer protocol may not use.
 	ClassicOnly bool
@@ -36,7 +37,20 @@ type CommitOffset struct {
 	Offset      int64
 	LeaderEpoch int32 // -1 for none
 	Metadata    string
-	CommitTime  int64 // ms since 1970; -1 for now (all but v1 of OffsetCommit)
+	CommitTime  int64 // ms since 1970; 0 or -1 for now (all but v1 of OffsetCommit)
+}
+
+// StandaloneCommit returns the request of a consumer that is not a member of its group. The offsets
+// have no leader epoch and no metadata, and are sorted by topic and partition.
+func StandaloneCommit(offsets map[offset.Partition]int64) CommitRequest {
+	r := CommitRequest{Identity: group.Identity{Generation: -1}}
+	for at, position := range offsets {
+		r.Offsets = append(r.Offsets, CommitOffset{Partition: at, Offset: position, LeaderEpoch: -1})
+	}
+	slices.SortFunc(r.Offsets, func(a, b CommitOffset) int {
+		return cmp.Or(cmp.Compare(a.Topic, b.Topic), cmp.Compare(a.Partition.Partition, b.Partition.Partition))
+	})
+	return r
 }
 
 // Commit is an OffsetCommit request. It returns when the offsets are durable. The results are one
@@ -209,10 +223,10 @@ func (o CommitOffset) committed(retention time.Duration, now time.Time, order in
 		Offset: o.Offset, LeaderEpoch: o.LeaderEpoch, Metadata: o.Metadata, TopicID: o.TopicID,
 		CommitTime: o.CommitTime, ExpireTime: offset.Never, Order: order,
 	}
-	if c.CommitTime < 0 {
+	if c.CommitTime <= 0 {
 		c.CommitTime = now.UnixMilli()
 	}
-	if retention >= 0 {
+	if retention > 0 {
 		c.ExpireTime = now.Add(retention).UnixMilli()
 	}
 	return c

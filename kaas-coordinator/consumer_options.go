@@ -15,6 +15,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
+// Kafka's defaults, for consumer groups and share groups.
+const (
+	defaultSessionTimeout    = 45 * time.Second
+	defaultHeartbeatInterval = 5 * time.Second
+)
+
 // consumers is what the consumer groups and share groups of all slots have in common.
 type consumers struct {
 	config    consumergroup.Config
@@ -31,16 +37,20 @@ func newConsumers(o Options) *consumers {
 	if len(c.Assignors) == 0 {
 		c.Assignors = []string{"uniform", "range"}
 	}
-	if c.Settings == nil {
-		c.Settings = func(string) consumer.Settings {
-			return consumer.Settings{SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second, AssignmentInterval: time.Second}
+	c.Settings = func(id string) consumer.Settings {
+		s := consumer.Settings{AssignmentInterval: time.Second}
+		if o.Consumers.Settings != nil {
+			s = o.Consumers.Settings(id)
 		}
+		s.SessionTimeout = cmp.Or(s.SessionTimeout, defaultSessionTimeout)
+		s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, defaultHeartbeatInterval)
+		return s
 	}
 	if c.Topics == nil {
 		c.Topics = func() consumer.Topics { return noTopics{} }
 	}
 	return &consumers{
-		config:   consumergroup.Config{Config: c, MaxClassicSize: o.Groups.MaxSize},
+		config:   consumergroup.Config{Config: c, MaxClassicSize: cmp.Or(o.Groups.MaxSize, math.MaxInt32)},
 		shares:   shareDefaults(o.Shares),
 		features: o.Features, topicGone: o.TopicGone, turns: make(chan struct{}, max(runtime.GOMAXPROCS(0)/2, 1)),
 	}
@@ -48,10 +58,14 @@ func newConsumers(o Options) *consumers {
 
 func shareDefaults(c share.Config) share.Config {
 	c.MaxSize = cmp.Or(c.MaxSize, 200)
-	if c.Settings == nil {
-		c.Settings = func(string) share.Settings {
-			return share.Settings{SessionTimeout: 45 * time.Second, HeartbeatInterval: 5 * time.Second}
+	settings := c.Settings
+	c.Settings = func(id string) (s share.Settings) {
+		if settings != nil {
+			s = settings(id)
 		}
+		s.SessionTimeout = cmp.Or(s.SessionTimeout, defaultSessionTimeout)
+		s.HeartbeatInterval = cmp.Or(s.HeartbeatInterval, defaultHeartbeatInterval)
+		return s
 	}
 	return c
 }

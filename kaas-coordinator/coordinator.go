@@ -54,8 +54,12 @@ func (c *Coordinator) SetTransactions(o TransactionOptions) {
 	c.transactions.Store(&o)
 }
 
-// Run serves until ctx ends, and returns when everything that it began has ended.
+// Run serves until ctx ends, and returns when everything that it began has ended. It fails
+// at once without Options.Source.
 func (c *Coordinator) Run(ctx context.Context) error {
+	if c.options.Source == nil {
+		return errors.New("run coordinator: Options.Source is nil")
+	}
 	var work sync.WaitGroup
 	for i := range c.seats {
 		work.Go(func() { c.keep(ctx, i) })

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
-	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -25,12 +24,8 @@ func Example() {
 	done := make(chan error, 1)
 	go func() { done <- c.Run(ctx) }()
 
-	_, err := c.Commit(ctx, "billing", coordinator.CommitRequest{
-		Identity: group.Identity{Generation: -1}, Retention: -1,
-		Offsets: []coordinator.CommitOffset{{
-			Partition: offset.Partition{Topic: "orders"}, Offset: 42, LeaderEpoch: -1, CommitTime: -1,
-		}},
-	})
+	offsets := map[offset.Partition]int64{{Topic: "orders", Partition: 0}: 42}
+	_, err := c.Commit(ctx, "billing", coordinator.StandaloneCommit(offsets))
 	fmt.Println(err)
 	stop()
 	fmt.Println(<-done)

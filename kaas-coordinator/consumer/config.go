@@ -31,8 +31,8 @@ type Config struct {
 
 // Settings are those that each group may override.
 type Settings struct {
-	SessionTimeout    time.Duration // [consumer.session.timeout.ms]
-	HeartbeatInterval time.Duration // [consumer.heartbeat.interval.ms]
+	SessionTimeout    time.Duration // [consumer.session.timeout.ms]; 0 means 45 s
+	HeartbeatInterval time.Duration // [consumer.heartbeat.interval.ms]; 0 means 5 s
 	// AssignmentInterval is the least time between two target assignments
 	// [consumer.assignment.interval.ms].
 	AssignmentInterval time.Duration

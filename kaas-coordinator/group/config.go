@@ -1,11 +1,12 @@
 package group
 
 import (
+	"cmp"
 	"math"
 	"time"
 )
 
-// Config holds the broker's settings for groups. Start from DefaultConfig.
+// Config holds the broker's settings for groups. A maximum of 0 means that of DefaultConfig.
 type Config struct {
 	MinSessionTimeout     time.Duration // [group.min.session.timeout.ms]
 	MaxSessionTimeout     time.Duration // [group.max.session.timeout.ms]
@@ -24,10 +25,16 @@ func DefaultConfig() Config {
 	}
 }
 
+func (c Config) withDefaults() Config {
+	d := DefaultConfig()
+	c.MaxSessionTimeout, c.MaxSize = cmp.Or(c.MaxSessionTimeout, d.MaxSessionTimeout), cmp.Or(c.MaxSize, d.MaxSize)
+	return c
+}
+
 // CheckSessionTimeout returns ErrSessionTimeout outside the bounds. Kafka asks this before it makes
 // a group.
 func (c Config) CheckSessionTimeout(timeout time.Duration) error {
-	if timeout < c.MinSessionTimeout || timeout > c.MaxSessionTimeout {
+	if timeout < c.MinSessionTimeout || timeout > c.withDefaults().MaxSessionTimeout {
 		return ErrSessionTimeout
 	}
 	return nil

@@ -1,6 +1,7 @@
 package group
 
 import (
+	"errors"
 	"sync"
 	"time"
 
@@ -24,10 +25,10 @@ type Host interface {
 type LiveOptions struct {
 	ID     string
 	Config Config
-	Host   Host
+	Host   Host // required: without it, every join fails
 	Logger zerolog.Logger
 	// Work counts the timers that may still call the group. The caller that closes the group waits
-	// for it, without the lock.
+	// for it, without the lock. It may be nil.
 	Work *sync.WaitGroup
 	// Wall is the time of day that the group is stored with. nil: time.Now.
 	Wall func() time.Time
@@ -69,6 +70,9 @@ func newLive(o LiveOptions) *Live {
 	if o.Wall == nil {
 		o.Wall = time.Now
 	}
+	if o.Work == nil {
+		o.Work = new(sync.WaitGroup)
+	}
 	return &Live{
 		options: o,
 		log:     o.Logger.With().Str("group", o.ID).Logger(),
@@ -83,6 +87,10 @@ func (l *Live) Join(r JoinRequest) *Parked[JoinResult] {
 	r.NewMemberID = newMemberID(r)
 	r.Reason = shorten(r.Reason)
 	parked := newParked[JoinResult]()
+	if l.options.Host == nil {
+		parked.give(Answer[JoinResult]{Result: JoinResult{Err: errors.New("LiveOptions.Host is nil"), Generation: -1}})
+		return parked
+	}
 	l.next++
 	l.joins[l.next] = parked
 	before := l.machine.State()

@@ -222,3 +222,18 @@ func TestRestoredSessionsBeginAnew(t *testing.T) {
 		}
 	})
 }
+
+func TestLiveOptionsLeftOut(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := &world{t: t}
+		w.live = group.NewLive(group.LiveOptions{Host: &w.host})
+		if err := w.sync(wait(t, w.join(""))).Err; err != nil {
+			t.Errorf("with only a host: %v", err)
+		}
+		w.locked(func() { w.live.Close(group.ErrNotAvailable) })
+		w.live = group.NewLive(group.LiveOptions{})
+		if wait(t, w.join("")).Err == nil {
+			t.Error("a member has joined a group without a host")
+		}
+	})
+}

@@ -34,7 +34,7 @@ type initialDelay struct {
 // NewMachine returns an empty group of generation 0.
 func NewMachine(c Config) *Machine {
 	return &Machine{
-		config:      c,
+		config:      c.withDefaults(),
 		members:     newRoster(c.Room),
 		pending:     map[string]struct{}{},
 		pendingSync: map[string]struct{}{},

@@ -14,8 +14,8 @@ type Config struct {
 
 // Settings are those that each group may override.
 type Settings struct {
-	SessionTimeout    time.Duration // [share.session.timeout.ms]
-	HeartbeatInterval time.Duration // [share.heartbeat.interval.ms]
+	SessionTimeout    time.Duration // [share.session.timeout.ms]; 0 means 45 s
+	HeartbeatInterval time.Duration // [share.heartbeat.interval.ms]; 0 means 5 s
 }
 
 // Heartbeat is a ShareGroupHeartbeat request. A nil field means "unchanged".

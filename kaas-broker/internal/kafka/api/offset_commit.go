@@ -21,6 +21,7 @@ package api
 //     message of __consumer_offsets, 1 MiB).
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -111,7 +112,8 @@ func (h *Handlers) sortOut(conn *protocol.Conn, c *commitCall) {
 func commitOffset(topic *catalog.Topic, p *kmsg.OffsetCommitRequestTopicPartition) coordinator.CommitOffset {
 	return coordinator.CommitOffset{
 		Partition: offset.Partition{Topic: topic.Name, Partition: p.Partition},
-		TopicID:   topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: textOf(p.Metadata), CommitTime: p.Timestamp,
+		TopicID:   topic.ID, Offset: p.Offset, LeaderEpoch: p.LeaderEpoch, Metadata: textOf(p.Metadata),
+		CommitTime: cmp.Or(p.Timestamp, 1), // the coordinator's 0 means now
 	}
 }
 
@@ -133,8 +135,8 @@ func (h *Handlers) commit(ctx context.Context, c *commitCall) error {
 }
 
 // retention is a client's wish, negative for none; what is too long for a duration becomes the
-// longest.
+// longest. A wish of 0 becomes the shortest, because the coordinator's 0 means none.
 func retention(milliseconds int64) time.Duration {
 	const longest = int64(1<<63-1) / int64(time.Millisecond)
-	return time.Duration(max(min(milliseconds, longest), -1)) * time.Millisecond
+	return cmp.Or(time.Duration(max(min(milliseconds, longest), -1))*time.Millisecond, time.Nanosecond)
 }
