@@ -21,7 +21,7 @@ type mechanism struct {
 // New returns the mechanism PLAIN. Share one among all listeners: it hashes as many passwords at
 // once as there are processors, halved, so that the other half remains for authenticated clients.
 // Of one address no more than that stand in line with others: who tries many passwords waits for
-// itself.
+// itself. If verifiers is nil, no user exists.
 func New(verifiers auth.Verifiers) auth.Mechanism {
 	most := max(1, runtime.GOMAXPROCS(0)/2)
 	return &mechanism{
@@ -93,6 +93,9 @@ func parse(message string) (user string, password auth.Secret, err error) {
 // once for each, whether the user has both, one or does not exist: the time tells nothing, as long as
 // users have scram.DefaultIterations.
 func (m *mechanism) isPassword(user string, password auth.Secret) bool {
+	if m.verifiers == nil {
+		return false
+	}
 	var missing []string
 	for _, name := range []string{auth.ScramSHA512, auth.ScramSHA256} {
 		verifier, known := m.verifiers.Verifier(user, name)

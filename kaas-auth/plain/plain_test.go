@@ -154,3 +154,10 @@ func TestHashesAreBounded(t *testing.T) {
 		attempts.Wait()
 	})
 }
+
+func TestNilVerifiersHaveNoUser(t *testing.T) {
+	_, _, err := plain.New(nil).Start(auth.Client{}).Step(t.Context(), []byte("\x00ada\x00password"))
+	if !errors.Is(err, auth.ErrRefused) {
+		t.Error(err)
+	}
+}

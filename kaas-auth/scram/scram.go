@@ -18,6 +18,7 @@ type mechanism struct {
 //
 // salt returns the secret that salts for unknown users are made with. It has to be the same on all
 // servers of a cluster, and to stay the same: users whose salt changes are those who do not exist.
+// If salt is nil, the mechanism uses a random secret of its own. If verifiers is nil, no user exists.
 func New(name string, verifiers auth.Verifiers, salt func() []byte) (auth.Mechanism, error) {
 	algorithm, err := find(name)
 	if err != nil {
@@ -25,6 +26,9 @@ func New(name string, verifiers auth.Verifiers, salt func() []byte) (auth.Mechan
 	}
 	spare := make([]byte, 32)
 	_, _ = rand.Read(spare) // never fails
+	if salt == nil {
+		salt = func() []byte { return spare }
+	}
 	return &mechanism{algorithm: algorithm, verifiers: verifiers, salt: salt, spare: spare}, nil
 }
 
@@ -46,6 +50,9 @@ func (m *mechanism) verifier(user string) (auth.Verifier, bool) {
 		StoredKey:  m.mac(secret, []byte(m.name+" key "+user)),
 		ServerKey:  m.spare,
 		Iterations: DefaultIterations,
+	}
+	if m.verifiers == nil {
+		return invented, false
 	}
 	if verifier, known := m.verifiers.Verifier(user, m.name); known {
 		return verifier, true

@@ -77,6 +77,29 @@ func TestAuthentication(t *testing.T) {
 	}
 }
 
+func TestNilArguments(t *testing.T) {
+	known := users{}
+	known.add(t, auth.ScramSHA512, "ada", "password")
+	for name, c := range map[string]struct {
+		verifiers auth.Verifiers
+		user      string
+		want      error
+	}{
+		"known user":   {known, "ada", nil},
+		"unknown user": {known, "bob", auth.ErrRefused},
+		"no verifiers": {nil, "ada", auth.ErrRefused},
+	} {
+		mechanism, err := scram.New(auth.ScramSHA512, c.verifiers, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		asking, _ := client.SHA512.NewClientUnprepped(c.user, "password", "")
+		if _, err := converse(t, asking.NewConversation(), mechanism.Start(auth.Client{})); !errors.Is(err, c.want) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
 func TestRotationAcceptsTheLastTwoPasswords(t *testing.T) {
 	const mechanism, entry = auth.ScramSHA512, auth.ScramSHA512 + " ada"
 	known := users{}
