@@ -1,6 +1,7 @@
 package assignment
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -98,7 +100,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	}
 	a, err := l.inherit()
 	if err == nil && o.Replacement == nil {
-		err = checkNewest(dir)
+		err = cmp.Or(checkNewest(dir), claimed.CheckEpoch(o.Epoch, a.Epoch))
 	}
 	if err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package election
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync"
@@ -16,7 +17,7 @@ import (
 // Options are what an election needs to know. Without a comment that says otherwise, all must be
 // set.
 type Options struct {
-	// Dir is the cluster directory, opened by this process for itself.
+	// Dir is the cluster directory, opened by this process for itself. It is required.
 	Dir *clusterdir.Dir
 	// Node is this broker's id, and Incarnation the number of this process, from
 	// Dir.NextIncarnation.
@@ -24,17 +25,18 @@ type Options struct {
 	Incarnation int64
 	// Address is where other brokers reach this one, as host:port of at most 190 bytes.
 	Address string
-	// Reached says whether clients have reached this broker lately. It must not block.
+	// Reached says whether clients have reached this broker lately. It must not block. nil: no.
 	Reached func() bool
 	// InSession says whether this broker has a session with a controller. It must not block.
+	// nil: no.
 	InSession func() bool
 	// Ask asks the broker at an address whether it is the controller, and returns nil if it says
 	// so. ErrNotController and a refused connection mean that it is not, any other error that this
-	// is not known.
+	// is not known. nil: it is never known.
 	Ask func(ctx context.Context, address string) error
 	// Serve does the controller's work for one term. Its context ends when the term does; Serve
 	// must then return soon, whatever hangs. When it returns earlier, the office is given up, and
-	// others may take it.
+	// others may take it. nil: this broker never becomes controller.
 	Serve func(ctx context.Context, term Term) error
 	// PeerHeartbeat returns the latest time at which another broker is known to have written to the
 	// cluster directory (see Election.HeartbeatAge), or the zero time. A controller that cannot
@@ -90,6 +92,19 @@ const none storage.Epoch = -1
 
 // New prepares a broker's part. Run takes it.
 func New(o Options) *Election {
+	no := func() bool { return false }
+	if o.Reached == nil {
+		o.Reached = no
+	}
+	if o.InSession == nil {
+		o.InSession = no
+	}
+	if o.Ask == nil {
+		o.Ask = func(context.Context, string) error { return errors.ErrUnsupported }
+	}
+	if o.Serve == nil {
+		o.Eligible = no
+	}
 	return &Election{
 		options: o, calls: newCalls(), refused: none, watchers: map[*watcher]struct{}{},
 		self: heartbeat{node: o.Node, incarnation: o.Incarnation},
@@ -103,6 +118,9 @@ func New(o Options) *Election {
 // File calls that hang are left behind after three seconds; they have no effect that others could
 // take for a heartbeat.
 func (e *Election) Run(ctx context.Context) error {
+	if e.options.Dir == nil {
+		return errors.New("take part in the election of a controller: Options.Dir is nil")
+	}
 	if len(e.options.Address) > maxAddress || strings.ContainsAny(e.options.Address, "/\\\x00") {
 		return fmt.Errorf("%w: %q", ErrAddress, e.options.Address)
 	}

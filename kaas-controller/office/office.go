@@ -49,6 +49,9 @@ func New(o Options) *Office {
 	if o.Arrived == nil {
 		o.Arrived = func([]Led) {}
 	}
+	if o.Signs == nil {
+		o.Signs = func() []Sign { return nil }
+	}
 	now := time.Now()
 	office := &Office{
 		options: o, began: now,
@@ -56,6 +59,10 @@ func New(o Options) *Office {
 		desk:    desk{looked: now, evenAt: now.Add(calm), stableSince: now, sampled: now, moving: map[Key]time.Time{}},
 		brokers: map[int32]*broker{}, history: map[Key][]Move{}, changed: true,
 		progress: make(chan struct{}),
+	}
+	if o.Ledger == nil {
+		close(office.ended) // refuses sessions; Run returns the error
+		return office
 	}
 	for _, row := range o.Ledger.Current().Brokers {
 		office.brokers[row.ID] = &broker{
@@ -76,6 +83,9 @@ func New(o Options) *Office {
 // Run decides until ctx ends, and then returns nil. ErrCutOff tells to let another broker be
 // controller; other errors are those of Options.Check. All sessions have ended when it returns.
 func (o *Office) Run(ctx context.Context) error {
+	if o.options.Ledger == nil {
+		return errors.New("run controller: Options.Ledger is nil")
+	}
 	defer o.work.Wait()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

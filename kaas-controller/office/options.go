@@ -14,13 +14,13 @@ import (
 
 // Options describe an office. Without a comment that says otherwise, each is needed.
 type Options struct {
-	Node   int32 // the broker that is controller
-	Ledger Ledger
+	Node   int32  // the broker that is controller
+	Ledger Ledger // required
 	// Check asks whether the controller's claim stands. An error, also one of an unknown fate, ends
 	// the office. It must return within some seconds. nil: no other process can be controller.
 	Check func() error
 	// Signs returns the directory heartbeats of all brokers as they were read lately; none if
-	// nothing was read yet. It must not block.
+	// nothing was read yet. It must not block. nil: none.
 	Signs func() []Sign
 	// Refuses asks once whether an address refuses connections: then no process serves it. nil:
 	// Refuses of this package.

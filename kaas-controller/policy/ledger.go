@@ -80,6 +80,9 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 		}
 		p, err = New(), nil
 	}
+	if err == nil {
+		err = claimed.CheckEpoch(o.Epoch, p.Epoch)
+	}
 	if err != nil {
 		return nil, err
 	}

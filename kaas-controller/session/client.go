@@ -41,6 +41,7 @@ type ClientOptions struct {
 	Apply func(*assignment.Assignment)
 	// Decide is called with each new policy, before Apply is with the assignment that names it, and
 	// must pass over older ones, too. It is not called while the controller is in this process.
+	// It may be nil.
 	Decide func(*policy.Policy)
 	// Report returns this broker's state; its slice must not be modified afterwards. ReportChanged
 	// receives when that should be reported at once.
@@ -76,12 +77,18 @@ type Client struct {
 
 // NewClient returns a client without a session.
 func NewClient(o ClientOptions) *Client {
+	if o.Decide == nil {
+		o.Decide = func(*policy.Policy) {}
+	}
 	return &Client{options: o, created: time.Now(), hello: o.Hello, notify: make(chan struct{}, 1), changed: make(chan struct{})}
 }
 
 // Run keeps a session with the controller until ctx ends, and then returns nil. It returns
 // office.ErrReplaced when a newer process serves this node id: this one must end.
 func (c *Client) Run(ctx context.Context) error {
+	if o := &c.options; o.Controller == nil || o.Apply == nil || o.Report == nil {
+		return errors.New("join the controller: ClientOptions needs Controller, Apply and Report")
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var applying sync.WaitGroup
 	defer applying.Wait()

@@ -60,7 +60,18 @@ type desk struct {
 }
 
 // NewServer returns a server of a broker that is not the controller yet.
-func NewServer(o ServerOptions) *Server { return &Server{options: o} }
+func NewServer(o ServerOptions) *Server {
+	if o.Current == nil {
+		o.Current = assignment.Empty
+	}
+	if o.Controller == nil {
+		o.Controller = func() (Controller, bool) { return Controller{}, false }
+	}
+	if o.InOffice == nil {
+		o.InOffice = func() bool { return false }
+	}
+	return &Server{options: o}
+}
 
 // Open lets brokers join an office. Current is the newest assignment of its ledger, and decided the
 // newest policy: a policy is sent before the assignment that names it. Call closed when the office

@@ -64,6 +64,9 @@ type credentials struct {
 
 // Open waits until the cluster directory has a key, and derives a certificate from it.
 func Open(ctx context.Context, o Options) (*Trust, error) {
+	if o.Root == nil {
+		return nil, errors.New("read peer keys: Options.Root is nil")
+	}
 	if o.Now == nil {
 		o.Now = time.Now
 	}

@@ -3,8 +3,10 @@ package claimed
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -17,4 +19,12 @@ func Write(dir vfs.Dir, name string, data []byte, check func() error) error {
 		return err
 	}
 	return writeErr
+}
+
+// CheckEpoch refuses a writer whose epoch is below the stored one: its file would never be read.
+func CheckEpoch(own, stored int32) error {
+	if own < stored {
+		return fmt.Errorf("%w: Options.Epoch is %d, and the controller of epoch %d has written", storage.ErrFenced, own, stored)
+	}
+	return nil
 }
