@@ -81,9 +81,9 @@ type AppendOptions struct {
 }
 
 // Append assigns offsets to a valid batch in order of arrival and queues it. It never waits for a
-// file operation. It sets the batch's base offset and leader epoch, and with Config.AppendTime its
-// timestamps. The caller may reuse the batch's memory after WaitWritten has returned nil. After an
-// error it must not, because a hung write may still read it.
+// file operation, only for the hold of a Snapshot. It sets the batch's base offset and leader epoch,
+// and with Config.AppendTime its timestamps. The caller may reuse the batch's memory after
+// WaitWritten has returned nil. After an error it must not, because a hung write may still read it.
 //
 // Errors: ErrOutOfOrderSequence and ErrProducerEpoch for idempotent producers,
 // ErrInvalidTransaction for a transactional batch that is not verified and for one outside of its
@@ -95,7 +95,7 @@ func (p *Partition) Append(b batch.Batch, o AppendOptions) (Ticket, error) {
 	if err != nil {
 		return Ticket{}, err
 	}
-	p.mu.Lock()
+	p.lockForAppend()
 	defer p.mu.Unlock()
 	if p.Following() {
 		return Ticket{}, cmp.Or(p.err, ErrFollowing)
@@ -242,7 +242,7 @@ func (p *Partition) AppendMarker(m MarkerAppend) (Ticket, error) {
 		return Ticket{}, fmt.Errorf("build marker: %w", err)
 	}
 	config := p.config.Load()
-	p.mu.Lock()
+	p.lockForAppend()
 	defer p.mu.Unlock()
 	if p.Following() {
 		return Ticket{}, cmp.Or(p.err, ErrFollowing)

@@ -42,10 +42,23 @@ type dirtyBytes struct {
 // maintain runs f, which may write the manifest, with the maintenance lock. When ctx or the
 // leadership ends first, f is not begun or goes on by itself.
 func (c *checkpointer) maintain(ctx context.Context, f func() error) error {
-	return c.p.runExclusive(ctx, c.maintenance, f)
+	if err := c.lock(ctx); err != nil {
+		return err
+	}
+	return c.p.runLocked(ctx, c.maintenance, f)
 }
 
-func (c *checkpointer) lock(ctx context.Context) error { return c.p.acquire(ctx, c.maintenance) }
+// lock acquires maintenance when no snapshot needs the partition's files as they are.
+func (c *checkpointer) lock(ctx context.Context) error {
+	for {
+		if err := c.p.acquire(ctx, c.maintenance); err != nil {
+			return err
+		}
+		if locked, err := c.p.snapshots.beforeMaintenance(ctx); locked || err != nil {
+			return err
+		}
+	}
+}
 
 func (c *checkpointer) unlock() { <-c.maintenance }
 

@@ -152,6 +152,11 @@ func (p *Partition) runExclusive(ctx context.Context, lock chan struct{}, f func
 	if err := p.acquire(ctx, lock); err != nil {
 		return err
 	}
+	return p.runLocked(ctx, lock, f)
+}
+
+// runLocked runs f, and then releases the lock that the caller has acquired.
+func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() error) error {
 	result := make(chan error, 1)
 	err := p.spawn(func() {
 		defer func() { <-lock }()

@@ -8,14 +8,16 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Log is a durable log of records, for programs that need no broker. To work with tickets or raw
 // batches, use Partition. It is safe for concurrent use.
 type Log struct {
-	engine    *Engine // nil if the log shares one
-	partition *Partition
-	tripwires *batch.Tripwires
+	engine     *Engine // nil if the log shares one
+	partition  *Partition
+	tripwires  *batch.Tripwires
+	filesystem vfs.FS
 }
 
 // Record is what a Log stores.

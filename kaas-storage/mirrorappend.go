@@ -62,7 +62,7 @@ func divergedf(offset int64, format string, values ...any) error {
 func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err error) {
 	intact, defect := intactPrefix(records)
 	config, now := p.config.Load(), time.Now()
-	p.mu.Lock()
+	p.lockForAppend()
 	defer p.mu.Unlock()
 	if err := p.mirror.copyingLocked(); err != nil {
 		return Ticket{}, 0, err

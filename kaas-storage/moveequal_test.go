@@ -69,37 +69,7 @@ func compareMoved(t *testing.T, random *rand.Rand) {
 	other, err := openOther(memory)
 	must(t, err)
 	p := b.take()
-	sequences, open := map[int64]int32{}, map[int64]bool{}
-	for step := range 60 {
-		id := int64(random.IntN(4))
-		switch n := random.IntN(20); {
-		case n < 8:
-			appendDurable(t, p, stamped(t, 1000+int64(random.IntN(100)), int64(random.IntN(1100))))
-		case n < 10:
-			appendDurable(t, p, sequenced(t, 100+id, 0, sequences[100+id], 2))
-			sequences[100+id] += 2
-		case n < 13:
-			transactional, err := buildTransactional(id, sequences[id], 1, "t")
-			must(t, err)
-			appendDurable(t, p, transactional)
-			sequences[id], open[id] = sequences[id]+1, true
-		case n < 15 && open[id]:
-			ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: step%2 == 0, Identity: int64(step), HasIdentity: true}})
-			must(t, err)
-			must(t, ticket.WaitDurable(context.Background()))
-			open[id] = false
-		case n == 15:
-			_, err := p.DeleteRecords(context.Background(), (p.Offsets().LogStart+p.Offsets().HighWatermark)/2)
-			must(t, err)
-		case n == 16:
-			must(t, p.Compact(context.Background()))
-		case n == 17:
-			time.Sleep(20 * time.Second) // the recovery point moves
-		case n == 18:
-			p.Abandon()
-			p = b.takeMoved()
-		}
-	}
+	p = newHistory(t, random).extend(p, 60, b.takeMoved)
 	for range 3 {
 		epoch := p.Epoch()
 		before := view(t, p, epoch)
@@ -114,6 +84,55 @@ func compareMoved(t *testing.T, random *rand.Rand) {
 		}
 		appendDurable(t, p, stamped(t, 1100))
 	}
+}
+
+// history makes random changes to a log.
+type history struct {
+	t         *testing.T
+	random    *rand.Rand
+	steps     int
+	sequences map[int64]int32
+	open      map[int64]bool
+}
+
+func newHistory(t *testing.T, random *rand.Rand) *history {
+	return &history{t: t, random: random, sequences: map[int64]int32{}, open: map[int64]bool{}}
+}
+
+// extend returns the last leader. Without takeOver, that is p.
+func (h *history) extend(p *storage.Partition, steps int, takeOver func() *storage.Partition) *storage.Partition {
+	t, random := h.t, h.random
+	for end := h.steps + steps; h.steps < end; h.steps++ {
+		id := int64(random.IntN(4))
+		switch n := random.IntN(20); {
+		case n < 8:
+			appendDurable(t, p, stamped(t, 1000+int64(random.IntN(100)), int64(random.IntN(1100))))
+		case n < 10:
+			appendDurable(t, p, sequenced(t, 100+id, 0, h.sequences[100+id], 2))
+			h.sequences[100+id] += 2
+		case n < 13:
+			transactional, err := buildTransactional(id, h.sequences[id], 1, "t")
+			must(t, err)
+			appendDurable(t, p, transactional)
+			h.sequences[id], h.open[id] = h.sequences[id]+1, true
+		case n < 15 && h.open[id]:
+			ticket, err := p.AppendMarker(storage.MarkerAppend{ProducerID: id, Marker: batch.Marker{Commit: h.steps%2 == 0, Identity: int64(h.steps), HasIdentity: true}})
+			must(t, err)
+			must(t, ticket.WaitDurable(context.Background()))
+			h.open[id] = false
+		case n == 15:
+			_, err := p.DeleteRecords(context.Background(), (p.Offsets().LogStart+p.Offsets().HighWatermark)/2)
+			must(t, err)
+		case n == 16:
+			must(t, p.Compact(context.Background()))
+		case n == 17:
+			time.Sleep(20 * time.Second) // the recovery point moves
+		case n == 18 && takeOver != nil:
+			p.Abandon()
+			p = takeOver()
+		}
+	}
+	return p
 }
 
 func (b *bench) takeMoved() *storage.Partition {

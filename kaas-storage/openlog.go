@@ -141,7 +141,7 @@ func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o 
 	if err != nil {
 		return nil, fmt.Errorf("open log %s: %w", path, err)
 	}
-	return &Log{partition: partition, tripwires: e.options.Tripwires}, nil
+	return &Log{partition: partition, tripwires: e.options.Tripwires, filesystem: filesystem}, nil
 }
 
 func prepareLog(filesystem vfs.FS, path string, repair bool) (vfs.Dir, error) {

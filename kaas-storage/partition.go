@@ -21,7 +21,7 @@ import (
 //
 // Lock order: checkpointer.maintenance, then mu, then the locks inside segments. mu is never held
 // across a file operation. maintenance is, so it is a channel, and a wait for it ends with the
-// context or the leadership.
+// context or the leadership. Neither is held during a wait for the hold of a snapshot.
 type Partition struct {
 	engine *Engine
 	volume *volume.Volume
@@ -41,6 +41,7 @@ type Partition struct {
 	mirror       mirroring
 	tier         tiering
 	loader       loader
+	snapshots    pendingSnapshots
 	damage       damagedFiles
 	uncompacted  atomic.Pointer[uncompacted] // see CompactionError
 	repaired     *Repair
@@ -119,7 +120,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		repaired:     t.Repaired,
 	}
 	p.checkpointer = checkpointer{p: p, maintenance: make(chan struct{}, 1), manifest: t.Manifest}
-	p.remover.p, p.journaling.p, p.mirror.p = p, p, p
+	p.remover.p, p.journaling.p, p.mirror.p, p.snapshots.p = p, p, p, p
 	p.committer = newCommitter(p, t.Tail.End)
 	// Copies, because a pointer to a field would keep all of o and t in memory.
 	p.config.Store(new(o.Config))

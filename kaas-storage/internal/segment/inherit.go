@@ -79,11 +79,7 @@ func (s *Segment) InheritAborted(dir vfs.Dir, names *logdir.Listing, counted int
 // FileSizes is how many bytes of a segment's files count, as far as they are in the files.
 // Inherited indexes count once they are measured.
 func (s *Segment) FileSizes() map[*File]int64 {
-	stored := s.Index.Counts()
-	return map[*File]int64{
-		&s.Log:          s.Committed.Load(),
-		&s.Offsets:      stored.OffsetEntries * OffsetEntrySize,
-		&s.Times:        stored.TimeEntries * TimeEntrySize,
-		&s.Transactions: s.Aborted.Count() * AbortedEntrySize,
-	}
+	state := s.Index.Counts()
+	state.ValidBytes, state.AbortedEntries = s.Committed.Load(), s.Aborted.Count()
+	return s.SizesAt(state)
 }

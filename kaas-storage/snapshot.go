@@ -1,0 +1,189 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/pace"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// ErrHoldExpired means that a snapshot was not released within SnapshotOptions.MaxHold.
+var ErrHoldExpired = errors.New("the snapshot was not released in time")
+
+var (
+	errSnapshotDropped = fmt.Errorf("the snapshot was dropped: %w", ErrClosed)
+	errNotReleased     = errors.New("the snapshot is not released")
+)
+
+// SnapshotOptions describe a snapshot of several partitions.
+type SnapshotOptions struct {
+	// Dir makes and opens an empty directory on the partition's file system, and makes its name
+	// durable. No other leadership or snapshot may use that name. Dir is called at most once for each
+	// partition, from any goroutine, and must not wait for the partition. The engine closes the result.
+	Dir func(*Partition) (vfs.Dir, error)
+	// MaxHold is the time after which a snapshot that is not released is dropped. Zero means 250 ms.
+	MaxHold time.Duration
+	// CallsPerSecond paces Snapshot.Link by an estimate of its file calls. Zero means no limit.
+	CallsPerSecond int
+}
+
+// SnapshotPartition describes the directory of one partition in a snapshot.
+type SnapshotPartition struct {
+	LogStart, LogEnd int64
+	LocalStart       int64          // above LogStart if only the remote store has the earlier records
+	Files            []SnapshotFile // sorted by name
+}
+
+// SnapshotFile is one file of a snapshot. It may be a hard link to a live file, so never change its
+// contents or its mode.
+type SnapshotFile struct {
+	Name string
+	Size int64 // the bytes that count, which never change
+	// MayBeLonger marks the files of an epoch's last segment. Their bytes after Size may change.
+	MayBeLonger bool
+	Checksum    *uint32 // CRC-32C of a manifest; nil for segments and indexes
+}
+
+// Snapshot is the state of several partitions at one instant, until it is stored as hard links to
+// their closed files. Each partition's directory then has what a crash at that instant would have
+// left if all queued appends had become durable, and Engine.Take opens it.
+//
+// The instant is shared by all engines whose holds overlap: call Engine.Hold on each, then Release on
+// each, then Link for each partition, and Drop in any case. It is safe for concurrent use.
+type Snapshot struct {
+	options SnapshotOptions
+	parts   map[*Partition]*snapshotPart
+	ctx     context.Context // ended by Drop
+	stop    context.CancelCauseFunc
+
+	phase  atomic.Int32  // changed with mu
+	gate   chan struct{} // closed when the hold ends
+	mu     sync.Mutex    // no other lock is taken while it is held
+	expiry *time.Timer
+	credit pace.Bucket // of file calls
+}
+
+// The phases of a snapshot, in their order.
+const (
+	snapshotPreparing int32 = iota
+	snapshotHeld
+	snapshotReleased
+	snapshotDropped
+)
+
+// Hold begins a snapshot of partitions of this engine. Until Snapshot.Release, their appends wait,
+// and so does everything that writes a manifest. Reads and commits go on. Hold makes no file call.
+// Snapshots may overlap.
+func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
+	s := &Snapshot{options: o, parts: make(map[*Partition]*snapshotPart, len(partitions)), gate: make(chan struct{})}
+	s.ctx, s.stop = context.WithCancelCause(e.ctx)
+	for _, p := range partitions {
+		if s.parts[p] == nil {
+			s.parts[p] = p.snapshots.join(s)
+		}
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.phase.Store(snapshotHeld) // for all partitions at once, so that the hold does not grow with their number
+	s.expiry = time.AfterFunc(cmp.Or(o.MaxHold, 250*time.Millisecond), func() { s.drop(ErrHoldExpired, snapshotHeld) })
+	return s
+}
+
+// Release ends the hold. It waits for no partition, and can be repeated.
+//
+// Errors: ErrHoldExpired, and ErrClosed after Drop.
+func (s *Snapshot) Release() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	switch s.phase.Load() {
+	case snapshotHeld:
+		s.endHoldLocked(snapshotReleased)
+	case snapshotDropped:
+		return context.Cause(s.ctx)
+	}
+	return nil
+}
+
+func (s *Snapshot) endHoldLocked(next int32) {
+	if s.phase.Swap(next) == snapshotHeld {
+		s.expiry.Stop()
+		close(s.gate)
+	}
+}
+
+// Link stores one partition of a released snapshot in the directory from SnapshotOptions.Dir. After
+// a success the files are durable, and this leadership is known to have led at the instant.
+//
+// Retention, compaction, Handover and every other writer of the manifest link the partition before
+// they change it. Link then returns their result, even after the leadership has ended. Abandon does
+// not link. A link that has failed is not tried again, and the caller removes its directory.
+//
+// Errors: ErrStorageFull, ErrStalled, *StorageError, those of Release, that of ctx, or why the
+// leadership ended.
+func (s *Snapshot) Link(ctx context.Context, p *Partition) (SnapshotPartition, error) {
+	part := s.parts[p]
+	var err error
+	switch phase := s.phase.Load(); {
+	case part == nil:
+		err = errors.New("the snapshot does not have this leadership")
+	case phase == snapshotHeld:
+		err = errNotReleased
+	case phase == snapshotDropped:
+		err = context.Cause(s.ctx)
+	case !part.begun.Load():
+		err = retry.Sleep(ctx, s.spend(callsOfLink))
+	}
+	if err == nil {
+		err = part.await(ctx)
+	}
+	if err != nil {
+		return SnapshotPartition{}, fmt.Errorf("snapshot of %s: %w", p.label, err)
+	}
+	return part.result, nil
+}
+
+// The file calls of a link with its checkpoint, and those for each file.
+const (
+	callsOfLink = 35
+	callsOfFile = 2
+)
+
+// spend counts file calls, and returns how long it takes until the limit allows them.
+func (s *Snapshot) spend(calls int) time.Duration {
+	rate := float64(s.options.CallsPerSecond)
+	if rate <= 0 {
+		return 0
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	balance := s.credit.Refill(rate, rate/10) - float64(calls)
+	s.credit.Spend(float64(calls))
+	return time.Duration(max(-balance, 0) / rate * float64(time.Second))
+}
+
+// Drop ends the hold if it still lasts, and frees the partitions from their links. A link under way
+// stops before its next file. Drop waits for no file call and removes no file. It can be repeated.
+func (s *Snapshot) Drop() { s.drop(errSnapshotDropped, snapshotReleased) }
+
+// drop does nothing after the phase last.
+func (s *Snapshot) drop(cause error, last int32) {
+	s.mu.Lock()
+	drops := s.phase.Load() <= last
+	if drops {
+		s.stop(cause)
+		s.endHoldLocked(snapshotDropped)
+	}
+	s.mu.Unlock()
+	if drops {
+		for p, part := range s.parts {
+			p.snapshots.leave(part)
+		}
+	}
+}

@@ -1,0 +1,200 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io/fs"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// linker stores one partition in a snapshot's directory.
+type linker struct {
+	p        *Partition
+	snapshot *Snapshot
+	note     *snapshotNote
+	segments []*segment.Segment // below the noted end
+	manifest *manifest.Manifest
+	deadline *time.Timer // of the calls for one file
+
+	dir   vfs.Dir
+	files []SnapshotFile
+}
+
+// link is called with maintenance. A takeover truncates the last segment to the live recovery point,
+// so that must first pass every byte that is linked.
+//
+// Four questions: nothing here is atomic, so the directory counts only after a success; it is not
+// repeated; no other leadership writes to the directory, and the last claim check proves that no
+// later leader had acknowledged or removed anything; the directory's name is not used again.
+func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, error) {
+	c := &p.checkpointer
+	if c.manifest.RecoveryPoint < note.end {
+		if err := c.checkpoint(s.ctx, func(*manifest.Manifest) {}); err != nil {
+			return SnapshotPartition{}, err
+		}
+	}
+	l := &linker{p: p, snapshot: s, note: note}
+	l.segments = slices.DeleteFunc(slices.Clone(*p.segments.Load()), func(s *segment.Segment) bool { return s.Base >= note.end })
+	l.manifest = l.closedManifest(*c.manifest)
+	if err := l.manifest.Validate(); err != nil {
+		// Only ResetMirror, if it began before the hold, removes records that came after it.
+		return SnapshotPartition{}, fmt.Errorf("the log was reset during the snapshot: %w", err)
+	}
+	stalled, stall := context.WithCancelCause(context.Background())
+	defer stall(nil)
+	l.deadline = time.AfterFunc(p.engine.options.IODeadline, func() { stall(ErrStalled) })
+	defer l.deadline.Stop()
+	if err := p.engine.blocking(stalled, p.volume, func() error { return l.store(stalled) }); err != nil {
+		return SnapshotPartition{}, logdir.AsFull(err)
+	}
+	s.spend(callsOfFile * len(l.files))
+	slices.SortFunc(l.files, func(a, b SnapshotFile) int { return cmp.Compare(a.Name, b.Name) })
+	return SnapshotPartition{LogStart: l.manifest.LogStart, LogEnd: note.end, LocalStart: l.manifest.FirstLocal(), Files: l.files}, nil
+}
+
+// closedManifest ends the leader's epoch at the noted end. A takeover of the snapshot then has no
+// tail to scan, and so neither reads nor truncates the bytes that the live log does not share.
+func (l *linker) closedManifest(m manifest.Manifest) *manifest.Manifest {
+	n := l.note
+	m.RecoveryPoint, m.Producers, m.Mirror = n.end, n.producers, n.mirror
+	m.LeaderEpochs, m.Modified = n.epochs.Trim(m.LogStart), make(map[string]int64)
+	m.Aborted = segment.AbortedSums{}
+	if n.last != nil {
+		m.RecoverySegment, m.Recovery = n.last.Base, n.counts
+	}
+	for i, s := range l.segments {
+		if s == n.last {
+			maps.Copy(m.Aborted, n.aborted)
+		} else {
+			m.Aborted.Add(l.segments[i:i+1], n.end)
+		}
+	}
+	return manifest.Successor(&m, m.Epoch+1)
+}
+
+// store makes the file calls. After the end of stalled, it no longer has maintenance.
+func (l *linker) store(stalled context.Context) (err error) {
+	if err := l.proceed(stalled, logdir.FileBlock); err != nil {
+		return err
+	}
+	if l.dir, err = l.snapshot.options.Dir(l.p); err != nil {
+		return err
+	}
+	defer l.dir.Close()
+	defer l.p.dir.CloseUnused() // see ReopenThrough
+	for _, s := range l.segments {
+		if err := l.storeSegment(stalled, s); err != nil {
+			return l.p.claim.Explain(err)
+		}
+	}
+	data, err := l.manifest.Encode()
+	if err != nil {
+		return err
+	}
+	name := logdir.ManifestName(l.manifest.Epoch)
+	if err := l.write(stalled, name, data); err != nil {
+		return err
+	}
+	l.files = append(l.files, SnapshotFile{Name: name, Size: int64(len(data)), Checksum: new(crc32.Checksum(data, logdir.Castagnoli))})
+	if err := l.dir.Sync(); err != nil {
+		return &StorageError{Op: "sync directory", Path: l.dir.Path(), Err: err}
+	}
+	return l.p.claim.Check()
+}
+
+// proceed is called before each file, with the space that it needs.
+func (l *linker) proceed(stalled context.Context, size int64) error {
+	if err := cmp.Or(context.Cause(stalled), context.Cause(l.snapshot.ctx), l.p.Err()); err != nil {
+		return err
+	}
+	if size > 0 && !l.p.volume.Spare(max(size, logdir.FileBlock), false) {
+		return fmt.Errorf("%w: volume %s keeps its remaining space for producers", ErrStorageFull, l.p.volume.ID)
+	}
+	l.deadline.Reset(l.p.engine.options.IODeadline)
+	return nil
+}
+
+func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error {
+	// A log does without an offset or time index that was removed.
+	if err := s.MeasureIndexes(); err != nil && !logdir.IsGone(err) {
+		return err
+	}
+	newest, err := s.NewestTimestamp()
+	if err != nil && !logdir.IsGone(err) {
+		return err
+	}
+	if err != nil || newest < 0 { // a copy of the snapshot loses the file's time
+		l.manifest.Modified[s.Log.Name.String()] = s.Modified.Load()
+	}
+	sizes, copied := s.FileSizes(), s == l.note.last && l.note.grows
+	if s == l.note.last {
+		sizes = s.SizesAt(l.note.counts)
+	}
+	endsEpoch := !s.Compacted() && slices.ContainsFunc(l.manifest.Chain, func(c manifest.ChainEntry) bool {
+		return c.Epoch == s.Epoch && c.LastSegment == s.Base
+	})
+	store := l.linkFile
+	if copied {
+		store = l.copyFile
+	}
+	for _, file := range s.Files() {
+		if sizes[file] == 0 && file != &s.Log { // compaction may leave an empty log file
+			continue
+		}
+		switch err := store(stalled, file, sizes[file]); {
+		case err == nil:
+			l.files = append(l.files, SnapshotFile{Name: file.Name.String(), Size: sizes[file], MayBeLonger: endsEpoch && !copied})
+		case !logdir.IsGone(err) || file == &s.Log || file == &s.Transactions:
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *linker) linkFile(stalled context.Context, file *segment.File, _ int64) error {
+	if err := l.proceed(stalled, 0); err != nil {
+		return err
+	}
+	name := file.Name.String()
+	// The directory was empty, so a name that exists is from this call, which the client sent twice.
+	if err := vfs.Link(l.p.dir, name, l.dir, name); err != nil && !errors.Is(err, fs.ErrExist) {
+		return &StorageError{Op: "make a hard link of", Path: l.p.dir.Path() + "/" + name, Err: err}
+	}
+	return nil
+}
+
+func (l *linker) copyFile(stalled context.Context, file *segment.File, size int64) error {
+	defer file.CloseUnused()
+	data := make([]byte, size)
+	if err := file.ReadFull(data, 0); err != nil {
+		return err
+	}
+	return l.write(stalled, file.Name.String(), data)
+}
+
+func (l *linker) write(stalled context.Context, name string, data []byte) error {
+	if err := l.proceed(stalled, int64(len(data))); err != nil {
+		return err
+	}
+	file, err := l.dir.Create(name)
+	if err == nil {
+		if _, err = file.WriteAt(data, 0); err == nil {
+			err = file.Sync()
+		}
+		err = errors.Join(err, file.Close())
+	}
+	if err != nil {
+		return &StorageError{Op: "write", Path: l.dir.Path() + "/" + name, Err: err}
+	}
+	return nil
+}
