@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backs up a release of the chart: a CSI snapshot of each volume, and a folder with the manifests that
-# restore it. docs/operate/backup.md has the whole procedure.
+# restore it. docs/kubernetes/volume-snapshots.md has the whole procedure.
 set -euo pipefail
 
 if (($# < 3 || $# > 4)); then
@@ -66,6 +66,17 @@ claims=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" \
   LC_ALL=C sort | awk '$1 ~ /^(cluster|data|vol-.*)$/ { print $2 }')
 if [[ -z $claims ]]; then
   echo "The namespace $namespace has no release $release of kaas." >&2
+  exit 1
+fi
+
+# This driver archives the live directory file by file. A terminating broker still writes.
+driver=$(kubectl get volumesnapshotclass "$class" -o jsonpath='{.driver}')
+brokers=$(kube get pods --selector "app.kubernetes.io/instance=$release,app.kubernetes.io/component=broker" -o name)
+if [[ $driver == nfs.csi.k8s.io && -n $brokers ]]; then
+  cat >&2 <<END
+The snapshots of $driver are not atomic, so one of running brokers would restore with damaged partitions.
+Back up with "kaas snapshots" instead (docs/operate/backup.md), or stop the brokers with broker.replicaCount=0.
+END
   exit 1
 fi
 

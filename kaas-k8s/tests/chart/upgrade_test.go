@@ -52,7 +52,7 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 		"storage.controlPlane.enabled=true", "storage.controlPlane.existingClaim=kaas-cluster")
 }
 
-// docs/operate/backup.md creates the claims with kubectl, which then owns their fields.
+// docs/kubernetes/volume-snapshots.md creates the claims with kubectl, which then owns their fields.
 func (c cluster) upgradesRestoredClaims(t *testing.T) {
 	const namespace = "restored"
 	c.namespace(t, namespace)

@@ -21,8 +21,9 @@ func onBulk(name string) string {
 	return fmt.Sprintf("---\n{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: %s}, spec: {storage: {volumes: [bulk]}}}\n", name)
 }
 
-// TestBackup follows docs/operate/backup.md for a cluster that changes between the snapshots of its two
-// volumes. The restored brokers run as another user. Brokers and operator export by OTLP meanwhile.
+// TestBackup follows docs/kubernetes/volume-snapshots.md for a cluster that changes between the
+// snapshots of its two volumes. The restored brokers run as another user. Brokers and operator export
+// by OTLP meanwhile.
 func TestBackup(t *testing.T) {
 	needRig(t, "copies volumes in place of a CSI driver")
 	inParallelAtOnce(t)
@@ -47,7 +48,8 @@ func TestBackup(t *testing.T) {
 		return exported("kaas.kubernetes.requests") && exported("controller_runtime_reconcile_total")
 	})
 
-	dir, backUp, restore := openBackupPage(t)
+	dir, commands := openPage(t, "volume-snapshots.md")
+	backUp, restore := commands[0], commands[1:]
 	script := exec.CommandContext(t.Context(), "bash", "-c", backUp.text)
 	script.Dir, script.Stderr = dir, t.Output()
 	if err := script.Start(); err != nil {
@@ -109,15 +111,14 @@ func TestBackup(t *testing.T) {
 	checkKeyModes(t, snapshots.folderOf("kaas-data"))
 }
 
-// openBackupPage returns the page's commands, and a folder to type them in.
-func openBackupPage(t *testing.T) (dir string, backUp command, restore []command) {
+// openPage returns a page's commands, and a folder to type them in.
+func openPage(t *testing.T, page string) (dir string, commands []command) {
 	t.Helper()
 	root, dir := filepath.Join(os.Getenv("KAAS_LIVE_CHART"), "..", "..", ".."), t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS(filepath.Join(root, "deploy"))); err != nil {
 		t.Fatal(err)
 	}
-	commands := commandsOf(read(t, filepath.Join(root, "docs", "operate", "backup.md")))
-	return dir, commands[0], commands[1:]
+	return dir, commandsOfPages(t, root, page)
 }
 
 func checkKeyModes(t *testing.T, volume string) {

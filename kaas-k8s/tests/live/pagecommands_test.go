@@ -37,7 +37,7 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 			"kubectl logs", "helm uninstall",
 		}},
 		{"users", []string{"users.md"}, 10, []string{"--install", "kind: KafkaUser", "kind: Job", "kaas.rs/rotate"}},
-		{"backup", []string{"../operate/backup.md"}, 9, []string{
+		{"volume snapshots", []string{"volume-snapshots.md"}, 9, []string{
 			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",
 		}},
 	} {
@@ -62,9 +62,10 @@ func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("found the pages %q: %v", pages, err)
 	}
+	followed := append([]string{"users.md", "volume-snapshots.md"}, tour...)
 	for _, page := range pages {
 		name := filepath.Base(page)
-		if strings.Contains(read(t, page), "```console") && name != "users.md" && !slices.Contains(tour, name) {
+		if strings.Contains(read(t, page), "```console") && !slices.Contains(followed, name) {
 			t.Errorf("%s has a console block that no test runs: add the page to tour", name)
 		}
 	}

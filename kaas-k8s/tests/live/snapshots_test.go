@@ -19,7 +19,7 @@ type snapshotter struct {
 // installStandInCRD installs a kind without a schema, until the test ends.
 func (n *namespace) installStandInCRD(group, kind, scope, version, moreNames string) {
 	n.t.Helper()
-	plural := strings.ToLower(kind) + "s"
+	plural := strings.Replace(strings.ToLower(kind)+"s", "sss", "sses", 1)
 	n.apply(fmt.Sprintf(`
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -46,6 +46,8 @@ func (n *namespace) newSnapshotter() *snapshotter {
 	n.t.Helper()
 	n.installStandInCRD("snapshot.storage.k8s.io", "VolumeSnapshot", "Namespaced", "v1", "")
 	n.installStandInCRD("snapshot.storage.k8s.io", "VolumeSnapshotContent", "Cluster", "v1", "")
+	n.installStandInCRD("snapshot.storage.k8s.io", "VolumeSnapshotClass", "Cluster", "v1", "")
+	n.apply("{apiVersion: snapshot.storage.k8s.io/v1, kind: VolumeSnapshotClass, metadata: {name: csi-snapshots}, driver: stand-in}")
 	return &snapshotter{n, n.t.TempDir(), map[string]bool{}}
 }
 
