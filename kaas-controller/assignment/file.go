@@ -98,6 +98,9 @@ func parse(path, name string, data []byte) (*Assignment, error) {
 	}, c.Topics), nil
 }
 
+// Encode returns the content of the assignment's file.
+func (a *Assignment) Encode() ([]byte, error) { return new(encoder).encode(a) }
+
 // encoder writes assignments with one topic a line, for people who read the file. It remembers the
 // lines of topics, since most of them are the same in the next assignment.
 type encoder struct{ lines map[*Topic][]byte }
