@@ -16,6 +16,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	cli "github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -88,6 +89,11 @@ func TestAuditLogOfClients(t *testing.T) {
 	lines.expect(t, ops+"DrainBroker BROKER:0 INVALID_REQUEST") // it is a single broker
 	cli.New(client, time.Minute).SetDrained(ctx, 0, false, false)
 	lines.expect(t, ops+"UndrainBroker BROKER:0 OK")
+
+	cli.New(client, time.Minute).CreateSnapshot(ctx, "nightly", adminapi.CreateSnapshot{Keep: time.Hour}, func(string) {})
+	lines.expect(t, ops+"CreateSnapshot SNAPSHOT:nightly INVALID_REQUEST keep=1h0m0s") // it is in memory
+	cli.New(client, time.Minute).DeleteSnapshot(ctx, "nightly", adminapi.DeleteSnapshot{BackedUp: true}, false)
+	lines.expect(t, ops+"DeleteSnapshot SNAPSHOT:nightly RESOURCE_NOT_FOUND backed_up=true")
 
 	app := saslClient(t, b, scram.Auth{User: "ada", Pass: "hunter2"}.AsSha512Mechanism(), kgo.ClientID("app"))
 	cli.New(app, time.Minute).SetDrained(ctx, 0, true, false)

@@ -24,6 +24,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
@@ -75,6 +76,7 @@ type Broker struct {
 	groups      *coordinator.Coordinator
 	fetcher     *fetcher.Fetcher
 	producerIDs *producerids.Allocator
+	snapshots   *snapshotpart.Participant
 
 	// Share groups.
 	sharePartitions *sharepartition.Manager
@@ -154,6 +156,9 @@ func (b *Broker) closeAll() error {
 	errs = append(errs, b.sockets.Close())
 	if b.server != nil {
 		errs = append(errs, b.server.Close())
+	}
+	if b.snapshots != nil {
+		b.snapshots.Close()
 	}
 	if b.partitions != nil {
 		b.partitions.Close()

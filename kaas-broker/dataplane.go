@@ -25,7 +25,8 @@ func (b *Broker) openDataPlane(context.Context) error {
 	b.policies.Follow(b.producerIDs.Announce)
 	b.groups = coordinator.New(b.coordinatorOptions())
 	b.openFetcher()
-	return b.cluster.Attach(dataplane.Plane{Partitions: b.partitions, Groups: b.groups, Mirrors: b.fetcher})
+	b.openSnapshots()
+	return b.cluster.Attach(dataplane.Plane{Partitions: b.partitions, Groups: b.groups, Mirrors: b.fetcher, Snapshots: b.snapshots})
 }
 
 func (b *Broker) ownershipOptions() ownership.Options {
@@ -38,7 +39,8 @@ func (b *Broker) ownershipOptions() ownership.Options {
 			Rewrite: func(ctx context.Context, number int) error { return b.groups.Rewrite(ctx, number) },
 		},
 		Parallel: limits.ParallelTakeovers, MoveBytesPerSecond: b.config.Storage.MoveBytesPerSecond,
-		Unsafe: b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
+		Abandoning: b.linkForSnapshot,
+		Unsafe:     b.cluster.Trials().Fail, Tracer: observe.Tracer(b.options.TracerProvider), Logger: b.log,
 	}
 	b.cluster.ConfigureOwnership(&o)
 	return o

@@ -66,6 +66,8 @@ func (b *Broker) handlerDeps() api.Deps {
 		Standbys: b.cluster,
 		Mirrors:  b.cluster.Mirrors(),
 
+		Snapshots: b.cluster.Snapshots(),
+
 		Partitions:   b.partitions,
 		Moves:        b.partitions,
 		Leaderless:   b.partitions.Prefer,

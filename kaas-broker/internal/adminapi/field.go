@@ -12,7 +12,8 @@ const tag = 0x6b61
 // Field lists the values of kaas's tagged field. Apache Kafka and older releases ignore the field
 // in a request, and respond without it.
 type Field interface {
-	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole
+	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
+		SnapshotChange | Outcome | SnapshotQuery | SnapshotList
 }
 
 // Put adds the field to a message.

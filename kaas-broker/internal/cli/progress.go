@@ -19,6 +19,12 @@ const progressInterval = 10 * time.Second
 // it replaces each second, elsewhere in a new line now and then. A fast command prints nothing.
 // Nothing else may write to out until stop has returned.
 func showProgress(out io.Writer, activity string) (stop func()) {
+	return showChangingProgress(out, func() string { return activity })
+}
+
+// showChangingProgress is showProgress for a command with several steps. Another goroutine calls
+// activity.
+func showChangingProgress(out io.Writer, activity func() string) (stop func()) {
 	terminal, interval := isTerminal(out), progressInterval
 	if terminal {
 		interval = time.Second
@@ -37,7 +43,7 @@ func showProgress(out io.Writer, activity string) (stop func()) {
 				return
 			case <-ticker.C:
 			}
-			if text := fmt.Sprintf("%s (%v)", printable.Text(activity), elapsed); terminal {
+			if text := fmt.Sprintf("%s (%v)", printable.Text(activity()), elapsed); terminal {
 				fmt.Fprintf(out, "\r%s\x1b[K", fitLine(out, text))
 			} else {
 				fmt.Fprintln(out, text)

@@ -60,7 +60,7 @@ func newRoot(p *Process) *cobra.Command {
 	root.AddCommand(
 		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), volumesCommand(p),
 		explainFullVolume(p, statusCommand(p)), brokersCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
-		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p),
+		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p),
 		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
 		versionCommand(p), completionCommand(p),
 	)

@@ -57,6 +57,14 @@ func writeStatus(p *page, s admin.Status) {
 		p.paragraph()
 		p.table("TIERED-PARTITIONS LOCAL REMOTE COPY-LAG", [][]any{{t.Partitions, known(t.LocalBytes), known(t.RemoteBytes), known(t.CopyLagBytes)}})
 	}
+	if len(s.Snapshots) > 0 {
+		p.paragraph()
+		writeSnapshots(p, s.Snapshots)
+	}
+	if !s.LastBackup.IsZero() {
+		p.paragraph()
+		writeLastBackup(p, s.LastBackup)
+	}
 	p.paragraph()
 	for _, warning := range s.Warnings {
 		p.linef("Warning: %s", warning)

@@ -87,6 +87,7 @@ type Requests interface {
 	Policies() api.Policies
 	Office() api.Office
 	Mirrors() control.Mirrors
+	Snapshots() control.Snapshots
 	// Shares reaches the coordinators of share groups, and the leaders of their partitions.
 	Shares() delivery.Shares
 	// SetDrained makes this broker a standby until it restarts, or ends that.
@@ -121,8 +122,6 @@ type State interface {
 	Leader(topic *catalog.Topic, partition int32) int32
 	// Moves are the recent leader changes of a partition. Only the active controller knows them.
 	Moves(assignment.Key) []office.Move
-	// PeerClient authenticates this broker on the peer ports of others; nil for a single broker.
-	PeerClient() *http.Client
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.

@@ -94,5 +94,8 @@ func (m *Member) Policies() api.Policies { return m.controller.Policies() }
 // Mirrors implements Requests.
 func (m *Member) Mirrors() control.Mirrors { return m.controller.Mirrors() }
 
+// Snapshots implements Requests.
+func (m *Member) Snapshots() control.Snapshots { return m.controller.Snapshots() }
+
 // Office implements Requests.
 func (m *Member) Office() api.Office { return &m.office }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
@@ -29,6 +30,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))
+	mux.Handle(onlyBrokers(snapshotpart.Path, snapshotpart.Handler(m.options.DataPlane.Snapshots)))
 	mux.Handle(onlyBrokers(candidatePath, m.handover))
 	return session.Serve(ctx, m.listener, mux, m.peers.trust.Load().ServerTLS(), m.options.Logger)
 }

@@ -108,6 +108,9 @@ func (s *Single) Policies() api.Policies { return s.governor.controller.Policies
 // Mirrors implements Requests.
 func (s *Single) Mirrors() control.Mirrors { return s.governor.controller.Mirrors() }
 
+// Snapshots implements Requests.
+func (s *Single) Snapshots() control.Snapshots { return s.governor.controller.Snapshots() }
+
 // Office implements Requests.
 func (s *Single) Office() api.Office {
 	return soleOffice{s.options.Config.BrokerID, s.options.Follower}

@@ -1,4 +1,4 @@
-// Package peerjson asks all other brokers for a JSON document on their peer ports.
+// Package peerjson exchanges JSON documents with other brokers on their peer ports.
 package peerjson
 
 import (
@@ -50,7 +50,7 @@ func GetAll[T any](ctx context.Context, client *http.Client, self int32, brokers
 		a := &answers[i]
 		requests.Go(func() {
 			var value T
-			if a.Err = get(ctx, client, a.Broker.Peer, path, &value); a.Err == nil {
+			if a.Err = exchange(ctx, client, http.MethodGet, a.Broker.Peer, path, nil, &value); a.Err == nil {
 				a.Value = value
 			} else if ctx.Err() != nil {
 				a.Err = ErrTimeout
@@ -61,8 +61,8 @@ func GetAll[T any](ctx context.Context, client *http.Client, self int32, brokers
 	return answers
 }
 
-func get(ctx context.Context, client *http.Client, address, path string, into any) error {
-	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+path, nil)
+func exchange(ctx context.Context, client *http.Client, method, address, path string, body io.Reader, into any) error {
+	request, err := http.NewRequestWithContext(ctx, method, "https://"+address+path, body)
 	if err != nil {
 		return fmt.Errorf("has an invalid peer address: %w", err)
 	}

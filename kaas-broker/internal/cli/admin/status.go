@@ -34,7 +34,10 @@ type Status struct {
 	Brokers    []BrokerStatus `json:"brokers"`
 	Volumes    []VolumeStatus `json:"volumes"`
 	Tiered     *TieredStatus  `json:"tiered,omitempty"`
-	Problems   []string       `json:"problems"`
+	// Snapshots and LastBackup are those of a cluster of kaas, if the user may describe it.
+	Snapshots  []adminapi.Snapshot `json:"snapshots,omitempty"`
+	LastBackup time.Time           `json:"lastBackup,omitzero"`
+	Problems   []string            `json:"problems"`
 	// Warnings say what may become a problem, and what could not be checked.
 	Warnings []string `json:"warnings"`
 	// Reported has the kinds of the problems and warnings that brokers of kaas have listed.
@@ -107,6 +110,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
 	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
+	checks.Go(func() { s.addSnapshots(quorumCtx, live) })
 	checks.Go(func() { fenced, roles, _ = describeBrokers(ctx, live) }) // Kafka before 2.8 lacks the API
 	checks.Go(func() {
 		software = c.identify(ctx, ids)

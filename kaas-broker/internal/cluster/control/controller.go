@@ -3,6 +3,7 @@ package control
 import (
 	"context"
 	"fmt"
+	"net/http"
 	"sync"
 	"time"
 
@@ -45,7 +46,9 @@ type Options struct {
 	Elected func(context.Context, *Term)
 	// MissingData is broker.Options.MissingData.
 	MissingData func() (topics []string, known bool)
-	Logger      zerolog.Logger
+	// Now is the wall clock.
+	Now    func() time.Time
+	Logger zerolog.Logger
 }
 
 // Node is this broker in its cluster.
@@ -57,6 +60,8 @@ type Node interface {
 	Incarnation() int64
 	// View is the cluster as clients see it.
 	View() api.Cluster
+	// PeerClient authenticates this broker on the peer ports of others; nil for a single broker.
+	PeerClient() *http.Client
 }
 
 // Controller leads changes to the current term. Between two terms they wait for the next one. It is

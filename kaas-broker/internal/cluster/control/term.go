@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/snapshot"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -27,6 +28,7 @@ type Term struct {
 	policies    *policy.Ledger
 	store       *metastore.Store
 	mirrors     *mirror.Manager
+	snapshots   *snapshot.Manager
 	arrivals    arrivals
 }
 
@@ -42,6 +44,7 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 	t.store = metastore.New(t.storeOptions())
 	t.store.CheckMissingData(t.MissingData)
 	t.mirrors = mirror.New(t.mirrorOptions())
+	t.snapshots = snapshot.New(t.snapshotOptions())
 	c.setTerm(t, t.store)
 	return t, nil
 }
@@ -131,6 +134,7 @@ func (t *Term) Run(ctx context.Context) error {
 	work.Go(func() { t.protectFiles(ctx) })
 	work.Go(func() { t.controlFormat(ctx) })
 	work.Go(func() { t.runMirrors(ctx) })
+	work.Go(func() { t.runSnapshots(ctx) })
 	work.Go(func() { t.renewRemoteOwner(ctx) })
 	if t.Elected != nil {
 		work.Go(func() { t.Elected(ctx, t) })

@@ -130,6 +130,23 @@ func (s Site) onVolume(ctx context.Context) (tokens, error) {
 	return found, nil
 }
 
+// Paths lists the empty files of the volume's tokens, relative to the cluster directory. If a release
+// has removed them all, it lists their directory with a final slash.
+func (s Site) Paths(ctx context.Context) (paths []string, _ error) {
+	used, err := EverUsed(s.Dir)
+	if !used {
+		return nil, err
+	}
+	found, err := s.onVolume(ctx)
+	if len(found) == 0 {
+		return []string{dirName + "/"}, err
+	}
+	for _, t := range found {
+		paths = append(paths, dirName+"/"+t.name)
+	}
+	return paths, err
+}
+
 func (s Site) inDir(work func(vfs.Dir) error) error {
 	dir, err := s.Dir.Root().OpenDir(dirName)
 	if err != nil {

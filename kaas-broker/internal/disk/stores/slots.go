@@ -113,6 +113,12 @@ func (s *Slots) Open(count int) (err error) {
 // Count is the number of slots; 0 before Open.
 func (s *Slots) Count() int { return int(s.count.Load()) }
 
+// Layout returns the file that records the number of slots, and its path in the cluster directory.
+func (s *Slots) Layout() (name string, data []byte, err error) {
+	data, err = vfs.ReadFile(s.dir, layoutName, 64<<10)
+	return path.Join(slotsName, layoutName), data, err
+}
+
 // OpenSlot opens the directory of one slot.
 func (s *Slots) OpenSlot(number int) (vfs.Dir, error) { return s.dir.OpenDir(slot.DirName(number)) }
 

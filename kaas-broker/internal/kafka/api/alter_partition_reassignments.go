@@ -12,6 +12,7 @@ package api
 // Deviations:
 //   - No records are copied, and the leader changes without an election.
 //   - Canceling a reassignment does not restore the previous replica list.
+//   - A tagged field of kaas's own carries `kaas snapshots create` and `delete`.
 
 import (
 	"cmp"
@@ -46,6 +47,9 @@ func (h *Handlers) alterPartitionReassignments(
 		response.ErrorCode, response.ErrorMessage = plainly(refused)
 	} else {
 		response.AllowReplicationFactorChange = request.AllowReplicationFactorChange
+		changing, cancel := context.WithDeadline(ctx, deadlineOf(r, request.TimeoutMillis).until)
+		defer cancel()
+		h.answerSnapshotChange(changing, &request.UnknownTags, &response.UnknownTags)
 	}
 	snapshot := h.Catalog.Snapshot()
 	var all []*reassignment

@@ -10,6 +10,7 @@ package api
 //   - A lagging broker has no last-caught-up time.
 //   - Voters have no directory IDs, and their endpoints are those of the client's listener (Kafka:
 //     the controller listener).
+//   - A tagged field of kaas's own carries `kaas snapshots list`.
 
 import (
 	"context"
@@ -26,13 +27,14 @@ import (
 // metadataTopic is the name of Kafka's log of decisions, which has one partition.
 const metadataTopic = "__cluster_metadata"
 
-func (h *Handlers) describeQuorum(_ context.Context, r *protocol.Request, request *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
+func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, request *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeQuorumResponse](request)
 	if !h.mayCluster(r.Conn, auth.Describe) {
 		response.ErrorCode, response.ErrorMessage = plainly(kerr.ClusterAuthorizationFailed)
 		return response, nil
 	}
 	response.ErrorMessage = new(string)
+	h.answerSnapshotQuery(ctx, &request.UnknownTags, &response.UnknownTags)
 	asksOnlyForIt := len(request.Topics) == 1 && request.Topics[0].Topic == metadataTopic &&
 		len(request.Topics[0].Partitions) == 1 && request.Topics[0].Partitions[0].Partition == 0
 	var quorum office.Quorum

@@ -112,6 +112,8 @@ type Deps struct {
 	LogBounds LogBounds
 	// Mirrors is required by requests about mirrors.
 	Mirrors Mirrors
+	// Snapshots serves `kaas snapshots`. Without it, those requests are ignored.
+	Snapshots Snapshots
 	// SharePartitions and ShareSessions are required by ShareFetch and ShareAcknowledge.
 	SharePartitions *sharepartition.Manager
 	ShareSessions   *sharesession.Cache

@@ -85,6 +85,7 @@ func (c changes) deleteRecords(request *kmsg.DeleteRecordsRequest, response *kms
 }
 
 func (c changes) reassignPartitions(request *kmsg.AlterPartitionAssignmentsRequest, response *kmsg.AlterPartitionAssignmentsResponse) {
+	c.changeSnapshot(request, response)
 	c.operation = "AlterPartitionReassignments"
 	codes := map[topicPartition]int16{}
 	for _, t := range response.Topics {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/fetcher"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
@@ -22,6 +23,7 @@ type Plane struct {
 	Partitions *ownership.Manager
 	Groups     *coordinator.Coordinator
 	Mirrors    *fetcher.Fetcher
+	Snapshots  *snapshotpart.Participant
 }
 
 // ErrStarting means that the data plane does not exist yet.
@@ -87,4 +89,13 @@ func (r *Ref) DeleteOffsets(ctx context.Context, topic string, id uuid.UUID) err
 		return err
 	}
 	return p.Groups.DeleteTopic(ctx, topic, id)
+}
+
+// Snapshots returns the Plane's participant in snapshots, or ErrStarting.
+func (r *Ref) Snapshots() (*snapshotpart.Participant, error) {
+	p, err := r.Get()
+	if err != nil {
+		return nil, err
+	}
+	return p.Snapshots, nil
 }

@@ -82,7 +82,9 @@ type Options struct {
 	// Failed is called with the error that ends a leadership, and with those of the attempts to renew
 	// it, or to take it from a live broker. It must not block, or call the manager. May be nil.
 	Failed func(k assignment.Key, volume string, err error)
-	Logger zerolog.Logger
+	// Abandoning is called before a partition of a deleted topic is abandoned. May be nil.
+	Abandoning func(context.Context, *storage.Partition)
+	Logger     zerolog.Logger
 	// Tracer gets a span for each takeover; nil: there are none.
 	Tracer trace.Tracer
 }

@@ -22,6 +22,9 @@ func (m *Manager) giveUp(partitions ...*storage.Partition) {
 	unbinding.SetLimit(m.options.Parallel)
 	for _, p := range partitions {
 		unbinding.Go(func() error {
+			if m.options.Abandoning != nil {
+				m.options.Abandoning(ctx, p)
+			}
 			if ctx.Err() == nil {
 				_ = p.Unbind(ctx)
 			}

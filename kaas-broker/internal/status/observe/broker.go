@@ -43,6 +43,8 @@ type Broker struct {
 
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample
+
+	snapshotAdvice atomic.Pointer[map[string]string] // by volume; see sampler.sampleSnapshots
 }
 
 // partitionHealth counts all assigned partitions and slots, including those that the manager has not

@@ -29,6 +29,7 @@ type Gauges struct {
 	logStart, highWatermark, size                        metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
+	snapshots, lastBackup                                metric.Int64Observable
 	consumerGroups, load, standby                        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
 	mirrorMissed, mirrorSourceUp                         metric.Int64Observable
@@ -93,6 +94,8 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.groupOffset, "kaas.group.offset", "{offset}", "Committed offset, by group, topic and partition. For a share group: the first undelivered offset minus the unfinished records."},
 		{&g.omittedOffsets, "kaas.group.offsets.omitted", "{offset}", "Committed offsets that kaas.group.offset leaves out because there are too many."},
 		{&g.transactions, "kaas.transactions.open", "{transaction}", "Transactions that have not completed, by state: Ongoing, PrepareCommit or PrepareAbort."},
+		{&g.snapshots, "kaas.snapshots", "{snapshot}", "Snapshots of the cluster. Reported by the active controller."},
+		{&g.lastBackup, "kaas.backup.last.timestamp", "s", "Unix time of the newest snapshot that was deleted with --backed-up. Reported by the active controller."},
 		{&g.mirrorTopics, "kaas.mirror.topics", "{topic}", "Topics of each mirror, by state. Reported by the active controller."},
 		{&g.mirrorLagRecords, "kaas.mirror.lag.records", "{record}", "Records still to be copied, by mirror and topic. Reported by the active controller."},
 		{&g.mirrorMissed, "kaas.mirror.records.missed", "{record}", "Records that the source deleted before they were copied, by mirror and topic. Reported by the active controller."},
@@ -169,6 +172,7 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	if controller {
 		g.observeCluster(o)
 		g.observeMirrors(o)
+		g.observeSnapshots(o)
 	}
 	g.observeProblems(o)
 	g.observePlacement(o)

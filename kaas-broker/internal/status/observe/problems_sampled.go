@@ -31,13 +31,14 @@ const (
 // Sample looks for the problems that need a rate, the network or a busy lock, until ctx ends.
 // FindProblems lists the last result, so /healthz waits for none of these.
 func (b *Broker) Sample(ctx context.Context) {
-	s := sampler{Broker: b}
+	s := sampler{Broker: b, listing: make(chan struct{}, 1)}
 	for retry.Sleep(ctx, sampleInterval) == nil {
 		f := slices.Concat(s.unreachablePeers(ctx), s.slowVolumes(), b.laggingUploads())
 		if b.Groups.OldestTransaction() > hungTransaction {
 			f.addf(declare.TransactionHanging, `a transaction has been open for over an hour. Run "kaas transactions list --open" to find it.`)
 		}
 		b.sampled.Store(&f)
+		s.sampleSnapshots(ctx)
 	}
 }
 
@@ -45,6 +46,7 @@ type sampler struct {
 	*Broker
 	unreachable onsets[int32]
 	syncs       map[*storage.Volume]syncTotals
+	listing     chan struct{} // a listing that hangs keeps it
 }
 
 type syncTotals struct {

@@ -22,10 +22,11 @@ func (b *Broker) volumeProblems() (f findings) {
 	for _, v := range b.Stores.Online() {
 		name, usage := b.volumeName(v.ID()), v.Usage()
 		if full, is := errors.AsType[*storage.VolumeFullError](v.FullError()); is {
-			f.volumef(declare.VolumeFull, v.ID(),
-				"volume %s is full and refuses records: it %s. Delete topics or records, or enlarge the volume.", name, full.Reason)
+			message := fmt.Sprintf("volume %s is full and refuses records: it %s. Delete topics or records, or enlarge the volume.", name, full.Reason)
+			f.volumef(declare.VolumeFull, v.ID(), "%s", b.withSnapshotAdvice(v.ID(), message))
 		} else if display.AlmostFull(usage.Free, usage.Total) {
-			f.volumef(declare.VolumeAlmostFull, v.ID(), "volume %s is %d%% full", name, display.UsedPercent(usage.Free, usage.Total))
+			message := fmt.Sprintf("volume %s is %d%% full", name, display.UsedPercent(usage.Free, usage.Total))
+			f.volumef(declare.VolumeAlmostFull, v.ID(), "%s", b.withSnapshotAdvice(v.ID(), message))
 		}
 	}
 	for _, v := range b.offlineVolumes() {
@@ -88,6 +89,11 @@ func (b *Broker) partitionProblems(h *ownership.Health) (f findings) {
 		}
 	}
 	f = f.abridged()
+	for _, d := range b.scrubbedDamage() {
+		if damaged[d.Key].Err == nil {
+			damaged[d.Key] = d
+		}
+	}
 	for _, d := range damaged { // each needs its own repair
 		f = append(f, damagedPartition(d))
 	}

@@ -86,6 +86,8 @@ func (b Broker) Part() *Part {
 	if p.Controller {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)
 		p.MirrorTopics = mirrorTopics(b.Cluster.Mirrors().Statuses())
+		known, _ := b.Cluster.Snapshots().Known()
+		p.Backups = backupsOf(known)
 	}
 	return p
 }

@@ -32,6 +32,7 @@ type overview struct {
 	Remote
 
 	MirrorTopics int `json:"mirror_topics"`
+	Backups
 
 	Records  Series `json:"records"`
 	BytesIn  Series `json:"bytes_in"`
@@ -177,7 +178,7 @@ func (c *cluster) gaps() []string {
 	for _, id := range slices.Sorted(maps.Keys(c.missing)) {
 		lost := "Its traffic, sizes, groups and problems are missing."
 		if id == c.Controller {
-			lost = "Its traffic, sizes, groups and problems are missing, and so are the leader moves and mirrors."
+			lost = "Its traffic, sizes, groups and problems are missing, and so are the leader moves, mirrors and snapshots."
 		}
 		gaps = append(gaps, fmt.Sprintf("Broker %d %v. %s", id, c.missing[id], lost))
 	}

@@ -88,6 +88,7 @@ func newSnapshot(c *cluster) *snapshot {
 	controller := cmp.Or(c.parts[c.controller()], &Part{})
 	s.topics, s.groups, s.moves = newTable(topicColumns, topics), newTable(groupColumns, groups), newTable(moveColumns, controller.Moves)
 	s.mirrors, s.overview.MirrorTopics = newTable(mirrorColumns, controller.MirrorTopics), len(controller.MirrorTopics)
+	s.overview.Backups = controller.Backups
 	return s
 }
 

@@ -73,6 +73,8 @@ type Part struct {
 	Moves         []Move           `json:"moves"`                   // only from the active controller
 	MirrorTopics  []MirrorTopic    `json:"mirror_topics,omitempty"` // only from the active controller
 
+	Backups Backups `json:"backups,omitzero"` // only from the active controller
+
 	History History `json:"history"`
 }
 

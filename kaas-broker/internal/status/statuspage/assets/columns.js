@@ -4,7 +4,7 @@ import { bar, latest, sparkline } from "./charts.js";
 import { html } from "./dom.js";
 import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } from "./format.js";
 
-/** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Topic, Volume } from "./types.js" */
+/** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Snapshot, Topic, Volume } from "./types.js" */
 
 /**
  * What the cells need beside their own row.
@@ -189,6 +189,27 @@ export const mirrorColumns = [
     cell: (t) => (t.lag_seconds < 0 ? UNKNOWN : duration(1000 * t.lag_seconds)),
   },
   { title: "Note", style: "text optional", cell: (t) => t.note ?? "" },
+];
+
+/** @param {Context} context @returns {Column<Snapshot>[]} */
+export const snapshotColumns = (context) => [
+  {
+    title: "Snapshot",
+    style: "name",
+    cell: (s) => [
+      html("b", {}, s.name),
+      s.unreadable ? tag("unreadable", "critical") : "",
+      s.missing > 0 ? tag(`lacks ${counted(s.missing, "partition")}`, "warning") : "",
+    ],
+  },
+  { title: "Age", style: "number", cell: (s) => (s.created ? duration(context.now - Date.parse(s.created)) : UNKNOWN) },
+  {
+    title: "Expires in",
+    style: "number",
+    cell: (s) => (s.expires ? duration(Date.parse(s.expires) - context.now) : UNKNOWN),
+  },
+  { title: "Partitions", style: "number optional", cell: (s) => (s.unreadable ? UNKNOWN : count(s.partitions)) },
+  { title: "Size", style: "number", cell: (s) => (s.unreadable ? UNKNOWN : bytes(s.bytes)) },
 ];
 
 /** @type {Column<Partition>[]} */

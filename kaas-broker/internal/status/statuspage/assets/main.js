@@ -8,6 +8,7 @@ import {
   offsetColumns,
   partitionColumns,
   remoteSizes,
+  snapshotColumns,
   topicColumns,
   volumeColumns,
 } from "./columns.js";
@@ -28,6 +29,7 @@ let paused = false;
 
 const brokers = new Table(byId("brokers"), "Brokers", brokerColumns(context));
 const volumes = new Table(byId("volumes"), "Volumes", volumeColumns(context));
+const snapshots = new Table(byId("snapshots"), "Snapshots", snapshotColumns(context));
 const tables = [
   new PagedTable(byId("topics"), {
     title: "Topics",
@@ -136,7 +138,8 @@ function showOverview(o) {
   context.now = Date.parse(o.time);
   showProblems(o);
   const totals = [counted(o.topics, "topic"), counted(o.partitions, "partition"), counted(o.groups, "group")];
-  update(byId("summary"), [...totals, bytes(o.bytes), ...remoteSizes(o)].join(" · "));
+  const backup = o.last_backup ? [`last backup ${duration(context.now - Date.parse(o.last_backup))} ago`] : [];
+  update(byId("summary"), [...totals, bytes(o.bytes), ...remoteSizes(o), ...backup].join(" · "));
   update(byId("updated"), `Updated ${new Date(o.time).toLocaleTimeString([], { hour12: false })}`);
   update(
     byId("origin"),
@@ -153,6 +156,8 @@ function showOverview(o) {
   brokers.show(o.brokers, "No broker has joined yet.");
   volumes.show(o.volumes ?? [], "No volume is open.");
   byId("mirrors").hidden = !o.mirror_topics;
+  byId("snapshots").hidden = !o.snapshots;
+  snapshots.show(o.snapshots ?? [], "There are no snapshots.");
 }
 
 async function refresh() {

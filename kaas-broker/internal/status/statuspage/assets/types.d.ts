@@ -1,5 +1,5 @@
-// The broker's answers, as overview.go, snapshot.go, moves.go, mirrors.go and table.go encode them.
-// Go encodes an empty list as null.
+// The broker's answers, as overview.go, snapshot.go, moves.go, mirrors.go, backups.go and table.go
+// encode them. Go encodes an empty list as null.
 
 /** One value for each sample, the newest last. */
 export type Series = number[] | null;
@@ -21,6 +21,8 @@ export interface Overview extends Remote {
   groups: number;
   bytes: number;
   mirror_topics: number;
+  snapshots?: Snapshot[];
+  last_backup?: string;
   records: Series;
   bytes_in: Series;
   bytes_out: Series;
@@ -120,6 +122,16 @@ export interface Offset {
   reported: boolean;
   end: number;
   lag: number;
+}
+
+export interface Snapshot {
+  name: string;
+  created?: string;
+  expires?: string;
+  partitions: number;
+  bytes: number;
+  missing: number;
+  unreadable: boolean;
 }
 
 export interface MirrorTopic {

@@ -1,0 +1,101 @@
+package adminapi
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// The requests about snapshots travel in Kafka requests that every release forwards to the active
+// controller. A response without the field thus means that the controller has no snapshots.
+
+// SnapshotChange is the tagged field of an AlterPartitionReassignments request that names no
+// topics. The response has an Outcome. Exactly one of Create and Delete is set.
+type SnapshotChange struct {
+	Name   string          `json:"name"`
+	Create *CreateSnapshot `json:"create,omitempty"`
+	Delete *DeleteSnapshot `json:"delete,omitempty"`
+}
+
+// CreateSnapshot starts a snapshot, whose progress SnapshotList.Creations shows. It is refused with
+// REASSIGNMENT_IN_PROGRESS while another one is being created.
+type CreateSnapshot struct {
+	// Request is a random id, by which the controller recognizes a repeat.
+	Request string `json:"request"`
+	// Keep is the time until the snapshot expires, in nanoseconds.
+	Keep time.Duration `json:"keep"`
+	// Replace allows an existing name. That snapshot stays until the new one is complete.
+	Replace bool `json:"replace,omitzero"`
+	// AllowIncomplete leaves out offline partitions instead of failing.
+	AllowIncomplete bool `json:"allowIncomplete,omitzero"`
+}
+
+// DeleteSnapshot deletes a snapshot, or cancels its creation. An unknown name is RESOURCE_NOT_FOUND.
+type DeleteSnapshot struct {
+	// BackedUp first stores the snapshot's time as that of the last backup.
+	BackedUp bool `json:"backedUp,omitzero"`
+}
+
+// SnapshotQuery is the tagged field of a DescribeQuorum request that names no topics. The response
+// has a SnapshotList.
+type SnapshotQuery struct {
+	// Sizes asks for Snapshot.ExclusiveBytes, which takes a file call for each file.
+	Sizes bool `json:"sizes,omitzero"`
+}
+
+// SnapshotList is what the active controller knows of snapshots.
+type SnapshotList struct {
+	Outcome
+
+	// Snapshots are complete. The oldest comes first.
+	Snapshots []Snapshot `json:"snapshots"`
+	// Creations are the latest that this controller has started. Only the last can be running.
+	Creations []SnapshotCreation `json:"creations,omitempty"`
+	// LastBackup is the time of the newest snapshot that was deleted as backed up.
+	LastBackup time.Time `json:"lastBackup,omitzero"`
+}
+
+// Snapshot describes a complete snapshot.
+type Snapshot struct {
+	Name string `json:"name"`
+	// Request is that of CreateSnapshot.
+	Request    string    `json:"request,omitempty"`
+	Created    time.Time `json:"created,omitzero"`
+	Expires    time.Time `json:"expires,omitzero"`
+	Partitions int       `json:"partitions"`
+	// Bytes is the size of a copy.
+	Bytes int64 `json:"bytes"`
+	// ExclusiveBytes are in files without another link, whose space a deletion frees.
+	ExclusiveBytes *int64 `json:"exclusiveBytes,omitempty"`
+	// Missing names the offline partitions that it lacks.
+	Missing []string `json:"missing,omitempty"`
+	// Directories has one path for each volume, as the active controller sees it.
+	Directories []string `json:"directories"`
+	// Error says why the snapshot cannot be read. Only Name and Directories are set then.
+	Error string `json:"error,omitempty"`
+}
+
+// SnapshotCreation is the progress or the result of a CreateSnapshot.
+type SnapshotCreation struct {
+	Name    string `json:"name"`
+	Request string `json:"request"`
+	// Activity says what is being done, and what is left. It is empty once the creation has ended.
+	Activity string `json:"activity,omitempty"`
+	// Error says why it has failed.
+	Error string `json:"error,omitempty"`
+}
+
+// Outcome is the error of a request, or the zero value.
+type Outcome struct {
+	ErrorCode    int16  `json:"errorCode,omitzero"`
+	ErrorMessage string `json:"errorMessage,omitempty"`
+}
+
+// Err returns nil, or an error with the broker's message that wraps a *kerr.Error.
+func (o Outcome) Err() error { return errorOf(o.ErrorCode, &o.ErrorMessage) }
+
+// Refuse returns an error that reaches the client with this code and message.
+func Refuse(code *kerr.Error, format string, arguments ...any) error {
+	return Outcome{code.Code, fmt.Sprintf(format, arguments...)}.Err()
+}

@@ -1,0 +1,172 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+const (
+	// maxControllerChanges is how many controllers may end during the creation of one snapshot.
+	maxControllerChanges = 5
+	// maxSnapshotPoll is the longest time between two requests for the progress of a snapshot.
+	maxSnapshotPoll = 500 * time.Millisecond
+)
+
+var errNoSnapshots = errors.New("the active controller cannot make snapshots: it is Apache Kafka or an earlier release of kaas")
+
+// Snapshots lists the snapshots.
+func (c *Client) Snapshots(ctx context.Context, query adminapi.SnapshotQuery) (adminapi.SnapshotList, error) {
+	return (&relay{client: c}).snapshots(ctx, query)
+}
+
+// CreateSnapshot returns when the snapshot is complete. It starts again if the active controller
+// changes. The client's timeout bounds each request, and progress gets what is being done.
+func (c *Client) CreateSnapshot(ctx context.Context, name string, o adminapi.CreateSnapshot, progress func(string)) (adminapi.Snapshot, error) {
+	o.Request = uuid.NewString()
+	controller := &relay{client: c}
+	pause := backoff.Backoff{Initial: 10 * time.Millisecond, Max: maxSnapshotPoll}
+	for starts := 0; ; {
+		list, err := controller.snapshots(ctx, adminapi.SnapshotQuery{})
+		if err != nil {
+			return adminapi.Snapshot{}, err
+		}
+		done := slices.IndexFunc(list.Snapshots, func(s adminapi.Snapshot) bool { return s.Request == o.Request })
+		own := slices.IndexFunc(list.Creations, func(c adminapi.SnapshotCreation) bool { return c.Request == o.Request })
+		running := slices.IndexFunc(list.Creations, func(c adminapi.SnapshotCreation) bool { return c.Activity != "" })
+		switch {
+		case own >= 0 && own == running:
+			progress(list.Creations[own].Activity)
+		case done >= 0:
+			return list.Snapshots[done], nil
+		case own >= 0:
+			err = errors.New(cmp.Or(list.Creations[own].Error, "it was deleted as soon as it was complete"))
+		case running >= 0:
+			progress(fmt.Sprintf("waiting for snapshot %s: %s", list.Creations[running].Name, list.Creations[running].Activity))
+		case starts > maxControllerChanges:
+			err = errors.New("the active controller keeps changing; see kaas status")
+		default:
+			starts++
+			err = controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+				return c.changeSnapshot(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
+			})
+			if errors.Is(err, kerr.ReassignmentInProgress) { // another client was faster
+				starts, err = starts-1, nil
+			}
+		}
+		if err = cmp.Or(err, backoff.Sleep(ctx, pause.Next())); err != nil {
+			return adminapi.Snapshot{}, err
+		}
+	}
+}
+
+// DeleteSnapshot deletes a snapshot. With ifExists an unknown name is no error.
+func (c *Client) DeleteSnapshot(ctx context.Context, name string, o adminapi.DeleteSnapshot, ifExists bool) Outcome {
+	outcome := Outcome{Name: "snapshot " + name, Action: Deleted}
+	broker, err := c.responsiveBroker(ctx)
+	if err == nil {
+		err = retry(ctx, func() error { return c.changeSnapshot(ctx, broker, adminapi.SnapshotChange{Name: name, Delete: &o}) })
+	}
+	if ifExists && errors.Is(err, kerr.ResourceNotFound) {
+		outcome.Action, err = Unchanged, nil
+	}
+	outcome.finish(false, err)
+	return outcome
+}
+
+// relay reaches the active controller through one broker, for as long as that answers. Metadata may
+// still name a controller that has died.
+type relay struct {
+	client *Client
+	broker *kgo.Broker // nil: not chosen
+}
+
+var errConnectionLost = errors.New("the connection was lost")
+
+// ask repeats a request that may be repeated, for at most the client's timeout.
+func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requestor) error) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(r.client.timeoutMillis)*time.Millisecond)
+	defer cancel()
+	return retry(ctx, func() (err error) {
+		if r.broker == nil {
+			r.broker, err = r.client.responsiveBroker(ctx)
+		}
+		if err == nil {
+			err = request(ctx, r.broker)
+		}
+		if err != nil {
+			r.broker = nil
+		}
+		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) {
+			return err
+		}
+		return fmt.Errorf("%w: %w", errConnectionLost, err)
+	}, errConnectionLost, kerr.RequestTimedOut)
+}
+
+func (r *relay) snapshots(ctx context.Context, query adminapi.SnapshotQuery) (list adminapi.SnapshotList, err error) {
+	err = r.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+		list, err = listSnapshots(ctx, broker, query)
+		return err
+	})
+	return list, err
+}
+
+func (c *Client) changeSnapshot(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
+	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
+	request.TimeoutMillis = c.timeoutMillis
+	adminapi.Put(&request.UnknownTags, change)
+	response, err := request.RequestWith(ctx, broker)
+	switch {
+	case err != nil:
+		return err
+	case response.ErrorCode == kerr.ClusterAuthorizationFailed.Code:
+		return withMessage(kerr.ClusterAuthorizationFailed, "creating or deleting a snapshot needs an ACL for Alter on the cluster")
+	case response.ErrorCode != 0:
+		return errorOf(response.ErrorCode, response.ErrorMessage)
+	}
+	outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags)
+	if !found {
+		return errNoSnapshots
+	}
+	return cmp.Or(err, outcome.Err())
+}
+
+func listSnapshots(ctx context.Context, broker kmsg.Requestor, query adminapi.SnapshotQuery) (list adminapi.SnapshotList, _ error) {
+	request := kmsg.NewPtrDescribeQuorumRequest()
+	if served, err := servesAPI(ctx, broker, request.Key()); !served {
+		return list, cmp.Or(err, errNoSnapshots)
+	}
+	adminapi.Put(&request.UnknownTags, query)
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return list, err
+	}
+	list, found, err := adminapi.Get[adminapi.SnapshotList](&response.UnknownTags)
+	switch refused := kerr.ErrorForCode(response.ErrorCode); {
+	case errors.Is(refused, kerr.ClusterAuthorizationFailed):
+		return list, withMessage(refused, "snapshots need an ACL on the cluster: Describe to list them, and Alter to change them")
+	case errors.Is(refused, kerr.RequestTimedOut):
+		return list, refused
+	case !found:
+		return list, errNoSnapshots
+	}
+	return list, cmp.Or(err, list.Err())
+}
+
+// addSnapshots adds nothing after an error, which the check of the controller reports.
+func (s *Status) addSnapshots(ctx context.Context, broker kmsg.Requestor) {
+	list, _ := listSnapshots(ctx, broker, adminapi.SnapshotQuery{})
+	s.Snapshots, s.LastBackup = list.Snapshots, list.LastBackup
+}

@@ -1,0 +1,259 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+const (
+	// idSeparator ends the id of the client's request in the id of an attempt. So the client
+	// recognizes its snapshot after a change of the controller.
+	idSeparator = "."
+	// callsPerSecond limits the file calls of all brokers' links, to half of what a small file server
+	// answers.
+	callsPerSecond = 1500
+	// callTimeout bounds the calls that touch no file.
+	callTimeout = 3 * time.Second
+	// fileTimeout bounds one step on the volumes, and one call for links.
+	fileTimeout = 5 * time.Minute
+)
+
+// attempt is one try to make a snapshot.
+type attempt struct {
+	*Manager
+
+	creation *creation
+	try      int
+	id       snapshotpart.Attempt
+
+	// Set by awaitLeaders.
+	online  []*storage.Volume
+	brokers []assignment.Broker     // that lead partitions
+	offline map[assignment.Key]bool // what an incomplete snapshot may lack
+
+	// Set by cut, as of the instant.
+	instant    time.Time
+	assignment *assignment.Assignment
+	policy     *policy.Policy
+	held       reports
+	chosen     map[assignment.Key]leadership
+	missing    []string
+}
+
+func (m *Manager) attempt(ctx context.Context, c *creation, try int) error {
+	m.attempts++
+	a := &attempt{Manager: m, creation: c, try: try, id: snapshotpart.Attempt{
+		ID: c.Request + idSeparator + snapshots.NewID(), Epoch: m.Assignments.Current().Epoch, Number: m.attempts,
+	}}
+	m.setAttemptID(a.id.ID)
+	defer m.requestSweep()
+	defer m.setAttemptID("")
+	if err := a.awaitLeaders(ctx); err != nil {
+		return err
+	}
+	if err := a.prepare(ctx); err != nil {
+		return err
+	}
+	parts, err := a.cutAndLink(ctx)
+	if err != nil {
+		return err
+	}
+	return a.publish(ctx, parts)
+}
+
+func (m *Manager) setAttemptID(id string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.attemptID = id
+}
+
+// reportf tells polling clients what is being done.
+func (a *attempt) reportf(format string, arguments ...any) {
+	activity := fmt.Sprintf(format, arguments...)
+	if a.try > 1 {
+		activity += fmt.Sprintf(", attempt %d of %d", a.try, maxAttempts)
+	}
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	a.creation.activity = activity
+}
+
+// onRoots runs a step on the volumes that were online when the attempt began.
+func (a *attempt) onRoots(ctx context.Context, work func(snapshots.Roots) error) error {
+	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
+	defer cancel()
+	return a.onVolumes(ctx, a.renaming, a.online, work)
+}
+
+func (a *attempt) prepare(ctx context.Context) error {
+	a.reportf("creating its directories")
+	partitions := map[string]int{}
+	for _, l := range a.chosen {
+		partitions[l.Home.Volume]++
+	}
+	return a.onRoots(ctx, func(roots snapshots.Roots) error {
+		for _, v := range a.online {
+			if err := a.checkSpace(v, partitions[v.ID()]); err != nil {
+				return err
+			}
+		}
+		return roots.Prepare(a.id.ID)
+	})
+}
+
+// cutAndLink returns each broker's last response to Link.
+func (a *attempt) cutAndLink(ctx context.Context) (reports, error) {
+	defer func() {
+		// After a failed hold this lets the appends go on. A broker that misses it times out.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), snapshotpart.MaxHold)
+		defer cancel()
+		_, _ = a.askAll(ctx, a.brokers, snapshotpart.Request{Step: snapshotpart.Drop, Attempt: a.id})
+	}()
+	if err := a.cut(ctx); err != nil {
+		return nil, err
+	}
+	return a.link(ctx)
+}
+
+// cut finds the instant. No broker is released before all are held, so no append in the snapshot can
+// depend on one that it lacks.
+func (a *attempt) cut(ctx context.Context) (err error) {
+	holding, cancel := context.WithTimeout(ctx, snapshotpart.MaxHold)
+	defer cancel()
+	hold := snapshotpart.Request{Step: snapshotpart.Hold, Attempt: a.id, CallsPerSecond: max(callsPerSecond/max(len(a.brokers), 1), 1)}
+	if _, failures := a.askAll(holding, a.brokers, hold); len(failures) > 0 {
+		return failures.first()
+	}
+	// The assignment names a policy, so it is read first.
+	a.assignment = a.Assignments.Current()
+	a.policy, a.instant = a.Policies.Current(), a.later()
+	releasing, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	var failures failures
+	if a.held, failures = a.askAll(releasing, a.brokers, snapshotpart.Request{Step: snapshotpart.Release, Attempt: a.id}); len(failures) > 0 {
+		return failures.first()
+	}
+	var lacking []partition
+	a.chosen, lacking = a.choose(a.assignment, a.held)
+	for _, p := range lacking {
+		if !a.offline[p.key] {
+			return fmt.Errorf("partition %s had no leader at the instant", p.name)
+		}
+		a.missing = append(a.missing, p.name)
+	}
+	return nil
+}
+
+// link stops all brokers when one fails.
+func (a *attempt) link(ctx context.Context) (reports, error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	var mu sync.Mutex
+	latest := reports{}
+	progress := func(node int32, r snapshotpart.Response) {
+		mu.Lock()
+		defer mu.Unlock()
+		latest[node] = r
+		left := len(a.chosen)
+		for _, r := range latest {
+			left -= r.Linked
+		}
+		a.reportf("linking, %d of %d partitions left", left, len(a.chosen))
+	}
+	var linking sync.WaitGroup
+	for _, b := range a.brokers {
+		progress(b.ID, snapshotpart.Response{})
+		linking.Go(func() {
+			if err := a.linkOn(ctx, b, progress); err != nil {
+				cancel(err)
+			}
+		})
+	}
+	linking.Wait()
+	return latest, context.Cause(ctx)
+}
+
+func (a *attempt) linkOn(ctx context.Context, b assignment.Broker, progress func(int32, snapshotpart.Response)) error {
+	request := snapshotpart.Request{Step: snapshotpart.Link, Attempt: a.id}
+	for _, l := range a.held[b.ID].Leaderships {
+		if chosen, needed := a.chosen[l.Key]; !needed || chosen.node != b.ID {
+			request.Skip = append(request.Skip, l.Key)
+		}
+	}
+	for {
+		calling, cancel := context.WithTimeout(ctx, fileTimeout)
+		response, err := a.ask(calling, b, request)
+		cancel()
+		if err != nil {
+			return err
+		}
+		if progress(b.ID, response); response.Done {
+			return nil
+		}
+	}
+}
+
+func (a *attempt) publish(ctx context.Context, parts reports) error {
+	a.reportf("writing its inventory")
+	inventory := a.inventory(parts)
+	err := a.onRoots(ctx, func(roots snapshots.Roots) (err error) {
+		// Only this goroutine adds snapshots, but the request was checked against an earlier listing.
+		list, err := a.read(ctx)
+		if _, exists := find(list, inventory.Name); err == nil && !exists && len(list.Snapshots) >= snapshots.MaxCount {
+			err = errTooMany()
+		}
+		if err != nil {
+			return err
+		}
+		if inventory.ClusterFiles, err = a.writeClusterFiles(ctx, roots[0].Dir); err != nil {
+			return err
+		}
+		// The time to keep it starts now, so that slow links do not use it up.
+		inventory.Expires = a.later().Add(a.creation.Keep).UTC()
+		return roots.Publish(ctx, inventory, a.creation.Replace, a.Stores.Claim.Check)
+	})
+	if errors.Is(err, snapshots.ErrExists) {
+		return errExists()
+	}
+	return err
+}
+
+func (a *attempt) inventory(parts reports) snapshots.Inventory {
+	inventory := snapshots.Inventory{
+		Name: a.creation.name, ID: a.id.ID, ClusterID: a.Stores.Cluster.ClusterID(), Created: a.instant.UTC(), Missing: a.missing,
+	}
+	for _, row := range a.assignment.Topics() {
+		if row.State == assignment.Live {
+			inventory.Topics++
+		}
+	}
+	for k := range a.chosen {
+		if !k.IsSlot() {
+			inventory.Partitions++
+		}
+	}
+	for _, r := range parts {
+		inventory.Bytes += r.Bytes
+	}
+	for _, v := range a.online {
+		volume := snapshots.Volume{Name: v.ID()}
+		for _, node := range slices.Sorted(maps.Keys(parts)) {
+			if part, has := parts[node].Parts[v.ID()]; has {
+				volume.Parts = append(volume.Parts, part)
+			}
+		}
+		inventory.Volumes = append(inventory.Volumes, volume)
+	}
+	return inventory
+}

@@ -1,0 +1,72 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// checkDamage reads the reports of `kaas snapshots verify --records`. It removes those whose file the
+// live partition no longer has: a repair writes segments under new names.
+func (m *Manager) checkDamage(ctx context.Context) error {
+	var present []snapshots.Damage
+	err := m.withRoots(ctx, m.reading, func(roots snapshots.Roots) error {
+		for _, root := range roots {
+			reports, err := snapshots.ListDamage(root.Dir)
+			if err != nil {
+				return err
+			}
+			for _, d := range reports {
+				if m.mayBeLive(d) {
+					present = append(present, d)
+				} else if m.Stores.Claim.Check() == nil { // a replaced controller lacks new topics
+					_ = snapshots.RemoveDamage(root.Dir, d) // the next check repeats it
+				}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.damage = present
+	return nil
+}
+
+// mayBeLive is true if the partition's directory cannot be read now.
+func (m *Manager) mayBeLive(d snapshots.Damage) bool {
+	dir, err := m.openPartition(d.TopicID, d.Partition)
+	if err != nil {
+		return !errors.Is(err, errNoPartition)
+	}
+	defer dir.Close()
+	entries, err := dir.List()
+	return err != nil || slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == d.File })
+}
+
+var errNoPartition = errors.New("the partition has been deleted")
+
+func (m *Manager) openPartition(topic uuid.UUID, index int32) (vfs.Dir, error) {
+	if topic == uuid.Nil && index >= 0 && int(index) < m.Stores.Slots.Count() {
+		return m.Stores.Slots.OpenSlot(int(index))
+	}
+	row, known := m.Assignments.Current().Topic(topic)
+	if !known || !row.HoldsName() || index < 0 || int(index) >= len(row.Partitions) {
+		return nil, errNoPartition
+	}
+	home := row.Partitions[index].Home()
+	v, err := m.Stores.Volumes.Volume(home.Volume)
+	if err != nil {
+		return nil, err
+	}
+	return topicdir.OpenPartition(v, topicdir.Topic{Name: row.Name, ID: row.ID}, index, storage.Epoch(home.Copy))
+}

@@ -1,0 +1,19 @@
+// Package snapshot is the active controller's side of snapshots. A [Manager] lives for one term.
+//
+// An attempt takes these steps. Each try has a new id and new directories.
+//
+//  1. Wait until every partition has a leader, and create the attempt's directories.
+//  2. Hold: each broker stops the appends to the partitions that it leads.
+//  3. When all have answered, keep the assignment and the policy, and release the brokers. That is
+//     the instant: no partition has taken an append between its hold and now.
+//  4. Link: each broker links its partitions as they were at the instant. A link ends with a claim
+//     check, which proves that the broker was the leader then.
+//  5. Write the cluster directory's files, and publish the directories by renaming them.
+//
+// The manager also removes expired snapshots and the remains of attempts, stores the time of the last
+// backup, and turns the reports of a scrub into problems.
+//
+// The tests of this package need whole brokers. Run them in kaas-broker:
+//
+//	go test . -run 'Snapshot'
+package snapshot

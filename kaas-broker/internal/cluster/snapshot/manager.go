@@ -1,0 +1,128 @@
+package snapshot
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Options are the parts of a term that a Manager works with.
+type Options struct {
+	Config      *config.Config
+	Stores      *stores.Stores
+	Assignments *assignment.Ledger
+	Policies    *policy.Ledger
+	DataPlane   *dataplane.Ref
+	// Peers returns the client for the other brokers. A single broker never calls it.
+	Peers func() *http.Client
+	// Now is the wall clock.
+	Now    func() time.Time
+	Logger zerolog.Logger
+}
+
+// Manager creates, lists and removes snapshots. It is safe for concurrent use.
+type Manager struct {
+	Options
+
+	// renaming lets one change of the snapshots' directories run at a time. A call that hangs keeps it.
+	renaming vfs.BoundedCall
+	reading  vfs.BoundedCall
+	started  chan *creation // to Run, which takes it at once
+	sweepDue chan struct{}
+	attempts int64 // only the goroutine of the creations uses it
+
+	mu        sync.Mutex // never held across a file call
+	creations []*creation
+	attemptID string // of the attempt under way, which sweeps spare
+	known     *adminapi.SnapshotList
+	damage    []snapshots.Damage
+}
+
+// maxReads bounds the listings that can hang on a dead file server.
+const maxReads = 4
+
+// New returns a manager that creates and removes nothing before Run.
+func New(o Options) *Manager {
+	return &Manager{
+		Options: o, renaming: vfs.BoundedCall{Slots: make(chan struct{}, 1)}, reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
+		started: make(chan *creation, 1), sweepDue: make(chan struct{}, 1),
+	}
+}
+
+// Run works until ctx ends. The next controller removes what an interrupted attempt has left.
+func (m *Manager) Run(ctx context.Context) {
+	if m.inMemory() {
+		return
+	}
+	var upkeep sync.WaitGroup
+	defer upkeep.Wait()
+	upkeep.Go(func() { m.maintain(ctx) })
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case c := <-m.started:
+			m.create(ctx, c)
+		}
+	}
+}
+
+func (m *Manager) inMemory() bool { return m.Config.Mode == config.ModeDev }
+
+// Change starts a creation, or deletes a snapshot. An error of the request wraps a *kerr.Error.
+func (m *Manager) Change(ctx context.Context, change adminapi.SnapshotChange) error {
+	switch err := snapshots.CheckName(change.Name); {
+	case err != nil:
+		return adminapi.Refuse(kerr.InvalidRequest, "%v", err)
+	case change.Create == nil:
+		return m.delete(ctx, change.Name, change.Delete.BackedUp)
+	case m.inMemory():
+		return adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a snapshot needs --data-dir")
+	default:
+		return m.start(ctx, change.Name, *change.Create)
+	}
+}
+
+// Known is the last result of List, without creations. It never blocks, and is nil before the first.
+func (m *Manager) Known() *adminapi.SnapshotList {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.known
+}
+
+// Damage lists the damaged files that a scrub has found, and that live partitions still have.
+func (m *Manager) Damage() []snapshots.Damage {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return slices.Clone(m.damage)
+}
+
+// withRoots runs work on the online volumes, and stops waiting for it when ctx ends.
+func (m *Manager) withRoots(ctx context.Context, call vfs.BoundedCall, work func(snapshots.Roots) error) error {
+	return m.onVolumes(ctx, call, m.volumes(), work)
+}
+
+// change is withRoots for work that renames. Its claim check keeps a replaced controller from
+// removing the snapshots of its successor.
+func (m *Manager) change(ctx context.Context, work func(snapshots.Roots) error) error {
+	return m.withRoots(ctx, m.renaming, func(roots snapshots.Roots) error {
+		if err := m.Stores.Claim.Check(); err != nil {
+			return err
+		}
+		return work(roots)
+	})
+}

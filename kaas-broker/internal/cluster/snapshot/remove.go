@@ -1,0 +1,154 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+const (
+	// upkeepInterval is how often the controller looks for expired snapshots and for reports of damage.
+	upkeepInterval = 10 * time.Second
+	// unlinkSlice is for how long a removal unlinks files, before a publication gets its turn.
+	unlinkSlice = 5 * time.Second
+)
+
+// delete cancels the creation of a snapshot, and removes the published one. A large snapshot is gone
+// when it returns, but its files are unlinked later.
+func (m *Manager) delete(ctx context.Context, name string, backedUp bool) error {
+	canceled := !backedUp && m.cancelCreation(ctx, name)
+	err := m.change(ctx, func(roots snapshots.Roots) error {
+		if backedUp {
+			if err := m.recordBackup(ctx, name); err != nil {
+				return err
+			}
+		}
+		return m.remove(ctx, roots, name)
+	})
+	switch {
+	case errors.Is(err, snapshots.ErrNotFound) && backedUp:
+		return adminapi.Refuse(kerr.ResourceNotFound, "it has expired or was deleted, so its backup may be incomplete")
+	case errors.Is(err, snapshots.ErrNotFound) && !canceled:
+		return adminapi.Refuse(kerr.ResourceNotFound, "there is no such snapshot; kaas snapshots lists all")
+	case err != nil && !errors.Is(err, snapshots.ErrNotFound):
+		return err
+	}
+	_, _ = m.read(ctx) // the next upkeep repeats it
+	return nil
+}
+
+func (m *Manager) recordBackup(ctx context.Context, name string) error {
+	list, err := m.read(ctx)
+	switch s, found := find(list, name); {
+	case err != nil:
+		return err
+	case !found:
+		return snapshots.ErrNotFound
+	case s.Error != "":
+		return adminapi.Refuse(kerr.InvalidRequest, "it cannot be restored, so it counts as no backup: %s", s.Error)
+	case s.Created.Before(list.LastBackup) && !list.LastBackup.After(m.earlier()):
+		return nil // a later snapshot has been backed up, unless a wrong clock has dated it
+	default:
+		return writeLastBackup(m.Stores.Cluster.Root(), s.Created)
+	}
+}
+
+// remove leaves the files that it cannot unlink in time to a sweep.
+func (m *Manager) remove(ctx context.Context, roots snapshots.Roots, name string) error {
+	slice, cancel := context.WithTimeout(ctx, unlinkSlice)
+	defer cancel()
+	err := roots.Remove(slice, name)
+	if err != nil && !errors.Is(err, snapshots.ErrNotFound) {
+		m.requestSweep()
+	}
+	if errors.Is(err, context.DeadlineExceeded) { // only the unlinking watches the context
+		return nil
+	}
+	return err
+}
+
+// earlier and later distrust this machine's clock, so that a wrong one expires no snapshot early.
+func (m *Manager) earlier() time.Time { return m.Stores.Slots.Volume.Earlier(m.Now()) }
+func (m *Manager) later() time.Time   { return m.Stores.Slots.Volume.Later(m.Now()) }
+
+func (m *Manager) requestSweep() {
+	select {
+	case m.sweepDue <- struct{}{}:
+	default:
+	}
+}
+
+// maintain runs until ctx ends. It sweeps when a term begins, after attempts, and when a volume has
+// come back, on which a removal may have been missed.
+func (m *Manager) maintain(ctx context.Context) {
+	ticker := time.NewTicker(upkeepInterval)
+	defer ticker.Stop()
+	var swept []*storage.Volume
+	for failing := false; ctx.Err() == nil; {
+		err := errors.Join(m.expire(ctx), m.checkDamage(ctx))
+		if online := m.volumes(); !slices.Equal(online, swept) {
+			unswept := m.sweep(ctx)
+			if err = errors.Join(err, unswept); unswept == nil {
+				swept = online
+			}
+		}
+		if err != nil && !failing && ctx.Err() == nil {
+			m.Logger.Warn().Err(err).Msg("cannot read or remove snapshots; retrying")
+		}
+		failing = err != nil
+		select {
+		case <-ctx.Done():
+		case <-ticker.C:
+		case <-m.sweepDue:
+			swept = nil
+		}
+	}
+}
+
+func (m *Manager) expire(ctx context.Context) error {
+	list, err := m.read(ctx)
+	if err != nil || !slices.ContainsFunc(list.Snapshots, m.hasExpired) {
+		return err
+	}
+	err = m.change(ctx, func(roots snapshots.Roots) error {
+		list, err := m.read(ctx) // a creation may have replaced one meanwhile
+		for _, s := range list.Snapshots {
+			if err == nil && m.hasExpired(s) {
+				m.Logger.Info().Str("snapshot", s.Name).Msg("snapshot has expired, and is removed")
+				err = m.remove(ctx, roots, s.Name)
+			}
+		}
+		return err
+	})
+	_, unread := m.read(ctx)
+	return errors.Join(err, unread)
+}
+
+// hasExpired is false for an unreadable snapshot, which a later release may have written.
+func (m *Manager) hasExpired(s adminapi.Snapshot) bool {
+	return s.Error == "" && !m.earlier().Before(s.Expires)
+}
+
+// sweep removes the remains of attempts and of removals.
+func (m *Manager) sweep(ctx context.Context) error {
+	for {
+		err := m.change(ctx, func(roots snapshots.Roots) error {
+			slice, cancel := context.WithTimeout(ctx, unlinkSlice)
+			defer cancel()
+			m.mu.Lock()
+			keep := m.attemptID
+			m.mu.Unlock()
+			return roots.Sweep(slice, keep)
+		})
+		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
+			return err
+		}
+	}
+}

@@ -1,0 +1,78 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// A snapshot keeps deleted segments on the volume. So it needs a twentieth of the volume, but at most
+// 10 GB, above the free space at which producers stop.
+const (
+	headroomShare = 20
+	maxHeadroom   = 10e9
+)
+
+// volumes lists the online volumes, first the one with the cluster directory.
+func (m *Manager) volumes() []*storage.Volume {
+	first := m.Stores.Slots.Volume
+	return append([]*storage.Volume{first}, slices.DeleteFunc(m.Stores.Online(), func(v *storage.Volume) bool { return v == first })...)
+}
+
+func (*Manager) onVolumes(ctx context.Context, call vfs.BoundedCall, all []*storage.Volume, work func(snapshots.Roots) error) error {
+	return call.Run(ctx, func() error {
+		var roots snapshots.Roots
+		for _, v := range all {
+			dir, err := v.OpenDir(".")
+			if err != nil {
+				return fmt.Errorf("volume %s: %w", v.ID(), err)
+			}
+			defer dir.Close()
+			roots = append(roots, snapshots.Root{Volume: v.ID(), Dir: dir})
+		}
+		return work(roots)
+	})
+}
+
+// directory is the path of a snapshot on a volume, or "" if this broker does not know the volume.
+func (m *Manager) directory(volume, name string) string {
+	if volume == volumes.ClusterDir {
+		return snapshots.Path(m.Config.ClusterDir, name)
+	}
+	if member, known := m.Stores.Volumes.Member(volume); known {
+		return snapshots.Path(member.Path, name)
+	}
+	return ""
+}
+
+// checkSpace refuses a volume that is almost full.
+func (m *Manager) checkSpace(v *storage.Volume, partitions int) error {
+	const advice = "delete snapshots, topics or records, or enlarge the volume"
+	usage, c := v.Usage(), m.Config.Storage
+	needed := min(usage.Total/headroomShare, maxHeadroom)
+	if v.ID() != volumes.ClusterDir {
+		needed += max(c.MinFreeBytes, usage.Total/100*int64(c.MinFreePercent))
+	}
+	err := v.FullError()
+	if err == nil && usage.Total > 0 && usage.Free < needed {
+		return adminapi.Refuse(kerr.PolicyViolation, "volume %s has %s free, and a snapshot needs %s; %s",
+			v.ID(), display.Bytes(usage.Free), display.Bytes(needed), advice)
+	}
+	if err == nil {
+		err = v.AdmitPartitions(partitions)
+	}
+	if _, full := errors.AsType[*storage.VolumeFullError](err); full {
+		return adminapi.Refuse(kerr.PolicyViolation, "%v; %s", err, advice)
+	}
+	return err
+}

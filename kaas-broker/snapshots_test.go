@@ -1,0 +1,352 @@
+package broker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// snapshotting is a cluster with records in each partition, and a client of a broker that is not the
+// controller, if there is one.
+type snapshotting struct {
+	*faulty
+	admin      *admin.Client
+	at         *node
+	root       vfs.Dir // of the data directory
+	activities []string
+}
+
+func playSnapshots(t *testing.T, brokers int, prepare func(*faulty), play func(s *snapshotting)) {
+	t.Helper()
+	playFaulty(t, brokers, prepare, func(f *faulty) {
+		controller, others := f.roles()
+		s := &snapshotting{faulty: f, at: append(others, controller)[0]}
+		client := f.client(s.at)
+		defer client.Close()
+		var err error
+		s.root, err = f.server.Client("test").Process("test").OpenDir(".")
+		succeed(f.t, err)
+		defer s.root.Close()
+		for partition := range int32(testPartitions) {
+			f.produceOnce(s.at, partition)
+		}
+		s.admin = admin.New(client, 30*time.Second)
+		play(s)
+	})
+}
+
+func (s *snapshotting) create(name string, o adminapi.CreateSnapshot) (adminapi.Snapshot, error) {
+	if o.Keep == 0 {
+		o.Keep = time.Hour
+	}
+	return s.admin.CreateSnapshot(s.t.Context(), name, o, func(text string) { s.activities = append(s.activities, text) })
+}
+
+func (s *snapshotting) mustCreate(name string, o adminapi.CreateSnapshot) adminapi.Snapshot {
+	s.t.Helper()
+	created, err := s.create(name, o)
+	succeed(s.t, err)
+	return created
+}
+
+func (s *snapshotting) expectRefusal(name string, o adminapi.CreateSnapshot, texts ...string) {
+	s.t.Helper()
+	_, err := s.create(name, o)
+	for _, text := range texts {
+		if err == nil || !strings.Contains(err.Error(), text) {
+			s.t.Errorf("error %v, want %q", err, text)
+		}
+	}
+}
+
+// expectStored compares all that is in the snapshots' directory, once the removals have ended.
+func (s *snapshotting) expectStored(want ...string) {
+	s.t.Helper()
+	time.Sleep(2 * time.Second)
+	var names []string
+	dir, err := s.root.OpenDir(snapshots.DirName)
+	if !errors.Is(err, fs.ErrNotExist) {
+		succeed(s.t, err)
+		defer dir.Close()
+		entries, err := dir.List()
+		succeed(s.t, err)
+		for _, entry := range entries {
+			names = append(names, entry.Name)
+		}
+	}
+	if !slices.Equal(names, want) {
+		s.t.Errorf("stored are %q, want %q", names, want)
+	}
+}
+
+func isInAttempt(op vfs.Op) bool { return strings.Contains(op.Path, snapshots.DirName+"/.attempt.") }
+
+// duringLinks runs do when the first partition is linked, and makes the links take some seconds.
+func (s *snapshotting) duringLinks(do func()) (attempts func() int) {
+	var first sync.Once
+	var prepared atomic.Int32
+	s.disturb(func(op vfs.Op) error {
+		if op.Kind == vfs.OpMkdir && op.After && strings.HasPrefix(op.Name, ".attempt.") {
+			prepared.Add(1)
+		}
+		if op.Kind == vfs.OpMkdir && !op.After && isInAttempt(op) {
+			first.Do(func() { s.blocked.Go(do) })
+			time.Sleep(time.Second)
+		}
+		return nil
+	}, s.nodes...)
+	return func() int { return int(prepared.Load()) }
+}
+
+func TestSnapshotExpires(t *testing.T) {
+	for _, brokers := range []int{1, 3} {
+		playSnapshots(t, brokers, func(f *faulty) { f.single = brokers == 1 }, func(s *snapshotting) {
+			began := time.Now()
+			created := s.mustCreate("short", adminapi.CreateSnapshot{Keep: time.Minute})
+			if created.Partitions != testPartitions || created.Bytes == 0 || created.Created.Before(began) || created.Created.After(time.Now()) ||
+				!slices.Equal(created.Directories, []string{snapshots.Path("/in-memory", "short")}) {
+				s.t.Errorf("created %+v", created)
+			}
+			s.mustCreate("long", adminapi.CreateSnapshot{})
+			time.Sleep(50 * time.Second)
+			s.expectStored("long", "short")
+			time.Sleep(20 * time.Second)
+			s.expectStored("long")
+		})
+	}
+}
+
+func TestSnapshotsAreLimited(t *testing.T) {
+	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+		for i := range snapshots.MaxCount {
+			s.mustCreate(fmt.Sprint("s", i), adminapi.CreateSnapshot{})
+		}
+		s.expectRefusal("more", adminapi.CreateSnapshot{Replace: true}, "32 snapshots")
+		s.expectRefusal("s0", adminapi.CreateSnapshot{}, "--replace")
+		s.expectRefusal("../s0", adminapi.CreateSnapshot{}, "invalid snapshot name")
+		s.expectRefusal("s0", adminapi.CreateSnapshot{Replace: true, Keep: -1}, "above 0")
+		s.mustCreate("s0", adminapi.CreateSnapshot{Replace: true})
+	})
+}
+
+func TestFailedSnapshotLeavesTheOneThatItReplaces(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		first := s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		_, others := s.roles()
+		others[1].stop() // it closes its segments, so they are linked and not copied
+		time.Sleep(10 * time.Second)
+		s.disturb(func(op vfs.Op) error {
+			if op.Kind == vfs.OpLink {
+				return syscall.EMLINK
+			}
+			return nil
+		}, s.nodes...)
+		before := leaderships(s.nodes...)
+		s.expectRefusal("nightly", adminapi.CreateSnapshot{Replace: true}, "could not link", syscall.EMLINK.Error())
+		s.expectStored("nightly")
+		if list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{}); err != nil || list.Snapshots[0].Request != first.Request {
+			s.t.Errorf("listed %+v, error %v", list, err)
+		}
+		if after := leaderships(s.nodes...); after != before {
+			s.t.Errorf("leaderships %s, before %s", after, before)
+		}
+	})
+}
+
+func TestSnapshotNamesAnOfflinePartition(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		s.disturb(func(op vfs.Op) error {
+			if op.Kind.Mutating() && !isInAttempt(op) && strings.Contains(op.Path, "orders") && strings.HasSuffix(op.Path, "/2") {
+				return syscall.EIO
+			}
+			return nil
+		}, s.nodes...)
+		defer s.disturb(sound, s.nodes...)
+		s.produceOnce(s.at, 2)
+		time.Sleep(5 * time.Second)
+		s.expectRefusal("whole", adminapi.CreateSnapshot{}, "offline: orders-2 (", syscall.EIO.Error(), "--allow-incomplete")
+		if !slices.Contains(s.activities, "waiting for the leaders of 1 partitions, such as orders-2") {
+			s.t.Errorf("progress: %q", s.activities)
+		}
+		created := s.mustCreate("part", adminapi.CreateSnapshot{AllowIncomplete: true})
+		if created.Partitions != testPartitions-1 || !slices.Equal(created.Missing, []string{"orders-2"}) {
+			s.t.Errorf("created %+v", created)
+		}
+		s.expectStored("part")
+	})
+}
+
+func TestSnapshotIsCreatedAgainAfterAKill(t *testing.T) {
+	for _, ofController := range []bool{false, true} {
+		playSnapshots(t, 3, nil, func(s *snapshotting) {
+			victim, others := s.roles()
+			if !ofController {
+				victim = others[1]
+			}
+			attempts := s.duringLinks(func() { s.kill(victim) })
+			if created := s.mustCreate("nightly", adminapi.CreateSnapshot{}); created.Partitions != testPartitions || attempts() < 2 {
+				s.t.Errorf("created %+v in %d attempts", created, attempts())
+			}
+			s.expectStored("nightly")
+		})
+	}
+}
+
+func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
+	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+		succeed(s.t, s.at.CreateTopic(s.t.Context(), "wide", 40, nil)) // so that most links have not begun
+		client := s.client(s.at)
+		defer client.Close()
+		var deleted time.Time
+		attempts := s.duringLinks(func() {
+			if _, err := kadm.NewClient(client).DeleteTopic(s.t.Context(), "orders"); err != nil {
+				s.t.Error(err)
+			}
+			deleted = time.Now()
+		})
+		began := time.Now()
+		created := s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		s.blocked.Wait()
+		if created.Partitions != testPartitions+40 || attempts() != 1 || deleted.Sub(began) > time.Second {
+			s.t.Errorf("created %+v in %d attempts; the deletion took %v", created, attempts(), deleted.Sub(began))
+		}
+	})
+}
+
+func TestSnapshotsAreCreatedOneAtATime(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		var waited atomic.Bool
+		s.duringLinks(func() {
+			_, err := s.admin.CreateSnapshot(s.t.Context(), "second", adminapi.CreateSnapshot{Keep: time.Hour}, func(text string) {
+				if strings.HasPrefix(text, "waiting for snapshot first: linking, ") {
+					waited.Store(true)
+				}
+			})
+			if err != nil || !waited.Load() {
+				s.t.Errorf("error %v, waited: %t", err, waited.Load())
+			}
+		})
+		s.mustCreate("first", adminapi.CreateSnapshot{})
+		s.blocked.Wait()
+		s.expectStored("first", "second")
+	})
+}
+
+func TestDeleteCancelsASnapshot(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		s.duringLinks(func() {
+			if outcome := s.admin.DeleteSnapshot(s.t.Context(), "nightly", adminapi.DeleteSnapshot{}, false); !outcome.Done {
+				s.t.Errorf("%+v", outcome)
+			}
+		})
+		s.expectRefusal("nightly", adminapi.CreateSnapshot{}, "canceled")
+		time.Sleep(15 * time.Second)
+		s.expectStored()
+	})
+}
+
+func TestTimeOfTheSnapshotsBackupOutlivesTheController(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		s.mustCreate("older", adminapi.CreateSnapshot{})
+		newer := s.mustCreate("newer", adminapi.CreateSnapshot{})
+		s.mustCreate("unused", adminapi.CreateSnapshot{})
+		for _, name := range []string{"newer", "older", "unused", "gone"} {
+			outcome := s.admin.DeleteSnapshot(s.t.Context(), name, adminapi.DeleteSnapshot{BackedUp: name != "unused"}, false)
+			if outcome.Done != (name != "gone") {
+				s.t.Errorf("%+v", outcome)
+			}
+		}
+		former, others := s.roles()
+		s.kill(former)
+		time.Sleep(20 * time.Second)
+		i := slices.IndexFunc(others, func(n *node) bool { return n.cluster.IsController() })
+		if last := others[i].term.Load().LastBackup(); !last.Equal(newer.Created) {
+			s.t.Errorf("last backup at %v, want %v", last, newer.Created)
+		}
+	})
+}
+
+// crowded is a file system whose free space a test sets.
+type crowded struct {
+	vfs.FS
+	free *atomic.Int64
+}
+
+func (c crowded) Usage() (vfs.Usage, error) { return vfs.Usage{Total: 1e9, Free: c.free.Load()}, nil }
+
+func TestSnapshotsAndAFullVolume(t *testing.T) {
+	var free atomic.Int64
+	free.Store(1e9)
+	playSnapshots(t, 3, func(f *faulty) {
+		f.overrides = []string{"kaas.storage.min.free.bytes=30000000"}
+		f.wrap = func(_ int, inner vfs.FS) vfs.FS { return crowded{inner, &free} }
+	}, func(s *snapshotting) {
+		s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		for _, step := range []struct {
+			free int64
+			kind declare.ProblemKind
+		}{{70e6, declare.VolumeAlmostFull}, {20e6, declare.VolumeFull}} {
+			free.Store(step.free)
+			time.Sleep(25 * time.Second)
+			s.expectRefusal("more", adminapi.CreateSnapshot{}, "volume default has", "enlarge the volume")
+			all, _ := s.at.ClusterProblems(s.t.Context())
+			if len(all) != 1 || all[0].Kind != step.kind || !strings.Contains(all[0].Message, "Snapshots keep deleted records on it: nightly.") {
+				s.t.Errorf("problems: %+v", all)
+			}
+		}
+		if outcome := s.admin.DeleteSnapshot(s.t.Context(), "nightly", adminapi.DeleteSnapshot{}, false); !outcome.Done {
+			s.t.Errorf("%+v", outcome)
+		}
+		s.expectStored()
+	})
+}
+
+func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		topic, _ := s.at.catalog.Snapshot().ByName("orders")
+		dir, err := topicdir.OpenPartition(s.at.stores.Data, topicdir.Topic{Name: "orders", ID: topic.ID}, 3)
+		succeed(s.t, err)
+		defer dir.Close()
+		entries, err := dir.List()
+		succeed(s.t, err)
+		segment := entries[slices.IndexFunc(entries, func(e vfs.Entry) bool { return strings.HasSuffix(e.Name, ".log") })].Name
+		for partition, file := range map[int32]string{3: segment, 4: "gone.log", 99: segment} {
+			succeed(s.t, snapshots.WriteDamage(s.root, snapshots.Damage{Topic: "orders", TopicID: topic.ID, Partition: partition, File: file, Reason: "bad"}))
+		}
+		problems := func(ctx context.Context) []declare.Problem {
+			time.Sleep(15 * time.Second)
+			all, _ := s.at.ClusterProblems(ctx)
+			return all
+		}
+		if all := problems(s.t.Context()); len(all) != 1 || all[0].Kind != declare.PartitionDamaged ||
+			!strings.Contains(all[0].Message, "partition orders-3 is damaged") || !strings.Contains(all[0].Message, segment) {
+			s.t.Errorf("problems: %+v", all)
+		}
+		client := s.client(s.at)
+		defer client.Close()
+		_, err = kadm.NewClient(client).DeleteTopic(s.t.Context(), "orders")
+		succeed(s.t, err)
+		if all := problems(s.t.Context()); len(all) != 0 {
+			s.t.Errorf("problems after the deletion: %+v", all)
+		}
+		s.expectStored("nightly")
+	})
+}
