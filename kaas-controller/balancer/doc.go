@@ -13,5 +13,6 @@
 // who wants an even cluster calls Plan again when those have moved. Each call comes nearer to it,
 // and none takes back what an earlier one did.
 //
-// Plan knows only partition counts. Shed chooses moves by load.
+// Pinned partitions take no part in that, and partitions with different eligible brokers are
+// balanced apart. If nothing else moves, Plan lets Shed choose moves by load.
 package balancer

@@ -163,3 +163,26 @@ func (l *layout) move(t, from, to int) {
 	l.total[from]--
 	l.total[to]++
 }
+
+// moves are the differences between a layout and the cluster that it was made from.
+func (l *layout) moves(c Cluster) []Move {
+	var moves []Move
+	for t, owners := range c.Topics {
+		for p, from := range owners {
+			owner := l.owners[t][p]
+			if owner < 0 || l.brokers[owner] == from {
+				continue
+			}
+			reason := Placed
+			if _, stays := slices.BinarySearch(l.brokers, from); stays {
+				reason = Evened
+			} else if _, stays := l.drainRack(c, from); stays {
+				reason = DrainedInRack
+			} else if slices.Contains(c.Leaving, from) {
+				reason = Drained
+			}
+			moves = append(moves, Move{Topic: t, Partition: p, From: from, To: l.brokers[owner], Reason: reason})
+		}
+	}
+	return moves
+}

@@ -12,6 +12,49 @@ const (
 	maxShedMoves = 8
 )
 
+// maxShedTo bounds a broker's partitions that count for other brokers.
+const maxShedTo = 64
+
+// shed moves partitions of a pool away from overloaded brokers.
+func (p *planner) shed(in *pool) {
+	if in.suspect {
+		return
+	}
+	brokers := make([]LoadedBroker, len(in.brokers))
+	for i, id := range in.brokers {
+		brokers[i] = LoadedBroker{ID: id, Rack: p.Racks[id], Load: p.Loads[id]}
+	}
+	guests := map[int32][]position{} // by broker: its partitions that count for others
+	for _, at := range in.members {
+		owner, part := p.Topics[at.topic][at.partition], p.partition(at)
+		if i, found := slices.BinarySearch(in.brokers, owner); found && part.Sheddable {
+			brokers[i].Movable = append(brokers[i].Movable, Weighted{at.topic, at.partition, part.Weight})
+		}
+		if part.CountsFor != nil {
+			guests[owner] = append(guests[owner], at)
+		}
+	}
+	for _, m := range Shed(brokers) {
+		p.move(position{m.Topic, m.Partition}, m.To, Overloaded)
+		p.returnLightest(m.To, guests[m.To])
+	}
+}
+
+// returnLightest keeps a broker that has just received a partition within maxShedTo.
+func (p *planner) returnLightest(id int32, guests []position) {
+	guests = slices.DeleteFunc(slices.Clone(guests), func(at position) bool { return p.moves[at].Reason != "" })
+	count := len(guests)
+	for _, m := range p.moves {
+		if m.To == id && m.Reason == Overloaded {
+			count++
+		}
+	}
+	if count > maxShedTo {
+		at := slices.MinFunc(guests, func(a, b position) int { return cmp.Compare(p.partition(a).Weight, p.partition(b).Weight) })
+		p.move(at, *p.partition(at).CountsFor, Returned)
+	}
+}
+
 // LoadedBroker is a broker that may lead, for Shed.
 type LoadedBroker struct {
 	ID   int32

@@ -2,9 +2,7 @@ package office
 
 import (
 	"context"
-	"slices"
-
-	"github.com/kaas-rs/kaas/kaas-controller/balancer"
+	"maps"
 )
 
 // choice is one request of people about who shall lead what.
@@ -13,14 +11,10 @@ type choice struct {
 	published chan struct{} // closed when the assignment says so
 }
 
-// pinned stands in the balancer's input for the owner of a partition that an administrator has
-// assigned to a broker: such partitions stay, and count towards no broker's load.
-const pinned int32 = -2
-
 // Assign gives partitions to the brokers that people have chosen for them. They stay there until
 // that broker stops, dies, is drained or has unhealthy storage. It returns when all living brokers
 // work by it; the partitions may still be on their way.
-// A broker that cannot lead, and a partition that is gone, are passed over.
+// A broker that cannot lead the partition, and a partition that is gone, are passed over.
 // Errors: ErrEnded, or that of ctx, after which the partitions may move all the same.
 func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	c := &choice{leaders: leaders, published: make(chan struct{})}
@@ -39,24 +33,15 @@ func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	}
 }
 
-// follow writes down what people have chosen, in the order in which they asked.
-func (o *Office) follow(all []table, cluster balancer.Cluster) {
+// takeChoices returns what administrators have chosen. Of two choices the later one counts.
+func (o *Office) takeChoices() map[Key]int32 {
 	o.desk.followed = append(o.desk.followed, o.choices...)
 	o.choices = nil
+	chosen := map[Key]int32{}
 	for _, c := range o.desk.followed {
-		for _, t := range all {
-			for p := range t.next {
-				if to, chosen := c.leaders[t.key(p)]; chosen && o.keepsPinned(to, cluster) {
-					t.next[p].Assigned, t.next[p].Pinned = to, true
-				}
-			}
-		}
+		maps.Copy(chosen, c.leaders)
 	}
-}
-
-// keepsPinned reports whether partitions that are pinned to a broker stay there.
-func (o *Office) keepsPinned(id int32, c balancer.Cluster) bool {
-	return keepsPartitions(id, c) || slices.Contains(c.Leaving, id) && o.brokers[id].available() && o.brokers[id].rank() < rankDrained
+	return chosen
 }
 
 // answer tells those whose choices are in the assignment.

@@ -19,6 +19,8 @@ const (
 	overloadedAfter  = time.Minute
 	// shedCalm is how long the brokers must be unchanged, so that a rolling restart sheds nothing.
 	shedCalm = 2 * time.Minute
+	// shedCooldown is how long a partition stays after a move for load.
+	shedCooldown = 10 * time.Minute
 )
 
 // Load is a broker's traffic in the last LoadInterval, in weighted bytes a second. It must not be

@@ -1,6 +1,7 @@
 package office
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -76,79 +77,45 @@ func (o *Office) findLeaders(all []table) {
 	}
 }
 
-// assign writes down who shall lead.
+// assign asks the balancer who shall lead, and records its moves.
 func (o *Office) assign(all []table, now time.Time) {
-	cluster, leaving := o.cluster(), 0
-	o.follow(all, cluster)
-	for _, t := range all {
-		owners := make([]int32, len(t.next))
-		for p, row := range t.next {
-			if row.Leader == row.Assigned {
-				delete(o.desk.moving, t.key(p))
-			}
-			if owners[p] = o.owner(&t.next[p], cluster); slices.Contains(cluster.Leaving, owners[p]) {
-				leaving++
-			}
+	for _, m := range balancer.Plan(o.cluster(all, now)) {
+		t := all[m.Topic]
+		row := &t.next[m.Partition]
+		origin := cmp.Or(countsFor(*row), &m.From)
+		if countsFor(*row) != nil {
+			moved := *row.Moved
+			moved.CountsFor, row.Moved = nil, &moved
 		}
-		cluster.Topics = append(cluster.Topics, owners)
-	}
-	cluster.Drain, cluster.Even = o.desk.limits(now, leaving)
-	o.followVolumes(all, &cluster)
-	for _, m := range balance(cluster) {
-		row := &all[m.Topic].next[m.Partition]
-		row.Assigned, row.Pinned = m.To, false
-		countForAssigned(row)
+		if m.From != m.To {
+			row.Assigned, row.Pinned = m.To, m.Reason == balancer.Pinned
+			o.recordMove(t, m.Partition, o.reason(m, row.Home().Volume), now)
+		}
 		switch m.Reason {
+		case balancer.Overloaded, balancer.Returned:
+			o.desk.weights[t.topic][m.Partition].shed = now
+			if *origin != m.To {
+				row.Moved.CountsFor = origin
+			}
+			continue
 		case balancer.Evened:
 			o.desk.evenAt = now.Add(evenEvery)
 		case balancer.DrainedInRack:
 			o.desk.evenAt = now.Add(restartTime)
-		case balancer.Placed, balancer.Drained, balancer.Overloaded:
+		default:
 		}
-	}
-	o.recordMoves(all, now)
-	if o.desk.overloaded && len(o.desk.moving) == 0 {
-		o.shed(all, cluster, now)
+		if from := o.brokers[m.From]; from != nil && m.From != m.To { // an unknown share of its unlisted load has moved
+			from.load.unlisted, o.brokers[m.To].load.unlisted = average{}, average{}
+		}
 	}
 }
 
-// owner returns the broker that the balancer counts a partition for, or pinned. It first removes
-// from the row what depends on a broker that can no longer lead.
-func (o *Office) owner(row *assignment.Partition, c balancer.Cluster) int32 {
-	if !o.brokers[row.Assigned].leads() && o.brokers[row.Leader].leads() {
-		countForAssigned(row)
-		row.Assigned, row.Pinned = row.Leader, false // the target of a move has died first
+// countsFor returns assignment.Move.CountsFor.
+func countsFor(row assignment.Partition) *int32 {
+	if row.Moved == nil {
+		return nil
 	}
-	if origin := countsFor(*row); origin != row.Assigned {
-		if !row.Pinned && keepsPartitions(origin, c) && keepsPartitions(row.Assigned, c) {
-			return origin
-		}
-		countForAssigned(row)
-	}
-	if row.Pinned && o.keepsPinned(row.Assigned, c) {
-		return pinned
-	}
-	return row.Assigned
-}
-
-func keepsPartitions(id int32, c balancer.Cluster) bool {
-	return id != pinned && (slices.Contains(c.Brokers, id) || slices.Contains(c.Away, id))
-}
-
-// recordMoves records every change of an assigned broker.
-func (o *Office) recordMoves(all []table, now time.Time) {
-	for _, t := range all {
-		for p, row := range t.next {
-			from := t.now[p].Assigned
-			if from == row.Assigned {
-				continue
-			}
-			o.recordMove(t, p, o.reason(from, row), now)
-			if b := o.brokers[from]; b != nil { // an unknown share of its unlisted load has moved
-				b.load.unlisted, o.brokers[row.Assigned].load.unlisted = average{}, average{}
-			}
-		}
-	}
+	return row.Moved.CountsFor
 }
 
 func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
@@ -160,64 +127,24 @@ func (o *Office) recordMove(t table, p int, reason string, now time.Time) {
 	}
 }
 
-// balance plans the slots, which are the first of c.Topics, apart from the partitions. Slots then
-// move only when the brokers change, and never to make up for a topic that was created or deleted:
-// each move interrupts the groups and transactions of a slot. They use the limits first.
-func balance(c balancer.Cluster) []balancer.Move {
-	slots, topics := c, c
-	slots.Topics, topics.Topics = c.Topics[:1], c.Topics[1:]
-	slots.Racks = nil // clients do not choose coordinators by rack
-	moves := balancer.Plan(slots)
-	for _, m := range moves {
-		switch m.Reason {
-		case balancer.Drained, balancer.DrainedInRack:
-			topics.Drain--
-		case balancer.Evened:
-			topics.Even--
-		case balancer.Placed, balancer.Overloaded:
-		}
-	}
-	for _, m := range balancer.Plan(topics) {
-		m.Topic++
-		moves = append(moves, m)
-	}
-	return moves
-}
-
-// cluster is the brokers as the balancer wants them.
-func (o *Office) cluster() balancer.Cluster {
-	c := balancer.Cluster{Brokers: o.eligible(assignment.DefaultVolume), Away: []int32{pinned}, Racks: map[int32]string{}}
-	for id, b := range o.brokers {
-		c.Racks[id] = b.Rack
-		switch {
-		case !b.leads() || slices.Contains(c.Brokers, id):
-		case b.State == assignment.Alive && !b.available():
-			c.Away = append(c.Away, id)
-		case b.rank() == rankFailing: // its partitions are offline, so all move at once
-		case b.rank() >= rankSlow: // it will not be back soon, and its rack may share the cause
-			delete(c.Racks, id)
-			fallthrough
-		default:
-			c.Leaving = append(c.Leaving, id)
-		}
-	}
-	return c
-}
-
-// reason says why a partition left a broker.
-func (o *Office) reason(from int32, row assignment.Partition) string {
-	switch b := o.brokers[from]; {
-	case row.Pinned:
-		return fmt.Sprintf("an administrator chose broker %d", row.Assigned)
+// reason says why a partition on a volume left a broker.
+func (o *Office) reason(m balancer.Move, volume string) string {
+	switch b := o.brokers[m.From]; {
+	case m.Reason == balancer.Pinned:
+		return fmt.Sprintf("an administrator chose broker %d", m.To)
+	case m.Reason == balancer.Overloaded:
+		return fmt.Sprintf("broker %d had more load than others", m.From)
+	case m.Reason == balancer.Returned:
+		return fmt.Sprintf("broker %d had too many partitions that had moved for load", m.From)
 	case b == nil:
 		return "it had no leader"
-	case b.State == assignment.Alive && !b.uses(row.Home().Volume):
-		return fmt.Sprintf("broker %d cannot use volume %s", from, row.Home().Volume)
-	case b.State == assignment.Alive && b.rank() > o.brokers[row.Assigned].rank():
-		return fmt.Sprintf("broker %d is a standby: %s", from, b.Standby)
-	case b.State == assignment.Alive:
-		return fmt.Sprintf("broker %d had more partitions than others", from)
+	case b.State != assignment.Alive:
+		return fmt.Sprintf("broker %d is %s: %s", m.From, b.State, b.why)
+	case !b.uses(volume):
+		return fmt.Sprintf("broker %d cannot use volume %s", m.From, volume)
+	case b.rank() > o.brokers[m.To].rank():
+		return fmt.Sprintf("broker %d is a standby: %s", m.From, b.Standby)
 	default:
-		return fmt.Sprintf("broker %d is %s: %s", from, b.State, b.why)
+		return fmt.Sprintf("broker %d had more partitions than others", m.From)
 	}
 }

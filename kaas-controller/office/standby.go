@@ -47,6 +47,12 @@ func (b *broker) available() bool {
 	return b.State == assignment.Alive && b.inSession() && b.reported && !b.silent
 }
 
+// uses reports whether a broker can lead partitions on a volume. A mount of one broker may fail, or
+// not be configured yet.
+func (b *broker) uses(volume string) bool {
+	return volume == assignment.DefaultVolume || slices.Contains(b.said.Volumes, volume)
+}
+
 // eligible returns the brokers that should lead the partitions of a volume, in order.
 func (o *Office) eligible(volume string) (ids []int32) {
 	best := rankFailing
