@@ -28,6 +28,9 @@ type broker struct {
 
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 
+	failures   failures
+	erraticAt  time.Time // when it last had write errors that were too short for a quarantine
+	erratic    bool      // that was recently: it is one of balancer.Cluster.Suspects
 	quarantine quarantine
 	slowSince  time.Time // zero unless its latency is above the thresholds
 	load       brokerLoad
@@ -111,10 +114,13 @@ func (o *Office) lookAtBrokers(now time.Time) {
 			Str("from", string(b.State)).Str("to", string(state)).Str("reason", why).Msg("a broker's state changes")
 		b.recordChange(state, why, o.desk.dirHeartbeats.of[b.ID], now)
 		o.suspect(b, now)
+		if !b.leftOut() {
+			o.desk.brokersChanged(now, state == assignment.Alive)
+		}
+		o.countFailure(b, state, now)
 		b.State, b.why = state, why
 		o.changed = true
 		o.advance()
-		o.desk.brokersChanged(now, state == assignment.Alive)
 	}
 }
 

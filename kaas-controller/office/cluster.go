@@ -49,12 +49,15 @@ func (o *Office) describeBrokers() balancer.Cluster {
 	c := balancer.Cluster{Brokers: o.eligible(assignment.DefaultVolume), Racks: map[int32]string{}}
 	for id, b := range o.brokers {
 		c.Racks[id] = b.Rack
+		if b.erratic {
+			c.Suspects = append(c.Suspects, id)
+		}
 		switch {
 		case !b.leads() || slices.Contains(c.Brokers, id):
 		case b.State == assignment.Alive && !b.available():
 			c.Away = append(c.Away, id)
 		case b.rank() == rankFailing: // its partitions are offline, so all move at once
-		case b.rank() >= rankSlow: // it will not be back soon, and its rack may share the cause
+		case b.rank() >= rankSlow || b.rank() == rankUnstable: // it will not be back soon, and its rack may share the cause
 			delete(c.Racks, id)
 			fallthrough
 		default:

@@ -89,12 +89,12 @@ func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 }
 
 // collectLoads returns the listed partitions, and starts each broker's total with its other ones.
-// complete is false if a live broker reports no load, as those of older releases do.
+// complete is false if an available broker reports no load, as those of older releases do.
 func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 	reported, complete = map[Key]int64{}, true
 	for _, b := range o.brokers {
 		if !b.available() || b.said.Load == nil {
-			b.load, complete = brokerLoad{}, complete && !b.leads()
+			b.load, complete = brokerLoad{}, complete && !b.available()
 			continue
 		}
 		unlisted := b.said.Load.Total
@@ -109,7 +109,8 @@ func (o *Office) collectLoads() (reported map[Key]int64, complete bool) {
 }
 
 func (o *Office) findOverloaded(now time.Time) (found bool) {
-	eligible, mean := o.eligible(assignment.DefaultVolume), 0.0
+	eligible := slices.DeleteFunc(o.eligible(assignment.DefaultVolume), func(id int32) bool { return o.brokers[id].erratic })
+	mean := 0.0
 	for _, id := range eligible {
 		mean += o.brokers[id].load.total / float64(len(eligible))
 	}

@@ -64,8 +64,8 @@ type Report struct {
 	Standby assignment.Standby
 	// Probes has an entry for each online volume. A broker without any is never found slow or failing.
 	Probes []Probe
-	// Load is the latest measurement; a session sends it only when the pointer changes. While a live
-	// broker reports nil, no partition moves for load.
+	// Load is the latest measurement; a session sends it only when the pointer changes. While an
+	// available broker reports nil, no partition moves for load.
 	Load *Load
 	// Led is everything that it leads now, in any order and without repeats: what is missing is led
 	// no more. The slice belongs to the office from then on.

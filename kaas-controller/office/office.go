@@ -67,6 +67,7 @@ func New(o Options) *Office {
 	for _, row := range o.Ledger.Current().Brokers {
 		office.brokers[row.ID] = &broker{
 			Broker: row, heard: now, why: "an earlier controller said so", quarantine: inheritQuarantine(row.Standby, now),
+			failures: inheritFailures(row.Standby, now),
 		}
 		if row.Standby == assignment.Slow {
 			office.desk.slowBegan = now

@@ -83,7 +83,7 @@ func (o *Office) checkWrites(b *broker, now time.Time) {
 		switch {
 		case !p.Failing:
 		case !steady(p): // until the errors end or persist, it must not be given its share
-			o.desk.brokersChanged(now, false)
+			b.erraticAt = now
 		case slices.ContainsFunc(o.peerProbes(b, p.Volume, rankFailing), steady):
 			b.quarantine.begin(assignment.WriteErrors, now)
 			return

@@ -15,6 +15,7 @@ type rank int
 const (
 	rankOrdinary rank = iota
 	rankOutsideRacks
+	rankUnstable
 	rankNoAddress
 	rankDrained // from here on, pinned partitions leave too
 	rankSlow
@@ -28,6 +29,8 @@ func (b *broker) rank() rank {
 		return rankOrdinary
 	case assignment.OutsideRacks:
 		return rankOutsideRacks
+	case assignment.Unstable:
+		return rankUnstable
 	case assignment.NoAddress:
 		return rankNoAddress
 	case assignment.Slow:
@@ -80,13 +83,22 @@ func (o *Office) updateStandbys(now time.Time) {
 		}
 		o.checkWrites(b, now)
 		o.checkLatency(b, now)
+		b.failures.observe(now)
+		if erratic := now.Sub(b.erraticAt) < failingBackoff; erratic != b.erratic {
+			b.erratic, o.changed = erratic, true
+		}
 		standby := cmp.Or(b.quarantine.reason, b.said.Standby)
+		if b.failures.unstable && (standby == "" || standby == assignment.OutsideRacks) {
+			standby = assignment.Unstable
+		}
 		if standby == b.Standby {
 			continue
 		}
 		o.options.Logger.Info().Int32("broker", id).Str("from", string(b.Standby)).Str("to", string(standby)).
 			Msg("a broker's standby reason changes")
 		b.Standby, o.changed = standby, true
-		o.desk.brokersChanged(now, standby == "")
+		if !b.leftOut() {
+			o.desk.brokersChanged(now, standby == "")
+		}
 	}
 }

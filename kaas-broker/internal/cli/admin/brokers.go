@@ -87,7 +87,8 @@ func drainProgress(roles []adminapi.BrokerRole, id int32, drained bool) error {
 
 // outranksDrained reports whether a broker would take the partitions of a drained one.
 func outranksDrained(r adminapi.BrokerRole) bool {
-	return slices.Contains([]assignment.Standby{"", assignment.OutsideRacks, assignment.NoAddress}, assignment.Standby(r.Standby))
+	milder := []assignment.Standby{"", assignment.OutsideRacks, assignment.Unstable, assignment.NoAddress}
+	return slices.Contains(milder, assignment.Standby(r.Standby))
 }
 
 // describeBrokers returns no fenced brokers for Kafka before 4.0, and roles only for kaas.

@@ -205,7 +205,7 @@ func (p *Placement) Vacate(ctx context.Context, k assignment.Key) (asked bool) {
 		return false
 	}
 	timeout := releaseTimeout
-	unhealthy := leader.Standby == assignment.Slow || leader.Standby == assignment.WriteErrors
+	unhealthy := leader.Standby == assignment.Slow || leader.Standby == assignment.WriteErrors || leader.Standby == assignment.Unstable
 	if leader.State == assignment.Draining || leader.Standby != "" && !unhealthy {
 		timeout = drainReleaseTimeout
 	}

@@ -1,0 +1,64 @@
+package office
+
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+// forgetFailures is how long a broker must lead without a failure to begin at the shortest wait.
+const forgetFailures = 30 * time.Minute
+
+// failures is the backoff of a node id that is fenced again and again. Unlike a quarantine it
+// outlasts the process, because a crash loop is one of its causes.
+type failures struct {
+	count    int
+	unstable bool      // it is a standby until its wait is over
+	since    time.Time // when it last came back, or its wait ended
+}
+
+// inheritFailures continues the wait that an earlier controller has begun, if any.
+func inheritFailures(reason assignment.Standby, now time.Time) failures {
+	if reason != assignment.Unstable {
+		return failures{}
+	}
+	return failures{count: 2, unstable: true, since: now}
+}
+
+// add doubles the wait if the broker has lost partitions. Otherwise the wait only begins again, so
+// that it does not grow far beyond the time between two failures.
+func (f *failures) add(lostPartitions bool, now time.Time) {
+	if !f.unstable && now.Sub(f.since) >= forgetFailures {
+		f.count = 0
+	}
+	if lostPartitions || f.count < 2 {
+		f.count++
+	}
+	f.unstable = f.count > 1
+}
+
+// observe ends the wait of an available broker. The last part of each wait, and all of the first, is
+// the calm before any balancing.
+func (f *failures) observe(now time.Time) {
+	if f.unstable && now.Sub(f.since) >= retry.Delay(calm, maxQuarantineBackoff, f.count)-calm {
+		f.unstable, f.since = false, now
+	}
+}
+
+// countFailure must follow Office.suspect, before the broker's state changes to next.
+func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.Time) {
+	switch {
+	case b.State == assignment.Fenced:
+		b.failures.since = now
+	case next != assignment.Fenced:
+	case b.State == assignment.Draining || b.suspectUntil.IsZero(): // a planned stop
+		b.failures = failures{}
+	default:
+		b.failures.add(isNamed(o.options.Ledger.Current(), b.ID), now)
+	}
+}
+
+// leftOut reports whether a broker takes no part in balancing because of its faults. Its changes then
+// do not postpone the balancing of the others.
+func (b *broker) leftOut() bool { return b.failures.unstable || b.erratic || b.quarantine.reason != "" }
