@@ -125,7 +125,7 @@ func (i *Inspection) describeSegments() error {
 func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {
 	s := i.log.Segments[index]
 	return func(yield func(PlacedBatch, error) bool) {
-		file, err := i.log.Dir.Open(s.Log.Name.String())
+		file, err := logdir.OpenDirect(i.log.Dir, s.Log.Name.String())
 		if err != nil {
 			yield(PlacedBatch{}, s.WrapError("open segment", err))
 			return

@@ -74,6 +74,7 @@ func copyFile(from, to vfs.Dir, name string) error {
 	if err != nil {
 		return err
 	}
+	source = vfs.Direct(source)
 	defer source.Close()
 	size, err := source.Size()
 	if err != nil {

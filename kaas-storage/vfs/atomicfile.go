@@ -54,13 +54,14 @@ func removeTemporary(d Dir, name string) error {
 	return nil
 }
 
-// ReadFile returns the whole content of a file of at most limit bytes;
-// ErrLimit if it is larger.
+// ReadFile returns the whole content of a file of at most limit bytes, from the
+// server (see Direct); ErrLimit if it is larger.
 func ReadFile(d Dir, name string, limit int64) (data []byte, err error) {
 	file, err := d.Open(name)
 	if err != nil {
 		return nil, err
 	}
+	file = Direct(file)
 	defer func() {
 		if closeErr := file.Close(); err == nil {
 			err = closeErr

@@ -116,11 +116,7 @@ func (d *descriptor) openWithoutDelegation(operation, name string, flags int, mo
 	if err != nil {
 		return nil, err
 	}
-	err = file.use(operation, "", func(fd int) error {
-		_, err := unix.FcntlInt(uintptr(fd), unix.F_SETFL, 0)
-		return err
-	})
-	if err != nil {
+	if err := file.setFlags(operation, 0); err != nil {
 		file.close()
 		return nil, err
 	}
@@ -141,7 +137,7 @@ func (d *descriptor) force(operation string) (unix.Statx_t, error) {
 	return d.stat(operation, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC)
 }
 
-// dropCachedPages makes later reads go to the file system. It keeps pages that are not written yet.
+// dropCachedPages keeps pages that are in use, or not written yet.
 func (d *descriptor) dropCachedPages(operation string) error {
 	return d.use(operation, "", func(fd int) error { return d.mount.fadvise(fd, 0, 0, unix.FADV_DONTNEED) })
 }

@@ -23,6 +23,11 @@
 // The calls that notice a removal on another machine depend on the file system.
 // [OS] reads the [Mount] from mountinfo and chooses a [ClaimCheck] for it.
 //
+// # Caches
+//
+// The client of a shared file system can keep an old size or old pages of a file
+// that another machine has written. [Direct] and [ReadFile] read from the server.
+//
 // # Calls that hang
 //
 // No call takes a context, because the kernel cannot interrupt one that waits

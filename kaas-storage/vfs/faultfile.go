@@ -21,12 +21,14 @@ func (f *faultFile) Name() string { return f.inner.Name() }
 // OSFile returns nil, so that no read gets past the hook.
 func (f *faultFile) OSFile() *os.File { return nil }
 
-func (f *faultFile) ReadAt(p []byte, off int64) (n int, err error) {
+func (f *faultFile) ReadAt(p []byte, off int64) (int, error) { return f.read(f.inner.ReadAt, p, off) }
+
+func (f *faultFile) read(call func([]byte, int64) (int, error), p []byte, off int64) (n int, err error) {
 	op := f.op(OpReadAt, off, int64(len(p)))
 	if err := f.fault.before(op); err != nil {
 		return 0, err
 	}
-	n, err = f.inner.ReadAt(p, off)
+	n, err = call(p, off)
 	return n, f.fault.after(op, err)
 }
 

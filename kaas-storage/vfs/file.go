@@ -18,7 +18,7 @@ type File interface {
 	// Sync makes the file's data and size durable (fdatasync), not its name:
 	// that is what Dir.Sync is for.
 	Sync() error
-	// Size is the file's length in bytes. Call it before reading what another machine has written.
+	// Size is the file's length in bytes. For what another machine has written, see Direct.
 	Size() (int64, error)
 	// Name is the name by which the file was opened, for messages only.
 	Name() string

@@ -74,9 +74,10 @@ func (m Mount) Local() bool { return slices.Contains(localTypes, m.Type) }
 // remote reports whether calls may cross a network. An unidentified mount is not known to.
 func (m Mount) remote() bool { return m.Type != "" && !m.Local() }
 
-// CachesStalePages reports whether the page cache can hold zeros in place of synced data, until
-// File.Size drops them. After CephFS evicts a writer, a read by any program can get a file's old
-// size. The kernel fills the last page with zeros, and keeps it when the MDS has recovered the size.
+// CachesStalePages reports whether the mount is CephFS, whose page cache can hold zeros in place of
+// synced data after the eviction of a writer.
+//
+// Deprecated: Any shared file system can have a stale cache. Use Direct.
 func (m Mount) CachesStalePages() bool { return m.Type == "ceph" }
 
 // NeededCheck is the cheapest check that notices a removal by another machine at once.
@@ -136,6 +137,9 @@ func (m Mount) Warning() string {
 }
 
 func (m Mount) nfs() bool { return m.Type == "nfs" || m.Type == "nfs4" }
+
+// fuse reports whether the kernel's FUSE module serves the mount.
+func (m Mount) fuse() bool { return strings.HasPrefix(m.Type, "fuse") || m.Type == "virtiofs" }
 
 func (m Mount) nfs4() bool {
 	return m.Type == "nfs4" || m.Type == "nfs" && strings.Contains(","+m.Options, ",vers=4")

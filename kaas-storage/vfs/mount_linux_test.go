@@ -69,31 +69,23 @@ func TestSizeAsksTheServer(t *testing.T) {
 	requireOneForcedStat(t, *stats)
 }
 
-func TestSizeDropsCachedPagesOnCephFS(t *testing.T) {
-	for line, drops := range map[string]bool{
-		"ceph 10.0.0.1:6789:/ rw":       true,
-		"nfs4 filer:/ rw,vers=4.1,hard": false,
-		"ext4 /dev/vda rw":              false,
+func TestListDropsTheCachedListingOfASharedMount(t *testing.T) {
+	for line, want := range map[string]int{
+		"nfs filer:/ rw,vers=3,hard":    1,
+		"nfs4 filer:/ rw,vers=4.1,hard": 1,
+		"fuse.glusterfs filer:kaas rw":  1,
+		"ext4 /dev/vda rw":              0,
 	} {
-		t.Run(line, func(t *testing.T) {
-			dir := openAs(t, t.TempDir(), line)
-			file, err := dir.Create("f")
-			if err != nil {
-				t.Fatal(err)
+		dir, drops := openAs(t, t.TempDir(), line), 0
+		dir.(*osDir).handle.mount.fadvise = func(_ int, offset, length int64, advice int) error {
+			if offset == 0 && length == 0 && advice == unix.FADV_DONTNEED {
+				drops++
 			}
-			defer file.Close()
-			_, stats := recordFlags(dir)
-			dir.(*osDir).handle.mount.fadvise = func(_ int, offset, length int64, advice int) error {
-				requireOneForcedStat(t, *stats) // before it, a read could cache the wrong page again
-				if offset != 0 || length != 0 || advice != unix.FADV_DONTNEED {
-					t.Errorf("advice %d for %d bytes at %d, want to drop the whole file", advice, length, offset)
-				}
-				return syscall.EIO
-			}
-			if _, err := file.Size(); errors.Is(err, syscall.EIO) != drops {
-				t.Errorf("got %v, want the error of dropping the pages: %v", err, drops)
-			}
-		})
+			return nil
+		}
+		if _, err := dir.List(); err != nil || drops != want {
+			t.Errorf("%s: dropped %d times, want %d: %v", line, drops, want, err)
+		}
 	}
 }
 

@@ -16,7 +16,7 @@ type osFS struct {
 // OS opens the real file system at an existing directory. Symbolic links are followed in that path,
 // but never below it. On systems other than Linux it returns ErrUnsupported.
 //
-// Sync of a file is fdatasync, of a directory fsync. After a removal of an
+// Sync of a file is fdatasync, on NFS and of a directory fsync. After a removal of an
 // opened directory a network file system may answer syscall.ESTALE where a
 // local one answers fs.ErrNotExist; only Claim.Check treats both alike.
 //

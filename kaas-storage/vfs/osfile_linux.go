@@ -104,15 +104,16 @@ type vectorWrite func(fd int, bufs [][]byte, off int64) (int, error)
 
 func (f *osFile) Sync() error {
 	f.handle.count(OpSync)
+	if f.handle.mount.Mount.nfs() {
+		// With pNFS only fsync tells the metadata server the size. Otherwise both make the same calls.
+		return f.handle.use("sync", "", unix.Fsync)
+	}
 	return f.handle.use("sync", "", unix.Fdatasync)
 }
 
-// Size asks the server: it bounds the scan of a takeover, and a cached size would hide records.
+// Size is a forced statx, which most clients pass on to the server.
 func (f *osFile) Size() (int64, error) {
 	f.handle.count(OpSize)
 	stat, err := f.handle.force("stat")
-	if err == nil && f.handle.mount.Mount.CachesStalePages() {
-		err = f.handle.dropCachedPages("stat")
-	}
 	return int64(stat.Size), err
 }

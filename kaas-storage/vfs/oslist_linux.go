@@ -31,9 +31,10 @@ func (d *osDir) List() ([]Entry, error) {
 	if err != nil {
 		return nil, err
 	}
-	if d.handle.mount.Check > CheckStatx {
-		// The forced statx may not have reached the server, so a cached listing could look valid. NFS
-		// and FUSE keep listings in the page cache; a file system that refuses the advice does not.
+	if !d.handle.mount.Mount.Local() {
+		// A cached listing can look valid: the forced statx may not have reached the server, and NFSv3
+		// shows no change within one clock tick. NFS and FUSE keep listings in the page cache; a file
+		// system that refuses the advice does not.
 		_ = fresh.dropCachedPages("list")
 	}
 	entries, err := fresh.list()

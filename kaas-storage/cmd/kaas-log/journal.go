@@ -40,6 +40,7 @@ func scanJournalFile(dir vfs.Dir, name string, visit func(journal.Entry, journal
 	if err != nil {
 		return -1, err
 	}
+	file = vfs.Direct(file)
 	defer file.Close()
 	valid, err := journal.Scan(file, visit)
 	if err != nil {

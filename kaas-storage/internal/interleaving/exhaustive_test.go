@@ -51,6 +51,11 @@ func shortPrograms() []bounded {
 		{retaining(), 2},
 		{samePod(), 3},
 		{staleSizes(), 1},
+		{oldSizes(twoOwners()), 2},
+		{oldPages(twoOwners()), 2},
+		{oldSizes(staleSizes()), 1},
+		{oldPages(staleSizes()), 1},
+		{oldPages(compacting()), 1},
 		{threeOwners(), 1},
 		{slowSuccessor(), 2},
 		{handingOver(), 2},
@@ -128,6 +133,19 @@ func fine(p Plan) Plan {
 func delayed(p Plan) Plan {
 	p.Name += ", late writes"
 	p.Policy = func() fileserver.Policy { return fileserver.Policy{Stale: always, Delay: always} }
+	return p
+}
+
+// oldSizes has every client keep the size of a file from before its first append.
+func oldSizes(p Plan) Plan {
+	p.Name += ", old sizes"
+	p.Policy = func() fileserver.Policy { return fileserver.Policy{OldSize: always} }
+	return p
+}
+
+func oldPages(p Plan) Plan {
+	p.Name += ", old pages"
+	p.Policy = func() fileserver.Policy { return fileserver.Policy{OldPage: always} }
 	return p
 }
 

@@ -140,9 +140,29 @@ func (f *gatedFile) op(kind vfs.OpKind, off, size int64) vfs.Op {
 	return vfs.Op{Kind: kind, Path: f.path, Name: f.Name(), Offset: off, Size: size}
 }
 
-func (f *gatedFile) ReadAt(p []byte, off int64) (n int, err error) {
+func (f *gatedFile) ReadAt(p []byte, off int64) (int, error) { return f.read(f.File.ReadAt, p, off) }
+
+// Cache is for vfs.CacheOf.
+func (f *gatedFile) Cache() vfs.Cache {
+	if inner := vfs.CacheOf(f.File); inner != nil {
+		return gatedCache{inner, f}
+	}
+	return nil
+}
+
+type gatedCache struct {
+	vfs.Cache
+
+	file *gatedFile
+}
+
+func (c gatedCache) ReadDirect(p []byte, off int64) (int, error) {
+	return c.file.read(c.Cache.ReadDirect, p, off)
+}
+
+func (f *gatedFile) read(call func([]byte, int64) (int, error), p []byte, off int64) (n int, err error) {
 	err = f.owner.run(f.op(vfs.OpReadAt, off, int64(len(p))), func() (string, error) {
-		n, err = f.File.ReadAt(p, off)
+		n, err = call(p, off)
 		h := fnv.New64a()
 		h.Write(p[:n])
 		return fmt.Sprintf("%d bytes, hash %x", n, h.Sum64()), err

@@ -17,6 +17,7 @@ type liar struct {
 	parent  func() (vfs.Dir, error) // directories then stay open when they are closed
 	write   func(d vfs.Dir, f vfs.File, p []byte, off int64) (int, error)
 	sync    func(d vfs.Dir, f vfs.File) error
+	cache   func(c vfs.Cache) vfs.Cache // of log files
 }
 
 type lyingFS struct {
@@ -84,6 +85,7 @@ func (d lyingDir) Sync() error {
 	return d.liar.syncDir(d.Dir)
 }
 
+func (d lyingDir) Open(name string) (vfs.File, error)      { return d.file(d.Dir.Open(name)) }
 func (d lyingDir) Create(name string) (vfs.File, error)    { return d.file(d.Dir.Create(name)) }
 func (d lyingDir) OpenWrite(name string) (vfs.File, error) { return d.file(d.Dir.OpenWrite(name)) }
 
@@ -137,6 +139,13 @@ func (f lyingFile) WriteAt(p []byte, off int64) (int, error) {
 		return f.File.WriteAt(p, off)
 	}
 	return f.liar.write(f.dir, f.File, p, off)
+}
+
+func (f lyingFile) Cache() vfs.Cache {
+	if f.liar.cache == nil || !isLog(f.Name()) {
+		return vfs.CacheOf(f.File)
+	}
+	return f.liar.cache(vfs.CacheOf(f.File))
 }
 
 func (f lyingFile) Sync() error {

@@ -283,6 +283,20 @@ func abortedNotSynced(_ *Owner) *liar {
 	}
 }
 
+// readsThroughCache decides by cached sizes and pages where a log ends.
+func readsThroughCache(_ *Owner) *liar {
+	return &liar{cache: func(vfs.Cache) vfs.Cache { return nil }}
+}
+
+// dropNotChecked fetches through a cache that it has only advised to drop its pages.
+func dropNotChecked(_ *Owner) *liar {
+	return &liar{cache: func(c vfs.Cache) vfs.Cache { return trustedCache{c} }}
+}
+
+type trustedCache struct{ vfs.Cache }
+
+func (trustedCache) Drop(int64) bool { return true }
+
 func isLog(name string) bool { return strings.HasSuffix(name, ".log") }
 
 // epochOf is the epoch in a name of any kind.

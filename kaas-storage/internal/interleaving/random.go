@@ -84,7 +84,11 @@ func randomPolicy(seed uint64) fileserver.Policy {
 		share := []float64{0, 0.5, 1}[r.IntN(3)]
 		return func() bool { return r.Float64() < share }
 	}
-	return fileserver.Policy{Stale: chance(), Delay: chance(), Attributes: chance()}
+	policy := fileserver.Policy{Stale: chance(), Delay: chance(), Attributes: chance()}
+	if seed%2 == 1 {
+		policy.OldSize, policy.OldPage = chance(), chance()
+	}
+	return policy
 }
 
 func randomConfig(r *rand.Rand) storage.Config {

@@ -24,7 +24,9 @@ type Index struct {
 
 type indexedFile struct {
 	name    string
-	handle  vfs.File
+	handle  vfs.File                  // reads from the server
+	cached  vfs.File                  // nil without a vfs.Cache
+	checked int64                     // the entries before this position were valid in the cache
 	entries map[string][]indexedEntry // by partition
 	invalid []Invalid
 }
@@ -74,15 +76,21 @@ func (f *Fenced) Index() (*Index, error) {
 // load indexes a file, also past damage. A finished file was synced before the next one was created,
 // and the first entry of a witnessed one was synced too.
 func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
-	if f.handle, err = dir.Open(f.name); err != nil {
+	if err := f.open(dir); err != nil {
 		return err
 	}
 	entries, all := make(map[string][]indexedEntry), []Invalid(nil)
-	for position := int64(0); position >= 0; {
-		valid, err := scanFrom(f.handle, position, func(e Entry, at Extent) error {
-			entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch, nil})
-			return nil
-		})
+	add := func(e Entry, at Extent) error {
+		entries[e.Partition] = append(entries[e.Partition], indexedEntry{at.Position, e.End, at.Size, e.Epoch, nil})
+		return nil
+	}
+	if f.cached != nil {
+		// Takeovers read each entry again, which only the cache does without a call. A checksum proves
+		// an entry wherever it was read. Where the file ends, and any error, is for the server to say.
+		f.checked, _ = scanFrom(f.cached, 0, add)
+	}
+	for position := f.checked; position >= 0; {
+		valid, err := scanFrom(f.handle, position, add)
 		var invalid *Invalid
 		if err == nil {
 			invalid, position, err = examine(f.handle, valid, finished || witnessed && valid == 0)
@@ -104,6 +112,20 @@ func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
 	}
 	f.entries, f.invalid = entries, all
 	return nil
+}
+
+func (f *indexedFile) open(dir vfs.Dir) error {
+	file, err := dir.Open(f.name)
+	if err != nil {
+		return err
+	}
+	if f.handle = vfs.Direct(file); vfs.CacheOf(file) == nil {
+		return nil
+	}
+	if file, err = dir.Open(f.name); err == nil {
+		f.cached = file
+	}
+	return err
 }
 
 // Invalid returns the damaged parts of the journal, and a torn write at its end.
@@ -188,7 +210,11 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 			continue
 		}
 		buffer = slices.Grow(buffer[:0], int(at.size))[:at.size]
-		if err := readFull(f.handle, buffer, at.position); err != nil {
+		source := f.handle
+		if at.position < f.checked {
+			source = f.cached
+		}
+		if err := readFull(source, buffer, at.position); err != nil {
 			return fmt.Errorf("read journal file %s at byte %d: %w", f.name, at.position, err)
 		}
 		// A server crash can have dropped an entry that was not synced yet.
@@ -209,8 +235,10 @@ func (f *indexedFile) read(r *Records, partition string, epoch int32, from int64
 // Close releases the files.
 func (x *Index) Close() {
 	for _, f := range x.files {
-		if f.handle != nil {
-			_ = f.handle.Close()
+		for _, file := range [...]vfs.File{f.handle, f.cached} {
+			if file != nil {
+				_ = file.Close()
+			}
 		}
 	}
 }

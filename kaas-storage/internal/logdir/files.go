@@ -15,9 +15,19 @@ const FileBlock = 4 << 10
 // Castagnoli is the table of CRC-32C, the checksum of batches, manifests and transaction indexes.
 var Castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// OpenSized opens a segment's file for reading, and returns its size.
+// OpenDirect opens a file that another machine may have written, for reads from the server. A cached
+// size that is too small would hide acknowledged records.
+func OpenDirect(dir vfs.Dir, name string) (vfs.File, error) {
+	file, err := dir.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	return vfs.Direct(file), nil
+}
+
+// OpenSized is OpenDirect for a segment's file, and also returns its size.
 func OpenSized(dir vfs.Dir, name SegmentName) (vfs.File, int64, error) {
-	file, err := dir.Open(name.String())
+	file, err := OpenDirect(dir, name.String())
 	if err != nil {
 		return nil, 0, &StorageError{Op: "open segment", Path: dir.Path() + "/" + name.String(), Err: err}
 	}
@@ -29,11 +39,9 @@ func OpenSized(dir vfs.Dir, name SegmentName) (vfs.File, int64, error) {
 	return file, size, nil
 }
 
-// SizeOf opens the file to measure it: the client of a file server may answer Stat from a cache
-// that is older than the last write, but asks the server when it opens. A size that is too small
-// would hide acknowledged records.
+// SizeOf returns the size that a file has on the server.
 func SizeOf(dir vfs.Dir, name SegmentName) (int64, error) {
-	file, err := dir.Open(name.String())
+	file, err := OpenDirect(dir, name.String())
 	if err != nil {
 		return 0, err
 	}
@@ -42,10 +50,9 @@ func SizeOf(dir vfs.Dir, name SegmentName) (int64, error) {
 }
 
 // StatAtLeast describes a file. Attributes that show at least so many bytes may come from a cache:
-// they are no older than the last write that counts. Any others come from the server, by SizeOf,
-// which also drops stale pages.
+// they are no older than the last write that counts. Any other size comes from the server.
 func StatAtLeast(dir vfs.Dir, name SegmentName, bytes int64) (vfs.Entry, error) {
-	if on, _ := vfs.Describe(dir); bytes != math.MaxInt64 && !on.Mount.CachesStalePages() {
+	if bytes != math.MaxInt64 {
 		if stat, err := dir.Stat(name.String()); err == nil && stat.Size >= bytes || err != nil && !IsGone(err) {
 			return stat, err
 		}

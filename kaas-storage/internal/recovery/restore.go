@@ -286,7 +286,7 @@ func saveReplaced(dir vfs.Dir, name string) error {
 }
 
 func copyWithin(dir vfs.Dir, from, to string) error {
-	source, err := dir.Open(from)
+	source, err := logdir.OpenDirect(dir, from)
 	if err != nil {
 		return err
 	}

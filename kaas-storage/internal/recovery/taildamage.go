@@ -114,7 +114,7 @@ func (p FilePart) read(dir vfs.Dir) (data []byte, err error) {
 			err = &logdir.StorageError{Op: "read", Path: dir.Path() + "/" + p.Name, Err: err}
 		}
 	}()
-	file, err := dir.Open(p.Name)
+	file, err := logdir.OpenDirect(dir, p.Name)
 	if err != nil {
 		return nil, err
 	}

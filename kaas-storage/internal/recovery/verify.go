@@ -104,7 +104,7 @@ func (v *verifier) segment(s *segment.Segment) error {
 		v.damagedf(name, -1, "begins at offset %d, the log before it ends at %d", s.Base, v.next)
 	}
 	v.next = s.Base
-	file, err := v.log.Dir.Open(name)
+	file, err := logdir.OpenDirect(v.log.Dir, name)
 	if err != nil {
 		return s.WrapError("open segment", err)
 	}
@@ -223,7 +223,7 @@ func readEntries(dir vfs.Dir, name string, size, count int64) ([][]byte, error) 
 	if count == 0 {
 		return nil, nil
 	}
-	file, err := dir.Open(name)
+	file, err := logdir.OpenDirect(dir, name)
 	if logdir.IsGone(err) {
 		return nil, nil
 	}

@@ -26,6 +26,8 @@ type File struct {
 	dir  vfs.Dir
 	Name logdir.SegmentName
 	mode atomic.Uint32 // a FileMode; changed when the file is made
+
+	cacheDropped bool // of an inherited file; only OpenHandle uses it
 }
 
 // Acquire returns the open file; Release must follow.
@@ -37,7 +39,7 @@ func (h *File) OpenHandle() (vfs.File, error) {
 	name := h.Name.String()
 	switch h.mode.Load() {
 	case FileInherited:
-		return h.dir.Open(name)
+		return h.openInherited(name)
 	case fileOwn:
 		file, err := h.dir.OpenWrite(name)
 		if errors.Is(err, syscall.EROFS) {
@@ -51,6 +53,29 @@ func (h *File) OpenHandle() (vfs.File, error) {
 		}
 		return file, err
 	}
+}
+
+// openInherited opens a file that another machine may have written. Fetches, moves and uploads pass
+// its bytes on unchecked, so they use the page cache only after it has been emptied once.
+func (h *File) openInherited(name string) (vfs.File, error) {
+	file, err := h.dir.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	cache := vfs.CacheOf(file)
+	if cache == nil || h.cacheDropped {
+		return file, nil
+	}
+	direct := vfs.Direct(file)
+	size, err := direct.Size()
+	if err != nil {
+		_ = file.Close()
+		return nil, err
+	}
+	if h.cacheDropped = cache.Drop(size); h.cacheDropped {
+		return file, nil
+	}
+	return direct, nil
 }
 
 // Missing reports whether the file is still to be made; its name is then not durable before the

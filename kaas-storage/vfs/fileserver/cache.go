@@ -54,6 +54,9 @@ func (c *Client) ask(n *inode) cachedAttributes {
 		file.revalidate(n)
 		size = int64(len(file.view))
 	}
+	if kept, known := c.stale[n]; known && kept.size >= 0 {
+		size = kept.size
+	}
 	fresh := cachedAttributes{size: size, modified: n.modified, at: time.Now()}
 	c.attributes[n] = fresh
 	return fresh
@@ -119,6 +122,9 @@ func (c *Client) write(n *inode, w *change) {
 func (c *Client) send(n *inode, file *clientFile, writes []*change) {
 	current := file.version == n.version
 	for _, w := range writes {
+		if w.Offset+w.Size > int64(len(n.data)) {
+			c.server.beforeAppend(c, n)
+		}
 		n.data = written(n.data, w.data, w.Offset)
 		n.pending = append(n.pending, w)
 		n.version++

@@ -42,6 +42,7 @@ func (c *Client) digest(w io.Writer, inodes []*inode) {
 			writeChanges(w, file.unsynced)
 			fmt.Fprintf(w, " %d", file.failures)
 		}
+		c.digestStale(w, n)
 		if c.lost[n] > 0 {
 			fmt.Fprintf(w, " lost %d", c.lost[n])
 		}

@@ -153,7 +153,7 @@ func (d *dir) List() ([]vfs.Entry, error) {
 			c.ask(child)
 		}
 	}
-	return entries, nil
+	return c.cachedListing(d.node, entries), nil
 }
 
 // Sync fails once for each handle whose client lost an entry of this directory at a crash of the

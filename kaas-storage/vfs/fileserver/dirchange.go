@@ -24,6 +24,7 @@ func (d *dir) changed(kind vfs.ChangeKind, name string, child *inode) *change {
 		}
 	}
 	d.node.modified, d.node.pending = time.Now(), append(d.node.pending, c)
+	delete(d.process.client.listings, d.node)
 	return c
 }
 

@@ -22,6 +22,8 @@
 //   - A client may answer names and attributes from a cache up to [CacheLifetime] old when
 //     [Policy.Stale] says so. Listings and checks of claims ask the server; opening a file asks for
 //     its attributes (close-to-open), but reading through an old handle does not.
+//   - A client may keep an old size, an old last page or an old listing for good: see
+//     [Policy.OldSize], [Policy.OldPage] and [Policy.OldListing].
 //   - Handles to what another client removed answer ESTALE; handles of the remover's own process go
 //     on with a removed file.
 //   - A file that another process of the same client has open is not removed but renamed to

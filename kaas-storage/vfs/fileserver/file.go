@@ -50,10 +50,12 @@ func (f *file) content() []byte {
 	if !recent(cached.at) || !decide(f.process.client.server.policy.Stale) {
 		cached.revalidate(f.node)
 	}
-	return cached.view
+	return f.process.client.cachedView(f.node, cached.view)
 }
 
-func (f *file) ReadAt(p []byte, off int64) (int, error) {
+func (f *file) ReadAt(p []byte, off int64) (int, error) { return f.read(p, off, f.content) }
+
+func (f *file) read(p []byte, off int64, content func() []byte) (int, error) {
 	defer f.lock()()
 	if err := f.usable(); err != nil {
 		return 0, f.fail("read", err)
@@ -61,7 +63,7 @@ func (f *file) ReadAt(p []byte, off int64) (int, error) {
 	if off < 0 {
 		return 0, f.fail("read", syscall.EINVAL)
 	}
-	data := f.content()
+	data := content()
 	if off >= int64(len(data)) {
 		if len(p) == 0 {
 			return 0, nil

@@ -24,6 +24,15 @@ type Policy struct {
 	// KeepUnsynced: a client reads its own unsynced writes even after a crash of the server has
 	// lost them, as an NFS client does. Otherwise they are missing until its next sync.
 	KeepUnsynced bool
+	// OldSize: a client keeps the size that a file had before another client's append, as FUSE's
+	// write-back cache does. Only vfs.Direct reads past it.
+	OldSize func() bool
+	// OldPage: a client keeps a file's last page from before another client's append, with zeros in
+	// place of the new bytes, as CephFS can. Only vfs.Direct reads those bytes.
+	OldPage func() bool
+	// OldListing: a client repeats its last listing of a directory that only others have changed, as
+	// NFSv3 can. That breaks the contract of vfs.Dir.List, and shows why vfs.OS drops listings.
+	OldListing func() bool
 }
 
 func decide(question func() bool) bool { return question != nil && question() }
@@ -57,6 +66,8 @@ func (s *Server) Client(name string) *Client {
 		attributes: make(map[*inode]cachedAttributes),
 		files:      make(map[*inode]*clientFile),
 		lost:       make(map[*inode]int),
+		stale:      make(map[*inode]staleFile),
+		listings:   make(map[*inode][]vfs.Entry),
 	}
 	s.clients = append(s.clients, c)
 	return c
@@ -70,6 +81,8 @@ type Client struct {
 	attributes map[*inode]cachedAttributes
 	files      map[*inode]*clientFile
 	lost       map[*inode]int // how often entries of this client were lost, for each directory
+	stale      map[*inode]staleFile
+	listings   map[*inode][]vfs.Entry
 }
 
 // Process returns the file system as a process of the client sees it. The name is for messages.

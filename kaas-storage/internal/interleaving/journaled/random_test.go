@@ -82,7 +82,11 @@ func randomSetup(r *rand.Rand) setup {
 			share := oneOf(own, shares...)
 			return func() bool { return own.Float64() < share }
 		}
-		return fileserver.Policy{Stale: chance(0, 0.5, 1), Delay: chance(0, 0.5, 1, 1, 1), Attributes: chance(0, 1), KeepUnsynced: true}
+		policy := fileserver.Policy{Stale: chance(0, 0.5, 1), Delay: chance(0, 0.5, 1, 1, 1), Attributes: chance(0, 1), KeepUnsynced: true}
+		if own.IntN(2) == 0 {
+			policy.OldSize, policy.OldPage = chance(0, 0.3), chance(0, 0.3, 1)
+		}
+		return policy
 	}
 	return s
 }

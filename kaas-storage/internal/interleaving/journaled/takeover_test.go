@@ -87,6 +87,47 @@ func TestOldLeaderWorksUntilTheFence(t *testing.T) {
 	}
 }
 
+// This is the control for the listings of vfs.OS, which never come from the client's cache.
+func TestCachedListingAfterTheFenceHidesASegment(t *testing.T) {
+	s, cached := defaultSetup(), false
+	s.policy = func() fileserver.Policy { return fileserver.Policy{OldListing: func() bool { return cached }} }
+	s.violates = "no valid batch holds offset"
+	directed(t, s, func(w *world, a *broker) {
+		w.do(a, acked(0))
+		w.runUntil(calls(a, vfs.OpWriteVec, "t/1/"), a, produce(1))
+		b := w.broker("b")
+		fence := w.runUntil(calls(b, vfs.OpRmdir, "/open"), b, must(take(0)))
+		w.do(a, slices.Repeat([]step{acked(0)}, 6)...)
+		cached = true
+		w.resume(fence)
+		cached = false
+	})
+}
+
+func TestJournalIsReadPastTheCache(t *testing.T) {
+	for name, stale := range map[string]func(p *fileserver.Policy, from func() bool){
+		"old size": func(p *fileserver.Policy, from func() bool) { p.OldSize = from },
+		"old page": func(p *fileserver.Policy, from func() bool) { p.OldPage = from },
+	} {
+		t.Run(name, func(t *testing.T) {
+			s, read := largeFiles(), false
+			s.policy = func() fileserver.Policy {
+				p := fileserver.Policy{Delay: func() bool { return true }}
+				stale(&p, func() bool { return read })
+				return p
+			}
+			directed(t, s, func(w *world, a *broker) {
+				b := w.broker("b")
+				w.do(a, acked(0), acked(0))
+				read = true
+				w.do(a, acked(0), acked(0))
+				a.powerOff(nothing)
+				w.do(b, must(take(0)))
+			})
+		})
+	}
+}
+
 // Takeovers share a fence, but a listing from before it can lack a segment.
 func TestListingOlderThanAnotherTakeoversFence(t *testing.T) {
 	directed(t, defaultSetup(), func(w *world, a *broker) {

@@ -33,6 +33,8 @@ type setup struct {
 	slots   int    // storage.VolumeOptions.Slots
 	// Claim checks that take time let commits overlap.
 	checkTakes time.Duration
+	// violates is what the run's violation must say. Without it, there must be none.
+	violates string
 }
 
 // defaultSetup journals every commit, and keeps unsynced writes in the writer's page cache. A
@@ -99,7 +101,11 @@ func play(t *testing.T, name string, s setup, scenario func(*world)) (reached co
 		w.epilogue()
 		w.mu.Lock()
 		defer w.mu.Unlock()
-		if reached = w.counts; w.violation != nil {
+		if reached = w.counts; s.violates != "" {
+			if !strings.Contains(fmt.Sprint(w.violation), s.violates) {
+				t.Errorf("%s: the violation is %v, want %q", name, w.violation, s.violates)
+			}
+		} else if w.violation != nil {
 			t.Errorf("%s: %v\n%s", name, w.violation, w.scriptLocked())
 		} else if os.Getenv("KAAS_VERBOSE") != "" {
 			t.Logf("%s:\n%s", name, w.scriptLocked())

@@ -143,6 +143,8 @@ var takeovers = []mutation{
 	one("the fence is not synced if the claim was gone", "TestFenceIsSyncedIfTheClaimWasGone",
 		journal+"fence.go", "	for range fenceAttempts {\n", "	if files, open, err := Files(dir); !open {\nreturn files, err\n}\n	for range fenceAttempts {\n"),
 	{name: "the journal is read before the fence", test: "TestOldLeaderWorksUntilTheFence/journals", edits: readBeforeFence},
+	one("the cache decides where a journal ends", "TestJournalIsReadPastTheCache",
+		journal+"index.go", "f.handle = vfs.Direct(file)", "f.handle = file"),
 	one("the partition is not listed again", "TestOldLeaderWorksUntilTheFence/rolls",
 		recovery+"takeover.go", "names, err = t.listAfterFence(dir)", "_, err = t.listAfterFence(dir)"),
 	{name: "another takeover's fence after the listing counts", test: "TestListingOlderThanAnotherTakeoversFence", edits: []edit{
