@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -108,7 +109,7 @@ func (h *holder) do(ctx context.Context, r request) (answer reply, err error) {
 			err = parent.Close()
 		}
 	case opWrite:
-		err = writeFile(h.dir, r.Name, r.Count)
+		err = writeFile(h.dir, r.Name, r.From, r.Count)
 	case opLead:
 		answer.Acked = map[int64]string{}
 		err = h.lead(ctx, r, answer.Acked)
@@ -139,14 +140,22 @@ func raceFor(dir vfs.Dir, prefix string, count int) (won []string, err error) {
 	return won, nil
 }
 
-func writeFile(dir vfs.Dir, name string, size int) error {
-	file, err := dir.Create(name)
+// writeFile creates a file if from is 0, and otherwise appends to it.
+func writeFile(dir vfs.Dir, name string, from, size int) error {
+	open := dir.OpenWrite
+	if from == 0 {
+		open = dir.Create
+	}
+	file, err := open(name)
 	if err != nil {
 		return err
 	}
-	_, err = file.WriteAt(make([]byte, size), 0)
+	_, err = file.WriteAt(filling(size), int64(from))
 	return errors.Join(err, file.Sync(), file.Close(), dir.Sync())
 }
+
+// filling differs from the zeros of a stale page.
+func filling(size int) []byte { return bytes.Repeat([]byte{'k'}, size) }
 
 const (
 	// pace is the shortest time between two records of the holder.

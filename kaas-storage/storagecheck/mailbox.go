@@ -44,6 +44,7 @@ const (
 type request struct {
 	Op      string        `json:"op"`
 	Name    string        `json:"name,omitempty"`
+	From    int           `json:"from,omitempty"`
 	Count   int           `json:"count,omitempty"`
 	Freeze  time.Duration `json:"freeze,omitempty"`
 	Verdict string        `json:"verdict,omitempty"`

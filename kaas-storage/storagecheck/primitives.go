@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -51,28 +52,55 @@ func (t *taker) race(ctx context.Context, s *step) error {
 	return nil
 }
 
-// visible lists and reads a file of the holder, after a listing that did not have it.
+// visible lists and reads a file of the holder after a listing that did not have it, and again after
+// an append.
 func (t *taker) visible(ctx context.Context, s *step) error {
 	const name = "file"
 	if _, err := t.dir.List(); err != nil {
 		return err
 	}
-	answer, err := t.holder.do(ctx, request{Op: opWrite, Name: name, Count: fileSize})
-	if err != nil {
-		return err
+	for _, from := range []int{0, fileSize / 2} {
+		answer, err := t.holder.do(ctx, request{Op: opWrite, Name: name, From: from, Count: fileSize / 2})
+		if err != nil {
+			return err
+		}
+		s.Millis = millis(answer.Took)
+		found, err := listed(t.dir, name)
+		if err != nil {
+			return err
+		}
+		if !found {
+			return unsafef("a new file is not in the listing")
+		}
+		if err := t.readBack(name, filling(from+fileSize/2)); err != nil {
+			return err
+		}
 	}
-	s.Millis = millis(answer.Took)
-	found, err := listed(t.dir, name)
-	if err != nil {
-		return err
-	}
-	if !found {
-		return unsafef("a new file is not in the listing")
-	}
+	return nil
+}
+
+// readBack reads a file as a takeover does, and then through the cache, as any other program does.
+func (t *taker) readBack(name string, want []byte) error {
 	data, err := vfs.ReadFile(t.dir, name, 2*fileSize)
-	if err == nil && len(data) != fileSize {
-		return unsafef("the file has %d bytes, and %d were written and synced", len(data), fileSize)
+	if err != nil {
+		return err
 	}
+	if !bytes.Equal(data, want) {
+		return unsafef("the file has %d bytes, which are not the %d that were written and synced", len(data), len(want))
+	}
+	file, err := t.dir.Open(name)
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	size, err := file.Size()
+	if err != nil {
+		return err
+	}
+	if size != int64(len(want)) {
+		return unsafef("the kernel keeps the size %d of a file that has grown to %d bytes: mount without FUSE's write-back cache", size, len(want))
+	}
+	_, err = file.ReadAt(data, 0)
 	return err
 }
 

@@ -83,7 +83,7 @@ func (f *files) write(at int) error {
 	return f.data.Sync()
 }
 
-// makeClaim ends with a listing and a check, which fill the caches that could hide what the actor
+// makeClaim ends with a read, a listing and a check, which fill the caches that could hide what the actor
 // does next.
 func (f *files) makeClaim() (violated bool, err error) {
 	if found, err := lists(f.trials, f.name); err != nil || !found {
@@ -99,6 +99,9 @@ func (f *files) makeClaim() (violated bool, err error) {
 		return false, err
 	}
 	if err := f.dir.Sync(); err != nil {
+		return false, err
+	}
+	if _, err := f.readCached(); err != nil {
 		return false, err
 	}
 	if _, err := f.dir.List(); err != nil {
@@ -141,28 +144,31 @@ func (f *files) appendData() error {
 	return errors.Join(marker.Close(), f.dir.Sync())
 }
 
-// read makes the calls of a takeover: list, open, ask for the size, read. It opens the file for the
-// first time, because kaas does not rely on what an earlier open has cached.
+// read makes the calls of a takeover. A size that is still old after them would keep a takeover from
+// reading a long tail.
 func (f *files) read() (violated bool, err error) {
 	if found, err := lists(f.dir, dataName, markerName); err != nil || !found {
 		return err == nil, err
 	}
+	got, err := vfs.ReadFile(f.dir, dataName, 2*halfData)
+	if err != nil {
+		return false, err
+	}
+	size, err := f.readCached()
+	return err == nil && (size != 2*halfData || !bytes.Equal(got, f.content())), err
+}
+
+// readCached reads the data file as any other program would, and returns its size.
+func (f *files) readCached() (size int64, err error) {
 	file, err := f.dir.Open(dataName)
 	if err != nil {
-		return false, err
+		return 0, err
 	}
 	defer file.Close()
-	size, err := file.Size()
-	if err != nil {
-		return false, err
+	if _, err := file.ReadAt(make([]byte, 2*halfData), 0); err != nil && !errors.Is(err, io.EOF) {
+		return 0, err
 	}
-	want := f.content()
-	got := make([]byte, len(want))
-	n, err := file.ReadAt(got, 0)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return false, err
-	}
-	return size != int64(len(want)) || !bytes.Equal(got[:n], want), nil
+	return file.Size()
 }
 
 // race returns one bit for each directory that this broker has made durably.

@@ -17,7 +17,8 @@ const (
 	// endTimeout bounds the wait for a trial's cleanup.
 	endTimeout = time.Second
 	// clockTick separates a listing from the next change. Some file servers tell changes of a
-	// directory apart by a clock that ticks every few milliseconds.
+	// directory apart by a clock that ticks every few milliseconds, and an observer of an earlier
+	// release trusts that.
 	clockTick = 20 * time.Millisecond
 	// A violation is definite after definiteAfter occurrences in at most maxAttempts trials.
 	definiteAfter = 3
@@ -91,7 +92,7 @@ const (
 	notNoticed = "broker %d does not notice that broker %d has removed its claim. " +
 		"Mount the file system without attribute and directory caches, and switch its trash off"
 	notVisible = "broker %d does not see data that broker %d has synced. " +
-		"Mount the file system with close-to-open consistency, and without a write-back cache that ignores fsync"
+		"Mount the file system with close-to-open consistency, and without a write-back cache"
 )
 
 func findViolation(ctx context.Context, name string, actor, observer side) (string, error) {

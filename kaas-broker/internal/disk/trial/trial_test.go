@@ -72,6 +72,19 @@ func TestOneUnsafeMountIsRefusedByItsBroker(t *testing.T) {
 	}
 }
 
+// Direct reads get past an old page, but on FUSE not far past an old size.
+func TestMountThatKeepsAnOldSizeIsRefused(t *testing.T) {
+	always := func() bool { return true }
+	for want, policy := range map[string]fileserver.Policy{"[0 1]": {OldSize: always}, "[]": {OldPage: always}} {
+		play(t, func(c *cluster) {
+			c.server = fileserver.New(policy)
+			c.start(0, c.mount(), c.mount())
+			time.Sleep(joining)
+			c.expectRefused(want, "write-back cache")
+		})
+	}
+}
+
 func TestAnotherDirectoryIsRefused(t *testing.T) {
 	play(t, func(c *cluster) {
 		c.start(0, c.mount(), c.mount(), vfs.NewMem(0))
