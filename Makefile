@@ -66,7 +66,7 @@ KAFKA_VERSION ?=
 KAFKA_VERSIONS := 3.7.2 4.3.1 4.4.0
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
 # The file systems of `make test-file-systems`. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
-FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs
+FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs passthrough
 
 export FUZZTIME TOOLS MODULES FULL BASE
 
