@@ -1,6 +1,8 @@
 package batch_test
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -12,6 +14,34 @@ func BenchmarkValidate(b *testing.B) {
 			sent := build(b, codec, 100)
 			rules := batch.DefaultRules()
 			b.SetBytes(int64(len(sent)))
+			b.ReportAllocs()
+			for b.Loop() {
+				if _, err := batch.Validate(sent, rules, nil); err != nil {
+					b.Fatal(err)
+				}
+			}
+		})
+	}
+}
+
+// BenchmarkValidateEvents checks batches of about 16 KiB, the default of Kafka's Java producer.
+func BenchmarkValidateEvents(b *testing.B) {
+	const events = 75
+	random, builder := rand.New(rand.NewPCG(1, 1)), batch.NewBuilder()
+	for i := range int64(events) {
+		builder.Add(now+i, nil, fmt.Appendf(nil, `{"id":"%016x%016x","time":%d,"user":"user-%06d","type":"page_view",`+
+			`"path":"/products/%05d","amount":%d,"currency":"EUR","agent":"Mozilla/5.0 (X11; Linux)"}`,
+			random.Uint64(), random.Uint64(), now+i, random.IntN(1e6), random.IntN(1e5), random.IntN(1e4)))
+	}
+	plain, err := builder.Build()
+	if err != nil {
+		b.Fatal(err)
+	}
+	for _, codec := range codecs {
+		b.Run(codec.String(), func(b *testing.B) {
+			sent, rules := compressed(b, codec, plain), batch.DefaultRules()
+			rules.AlwaysDecompress = true
+			b.SetBytes(int64(len(plain)))
 			b.ReportAllocs()
 			for b.Loop() {
 				if _, err := batch.Validate(sent, rules, nil); err != nil {

@@ -6,9 +6,10 @@ import "sync/atomic"
 // dashboard can show each of them.
 type Site string
 
-// The sites of kaas. On the produce and fetch path the first six are the only ones, and each
-// is forced by Kafka's contract.
+// The sites of kaas. On the produce and fetch path the first seven are the only ones.
 const (
+	// SiteValidation checks the records of a compressed batch that no other site needs.
+	SiteValidation Site = "validation"
 	// SiteCompactKeys looks for keys in records that go to a compacted topic.
 	SiteCompactKeys Site = "compact-keys"
 	// SiteMaxTimestamp finds the maximum timestamp that a producer left unset.
@@ -43,7 +44,7 @@ type Counts struct {
 
 // siteOrder gives each site its counters' index.
 var siteOrder = [...]Site{
-	SiteCompactKeys, SiteMaxTimestamp, SiteTimestampBounds, SiteUpConvert, SiteDownConvert,
+	SiteValidation, SiteCompactKeys, SiteMaxTimestamp, SiteTimestampBounds, SiteUpConvert, SiteDownConvert,
 	SiteRecompress, SiteTimestampLookup, SiteCompaction, SiteControlRecord, SiteCoordinator, SiteTool,
 }
 

@@ -68,7 +68,7 @@ func framedAsGzip(b []byte) bool {
 }
 
 // framedAsLz4 checks the frame descriptor, and follows the sizes of the blocks to the end mark.
-// Kafka's Java client reads only independent blocks without a dictionary.
+// Kafka's Java client reads only one frame, of independent blocks without a dictionary.
 func framedAsLz4(b []byte) bool {
 	const (
 		fixedFlags, wantedFlags            = 0xe3, 0x60 // version 1, independent blocks, no dictionary
@@ -89,7 +89,7 @@ func framedAsLz4(b []byte) bool {
 		size := binary.LittleEndian.Uint32(rest) &^ uncompressedBit
 		rest = rest[sizeSize:]
 		if size == 0 {
-			return blocks > 0 && (flags&contentChecksum == 0 || len(rest) >= sumSize)
+			return blocks > 0 && (flags&contentChecksum == 0 && len(rest) == 0 || flags&contentChecksum != 0 && len(rest) == sumSize)
 		}
 		if size > largest {
 			return false

@@ -35,13 +35,7 @@ var deviations = map[string]int16{
 	"cut in header":       0, // of a message set; in the case of a batch both answer alike
 	"other codec":         -1,
 
-	"as many records as a batch may become": 87, // as with what is wrong inside a record: it takes decoding to tell
-	"bytes behind the headers":              87,
-	"a key beyond the record":               87,
-	"a value beyond the record":             87,
-	"a negative header count":               87,
-	"a header count without headers":        87,
-	"a header without key":                  87,
+	"as many records as a batch may become": 87, // it takes decompression to tell
 	"a length without end":                  -1,
 	"nothing, gzip":                         -1,
 	"nothing, snappy":                       -1,
@@ -68,6 +62,7 @@ func TestKafkaGivesTheSameAnswers(t *testing.T) {
 	kafka := oracle{t: t, address: address, topics: map[string]string{}}
 	groups := map[string][]validation{
 		"header": headerCases(t), "structure": structureCases(t), "keys": keyCases(t), "legacy": legacyCases(t),
+		"records": recordCases(t), "streams": streamCases(t),
 	}
 	for name, cases := range groups {
 		for _, c := range cases {

@@ -18,10 +18,12 @@ const maxWindow = 128 << 20
 //
 // It is the package's only variable state. A pool per owner is not possible here: decoding is a
 // method of a byte slice and validation a function, so that no caller has to carry a codec object
-// along the produce path that almost never needs one. What a pool holds has no identity and no data
-// of a former user; the garbage collector empties it.
+// along the produce path that almost never needs one. What a pool holds has no identity, and is
+// overwritten before it is read; the garbage collector empties it.
 var pools struct {
 	gzipReaders, lz4Readers, zstdReaders sync.Pool
+	// buffers hold a *[]byte for the records that Validate decompresses.
+	buffers sync.Pool
 	// Compressors are made for one level: see Levels.
 	gzipWriters [gzip.BestCompression + 1]sync.Pool
 	lz4Writers  [len(lz4Levels)]sync.Pool
@@ -38,6 +40,17 @@ func take[T any](pool *sync.Pool, fresh func() T) T {
 		return pooled
 	}
 	return fresh()
+}
+
+// maxPooledBuffer keeps a rare large batch from occupying its memory for as long as traffic lasts.
+const maxPooledBuffer = 16 << 20
+
+func newBuffer() *[]byte { return new([]byte) }
+
+func putBuffer(buffer *[]byte) {
+	if cap(*buffer) <= maxPooledBuffer {
+		pools.buffers.Put(buffer)
+	}
 }
 
 func newGzipReader() *gzip.Reader { return new(gzip.Reader) }

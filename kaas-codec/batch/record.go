@@ -1,7 +1,5 @@
 package batch
 
-import "fmt"
-
 // Header is one header of a record.
 type Header struct {
 	// Key is never null in Kafka, but may be empty.
@@ -34,54 +32,46 @@ type parsedRecord struct {
 	content     []byte // key, value and headers as they lie in the batch
 }
 
-// parseRecord splits one record off b, as strictly as Kafka's DefaultRecord: the parts must fill
-// the record's length exactly.
-func parseRecord(b []byte) (parsedRecord, []byte, error) {
-	size, rest, ok := takeVarint32(b)
-	if !ok || size < 0 || int(size) > len(rest) {
-		return parsedRecord{}, nil, fmt.Errorf("record length: %w", ErrMalformed)
+// parse reads the record at the start of b, as strictly as Kafka's DefaultRecord: its fields must
+// fill its length exactly. It returns the record's size, or else the first malformed field.
+func (p *parsedRecord) parse(b []byte) (size int, malformed string) {
+	length, at := varintAt(b, 0, maxVarint32Size)
+	if length <= 0 || length > int64(len(b)-at) {
+		return 0, "length"
 	}
-	body, rest := rest[:size:size], rest[size:]
-	if len(body) == 0 {
-		return parsedRecord{}, nil, fmt.Errorf("record attributes: %w", ErrMalformed)
+	b = b[: at+int(length) : at+int(length)]
+	start := at + 1 // after the attributes, which are unused
+	if p.record.TimestampDelta, at = varintAt(b, start, maxVarint64Size); at < 0 || at-start == maxVarint64Size && b[at-1] > 1 {
+		return 0, "timestamp"
 	}
-	var parsed parsedRecord
-	record := &parsed.record
-	if record.TimestampDelta, body, ok = takeVarint(body[1:]); !ok {
-		return parsedRecord{}, nil, fmt.Errorf("record timestamp: %w", ErrMalformed)
+	offsetDelta, at := varintAt(b, at, maxVarint32Size)
+	if p.record.OffsetDelta = int32(offsetDelta); at < 0 || int64(p.record.OffsetDelta) != offsetDelta {
+		return 0, "offset"
 	}
-	if record.OffsetDelta, body, ok = takeVarint32(body); !ok {
-		return parsedRecord{}, nil, fmt.Errorf("record offset: %w", ErrMalformed)
+	p.content = b[at:]
+	length, at = varintAt(b, at, maxVarint32Size)
+	if p.record.Key, at = nullableAt(b, at, length); at < 0 {
+		return 0, "key"
 	}
-	parsed.content = body
-	if record.Key, body, ok = takeNullable(body); !ok {
-		return parsedRecord{}, nil, fmt.Errorf("record key: %w", ErrMalformed)
+	length, at = varintAt(b, at, maxVarint32Size)
+	if p.record.Value, at = nullableAt(b, at, length); at < 0 {
+		return 0, "value"
 	}
-	if record.Value, body, ok = takeNullable(body); !ok {
-		return parsedRecord{}, nil, fmt.Errorf("record value: %w", ErrMalformed)
+	count, at := varintAt(b, at, maxVarint32Size)
+	if at < 0 || (count != 0 || at != len(b)) && !validHeaders(b[at:], count) {
+		return 0, "headers"
 	}
-	if parsed.headerCount, body, ok = takeVarint32(body); !ok || !validHeaders(body, parsed.headerCount) {
-		return parsedRecord{}, nil, fmt.Errorf("record headers: %w", ErrMalformed)
-	}
-	parsed.headers = body
-	return parsed, rest, nil
+	p.headerCount, p.headers = int32(count), b[at:]
+	return len(b), ""
 }
 
 // validHeaders reports whether b holds exactly that many headers.
-func validHeaders(b []byte, count int32) bool {
-	if count < 0 {
-		return false
+func validHeaders(b []byte, count int64) bool {
+	at := 0
+	for ; count > 0 && at >= 0; count-- {
+		_, _, at = headerAt(b, at)
 	}
-	for range count {
-		key, rest, ok := takeNullable(b)
-		if !ok || key == nil {
-			return false
-		}
-		if _, b, ok = takeNullable(rest); !ok {
-			return false
-		}
-	}
-	return len(b) == 0
+	return count == 0 && at == len(b)
 }
 
 // decodeHeaders collects headers that validHeaders has accepted, so count is true.
@@ -89,25 +79,37 @@ func decodeHeaders(b []byte, count int32) []Header {
 	if count == 0 {
 		return nil
 	}
-	headers := make([]Header, count)
+	headers, at := make([]Header, count), 0
 	for i := range headers {
-		key, rest, _ := takeNullable(b)
+		var key []byte
+		key, headers[i].Value, at = headerAt(b, at)
 		headers[i].Key = string(key)
-		headers[i].Value, b, _ = takeNullable(rest)
 	}
 	return headers
 }
 
-// takeNullable splits a byte string with varint length off b; -1 is null and gives nil.
-func takeNullable(b []byte) (value, rest []byte, ok bool) {
-	size, rest, ok := takeVarint32(b)
-	if !ok || size < -1 || int(size) > len(rest) {
-		return nil, nil, false
+// headerAt reads one header, and returns the position after it.
+func headerAt(b []byte, at int) (key, value []byte, next int) {
+	length, at := varintAt(b, at, maxVarint32Size)
+	if key, at = nullableAt(b, at, length); key == nil {
+		return nil, nil, malformedAt
 	}
-	if size == -1 {
-		return nil, rest, true
+	length, at = varintAt(b, at, maxVarint32Size)
+	value, at = nullableAt(b, at, length)
+	return key, value, at
+}
+
+// nullableAt returns the bytes that follow their length, and the position after them. The length -1
+// means null, and gives nil.
+func nullableAt(b []byte, at int, length int64) (value []byte, next int) {
+	if length == -1 {
+		return nil, at
 	}
-	return rest[:size:size], rest[size:], true
+	if at < 0 || uint64(length) > uint64(len(b)-at) {
+		return nil, malformedAt
+	}
+	next = at + int(length)
+	return b[at:next:next], next
 }
 
 // appendRecord appends the record with its length prefix.

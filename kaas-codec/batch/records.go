@@ -76,12 +76,12 @@ func (w *recordWalker) next() bool {
 		}
 		return false
 	}
-	parsed, rest, err := parseRecord(w.rest)
-	if err != nil {
-		w.err = fmt.Errorf("%w, %d records from the end", err, w.left)
+	size, malformed := w.parse(w.rest)
+	if malformed != "" {
+		w.err = fmt.Errorf("record %s: %w, %d records from the end", malformed, ErrMalformed, w.left)
 		return false
 	}
-	w.parsedRecord, w.rest = parsed, rest
+	w.rest = w.rest[size:]
 	w.left--
 	return true
 }

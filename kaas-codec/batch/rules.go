@@ -20,7 +20,8 @@ type Rules struct {
 	Compression Compression
 	// Levels are those with which records are compressed if they must be encoded again.
 	Levels Levels
-	// Now is the wall clock in milliseconds since the Unix epoch.
+	// Now is the wall clock in milliseconds since the Unix epoch. With 0, no batch is decompressed
+	// for the age of its maximum timestamp.
 	Now int64
 	// MaxBefore and MaxAfter are `message.timestamp.before.max.ms` and `….after.max.ms`:
 	// how far in milliseconds a timestamp may lie before or after Now. math.MaxInt64 is no bound.
@@ -28,6 +29,8 @@ type Rules struct {
 	MaxBefore, MaxAfter int64
 	// MaxDecompressed bounds the bytes that compressed records may become; 0 is [DefaultLimit].
 	MaxDecompressed int
+	// AlwaysDecompress has the records of every compressed batch checked, as Kafka does.
+	AlwaysDecompress bool
 }
 
 // DefaultMaxBytes is Kafka's default of `max.message.bytes`.
@@ -55,6 +58,16 @@ func (r Rules) codec(source Compression) Compression {
 // bounded reports whether timestamps are to be compared with Now.
 func (r Rules) bounded() bool {
 	return !r.AppendTime && (r.MaxBefore != math.MaxInt64 || r.MaxAfter != math.MaxInt64)
+}
+
+// recentMs is how far from the broker's clock a maximum timestamp is accepted without proof.
+// Retention goes by that timestamp: one that is too old deletes fresh records, and one that is too
+// new keeps its segment and all later ones.
+const recentMs = 60_000
+
+// recent reports whether a timestamp in milliseconds is close to Now.
+func (r Rules) recent(timestamp int64) bool {
+	return r.Now == 0 || subtractSaturating(r.Now, timestamp) <= recentMs && subtractSaturating(timestamp, r.Now) <= recentMs
 }
 
 // inBounds reports whether a timestamp in milliseconds lies within the bounds; none always does.

@@ -1,7 +1,6 @@
 package batch
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 )
@@ -13,13 +12,15 @@ const definedBits = compressionMask | appendTimeBit | transactionalBit | control
 // Validate checks the records of one partition of a Produce request as Kafka's ProduceRequest and
 // LogValidator do, and returns the one v2 batch to append. Any error is a [*RejectedError].
 //
-// The usual case, one v2 batch in the topic's codec, costs a look at the header, one CRC and a walk
-// along the lengths of uncompressed records: the result aliases the argument, nothing is decoded
-// and nothing allocated. Records are decoded only for a compacted topic, for timestamp bounds, for
-// a maximum timestamp that the producer left unset, for another codec and for the formats v0 and
-// v1; each is counted in t at its site. What a decode brings to light (a wrong maximum timestamp,
-// offsets that do not count up) is put right as Kafka does. Records that needed no decoding fill
-// their batch or, when compressed, are framed as their codec requires; no more is known of them.
+// Uncompressed records are always checked in full. A compressed batch is decompressed and checked
+// if [Rules.AlwaysDecompress] is set, if its maximum timestamp is more than a minute from
+// [Rules.Now], or if the topic needs its records: for compaction, for timestamp bounds or for
+// another codec. The formats v0 and v1 are always decoded. Of any other compressed batch, only the
+// header, the CRC and the codec's framing are checked.
+//
+// A wrong maximum timestamp is corrected as in Kafka, and offsets that do not count up are numbered
+// anew. The result aliases the argument unless the records had to be encoded again. Each decode is
+// counted in t at its site, except the plain check of uncompressed records, which allocates nothing.
 //
 // Validate may change attributes, maximum timestamp and CRC of the argument in place. It does not
 // stamp the append time: the log does when it knows it.
@@ -66,18 +67,20 @@ func validateBatch(records []byte, r Rules, t *Tripwires) (Batch, error) {
 		return nil, err
 	}
 	clearForeignBits(batch, r)
+	valid := batch
 	if site, decode := decodeSite(batch, r); decode {
-		// Our decoders read more than those of some consumers, so the framing counts here too.
-		valid, err := validateRecords(batch, r, t, site)
-		if err = cmp.Or(err, checkFraming(batch)); err != nil {
+		if site != SiteValidation || batch.Compression() != None {
+			t.Decoded(site)
+		}
+		if valid, err = validateRecords(batch, r, t, site); err != nil {
 			return nil, err
 		}
-		return valid, nil
 	}
-	if err := cmp.Or(checkStructure(batch), checkFraming(batch)); err != nil {
+	// Our decoders read more than those of some consumers, so the framing counts after a decode too.
+	if err := checkFraming(batch); err != nil {
 		return nil, err
 	}
-	return batch, nil
+	return valid, nil
 }
 
 // checkHeader makes the checks of Kafka that need no record, in Kafka's order.
@@ -146,6 +149,8 @@ func decodeSite(batch Batch, r Rules) (Site, bool) {
 		return SiteTimestampBounds, true
 	case !r.AppendTime && (batch.MaxTimestamp() == NoTimestamp || batch.MaxTimestamp() < batch.BaseTimestamp()):
 		return SiteMaxTimestamp, true
+	case batch.Compression() == None || r.AlwaysDecompress || !r.recent(batch.MaxTimestamp()):
+		return SiteValidation, true
 	}
 	return "", false
 }

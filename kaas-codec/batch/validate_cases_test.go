@@ -70,8 +70,7 @@ func headerCases(t testing.TB) []validation {
 	}
 }
 
-// structureCases are batches whose header is right. What is wrong inside a record is not looked
-// for.
+// structureCases are batches whose header is right.
 func structureCases(t testing.TB) []validation {
 	t.Helper()
 	// A record: length, attributes, timestamp delta, offset delta, key, value, header count.
@@ -99,12 +98,12 @@ func structureCases(t testing.TB) []validation {
 		{"lengths that differ in the fifth byte", plain(2, 0x8c, 0x80, 0x80, 0x80, 0, 0, 0, 0, 1, 1, 0, 0x8c, 0x80, 0x80, 0x80, 1, 0, 0, 2, 1, 1, 0), nil, batch.ErrInvalidRecord, 0},
 		{"a length without end", plain(1, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80, 0x80), nil, batch.ErrInvalidRecord, 0},
 		{"a length too small for the parts", plain(1, 10, 0, 0, 0, 1, 1, 0), nil, batch.ErrInvalidRecord, 0},
-		{"bytes behind the headers", plain(1, 14, 0, 0, 0, 1, 1, 0, 9), nil, nil, 0},
-		{"a key beyond the record", plain(1, 12, 0, 0, 0, 100, 1, 0), nil, nil, 0},
-		{"a value beyond the record", plain(1, 12, 0, 0, 0, 1, 100, 0), nil, nil, 0},
-		{"a negative header count", plain(1, 12, 0, 0, 0, 1, 1, 1), nil, nil, 0},
-		{"a header count without headers", plain(1, 12, 0, 0, 0, 1, 1, 2), nil, nil, 0},
-		{"a header without key", plain(1, 16, 0, 0, 0, 1, 1, 2, 1, 1), nil, nil, 0},
+		{"bytes behind the headers", plain(1, 14, 0, 0, 0, 1, 1, 0, 9), nil, batch.ErrInvalidRecord, 0},
+		{"a key beyond the record", plain(1, 12, 0, 0, 0, 100, 1, 0), nil, batch.ErrInvalidRecord, 0},
+		{"a value beyond the record", plain(1, 12, 0, 0, 0, 1, 100, 0), nil, batch.ErrInvalidRecord, 0},
+		{"a negative header count", plain(1, 12, 0, 0, 0, 1, 1, 1), nil, batch.ErrInvalidRecord, 0},
+		{"a header count without headers", plain(1, 12, 0, 0, 0, 1, 1, 2), nil, batch.ErrInvalidRecord, 0},
+		{"a header without key", plain(1, 16, 0, 0, 0, 1, 1, 2, 1, 1), nil, batch.ErrInvalidRecord, 0},
 		{"a header", plain(1, 16, 0, 0, 0, 1, 1, 2, 0, 1), nil, nil, 0},
 		{"offset deltas that skip", plain(2, 12, 0, 0, 2, 1, 1, 0, 12, 0, 0, 8, 1, 1, 0), nil, nil, 0},
 		{"an offset delta below zero", plain(1, 12, 0, 0, 1, 1, 1, 0), nil, nil, 0},

@@ -5,17 +5,25 @@ import "errors"
 // validateRecords decodes the records once, checks what the rules ask of them and corrects the
 // batch where Kafka would.
 func validateRecords(batch Batch, r Rules, t *Tripwires, site Site) (Batch, error) {
-	t.Decoded(site)
-	walker, err := batch.walk(Limit(r.MaxDecompressed))
-	if err != nil {
-		return nil, rejectUnreadable(err)
+	records := batch.records()
+	if batch.Compression() != None {
+		buffer := take(&pools.buffers, newBuffer)
+		defer putBuffer(buffer)
+		var err error
+		if records, err = decompress(*buffer, records, batch.Compression(), Limit(r.MaxDecompressed)); err != nil {
+			return nil, rejectUnreadable(err)
+		}
+		*buffer = records
 	}
-	records := walker.all
+	walker := recordWalker{rest: records, left: batch.Count()}
 	checker := recordChecker{rules: r}
-	largest, counting := NoTimestamp, true
+	base, largest, counting := batch.BaseTimestamp(), NoTimestamp, true
+	checked := r.Compacted || r.bounded()
 	for index := int32(0); walker.next(); index++ {
-		timestamp := batch.BaseTimestamp() + walker.record.TimestampDelta
-		checker.check(index, walker.record.Key, timestamp, false)
+		timestamp := base + walker.record.TimestampDelta
+		if checked {
+			checker.check(index, walker.record.Key, timestamp, false)
+		}
 		largest = max(largest, timestamp)
 		counting = counting && walker.record.OffsetDelta == index
 	}

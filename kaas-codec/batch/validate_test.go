@@ -186,7 +186,8 @@ func TestValidateCorrectsMaxTimestamp(t *testing.T) {
 	}{
 		{"unset", -1, nil, now + 90, batch.SiteMaxTimestamp},
 		{"below the base", now + 4, nil, now + 90, batch.SiteMaxTimestamp},
-		{"believed", now + 6, nil, now + 6, ""},
+		{"too low", now + 6, nil, now + 90, ""},
+		{"too high", now + 1000, nil, now + 90, ""},
 		{"wrong and decoded anyway", now + 6, compacted, now + 90, batch.SiteCompactKeys},
 		{"too high and decoded anyway", now + 1000, bounded, now + 90, batch.SiteTimestampBounds},
 		{"append time will replace it", -1, appendTime, -1, ""},

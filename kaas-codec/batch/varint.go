@@ -2,7 +2,6 @@ package batch
 
 import (
 	"encoding/binary"
-	"math"
 	"math/bits"
 )
 
@@ -15,20 +14,27 @@ func varintSize(value int64) int {
 	return (bits.Len64(zigzag|1) + 6) / 7
 }
 
-// takeVarint splits a varint of up to 64 bits off b; false when b ends inside it or it overflows.
-func takeVarint(b []byte) (value int64, rest []byte, ok bool) {
-	value, size := binary.Varint(b)
-	if size <= 0 {
-		return 0, nil, false
-	}
-	return value, b[size:], true
-}
+// The most bytes that Kafka's readers accept for a varint.
+const (
+	maxVarint32Size = 5
+	maxVarint64Size = 10
+)
 
-// takeVarint32 splits a varint of at most 32 bits off b.
-func takeVarint32(b []byte) (value int32, rest []byte, ok bool) {
-	wide, rest, ok := takeVarint(b)
-	if !ok || wide < math.MinInt32 || wide > math.MaxInt32 {
-		return 0, nil, false
+// malformedAt is the position after a field that cannot be read. Reading at it fails again, so a
+// parser needs to check only its last position.
+const malformedAt = -1
+
+// varintAt reads a varint of at most maxSize bytes, and returns the position after it. It is small
+// enough to be inlined.
+func varintAt(b []byte, at, maxSize int) (value int64, next int) {
+	var zigzag uint64
+	for shift := 0; uint(at) < uint(len(b)) && shift < 7*maxSize; shift += 7 {
+		c := b[at]
+		at++
+		zigzag |= uint64(c&0x7f) << (shift & 63)
+		if c < 0x80 {
+			return int64(zigzag>>1) ^ -int64(zigzag&1), at
+		}
 	}
-	return int32(wide), rest, true
+	return 0, malformedAt
 }
