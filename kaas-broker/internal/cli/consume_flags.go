@@ -132,7 +132,7 @@ In JSON, keys and values that are not UTF-8 are in keyBase64 and valueBase64, an
 The number of records goes to standard error.
 
 Exit codes: 0 ended by --max-messages, --timeout-ms, a signal or a closed pipe; 1 something is wrong with the topic or the
-connection, or fewer records than --min-messages have come; 2 wrong usage.`
+connection, a record is unreadable, or fewer records than --min-messages have come; 2 wrong usage.`
 
 const consumeExamples = `Print what comes from now on, until Ctrl-C:
   kaas consume --topic greetings

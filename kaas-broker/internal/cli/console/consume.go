@@ -75,6 +75,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 		group := &shareMember{consumption: c, ready: joined}
 		options, leave = group.options(), group.leave
 	}
+	options = append(options, inspectFetches(scout.Client, r.guard.inspect)...)
 	if r.connection, err = c.connect(ctx, options...); err != nil {
 		return 0, err
 	}
@@ -134,6 +135,7 @@ type reader struct {
 
 	consumption *Consumption
 	scout       *connection
+	guard       recordGuard
 	count       int
 	unavailable map[int32]bool // partitions whose storage error has been shown
 }
@@ -209,7 +211,11 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 				c.Notice(fmt.Sprintf("waiting: partition %d: KAFKA_STORAGE_ERROR: it is offline or damaged, "+
 					"or remote storage fails (kaas status says why)", failure.Partition))
 			}
+		case isDamage(failure.Err) && r.finished(): // it comes after the last record that was asked for
 		case isDamage(failure.Err):
+			if err := r.guard.explain(c, failure.Partition); err != nil {
+				return true, err
+			}
 			return true, r.damaged(ctx, failure)
 		case kerr.IsRetriable(failure.Err):
 		case !errors.Is(failure.Err, context.Canceled) && !errors.Is(failure.Err, context.DeadlineExceeded):
