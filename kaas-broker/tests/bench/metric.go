@@ -100,7 +100,7 @@ func (line row) besideDisk() bool { return slices.Contains(besides(), line.metri
 
 // rows is every line, in order. A line without measurements is left out.
 func rows() []row {
-	return []row{
+	return append([]row{
 		{produceOne, "produce, 1 producer, 1 partition", "MB/s", "", targetProduceOne()},
 		{produceEight, "produce, 8 producers, 8 partitions", "MB/s", "", targetProduceEight()},
 		{produceIdem, "the same, idempotent", "MB/s", "", targetIdempotent()},
@@ -155,5 +155,5 @@ func rows() []row {
 		{idleStart, "10,000 idle partitions: kill -9 to all led", "s", "", below(idleStart, 10, "< 10 s")},
 		{idleMemory, "10,000 idle partitions: memory of each", "KB", "", below(idleMemory, 20, "< 20 KB")},
 		{idleFiles, "10,000 idle partitions: open files", "", "", targetIdleFiles()},
-	}
+	}, eventRows()...)
 }

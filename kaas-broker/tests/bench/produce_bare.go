@@ -29,7 +29,7 @@ func runProduceBare(ctx context.Context, l *benchRun) error {
 		began := time.Now()
 		var connections sync.WaitGroup
 		for i := range eight {
-			connections.Go(func() { failures[i] = repeat(l.server.address, preparedProduce(topic, int32(i), batch), count) })
+			connections.Go(func() { failures[i] = repeat(l.server.address, count, preparedProduce(topic, int32(i), batch)) })
 		}
 		connections.Wait()
 		return megabytesPerSecond(int64(count*eight*len(batch)), time.Since(began)), errors.Join(failures...)
@@ -41,16 +41,24 @@ func preparedBatch(values payloads, limit int) []byte {
 	var records []byte
 	count := 0
 	for ; len(records)+recordSize+32 < limit; count++ {
-		record := kmsg.NewRecord()
-		record.OffsetDelta = int32(count)
-		record.Value = values[count%len(values)]
-		body := record.AppendTo(nil)[1:] // without the length, which is still 0
-		records = binary.AppendVarint(records, int64(len(body)))
-		records = append(records, body...)
+		records = appendRecord(records, count, values[count%len(values)])
 	}
+	return sealedBatch(records, count, 0)
+}
+
+func appendRecord(records []byte, offsetDelta int, value []byte) []byte {
+	record := kmsg.NewRecord()
+	record.OffsetDelta = int32(offsetDelta)
+	record.Value = value
+	body := record.AppendTo(nil)[1:] // without the length, which is still 0
+	return append(binary.AppendVarint(records, int64(len(body))), body...)
+}
+
+// sealedBatch adds a header with the present time to records in a codec.
+func sealedBatch(records []byte, count int, codec int16) []byte {
 	batch := kmsg.NewRecordBatch()
 	batch.PartitionLeaderEpoch = -1
-	batch.Magic = 2
+	batch.Magic, batch.Attributes = 2, codec
 	batch.LastOffsetDelta = int32(count - 1)
 	batch.FirstTimestamp = time.Now().UnixMilli()
 	batch.MaxTimestamp = batch.FirstTimestamp
@@ -65,22 +73,23 @@ func preparedBatch(values payloads, limit int) []byte {
 
 // preparedProduce is a whole request with its size.
 func preparedProduce(topic string, partition int32, batch []byte) []byte {
+	return preparedRequest(topic, kmsg.ProduceRequestTopicPartition{Partition: partition, Records: batch})
+}
+
+func preparedRequest(topic string, partitions ...kmsg.ProduceRequestTopicPartition) []byte {
 	request := kmsg.NewPtrProduceRequest()
 	request.Version = produceVersion
 	request.Acks = -1
 	request.TimeoutMillis = int32(wireTimeout.Milliseconds())
 	asked := kmsg.NewProduceRequestTopic()
 	asked.Topic = topic
-	part := kmsg.NewProduceRequestTopicPartition()
-	part.Partition = partition
-	part.Records = batch
-	asked.Partitions = append(asked.Partitions, part)
+	asked.Partitions = partitions
 	request.Topics = append(request.Topics, asked)
 	return rawconn.Encode(request, "bench", 1)
 }
 
-// repeat sends a request so many times on one connection, with at most inFlight unanswered.
-func repeat(address string, request []byte, count int) error {
+// repeat sends so many requests on one connection, in turn, with at most inFlight unanswered.
+func repeat(address string, count int, requests ...[]byte) error {
 	w, err := dial(address)
 	if err != nil {
 		return err
@@ -89,9 +98,9 @@ func repeat(address string, request []byte, count int) error {
 	window := make(chan struct{}, inFlight)
 	answers := make(chan error, 1)
 	go func() { answers <- w.readAnswers(count, window) }()
-	for range count {
+	for i := range count {
 		window <- struct{}{}
-		if _, err := w.socket.Write(request); err != nil {
+		if _, err := w.socket.Write(requests[i%len(requests)]); err != nil {
 			w.close() // ends the reader
 			return errors.Join(err, <-answers)
 		}
@@ -136,8 +145,11 @@ func (w *wire) readProduced() error {
 	if _, err := rawconn.Decode(frame, response); err != nil {
 		return err
 	}
-	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) != 1 {
+	if len(response.Topics) != 1 || len(response.Topics[0].Partitions) == 0 {
 		return fmt.Errorf("produce: an answer about something else")
 	}
-	return kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode)
+	for _, partition := range response.Topics[0].Partitions {
+		err = errors.Join(err, kerr.ErrorForCode(partition.ErrorCode))
+	}
+	return err
 }

@@ -84,6 +84,8 @@ func (r report) method() string {
 			"Memory per partition: growth of a broker that has served one record, when each partition holds one record.", gigabytes(s.CrashBytes)),
 		fmt.Sprintf("- 10,000 rules: two brokers of kaas run at once, one without an authorizer, and answer %d small requests of each kind in turn. "+
 			"The medians are compared. On a busy machine that takes many rounds.", ruledRequests),
+		fmt.Sprintf("- JSON events: %s of events of %d bytes, in prepared requests with a batch for each of 8 partitions, on %d connections. "+
+			"Sizes and rates are before compression. Apache Kafka always validates all batches.", gigabytes(eventBytes(s)), eventSize, eventConnections),
 		"- The client negotiates request versions with each broker, as an application does, and so uses the second transaction protocol.",
 		fmt.Sprintf("- Consumer group: %d members on %d partitions, with a heartbeat interval of %v. The times are medians of %d leaves and as many joins, "+
 			"until all members have acknowledged the new epoch and a balanced assignment.", s.GroupMembers, s.GroupMembers*groupTopics, heartbeatInterval, s.GroupChanges),

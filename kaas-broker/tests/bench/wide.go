@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 )
@@ -57,12 +58,17 @@ func wideBulk(bytes int64, requestBytes int32) bulk {
 
 // measureBulk notes the throughput of producers, and the broker's CPU time for each GB.
 func (l *benchRun) measureBulk(ctx context.Context, s *server, b bulk, rate, cpu metric) error {
+	return l.measureSent(ctx, s, b.bytes, rate, cpu, func() (time.Duration, error) { return b.produce(ctx, s.address, l.values) })
+}
+
+// measureSent is measureBulk for any function that sends so many bytes, and returns how long it took.
+func (l *benchRun) measureSent(ctx context.Context, s *server, bytes int64, rate, cpu metric, send func() (time.Duration, error)) error {
 	return l.profiled(ctx, s, string(rate), func() error {
 		before, err := cpuTime(s.number)
 		if err != nil {
 			return err
 		}
-		took, err := b.produce(ctx, s.address, l.values)
+		took, err := send()
 		if err != nil {
 			return err
 		}
@@ -70,8 +76,8 @@ func (l *benchRun) measureBulk(ctx context.Context, s *server, b bulk, rate, cpu
 		if err != nil {
 			return err
 		}
-		l.note(rate, megabytesPerSecond(b.bytes, took))
-		l.note(cpu, perGigabyte(after-before, b.bytes))
+		l.note(rate, megabytesPerSecond(bytes, took))
+		l.note(cpu, perGigabyte(after-before, bytes))
 		return nil
 	})
 }
