@@ -134,8 +134,8 @@ func (b *Broker) Restart() {
 }
 
 // Tripwires counts how often the broker has decoded records or encoded batches since its last
-// start, by place in the code. Zero counts are left out. Producing and fetching normally count
-// nothing; kaas-codec/batch lists the exceptions.
+// start, by place in the code. Zero counts and [batch.SiteValidation] are left out. Producing and
+// fetching normally count nothing; kaas-codec/batch lists the exceptions.
 //
 // Deprecated: The counts describe internals of kaas. Tests of clients should not depend on them.
 func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
@@ -145,6 +145,8 @@ func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
 		b.t.Fatal("tripwires: the broker is stopped")
 	}
 	counts := r.broker.Tripwires().Snapshot()
-	maps.DeleteFunc(counts, func(_ batch.Site, c batch.Counts) bool { return c == batch.Counts{} })
+	maps.DeleteFunc(counts, func(site batch.Site, c batch.Counts) bool {
+		return c == batch.Counts{} || site == batch.SiteValidation
+	})
 	return counts
 }

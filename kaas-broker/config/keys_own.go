@@ -43,6 +43,7 @@ const (
 	keyCommitInterval  = "kaas.commit.interval.ms"
 	keyTailCacheBytes  = "kaas.tail.cache.bytes"
 	keySoftDelete      = "kaas.topic.soft.delete.ms"
+	keyValidation      = "kaas.record.validation"
 	keyMirrorNetworks  = "kaas.mirror.allowed.networks"
 	keyMemoryBytes     = "kaas.memory.max.bytes"
 	keyCertificateFile = "kaas.ssl.certificate.file"
@@ -126,6 +127,8 @@ var ownKeys = append([]Key{
 		"Longest time that a record of a tiered topic waits for the start of its upload. -1 means no limit."),
 	served(keySoftDelete, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"How long kaas topics restore can bring back a topic that a client has deleted. 0 deletes its records at once. Set it on all brokers."),
+	served(keyValidation, configdef.TypeString, "auto", dynamic, configdef.OneOf("auto", "all"),
+		"Which compressed batches are decompressed to check their records. With auto, it is the first of a connection, all after one was refused or corrected, and those whose timestamp is over a minute from the broker's clock. With all, it is every batch, as in Kafka, which costs CPU. Uncompressed records are always checked."),
 	served(keyMirrorNetworks, configdef.TypeList, null, static, nil,
 		"Networks that mirrors may connect to, such as 10.0.0.0/8, separated by commas, or none. The default is loopback for a broker that listens only on loopback. For other brokers it is none without an authorizer, and all but loopback and link-local addresses with one."),
 	served(keyCertificateFile, configdef.TypeString, null, static, nil,

@@ -118,6 +118,9 @@ func (v Values) Describe(names []string) []configdef.Entry {
 	if key, _ := find(keyAllowUnruled); v.Set(keyAllowUnruled) && asked(keyAllowUnruled) { // for kaas mirror check
 		keys = append(keys, key)
 	}
+	if key, _ := find(keyValidation); v.setAnywhere(keyValidation) || asked(keyValidation) {
+		keys = append(keys, key)
+	}
 	for _, name := range v.changed() {
 		if _, known := find(name); !known {
 			key, _ := FindRunning(name)

@@ -139,6 +139,7 @@ keys:
   - kaas.mirror.allowed.networks
   - kaas.open.files.per.partition
   - kaas.peer.listener
+  - kaas.record.validation
   - kaas.remote.cache.bytes
   - kaas.remote.copy.max.age.ms
   - kaas.remote.storage.url

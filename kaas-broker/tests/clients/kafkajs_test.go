@@ -1,7 +1,12 @@
 package clients
 
 import (
+	"fmt"
+	"strings"
 	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -27,6 +32,29 @@ func TestKafkaJSIdempotentProducer(t *testing.T) {
 	records := numbered("kafkajs", 500)
 	kafkaJSScript().produce(t, broker.Bootstrap(), topic, records, "idempotent=true")
 	compare(t, kafkaJSScript().consume(t, broker.Bootstrap(), topic, len(records)), records)
+}
+
+// kafkajs takes a batch's maximum timestamp only from the messages that have one, and gives the
+// others the present time. Retention and time lookups go by that maximum.
+func TestKafkaJSOldAndFreshRecordInOneBatch(t *testing.T) {
+	broker := harness.Start(t, harness.Options{Decodes: []string{"timestamp-lookup"}})
+	for _, compression := range kafkaJSScript().writes {
+		t.Run(compression, func(t *testing.T) {
+			topic, began := uniqueName(t), time.Now()
+			createTopic(t, broker.Bootstrap(), topic, 1)
+			// The first batch of 100 is correct, so that the wrong one is not its connection's first.
+			command := kafkaJSScript().command(t)
+			command.Arguments = append(command.Arguments, "produce", "bootstrap="+broker.Bootstrap(), "topic="+topic, "compression="+compression)
+			old := fmt.Sprintf(`{"value": "old", "timestamp": %d}`+"\n", began.Add(-30*24*time.Hour).UnixMilli())
+			command.Input = strings.Repeat(old, 101) + `{"value": "fresh"}`
+			command.Run(t)
+
+			listed, err := kadm.NewClient(newFranz(t, broker.Bootstrap())).ListOffsetsAfterMilli(t.Context(), began.UnixMilli(), topic)
+			if found, _ := listed.Lookup(topic, 0); err != nil || found.Err != nil || found.Offset != 101 {
+				t.Errorf("the first record since the start is %+v, %v, want offset 101", found, err)
+			}
+		})
+	}
 }
 
 func TestKafkaJSAdmin(t *testing.T) {

@@ -165,12 +165,12 @@ func (w *memory) end() {
 }
 
 // checkOpacity complains of records that a node looked into, or encoded anew, whether it was killed
-// or not. The coordinator's are the broker's own.
+// or not. The coordinator's are the broker's own, and each connection has a batch validated.
 func (w *memory) checkOpacity(n *node) {
 	report := n.broker.Report()
 	for _, counts := range []map[string]int64{report.RecordDecodes, report.BatchReencodes} {
 		for site, count := range counts {
-			if site != string(batch.SiteCoordinator) {
+			if site != string(batch.SiteCoordinator) && site != string(batch.SiteValidation) {
 				w.t.Errorf("seed %d: the broker looked into %d batches at %s", w.seed, count, site)
 			}
 		}

@@ -48,8 +48,9 @@ func (o opacity) broken(allowed []string) []string {
 	for what, counts := range map[string]map[string]int64{"decoded": o.Decodes, "encoded anew": o.Reencodes} {
 		for site, count := range counts {
 			// The coordinator's records are the broker's own, and what has keys is compacted in the
-			// background, with the markers of transactions.
-			own := site == "coordinator" || slices.Contains(allowed, "compact-keys") && (site == "compaction" || site == "control-record")
+			// background, with the markers of transactions. Every connection has a batch validated.
+			own := site == "coordinator" || site == "validation" && what == "decoded" ||
+				slices.Contains(allowed, "compact-keys") && (site == "compaction" || site == "control-record")
 			if !own && count != 0 && !slices.Contains(allowed, site) {
 				list = append(list, fmt.Sprintf("records of %d batches were %s at %s", count, what, site))
 			}

@@ -96,6 +96,11 @@ type TopicConfig struct {
 	FollowerReplicationThrottledReplicas string `json:"follower.replication.throttled.replicas,omitempty"`
 	// Bytes of log between two entries of the offset index.
 	IndexIntervalBytes zeroOrMore `json:"index.interval.bytes,omitempty"`
+	// Which compressed batches are decompressed to check their records: auto for
+	// those that are most likely to be wrong, or all, as in Kafka, which costs CPU.
+	// Uncompressed records are always checked.
+	// +kubebuilder:validation:Enum=auto;all
+	KaasRecordValidation string `json:"kaas.record.validation,omitempty"`
 	// No effect: kaas does not replicate.
 	// +kubebuilder:validation:MaxLength=262144
 	LeaderReplicationThrottledReplicas string `json:"leader.replication.throttled.replicas,omitempty"`

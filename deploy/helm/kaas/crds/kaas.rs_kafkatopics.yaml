@@ -256,6 +256,15 @@ spec:
                     - message: write a whole number of 0 or more, without a unit
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
                         *$'')'
+                  kaas.record.validation:
+                    description: |-
+                      Which compressed batches are decompressed to check their records: auto for
+                      those that are most likely to be wrong, or all, as in Kafka, which costs CPU.
+                      Uncompressed records are always checked.
+                    enum:
+                    - auto
+                    - all
+                    type: string
                   leader.replication.throttled.replicas:
                     description: 'No effect: kaas does not replicate.'
                     maxLength: 262144

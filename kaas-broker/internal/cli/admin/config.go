@@ -11,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // Resource is a topic, a group, a broker, or the defaults of all brokers.
@@ -175,7 +177,7 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	}
 	before, err := c.settingsWith(ctx, r, slices.AppendSeq(slices.Clone(edit.Unset), maps.Keys(edit.Set)))
 	if err == nil {
-		err = c.checkKnown(ctx, r, before, edit.Unset)
+		err = c.checkKnown(ctx, r, before, withoutTopicKeys(r, edit.Unset))
 	}
 	if err == nil {
 		// The request is sent even if nothing seems to change: a broker's view may be behind.
@@ -186,6 +188,15 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	}
 	o.finish(dryRun, err)
 	return o
+}
+
+// withoutTopicKeys leaves out the topic keys of this release. After a rollback, a topic can have one
+// that its broker does not describe.
+func withoutTopicKeys(r Resource, keys []string) []string {
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool {
+		_, err := topicconfig.Lookup(key)
+		return r.kind == kmsg.ConfigResourceTypeTopic && err == nil
+	})
 }
 
 // checkKnown refuses keys that the resource does not have. A broker accepts their removal.

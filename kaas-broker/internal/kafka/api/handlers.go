@@ -164,6 +164,7 @@ type Handlers struct {
 	latest   atomic.Pointer[policyValues]
 
 	earlyBatches earlyBatches
+	senders      senders
 }
 
 // New returns the handlers.

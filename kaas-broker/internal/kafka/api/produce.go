@@ -28,7 +28,8 @@ package api
 //   - Below format level 3, a transactional v11 request is always verified, and adds its partition
 //     if the producer still follows the second transaction protocol.
 //   - A compressed batch has at most 19 million records (INVALID_RECORD).
-//   - Records must fill their batch exactly, but their contents are not validated.
+//   - Only some compressed batches have their records checked, unless kaas.record.validation is
+//     all: see produce_validate.go.
 
 import (
 	"context"
@@ -226,8 +227,7 @@ func (c *produceCall) appendAll(ctx context.Context) {
 
 // appendOne judges one batch and begins its append.
 func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (storage.Ticket, error) {
-	rules := pending.topic.Effective.Rules(c.request.Version, c.handlers.Now())
-	valid, err := c.handlers.decodes.validate(ctx, pending.sent.Records, rules, c.handlers.DecodeCounters)
+	valid, err := c.validate(ctx, pending)
 	if err != nil {
 		return storage.Ticket{}, err
 	}

@@ -39,6 +39,7 @@ type Effective struct {
 	AppendTime           bool
 	TimestampBeforeMaxMs int64 // math.MaxInt64 is no bound
 	TimestampAfterMaxMs  int64 // math.MaxInt64 is no bound
+	ValidateAll          bool  // every compressed batch is decompressed and checked
 	DownConversion       bool
 	Remote               storage.RemoteConfig // without its Description
 	// ProducerExpiry is the broker's producer.id.expiration.ms.
@@ -136,6 +137,7 @@ func (r resolver) effective() Effective {
 		AppendTime:           r.value("message.timestamp.type").Text() == "LogAppendTime",
 		TimestampBeforeMaxMs: r.timestampBound("message.timestamp.before.max.ms"),
 		TimestampAfterMaxMs:  r.timestampBound("message.timestamp.after.max.ms"),
+		ValidateAll:          r.value(RecordValidation).Text() == ValidateAll,
 		DownConversion:       r.value("message.downconversion.enable").Bool(),
 		Remote:               r.remote(),
 		ProducerExpiry:       r.producerExpiry(),
