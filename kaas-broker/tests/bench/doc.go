@@ -21,7 +21,8 @@
 //     them
 //   - wire.go, topics.go, producer.go, records.go: the client
 //   - produce.go, single.go, offered.go, endtoend.go, fetch_*.go, commits.go, transactions.go,
-//     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go: one work each
+//     partitions.go, changes.go, rules.go, recovery.go, replay.go, idle.go, compressed.go: one work
+//     each
 //   - settling.go, member.go, ownership.go, transaction_protocols.go: the works for the protocols
 //     of Kafka 4
 //   - cluster.go, clusterrun.go, clusterreport.go, outage.go, application.go: three brokers each,

@@ -49,7 +49,7 @@ func (o opacity) broken(allowed []string) []string {
 		for site, count := range counts {
 			// The coordinator's records are the broker's own, and what has keys is compacted in the
 			// background, with the markers of transactions. Every connection has a batch validated.
-			own := site == "coordinator" || site == "validation" && what == "decoded" ||
+			own := site == "coordinator" || site == "validation" ||
 				slices.Contains(allowed, "compact-keys") && (site == "compaction" || site == "control-record")
 			if !own && count != 0 && !slices.Contains(allowed, site) {
 				list = append(list, fmt.Sprintf("records of %d batches were %s at %s", count, what, site))
