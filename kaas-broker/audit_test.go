@@ -92,7 +92,10 @@ func TestAuditLogOfClients(t *testing.T) {
 
 	cli.New(client, time.Minute).CreateSnapshot(ctx, "nightly", adminapi.CreateSnapshot{Keep: time.Hour}, func(string) {})
 	lines.expect(t, ops+"CreateSnapshot SNAPSHOT:nightly INVALID_REQUEST keep=1h0m0s") // it is in memory
-	cli.New(client, time.Minute).DeleteSnapshot(ctx, "nightly", adminapi.DeleteSnapshot{BackedUp: true}, false)
+	for _, dryRun := range []bool{true, false} {
+		deletion := adminapi.SnapshotChange{Name: "nightly", Delete: &adminapi.DeleteSnapshot{BackedUp: true}, DryRun: dryRun}
+		cli.New(client, time.Minute).ChangeSnapshot(ctx, deletion, false)
+	}
 	lines.expect(t, ops+"DeleteSnapshot SNAPSHOT:nightly RESOURCE_NOT_FOUND backed_up=true")
 
 	app := saslClient(t, b, scram.Auth{User: "ada", Pass: "hunter2"}.AsSha512Mechanism(), kgo.ClientID("app"))

@@ -66,6 +66,10 @@ func (s *snapshotting) mustCreate(name string, o adminapi.CreateSnapshot) admina
 	return created
 }
 
+func (s *snapshotting) delete(name string, backedUp bool) admin.Outcome {
+	return s.admin.ChangeSnapshot(s.t.Context(), adminapi.SnapshotChange{Name: name, Delete: &adminapi.DeleteSnapshot{BackedUp: backedUp}}, false)
+}
+
 func (s *snapshotting) expectRefusal(name string, o adminapi.CreateSnapshot, texts ...string) {
 	s.t.Helper()
 	_, err := s.create(name, o)
@@ -182,7 +186,7 @@ func TestSnapshotNamesAnOfflinePartition(t *testing.T) {
 		s.produceOnce(s.at, 2)
 		time.Sleep(5 * time.Second)
 		s.expectRefusal("whole", adminapi.CreateSnapshot{}, "offline: orders-2 (", syscall.EIO.Error(), "--allow-incomplete")
-		if !slices.Contains(s.activities, "waiting for the leaders of 1 partitions, such as orders-2") {
+		if !slices.Contains(s.activities, "waiting for a leader of orders-2, 1 of 22 partitions left") {
 			s.t.Errorf("progress: %q", s.activities)
 		}
 		created := s.mustCreate("part", adminapi.CreateSnapshot{AllowIncomplete: true})
@@ -249,10 +253,36 @@ func TestSnapshotsAreCreatedOneAtATime(t *testing.T) {
 	})
 }
 
+func TestSizesOfSnapshotsMayTakeLongerThanARequest(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		s.block(2*time.Minute, func(op vfs.Op) bool { return strings.Contains(op.Path, "nightly/orders") }, s.nodes...)
+		list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{Sizes: true})
+		if succeed(s.t, err); list.Snapshots[0].ExclusiveBytes == nil || *list.Snapshots[0].ExclusiveBytes == 0 {
+			s.t.Errorf("listed %+v", list)
+		}
+	})
+}
+
+func TestSnapshotIsCreatedAgainAfterAChangeOfTheFormatLevel(t *testing.T) {
+	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+		attempts := s.duringLinks(func() {
+			format, err := s.at.stores.Cluster.Format()
+			format.Epoch++
+			if err := errors.Join(err, s.at.stores.Cluster.SetFormat(format, s.at.stores.Claim.Check)); err != nil {
+				s.t.Error(err)
+			}
+		})
+		if s.mustCreate("nightly", adminapi.CreateSnapshot{}); attempts() != 2 {
+			s.t.Errorf("%d attempts", attempts())
+		}
+	})
+}
+
 func TestDeleteCancelsASnapshot(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
 		s.duringLinks(func() {
-			if outcome := s.admin.DeleteSnapshot(s.t.Context(), "nightly", adminapi.DeleteSnapshot{}, false); !outcome.Done {
+			if outcome := s.delete("nightly", false); !outcome.Done {
 				s.t.Errorf("%+v", outcome)
 			}
 		})
@@ -268,7 +298,7 @@ func TestTimeOfTheSnapshotsBackupOutlivesTheController(t *testing.T) {
 		newer := s.mustCreate("newer", adminapi.CreateSnapshot{})
 		s.mustCreate("unused", adminapi.CreateSnapshot{})
 		for _, name := range []string{"newer", "older", "unused", "gone"} {
-			outcome := s.admin.DeleteSnapshot(s.t.Context(), name, adminapi.DeleteSnapshot{BackedUp: name != "unused"}, false)
+			outcome := s.delete(name, name != "unused")
 			if outcome.Done != (name != "gone") {
 				s.t.Errorf("%+v", outcome)
 			}
@@ -311,7 +341,7 @@ func TestSnapshotsAndAFullVolume(t *testing.T) {
 				s.t.Errorf("problems: %+v", all)
 			}
 		}
-		if outcome := s.admin.DeleteSnapshot(s.t.Context(), "nightly", adminapi.DeleteSnapshot{}, false); !outcome.Done {
+		if outcome := s.delete("nightly", false); !outcome.Done {
 			s.t.Errorf("%+v", outcome)
 		}
 		s.expectStored()

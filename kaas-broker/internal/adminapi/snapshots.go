@@ -16,6 +16,8 @@ type SnapshotChange struct {
 	Name   string          `json:"name"`
 	Create *CreateSnapshot `json:"create,omitempty"`
 	Delete *DeleteSnapshot `json:"delete,omitempty"`
+	// DryRun only checks the request.
+	DryRun bool `json:"dryRun,omitzero"`
 }
 
 // CreateSnapshot starts a snapshot, whose progress SnapshotList.Creations shows. It is refused with
@@ -52,6 +54,8 @@ type SnapshotList struct {
 	Snapshots []Snapshot `json:"snapshots"`
 	// Creations are the latest that this controller has started. Only the last can be running.
 	Creations []SnapshotCreation `json:"creations,omitempty"`
+	// Measuring means that the sizes are not known yet. The client repeats its query.
+	Measuring bool `json:"measuring,omitzero"`
 	// LastBackup is the time of the newest snapshot that was deleted as backed up.
 	LastBackup time.Time `json:"lastBackup,omitzero"`
 }

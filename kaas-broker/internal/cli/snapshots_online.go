@@ -53,12 +53,17 @@ The command waits until the snapshot is complete: --timeout limits each request.
 	}
 	c := newConnection(cmd, p)
 	var o adminapi.CreateSnapshot
+	var dryRun bool
 	cmd.Flags().DurationVar(&o.Keep, "keep", defaultKeep, "delete the snapshot after `TIME`")
 	cmd.Flags().BoolVar(&o.Replace, "replace", false, "replace a snapshot of this name, once the new one is complete")
 	cmd.Flags().BoolVar(&o.AllowIncomplete, "allow-incomplete", false, "leave out offline partitions, even if that tears transactions")
+	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.Keep <= 0 {
 			return usagef("--keep %v: want a time above 0, such as 24h", o.Keep)
+		}
+		if dryRun {
+			return changeSnapshot(cmd, c, adminapi.SnapshotChange{Name: args[0], Create: &o, DryRun: true}, false)
 		}
 		var created adminapi.Snapshot
 		err := c.session(func(ctx context.Context, client *admin.Client) (err error) {
@@ -122,11 +127,17 @@ has: deleting the snapshot frees that space.`,
 	var query adminapi.SnapshotQuery
 	cmd.PersistentFlags().BoolVar(&query.Sizes, "sizes", false, "add the column EXCLUSIVE, which takes a file call for each file")
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
-		return run(cmd, c, "", writeSnapshotList, func(ctx context.Context, client *admin.Client) (adminapi.SnapshotList, error) {
-			list, err := client.Snapshots(ctx, query)
-			list.Creations = slices.DeleteFunc(list.Creations, func(c adminapi.SnapshotCreation) bool { return c.Activity == "" })
-			return list, err
+		var list adminapi.SnapshotList
+		err := c.session(func(ctx context.Context, client *admin.Client) (err error) {
+			defer showProgress(p.Stderr, cmd.CommandPath()+": the active controller is reading the snapshots")()
+			list, err = client.Snapshots(ctx, query)
+			return err
 		})
+		if err != nil {
+			return err
+		}
+		list.Creations = slices.DeleteFunc(list.Creations, func(c adminapi.SnapshotCreation) bool { return c.Activity == "" })
+		return printResult(cmd, c, "", writeSnapshotList, list)
 	}
 	return cmd
 }
@@ -174,16 +185,21 @@ Otherwise the snapshot's time becomes that of the last backup, which kaas status
 	}
 	c := newConnection(cmd, p)
 	var o adminapi.DeleteSnapshot
-	var ifExists bool
+	var ifExists, dryRun bool
 	cmd.Flags().BoolVar(&o.BackedUp, "backed-up", false, "record that the snapshot has been backed up")
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if there is no such snapshot")
+	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.BackedUp && ifExists {
 			return usagef("--backed-up needs the snapshot, so it cannot go with --if-exists")
 		}
-		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-			return []admin.Outcome{client.DeleteSnapshot(ctx, args[0], o, ifExists)}, nil
-		})
+		return changeSnapshot(cmd, c, adminapi.SnapshotChange{Name: args[0], Delete: &o, DryRun: dryRun}, ifExists)
 	}
 	return cmd
+}
+
+func changeSnapshot(cmd *cobra.Command, c *connection, request adminapi.SnapshotChange, ifExists bool) error {
+	return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+		return []admin.Outcome{client.ChangeSnapshot(ctx, request, ifExists)}, nil
+	})
 }

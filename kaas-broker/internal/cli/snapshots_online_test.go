@@ -26,6 +26,8 @@ func TestCreateListAndDeleteSnapshots(t *testing.T) {
 	sh.Expect("topics create orders --partitions 2", 0)
 	sh.Expect("produce -t orders first", 0)
 
+	sh.Expect("snapshots create nightly --dry-run", 0, "snapshot nightly: would be created (dry run)")
+	sh.Expect("snapshots delete nightly --dry-run", 1, "no such snapshot")
 	directories := strings.Fields(sh.Expect("snapshots create nightly --keep 2h", 0).Stdout)
 	for i, volume := range []string{cluster, data, bulk} {
 		if want := filepath.Join(volume, ".kaas-snapshots", "nightly"); len(directories) != 3 || directories[i] != want {
@@ -37,6 +39,8 @@ func TestCreateListAndDeleteSnapshots(t *testing.T) {
 	}
 	sh.Expect("snapshots create nightly", 1, "snapshot nightly: a snapshot of this name exists; delete it, or add --replace")
 	sh.Expect("snapshots create nightly --replace -o json", 0, `"name": "nightly"`, `"partitions": 2`)
+	sh.Expect("snapshots create nightly --dry-run", 1, "add --replace")
+	sh.Expect("snapshots delete nightly --backed-up --dry-run", 0, "would be deleted")
 	sh.Expect("snapshots", 0, "SNAPSHOT CREATED EXPIRES PARTITIONS SIZE nightly 20", "!EXCLUSIVE", "!Last backup")
 	sh.Expect("snapshots --sizes", 0, "SIZE EXCLUSIVE nightly")
 	sh.Expect("snapshots list --sizes -o json", 0, `"exclusiveBytes"`, "!creations")

@@ -26,9 +26,13 @@ const (
 
 var errNoSnapshots = errors.New("the active controller cannot make snapshots: it is Apache Kafka or an earlier release of kaas")
 
-// Snapshots lists the snapshots.
+// Snapshots lists the snapshots. The client's timeout bounds each request, and sizes may take many.
 func (c *Client) Snapshots(ctx context.Context, query adminapi.SnapshotQuery) (adminapi.SnapshotList, error) {
-	return (&relay{client: c}).snapshots(ctx, query)
+	for controller := (&relay{client: c}); ; {
+		if list, err := controller.snapshots(ctx, query); err != nil || !list.Measuring {
+			return list, err
+		}
+	}
 }
 
 // CreateSnapshot returns when the snapshot is complete. It starts again if the active controller
@@ -59,7 +63,7 @@ func (c *Client) CreateSnapshot(ctx context.Context, name string, o adminapi.Cre
 		default:
 			starts++
 			err = controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
-				return c.changeSnapshot(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
+				return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Create: &o})
 			})
 			if errors.Is(err, kerr.ReassignmentInProgress) { // another client was faster
 				starts, err = starts-1, nil
@@ -71,17 +75,21 @@ func (c *Client) CreateSnapshot(ctx context.Context, name string, o adminapi.Cre
 	}
 }
 
-// DeleteSnapshot deletes a snapshot. With ifExists an unknown name is no error.
-func (c *Client) DeleteSnapshot(ctx context.Context, name string, o adminapi.DeleteSnapshot, ifExists bool) Outcome {
-	outcome := Outcome{Name: "snapshot " + name, Action: Deleted}
+// ChangeSnapshot deletes a snapshot, or makes the dry run of a change. With ifExists an unknown name is
+// no error.
+func (c *Client) ChangeSnapshot(ctx context.Context, change adminapi.SnapshotChange, ifExists bool) Outcome {
+	outcome := Outcome{Name: "snapshot " + change.Name, Action: Deleted}
+	if change.Create != nil {
+		outcome.Action, change.Create.Request = Created, uuid.NewString()
+	}
 	broker, err := c.responsiveBroker(ctx)
 	if err == nil {
-		err = retry(ctx, func() error { return c.changeSnapshot(ctx, broker, adminapi.SnapshotChange{Name: name, Delete: &o}) })
+		err = retry(ctx, func() error { return c.requestSnapshotChange(ctx, broker, change) })
 	}
 	if ifExists && errors.Is(err, kerr.ResourceNotFound) {
 		outcome.Action, err = Unchanged, nil
 	}
-	outcome.finish(false, err)
+	outcome.finish(change.DryRun, err)
 	return outcome
 }
 
@@ -123,7 +131,7 @@ func (r *relay) snapshots(ctx context.Context, query adminapi.SnapshotQuery) (li
 	return list, err
 }
 
-func (c *Client) changeSnapshot(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
+func (c *Client) requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = c.timeoutMillis
 	adminapi.Put(&request.UnknownTags, change)

@@ -110,12 +110,12 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
 	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
-	checks.Go(func() { s.addSnapshots(quorumCtx, live) })
 	checks.Go(func() { fenced, roles, _ = describeBrokers(ctx, live) }) // Kafka before 2.8 lacks the API
 	checks.Go(func() {
 		software = c.identify(ctx, ids)
 		if software == kaas {
 			checks.Go(func() { s.Tiered = c.tieredStatus(ctx, ids) })
+			checks.Go(func() { s.addSnapshots(quorumCtx, live) })
 		}
 		volumes, volumeErr = c.volumes(ctx, ids, software)
 	})

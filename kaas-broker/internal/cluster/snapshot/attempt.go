@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 const (
@@ -41,6 +42,8 @@ type attempt struct {
 	online  []*storage.Volume
 	brokers []assignment.Broker     // that lead partitions
 	offline map[assignment.Key]bool // what an incomplete snapshot may lack
+
+	format clusterdir.Format // read by prepare
 
 	// Set by cut, as of the instant.
 	instant    time.Time
@@ -102,9 +105,12 @@ func (a *attempt) prepare(ctx context.Context) error {
 	for _, l := range a.chosen {
 		partitions[l.Home.Volume]++
 	}
-	return a.onRoots(ctx, func(roots snapshots.Roots) error {
+	return a.onRoots(ctx, func(roots snapshots.Roots) (err error) {
+		if a.format, err = a.Stores.Cluster.Format(); err != nil {
+			return err
+		}
 		for _, v := range a.online {
-			if err := a.checkSpace(v, partitions[v.ID()]); err != nil {
+			if err := a.admit(v, partitions[v.ID()]); err != nil {
 				return err
 			}
 		}

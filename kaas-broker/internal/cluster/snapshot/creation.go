@@ -39,7 +39,7 @@ type creation struct {
 }
 
 // start checks a request, and hands it to Run.
-func (m *Manager) start(ctx context.Context, name string, request adminapi.CreateSnapshot) error {
+func (m *Manager) start(ctx context.Context, name string, request adminapi.CreateSnapshot, dryRun bool) error {
 	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request || request.Keep <= 0 {
 		return adminapi.Refuse(kerr.InvalidRequest, "a snapshot needs a UUID for its request, and a time above 0 until its expiry")
 	}
@@ -47,18 +47,27 @@ func (m *Manager) start(ctx context.Context, name string, request adminapi.Creat
 	if err != nil {
 		return err
 	}
+	if dryRun {
+		for _, v := range m.volumes() {
+			if err := m.checkSpace(v); err != nil {
+				return err
+			}
+		}
+	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	existing, exists := find(list, name)
 	switch running := m.runningLocked(); {
 	case existing.Request == request.Request || slices.ContainsFunc(m.creations, func(c *creation) bool { return c.Request == request.Request }):
 		return nil // a repeat
-	case running != nil:
+	case running != nil && !dryRun:
 		return adminapi.Refuse(kerr.ReassignmentInProgress, "snapshot %s is being created", running.name)
 	case exists && !request.Replace:
 		return errExists()
 	case !exists && len(list.Snapshots) >= snapshots.MaxCount:
 		return errTooMany()
+	case dryRun:
+		return nil
 	}
 	c := &creation{CreateSnapshot: request, name: name, canceled: make(chan struct{}), ended: make(chan struct{}), activity: "starting"}
 	m.creations = append(m.creations[max(len(m.creations)+1-maxCreations, 0):], c)

@@ -16,8 +16,10 @@ import (
 // checkDamage reads the reports of `kaas snapshots verify --records`. It removes those whose file the
 // live partition no longer has: a repair writes segments under new names.
 func (m *Manager) checkDamage(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, upkeepInterval)
+	defer cancel()
 	var present []snapshots.Damage
-	err := m.withRoots(ctx, m.reading, func(roots snapshots.Roots) error {
+	err := m.withRoots(ctx, m.checking, func(roots snapshots.Roots) error {
 		for _, root := range roots {
 			reports, err := snapshots.ListDamage(root.Dir)
 			if err != nil {

@@ -67,7 +67,7 @@ func (a *attempt) awaitLeaders(ctx context.Context) error {
 		if time.Since(progressed) >= offlineTimeout {
 			return a.leaveOut(lacking, surveys, failed)
 		}
-		a.reportf("waiting for the leaders of %d partitions, such as %s", len(lacking), lacking[0].name)
+		a.reportf("waiting for a leader of %s, %d of %d partitions left", lacking[0].name, len(lacking), len(lacking)+len(a.chosen))
 		if err := retry.Sleep(ctx, backoff.Next()); err != nil {
 			return err
 		}

@@ -20,25 +20,12 @@ func (m *Manager) List(ctx context.Context, query adminapi.SnapshotQuery) (admin
 		return list, err
 	}
 	list.Creations = creations
-	if !query.Sizes {
+	if !query.Sizes || len(list.Snapshots) == 0 {
 		return list, nil
 	}
-	measured := slices.Clone(list.Snapshots)
-	err = m.withRoots(ctx, m.reading, func(roots snapshots.Roots) error {
-		for i := range measured {
-			size, err := roots.Measure(ctx, measured[i].Name)
-			if err != nil {
-				return err
-			}
-			measured[i].ExclusiveBytes = &size.Exclusive
-		}
-		return nil
-	})
-	if err != nil {
-		return adminapi.SnapshotList{}, err
-	}
-	list.Snapshots = measured
-	return list, nil
+	exclusive, err := m.awaitSizes(ctx)
+	list.Snapshots, list.Measuring = withSizes(list.Snapshots, exclusive), exclusive == nil
+	return list, err
 }
 
 // read also updates Known. It needs no other volume, so a hanging one does not delay it.

@@ -40,16 +40,20 @@ type Manager struct {
 
 	// renaming lets one change of the snapshots' directories run at a time. A call that hangs keeps it.
 	renaming vfs.BoundedCall
-	reading  vfs.BoundedCall
-	started  chan *creation // to Run, which takes it at once
-	sweepDue chan struct{}
-	attempts int64 // only the goroutine of the creations uses it
+	// reading needs only the first volume. checking needs all, and may hang on any of them.
+	reading, checking vfs.BoundedCall
 
-	mu        sync.Mutex // never held across a file call
-	creations []*creation
-	attemptID string // of the attempt under way, which sweeps spare
-	known     *adminapi.SnapshotList
-	damage    []snapshots.Damage
+	started   chan *creation // to Run, which takes it at once
+	toMeasure chan *measurement
+	sweepDue  chan struct{}
+	attempts  int64 // only the goroutine of the creations uses it
+
+	mu          sync.Mutex // never held across a file call
+	creations   []*creation
+	attemptID   string // of the attempt under way, which sweeps spare
+	known       *adminapi.SnapshotList
+	damage      []snapshots.Damage
+	measurement *measurement // nil once a client has its result
 }
 
 // maxReads bounds the listings that can hang on a dead file server.
@@ -59,7 +63,8 @@ const maxReads = 4
 func New(o Options) *Manager {
 	return &Manager{
 		Options: o, renaming: vfs.BoundedCall{Slots: make(chan struct{}, 1)}, reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
-		started: make(chan *creation, 1), sweepDue: make(chan struct{}, 1),
+		started: make(chan *creation, 1), toMeasure: make(chan *measurement, 1), sweepDue: make(chan struct{}, 1),
+		checking: vfs.BoundedCall{Slots: make(chan struct{}, 1)},
 	}
 }
 
@@ -71,6 +76,7 @@ func (m *Manager) Run(ctx context.Context) {
 	var upkeep sync.WaitGroup
 	defer upkeep.Wait()
 	upkeep.Go(func() { m.maintain(ctx) })
+	upkeep.Go(func() { m.measure(ctx) })
 	for {
 		select {
 		case <-ctx.Done():
@@ -88,12 +94,14 @@ func (m *Manager) Change(ctx context.Context, change adminapi.SnapshotChange) er
 	switch err := snapshots.CheckName(change.Name); {
 	case err != nil:
 		return adminapi.Refuse(kerr.InvalidRequest, "%v", err)
+	case change.Create == nil && change.DryRun:
+		return m.checkDeletion(ctx, change.Name, change.Delete.BackedUp)
 	case change.Create == nil:
 		return m.delete(ctx, change.Name, change.Delete.BackedUp)
 	case m.inMemory():
 		return adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a snapshot needs --data-dir")
 	default:
-		return m.start(ctx, change.Name, *change.Create)
+		return m.start(ctx, change.Name, *change.Create, change.DryRun)
 	}
 }
 

@@ -32,32 +32,62 @@ func (m *Manager) delete(ctx context.Context, name string, backedUp bool) error 
 		}
 		return m.remove(ctx, roots, name)
 	})
-	switch {
-	case errors.Is(err, snapshots.ErrNotFound) && backedUp:
-		return adminapi.Refuse(kerr.ResourceNotFound, "it has expired or was deleted, so its backup may be incomplete")
-	case errors.Is(err, snapshots.ErrNotFound) && !canceled:
-		return adminapi.Refuse(kerr.ResourceNotFound, "there is no such snapshot; kaas snapshots lists all")
-	case err != nil && !errors.Is(err, snapshots.ErrNotFound):
+	if errors.Is(err, snapshots.ErrNotFound) {
+		if err = nil; !canceled {
+			return errNotFound()
+		}
+	}
+	if err == nil {
+		_, _ = m.read(ctx) // the next upkeep repeats it
+	}
+	return err
+}
+
+func errNotFound() error {
+	return adminapi.Refuse(kerr.ResourceNotFound, "there is no such snapshot; kaas snapshots lists all")
+}
+
+// checkDeletion is the dry run of delete.
+func (m *Manager) checkDeletion(ctx context.Context, name string, backedUp bool) error {
+	list, err := m.List(ctx, adminapi.SnapshotQuery{})
+	if err != nil {
 		return err
 	}
-	_, _ = m.read(ctx) // the next upkeep repeats it
+	if backedUp {
+		_, err = findBackedUp(list, name)
+		return err
+	}
+	isRunning := func(c adminapi.SnapshotCreation) bool { return c.Name == name && c.Activity != "" }
+	if _, found := find(list, name); !found && !slices.ContainsFunc(list.Creations, isRunning) {
+		return errNotFound()
+	}
 	return nil
+}
+
+func findBackedUp(list adminapi.SnapshotList, name string) (adminapi.Snapshot, error) {
+	switch s, found := find(list, name); {
+	case !found:
+		return s, adminapi.Refuse(kerr.ResourceNotFound, "it has expired or was deleted, so its backup may be incomplete")
+	case s.Error != "":
+		return s, adminapi.Refuse(kerr.InvalidRequest, "it cannot be restored, so it counts as no backup: %s", s.Error)
+	default:
+		return s, nil
+	}
 }
 
 func (m *Manager) recordBackup(ctx context.Context, name string) error {
 	list, err := m.read(ctx)
-	switch s, found := find(list, name); {
-	case err != nil:
+	if err != nil {
 		return err
-	case !found:
-		return snapshots.ErrNotFound
-	case s.Error != "":
-		return adminapi.Refuse(kerr.InvalidRequest, "it cannot be restored, so it counts as no backup: %s", s.Error)
-	case s.Created.Before(list.LastBackup) && !list.LastBackup.After(m.earlier()):
-		return nil // a later snapshot has been backed up, unless a wrong clock has dated it
-	default:
-		return writeLastBackup(m.Stores.Cluster.Root(), s.Created)
 	}
+	s, err := findBackedUp(list, name)
+	if err != nil {
+		return err
+	}
+	if s.Created.Before(list.LastBackup) && !list.LastBackup.After(m.earlier()) {
+		return nil // a later snapshot has been backed up, and no wrong clock has dated it
+	}
+	return writeLastBackup(m.Stores.Cluster.Root(), s.Created)
 }
 
 // remove leaves the files that it cannot unlink in time to a sweep.

@@ -55,24 +55,36 @@ func (m *Manager) directory(volume, name string) string {
 	return ""
 }
 
-// checkSpace refuses a volume that is almost full.
-func (m *Manager) checkSpace(v *storage.Volume, partitions int) error {
-	const advice = "delete snapshots, topics or records, or enlarge the volume"
+const spaceAdvice = "delete snapshots, topics or records, or enlarge the volume"
+
+// checkSpace refuses a volume that is almost full. It makes no file call.
+func (m *Manager) checkSpace(v *storage.Volume) error {
+	if err := v.FullError(); err != nil {
+		return refuseIfFull(err)
+	}
 	usage, c := v.Usage(), m.Config.Storage
 	needed := min(usage.Total/headroomShare, maxHeadroom)
 	if v.ID() != volumes.ClusterDir {
 		needed += max(c.MinFreeBytes, usage.Total/100*int64(c.MinFreePercent))
 	}
-	err := v.FullError()
-	if err == nil && usage.Total > 0 && usage.Free < needed {
+	if usage.Total > 0 && usage.Free < needed {
 		return adminapi.Refuse(kerr.PolicyViolation, "volume %s has %s free, and a snapshot needs %s; %s",
-			v.ID(), display.Bytes(usage.Free), display.Bytes(needed), advice)
+			v.ID(), display.Bytes(usage.Free), display.Bytes(needed), spaceAdvice)
 	}
-	if err == nil {
-		err = v.AdmitPartitions(partitions)
+	return nil
+}
+
+// admit is checkSpace that also counts the directories and manifests of that many partitions as used.
+func (m *Manager) admit(v *storage.Volume, partitions int) error {
+	if err := m.checkSpace(v); err != nil {
+		return err
 	}
-	if _, full := errors.AsType[*storage.VolumeFullError](err); full {
-		return adminapi.Refuse(kerr.PolicyViolation, "%v; %s", err, advice)
+	return refuseIfFull(v.AdmitPartitions(partitions))
+}
+
+func refuseIfFull(err error) error {
+	if errors.Is(err, storage.ErrStorageFull) {
+		return adminapi.Refuse(kerr.PolicyViolation, "%v; %s", err, spaceAdvice)
 	}
 	return err
 }

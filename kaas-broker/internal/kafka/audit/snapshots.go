@@ -16,6 +16,8 @@ func (c changes) changeSnapshot(request *kmsg.AlterPartitionAssignmentsRequest, 
 	outcome, _, _ := adminapi.Get[adminapi.Outcome](&response.UnknownTags)
 	var details string
 	switch create := change.Create; {
+	case change.DryRun:
+		return
 	case create != nil:
 		c.operation = "CreateSnapshot"
 		details = fmt.Sprintf("keep=%v; replace=%t; allow_incomplete=%t", create.Keep, create.Replace, create.AllowIncomplete)
