@@ -23,11 +23,12 @@ const (
 
 // step is the result of one part of the check.
 type step struct {
-	Name   string     `json:"name"`
-	OK     bool       `json:"ok"`
-	Millis float64    `json:"ms"`
-	Detail string     `json:"detail,omitempty"`
-	Calls  []callTime `json:"calls,omitempty"`
+	Name    string     `json:"name"`
+	OK      bool       `json:"ok"`
+	Warning bool       `json:"warning,omitempty"` // a feature is missing, which does not make the volume unsafe
+	Millis  float64    `json:"ms"`
+	Detail  string     `json:"detail,omitempty"`
+	Calls   []callTime `json:"calls,omitempty"`
 }
 
 // callTime is what one kind of file call took within a step.
@@ -98,6 +99,8 @@ func (r *report) add(s *step) {
 	verdict := "ok  "
 	if !s.OK {
 		verdict = "FAIL"
+	} else if s.Warning {
+		verdict = "warn"
 	}
 	fmt.Fprintf(r.out, "%s %9.1f ms  %s\n", verdict, s.Millis, s.Name)
 	for line := range strings.Lines(s.Detail) { // joined errors have a line each

@@ -87,6 +87,7 @@ func (t *taker) steps() []stepFunc {
 		{"what one writes and syncs, the other finds whole", t.visible},
 		{"the holder notices that its claim was removed", t.removed},
 		{"and that it was made anew by another", t.remade},
+		{"hard links, for snapshots", t.links},
 		{"commits, one record at a time", t.commits},
 		{"takeover from a holder at work", t.takeFromRunning},
 		{"takeover from a frozen process", t.takeFromFrozen},
