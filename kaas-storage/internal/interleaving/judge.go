@@ -40,12 +40,14 @@ type judge struct {
 	world      *world
 	destroying atomic.Bool
 	destroyed  atomic.Bool
+	links      sync.Map // the paths that were made as hard links
 
 	mu          sync.Mutex
 	leaderships []*leadership
 	seen        map[int64]record
 	acked       map[int64]string        // value by offset
 	gone        map[int64]storage.Epoch // lowest epoch of an owner that was seen to have compacted an offset away
+	snapshots   []*snapshot
 	verdict     error
 }
 

@@ -30,9 +30,10 @@ type chooser func(w *world, options []option) int
 
 // outcome is what came of one run.
 type outcome struct {
-	verdict error
-	script  []string
-	cut     bool // ended early by the chooser
+	verdict  error
+	script   []string
+	cut      bool // ended early by the chooser
+	restored int  // snapshots
 }
 
 func (o outcome) String() string {
@@ -56,7 +57,10 @@ func run(plan Plan, choose chooser) (out outcome) {
 	if err == nil && !cut {
 		err = w.epilogue()
 	}
-	return outcome{verdict: err, script: w.script, cut: cut}
+	if err == nil && !cut {
+		err = w.examineSnapshots()
+	}
+	return outcome{verdict: err, script: w.script, cut: cut, restored: w.restored}
 }
 
 // prelude lets the first owner run alone.

@@ -80,6 +80,7 @@ func (o *Owner) transact(number int) (wait func()) {
 	if o.lead == nil {
 		return nil
 	}
+	o.awaitRelease()
 	t, l := o.world.transactors[number], o.lead
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -153,6 +154,7 @@ func (o *Owner) sendMarker(t *transactor, l *leadership) (wait func()) {
 }
 
 func (o *Owner) repeat(t *transactor, l *leadership) {
+	o.awaitRelease()
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.number == 0 {

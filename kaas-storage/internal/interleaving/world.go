@@ -70,6 +70,8 @@ type world struct {
 	script      []string
 	crashes     int
 	pauses      int
+	readers     int // clients that the judge has made
+	restored    int // snapshots that it has examined
 }
 
 func newWorld(plan Plan) (*world, error) {
