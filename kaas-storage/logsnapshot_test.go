@@ -79,6 +79,21 @@ func TestLogSnapshotSurvivesAPowerCutWholeOrNotAtAll(t *testing.T) {
 	}
 }
 
+// OpenLog refuses a log that names a journal.
+func TestLogSnapshotNeedsNoJournal(t *testing.T) {
+	b := newBench(t, vfs.NewMem(0), storage.Options{})
+	volume, err := storage.OpenVolume(b.fs, storage.VolumeOptions{ClusterID: "c", ID: "v"})
+	must(t, err)
+	log, err := b.engine.OpenLog(t.Context(), volume, "p", storage.WithJournal())
+	must(t, err)
+	appendDurable(t, log.Partition(), records(t, "a", 1, 1))
+	must(t, log.Snapshot(t.Context(), "snapshot"))
+	if journal, err := storage.BoundJournal(b.dir()); journal == "" {
+		t.Fatalf("the log has no journal: %v", err)
+	}
+	expectLines(t, "snapshot", valuesOfLog(t, b.fs, "snapshot"), []string{"a-0"})
+}
+
 func TestFailedLogSnapshotLeavesNothing(t *testing.T) {
 	var onLink atomic.Pointer[func() error]
 	disk := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {

@@ -47,11 +47,13 @@ func ExampleLog_Trim() {
 func TestReadmeHasTheCodeThatRuns(t *testing.T) {
 	readme, err := os.ReadFile("README.md")
 	must(t, err)
-	source, err := os.ReadFile("readme_test.go")
-	must(t, err)
-	_, code, _ := strings.Cut(string(readme), "func sell(")
-	code, _, found := strings.Cut(code, "```")
-	if !found || !strings.Contains(string(source), code) {
-		t.Errorf("readme_test.go does not have this code of README.md:\n%s", code)
+	for file, function := range map[string]string{"readme_test.go": "func sell(", "logsnapshot_test.go": "func backUp("} {
+		source, err := os.ReadFile(file)
+		must(t, err)
+		_, code, _ := strings.Cut(string(readme), function)
+		code, _, found := strings.Cut(code, "```")
+		if !found || !strings.Contains(string(source), code) {
+			t.Errorf("%s does not have this code of README.md:\n%s", file, code)
+		}
 	}
 }

@@ -24,9 +24,10 @@ var (
 
 // SnapshotOptions describe a snapshot of several partitions.
 type SnapshotOptions struct {
-	// Dir makes and opens an empty directory on the partition's file system, and makes its name
-	// durable. No other leadership or snapshot may use that name. Dir is called at most once for each
-	// partition, from any goroutine, and must not wait for the partition. The engine closes the result.
+	// Dir is required. It makes and opens an empty directory on the partition's file system, and
+	// makes its name durable. No other leadership or snapshot may use that name. Dir is called at
+	// most once for each partition, from any goroutine, and must not wait for the partition. The
+	// engine closes the result.
 	Dir func(*Partition) (vfs.Dir, error)
 	// MaxHold is the time after which a snapshot that is not released is dropped. Zero means 250 ms.
 	MaxHold time.Duration
@@ -92,7 +93,7 @@ func (e *Engine) Hold(partitions []*Partition, o SnapshotOptions) *Snapshot {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.phase.Store(snapshotHeld) // for all partitions at once, so that the hold does not grow with their number
-	s.expiry = time.AfterFunc(cmp.Or(o.MaxHold, 250*time.Millisecond), func() { s.drop(ErrHoldExpired, snapshotHeld) })
+	s.expiry = time.AfterFunc(cmp.Or(max(o.MaxHold, 0), 250*time.Millisecond), func() { s.drop(ErrHoldExpired, snapshotHeld) })
 	return s
 }
 

@@ -214,6 +214,38 @@ func TestOverlappingSnapshotsKeepTheirInstants(t *testing.T) {
 	}
 }
 
+func TestSnapshotRefusesMisuse(t *testing.T) {
+	b := newBench(t, vfs.NewMem(0), storage.Options{})
+	p := b.take()
+	for want, partitions := range map[string][]*storage.Partition{"Dir is nil": {p, p}, "does not have": nil} {
+		s := b.engine.Hold(partitions, storage.SnapshotOptions{MaxHold: time.Hour})
+		must(t, s.Release())
+		if _, err := s.Link(t.Context(), p); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error is %v, want %q", err, want)
+		}
+		s.Drop()
+		appendDurable(t, p, records(t, "a", 1, 1))
+	}
+}
+
+func TestSnapshotOfATieredLog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newTiered(t)
+		f.upload(10, 20, 30)
+		s := f.broker.engine.Hold([]*storage.Partition{f.Partition}, inDirectory(f.broker.fs, "snapshot"))
+		defer s.Drop()
+		must(t, s.Release())
+		f.upload(40, 50) // evicts the file that was local at the instant
+		f.has("0 4 5 5")
+		linked, err := s.Link(t.Context(), f.Partition)
+		f.is("0 2 3 <nil>", linked.LogStart, linked.LocalStart, linked.LogEnd, err)
+		f.Abandon()
+		f.options.Path = "snapshot"
+		f.take()
+		f.serves(f.log[:3]...)
+	})
+}
+
 func TestReplacedLeaderMakesNoSnapshot(t *testing.T) {
 	b := newBench(t, vfs.NewMem(0), storage.Options{})
 	old := b.take()
@@ -328,6 +360,26 @@ func TestSnapshotCopiesOnlyASmallActiveSegment(t *testing.T) {
 			t.Errorf("%+v: %d batches are copied, and the log has %v", test, got, logs)
 		}
 	}
+}
+
+// A takeover copies the tail after the recovery point, and frees its space in the old segment.
+func TestTakeoverTruncatesNoLink(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := newBench(t, vfs.NewCrash(0), storage.Options{})
+		p := b.take()
+		for i := range 60 {
+			appendDurable(t, p, records(t, strings.Repeat("a", 1000), 64, 1))
+			if i == 10 {
+				time.Sleep(time.Minute) // the recovery point moves into the segment
+			}
+		}
+		linked, err := b.cutNow(p, "snapshot").Link(t.Context(), p)
+		must(t, err)
+		p.Abandon()
+		b.take()
+		synctest.Wait()
+		countedBytes(t, b.fs, "snapshot", linked)
+	})
 }
 
 func TestLinksArePaced(t *testing.T) {

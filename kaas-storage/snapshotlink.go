@@ -37,6 +37,9 @@ type linker struct {
 // repeated; no other leadership writes to the directory, and the last claim check proves that no
 // later leader had acknowledged or removed anything; the directory's name is not used again.
 func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, error) {
+	if s.options.Dir == nil {
+		return SnapshotPartition{}, errors.New("SnapshotOptions.Dir is nil")
+	}
 	c := &p.checkpointer
 	if c.manifest.RecoveryPoint < note.end {
 		if err := c.checkpoint(s.ctx, func(*manifest.Manifest) {}); err != nil {
@@ -44,7 +47,7 @@ func (s *Snapshot) link(p *Partition, note *snapshotNote) (SnapshotPartition, er
 		}
 	}
 	l := &linker{p: p, snapshot: s, note: note}
-	l.segments = slices.DeleteFunc(slices.Clone(*p.segments.Load()), func(s *segment.Segment) bool { return s.Base >= note.end })
+	l.segments = slices.DeleteFunc(slices.Clone(*p.segments.Load()), func(later *segment.Segment) bool { return later.Base >= note.end })
 	l.manifest = l.closedManifest(*c.manifest)
 	if err := l.manifest.Validate(); err != nil {
 		// Only ResetMirror, if it began before the hold, removes records that came after it.
