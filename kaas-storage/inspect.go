@@ -141,6 +141,12 @@ func (i *Inspection) Batches(index int) iter.Seq2[PlacedBatch, error] {
 // write. See also UseJournals.
 func (i *Inspection) Verify(report func(Finding)) error { return i.log.Verify(report) }
 
+// VerifySegment is Verify for the segment with this index in Segments, and its indexes. It does not
+// compare the segment with its neighbors, nor read a journal.
+func (i *Inspection) VerifySegment(index int, report func(Finding)) error {
+	return i.log.VerifySegment(index, report)
+}
+
 // UseJournals makes Verify read the partition's journal too, without a fence. parent is the
 // JournalDir of the partition's volume, and must stay open.
 func (i *Inspection) UseJournals(parent vfs.Dir) { i.log.Journals = parent }

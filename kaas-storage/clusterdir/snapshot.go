@@ -33,6 +33,21 @@ func (d *Dir) SnapshotFiles() (map[string][]byte, error) {
 	return files, nil
 }
 
+// RestoredIdentity returns the identity file with which a restore begins: that of SnapshotFiles, with
+// the given cluster id. The error wraps storage.ErrFutureVersion if this release cannot use the
+// snapshot, and otherwise ErrFormat.
+func RestoredIdentity(snapshot []byte, clusterID string) ([]byte, error) {
+	content, err := parseIdentity(snapshot)
+	if err != nil {
+		return nil, err
+	}
+	if content.State != stateSnapshot || !validClusterID(clusterID) {
+		return nil, fmt.Errorf("%w: %s is not that of a snapshot, or %q is no cluster id", ErrFormat, IdentityName, clusterID)
+	}
+	content.ClusterID = clusterID
+	return content.encode()
+}
+
 // FinishRestore lets brokers use a directory that was opened with Options.Restore. The caller must
 // hold the claim.
 //

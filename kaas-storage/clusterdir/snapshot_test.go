@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"path"
+	"strings"
 	"testing"
 
+	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -45,6 +47,22 @@ func TestASnapshotOpensOnlyAfterItsRestore(t *testing.T) {
 				t.Errorf("format %+v and floor %d: %v", format, floor, err)
 			}
 		})
+	}
+}
+
+func TestRestoredIdentity(t *testing.T) {
+	const snapshot = `{"version":2,"clusterId":"old","state":"snapshot"}`
+	data, err := clusterdir.RestoredIdentity([]byte(snapshot), "new")
+	if err != nil || !strings.Contains(string(data), `"clusterId":"new","state":"snapshot"`) {
+		t.Errorf("%s: %v", data, err)
+	}
+	for identity, want := range map[string]error{
+		`{"version":1,"clusterId":"old"}`: clusterdir.ErrFormat,
+		`{"version":3,"clusterId":"old","state":"snapshot","format":{"level":99,"target":99,"ceiling":99}}`: storage.ErrFutureVersion,
+	} {
+		if _, err := clusterdir.RestoredIdentity([]byte(identity), "new"); !errors.Is(err, want) {
+			t.Errorf("%s: %v, want %v", identity, err, want)
+		}
 	}
 }
 

@@ -52,6 +52,17 @@ func (l *View) Verify(report func(Finding)) error {
 	return err
 }
 
+// VerifySegment reads one segment; see storage.Inspection.VerifySegment.
+func (l *View) VerifySegment(index int, report func(Finding)) error {
+	s := l.Segments[index]
+	v := &verifier{log: l, report: report, next: s.Base}
+	err := v.segment(s)
+	if err == nil && v.torn != nil {
+		report(*v.torn)
+	}
+	return err
+}
+
 // walkTail reads what a takeover would copy.
 func (l *View) walkTail() (err error) {
 	if err := missedManifest(l.Dir, l.Names, l.Manifest.Epoch); err != nil {
