@@ -30,10 +30,11 @@ Usage: kaas [flags]
        kaas mirror                             copy another cluster at the same offsets, and take over from it
        kaas apply -f FILE                      make topics and users what manifests say
        kaas volumes                            show volumes, and move topics between them
+       kaas snapshots                          create, list, verify, restore and delete snapshots for backups
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-partition TOPIC PARTITION   repair a damaged partition
        kaas repair-volumes --data-dir DIR      make restored volumes agree
-       kaas free-space --data-dir DIR          delete a topic from a volume without free space
+       kaas free-space --data-dir DIR          delete a topic or snapshot from a volume without free space
        kaas check-storage DIR|URL              test a volume or a remote store
        kaas completion SHELL                   print the completion script for a shell
        kaas version                            print the version

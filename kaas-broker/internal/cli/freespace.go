@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,13 +13,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/freespace"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-const freeSpaceHelp = `Deletes a topic from a volume that is too full for brokers to start, or to delete it themselves.
-Without --delete-topic it lists the topics by size.
+const freeSpaceHelp = `Deletes a topic or a snapshot from a volume that is too full for brokers to start, or to delete it
+themselves. Without a flag it lists the topics and snapshots, and the space that deleting each frees.
+A file that a topic shares with a snapshot stays until both are deleted.
 
 It works on the directories, as the brokers' user, and needs no free space. Brokers may be running.
 The records are gone at once and cannot be restored; the active controller, or the next one,
@@ -32,40 +36,55 @@ var directoryFlags = []struct{ name, variable, usage string }{
 }
 
 type freeSpaceFlags struct {
-	topic         string
-	dryRun, force bool
+	topic, snapshot string
+	dryRun, force   bool
 }
 
 func freeSpaceCommand(p *Process) *cobra.Command {
 	var f freeSpaceFlags
 	cmd := &cobra.Command{
-		Use: "free-space [--delete-topic NAME]", Short: "Delete a topic from a volume without any free space", Long: freeSpaceHelp,
+		Use: "free-space [--delete-topic NAME | --delete-snapshot NAME]", Short: "Delete a topic or a snapshot from a volume without any free space", Long: freeSpaceHelp,
 		Example: `  kaas free-space --data-dir /var/lib/kaas
-  kaas free-space --data-dir /var/lib/kaas --delete-topic clicks --dry-run`,
+  kaas free-space --data-dir /var/lib/kaas --delete-topic clicks --dry-run
+  kaas free-space --data-dir /var/lib/kaas --delete-snapshot nightly`,
 		Args: noArguments,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			if cmd.Flags().Changed("delete-topic") && f.topic == "" {
-				return usagef("--delete-topic needs the name of a topic")
+			if err := f.validate(cmd); err != nil {
+				return err
 			}
 			c, err := p.directories(cmd)
 			if err != nil {
 				return usageError{err}
 			}
 			var text page
-			if err := f.run(c, &text); err != nil {
-				return err
-			}
-			_, err = io.WriteString(p.Stdout, text.text.String())
-			return err
+			err = f.run(c, &text)
+			_, unwritten := io.WriteString(p.Stdout, text.text.String())
+			return cmp.Or(err, unwritten)
 		},
 	}
 	for _, flag := range directoryFlags {
 		cmd.Flags().String(flag.name, "", flag.usage+" (default: "+flag.variable+")")
 	}
 	cmd.Flags().StringVar(&f.topic, "delete-topic", "", "delete the topic with this `NAME` or id")
-	cmd.Flags().BoolVar(&f.force, "force", false, "delete it even if it is tiered, or its KafkaTopic forbids that")
+	cmd.Flags().StringVar(&f.snapshot, "delete-snapshot", "", "delete the snapshot with this `NAME`")
+	cmd.Flags().BoolVar(&f.force, "force", false, "delete the topic even if it is tiered, or its KafkaTopic forbids that")
 	addDryRun(cmd.Flags(), &f.dryRun)
 	return cmd
+}
+
+func (f *freeSpaceFlags) validate(cmd *cobra.Command) error {
+	topic, snapshot := cmd.Flags().Changed("delete-topic"), cmd.Flags().Changed("delete-snapshot")
+	switch {
+	case topic && snapshot:
+		return usagef("use only one of --delete-topic and --delete-snapshot")
+	case topic && f.topic == "":
+		return usagef("--delete-topic needs the name of a topic")
+	case snapshot:
+		if err := snapshots.CheckName(f.snapshot); err != nil {
+			return usageError{err}
+		}
+	}
+	return nil
 }
 
 // directories reads where the brokers' files are. It leaves out the other variables: those of a pod
@@ -91,39 +110,89 @@ func (f *freeSpaceFlags) run(c *config.Config, text *page) error {
 		return err
 	}
 	defer directories.Close()
-	id, notID := admin.ParseTopicID(f.topic)
-	topics, err := directories.Topics(func(t *assignment.Topic) bool {
-		return f.topic == "" || t.Name == f.topic || notID == nil && t.ID == id
-	})
+	ctx, stop := interruptible()
+	defer stop()
+	if !f.dryRun && f.snapshot+f.topic != "" {
+		_ = directories.FinishRemovals(ctx) // a failure there must not prevent this deletion
+	}
+	switch {
+	case f.snapshot != "":
+		return f.deleteSnapshot(ctx, directories, text)
+	case f.topic != "":
+		return f.deleteTopic(ctx, c, directories, text)
+	default:
+		return listSpace(ctx, directories, text)
+	}
+}
+
+func listSpace(ctx context.Context, directories *freespace.Directories, text *page) error {
+	topics, err := directories.Topics(func(*assignment.Topic) bool { return true })
 	if err != nil {
 		return err
 	}
-	if f.topic == "" {
-		var rows [][]any
-		for _, t := range topics {
-			state := string(t.State)
-			if t.State == assignment.Kept {
-				state = "soft-deleted"
-			}
-			rows = append(rows, []any{t.Name, admin.FormatTopicID(t.ID), state, known(t.Bytes)})
+	var rows [][]any
+	for _, t := range topics {
+		state := string(t.State)
+		if t.State == assignment.Kept {
+			state = "soft-deleted"
 		}
-		text.table("TOPIC ID STATE SIZE", rows)
-		return nil
+		rows = append(rows, []any{t.Name, admin.FormatTopicID(t.ID), state, known(t.Bytes), known(t.Exclusive)})
+	}
+	text.table("TOPIC ID STATE SIZE FREES", rows)
+	all, err := directories.Snapshots(ctx, "")
+	rows = nil
+	for _, s := range all {
+		rows = append(rows, []any{s.Name, s.Inventory.Created, s.Inventory.Expires, known(s.Bytes), known(s.Exclusive)})
+	}
+	if len(rows) > 0 {
+		text.paragraph()
+		text.table("SNAPSHOT CREATED EXPIRES SIZE FREES", rows)
+	}
+	return err
+}
+
+func (f *freeSpaceFlags) deleteSnapshot(ctx context.Context, directories *freespace.Directories, text *page) error {
+	found, err := directories.Snapshots(ctx, f.snapshot)
+	if err != nil {
+		return err
+	}
+	if len(found) == 0 {
+		return fmt.Errorf("there is no snapshot %s; kaas free-space lists all", f.snapshot)
+	}
+	s := found[0]
+	if f.dryRun {
+		text.linef("Would delete snapshot %s, and free %v.", s.Name, known(s.Exclusive))
+	} else if err := directories.DeleteSnapshot(ctx, s); err != nil {
+		return err
+	} else {
+		text.linef("Deleted snapshot %s, and freed %v.", s.Name, known(s.Exclusive))
+	}
+	if shared := s.Bytes - s.Exclusive; shared > 0 {
+		text.linef("Topics or other snapshots keep the other %v.", known(shared))
+	}
+	return nil
+}
+
+func (f *freeSpaceFlags) deleteTopic(ctx context.Context, c *config.Config, directories *freespace.Directories, text *page) error {
+	id, notID := admin.ParseTopicID(f.topic)
+	topics, err := directories.Topics(func(t *assignment.Topic) bool { return t.Name == f.topic || notID == nil && t.ID == id })
+	if err != nil {
+		return err
 	}
 	if err := f.check(c, topics); err != nil {
 		return err
 	}
 	t := topics[0]
 	if f.dryRun {
-		text.linef("Would delete topic %s with id %s, and free %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Bytes))
-		return nil
-	}
-	ctx, stop := interruptible()
-	defer stop()
-	if err := directories.Delete(ctx, t); err != nil {
+		text.linef("Would delete topic %s with id %s, and free %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Exclusive))
+	} else if err := directories.Delete(ctx, t); err != nil {
 		return err
+	} else {
+		text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Exclusive))
 	}
-	text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Bytes))
+	if shared := t.Bytes - t.Exclusive; shared > 0 {
+		text.linef("Snapshots keep the other %v: kaas free-space lists them, and --delete-snapshot deletes one.", known(shared))
+	}
 	return nil
 }
 
@@ -141,7 +210,7 @@ func (f *freeSpaceFlags) check(c *config.Config, topics []freespace.Topic) error
 	}
 	if t.State != assignment.Deleting && topicconfig.Tiered(t.Config) && !f.force {
 		return fmt.Errorf("topic %s is tiered: to free %v, all its records in remote storage would be deleted too; "+
-			"--force deletes it anyway", t.Name, known(t.Bytes))
+			"--force deletes it anyway", t.Name, known(t.Exclusive))
 	}
 	for _, partition := range t.Partitions {
 		name := partition.Home().Volume

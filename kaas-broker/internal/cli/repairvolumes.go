@@ -68,10 +68,15 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 	}
 	// For help and completion only: RunE parses them.
 	cmd.Flags().Bool("rebuild-assignment", false, "list the topics by their directories, because assignment.*.json is damaged or missing")
+	describeRemoteRepair(cmd)
+	return cmd
+}
+
+// describeRemoteRepair adds the flags of cutRemoteRepair to a command's help.
+func describeRemoteRepair(cmd *cobra.Command) {
 	cmd.Flags().Bool("release-remote", false, "never change remote storage, because this is a copy beside the original")
 	cmd.Flags().Bool("adopt-remote", false, "take remote storage over from the original")
 	cmd.Flags().Bool("recover-remote", false, "adopt remote storage, and bring back the topics and records that only it has")
-	return cmd
 }
 
 // cutRemoteRepair separates this command's own flag from those of the broker.

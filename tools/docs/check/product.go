@@ -109,6 +109,9 @@ func readCommands(page string) map[string]command {
 				if strings.Contains(name[:at], " ") || name == "kaas repair-volumes" { // which takes a broker's flags
 					maps.Copy(flags, parent)
 				}
+				if name == "kaas snapshots restore" { // which takes them too
+					maps.Copy(flags, commands["kaas"].flags)
+				}
 			}
 		}
 		if match := flagRow.FindStringSubmatch(line); match != nil {

@@ -1,4 +1,5 @@
-// Package freespace deletes a topic from a volume that is too full for the controller to do it.
+// Package freespace deletes a topic or a snapshot from a volume that is too full for the controller
+// to do it.
 //
 // It unlinks the topic's segments, which needs no space, and leaves a deletion request in the
 // cluster directory. The active controller, or the next one, does the rest as for DeleteTopics. It
@@ -17,6 +18,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -42,7 +44,8 @@ type Directories struct {
 type Topic struct {
 	*assignment.Topic
 
-	Bytes int64 // on all volumes
+	// Size counts all volumes. Deleting the topic frees only what no snapshot keeps.
+	snapshots.Size
 }
 
 // Open opens the directories, and changes nothing.
@@ -71,8 +74,8 @@ func (d *Directories) Topics(wanted func(*assignment.Topic) bool) ([]Topic, erro
 		}
 		t := Topic{Topic: row}
 		err := d.walk(t, func(dir vfs.Dir, name string) error {
-			file, err := dir.Stat(name)
-			t.Bytes += file.Size
+			size, err := snapshots.MeasureFile(dir, name)
+			t.Add(size)
 			return err
 		})
 		if err != nil {

@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -43,23 +44,31 @@ func (r Remote) explainUnused(err error) error {
 		"where ID is the store's top directory, stop it, and repeat this command", err)
 }
 
+// Check refuses a missing or incomplete choice. used says whether the cluster has owned a store.
+func (r Remote) Check(used bool) error {
+	switch {
+	case r.Mode == "" && used:
+		return errNoMode
+	case r.Mode == "" || r.Mode == Release:
+		return nil
+	case !r.adopts():
+		return fmt.Errorf("unknown repair of remote storage %q: use release, adopt or recover", r.Mode)
+	case r.Store == nil:
+		return fmt.Errorf("--%s-remote needs --remote-storage", r.Mode)
+	}
+	return nil
+}
+
 // prepare makes every check that can refuse the mode, before anything is written. The result is nil
 // unless the mode adopts the store.
 func (r Remote) prepare(ctx context.Context, dir *clusterdir.Dir, report func(string)) (*remoteowner.Adoption, error) {
 	site := remoteowner.Site{Dir: dir, Store: r.Store}
-	switch {
-	case r.Mode == Release:
-		return nil, nil
-	case r.Mode == "":
+	if r.Mode == "" {
 		used, err := site.Used(ctx)
-		if used {
-			err = errNoMode
-		}
+		return nil, cmp.Or(r.Check(used), err)
+	}
+	if err := r.Check(true); err != nil || r.Mode == Release {
 		return nil, err
-	case !r.adopts():
-		return nil, fmt.Errorf("unknown repair of remote storage %q: use release, adopt or recover", r.Mode)
-	case r.Store == nil:
-		return nil, fmt.Errorf("--%s-remote needs --remote-storage", r.Mode)
 	}
 	format, err := dir.Format()
 	if err != nil {

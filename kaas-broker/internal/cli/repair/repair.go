@@ -77,6 +77,7 @@ type partitionID struct {
 type repair struct {
 	Options
 
+	restore  *Restore                      // nil unless the volumes were filled from a snapshot
 	before   metadata                      // zero if the caller has opened the ledger
 	loadedBy map[partitionID]storage.Epoch // the highest leader epochs that share groups know
 
@@ -172,11 +173,15 @@ func (r *repair) eachPartition(ctx context.Context, topics []*topic, do func(con
 // adviseRepair adds the way out to an error about a damaged log, which only a broker repairs. Brokers
 // can start by then, because the assignment has been written and the producer ids skipped.
 func adviseRepair(err error, topic string, partition int) error {
-	if !isDamage(err) && !errors.Is(err, storage.ErrNoManifest) && !errors.Is(err, slot.ErrCorrupt) {
+	if !needsPartitionRepair(err) {
 		return err
 	}
-	return fmt.Errorf("%w; start the brokers without clients, run kaas repair-partition -- %s %d, stop them, and run this command again",
+	return fmt.Errorf("%w; start the brokers without clients, run kaas repair-partition -- %s %d, stop them, and run kaas repair-volumes again",
 		err, topic, partition)
+}
+
+func needsPartitionRepair(err error) bool {
+	return isDamage(err) || errors.Is(err, storage.ErrNoManifest) || errors.Is(err, slot.ErrCorrupt)
 }
 
 func (r *repair) reportf(format string, arguments ...any) {

@@ -25,20 +25,22 @@ type Choices struct {
 	// RebuildAssignment lists the topics by their directories, also if the assignment is damaged or
 	// missing.
 	RebuildAssignment bool
+	// Restore is set if the repair is the last step of a snapshot's restore.
+	Restore *Restore
 }
 
 // Volumes opens and claims the directories of a stopped cluster, and repairs them. report gets a
 // line for each change that clients can notice.
 func Volumes(ctx context.Context, o stores.Options, choices Choices, report func(line string)) (err error) {
 	remote := choices.Remote
-	if o.Memory == nil {
+	if o.Memory == nil && choices.Restore == nil {
 		if err := stores.RefuseUnused(o.Config); err != nil {
 			return remote.explainUnused(err)
 		}
 	}
 	c := *o.Config
 	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
-	o.Repair = true
+	o.Repair, o.Restore = true, choices.Restore != nil
 	s, err := stores.Open(ctx, o)
 	if err != nil {
 		return err
@@ -55,7 +57,12 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 			return effective.Storage(), err
 		},
 	})
-	if err := r.claim(ctx, s, choices.RebuildAssignment); err != nil {
+	if r.restore = choices.Restore; r.restore != nil {
+		err = r.fill(ctx, s)
+	} else {
+		err = r.claim(ctx, s, choices.RebuildAssignment)
+	}
+	if err != nil {
 		return err
 	}
 	// The store is released first and adopted last, so a repair that fails gains no ownership.
@@ -66,13 +73,16 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 		report("remote storage: released; this cluster can read a store that is in use, but never changes it")
 	}
 	if err := r.runClaimed(ctx, s, o.Logger); err != nil {
-		return err
+		return r.finishRestore(s, err)
 	}
 	if adoption != nil {
 		if err := adoption.Commit(ctx, s.Claim.Check); err != nil {
 			return err
 		}
 		report("remote storage: now belongs to this cluster")
+	}
+	if err := r.finishRestore(s, nil); err != nil {
+		return err
 	}
 	return r.Summary.Finish(report)
 }

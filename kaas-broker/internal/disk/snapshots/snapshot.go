@@ -127,7 +127,7 @@ func (s *Snapshot) ReadClusterFile(f File) (data []byte, _ error) {
 	if mismatch, is := errors.AsType[*MismatchError](err); is {
 		mismatch.File = name
 	} else if errors.Is(err, fs.ErrNotExist) {
-		err = &MismatchError{name, "is missing"}
+		err = &MismatchError{name, reasonMissing}
 	}
 	return data, err
 }
@@ -151,7 +151,7 @@ func (f File) Check(dir vfs.Dir) error {
 func (f File) checkSize(dir vfs.Dir) error {
 	file, err := dir.Open(f.Name)
 	if errors.Is(err, fs.ErrNotExist) {
-		return &MismatchError{f.Name, "is missing"}
+		return &MismatchError{f.Name, reasonMissing}
 	} else if err != nil {
 		return err
 	}

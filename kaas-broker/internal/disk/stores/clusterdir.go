@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -21,20 +22,45 @@ func MoveClusterDir(ctx context.Context, from, to string) error {
 	if contains(from, to) || contains(to, from) {
 		return errors.New("one directory is inside the other")
 	}
-	source, err := openRoot(from)
+	source, err := OpenRoot(from)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
+	if err := refuseSnapshots(from); err != nil {
+		return err
+	}
 	if err := makeDirectory(to, vfs.Modes{}); err != nil {
 		return err
 	}
-	target, err := openRoot(to)
+	target, err := OpenRoot(to)
 	if err != nil {
 		return err
 	}
 	defer target.Close()
 	return clusterdir.Move(ctx, source, target)
+}
+
+// refuseSnapshots keeps a move from leaving snapshots behind, where no controller would list or
+// expire them. They are in the cluster directory, or in the data directory around it.
+func refuseSnapshots(path string) error {
+	path, err := filepath.Abs(path)
+	for below := ""; err == nil && path != below; path, below = filepath.Dir(path), path {
+		root, unreadable := OpenRoot(path)
+		if unreadable != nil {
+			continue // not a directory of the brokers
+		}
+		listed, _ := snapshots.List(root)
+		_ = root.Close()
+		for _, l := range listed {
+			// After a finished move, the data directory has snapshots that another volume decides.
+			if l.Err != nil || l.Inventory.Volume == l.Inventory.Volumes[0].Name {
+				return fmt.Errorf("the snapshot %s cannot be moved: delete all snapshots first, with kaas snapshots delete, "+
+					"or without a broker with kaas free-space --delete-snapshot", snapshots.Path(path, l.Name))
+			}
+		}
+	}
+	return err
 }
 
 func contains(outer, inner string) bool {
@@ -44,7 +70,8 @@ func contains(outer, inner string) bool {
 	return errors.Join(outerErr, innerErr, err) == nil && filepath.IsLocal(below)
 }
 
-func openRoot(path string) (vfs.Dir, error) {
+// OpenRoot opens a directory of the real file system.
+func OpenRoot(path string) (vfs.Dir, error) {
 	disk, err := vfs.OS(path)
 	if err != nil {
 		return nil, err
@@ -63,7 +90,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
-		Path: path, ClusterID: c.ClusterID, MustExist: stamped, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
+		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
 		Level: cmp.Or(clusterdir.Level(c.Storage.FormatLevel), clusterdir.MaxLevel()),
 	})
 	switch {
@@ -71,6 +98,9 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, otherClusterDir(c, err)
 	case errors.Is(err, clusterdir.ErrMoved):
 		return nil, fmt.Errorf("cluster directory %s: %w: %s", c.ClusterDir, err, clusterDirAdvice)
+	case errors.Is(err, clusterdir.ErrSnapshot):
+		return nil, fmt.Errorf("cluster directory %s: %w: restore a snapshot into empty directories with kaas snapshots restore, "+
+			"or run that command again", c.ClusterDir, err)
 	case errors.Is(err, clusterdir.ErrForeignCluster):
 		return nil, fmt.Errorf("cluster directory %s: %w: correct or remove kaas.cluster.id", c.ClusterDir, err)
 	case err != nil:

@@ -23,7 +23,7 @@ func refuseBareMountPoint(c *config.Config) error {
 	}
 	switch data, cluster := isMissing(c.DataDir), isMissing(c.ClusterDir); {
 	case data && !cluster:
-		root, err := openRoot(c.ClusterDir)
+		root, err := OpenRoot(c.ClusterDir)
 		if err != nil {
 			return nil // the start reports the same error
 		}

@@ -35,7 +35,7 @@ const NoNode = -1
 // CheckSpace returns an error for which IsFull holds if the volume of a directory is too full for a
 // start, and else nil. It claims nothing.
 func CheckSpace(path string, node int32) error {
-	root, err := openRoot(path)
+	root, err := OpenRoot(path)
 	if err != nil {
 		return nil // not a matter of space
 	}

@@ -28,6 +28,8 @@ type Options struct {
 	Logger     zerolog.Logger
 	// Repair opens directories that are refused until they are repaired.
 	Repair bool
+	// Restore opens the target of a restore that has not finished.
+	Restore bool
 }
 
 // Stores are the open directories of one broker.

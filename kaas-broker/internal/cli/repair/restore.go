@@ -1,0 +1,95 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+)
+
+// Restore makes a repair the last step of a snapshot's restore. The cluster directory must have the
+// snapshot's files, which keep brokers from starting until the repair has succeeded.
+type Restore struct {
+	// Fill puts the partitions on the volumes. It runs under the claim on the cluster directory.
+	Fill func(ctx context.Context, s *stores.Stores, volumes map[string]*storage.Volume) error
+	// AllowDamage lets brokers start even if partitions are damaged, because only they repair those.
+	AllowDamage bool
+}
+
+// fill is claim for a restore. No broker can be running, and all volumes are new.
+func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
+	if err := s.Claim.Take(ctx); err != nil {
+		return s.ClusterDirError(err)
+	}
+	var unstamped []string
+	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); err != nil {
+		return err
+	} else if len(unstamped) > 0 {
+		return s.ClusterDirError(stores.ErrFenced)
+	}
+	if err := r.restore.Fill(ctx, s, r.Volumes); err != nil {
+		return err
+	}
+	if r.before, err = readMetadata(ctx, s, false); err != nil {
+		return err
+	}
+	r.before.assignment = r.before.assignment.Edit(r.prepareRestored)
+	return nil
+}
+
+// prepareRestored pauses the cleanup of all topics, whose records may be older than their retention
+// by now. It drops the soft-deleted topics, which would come back empty.
+func (r *repair) prepareRestored(draft *assignment.Draft) {
+	for _, row := range r.before.assignment.Topics() {
+		switch row.State {
+		case assignment.Kept:
+			draft.Remove(row.ID)
+			r.reportf("topic %s: was soft-deleted, and is not in the snapshot", row.Name)
+		case assignment.Live:
+			paused := row.Clone()
+			paused.Config = make(map[string]string)
+			maps.Copy(paused.Config, row.Config)
+			paused.Config[topicconfig.CleanupPaused] = "true"
+			draft.Put(paused)
+			r.advisef("retention and compaction of all topics are OFF, or they could delete the restored records; "+
+				"when the brokers run, turn them on with: %s", topicconfig.ResumeCommand("TOPIC..."))
+		default:
+		}
+	}
+}
+
+// finishRestore lets brokers start, unless the repair has failed. It returns that failure.
+func (r *repair) finishRestore(s *stores.Stores, failure error) error {
+	if r.restore == nil || failure != nil && (r.Ledger == nil || !onlyDamage(failure)) {
+		return failure
+	}
+	if failure != nil && !r.restore.AllowDamage {
+		return errors.Join(failure, errors.New("no broker starts on these directories until you repeat the restore with --allow-damage"))
+	}
+	if err := s.Cluster.FinishRestore(); err != nil {
+		return errors.Join(failure, s.ClusterDirError(err))
+	}
+	if failure != nil {
+		return fmt.Errorf("%w\nthe snapshot is restored with this damage, and brokers can start", failure)
+	}
+	return nil
+}
+
+// onlyDamage reports whether each of the joined errors is one of a damaged partition.
+func onlyDamage(err error) bool {
+	joined, several := err.(interface{ Unwrap() []error })
+	if !several {
+		return needsPartitionRepair(err)
+	}
+	for _, inner := range joined.Unwrap() {
+		if !onlyDamage(inner) {
+			return false
+		}
+	}
+	return true
+}

@@ -1,0 +1,159 @@
+// Package restore turns a snapshot, or a copy of one, into the directories of a cluster.
+//
+//	step                                              the target then
+//	verify the snapshot, and check the directories    is unchanged
+//	write cluster.json, with the state "snapshot"     is refused by brokers of every release
+//	mark each directory, write the cluster's files
+//	claim the cluster directory, stamp the volumes
+//	link or copy the partitions
+//	repair, as kaas repair-volumes does
+//	remove the state from cluster.json                is a stopped cluster
+//
+// Atomic? The last step is one rename. Repeatable? Yes, until a broker has started: each file gets its
+// name when it is complete. Other writers? The claim fences an earlier restore, whose late files have
+// the same content. Names again? The marks have a random token, so no other directory is ever filled.
+package restore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Options describe a restore. Sources, Stores and Report are required.
+type Options struct {
+	// Sources are the snapshot's directories, one for each volume.
+	Sources []vfs.Dir
+	// Stores names the target.
+	Stores stores.Options
+	Remote repair.Remote
+	// SkipRecords checks only the lengths of segments.
+	SkipRecords bool
+	// AllowDamage restores what is left of damaged partitions, instead of refusing the snapshot.
+	AllowDamage bool
+	// NewClusterID gives the restored cluster an id of its own, so that the original can mirror it.
+	NewClusterID bool
+	// Report gets each line that the operator should read.
+	Report func(line string)
+	// Progress shows the state of a slow step. Report is not called before stop has returned.
+	Progress func(state func() string) (stop func())
+}
+
+// DamageError refuses a snapshot whose files differ from its inventory.
+type DamageError struct{ Findings []snapshots.Finding }
+
+func (e *DamageError) Error() string {
+	return "the snapshot is incomplete or damaged, and nothing was changed: " + e.Findings[0].String()
+}
+
+type restore struct {
+	Options
+
+	snapshot *snapshots.Snapshot
+	targets  *targets
+}
+
+// Run restores a snapshot. After an error, call it again before any broker starts.
+func Run(ctx context.Context, o Options) error {
+	if o.Progress == nil {
+		o.Progress = func(func() string) func() { return func() {} }
+	}
+	snapshot, err := snapshots.Open(o.Sources)
+	if err != nil {
+		return err
+	}
+	r := &restore{Options: o, snapshot: snapshot}
+	if err := r.checkSettings(); err != nil {
+		return err
+	}
+	identity, err := r.identity()
+	if err != nil {
+		return err
+	}
+	if r.targets, err = examineTargets(o.Stores, snapshot, identity); err != nil {
+		return err
+	}
+	if !r.targets.mark.Filled {
+		if err := r.verify(ctx); err != nil {
+			return err
+		}
+		if err := r.targets.begin(); err != nil {
+			return err
+		}
+	}
+	r.warn()
+	return repair.Volumes(ctx, o.Stores, repair.Choices{Remote: o.Remote, Restore: &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage}}, o.Report)
+}
+
+func (r *restore) checkSettings() error {
+	c := r.Stores.Config
+	if c.ClusterID != "" && c.ClusterID != r.clusterID() {
+		return fmt.Errorf("the restored cluster has the id %s, and kaas.cluster.id is %s: correct or remove that setting", r.clusterID(), c.ClusterID)
+	}
+	if r.NewClusterID && r.isTiered() {
+		return errors.New("a cluster with tiered storage cannot get a new id, because its remote records are stored under that id")
+	}
+	for _, p := range r.snapshot.Partitions {
+		if !p.IsCoordinator() && !slices.ContainsFunc(c.AllVolumes(), func(v config.Volume) bool { return v.Name == p.Volume }) {
+			return fmt.Errorf("partition %s is on the volume %s: name an empty directory for it with --log-dirs %[2]s=PATH", p, p.Volume)
+		}
+	}
+	return r.Remote.Check(r.isTiered())
+}
+
+func (r *restore) isTiered() bool {
+	return slices.ContainsFunc(r.snapshot.Inventory.ClusterFiles, func(f snapshots.File) bool { return remoteowner.IsToken(f.Name) })
+}
+
+func (r *restore) verify(ctx context.Context) error {
+	var segments []snapshots.Segment
+	if !r.SkipRecords {
+		segments = r.snapshot.Segments()
+	}
+	meter := new(snapshots.Meter)
+	stop := r.Progress(DescribeVerification(r.snapshot, segments, meter))
+	findings, err := r.snapshot.Verify(ctx, segments, meter)
+	stop()
+	if err != nil {
+		return err
+	}
+	if len(findings) > 0 && (!r.AllowDamage || findings[0].Partition == nil) {
+		return &DamageError{findings}
+	}
+	for _, f := range findings {
+		r.Report(fmt.Sprintf("%s; when the brokers run, repair it with: kaas repair-partition -- %s %d", f, f.Partition.Topic, f.Partition.Index))
+	}
+	return nil
+}
+
+// DescribeVerification returns a function that says how far Snapshot.Verify has come.
+func DescribeVerification(s *snapshots.Snapshot, segments []snapshots.Segment, meter *snapshots.Meter) func() string {
+	total := snapshots.SizeOf(segments)
+	return func() string {
+		bytes, partitions := meter.Progress()
+		state := fmt.Sprintf("verified %d of %d partitions", partitions, len(s.Partitions))
+		if total > 0 {
+			state += fmt.Sprintf(", read %s of %s", display.Bytes(min(bytes, total)), display.Bytes(total))
+		}
+		return state
+	}
+}
+
+func (r *restore) warn() {
+	if missing := r.snapshot.Inventory.Missing; len(missing) > 0 {
+		r.Report(fmt.Sprintf("the snapshot lacks the partitions %s, which start EMPTY; transactions may be torn", strings.Join(missing, ", ")))
+	}
+	if r.isTiered() {
+		r.Report("remote storage: a snapshot has no remote records; those that the store has deleted since are gone")
+	}
+}

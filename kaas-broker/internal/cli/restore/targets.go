@@ -1,0 +1,175 @@
+package restore
+
+import (
+	"cmp"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const markName = ".kaas-restore"
+
+// mark shows that a directory is the target of a restore. Only the cluster directory's is updated.
+type mark struct {
+	Snapshot string `json:"snapshot"`
+	// Identity is the cluster.json with which the restore began.
+	Identity string `json:"identity"`
+	Token    string `json:"token"`
+	// Filled means that all files are in place, and that the repair may have changed them.
+	Filled bool `json:"filled,omitempty"`
+	// Claim is the epoch of the last run. A higher claim is a broker's.
+	Claim storage.Epoch `json:"claim"`
+}
+
+// readMark returns the zero value if the directory has no readable mark.
+func readMark(dir vfs.Dir) (m mark) {
+	data, err := vfs.ReadFile(dir, markName, 1<<12)
+	if err != nil || json.Unmarshal(data, &m) != nil {
+		return mark{}
+	}
+	return m
+}
+
+func (m mark) write(dir vfs.Dir) error {
+	data, err := json.Marshal(m)
+	return cmp.Or(err, vfs.WriteFileAtomic(dir, markName, append(data, '\n')))
+}
+
+// targets are the directories of the new cluster.
+type targets struct {
+	options  stores.Options
+	snapshot *snapshots.Snapshot
+	all      []config.Volume // the cluster directory comes first
+	mark     mark
+}
+
+// examineTargets changes nothing. It fails unless each directory is missing, is empty, or belongs to a
+// restore of this snapshot on which no broker has started.
+func examineTargets(o stores.Options, s *snapshots.Snapshot, identity []byte) (*targets, error) {
+	t := &targets{
+		options: o, snapshot: s,
+		all:  append([]config.Volume{{Name: volumes.ClusterDir, Path: o.Config.ClusterDir}}, o.Config.AllVolumes()...),
+		mark: mark{Snapshot: s.Inventory.ID, Identity: string(identity), Token: rand.Text(), Claim: storage.NoEpoch},
+	}
+	for _, v := range t.all {
+		if absolute, _ := filepath.Abs(v.Path); v.Path != "" && slices.Contains(strings.Split(filepath.ToSlash(absolute), "/"), snapshots.DirName) {
+			return nil, fmt.Errorf("%s is inside %s: restore to another directory", v.Path, snapshots.DirName)
+		}
+	}
+	for _, v := range t.all {
+		if err := t.within(v, false, func(dir vfs.Dir) error { return t.examine(v, dir) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return t, nil
+}
+
+func (t *targets) within(v config.Volume, create bool, work func(vfs.Dir) error) error {
+	dir, err := t.options.OpenBare(v, create)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	return work(dir)
+}
+
+func (t *targets) examine(v config.Volume, dir vfs.Dir) error {
+	entries, err := dir.List()
+	if err != nil {
+		return err
+	}
+	found, begun := readMark(dir), false
+	if v.Name == volumes.ClusterDir {
+		identity, _ := vfs.ReadFile(dir, clusterdir.IdentityName, int64(len(t.mark.Identity)))
+		begun = string(identity) == t.mark.Identity
+		same := found.Snapshot == t.mark.Snapshot && found.Identity == t.mark.Identity
+		if claim, err := storage.HighestEpoch(dir); same && (begun || err == nil && claim == found.Claim) {
+			t.mark = found
+		}
+	}
+	if found.Token == t.mark.Token {
+		return nil
+	}
+	for _, entry := range entries {
+		if !isIgnored(entry.Name) && !(begun && entry.Name == clusterdir.IdentityName) && !t.leadsToTarget(filepath.Join(v.Path, entry.Name)) {
+			return fmt.Errorf("%s is not empty: it has %s; restore to empty directories, which may keep only %s",
+				v.Path, entry.Name, snapshots.DirName)
+		}
+	}
+	if t.mark.Filled {
+		return fmt.Errorf("%s was not part of the restore that the other directories have: empty them all, and begin again", v.Path)
+	}
+	return nil
+}
+
+// isIgnored reports whether an entry holds snapshots, or belongs to the file system, as .snapshot does.
+func isIgnored(name string) bool {
+	return name == snapshots.DirName || name == "lost+found" || strings.HasPrefix(name, ".") && !strings.HasPrefix(name, ".kaas-")
+}
+
+// leadsToTarget reports whether a path is the cluster directory, or one of its parents.
+func (t *targets) leadsToTarget(entry string) bool {
+	if t.options.Memory != nil {
+		return filepath.Base(entry) == config.ClusterName
+	}
+	entry, entryErr := filepath.Abs(entry)
+	cluster, clusterErr := filepath.Abs(t.all[0].Path)
+	below, err := filepath.Rel(entry, cluster)
+	return errors.Join(entryErr, clusterErr, err) == nil && filepath.IsLocal(below)
+}
+
+// begin makes brokers refuse the target, marks its directories, and writes the cluster's files.
+func (t *targets) begin() error {
+	for _, v := range t.all {
+		err := t.within(v, true, func(dir vfs.Dir) error {
+			if v.Name == volumes.ClusterDir {
+				if err := vfs.WriteFileAtomic(dir, clusterdir.IdentityName, []byte(t.mark.Identity)); err != nil {
+					return err
+				}
+			}
+			return t.mark.write(dir)
+		})
+		if err != nil {
+			return fmt.Errorf("begin the restore in %s: %w", v.Path, err)
+		}
+	}
+	return t.within(t.all[0], false, func(cluster vfs.Dir) error {
+		for _, f := range t.snapshot.Inventory.ClusterFiles {
+			if err := t.writeClusterFile(cluster, f); err != nil {
+				return fmt.Errorf("restore %s: %w", f.Name, err)
+			}
+		}
+		return nil
+	})
+}
+
+func (t *targets) writeClusterFile(cluster vfs.Dir, f snapshots.File) error {
+	data, err := t.snapshot.ReadClusterFile(f)
+	if err != nil || f.Name == clusterdir.IdentityName {
+		return err
+	}
+	parent, name := path.Split(f.Name)
+	dir, err := snapshots.MakePath(cluster, path.Clean(parent))
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	if f.IsDir() {
+		return nil
+	}
+	return vfs.WriteFileAtomic(dir, name, data)
+}

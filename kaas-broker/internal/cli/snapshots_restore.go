@@ -1,0 +1,143 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/rs/zerolog"
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-storage/remote"
+)
+
+const snapshotsRestoreHelp = `kaas snapshots restore makes the directories of a whole cluster from a snapshot, or from a copy of one.
+Name the snapshot's directory on each volume. Run it as the brokers' user. It takes the brokers'
+flags, variables and configuration file, whose directories must be empty but for .kaas-snapshots.
+
+It verifies the snapshot, links or copies its files, and ends the transactions that were open. It turns
+retention and compaction off until you confirm them. No broker starts before it has finished. After a
+failure, run it again.
+
+A cluster with tiered storage needs one of the three remote flags, as for kaas repair-volumes.`
+
+const (
+	skipRecordsFlag = "--skip-records"
+	allowDamageFlag = "--allow-damage"
+	newIDFlag       = "--new-cluster-id"
+)
+
+func snapshotsRestoreCommand(p *Process) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:   "restore DIR... --data-dir DIR [--cluster-dir DIR] [--log-dirs VOLUMES]",
+		Short: "Restore a whole cluster into empty directories", Long: snapshotsRestoreHelp,
+		Example: `  kaas snapshots restore /mnt/kaas/.kaas-snapshots/nightly --data-dir /mnt/kaas
+  kaas snapshots restore copy/kaas copy/bulk --data-dir /mnt/kaas --log-dirs bulk=/mnt/bulk`,
+		DisableFlagParsing: true, // they are the broker's
+		RunE: func(cmd *cobra.Command, args []string) error {
+			mode, args, err := cutRemoteRepair(args)
+			if err != nil {
+				return usageError{err}
+			}
+			var o restore.Options
+			paths, args := cutDirectories(args, map[string]*bool{skipRecordsFlag: &o.SkipRecords, allowDamageFlag: &o.AllowDamage, newIDFlag: &o.NewClusterID})
+			c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
+			switch {
+			case errors.Is(err, config.ErrHelp):
+				return cmd.Help()
+			case err != nil:
+				return usageError{err}
+			case len(paths) == 0 || slices.Contains(paths, ""):
+				return usagef("which snapshot? Name its directory on each volume")
+			case c.DataDir == "":
+				return usagef("name the new data directory with --data-dir")
+			}
+			log, err := p.ActAsBroker(c)
+			if err != nil {
+				return usageError{err}
+			}
+			o.Stores = stores.Options{Config: c, Logger: log.Level(max(log.GetLevel(), zerolog.WarnLevel))}
+			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
+			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
+			ctx, stop := interruptible()
+			defer stop()
+			if err := p.restoreSnapshot(ctx, o, paths, mode); err != nil {
+				return p.explainRestore(cmd, err)
+			}
+			o.Report("The snapshot is restored. Start the brokers, then restart all clients.")
+			return nil
+		},
+	}
+	// For help and completion only: RunE parses them.
+	cmd.Flags().Bool(skipRecordsFlag[2:], false, "do not read the records to verify them; check only the lengths of segments")
+	cmd.Flags().Bool(allowDamageFlag[2:], false, "restore what is left of damaged partitions, for kaas repair-partition")
+	cmd.Flags().Bool(newIDFlag[2:], false, "give the restored cluster its own id, so that the original can mirror topics from it")
+	describeRemoteRepair(cmd)
+	return cmd
+}
+
+// cutDirectories separates the arguments from the broker's flags, which all have a value but for those
+// that print a text. It sets the command's own switches.
+func cutDirectories(args []string, own map[string]*bool) (paths, flags []string) {
+	for i := 0; i < len(args); i++ {
+		switch arg := args[i]; {
+		case own[arg] != nil:
+			*own[arg] = true
+		case arg == "--":
+			return append(paths, args[i+1:]...), flags
+		case !strings.HasPrefix(arg, "-"):
+			paths = append(paths, arg)
+		case strings.Contains(arg, "=") || i+1 == len(args) || slices.Contains([]string{"-h", "--help", "--version"}, arg):
+			flags = append(flags, arg)
+		default:
+			flags = append(flags, arg, args[i+1])
+			i++
+		}
+	}
+	return paths, flags
+}
+
+func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string, mode broker.RemoteRepair) (err error) {
+	var closeAll func()
+	if o.Sources, closeAll, err = openSnapshotDirs(paths); err != nil {
+		return err
+	}
+	defer closeAll()
+	o.Remote.Mode = repair.RemoteMode(mode)
+	if c := o.Stores.Config; c.RemoteStorage.URL != "" && (mode == broker.AdoptRemote || mode == broker.RecoverRemote) {
+		store, err := remotestore.Open(ctx, c.RemoteStorage.URL, c.Storage.GroupAccess, p.OpenRemoteStore)
+		if err != nil {
+			return err
+		}
+		if closer, is := store.(io.Closer); is {
+			defer closer.Close()
+		}
+		o.Remote.Store = remote.WithRetries(store)
+	}
+	return restore.Run(ctx, o)
+}
+
+func (p *Process) explainRestore(cmd *cobra.Command, err error) error {
+	if damage, is := errors.AsType[*restore.DamageError](err); is {
+		p.noticeFindings(cmd, damage.Findings)
+		advice := "use another copy"
+		if damage.Findings[0].Partition != nil {
+			advice += ", or restore what is left with " + allowDamageFlag
+		}
+		return errors.New("the snapshot is incomplete or damaged, and nothing was changed: " + advice)
+	}
+	for line := range strings.SplitSeq(err.Error(), "\n") { // one for each damaged partition
+		p.notice(cmd)(line)
+	}
+	return exitError(exitFailed)
+}
