@@ -225,6 +225,9 @@ func (a *attempt) publish(ctx context.Context, parts reports) error {
 		if inventory.ClusterFiles, err = a.writeClusterFiles(ctx, roots[0].Dir); err != nil {
 			return err
 		}
+		for _, file := range inventory.ClusterFiles {
+			inventory.Bytes += file.Size
+		}
 		// The time to keep it starts now, so that slow links do not use it up.
 		inventory.Expires = a.later().Add(a.creation.Keep).UTC()
 		return roots.Publish(ctx, inventory, a.creation.Replace, a.Stores.Claim.Check)
@@ -257,6 +260,7 @@ func (a *attempt) inventory(parts reports) snapshots.Inventory {
 		for _, node := range slices.Sorted(maps.Keys(parts)) {
 			if part, has := parts[node].Parts[v.ID()]; has {
 				volume.Parts = append(volume.Parts, part)
+				inventory.Bytes += part.Size
 			}
 		}
 		inventory.Volumes = append(inventory.Volumes, volume)
