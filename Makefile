@@ -282,8 +282,8 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 	$(MAKE) test-hostile test-damage
 	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
-	cd kaas-broker/tests && KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups and mirrors" \
-		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror)$$' -v ./simulation
+	cd kaas-broker/tests && KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
+		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror|Snapshots)$$' -v ./simulation
 	$(MAKE) test-simulation SIMULATION=$(SIMULATED)
 
 ##@ Benchmarks

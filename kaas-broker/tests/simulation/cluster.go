@@ -78,6 +78,15 @@ func (c *Cluster) NewSource() *Cluster {
 }
 
 func startCluster(t Verdict, seed uint64, brokers int, network *memnet.Network, subnet int, settings []string) *Cluster {
+	c := newCluster(t, seed, brokers, network, subnet, settings)
+	for node := range brokers {
+		c.start(node + 1)
+	}
+	return c
+}
+
+// newCluster has empty volumes, and starts no broker.
+func newCluster(t Verdict, seed uint64, brokers int, network *memnet.Network, subnet int, settings []string) *Cluster {
 	c := &Cluster{
 		t: t, seed: seed, size: brokers, began: time.Now(), logger: zerolog.New(io.Discard).Level(zerolog.DebugLevel), network: network, servers: map[string]*fileserver.Server{},
 		subnet: subnet, cuts: map[link]int{}, current: make([]*process, brokers+1),
@@ -94,9 +103,6 @@ func startCluster(t Verdict, seed uint64, brokers int, network *memnet.Network, 
 		// As on NFS, a write stays in its client's page cache until the file is synced or closed.
 		c.servers[volume] = fileserver.New(fileserver.Policy{Delay: func() bool { return true }, KeepUnsynced: true})
 		c.witnesses[volume] = c.servers[volume].Client("witness").Process("witness")
-	}
-	for node := range brokers {
-		c.start(node + 1)
 	}
 	return c
 }

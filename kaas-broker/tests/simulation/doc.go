@@ -102,6 +102,9 @@
 // lowers the format level. No record is skipped, none returns more than a second after its acceptance
 // was confirmed, and no leader delivers a locked one.
 //
+// TestSnapshots creates snapshots during transfers between accounts, an exactly-once pipeline,
+// compaction, retention, moves and failures. It restores each one, which must show one instant.
+//
 // Package bubble says what is not the same each time. Further limits: a frozen process has no
 // effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes
 // up. All brokers have the same virtual clock for timeouts. Connections between a broker and itself
