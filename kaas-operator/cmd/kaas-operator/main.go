@@ -10,8 +10,10 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 
+	"k8s.io/client-go/rest"
 	"k8s.io/klog/v2"
 	"sigs.k8s.io/controller-runtime/pkg/client/config"
 	"sigs.k8s.io/controller-runtime/pkg/log"
@@ -20,14 +22,20 @@ import (
 )
 
 func main() {
-	if len(os.Args) > 1 {
+	command, arguments := run, os.Args[1:]
+	if slices.Contains(arguments, "--help") || slices.Contains(arguments, "-h") {
 		fmt.Print(usage)
-		if os.Args[1] != "--help" && os.Args[1] != "-h" {
-			os.Exit(2)
-		}
 		return
 	}
-	if err := run(); err != nil {
+	if len(arguments) > 0 {
+		request, ok := parseExport(arguments[1:])
+		if arguments[0] != "export" || !ok {
+			fmt.Print(usage)
+			os.Exit(2)
+		}
+		command = request.run
+	}
+	if err := command(); err != nil {
 		fmt.Fprintln(os.Stderr, "kaas-operator:", err)
 		os.Exit(1)
 	}
@@ -41,9 +49,9 @@ func run() error {
 	// Kubernetes' libraries have one logger each for the whole process.
 	klog.SetLogger(options.Logger)
 	log.SetLogger(options.Logger)
-	api, err := config.GetConfig()
+	api, err := findAPIServer()
 	if err != nil {
-		return fmt.Errorf("find the API server; outside of a pod, set KUBECONFIG: %w", err)
+		return err
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -53,4 +61,12 @@ func run() error {
 	}
 	defer end()
 	return operator.Run(ctx, api, options.Options)
+}
+
+func findAPIServer() (*rest.Config, error) {
+	api, err := config.GetConfig()
+	if err != nil {
+		return nil, fmt.Errorf("find the API server; outside of a pod, set KUBECONFIG: %w", err)
+	}
+	return api, nil
 }

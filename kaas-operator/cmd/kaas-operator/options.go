@@ -20,7 +20,7 @@ listeners of a KafkaCluster. The Helm chart runs it. To run it on your own machi
 
   KUBECONFIG=~/.kube/config POD_NAMESPACE=kafka kaas-operator
 
-It takes no arguments. These variables configure it:
+These variables configure it:
 
   POD_NAMESPACE           the namespace of the brokers (required)
   KAAS_CLUSTER_NAME       the name of their KafkaCluster (default kaas)
@@ -37,7 +37,14 @@ It takes no arguments. These variables configure it:
 
 OTEL_EXPORTER_OTLP_ENDPOINT and the other variables of docs/operate/monitoring.md export metrics and
 traces, as in a broker.
+
+For a backup, this writes the Secrets, KafkaUsers, KafkaTopics and KafkaMirrors of POD_NAMESPACE to
+a file that kubectl create -f restores, and exits:
+
+  kaas-operator export FILE [--skip-secrets]
 `
+
+var errNoNamespace = errors.New("set POD_NAMESPACE to the namespace of the brokers")
 
 // options are the operator's, and the log behind their Logger.
 type options struct {
@@ -59,7 +66,7 @@ func readOptions(getenv func(string) string, logs io.Writer) (options, error) {
 		ClientsCASecret:  getenv("KAAS_CLIENTS_CA_SECRET"),
 	}}
 	if o.Namespace == "" {
-		return o, errors.New("set POD_NAMESPACE to the namespace of the brokers")
+		return o, errNoNamespace
 	}
 	overlap := cmp.Or(getenv("KAAS_PASSWORD_OVERLAP"), "1h")
 	var err error
