@@ -60,6 +60,11 @@ spec:
       name: Restorable
       priority: 1
       type: integer
+    - description: Age of the last backup
+      jsonPath: .status.lastBackupTime
+      name: Backup
+      priority: 1
+      type: date
     - description: What is missing
       jsonPath: .status.conditions[?(@.type=="Ready")].message
       name: Message
@@ -681,6 +686,12 @@ spec:
                   back. The chart's broker.formatLevel changes it.
                 format: int32
                 type: integer
+              lastBackupTime:
+                description: |-
+                  Time of the snapshot that the last complete backup has saved. It is absent
+                  before the first backup.
+                format: date-time
+                type: string
               leaderlessPartitions:
                 description: |-
                   Number of partitions that have been without a leader for 5 seconds. It is

@@ -423,7 +423,8 @@ spec:
               secretNamespaces:
                 description: |-
                   Namespaces that get a copy of the user's Secret, 64 at most. Each must be
-                  in the chart's users.secretNamespaces.
+                  in the chart's users.secretNamespaces. A password from a Secret is copied
+                  only if that Secret has the label kaas.rs/copy-password=true.
                 items:
                   maxLength: 63
                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$

@@ -49,6 +49,8 @@ type Options struct {
 	Problems    func(context.Context) (problems []declare.Problem, complete bool)
 	// FormatLevel returns the cluster's format level, or 0 while it is unknown.
 	FormatLevel func() int
+	// LastBackup is broker.Term.LastBackup. Zero leaves the status as it is.
+	LastBackup func() time.Time
 	// OperatorDown is called every 5 s with whether no operator has renewed its Lease for 30 s.
 	OperatorDown func(bool)
 }
@@ -82,6 +84,7 @@ type writer struct {
 	leaseUnchanged int
 	warnedOfCRD    bool
 	levelDropped   time.Time            // when an old CRD last dropped status.formatLevel
+	backupDropped  time.Time            // the same for status.lastBackupTime
 	pending        map[string]time.Time // since when a condition waits for faultGrace
 }
 
@@ -108,7 +111,7 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	if equality.Semantic.DeepEqual(read, changed) {
 		return interval, nil
 	}
-	level := changed.Status.FormatLevel
+	level, backedUp := changed.Status.FormatLevel, changed.Status.LastBackupTime != nil
 	err := w.Client.Status().Patch(ctx, changed, client.MergeFromWithOptions(read, client.MergeFromWithOptimisticLock{}))
 	if apierrors.IsConflict(err) {
 		return interval, nil
@@ -119,6 +122,9 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	w.announceFaults(ctx, read, changed) // changed now holds what was stored
 	if changed.Status.FormatLevel != level {
 		w.levelDropped = time.Now()
+	}
+	if backedUp && changed.Status.LastBackupTime == nil {
+		w.backupDropped = time.Now()
 	}
 	if changed.Status.Controller != "" {
 		return interval, nil
@@ -142,6 +148,11 @@ func (w *writer) describe(status *v1alpha1.KafkaClusterStatus) {
 	status.Controller, status.Version = w.Pod, w.Version
 	if w.FormatLevel != nil && time.Since(w.levelDropped) >= oldCRDBackoff {
 		status.FormatLevel = cmp.Or(int32(w.FormatLevel()), status.FormatLevel)
+	}
+	if w.LastBackup != nil && time.Since(w.backupDropped) >= oldCRDBackoff {
+		if last := w.LastBackup(); !last.IsZero() {
+			status.LastBackupTime = &metav1.Time{Time: last.Truncate(time.Second)} // as it is stored
+		}
 	}
 	status.Partitions, status.LeaderlessPartitions = int32(all), new(int32(leaderless))
 	status.DeletedTopics, status.DeletedTopicCount = w.deleted.list()

@@ -39,7 +39,8 @@ type world struct {
 	leaderless, writes atomic.Int32
 	volumeOffline      atomic.Bool
 	formatLevel        atomic.Int32
-	oldCRD             atomic.Bool // it lacks status.formatLevel
+	lastBackup         atomic.Value // a time.Time
+	oldCRD             atomic.Bool  // it lacks status.formatLevel and status.lastBackupTime
 	faults             atomic.Pointer[faults]
 }
 
@@ -76,6 +77,7 @@ func play(t *testing.T, test func(w *world)) {
 		go clusterstatus.Run(t.Context(), clusterstatus.Options{
 			Client: w.api, Cluster: client.ObjectKeyFromObject(cluster), Pod: "kaas-1", Version: "1.2.3",
 			FormatLevel: func() int { return int(w.formatLevel.Load()) },
+			LastBackup:  func() time.Time { last, _ := w.lastBackup.Load().(time.Time); return last },
 			MissingData: func() ([]string, bool) { f := w.faults.Load(); return f.missing, f.complete },
 			Problems:    func(context.Context) ([]declare.Problem, bool) { f := w.faults.Load(); return f.problems, f.complete },
 		}, w)
@@ -88,6 +90,7 @@ func (w *world) patch(ctx context.Context, c client.Client, _ string, o client.O
 	w.writes.Add(1)
 	if w.oldCRD.Load() {
 		o.(*v1alpha1.KafkaCluster).Status.FormatLevel = 0
+		o.(*v1alpha1.KafkaCluster).Status.LastBackupTime = nil
 	}
 	return c.Status().Patch(ctx, o, p)
 }
@@ -265,6 +268,27 @@ func TestFormatLevel(t *testing.T) {
 			if got := w.after(5 * time.Second).FormatLevel; got != step.want {
 				w.t.Errorf("level %d, want %d", got, step.want)
 			}
+		}
+	})
+}
+
+func TestLastBackup(t *testing.T) {
+	play(t, func(w *world) {
+		if got := w.after(5 * time.Second).LastBackupTime; got != nil {
+			w.t.Errorf("the time before the first backup is %v", got)
+		}
+		backup := time.Now().Truncate(time.Second)
+		w.lastBackup.Store(backup.Add(time.Millisecond))
+		for _, old := range []bool{true, false} {
+			w.oldCRD.Store(old)
+			w.writes.Store(0)
+			if w.after(time.Minute); w.writes.Load() != 1 {
+				w.t.Errorf("%d writes in a minute; old CRD: %t", w.writes.Load(), old)
+			}
+		}
+		w.lastBackup.Store(time.Time{}) // a new controller has not read it yet
+		if got := w.after(5 * time.Second).LastBackupTime; got == nil || !got.Time.Equal(backup) {
+			w.t.Errorf("the time is %v, want %v", got, backup)
 		}
 	})
 }

@@ -92,7 +92,7 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
 		Pod: p.Name, Version: p.version, Logger: p.log, MissingData: p.missingData, Problems: p.problems,
 		OperatorDown: func(down bool) { p.reportOperator(term, down) },
-		FormatLevel:  p.formatLevel,
+		FormatLevel:  p.formatLevel, LastBackup: term.LastBackup,
 	}, term)
 }
 

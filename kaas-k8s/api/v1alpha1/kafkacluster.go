@@ -20,6 +20,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:printcolumn:name="Format",type=integer,priority=1,JSONPath=`.status.formatLevel`,description="Format level of the cluster's files"
 // +kubebuilder:printcolumn:name="Restorable",type=integer,priority=1,JSONPath=`.status.deletedTopicCount`,description="Deleted topics that can be restored"
+// +kubebuilder:printcolumn:name="Backup",type=date,priority=1,JSONPath=`.status.lastBackupTime`,description="Age of the last backup"
 // +kubebuilder:printcolumn:name="Message",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Ready")].message`,description="What is missing"
 // +kubebuilder:validation:XValidation:rule="self.spec.listeners.all(l, l.type == 'internal' || size(self.metadata.name) + size(l.name) <= 52)",message="the Service CLUSTER-LISTENER-bootstrap would have more than 63 characters; shorten the name of the listener or of the cluster"
 type KafkaCluster struct {
@@ -97,6 +98,9 @@ type KafkaClusterStatus struct {
 	// Format level of the cluster's files, which limits how far it can be rolled
 	// back. The chart's broker.formatLevel changes it.
 	FormatLevel int32 `json:"formatLevel,omitempty"`
+	// Time of the snapshot that the last complete backup has saved. It is absent
+	// before the first backup.
+	LastBackupTime *metav1.Time `json:"lastBackupTime,omitempty"`
 	// Number of partitions of all topics.
 	Partitions int32 `json:"partitions,omitempty"`
 	// Number of partitions that have been without a leader for 5 seconds. It is

@@ -48,7 +48,8 @@ type KafkaUserSpec struct {
 	// Quotas of the user.
 	Quotas *UserQuotas `json:"quotas,omitempty"`
 	// Namespaces that get a copy of the user's Secret, 64 at most. Each must be
-	// in the chart's users.secretNamespaces.
+	// in the chart's users.secretNamespaces. A password from a Secret is copied
+	// only if that Secret has the label kaas.rs/copy-password=true.
 	// +kubebuilder:validation:MaxItems=64
 	// +kubebuilder:validation:items:MaxLength=63
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`

@@ -348,6 +348,10 @@ func (in *KafkaClusterStatus) DeepCopyInto(out *KafkaClusterStatus) {
 		*out = make([]int32, len(*in))
 		copy(*out, *in)
 	}
+	if in.LastBackupTime != nil {
+		in, out := &in.LastBackupTime, &out.LastBackupTime
+		*out = (*in).DeepCopy()
+	}
 	if in.LeaderlessPartitions != nil {
 		in, out := &in.LeaderlessPartitions, &out.LeaderlessPartitions
 		*out = new(int32)
