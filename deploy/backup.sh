@@ -75,7 +75,8 @@ brokers=$(kube get pods --selector "app.kubernetes.io/instance=$release,app.kube
 if [[ $driver == nfs.csi.k8s.io && -n $brokers ]]; then
   cat >&2 <<END
 The snapshots of $driver are not atomic, so one of running brokers would restore with damaged partitions.
-Back up with "kaas snapshots" instead (docs/operate/backup.md), or stop the brokers with broker.replicaCount=0.
+Set backup.schedule instead, which backs up with "kaas snapshots" (docs/kubernetes/backup.md).
+Or stop the brokers with broker.replicaCount=0.
 END
   exit 1
 fi

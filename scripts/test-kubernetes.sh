@@ -62,6 +62,14 @@ load() {
   "$rig/image.sh" "$1" "${files[@]}"
 }
 
+# The test of scheduled backups needs the restic of conda-forge, which needs a loader but no library.
+load_restic() {
+  local restic=$home/conda/bin/restic loader=/lib64/ld-linux-x86-64.so.2
+  [[ -x $restic ]] || return 0
+  "$rig/image.sh" restic:test "$restic" "$(realpath "$loader"):$loader"
+  export KAAS_LIVE_RESTIC=$restic
+}
+
 load_previous() {
   local previous=${KAAS_PREVIOUS:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' releases.txt)}
   if ! git cat-file -e "$previous^{commit}" 2>/dev/null; then
@@ -114,6 +122,7 @@ start_rig() {
   export KUBECONFIG KAAS_LIVE_APISERVER KAAS_LIVE_CERT_MANAGER KAAS_LIVE_GATEWAY_API KAAS_LIVE_OPENSHIFT_API
   export KAAS_LIVE_IMAGE=kaas:test KAAS_LIVE_STORAGE_CLASS=kaas-rig
   load "$KAAS_LIVE_IMAGE" "$made"
+  load_restic
   load "$(awk '/^  repository:/ { print $2; exit }' deploy/helm/kaas/values.yaml):$(awk '/^appVersion:/ { print $2 }' deploy/helm/kaas/Chart.yaml)" "$made"
 }
 

@@ -38,7 +38,7 @@ storage:
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
-  # Then set it to false again. docs/operate/backup.md has the commands.
+  # Then set it to false again. docs/kubernetes/volume-snapshots.md has the commands.
   repair: false
   # With repair: rebuild a damaged or missing list of topics. See docs/operate/cluster-files.md.
   rebuildAssignment: false
@@ -296,9 +296,75 @@ remoteStorage:
   # Each broker's memory for remote reads, in Mi or Gi. A broker's caches together take at most half of
   # its memory limit.
   cacheSize: 128Mi
-  # What storage.repair does with the store: release (never change it), adopt (take it over from the
-  # original cluster), or recover (also rebuild partitions from it).
+  # What storage.repair and backup.restore do with the store: release (never change it), adopt (take it
+  # over from the original cluster), or recover (also rebuild partitions from it).
   onRepair: ""
+
+# Scheduled backups with restic, on any file system. See docs/kubernetes/backup.md.
+backup:
+  # When a CronJob backs up, in cron's form, such as "0 2 * * *". Empty: no backups.
+  schedule: ""
+  # Time zone of the schedule, such as Europe/Paris. Empty: that of Kubernetes' control plane.
+  timeZone: ""
+  # A Secret with restic's variables: RESTIC_REPOSITORY, RESTIC_PASSWORD, and the credentials of the
+  # repository. Initialize the repository yourself.
+  existingSecret: ""
+  # Whether a backup has the namespace's Secrets, which the CronJob may then list. Without them, a
+  # restored cluster generates new passwords and CAs.
+  exportSecrets: true
+  # Each backup first reads a part of the records, to find damage.
+  scrub:
+    # Percentage of the records. Successive backups read different ones. 0 checks only the files' sizes.
+    percent: 10
+    # Bytes a second that it may read, such as 50MB or 1GiB. Empty: no limit.
+    rate: 50MB
+  # How many backups restic keeps. If all are 0, it keeps every backup.
+  keep:
+    # Number of the latest backups.
+    last: 0
+    # Number of hours whose last backup stays.
+    hourly: 0
+    # Number of days whose last backup stays.
+    daily: 7
+    # Number of weeks whose last backup stays.
+    weekly: 4
+    # Number of months whose last backup stays.
+    monthly: 0
+  # A backup that takes longer fails, and its snapshot expires.
+  timeoutSeconds: 86400
+  # latest, or the ID of a restic snapshot. Set it for the first install on empty volumes: no broker
+  # starts, and a Job restores that backup. Then clear it again.
+  restore: ""
+  # Further flags of `kaas snapshots restore`, such as [--allow-damage].
+  restoreFlags: []
+  # The image of restic 0.17 or later. Its entrypoint must be restic.
+  image:
+    # Registry and name of the image.
+    repository: docker.io/restic/restic
+    # Tag of the image.
+    tag: 0.18.1
+    # Digest of the image, as sha256:…, instead of the tag.
+    digest: ""
+  # Resources of each container of a backup, and of restic in a restore.
+  resources:
+    requests:
+      cpu: 100m
+      memory: 256Mi
+    limits:
+      memory: 1Gi
+  serviceAccount:
+    # Whether the chart creates the ServiceAccount of backups and restores.
+    create: true
+    # Its name. Empty: RELEASE-backup.
+    name: ""
+    # Its annotations, such as a cloud role for the repository.
+    annotations: {}
+  # Additional environment variables of restic, like a container's env.
+  extraEnv: []
+  # Additional volumes of the pods, such as one with a repository or a CA certificate.
+  extraVolumes: []
+  # Additional volume mounts of restic.
+  extraVolumeMounts: []
 
 # Mirrors copy topics from another cluster. See docs/kubernetes/mirrors.md.
 mirrors:
@@ -483,7 +549,7 @@ observability:
     # Labels by which your Prometheus selects monitors, such as {release: kube-prometheus-stack}.
     labels: {}
 
-# The Jobs of storage.repair and storage.controlPlane.move.
+# The Jobs of backups, restores, storage.repair and storage.controlPlane.move.
 jobs:
   # Additional labels of their pods.
   podLabels: {}

@@ -2,6 +2,7 @@ package chart
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -43,12 +44,10 @@ func checkPods(t *testing.T, found resources) {
 	checkRestricted(t, "test", &test.ObjectMeta, &test.Spec)
 	checkUnique(t, brokers.Spec.Template.Spec.Containers[0])
 	others := map[string]labels.Set{"helm test": test.Labels}
-	if _, ok := found["Job/kaas-test"]; ok {
-		var check batchv1.Job
-		found.read(t, "Job/kaas-test", &check)
-		pod := check.Spec.Template
-		checkRestricted(t, "storage check", &pod.ObjectMeta, &pod.Spec)
-		others["the storage check"] = pod.Labels
+	for key, pod := range jobPods(t, found) {
+		checkRestricted(t, key, &pod.ObjectMeta, &pod.Spec)
+		checkMounts(t, key, &pod.Spec)
+		others[key] = pod.Labels
 	}
 	if _, ok := found["Deployment/kaas-operator"]; ok {
 		var operator appsv1.Deployment
@@ -76,6 +75,40 @@ func checkPods(t *testing.T, found resources) {
 		for name, other := range others {
 			if labels.SelectorFromSet(selector).Matches(other) {
 				t.Errorf("%s selects the pod of %s", key, name)
+			}
+		}
+	}
+}
+
+// jobPods returns the pods of all Jobs and CronJobs.
+func jobPods(t *testing.T, found resources) map[string]corev1.PodTemplateSpec {
+	t.Helper()
+	pods := map[string]corev1.PodTemplateSpec{}
+	for key := range found {
+		switch kind, _, _ := strings.Cut(key, "/"); kind {
+		case "Job":
+			var job batchv1.Job
+			found.read(t, key, &job)
+			pods[key] = job.Spec.Template
+		case "CronJob":
+			var job batchv1.CronJob
+			found.read(t, key, &job)
+			pods[key] = job.Spec.JobTemplate.Spec.Template
+		}
+	}
+	return pods
+}
+
+func checkMounts(t *testing.T, name string, spec *corev1.PodSpec) {
+	t.Helper()
+	volumes := map[string]int{}
+	for _, volume := range spec.Volumes {
+		volumes[volume.Name]++
+	}
+	for _, c := range slices.Concat(spec.InitContainers, spec.Containers) {
+		for _, mount := range c.VolumeMounts {
+			if volumes[mount.Name] != 1 {
+				t.Errorf("%s has %d volumes %s for the container %s", name, volumes[mount.Name], mount.Name, c.Name)
 			}
 		}
 	}

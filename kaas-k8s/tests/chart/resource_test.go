@@ -58,6 +58,7 @@ func typed(t *testing.T, kind string) any {
 		"ClusterRole":             &rbacv1.ClusterRole{},
 		"ClusterRoleBinding":      &rbacv1.ClusterRoleBinding{},
 		"ConfigMap":               &corev1.ConfigMap{},
+		"CronJob":                 &batchv1.CronJob{},
 		"Deployment":              &appsv1.Deployment{},
 		"Job":                     &batchv1.Job{},
 		"KafkaCluster":            &v1alpha1.KafkaCluster{},

@@ -278,6 +278,14 @@ groups:
         annotations:
           summary: '{{ if $labels.operation }}{{ $value | humanizePercentage }} of the {{ $labels.operation }}{{ else }}Some{{ end }} requests to the remote store fail'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasremoterequestsfailing
+      - alert: KaasBackupOld
+        # 26 hours allow for a daily backup. The metric is absent before the first backup.
+        expr: time() - max by (job, namespace) (kaas_backup_last_timestamp_seconds) > 93600
+        for: 2h
+        labels: {severity: warning}
+        annotations:
+          summary: 'The cluster has no recent backup'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbackupold
       # Every operator built on controller-runtime has these metrics. The Lease's name tells ours.
       - alert: KaasOperatorDown
         # The operator is optional, so only one that was seen within a day is missed.

@@ -19,6 +19,11 @@
 {{- $comparison := printf "${1} %s" (include "kaas.text" $change.threshold) -}}
 {{- $_ := set $rule "expr" (regexReplaceAll (include "kaas.thresholdPattern" $) .expr $comparison) -}}
 {{- end -}}
+{{- /* Only the chart knows that a cluster without any backup should have one. */ -}}
+{{- if and (eq (default "" .alert) "KaasBackupOld") ($.Values.backup).schedule -}}
+{{- $none := printf "max by (job, namespace) (kaas_controller{namespace=%q}) unless on (job, namespace) kaas_backup_last_timestamp_seconds" $.Release.Namespace -}}
+{{- $_ := set $rule "expr" (printf "(%s)\nor %s" $none .expr) -}}
+{{- end -}}
 {{- if ne $change.enabled false }}{{ $rules = append $rules $rule }}{{ end -}}
 {{- end -}}
 {{- $_ := set $group "rules" $rules -}}

@@ -37,10 +37,11 @@ remoteStorage: a file:// URL and existingClaim need each other. The claim is mou
 {{- if and .existingSecret (not (hasPrefix "s3://" .url)) }}
 remoteStorage.existingSecret has no effect without an s3:// URL. Set remoteStorage.url, or remove it.
 {{ end -}}
-{{- if and .onRepair (not $.Values.storage.repair) }}
-remoteStorage.onRepair is only for storage.repair. Remove it, or a later restore of these values would inherit the choice.
-{{ else if and $.Values.storage.repair .url (not .onRepair) }}
-storage.repair needs remoteStorage.onRepair: release for a copy beside its original, recover if the original is gone, or adopt to roll back to the snapshot.
+{{- $repair := coalesce (and $.Values.storage.repair "storage.repair") (and ($.Values.backup).restore "backup.restore") -}}
+{{- if and .onRepair (not $repair) }}
+remoteStorage.onRepair is only for storage.repair and backup.restore. Remove it, or a later restore of these values would inherit the choice.
+{{ else if and $repair .url (not .onRepair) }}
+{{ $repair }} needs remoteStorage.onRepair: release for a copy beside its original, recover if the original is gone, or adopt to roll back to the snapshot.
 {{ else if and (has .onRepair (list "adopt" "recover")) (not .url) }}
 remoteStorage.onRepair={{ .onRepair }} needs remoteStorage.url.
 {{ end -}}

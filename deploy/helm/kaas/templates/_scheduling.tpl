@@ -2,11 +2,15 @@
 {{- define "kaas.affinity" -}}
 {{- $own := dict -}}
 {{- if and (gt (int (include "kaas.maxBrokers" .)) 1) (ne (include "kaas.accessMode" .) "ReadWriteMany") -}}
-{{- $term := dict "topologyKey" "kubernetes.io/hostname"
-  "labelSelector" (dict "matchLabels" (include "kaas.selectorLabels" . | fromYaml)) -}}
-{{- $own = dict "podAffinity" (dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term)) -}}
+{{- $own = dict "podAffinity" (include "kaas.besideBrokers" . | fromYaml) -}}
 {{- end -}}
 {{- merge $own .Values.broker.affinity | toYaml -}}
+{{- end -}}
+
+{{- define "kaas.besideBrokers" -}}
+{{- $term := dict "topologyKey" "kubernetes.io/hostname"
+  "labelSelector" (dict "matchLabels" (include "kaas.selectorLabels" . | fromYaml)) -}}
+{{- dict "requiredDuringSchedulingIgnoredDuringExecution" (list $term) | toYaml -}}
 {{- end -}}
 
 {{- define "kaas.spread" -}}

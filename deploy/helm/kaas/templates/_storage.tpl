@@ -35,6 +35,20 @@ ReadWriteMany
 {{- default (printf "%s-data" (include "kaas.fullname" .)) .Values.storage.existingClaim -}}
 {{- end -}}
 
+{{/* volumes lists those that brokers store on, as {volumes: [{name, path, claim, mode}]}. */}}
+{{- define "kaas.volumes" -}}
+{{- $storage := .Values.storage -}}
+{{- $volumes := list (dict "name" "data" "path" $storage.mountPath "claim" (include "kaas.dataClaim" .) "mode" (include "kaas.accessMode" .)) -}}
+{{- if $storage.controlPlane.enabled -}}
+{{- $claim := include "kaas.controlPlaneClaim" . | fromYaml -}}
+{{- $volumes = append $volumes (dict "name" "cluster" "path" $storage.controlPlane.mountPath "claim" $claim.name "mode" $claim.mode) -}}
+{{- end -}}
+{{- range (include "kaas.pool" . | fromYaml).pool -}}
+{{- $volumes = append $volumes (dict "name" (printf "vol-%s" .name) "path" (printf "/vols/%s" .name) "claim" .claim "mode" .mode) -}}
+{{- end -}}
+{{- dict "volumes" $volumes | toYaml -}}
+{{- end -}}
+
 {{/* claims lists what the chart makes, as {claims: [{name, size, mode, class, annotations}]}. */}}
 {{- define "kaas.claims" -}}
 {{- $mode := include "kaas.accessMode" . -}}

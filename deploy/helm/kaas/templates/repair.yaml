@@ -1,18 +1,29 @@
 {{- $storage := .Values.storage -}}
-{{- if $storage.repair }}
-{{- if $storage.controlPlane.move }}
+{{- $backup := include "kaas.backup" . | fromYaml -}}
+{{- if or $storage.repair $backup.restore }}
+{{- if and $storage.repair $storage.controlPlane.move }}
 {{- fail "storage.repair and storage.controlPlane.move exclude each other. Repair the volumes first." }}
 {{- end }}
-{{- $volumes := list (dict "name" "data" "path" $storage.mountPath "claim" (include "kaas.dataClaim" .)) }}
-{{- $args := list "repair-volumes" "--data-dir" $storage.mountPath }}
-{{- if $storage.controlPlane.enabled }}
-{{- $claim := (include "kaas.controlPlaneClaim" . | fromYaml).name }}
-{{- $volumes = append $volumes (dict "name" "cluster" "path" $storage.controlPlane.mountPath "claim" $claim) }}
-{{- $args = concat $args (list "--cluster-dir" $storage.controlPlane.mountPath) }}
+{{- $volumes := (include "kaas.volumes" . | fromYaml).volumes }}
+{{- $name := "repair" }}
+{{- $args := list "repair-volumes" }}
+{{- $downloads := list }}
+{{- /* A restore ends with the repair, and takes its flags. */}}
+{{- if $backup.restore }}
+{{- $name = "restore" }}
+{{- $args = list "snapshots" "restore" }}
+{{- range $volumes }}
+{{- $dir := include "kaas.snapshotDir" . }}
+{{- $args = append $args $dir }}
+{{- /* With the target /, restic would fail to set the owners of the mount points. */}}
+{{- $download := list "restore" (printf "%s:%s" $backup.restore $dir) "--target" $dir "--host" $backup.host }}
+{{- $mounts := list (dict "name" .name "mountPath" .path) }}
+{{- $downloads = append $downloads (include "kaas.restic" (list $ (printf "download-%s" .name) $download $mounts) | fromYaml) }}
 {{- end }}
-{{- range (include "kaas.pool" . | fromYaml).pool }}
-{{- $volumes = append $volumes (dict "name" (printf "vol-%s" .name) "path" (printf "/vols/%s" .name) "claim" .claim) }}
+{{- $args = concat $args (default list $backup.restoreFlags) }}
 {{- end }}
+{{- $args = concat $args (list "--data-dir" $storage.mountPath) }}
+{{- if $storage.controlPlane.enabled }}{{ $args = concat $args (list "--cluster-dir" $storage.controlPlane.mountPath) }}{{ end }}
 {{- with include "kaas.logDirs" . }}{{ $args = concat $args (list "--log-dirs" .) }}{{ end }}
 {{- if $storage.rebuildAssignment }}{{ $args = append $args "--rebuild-assignment" }}{{ end }}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml }}
@@ -31,17 +42,21 @@
 apiVersion: batch/v1
 kind: Job
 metadata:
-  {{- include "kaas.metadata" (list . (printf "%s-repair" (include "kaas.fullname" .)) dict) | nindent 2 }}
+  {{- include "kaas.metadata" (list . (printf "%s-%s" (include "kaas.fullname" .) $name) dict) | nindent 2 }}
 spec:
   # A failure needs a person, and the pod's log is the report.
   backoffLimit: 0
   template:
     metadata:
-      {{- include "kaas.jobPodMetadata" (list . "repair" .Values.jobs) | nindent 6 }}
+      {{- include "kaas.jobPodMetadata" (list . $name .Values.jobs) | nindent 6 }}
     spec:
       restartPolicy: Never
-      # OpenShift derives the user from the account.
+      {{- if and $backup.restore (or (not $bucket) $remote.existingSecret) }}
+      serviceAccountName: {{ quote $backup.account }}
+      {{- else }}
+      # OpenShift derives the user from the account, and a bucket may need its cloud role.
       serviceAccountName: {{ include "kaas.serviceAccountName" . }}
+      {{- end }}
       securityContext:
         {{- include "kaas.podSecurityContext" . | nindent 8 }}
       automountServiceAccountToken: false
@@ -55,8 +70,12 @@ spec:
       {{- dict $key . | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}
+      {{- with $downloads }}
+      initContainers:
+        {{- toYaml . | nindent 8 }}
+      {{- end }}
       containers:
-        - name: repair
+        - name: {{ $name }}
           image: {{ include "kaas.image" . }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args: {{ toJson $args }}
@@ -87,7 +106,9 @@ spec:
           persistentVolumeClaim:
             claimName: {{ quote .claim }}
         {{- end }}
-        {{- with and $bucket .Values.broker.extraVolumes }}
+        {{- $extra := ternary (default list .Values.broker.extraVolumes) list $bucket }}
+        {{- if $backup.restore }}{{ $extra = concat $extra (include "kaas.resticVolumes" . | fromYamlArray) | uniq }}{{ end }}
+        {{- with $extra }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
 {{- end }}

@@ -1,11 +1,4 @@
-{{- $volumes := list (dict "name" "data" "claim" (include "kaas.dataClaim" .) "mode" (include "kaas.accessMode" .)) -}}
-{{- if .Values.storage.controlPlane.enabled -}}
-{{- $claim := include "kaas.controlPlaneClaim" . | fromYaml -}}
-{{- $volumes = append $volumes (dict "name" "cluster" "claim" $claim.name "mode" $claim.mode) -}}
-{{- end -}}
-{{- range (include "kaas.pool" . | fromYaml).pool -}}
-{{- $volumes = append $volumes (dict "name" (printf "vol-%s" .name) "claim" .claim "mode" .mode) -}}
-{{- end -}}
+{{- $volumes := (include "kaas.volumes" . | fromYaml).volumes -}}
 {{- /* A ReadWriteOnce claim has one client, and a pod on another node would wait for it for ever. */ -}}
 {{- $shared := list -}}
 {{- range $volumes }}{{ if eq .mode "ReadWriteMany" }}{{ $shared = append $shared . }}{{ end }}{{ end -}}

@@ -6,6 +6,7 @@
 broker: {peerPort: null, rack: null, initContainers: null}
 storage: {annotations: null, controlPlane: {enabled: true, annotations: null}}
 autoscaling: null
+backup: null
 internalServices: null
 observability:
   alerts: {enabled: true, ruleLabels: null, rules: null}

@@ -194,3 +194,14 @@ tests:
           - {labels: '{alertname="KaasWritesFailing", job="kaas"}', value: 1}
           - {labels: '{alertname="KaasBrokerSlow", job="kaas"}', value: 1}
           - {labels: '{alertname="KaasProblem", job="kaas"}', value: 1}
+
+  - name: backups
+    interval: 5m
+    input_series:
+      - {series: 'kaas_backup_last_timestamp_seconds{job="daily"}', values: '0x300 86400x60'}
+      - {series: 'kaas_backup_last_timestamp_seconds{job="failing"}', values: '0x360'}
+    promql_expr_test:
+      - expr: count by (job) (ALERTS{alertstate="firing", alertname="KaasBackupOld"})
+        eval_time: 29h
+        exp_samples:
+          - {labels: '{job="failing"}', value: 1}

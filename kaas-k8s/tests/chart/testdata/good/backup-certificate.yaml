@@ -1,0 +1,18 @@
+# No listener takes passwords, and ACLs close the open one. With --reuse-values, the defaults are missing.
+# expect CronJob/kaas-backup {{ (index .spec.jobTemplate.spec.template.spec.initContainers 1).args }} = [snapshots create backup --replace --keep 86400s --bootstrap-server kaas-bootstrap:9093 --command-config /client/client.properties]
+# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ range .volumes }}{{ with .secret }}{{ .secretName }}{{ end }}{{ end }}{{ end }} = kaas-backup-login
+# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ with index .containers 0 }}{{ .name }} {{ .image }}{{ end }}{{ end }} = forget docker.io/restic/restic:0.18.1
+backup:
+  schedule: "0 2 * * *"
+  existingSecret: restic
+  exportSecrets: null
+  scrub: null
+  keep: null
+  timeoutSeconds: null
+  image: null
+  resources: null
+  serviceAccount: null
+authorization: {type: simple}
+listeners:
+  - {name: plain, port: 9092}
+  - {name: certs, port: 9093, tls: true, authentication: {type: tls}}
