@@ -382,6 +382,31 @@ func TestTakeoverTruncatesNoLink(t *testing.T) {
 	})
 }
 
+func TestTheNextAppendLeavesALinkAlone(t *testing.T) {
+	var truncations atomic.Int32
+	fs := vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+		if op.Kind == vfs.OpTruncate && !op.After {
+			truncations.Add(1)
+		}
+		return nil
+	})
+	log, err := storage.OpenLog(t.Context(), fs, "orders")
+	must(t, err)
+	defer log.Close(t.Context())
+	for range 300 { // small writes, which get zeros ahead
+		_, err := log.Append(t.Context(), storage.Record{Value: make([]byte, 4<<10)})
+		must(t, err)
+	}
+	must(t, log.Snapshot(t.Context(), "first"))
+	must(t, log.Snapshot(t.Context(), "second"))
+	linked := truncations.Load()
+	_, err = log.Append(t.Context(), storage.Record{})
+	must(t, err)
+	if later := truncations.Load() - linked; linked != 1 || later != 0 {
+		t.Errorf("%d truncations before the links, and %d after them; want only one before", linked, later)
+	}
+}
+
 func TestLinksArePaced(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const partitions, rate = 50, 200

@@ -149,6 +149,9 @@ func (l *linker) storeSegment(stalled context.Context, s *segment.Segment) error
 	store := l.linkFile
 	if copied {
 		store = l.copyFile
+	} else if s == l.note.last {
+		s.CutEarly()
+		defer s.Log.CloseUnused()
 	}
 	for _, file := range s.Files() {
 		if sizes[file] == 0 && file != &s.Log { // compaction may leave an empty log file

@@ -101,7 +101,7 @@ func (s *Segment) CutZeros() error {
 		return s.WrapError("open segment", err)
 	}
 	defer s.Log.Release()
-	if extender, can := file.(vfs.Extender); can {
+	if extender, can := file.(vfs.Extender); can && !s.cutEarly.Load() {
 		err = extender.Truncate(s.Written)
 	}
 	if err == nil {
@@ -112,4 +112,21 @@ func (s *Segment) CutZeros() error {
 	}
 	s.ahead, s.allocated = s.Written, 0
 	return nil
+}
+
+// CutEarly does the truncation of CutZeros now, for a sealed segment whose batches are all durable.
+// A later one would change the file's time, and a backup tool would then read it a second time.
+// CutZeros still syncs the file, and makes up for a failure here. It may run at the same time.
+func (s *Segment) CutEarly() {
+	if s.cutEarly.Load() {
+		return
+	}
+	file, err := s.Log.Acquire()
+	if err != nil {
+		return
+	}
+	defer s.Log.Release()
+	if extender, can := file.(vfs.Extender); can && extender.Truncate(s.Size) == nil {
+		s.cutEarly.Store(true)
+	}
 }

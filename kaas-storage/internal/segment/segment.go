@@ -46,6 +46,7 @@ type Segment struct {
 	inert     bool  // the file system gains nothing by zeros
 	Pinned    bool  // the log has unsynced bytes, and is held open
 
+	cutEarly atomic.Bool  // see CutEarly
 	Modified atomic.Int64 // ms since 1970 when it was last appended to; compaction does not count
 
 	// The rest belongs to the appender, under the partition's mutex.
