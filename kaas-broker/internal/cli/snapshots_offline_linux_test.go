@@ -239,7 +239,7 @@ func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
 	dirs, target := copyDirs(t, createSnapshot(sh, "nightly")), newLayout(t, false)
 	succeed(t, os.Remove(matchOne(t, dirs[1]+"/videos/*/*/*.log")))
 	// A file of an earlier copy to the same place does not count.
-	succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0.*"), "manifest.00ffffff"), []byte("{}"), 0o600))
+	succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0"), "manifest.00ffffff"), []byte("{}"), 0o600))
 	sh.Expect("snapshots restore --allow-damage "+strings.Join(dirs, " ")+target.flags(), 1, "kaas repair-partition -- videos 0", "brokers can start", "!orders-0")
 
 	restored, stop := target.serve(t, nil)

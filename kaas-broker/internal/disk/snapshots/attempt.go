@@ -5,6 +5,8 @@ import (
 	"path"
 	"strings"
 
+	"golang.org/x/sync/errgroup"
+
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -40,16 +42,24 @@ func (a *Attempt) Close() error { return a.dir.Close() }
 
 // MakePartitionDir durably creates and opens the directory of a leadership. It ignores p.Files.
 func (a *Attempt) MakePartitionDir(p Partition) (vfs.Dir, error) {
-	dir, err := MakePath(a.dir, p.path())
+	dir, err := MakePath(a.dir, p.leadershipPath())
 	if err != nil {
 		return nil, fmt.Errorf("make the snapshot's directory of partition %s: %w", p, err)
 	}
 	return dir, nil
 }
 
-// WritePart durably lists the partitions that a broker has linked on this volume. The result belongs
-// in Volume.Parts.
+// WritePart durably makes the directories of leaderships those of their partitions, and lists them. The
+// controller must have chosen each of these leaderships. The result belongs in Volume.Parts.
 func (a *Attempt) WritePart(node int32, partitions []Partition) (File, error) {
+	var work errgroup.Group
+	work.SetLimit(parallel)
+	for _, p := range partitions {
+		work.Go(func() error { return within(a.dir, path.Dir(p.path()), p.adopt) })
+	}
+	if err := work.Wait(); err != nil {
+		return File{}, err
+	}
 	name := fmt.Sprintf("part.%d.json", node)
 	data, err := encode(storedPart{version, partitions})
 	if err == nil {
@@ -59,6 +69,17 @@ func (a *Attempt) WritePart(node int32, partitions []Partition) (File, error) {
 		return File{}, fmt.Errorf("write %s: %w", name, err)
 	}
 	return describe(name, data), nil
+}
+
+func (p Partition) adopt(topic vfs.Dir) error {
+	name := path.Base(p.path())
+	if err := topic.Rename(path.Base(p.leadershipPath()), name); err != nil {
+		// A repeated call, or a resent one, finds it done.
+		if _, missing := topic.Stat(name); missing != nil || !isGone(err) {
+			return fmt.Errorf("finish the snapshot's directory of partition %s: %w", p, err)
+		}
+	}
+	return topic.Sync()
 }
 
 // WriteClusterFile durably writes a file of the cluster directory, or creates a directory if name

@@ -7,6 +7,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"strconv"
 
 	"github.com/google/uuid"
 
@@ -62,11 +63,16 @@ func (p Partition) IsCoordinator() bool { return p.TopicID == uuid.Nil }
 // String returns the partition's name, such as orders-3.
 func (p Partition) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// path is relative to the snapshot's directory, which escaping keeps it from leaving.
+// path is relative to the snapshot's directory, which escaping keeps it from leaving. It is the same in
+// every snapshot, also after a failover: backup tools recognize an unchanged file by its path.
 func (p Partition) path() string {
-	leadership := fmt.Sprintf("%d.%08x", p.Index, int32(p.Epoch))
 	if p.IsCoordinator() {
-		return path.Join(ClusterPath, CoordinatorTopic, leadership)
+		return path.Join(ClusterPath, CoordinatorTopic, strconv.Itoa(int(p.Index)))
 	}
-	return path.Join(topicdir.Escape(p.Topic), p.TopicID.String(), leadership)
+	return topicdir.PartitionPath(topicdir.Topic{Name: p.Topic, ID: p.TopicID}, p.Index, 0)
+}
+
+// leadershipPath is where one leadership puts its files, so that a replaced one does no harm.
+func (p Partition) leadershipPath() string {
+	return fmt.Sprintf("%s.epoch-%d", p.path(), int32(p.Epoch))
 }

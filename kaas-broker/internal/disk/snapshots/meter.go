@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Meter counts the work of Snapshot.Verify, and limits its rate. It is safe for concurrent use.
@@ -34,4 +35,37 @@ func (m *Meter) take(ctx context.Context, bytes int) error {
 	m.paid = time.Now().Add(wait)
 	m.mutex.Unlock()
 	return retry.Sleep(ctx, wait)
+}
+
+type meteredFile struct {
+	vfs.File
+
+	read func(bytes int) error
+}
+
+func (f meteredFile) ReadAt(p []byte, off int64) (int, error) { return f.count(f.File.ReadAt(p, off)) }
+
+func (f meteredFile) count(n int, err error) (int, error) {
+	if stopped := f.read(n); stopped != nil {
+		return 0, stopped
+	}
+	return n, err
+}
+
+// Cache is for vfs.CacheOf.
+func (f meteredFile) Cache() vfs.Cache {
+	if cache := vfs.CacheOf(f.File); cache != nil {
+		return meteredCache{cache, f}
+	}
+	return nil
+}
+
+type meteredCache struct {
+	vfs.Cache
+
+	file meteredFile
+}
+
+func (c meteredCache) ReadDirect(p []byte, off int64) (int, error) {
+	return c.file.count(c.Cache.ReadDirect(p, off))
 }

@@ -70,7 +70,7 @@ func TestVerifyKeepsToItsRate(t *testing.T) {
 			must(t, err)
 		}
 		p := snapshots.Partition{Topic: "orders", TopicID: uuid.UUID{1}}
-		path := "default/.kaas-snapshots/.attempt.id/orders/" + p.TopicID.String() + "/0.00000000"
+		path := "default/.kaas-snapshots/.attempt.id/orders/" + p.TopicID.String() + "/0.epoch-0"
 		must(t, log.Snapshot(t.Context(), path))
 		dir := openDir(t, disk, path)
 		entries, err := dir.List()

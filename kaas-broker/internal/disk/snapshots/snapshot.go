@@ -104,12 +104,15 @@ func (s *Snapshot) Dir(volume string) vfs.Dir { return s.dirs[volume] }
 
 // OpenPartition opens the directory with the files of a partition.
 func (s *Snapshot) OpenPartition(p Located) (vfs.Dir, error) {
-	return OpenPath(s.dirs[p.Volume], p.path())
-}
-
-// OpenCluster opens the snapshot's cluster directory.
-func (s *Snapshot) OpenCluster() (vfs.Dir, error) {
-	return OpenPath(s.dirs[s.Inventory.Volumes[0].Name], ClusterPath)
+	dir, err := OpenPath(s.dirs[p.Volume], p.path())
+	if err != nil {
+		return nil, err
+	}
+	// Only a listing refreshes what a GlusterFS client knows of another machine's files.
+	if _, err := dir.List(); err != nil {
+		return nil, errors.Join(err, dir.Close())
+	}
+	return dir, nil
 }
 
 // ReadClusterFile returns the content of one of Inventory.ClusterFiles, after checking it. A
@@ -156,7 +159,7 @@ func (f File) checkSize(dir vfs.Dir) error {
 		return err
 	}
 	defer file.Close()
-	size, err := file.Size()
+	size, err := vfs.Direct(file).Size()
 	if err == nil && (size < f.Size || size > f.Size && !f.MayBeLonger) {
 		return &MismatchError{f.Name, fmt.Sprintf("has %d bytes instead of %d", size, f.Size)}
 	}

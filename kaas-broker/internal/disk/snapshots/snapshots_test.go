@@ -48,7 +48,7 @@ func attempt(t testing.TB, roots snapshots.Roots, name string) snapshots.Invento
 	for i, root := range roots {
 		a, err := snapshots.OpenAttempt(root.Dir, inventory.ID)
 		must(t, err)
-		p := snapshots.Partition{Topic: "../orders", TopicID: uuid.UUID{1}, Index: int32(i), Files: []snapshots.File{{Name: "0.log", Size: 7}}}
+		p := snapshots.Partition{Topic: "../orders", TopicID: uuid.UUID{1}, Index: int32(i), Epoch: 7, Files: []snapshots.File{{Name: "0.log", Size: 7}}}
 		dir, err := a.MakePartitionDir(p)
 		must(t, err)
 		must(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte("records")), dir.Close()))
@@ -136,6 +136,30 @@ func TestPublishAndRemove(t *testing.T) {
 	must(t, roots.Remove(t.Context(), "nightly"))
 	if err := roots.Remove(t.Context(), "nightly"); !errors.Is(err, snapshots.ErrNotFound) || len(requireWhole(t, disk)) > 0 {
 		t.Fatalf("a second removal: %v", err)
+	}
+}
+
+func TestOnlyTheChosenLeadershipGetsThePartitionsPath(t *testing.T) {
+	disk := vfs.NewMem(0)
+	roots := rootsOn(t, disk)
+	must(t, roots.Prepare("id"))
+	a, err := snapshots.OpenAttempt(roots[0].Dir, "id")
+	must(t, err)
+	defer a.Close()
+	p := snapshots.Partition{Topic: "orders", TopicID: uuid.UUID{1}, Index: 3}
+	for _, p.Epoch = range []storage.Epoch{9, 8} {
+		dir, err := a.MakePartitionDir(p)
+		must(t, err)
+		must(t, errors.Join(vfs.WriteFileAtomic(dir, "0.log", []byte{byte(p.Epoch)}), dir.Close()))
+	}
+	p.Epoch = 9
+	for range 2 {
+		_, err := a.WritePart(1, []snapshots.Partition{p})
+		must(t, err)
+	}
+	data, err := vfs.ReadFile(openDir(t, disk, "default/.kaas-snapshots/.attempt.id/orders/"+p.TopicID.String()+"/3"), "0.log", 1)
+	if err != nil || data[0] != 9 {
+		t.Errorf("the partition has %v: %v", data, err)
 	}
 }
 

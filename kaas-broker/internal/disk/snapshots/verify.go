@@ -200,17 +200,3 @@ func (d inventoried) Open(name string) (vfs.File, error) {
 	}
 	return meteredFile{file, d.read}, nil
 }
-
-type meteredFile struct {
-	vfs.File
-
-	read func(bytes int) error
-}
-
-func (f meteredFile) ReadAt(p []byte, off int64) (int, error) {
-	n, err := f.File.ReadAt(p, off)
-	if stopped := f.read(n); stopped != nil {
-		return 0, stopped
-	}
-	return n, err
-}
