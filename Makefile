@@ -443,7 +443,7 @@ dependencies: ## Installs what the unit tests need, or names it
 
 .PHONY: client-suites
 client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that `make test-clients` runs
-	@scripts/dependencies.sh go=golang git=git kcat=kcat curl=curl ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
+	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
 
 .PHONY: kafka-jars
 kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that `make kafka-tools` runs
