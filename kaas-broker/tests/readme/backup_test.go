@@ -1,0 +1,68 @@
+package readme
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+func TestBackupAndRestorePages(t *testing.T) {
+	t.Parallel()
+	harness.NeedKaas(t)
+	harness.Find(t, "restic")
+	root, live, scratch := t.TempDir(), harness.FreeAddress(t), harness.FreeAddress(t)
+	data, password := filepath.Join(root, "data"), filepath.Join(root, "password")
+	if err := os.WriteFile(password, []byte("secret\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	open := func(page string) *recipe {
+		r := openPage(t, page, "127.0.0.1:9092", live, "127.0.0.1:9192", scratch, "127.0.0.1:9194", harness.FreeAddress(t),
+			"/mnt/kaas", data, "/mnt/backup/kaas", filepath.Join(root, "repository"), "/etc/kaas/restic-password", password)
+		// Each command has a shell of its own.
+		r.env = append(strings.Fields(r.find("export ").command)[1:], "RESTIC_CACHE_DIR="+filepath.Join(root, "cache"))
+		return r
+	}
+	backup, restore := open("operate/backup.md"), open("operate/restore.md")
+	expect := func(command, want string) {
+		t.Helper()
+		harness.Eventually(t, recipeTimeout, func() error {
+			result := restore.shell(command).Try(t)
+			return equal(command+" prints "+result.Output+result.Errors, result.Status == 0 && strings.Contains(result.Output, want), true)
+		})
+	}
+	start := func(part, address string) *harness.Process {
+		broker := restore.start(part)
+		expect("kaas topics list -b "+address, "")
+		return broker
+	}
+
+	lost := start("kaas --data-dir "+data, live)
+	restore.shell("kaas produce -t orders one two -b " + live).Run(t)
+	restore.shell("kaas groups reset-offsets billing -t orders --to 1 -b " + live).Run(t)
+	backup.run("restic init", "snapshots create", "snapshots verify", "restic backup", "snapshots delete", "restic forget")
+	lost.Kill()
+	if err := os.RemoveAll(data); err != nil {
+		t.Fatal(err)
+	}
+
+	restore.run("--target "+data, "--data-dir "+data+"\n", "rm -r")
+	start("kaas --data-dir "+data, live)
+	restore.run("kaas consume", "--delete-config")
+
+	restore.shell("kaas produce -t orders wrong -b " + live).Run(t)
+	restore.run("--target fetched", "--new-cluster-id")
+	beside := start("kaas --data-dir scratch", scratch)
+	expect("kaas topics describe orders -b "+scratch, "orders")
+	restore.run("topics delete", "> scratch.properties", "mirror create")
+	restore.repeat("mirror promote")
+	restore.run("mirror delete")
+	beside.Kill()
+	restore.shell("kaas produce -t orders three -b " + live).Run(t)
+	if got := restore.shell("kaas consume -t orders -g billing --max-messages 2 -b " + live).Run(t); got != "two\nthree\n" {
+		t.Errorf("the group goes on with %q", got)
+	}
+	t.Log(restore.shell("kaas topics describe orders -b " + live).Run(t))
+}
