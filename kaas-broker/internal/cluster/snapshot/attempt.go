@@ -143,7 +143,7 @@ func (a *attempt) cut(ctx context.Context) (err error) {
 	}
 	// The assignment names a policy, so it is read first.
 	a.assignment = a.Assignments.Current()
-	a.policy, a.instant = a.Policies.Current(), a.later()
+	a.policy, a.instant = a.Policies.Current(), a.earlier()
 	releasing, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	var failures failures

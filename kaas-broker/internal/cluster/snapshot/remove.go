@@ -104,7 +104,8 @@ func (m *Manager) remove(ctx context.Context, roots snapshots.Roots, name string
 	return err
 }
 
-// earlier and later distrust this machine's clock, so that a wrong one expires no snapshot early.
+// earlier and later distrust this machine's clock, so that a wrong one expires no snapshot early, and
+// makes no backup look recent.
 func (m *Manager) earlier() time.Time { return m.Stores.Slots.Volume.Earlier(m.Now()) }
 func (m *Manager) later() time.Time   { return m.Stores.Slots.Volume.Later(m.Now()) }
 

@@ -33,7 +33,7 @@ func (b *Broker) scrubbedDamage() (all []ownership.Damage) {
 	for _, r := range reports {
 		d := ownership.Damage{
 			Key: assignment.Key{Topic: r.TopicID, Partition: r.Partition},
-			Err: fmt.Errorf("kaas snapshots verify has found damage in %s: %s", r.File, r.Reason),
+			Err: fmt.Errorf("kaas snapshots verify has found that %s %s", r.File, r.Reason),
 		}
 		if topic, exists := topics.ByID(r.TopicID); exists {
 			d.Topic = topic.Name
