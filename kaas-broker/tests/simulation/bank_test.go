@@ -3,7 +3,6 @@ package simulation
 import (
 	"context"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"strconv"
 	"strings"
@@ -227,6 +226,8 @@ type books struct {
 	transfers entries
 	ids       map[string]bool // of the transfers
 	chained   int64           // how many numbers of the chain it has had
+	// retained and balances count the records that retention and compaction have left.
+	retained, balances int
 }
 
 // audit reads a cluster without clients, and wants all its partitions to be from one instant.
@@ -247,29 +248,30 @@ func (r *run) audit(what string) books {
 	for _, partition := range r.readCommitted(balancesTopic) {
 		for _, e := range partition {
 			balances[e.key] = e.value
+			b.balances++
 		}
 	}
 	for account, balance := range balances {
 		teller, _, _ := strings.Cut(account, ".")
 		funds[teller] += balance
 	}
-	for id := range maps.Keys(b.ids) {
+	for id := range b.ids {
 		if teller, _, _ := strings.Cut(id, "."); funds[teller] != tellersFunds {
 			r.t.Errorf("%s: the accounts of teller %s have the sum %d, want %d", what, teller, funds[teller], tellersFunds)
 			break
 		}
 	}
-	b.chained = r.auditChain(what)
+	b.chained, b.retained = r.auditChain(what)
 	r.auditCopies(what, b.transfers)
 	return b
 }
 
 // auditChain wants no number without all earlier ones that retention has spared.
-func (r *run) auditChain(what string) (length int64) {
+func (r *run) auditChain(what string) (length int64, retained int) {
 	chain := r.readCommitted(chainTopic)
 	var last [partitions]int64
 	for p, partition := range chain {
-		last[p] = int64(p) - partitions
+		last[p], retained = int64(p)-partitions, retained+len(partition)
 		for i, e := range partition {
 			if i > 0 && e.value != last[p]+partitions {
 				r.t.Errorf("%s: number %d of the chain follows %d", what, e.value, last[p])
@@ -282,7 +284,7 @@ func (r *run) auditChain(what string) (length int64) {
 			r.t.Errorf("%s: the chain has the number %d, and lacks %d", what, length-1, n+partitions)
 		}
 	}
-	return length
+	return length, retained
 }
 
 // auditCopies resumes the pipeline, and wants each transfer to be copied once.

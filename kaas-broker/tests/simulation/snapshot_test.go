@@ -48,9 +48,8 @@ type bounds struct {
 func playSnapshots(t *testing.T, seed uint64) {
 	live := &bank{run: &run{t: t, seed: seed, cluster: New(t, seed, 3, "log.cleaner.backoff.ms=1000")}}
 	requested, liveBooks, moved := live.takeSnapshots()
-	var restored []string
-	for _, name := range live.published() {
-		restored = append(restored, name)
+	restored := live.published()
+	for _, name := range restored {
 		live.judgeSnapshot(name, requested[name], liveBooks)
 	}
 	for name, b := range requested {
@@ -100,6 +99,9 @@ func (b *bank) takeSnapshots() (requested map[string]bounds, final books, moved 
 	b.cluster.ExpectNoProblems()
 	final = b.audit("the live cluster")
 	b.judgeBounds("the live cluster", final, bounds{committed: b.committed, chained: b.chained.Load(), mayChain: b.chained.Load()})
+	if final.retained == int(final.chained) || final.balances == partitions*len(final.ids) {
+		b.t.Errorf("retention has left %d of %d records, and compaction %d of %d", final.retained, final.chained, final.balances, partitions*len(final.ids))
+	}
 	b.awaitSweep()
 	return requested, final, moved
 }
