@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 
@@ -17,7 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// oracleVariable names, as host:port, a running Apache Kafka 3.7 that gets the same requests:
+// oracleVariable names, as host:port, a running Apache Kafka that gets the same requests:
 //
 //	KAAS_TEST_KAFKA=127.0.0.1:19092 go test -run Kafka ./batch
 const oracleVariable = "KAAS_TEST_KAFKA"
@@ -52,14 +53,32 @@ var deviations = map[string]int16{
 	"cut in the header, snappy":             -1,
 	"cut in the header, lz4":                -1,
 	"cut in the header, zstd":               -1,
+
+	// Kafka stores these, although some consumers cannot read them. A name without a codec is for all.
+	"key length of -2":             0,
+	"value length of -2":           0,
+	"negative record length":       0,
+	"offset above 32 bits":         0,
+	"timestamp above 64 bits":      0,
+	"bytes after the stream, gzip": 0,
+	"bytes after the stream, lz4":  0,
+
+	"bytes after the stream, snappy": -1,
+	"bytes after the stream, zstd":   -1,
+	"extensions of S2":               -1,
+	"stream cut short":               -1,
+	"wrong checksum":                 -1,
 }
 
 func TestKafkaGivesTheSameAnswers(t *testing.T) {
 	address := os.Getenv(oracleVariable)
 	if address == "" {
-		t.Skipf("%s does not name a running Apache Kafka 3.7", oracleVariable)
+		t.Skipf("%s does not name a running Apache Kafka", oracleVariable)
 	}
 	kafka := oracle{t: t, address: address, topics: map[string]string{}}
+	for _, api := range kafka.roundTrip(kmsg.NewPtrApiVersionsRequest()).(*kmsg.ApiVersionsResponse).ApiKeys {
+		kafka.is4 = kafka.is4 || api.ApiKey == kmsg.Produce.Int16() && api.MaxVersion >= 12
+	}
 	groups := map[string][]validation{
 		"header": headerCases(t), "structure": structureCases(t), "keys": keyCases(t), "legacy": legacyCases(t),
 		"records": recordCases(t), "streams": streamCases(t),
@@ -75,6 +94,7 @@ func TestKafkaGivesTheSameAnswers(t *testing.T) {
 type oracle struct {
 	t       *testing.T
 	address string
+	is4     bool
 	topics  map[string]string // by settings
 }
 
@@ -87,11 +107,17 @@ func (o *oracle) compare(t *testing.T, c validation) {
 	if rules.MaxDecompressed != 0 {
 		t.Skip("Kafka has no limit of decompressed bytes")
 	}
+	if o.is4 && (rules.Version < 3 || rules.SegmentBytes != 0 || c.records == nil) {
+		t.Skip("Kafka 4 lacks Produce v0 to v2 and small segments, and does not answer null records")
+	}
 	topic := o.topic(rules)
 	answer := o.produce(topic, rules.Version, c.records)
 	want := codeOf(c.want)
-	if deviation, ok := deviations[c.name]; ok && answer.ErrorCode == deviation {
-		return
+	withoutCodec, _, _ := strings.Cut(c.name, ",")
+	for _, name := range []string{c.name, withoutCodec} {
+		if deviation, ok := deviations[name]; ok && answer.ErrorCode == deviation {
+			return
+		}
 	}
 	if answer.ErrorCode != want {
 		t.Fatalf("Kafka answers %d, we %d", answer.ErrorCode, want)
@@ -99,7 +125,7 @@ func (o *oracle) compare(t *testing.T, c validation) {
 	if rules.Version >= 8 && len(answer.ErrorRecords) != c.bad {
 		t.Errorf("Kafka lists %d records, we %d", len(answer.ErrorRecords), c.bad)
 	}
-	if c.want != nil || rules.AppendTime {
+	if c.want != nil || rules.AppendTime || strings.Contains(c.name, "offset delta") { // Kafka keeps wrong offsets
 		return
 	}
 	ours, err := c.validate(nil)
