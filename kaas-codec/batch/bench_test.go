@@ -24,14 +24,16 @@ func BenchmarkValidate(b *testing.B) {
 	}
 }
 
-// BenchmarkValidateEvents checks batches of about 16 KiB, the default of Kafka's Java producer.
+// BenchmarkValidateEvents checks 1 MB of JSON events. A small batch that is repeated would teach
+// the processor a decoder's branches.
 func BenchmarkValidateEvents(b *testing.B) {
-	const events = 75
 	random, builder := rand.New(rand.NewPCG(1, 1)), batch.NewBuilder()
-	for i := range int64(events) {
-		builder.Add(now+i, nil, fmt.Appendf(nil, `{"id":"%016x%016x","time":%d,"user":"user-%06d","type":"page_view",`+
-			`"path":"/products/%05d","amount":%d,"currency":"EUR","agent":"Mozilla/5.0 (X11; Linux)"}`,
-			random.Uint64(), random.Uint64(), now+i, random.IntN(1e6), random.IntN(1e5), random.IntN(1e4)))
+	pick := func(words ...string) string { return words[random.IntN(len(words))] }
+	for i := range int64(4700) {
+		builder.Add(now+i/100, nil, fmt.Appendf(nil, `{"id":"%016x","time":%d,"user":"user-%06d","type":%q,`+
+			`"path":"/products/%05d","amount":%d,"country":%q,"agent":"Mozilla/5.0 (%s)"}`,
+			random.Uint64(), now+random.Int64N(1e6), random.IntN(1e6), pick("view", "click", "add_to_cart", "purchase"),
+			random.IntN(1e5), random.IntN(1e4), pick("DE", "US", "FR", "BR"), pick("X11; Linux x86_64; rv:140.0", "iPhone; CPU iPhone OS 18_5")))
 	}
 	plain, err := builder.Build()
 	if err != nil {

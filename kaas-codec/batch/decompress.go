@@ -5,7 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
+	"github.com/klauspost/compress/s2"
+	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -28,7 +31,7 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	case Gzip:
 		return decompressGzip(dst, src, limit.bytes())
 	case Snappy:
-		return decompressSnappy(dst, src, limit.bytes())
+		return decompressSnappy(dst, src, limit.bytes(), s2.Decode)
 	case Lz4:
 		return decompressLz4(dst, src, limit.bytes())
 	case Zstd:
@@ -36,6 +39,14 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	default:
 		return nil, fmt.Errorf("decompress %v: %w", codec, ErrUnsupportedCompression)
 	}
+}
+
+// decompressProduced is decompress without the extensions of S2, which only Go clients can read.
+func decompressProduced(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
+	if codec == Snappy {
+		return decompressSnappy(dst, src, limit.bytes(), snappy.DecodeStrict)
+	}
+	return decompress(dst, src, codec, limit)
 }
 
 func decompressGzip(dst, src []byte, limit int) ([]byte, error) {
@@ -53,6 +64,10 @@ func decompressLz4(dst, src []byte, limit int) ([]byte, error) {
 	defer pools.lz4Readers.Put(reader)
 	reader.Reset(bytes.NewReader(src))
 	defer reader.Reset(nil)
+	if _, framed := lz4ChecksumAt(src); framed && dst != nil {
+		// The reader saves a copy if the largest possible block fits. That pays only for reused memory.
+		dst = slices.Grow(dst[:0], lz4LargestBlock(src))
+	}
 	out, err := readLimited(reader, dst, len(src), limit)
 	return out, decodeError(Lz4, err)
 }

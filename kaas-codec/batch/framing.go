@@ -84,7 +84,7 @@ func framedAsLz4(b []byte) bool {
 	if flags&fixedFlags != wantedFlags || sizes&fixedSizeBits != wantedSizeBits {
 		return false
 	}
-	largest := uint32(1) << (8 + 2*(sizes>>4))
+	largest := uint32(lz4LargestBlock(b))
 	for rest, blocks := b[at+1:], 0; len(rest) >= sizeSize; blocks++ {
 		size := binary.LittleEndian.Uint32(rest) &^ uncompressedBit
 		rest = rest[sizeSize:]

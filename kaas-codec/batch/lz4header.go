@@ -32,6 +32,9 @@ func lz4ChecksumAt(frame []byte) (int, bool) {
 	return at, at < len(frame)
 }
 
+// lz4LargestBlock returns the block size in a frame's descriptor, which is at most 4 MiB.
+func lz4LargestBlock(frame []byte) int { return 1 << (8 + 2*(frame[len(lz4Magic)+1]>>4&7)) }
+
 // withRightLz4Checksum returns a copy of the frame with the checksum that the format wants.
 func withRightLz4Checksum(frame []byte) []byte {
 	at, ok := lz4ChecksumAt(frame)

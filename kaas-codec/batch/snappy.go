@@ -3,9 +3,9 @@ package batch
 import (
 	"bytes"
 	"encoding/binary"
+	"slices"
 
 	"github.com/klauspost/compress/s2"
-	"github.com/klauspost/compress/snappy/xerial"
 )
 
 // A xerial stream (snappy-java's SnappyOutputStream) is a header of magic, version and compatible
@@ -20,7 +20,8 @@ const (
 	snappyMaxRatio = 22
 )
 
-func decompressSnappy(dst, src []byte, limit int) ([]byte, error) {
+// decompressSnappy takes the decoder of one block: s2.Decode, or snappy.DecodeStrict.
+func decompressSnappy(dst, src []byte, limit int, decode func(dst, block []byte) ([]byte, error)) ([]byte, error) {
 	size, ok := snappySize(src)
 	if !ok {
 		return nil, decodeError(Snappy, ErrMalformed)
@@ -28,11 +29,21 @@ func decompressSnappy(dst, src []byte, limit int) ([]byte, error) {
 	if size > limit {
 		return nil, decodeError(Snappy, ErrDecompressedSize)
 	}
-	if dst == nil || cap(dst) < size {
-		dst = make([]byte, 0, size)
+	dst = slices.Grow(dst[:0], size)[:size]
+	if !bytes.HasPrefix(src, []byte(xerialMagic)) {
+		out, err := decode(dst, src)
+		return out, decodeError(Snappy, err)
 	}
-	out, err := xerial.DecodeCapped(dst[:0], src)
-	return out, decodeError(Snappy, err)
+	// snappySize has checked the lengths of the blocks.
+	for rest, free := src[xerialHeaderSize:], dst; len(rest) > 0; {
+		end := xerialLengthSize + int(binary.BigEndian.Uint32(rest))
+		block, err := decode(free, rest[xerialLengthSize:end])
+		if err != nil {
+			return nil, decodeError(Snappy, err)
+		}
+		rest, free = rest[end:], free[len(block):]
+	}
+	return dst, nil
 }
 
 // snappySize adds up the sizes that the blocks claim, and is false when a claim cannot be true.

@@ -10,7 +10,7 @@ func validateRecords(batch Batch, r Rules, t *Tripwires, site Site) (Batch, erro
 		buffer := take(&pools.buffers, newBuffer)
 		defer putBuffer(buffer)
 		var err error
-		if records, err = decompress(*buffer, records, batch.Compression(), Limit(r.MaxDecompressed)); err != nil {
+		if records, err = decompressProduced(*buffer, records, batch.Compression(), Limit(r.MaxDecompressed)); err != nil {
 			return nil, rejectUnreadable(err)
 		}
 		*buffer = records

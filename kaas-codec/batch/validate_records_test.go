@@ -110,7 +110,14 @@ func streamCases(t testing.TB) (cases []validation) {
 	wrongSum[len(wrongSum)-5]++
 	add("wrong checksum", batch.Gzip, wrongSum)
 	add("two frames", batch.Lz4, compress(t, batch.Lz4, records[:500]), compress(t, batch.Lz4, records[500:]))
-	add("extensions of S2", batch.Snappy, s2.Encode(nil, records))
+	// The extensions come later than the check of the framing looks.
+	block := binary.AppendUvarint(nil, uint64(len(records)))
+	for _, c := range records[:100] {
+		block = append(block, 0, c) // a literal of one byte
+	}
+	extended := s2.Encode(nil, records[100:])
+	_, sizeBytes := binary.Uvarint(extended)
+	add("extensions of S2", batch.Snappy, block, extended[sizeBytes:])
 	return cases
 }
 
