@@ -16,6 +16,7 @@ import (
 
 const (
 	nameCompressed = "compressed JSON events"
+	topicEvents    = "events"
 	eventSize      = 200
 	// eventConnections each have their first batch decompressed, so they are few.
 	eventConnections = 2
@@ -67,8 +68,8 @@ func eventRows() (rows []row) {
 
 func eventBytes(s settings) int64 { return s.OneBytes / 4 }
 
-// eventMemory is for one broker's files: events shrink to less than half.
-func eventMemory(s settings) int64 { return int64(len(eventLoads())) * eventBytes(s) * 3 / 4 }
+// eventMemory is for the files of two brokers: events shrink to about a quarter.
+func eventMemory(s settings) int64 { return int64(len(eventLoads())) * eventBytes(s) }
 
 // runCompressed sends prepared requests, because compressing them would take the broker's cores.
 func runCompressed(ctx context.Context, l *benchRun) error {
@@ -84,25 +85,24 @@ func (l *benchRun) measureEvents(ctx context.Context, validation string, setting
 		return err
 	}
 	defer func() { err = errors.Join(err, s.kill(ctx)) }()
-	const topic = "events"
-	if err := s.createTopic(ctx, topic, eight); err != nil {
+	if err := s.createTopic(ctx, topicEvents, eight); err != nil {
 		return err
 	}
-	for _, load := range eventLoads() {
-		requests, size, err := load.requests(topic)
+	for _, load := range eventLoads() { // so that the JVM has compiled every path
+		send, _, err := load.prepare(s, eventBytes(l.settings)/2)
+		if err == nil {
+			_, err = send()
+		}
 		if err != nil {
-			return err
+			return fmt.Errorf("warm up with %s: %w", load.title(), err)
 		}
-		count := int(eventBytes(l.settings) / size / eventConnections)
-		if err := sendEvents(s, requests, count/2); err != nil { // to warm up
-			return err
-		}
+	}
+	for _, load := range eventLoads() {
 		rate, cpu := load.metrics(validation)
-		err = l.measureSent(ctx, s, int64(count)*size*eventConnections, rate, cpu, func() (time.Duration, error) {
-			began := time.Now()
-			err := sendEvents(s, requests, count)
-			return time.Since(began), err
-		})
+		send, sent, err := load.prepare(s, eventBytes(l.settings))
+		if err == nil {
+			err = l.measureSent(ctx, s, sent, rate, cpu, send)
+		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", load.title(), err)
 		}
@@ -110,18 +110,27 @@ func (l *benchRun) measureEvents(ctx context.Context, validation string, setting
 	return nil
 }
 
-func sendEvents(s *server, requests [][]byte, count int) error {
-	failures := make([]error, eventConnections)
-	var connections sync.WaitGroup
-	for i := range eventConnections {
-		connections.Go(func() { failures[i] = repeat(s.address, count, requests...) })
+// prepare returns a function that sends about so many bytes of events, and how many exactly. Call it
+// at once: kaas decompresses batches that are over a minute old.
+func (e eventLoad) prepare(s *server, wanted int64) (send func() (time.Duration, error), sent int64, err error) {
+	requests, size, err := e.requests()
+	if err != nil {
+		return nil, 0, err
 	}
-	connections.Wait()
-	return errors.Join(failures...)
+	count := wanted / size / eventConnections
+	return func() (time.Duration, error) {
+		failures, began := make([]error, eventConnections), time.Now()
+		var connections sync.WaitGroup
+		for i := range eventConnections {
+			connections.Go(func() { failures[i] = repeat(s.address, int(count), requests...) })
+		}
+		connections.Wait()
+		return time.Since(began), errors.Join(failures...)
+	}, count * size * eventConnections, nil
 }
 
 // requests have a batch for each of eight partitions. size is that of one request's events.
-func (e eventLoad) requests(topic string) (requests [][]byte, size int64, err error) {
+func (e eventLoad) requests() (requests [][]byte, size int64, err error) {
 	compressor, err := kgo.DefaultCompressor(e.codec)
 	if err != nil {
 		return nil, 0, err
@@ -138,12 +147,12 @@ func (e eventLoad) requests(topic string) (requests [][]byte, size int64, err er
 			compressed, codec := compressor.Compress(new(bytes.Buffer), records)
 			partitions[p] = kmsg.ProduceRequestTopicPartition{Partition: int32(p), Records: sealedBatch(compressed, count, int16(codec))}
 		}
-		requests = append(requests, preparedRequest(topic, partitions...))
+		requests = append(requests, preparedRequest(topicEvents, partitions...))
 	}
 	return requests, int64(eight * count * eventSize), nil
 }
 
-// newEvent has eventSize bytes, and shrinks to about a quarter with gzip.
+// newEvent has eventSize bytes.
 func newEvent(random *rand.Rand) []byte {
 	pick := func(words ...string) string { return words[random.IntN(len(words))] }
 	event := fmt.Appendf(nil, `{"id":"%016x","time":%d,"user":"user-%06d","type":%q,"path":"/products/%05d","amount":%d,"country":%q,"agent":"%s`,

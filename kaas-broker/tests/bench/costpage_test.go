@@ -3,6 +3,9 @@ package main
 import (
 	"fmt"
 	"math"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 )
 
@@ -11,7 +14,27 @@ func TestPerformancePageOfCosts(t *testing.T) {
 	checkTables(t, "performance-production.md", map[string]string{
 		"benchmarks/replicated.json": replicatedTable(t),
 		"benchmarks/wide.json":       wideTable(t),
+		"benchmarks/compressed.json": compressedTable(t),
 	})
+}
+
+// compressedTable has dashes until publish.sh has measured its data.
+func compressedTable(t *testing.T) string {
+	t.Helper()
+	var run report
+	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "compressed.json")); err == nil {
+		readRun(t, "compressed.json", &run)
+	}
+	page := newTable("batches", "CPU s/GB: `auto`", "`all`", "Kafka", "MB/s: `auto`", "`all`", "Kafka")
+	for _, load := range eventLoads() {
+		var cpus, rates []string
+		for _, column := range [][2]string{{nameKaas, "auto"}, {nameKaas, "all"}, {nameKafkaCache, "all"}} {
+			rate, cpu := load.metrics(column[1])
+			cpus, rates = append(cpus, medianText(run.Results, column[0], cpu)), append(rates, medianText(run.Results, column[0], rate))
+		}
+		page.add(slices.Concat([]string{load.title()}, cpus, rates)...)
+	}
+	return page.String()
 }
 
 // The metering and the example prices of Amazon EFS, as sizing.md gives them.
