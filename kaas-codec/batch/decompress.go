@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy"
@@ -57,19 +56,6 @@ func decompressGzip(dst, src []byte, limit int) ([]byte, error) {
 	}
 	out, err := readLimited(reader, dst, len(src), limit)
 	return out, decodeError(Gzip, err)
-}
-
-func decompressLz4(dst, src []byte, limit int) ([]byte, error) {
-	reader := take(&pools.lz4Readers, newLz4Reader)
-	defer pools.lz4Readers.Put(reader)
-	reader.Reset(bytes.NewReader(src))
-	defer reader.Reset(nil)
-	if _, framed := lz4ChecksumAt(src); framed && dst != nil {
-		// The reader saves a copy if the largest possible block fits. That pays only for reused memory.
-		dst = slices.Grow(dst[:0], lz4LargestBlock(src))
-	}
-	out, err := readLimited(reader, dst, len(src), limit)
-	return out, decodeError(Lz4, err)
 }
 
 // decompressZstd decodes into one growing buffer, which serves as the window as well: a streaming

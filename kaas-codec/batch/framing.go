@@ -67,41 +67,6 @@ func framedAsGzip(b []byte) bool {
 	return kind != reservedBlock
 }
 
-// framedAsLz4 checks the frame descriptor, and follows the sizes of the blocks to the end mark.
-// Kafka's Java client reads only one frame, of independent blocks without a dictionary.
-func framedAsLz4(b []byte) bool {
-	const (
-		fixedFlags, wantedFlags            = 0xe3, 0x60 // version 1, independent blocks, no dictionary
-		blockChecksums, contentChecksum    = 0x10, 0x04
-		fixedSizeBits, wantedSizeBits      = 0xcf, 0x40 // the largest block has 64 KiB to 4 MiB
-		uncompressedBit, sizeSize, sumSize = 1 << 31, 4, 4
-	)
-	at, ok := lz4ChecksumAt(b)
-	if !ok || b[at] != lz4HeaderChecksum(b[len(lz4Magic):at]) {
-		return false
-	}
-	flags, sizes := b[len(lz4Magic)], b[len(lz4Magic)+1]
-	if flags&fixedFlags != wantedFlags || sizes&fixedSizeBits != wantedSizeBits {
-		return false
-	}
-	largest := uint32(lz4LargestBlock(b))
-	for rest, blocks := b[at+1:], 0; len(rest) >= sizeSize; blocks++ {
-		size := binary.LittleEndian.Uint32(rest) &^ uncompressedBit
-		rest = rest[sizeSize:]
-		if size == 0 {
-			return blocks > 0 && (flags&contentChecksum == 0 && len(rest) == 0 || flags&contentChecksum != 0 && len(rest) == sumSize)
-		}
-		if size > largest {
-			return false
-		}
-		if flags&blockChecksums != 0 {
-			size += sumSize
-		}
-		rest = skip(rest, int(size))
-	}
-	return false
-}
-
 // framedAsZstd checks the header of the first frame that is not skippable, and follows the sizes of
 // its blocks to the last one (RFC 8878).
 func framedAsZstd(b []byte) bool {

@@ -99,7 +99,8 @@ func TestFramingAcceptsWhatCompressorsWrite(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, 1))
 		for range 200 {
 			records, count := randomRecords(random)
-			if err := validateFramed(t, e.codec, count, e.encode(records)); err != nil {
+			sent := withPayload(t, e.codec, count, e.encode(records))
+			if _, err := (validation{records: sent, rules: always}).validate(nil); err != nil {
 				t.Fatalf("%s, %d bytes: %v", name, len(records), err)
 			}
 		}

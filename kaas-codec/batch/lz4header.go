@@ -35,6 +35,15 @@ func lz4ChecksumAt(frame []byte) (int, bool) {
 // lz4LargestBlock returns the block size in a frame's descriptor, which is at most 4 MiB.
 func lz4LargestBlock(frame []byte) int { return 1 << (8 + 2*(frame[len(lz4Magic)+1]>>4&7)) }
 
+// lz4ContentSize returns the uncompressed size, if a frame's descriptor states it.
+func lz4ContentSize(frame []byte) (size uint64, stated bool) {
+	if frame[len(lz4Magic)]&lz4ContentSizeBit == 0 {
+		return 0, false
+	}
+	size = binary.LittleEndian.Uint64(frame[len(lz4Magic)+2:])
+	return size, size != 0 // as in the reference library
+}
+
 // withRightLz4Checksum returns a copy of the frame with the checksum that the format wants.
 func withRightLz4Checksum(frame []byte) []byte {
 	at, ok := lz4ChecksumAt(frame)
@@ -65,10 +74,20 @@ const (
 	xxPrime5 uint32 = 0x165667B1
 )
 
-// xxHash32 hashes fewer than 16 bytes with seed 0. A frame descriptor has at most 14, and what
-// Kafka writes has 6 with the magic, so that the four lanes of longer inputs are not needed.
+// xxHash32 hashes with seed 0. The lz4 library does not export its own.
 func xxHash32(b []byte) uint32 {
-	hash := xxPrime5 + uint32(len(b))
+	const stripe = 16
+	hash, size := xxPrime5, uint32(len(b))
+	if len(b) >= stripe {
+		round := func(lane, word uint32) uint32 { return bits.RotateLeft32(lane+word*xxPrime2, 13) * xxPrime1 }
+		v1, v2, v3, v4 := xxPrime1, xxPrime2, uint32(0), uint32(0)
+		for v1, v4 = v1+xxPrime2, v4-xxPrime1; len(b) >= stripe; b = b[stripe:] {
+			v1, v2 = round(v1, binary.LittleEndian.Uint32(b)), round(v2, binary.LittleEndian.Uint32(b[4:]))
+			v3, v4 = round(v3, binary.LittleEndian.Uint32(b[8:])), round(v4, binary.LittleEndian.Uint32(b[12:]))
+		}
+		hash = bits.RotateLeft32(v1, 1) + bits.RotateLeft32(v2, 7) + bits.RotateLeft32(v3, 12) + bits.RotateLeft32(v4, 18)
+	}
+	hash += size
 	for ; len(b) >= 4; b = b[4:] {
 		hash = bits.RotateLeft32(hash+binary.LittleEndian.Uint32(b)*xxPrime3, 17) * xxPrime4
 	}

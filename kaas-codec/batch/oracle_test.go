@@ -61,12 +61,15 @@ var deviations = map[string]int16{
 	"offset above 32 bits":         0,
 	"timestamp above 64 bits":      0,
 	"bytes after the stream, gzip": 0,
+	"wrong content size":           0,
+	"wrong content checksum":       0,
 	"bytes after the stream, lz4":  0,
 
 	"bytes after the stream, snappy": -1,
 	"bytes after the stream, zstd":   -1,
 	"extensions of S2":               -1,
 	"stream cut short":               -1,
+	"wrong block checksum":           -1,
 	"wrong checksum":                 -1,
 }
 

@@ -109,6 +109,17 @@ func streamCases(t testing.TB) (cases []validation) {
 	wrongSum := compress(t, batch.Gzip, records)
 	wrongSum[len(wrongSum)-5]++
 	add("wrong checksum", batch.Gzip, wrongSum)
+	for name, option := range map[string]lz4.Option{"block": lz4.BlockChecksumOption(true), "content": lz4.ChecksumOption(true)} {
+		var out bytes.Buffer
+		w := lz4.NewWriter(&out)
+		if err := errors.Join(w.Apply(lz4.ChecksumOption(false), option), second(w.Write(records)), w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		out.Bytes()[out.Len()-map[string]int{"block": 5, "content": 1}[name]]++ // the end mark is between them
+		add("wrong "+name+" checksum", batch.Lz4, out.Bytes())
+	}
+	const sized = "\x04\x22\x4d\x18\x68\x40\x01\x00\x00\x00\x00\x00\x00\x00\x2c" // states one byte
+	add("wrong content size", batch.Lz4, []byte(sized), compress(t, batch.Lz4, records)[7:])
 	add("two frames", batch.Lz4, compress(t, batch.Lz4, records[:500]), compress(t, batch.Lz4, records[500:]))
 	// The extensions come later than the check of the framing looks.
 	block := binary.AppendUvarint(nil, uint64(len(records)))
