@@ -172,7 +172,7 @@ test-cluster-race: client-suites ## Kills the brokers of a cluster under load, w
 
 .PHONY: test-file-systems
 test-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
-	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3
+	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
 	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
 		go test -count 1 -timeout 2h $(call skip,file-systems,OnNFS) -v $(CLIENTS) ./filesystems
 

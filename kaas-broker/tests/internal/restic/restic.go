@@ -46,6 +46,11 @@ func (r *Repository) Snapshot(t testing.TB, bootstrap string) {
 	r.dirs = strings.Fields(kaas(t, "create", "nightly", "--replace", "-b", bootstrap))
 }
 
+// UseMount makes Backup and Restore use another path of the cluster's only volume.
+func (r *Repository) UseMount(path string) {
+	r.dirs = []string{filepath.Join(path, ".kaas-snapshots", "nightly")}
+}
+
 // Backup verifies, saves and deletes the snapshot. It returns the size of the files that restic has
 // read, and of all files.
 func (r *Repository) Backup(t testing.TB, bootstrap string) (read, total int64) {
