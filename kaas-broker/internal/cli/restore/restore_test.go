@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"syscall"
@@ -48,8 +49,9 @@ func withBroker(t *testing.T, disk vfs.FS, work func(sh *clitest.Shell)) {
 	work(clitest.NewShell(t, b.Addr("PLAINTEXT").String()))
 }
 
-func makeSnapshot(t *testing.T) vfs.Dir {
-	live := vfs.NewMem(0)
+func makeSnapshot(t *testing.T) vfs.Dir { return makeSnapshotOn(t, vfs.NewMem(0)) }
+
+func makeSnapshotOn(t *testing.T, live vfs.FS) vfs.Dir {
 	withBroker(t, live, func(sh *clitest.Shell) {
 		sh.Await("topics create orders", 0)
 		sh.Expect("produce -t orders one two", 0)
@@ -156,4 +158,37 @@ func TestARestoreContinuesAfterTheTargetWasFull(t *testing.T) {
 		t.Fatalf("another snapshot into the same target: %v", err)
 	}
 	finish(t, source, target)
+}
+
+func TestPartitionsThatWereOfflineStartEmpty(t *testing.T) {
+	t.Parallel()
+	live, target := vfs.NewMem(0), vfs.NewMem(0)
+	source := makeSnapshotOn(t, live)
+	s, err := snapshots.Open([]vfs.Dir{source})
+	must(t, err)
+
+	// The snapshot is published again, as --allow-incomplete would have left it.
+	inventory := s.Inventory
+	inventory.Missing = []string{"__coordinator-0", "orders-0"}
+	var kept []snapshots.Partition
+	for _, p := range s.Partitions {
+		if !slices.Contains(inventory.Missing, p.String()) {
+			kept = append(kept, p.Partition)
+		}
+	}
+	root, rootErr := live.OpenDir(".")
+	all, allErr := live.OpenDir(snapshots.DirName)
+	must(t, errors.Join(rootErr, allErr))
+	must(t, all.Rename("nightly", ".attempt."+inventory.ID))
+	attempt, err := snapshots.OpenAttempt(root, inventory.ID)
+	must(t, err)
+	inventory.Volumes[0].Parts[0], err = attempt.WritePart(0, kept)
+	must(t, errors.Join(err, snapshots.Roots{{Volume: inventory.Volume, Dir: root}}.Publish(t.Context(), inventory, false, func() error { return nil })))
+
+	must(t, run(t, source, target))
+	withBroker(t, target, func(sh *clitest.Shell) {
+		sh.Await("produce -t orders first", 0)
+		sh.Expect("consume -t orders --from-beginning --max-messages 1", 0, "first")
+		sh.Await("status", 0)
+	})
 }

@@ -60,9 +60,9 @@ func (r Roots) Sweep(ctx context.Context, keepID string) error {
 		return err
 	}
 	for i := 1; i < len(r); i++ {
-		errs = append(errs, r[i].retireAll(found[i], keepID, published))
+		errs[i] = errors.Join(errs[i], r[i].retireAll(found[i], keepID, published))
 	}
-	return errors.Join(append(errs, r.FinishRemovals(ctx))...)
+	return errors.Join(errors.Join(errs...), r.FinishRemovals(ctx))
 }
 
 // FinishRemovals unlinks the files of snapshots and attempts whose removal has begun. Any process may
