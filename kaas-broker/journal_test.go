@@ -82,6 +82,23 @@ func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
 	})
 }
 
+func TestCrashLoopLeavesFewJournals(t *testing.T) {
+	playFaulty(t, 1, asSingleBroker, func(f *faulty) {
+		const kills = 12
+		n := f.nodes[0]
+		for range kills {
+			f.produce(n)
+			f.kill(n)
+			n = f.startAs(0)
+			time.Sleep(time.Second)
+			if journals := f.stored().journals; len(journals) > 12 {
+				f.t.Fatalf("journals: %v", journals)
+			}
+		}
+		f.expectRecords(n, kills)
+	})
+}
+
 func TestIdleClusterMakesFewFileCalls(t *testing.T) {
 	playFaulty(t, 3, nil, func(f *faulty) {
 		succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "idle", 100, nil))
