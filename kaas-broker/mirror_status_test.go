@@ -92,6 +92,27 @@ func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
 	}
 }
 
+func TestMirrorLagGrowsForATopicWithoutACopy(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.holdFetch.Store(true)
+		m.createThere("orders", nil) // blocked by the topic of this name here
+		succeed(m.t, m.tryCreate())
+		m.awaitTopic("orders", adminapi.StateBlocked, "")
+		time.Sleep(5 * time.Second)
+		m.server.SetLimits(vfs.Limits{Bytes: 1})
+		defer m.server.SetLimits(vfs.Limits{})
+		time.Sleep(time.Minute) // virtual; until the volume is measured again
+		m.holdFetch.Store(false)
+		time.Sleep(2 * time.Minute)
+		if in := m.awaitTopic("in", adminapi.StateStalled, ""); in.CopiedRecords != 0 || in.LagSeconds < 170 {
+			t.Errorf("on a full volume: %+v", in)
+		}
+		if orders := m.awaitTopic("orders", adminapi.StateBlocked, ""); orders.LagUnknownSeconds < 170 {
+			t.Errorf("blocked: %+v", orders)
+		}
+	})
+}
+
 func TestMirrorCountsPartitionsThatItCannotCreate(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()

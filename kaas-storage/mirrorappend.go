@@ -67,9 +67,6 @@ func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err er
 	if err := p.mirror.copyingLocked(); err != nil {
 		return Ticket{}, 0, err
 	}
-	if p.mirror.state.LastEnd <= p.logStart.Load() {
-		p.mirror.noteCaughtUpLocked(now) // an empty log has no record whose tombstone it could miss
-	}
 	first := p.logEnd.Load()
 	for n < intact && p.logEnd.Load()-first < maxGap {
 		b := batch.Batch(records[n:][:segment.BatchSize(records[n:])])
@@ -78,6 +75,9 @@ func (p *Partition) AppendMirrored(records []byte) (ticket Ticket, n int, err er
 		}
 		if err := p.mirror.admitLocked(int64(len(b)), b.BaseOffset()); err != nil {
 			return ticket, n, err
+		}
+		if p.mirror.emptyLocked() { // not before: refused attempts must not hide the lag
+			p.mirror.noteCaughtUpLocked(now)
 		}
 		if b.LeaderEpoch() < 0 {
 			b.SetLeaderEpoch(int32(p.epochs.Last()))
@@ -154,13 +154,16 @@ func checkGap(end, next int64) error {
 // markers that the records here still need.
 func (m *mirroring) checkTombstonesLocked(b batch.Batch, config *Config, now time.Time) error {
 	end := m.p.logEnd.Load()
-	compacted := config.Compact && (b.BaseOffset() > end || b.Count() <= b.LastOffsetDelta())
+	compacted := !m.emptyLocked() && config.Compact && (b.BaseOffset() > end || b.Count() <= b.LastOffsetDelta())
 	if retention := config.DeleteRetention.Milliseconds(); compacted && now.UnixMilli()-m.state.CaughtUp > retention {
 		return mirrorErrorf(end, "the source has compacted it while the mirror was behind for longer than "+
 			"delete.retention.ms (%d), so tombstones may be missing", retention)
 	}
 	return nil
 }
+
+// emptyLocked reports whether the log has no record whose tombstone it could miss.
+func (m *mirroring) emptyLocked() bool { return m.state.LastEnd <= m.p.logStart.Load() }
 
 // admitLocked admits size bytes at an offset, and the fillers below it. A source can be
 // larger than the volume, so it leaves a margin to producers and never marks the volume as full.

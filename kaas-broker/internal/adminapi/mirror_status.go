@@ -107,6 +107,9 @@ type MirrorTopic struct {
 	// MissingPartitions counts the partitions that the source has beyond those of the copy.
 	MissingPartitions int `json:"missingPartitions,omitzero"`
 	Progress
+	// LagUnknownSeconds is for how long LagSeconds has been unknown, as for a topic that cannot be
+	// created here. The lag is at least that.
+	LagUnknownSeconds float64 `json:"lagUnknownSeconds,omitzero"`
 	// Note says what is wrong or what the topic waits for, and what to do.
 	Note string `json:"note,omitempty"`
 	// NoSourceID means that the source reports no topic id, so a recreated topic may go unnoticed.

@@ -49,10 +49,11 @@ type observations struct {
 	// topicsFor and groupsFor are the scopes of the last runs that have listed them.
 	topicsFor, groupsFor scope
 
-	copies  map[string]topicCopy
-	reports map[assignment.Key]report
-	trends  map[uuid.UUID]trend
-	waits   map[uuid.UUID]string // what the promotion of a topic waits for
+	copies     map[string]topicCopy
+	reports    map[assignment.Key]report
+	trends     map[uuid.UUID]trend
+	lagUnknown map[string]time.Time // by topic: since when
+	waits      map[uuid.UUID]string // what the promotion of a topic waits for
 
 	groups      []adminapi.MirrorGroup
 	groupCounts map[string]int // by topic

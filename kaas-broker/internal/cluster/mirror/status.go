@@ -77,6 +77,7 @@ func (v *view) build() adminapi.MirrorStatus {
 			t.Note = cmp.Or(t.Note, "excluded from the promotion; delete the topic here, or keep it with kaas mirror promote --force")
 		}
 	}
+	v.timeUnknownLags(s.Topics)
 	following := v.following()
 	s.State, s.Progress = v.state(s), v.progressOf(following...)
 	s.LagOutdated = !d.Final && !v.readsSource() || slices.ContainsFunc(s.Topics, func(t adminapi.MirrorTopic) bool { return t.LagOutdated })
@@ -91,6 +92,18 @@ func (v *view) build() adminapi.MirrorStatus {
 		}
 	}
 	return s
+}
+
+// timeUnknownLags sets MirrorTopic.LagUnknownSeconds.
+func (v *view) timeUnknownLags(topics []adminapi.MirrorTopic) {
+	unknown := map[string]time.Time{}
+	for i := range topics {
+		if t := &topics[i]; t.LagSeconds == adminapi.Unknown && !t.Excluded {
+			unknown[t.Name] = cmp.Or(v.lagUnknown[t.Name], time.Now())
+			t.LagUnknownSeconds = time.Since(unknown[t.Name]).Seconds()
+		}
+	}
+	v.lagUnknown = unknown
 }
 
 // readsSource reports whether the observations of the source are being kept up to date.

@@ -38,8 +38,8 @@ func (g *Gauges) observeMirrorTopics(o metric.Observer, mirror attribute.KeyValu
 			continue
 		}
 		observe(g.mirrorLagRecords, t.Lag())
-		if t.LagSeconds != adminapi.Unknown {
-			o.ObserveFloat64(g.mirrorLag, t.LagSeconds, of)
+		if t.LagSeconds != adminapi.Unknown || t.LagUnknownSeconds > 0 {
+			o.ObserveFloat64(g.mirrorLag, max(t.LagSeconds, t.LagUnknownSeconds), of)
 		}
 	}
 	for _, state := range adminapi.MirrorStates() {

@@ -364,7 +364,8 @@
     - name: kaas.mirror.lag
       attributes: [mirror, topic]
       advice: >-
-        After the first copy, the span of writes that a forced promotion would lose.
+        After the first copy, the span of writes that a forced promotion would lose. For a topic of
+        which nothing could be copied, the time since the mirror began to try.
     - name: kaas.mirror.lag.records
       attributes: [mirror, topic]
       advice: >-
