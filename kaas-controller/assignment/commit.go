@@ -86,6 +86,7 @@ func (l *Ledger) write(a *Assignment) error {
 	if err != nil {
 		return fmt.Errorf("encode: %w", err)
 	}
+	l.size.Store(int64(len(data)))
 	return claimed.Write(l.dir, files.Name(a.Epoch), data, l.check)
 }
 

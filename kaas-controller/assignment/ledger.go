@@ -65,6 +65,7 @@ type Ledger struct {
 	encoder encoder
 	current atomic.Pointer[Assignment]
 	stored  atomic.Pointer[Version]
+	size    atomic.Int64
 	work    sync.WaitGroup
 
 	mu        sync.Mutex
@@ -143,6 +144,9 @@ func (l *Ledger) inherit() (*Assignment, error) {
 
 // Current is the newest assignment that has been published. It never blocks.
 func (l *Ledger) Current() *Assignment { return l.current.Load() }
+
+// Size is that of the file in bytes, as of the last attempt to write it. It never blocks.
+func (l *Ledger) Size() int64 { return l.size.Load() }
 
 // Change runs edit on the newest assignment and returns the assignment that has it. Waiting changes
 // share one write. An error of edit is returned as it is, after a check of the claim, and changes

@@ -87,6 +87,8 @@ type Requests interface {
 	Policies() api.Policies
 	Office() api.Office
 	Mirrors() control.Mirrors
+	// AssignmentBytes is the size of the stored assignment; 0 except on the active controller.
+	AssignmentBytes() int64
 	Snapshots() control.Snapshots
 	// Shares reaches the coordinators of share groups, and the leaders of their partitions.
 	Shares() delivery.Shares

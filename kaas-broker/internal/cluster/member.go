@@ -94,6 +94,9 @@ func (m *Member) Policies() api.Policies { return m.controller.Policies() }
 // Mirrors implements Requests.
 func (m *Member) Mirrors() control.Mirrors { return m.controller.Mirrors() }
 
+// AssignmentBytes implements Requests.
+func (m *Member) AssignmentBytes() int64 { return m.controller.AssignmentBytes() }
+
 // Snapshots implements Requests.
 func (m *Member) Snapshots() control.Snapshots { return m.controller.Snapshots() }
 

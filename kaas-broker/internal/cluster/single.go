@@ -108,6 +108,9 @@ func (s *Single) Policies() api.Policies { return s.governor.controller.Policies
 // Mirrors implements Requests.
 func (s *Single) Mirrors() control.Mirrors { return s.governor.controller.Mirrors() }
 
+// AssignmentBytes implements Requests.
+func (s *Single) AssignmentBytes() int64 { return s.governor.controller.AssignmentBytes() }
+
 // Snapshots implements Requests.
 func (s *Single) Snapshots() control.Snapshots { return s.governor.controller.Snapshots() }
 

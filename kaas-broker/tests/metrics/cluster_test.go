@@ -38,6 +38,11 @@ func TestBrokersOfAClusterAddUp(t *testing.T) {
 				wrong += " " + name
 			}
 		}
+		for _, name := range []string{"kaas.heartbeat.round_trip", "kaas.cluster.assignment.size"} {
+			if sums[name] <= 0 {
+				wrong += " " + name
+			}
+		}
 		if wrong == "" {
 			return nil
 		}

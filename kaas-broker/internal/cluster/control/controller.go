@@ -87,6 +87,16 @@ func (c *Controller) Topics() *metastore.Access { return c.topics }
 // Policies reads the policy in force, and changes it in the current term.
 func (c *Controller) Policies() api.Policies { return policies{c.options.Policies, c} }
 
+// AssignmentBytes is the size of the stored assignment, or 0 between terms.
+func (c *Controller) AssignmentBytes() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.term == nil {
+		return 0
+	}
+	return c.term.assignments.Size()
+}
+
 func (c *Controller) setTerm(term *Term, store *metastore.Store) {
 	c.topics.Set(store)
 	c.mu.Lock()

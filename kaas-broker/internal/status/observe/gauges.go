@@ -30,11 +30,11 @@ type Gauges struct {
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
-	consumerGroups, load, standby                        metric.Int64Observable
+	consumerGroups, load, standby, assignmentSize        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
 	mirrorMissed, mirrorSourceUp                         metric.Int64Observable
 	mirrorGroups, mirrorGroupsBlocked                    metric.Int64Observable
-	mirrorLag, mirrorOffsetsAge                          metric.Float64Observable
+	mirrorLag, mirrorOffsetsAge, roundTrip               metric.Float64Observable
 	oldestTransaction, throttled, aclsAge                metric.Float64Observable
 }
 
@@ -75,6 +75,7 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.topics, "kaas.cluster.topics", "{topic}", "Topics in the cluster. Reported by the active controller."},
 		{&g.allPartitions, "kaas.cluster.partitions", "{partition}", "Partitions of all topics. Reported by the active controller."},
 		{&g.leaderless, "kaas.cluster.partitions.leaderless", "{partition}", "Partitions without a leader. Reported by the active controller."},
+		{&g.assignmentSize, "kaas.cluster.assignment.size", "By", "Size of the stored list of topics, brokers and leaders. Reported by the active controller."},
 		{&g.volumeTotal, "kaas.log.dir.total.bytes", "By", "Size of the file system, by volume."},
 		{&g.volumeUsable, "kaas.log.dir.usable.bytes", "By", "Free space of the file system, as last measured, by volume."},
 		{&g.volumeFull, "kaas.log.dir.full", "", "1 while a volume refuses records because it is full."},
@@ -145,6 +146,7 @@ func (g *Gauges) createTimes(meter metric.Meter) ([]metric.Observable, error) {
 	}{
 		{&g.oldestTransaction, "kaas.transactions.oldest.age", "s", "Age of the oldest open transaction; 0 without one."},
 		{&g.aclsAge, "kaas.acls.age", "s", "Time since this broker last confirmed that its ACLs and users are current."},
+		{&g.roundTrip, "kaas.heartbeat.round_trip", "s", "Time that this broker's last heartbeat took to the active controller and back."},
 		{&g.mirrorLag, "kaas.mirror.lag", "s", "Age of the source's newest high watermark that is durable here, by mirror and topic. Reported by the active controller."},
 		{&g.mirrorOffsetsAge, "kaas.mirror.offsets.age", "s", "Age of the imported group offsets, by mirror; 0 while no topic follows. Reported by the active controller."},
 	} {
@@ -168,6 +170,9 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	o.ObserveInt64(g.controller, oneIf(controller))
 	if session, has := g.broker.Cluster.Session(); has { // an epoch outlives the restart that is often the reason of a change
 		o.ObserveInt64(g.controllerChanges, int64(session.Applied.Epoch))
+		if session.Measured {
+			o.ObserveFloat64(g.roundTrip, session.RoundTrip.Seconds())
+		}
 	}
 	if controller {
 		g.observeCluster(o)

@@ -14,4 +14,7 @@ func (g *Gauges) observeCluster(o metric.Observer) {
 	o.ObserveInt64(g.topics, int64(topics.Len()))
 	o.ObserveInt64(g.allPartitions, int64(topics.Partitions()))
 	o.ObserveInt64(g.leaderless, int64(g.broker.Cluster.Leaderless()))
+	if size := g.broker.Cluster.AssignmentBytes(); size > 0 {
+		o.ObserveInt64(g.assignmentSize, size)
+	}
 }

@@ -44,6 +44,12 @@
     - name: kaas.cluster.partitions.leaderless
       advice: >-
         Above 0 for more than a minute: their clients are waiting.
+    - name: kaas.cluster.assignment.size
+      advice: >-
+        Each change of a topic writes that many bytes to the cluster directory.
+    - name: kaas.heartbeat.round_trip
+      advice: >-
+        Only in a cluster. Near 3 s, the broker loses its session with the active controller.
     - name: kaas.acls.age
       advice: >-
         About a second at most in a healthy cluster. Above 10, the broker is cut off and may honor
