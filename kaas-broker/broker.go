@@ -47,6 +47,7 @@ type Broker struct {
 	sockets    listeners.Sockets
 	advertised *listeners.Advertised
 	outside    *listeners.Outside
+	clientCAs  *listeners.ClientCAs
 	apis       []protocol.API
 	server     *protocol.Server
 	limiting   sync.Mutex // held while the server gets its limits

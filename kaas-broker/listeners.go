@@ -6,12 +6,14 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 func (b *Broker) bindListeners(ctx context.Context) (err error) {
 	if b.sockets, err = listeners.Bind(ctx, b.config.Listeners, b.options.Listen); err != nil {
 		return err
 	}
+	b.clientCAs = listeners.NewClientCAs()
 	b.advertised = listeners.NewAdvertised(b.config.Listeners, b.sockets, b.options.Advertised)
 	b.outside, err = listeners.NewOutside(b.config.Listeners, b.options.OutsideListeners, b.options.Advertised)
 	return err
@@ -38,7 +40,12 @@ func (b *Broker) watchOutsideListeners(ctx context.Context) error {
 }
 
 func (b *Broker) watchCertificates(ctx context.Context) error {
-	return listeners.WatchExpiry(ctx, b.config.Listeners, b.options.MeterProvider, func(expired []declare.Problem) {
+	return listeners.WatchExpiry(ctx, b.config.Listeners, b.clientCAs, b.options.MeterProvider, func(expired []declare.Problem) {
 		b.SetProblems("certificates", expired)
 	})
+}
+
+func (b *Broker) authenticationFailed(conn *protocol.Conn, failure protocol.AuthenticationFailure) {
+	b.audit.AuthenticationFailed(conn, failure)
+	b.clientCAs.AuthenticationFailed(conn.Listener(), failure.Err)
 }

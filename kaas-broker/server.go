@@ -21,7 +21,7 @@ func (b *Broker) openServer(context.Context) (err error) {
 	b.apis = b.servedAPIs(handlers.Table())
 	c := protocol.Config{
 		APIs: b.apis, CurrentFeatures: handlers.Features, APIVersionsV4: true,
-		Limits: listeners.Limits(b.config.Network), Quotas: b.throttle, AuthenticationFailed: b.audit.AuthenticationFailed,
+		Limits: listeners.Limits(b.config.Network), Quotas: b.throttle, AuthenticationFailed: b.authenticationFailed,
 		Logger: b.log, MeterProvider: b.options.MeterProvider, TracerProvider: b.options.TracerProvider, ErrorName: observe.ErrorName,
 	}
 	for _, l := range b.config.Listeners {

@@ -17,7 +17,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/keystore"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -30,7 +29,7 @@ type credential struct {
 	name, affected      string // for a problem's message
 	metric, description string
 	// read returns the zero time if the listener has no such credential.
-	read func(config.Listener) (time.Time, error)
+	read func(config.Listener, *ClientCAs) (time.Time, error)
 }
 
 var credentials = []credential{
@@ -40,7 +39,7 @@ var credentials = []credential{
 	},
 	{
 		name: "CA for client certificates", affected: "clients with a certificate", read: readClientCAExpiry,
-		metric: "kaas.client_ca.expiry", description: "Unix time at which the last CA for client certificates expires, by listener.",
+		metric: "kaas.client_ca.expiry", description: "Unix time at which the last CA for client certificates expires, or an expired one that clients still use did, by listener.",
 	},
 }
 
@@ -54,7 +53,7 @@ type expiryWatch struct {
 
 // WatchExpiry measures when the listeners' certificates and client CAs expire, and reports those
 // that have or soon will, until ctx ends. provider may be nil.
-func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.MeterProvider, report func([]declare.Problem)) error {
+func WatchExpiry(ctx context.Context, all []config.Listener, cas *ClientCAs, provider metric.MeterProvider, report func([]declare.Problem)) error {
 	if provider == nil {
 		provider = noop.NewMeterProvider()
 	}
@@ -77,21 +76,24 @@ func WatchExpiry(ctx context.Context, all []config.Listener, provider metric.Met
 	for {
 		var problems []declare.Problem
 		for _, w := range watches {
-			w.measure(ctx)
+			w.measure(ctx, cas)
 			if !w.expiry.IsZero() && time.Until(w.expiry) < expiryWarning {
 				problems = append(problems, w.problem())
 			}
 		}
 		report(problems)
-		if retry.Sleep(ctx, expiryInterval) != nil {
-			return nil //nolint:nilerr // the end of ctx is no failure
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-cas.refusing:
+		case <-time.After(expiryInterval):
 		}
 	}
 }
 
-func (w *expiryWatch) measure(ctx context.Context) {
+func (w *expiryWatch) measure(ctx context.Context, cas *ClientCAs) {
 	// While the files are unusable, the server logs that and keeps what it has loaded.
-	if expiry, err := w.read(w.listener); err == nil && !expiry.IsZero() {
+	if expiry, err := w.read(w.listener, cas); err == nil && !expiry.IsZero() {
 		w.expiry = expiry
 		w.gauge.Record(ctx, expiry.Unix(), metric.WithAttributes(attribute.String("listener", w.listener.Name)))
 	}
@@ -105,28 +107,24 @@ func (w *expiryWatch) problem() declare.Problem {
 	return declare.Problem{Kind: declare.CertificateExpiring, Message: fmt.Sprintf("%s expires at %s; renew it", subject, at)}
 }
 
-// readClientCAExpiry returns the latest expiry among the CAs that a listener trusts. An earlier one
-// does not count, because a trust store often keeps a replaced CA beside its successor.
-func readClientCAExpiry(l config.Listener) (latest time.Time, err error) {
+func readClientCAExpiry(l config.Listener, cas *ClientCAs) (time.Time, error) {
 	if l.TLS.ClientAuth == config.ClientAuthNone {
-		return latest, nil
+		return time.Time{}, nil
 	}
 	store, err := Config(l).TLS.ReadClientCAs()
 	if err != nil {
-		return latest, err
+		return time.Time{}, err
 	}
 	trusted, err := keystore.Settings(l.TLS.Stores).Trusted(store)
-	for _, c := range trusted {
-		if c.NotAfter.After(latest) {
-			latest = c.NotAfter
-		}
+	if err != nil {
+		return time.Time{}, err
 	}
-	return latest, err
+	return cas.update(l.Name, trusted), nil
 }
 
 // readExpiry returns the earliest expiry in a listener's chain. A root does not count, because
 // clients use their own copy of it.
-func readExpiry(l config.Listener) (time.Time, error) {
+func readExpiry(l config.Listener, _ *ClientCAs) (time.Time, error) {
 	pair, err := readKeyPair(l)
 	if err != nil {
 		return time.Time{}, err

@@ -77,7 +77,7 @@ func watchExpiry(t *testing.T, settings *config.TLS, file, gauge string, steps .
 	measured := &lastValues{}
 	var problems atomic.Pointer[[]declare.Problem]
 	all := []config.Listener{{Name: "PLAIN"}, {Name: "SSL", TLS: settings}}
-	go listeners.WatchExpiry(t.Context(), all, measured, func(p []declare.Problem) { problems.Store(&p) })
+	go listeners.WatchExpiry(t.Context(), all, listeners.NewClientCAs(), measured, func(p []declare.Problem) { problems.Store(&p) })
 	for _, step := range steps {
 		synctest.Wait()
 		if err := os.WriteFile(file, step.content, 0o600); err != nil {

@@ -133,7 +133,7 @@
       attributes: [listener]
       advice: >-
         Only for listeners that ask for client certificates. They refuse all of them after that time.
-        Other CAs in the trust store may expire earlier.
+        Other CAs in the trust store may expire earlier, and show only once their clients are refused.
 - title: Topics and partitions
   metrics:
     - name: kaas.topic.records
