@@ -171,6 +171,34 @@ func TestFrozenCephClientTakesNothingFromTheOthers(t *testing.T) {
 	}
 }
 
+// While a broker is fenced, leader hints name the next epoch of its partitions.
+func TestFencedLeaderThatKeepsItsPartitionsRaisesTheirEpochs(t *testing.T) {
+	playFaulty(t, 2, nil, func(f *faulty) {
+		controller, others := f.roles()
+		f.produce(controller)
+		before := others[0].partitions.Leading()
+		takeover := func(op vfs.Op) bool { return op.Kind == vfs.OpMkdir && strings.Contains(op.Path, "orders") }
+		f.block(25*time.Second, takeover, controller)
+		f.block(8*time.Second, anyCall, others[0])
+		f.network.Cut(controller.host, others[0].host)
+		time.Sleep(8 * time.Second)
+		f.network.Mend(controller.host, others[0].host)
+		time.Sleep(15 * time.Second)
+		topic, kept := controller.member().Assignment().Topics()[0], 0
+		for _, led := range before {
+			if row := topic.Partitions[led.Index]; row.Assigned == others[0].config.BrokerID {
+				if kept++; row.Leader != row.Assigned || row.Epoch != int32(led.Partition.Epoch())+1 {
+					t.Errorf("partition %d had epoch %d, and is now %+v", led.Index, led.Partition.Epoch(), row)
+				}
+			}
+		}
+		if kept == 0 {
+			t.Errorf("no partition has returned: %+v", topic.Partitions)
+		}
+		f.expectRecords(controller, 1)
+	})
+}
+
 func TestControllerWithoutItsVolumeIsReplaced(t *testing.T) {
 	for _, brokers := range []int{2, 3} {
 		playFaulty(t, brokers, nil, func(f *faulty) {

@@ -26,6 +26,8 @@ type broker struct {
 	silent bool // it was not heard for some time
 	cut    bool // and yet it lives
 
+	fencedIn assignment.Version // the first that shows it fenced; zero until there is one
+
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 
 	failures   failures
@@ -106,6 +108,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		silent := now.Sub(b.heard) >= silence
 		o.changed = o.changed || silent != b.silent
 		b.silent, b.cut = silent, false
+		o.noteFence(b)
 		state, why := o.judge(b)
 		if state == b.State {
 			continue
@@ -135,6 +138,8 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		return o.judgeSilent(b)
 	case !b.reported:
 		return b.State, b.why
+	case b.State == assignment.Fenced && len(b.said.Led) > 0 && !b.knowsOfFence():
+		return b.State, b.why
 	case b.said.Stalled && o.desk.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
 	case b.said.Draining:
@@ -142,6 +147,22 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	default:
 		return assignment.Alive, "it has joined"
 	}
+}
+
+func (o *Office) noteFence(b *broker) {
+	if b.leads() {
+		b.fencedIn = assignment.Version{}
+	} else if a := o.options.Ledger.Current(); b.fencedIn == (assignment.Version{}) {
+		if row, known := a.Broker(b.ID); !known || row.State == assignment.Fenced {
+			b.fencedIn = a.Version
+		}
+	}
+}
+
+// knowsOfFence reports whether a broker has applied an assignment that shows it fenced. Clients were
+// told to expect a higher leader epoch meanwhile, so it must renew the leaderships that it keeps.
+func (b *broker) knowsOfFence() bool {
+	return b.fencedIn != (assignment.Version{}) && b.said.Applied.Compare(b.fencedIn) >= 0
 }
 
 // finishedShutdown reports whether a draining broker has closed its session. One that never joined

@@ -19,6 +19,9 @@ type Plan interface {
 	// Epoch is the newest at which any broker is known to have led a partition or slot. It never
 	// blocks.
 	Epoch(k assignment.Key) int32
+	// Outdated reports whether clients may have been told that a leadership has ended. It never
+	// blocks.
+	Outdated(k assignment.Key, epoch int32) bool
 	// Watch sends to ch after each change of the plan, without ever waiting for it.
 	Watch(ch chan<- struct{}) (stop func())
 	// Vacate asks the present leader, if there is one, to hand a partition over. It returns when
@@ -62,6 +65,7 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 		m.steerMoveLocked(e)
 		m.noteOrphansLocked(e)
 		m.doubtLocked(e)
+		m.renewLocked(e)
 	}
 	return e
 }
@@ -81,6 +85,27 @@ func (m *Manager) doubtLocked(e *entry) {
 		m.mu.Lock()
 		defer m.mu.Unlock()
 		e.doubted = nil
+	})
+}
+
+// renewLocked takes a partition over again that has stayed with this broker although it was fenced.
+// Leader hints have named the next epoch, and Java clients ignore a leader with a lower one.
+func (m *Manager) renewLocked(e *entry) {
+	if m.options.Plan == nil || !e.wanted || !e.led() || e.key.IsSlot() || e.move.attempt != nil ||
+		!m.options.Plan.Outdated(e.key, int32(e.partition.Epoch())) {
+		return
+	}
+	p := e.partition
+	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
+	e.failure, e.state = storage.ErrClosed, queuedNowhere
+	e.announceLocked()
+	take := m.beginTakeoverLocked(e, cancel, nil)
+	m.work.Go(func() {
+		m.tell()
+		if p.Handover(ctx) != nil {
+			p.Abandon()
+		}
+		_, _ = take(ctx) // the entry has the outcome
 	})
 }
 

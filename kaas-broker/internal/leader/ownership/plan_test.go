@@ -41,6 +41,8 @@ func (p *plan) Epoch(assignment.Key) int32 {
 	return p.epoch
 }
 
+func (*plan) Outdated(assignment.Key, int32) bool { return false }
+
 func (p *plan) Watch(ch chan<- struct{}) (stop func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

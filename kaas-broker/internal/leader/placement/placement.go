@@ -55,6 +55,7 @@ type Options struct {
 type Placement struct {
 	options Options
 	current atomic.Pointer[assignment.Assignment]
+	fenced  atomic.Pointer[assignment.Assignment] // the last in which this broker was fenced, or nil
 
 	mu       sync.Mutex // held while an assignment is applied
 	watchers map[*watcher]struct{}
@@ -79,6 +80,9 @@ func (p *Placement) Apply(a *assignment.Assignment) {
 	defer p.mu.Unlock()
 	if a.Compare(p.Current().Version) <= 0 {
 		return
+	}
+	if self, known := a.Broker(p.options.Node); !known || self.State == assignment.Fenced {
+		p.fenced.Store(a)
 	}
 	p.options.Apply(a)
 	p.current.Store(a)
@@ -194,6 +198,17 @@ func (p *Placement) Epoch(k assignment.Key) int32 {
 		return -1
 	}
 	return row.Epoch
+}
+
+// Outdated reports whether this broker was fenced while it led a partition at an epoch. Leader hints
+// have named the next epoch then.
+func (p *Placement) Outdated(k assignment.Key, epoch int32) bool {
+	a := p.fenced.Load()
+	if a == nil {
+		return false
+	}
+	row, known := Row(a, k)
+	return known && row.Epoch == epoch
 }
 
 // Vacate asks the present leader to hand a partition over. It returns after a short timeout, after
