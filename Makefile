@@ -346,7 +346,7 @@ check-generated: ## Checks that no generated file is stale
 	$(TIMED) "generated reference" scripts/generate-reference.sh check
 
 .PHONY: check-docs
-check-docs: ## Checks links, cited paths, commands and length of the manual, and the names in each DESIGN.md
+check-docs: ## Checks links, cited paths and commands of the manual, and the names in each DESIGN.md
 	$(TIMED) documentation scripts/check-docs.sh
 
 .PHONY: check-designs

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# check-docs.sh: tests the tools of the book, and checks links, cited paths, examples and length.
+# check-docs.sh: tests the tools of the book, and checks links, cited paths and examples.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 export GOWORK=off

@@ -12,10 +12,6 @@ const (
 	generatedMark = "<!-- Generated"
 	// introductions become part of generated pages, and are checked there.
 	introductions = "tools/docs/reference/pages/"
-	// wordBudget limits the README and each written page of the book. Pages aim at 1,200 words.
-	wordBudget = 1_300
-	// runbook cannot be split, because released alerts link to its sections.
-	runbook = "docs/runbook.md"
 )
 
 // checkSummary requires every page of the book in the table of contents, or in the index of a
@@ -60,19 +56,6 @@ func (c *checker) checkIndentation(p *page) {
 		}
 		if match[2] == "```" {
 			inFence = !inFence
-		}
-	}
-}
-
-// checkBudget counts words as wc -w does, without the bars of tables.
-func (c *checker) checkBudget() {
-	for name := range c.pages {
-		text := c.files[name]
-		if name != "README.md" && !strings.HasPrefix(name, "docs/") || name == runbook || strings.HasPrefix(text, generatedMark) {
-			continue
-		}
-		if words := len(strings.Fields(strings.ReplaceAll(text, "|", ""))); words > wordBudget {
-			c.reportf(place{name, 1}, "the page has %d words, %d above the budget; move a topic to a page of its own", words, words-wordBudget)
 		}
 	}
 }

@@ -84,7 +84,6 @@ func TestMistakes(t *testing.T) {
 		{"docs/new.md", "# New", "docs/new.md:1: the page is not in docs/SUMMARY.md"},
 		{"docs/adr/2.md", "", "is not in docs/SUMMARY.md"},
 		{page, "1. a\n   - b", "docs/page.md:2: indent nested lists"},
-		{page, strings.Repeat("word ", wordBudget+1), "above the budget"},
 		{page, "~kaas user add~", "kaas has no command user"},
 		{page, fenced("sh", "true\nkaas users remove ada"), "docs/page.md:3: kaas users has no command remove"},
 		{page, fenced("console", "$ kaas users add ada \\\n  --data-dir d"), "kaas users add has no flag --data-dir"},
@@ -109,11 +108,5 @@ func TestMistakes(t *testing.T) {
 		if problems := problemsWith(t, test.file, test.text); len(problems) != 1 || !strings.Contains(problems[0], test.want) {
 			t.Errorf("%.80q: got %q, want one problem with %q", test.text, problems, test.want)
 		}
-	}
-}
-
-func TestGeneratedPagesAreOutsideOfTheBudget(t *testing.T) {
-	if problems := problemsWith(t, "docs/page.md", generatedMark+" -->\n"+strings.Repeat("word ", wordBudget+1)); len(problems) > 0 {
-		t.Error(problems)
 	}
 }

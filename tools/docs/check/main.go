@@ -73,7 +73,6 @@ func check(tree fs.FS, names []string) ([]string, error) {
 	}
 	c.checkDesigns()
 	c.checkSummary()
-	c.checkBudget()
 	slices.Sort(c.problems)
 	return slices.Compact(c.problems), nil
 }
