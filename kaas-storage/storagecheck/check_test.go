@@ -78,6 +78,9 @@ func TestVerdicts(t *testing.T) {
 			stale(vfs.CheckStatx, vfs.Trash), stale(vfs.CheckStatx, vfs.Trash),
 			nfs, verdictUnsafe, "the holder notices that its claim was removed", "still passes",
 		},
+		"old size of a reply": {
+			direct, failing(vfs.OpReadAt, "reply.", answer(vfs.ErrStaleSize)), nfs, verdictUnsafe, "", "write-back cache",
+		},
 		"known to be unsafe": {direct, direct, vfs.Mount{Type: "cifs"}, verdictUnsafe, "", "SMB"},
 		"full volume":        {failing(vfs.OpCreate, "file", answer(syscall.ENOSPC)), direct, nfs, verdictIncomplete, "", ""},
 		"holder cannot lead": {failing(vfs.OpMkdir, "leader.", answer(syscall.EIO)), direct, nfs, verdictIncomplete, "", ""},

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/printable"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -115,6 +116,9 @@ func (r *report) add(s *step) {
 // early, or nil. Evidence against the volume outweighs it.
 func (r *report) finish(stopped error) error {
 	result := stopped
+	if errors.Is(stopped, vfs.ErrStaleSize) { // of the files through which the two sides talk
+		r.Unsafe = append(r.Unsafe, vfs.ErrStaleSize.Error())
+	}
 	switch {
 	case len(r.Unsafe) > 0 || slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }):
 		r.Verdict, result = verdictUnsafe, ErrUnsafe

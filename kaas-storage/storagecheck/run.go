@@ -33,6 +33,10 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) error {
 	case roleHolder:
 		fmt.Fprintf(progress, "waiting for the other machine: --role taker --peer %s\n", o.Peer)
 		err := runHolder(ctx, &o, own)
+		if errors.Is(err, vfs.ErrStaleSize) {
+			fmt.Fprintln(progress, vfs.ErrStaleSize)
+			err = ErrUnsafe
+		}
 		if !o.JSON {
 			printHolderVerdict(out, err)
 		}

@@ -10,9 +10,10 @@ import (
 // Cache is what the client of a shared file system keeps of one open file: its size and its pages.
 // Both can be older than another machine's sync, even after a new open and a forced statx.
 type Cache interface {
-	// ReadDirect is File.ReadAt from the server. It returns io.EOF only where the server's file ends,
-	// and another error if the client cannot read that far. Afterwards only ReadDirect may read the
-	// file, until Drop succeeds.
+	// ReadDirect is File.ReadAt from the server. It never returns io.EOF before the server's file
+	// ends, but ErrStaleSize if the client cannot read that far. A file that another machine has
+	// truncated may keep its old length. Afterwards only ReadDirect may read the file, until Drop
+	// succeeds.
 	ReadDirect(p []byte, off int64) (int, error)
 	// Drop empties the cache, and reports whether File.ReadAt and sendfile now get the server's first
 	// size bytes.

@@ -26,6 +26,9 @@ var (
 	ErrUnsupported = errors.New("durable storage needs Linux")
 	// ErrLimit is a file larger than its reader allows.
 	ErrLimit = errors.New("file is larger than allowed")
+	// ErrStaleSize is a file whose end cannot be read through this mount; see Direct.
+	ErrStaleSize = errors.New("the kernel keeps an old size of the file, and reads no further. " +
+		"Mount the file system again, without FUSE's write-back cache")
 	// ErrNotReplaced is a failure before the file was touched.
 	ErrNotReplaced = errors.New("the file is as it was")
 )

@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-var errStaleSize = errors.New("the kernel keeps an old size of the file, and reads no further. " +
-	"Mount the file system again, without FUSE's write-back cache")
+// attributeBlocks is the space that an empty file can have for its ACL, in units of 512 bytes.
+const attributeBlocks = 8
 
 // osCache is the kernel's cache of a file on a shared file system.
 type osCache struct{ handle *descriptor }
@@ -116,20 +116,30 @@ func (c osCache) explainEmptyRead(off int64) (again bool, err error) {
 	if c.hasSizeBy(unix.AT_STATX_DONT_SYNC, off+1) {
 		return false, nil // the kernel has asked the server
 	}
-	switch stat, err := c.handle.force("read"); {
+	stat, err := c.handle.force("read")
+	switch {
 	case err != nil || int64(stat.Size) > off:
 		return err == nil, err
 	case off > 0:
-		return false, pathError("read", c.handle.path, "", errStaleSize)
-	case stat.Blocks == 0: // the number of blocks is always the server's
+		return false, pathError("read", c.handle.path, "", ErrStaleSize)
+	}
+	// The kernel keeps neither the number of blocks nor the result of SEEK_DATA, which is optional.
+	hasData := stat.Blocks > attributeBlocks || c.handle.use("seek", "", func(fd int) error {
+		_, err := unix.Seek(fd, 0, unix.SEEK_DATA)
+		return err
+	}) == nil
+	if !hasData && stat.Blocks == 0 {
 		return false, nil
 	}
-	err = c.raiseSize(1)
-	return err == nil, err
+	if err = c.raiseSize(1); hasData {
+		return err == nil, err
+	}
+	return err == nil, nil
 }
 
 // raiseSize makes the kernel accept that the file has at least size bytes, which the server has
-// shown. Of the calls that change a kept size, only fallocate cannot change or remove a byte.
+// shown. Of the calls that change a kept size, only fallocate cannot change or remove a byte. It
+// sets the modification time.
 //
 // Four questions: fallocate is one step, and can be repeated; it allocates a byte that exists, so no
 // writer needs a fence; it uses no name. An empty file that has blocks gains one zero byte, which
@@ -148,7 +158,7 @@ func (c osCache) raiseSize(size int64) error {
 	})
 	if !c.hasSize(size) {
 		// Not wrapped: it must not read as "deleted" or "full".
-		return pathError("read", c.handle.path, "", fmt.Errorf("%w (fallocate: %v)", errStaleSize, errors.Unwrap(err))) //nolint:errorlint // see above
+		return pathError("read", c.handle.path, "", fmt.Errorf("%w (fallocate: %v)", ErrStaleSize, errors.Unwrap(err))) //nolint:errorlint // see above
 	}
 	// The page at the old size ends in zeros. Drop checks the result before kaas relies on it.
 	_ = c.handle.dropCachedPages("read")

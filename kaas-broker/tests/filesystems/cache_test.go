@@ -3,6 +3,7 @@ package filesystems
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -44,7 +45,7 @@ func TestStaleCache(t *testing.T) {
 				result := harness.Command{Program: harness.Binary(t), Arguments: []string{
 					"check-storage", f.root(1), "--second-mount", f.root(2), "--freeze", "4s",
 				}}.Try(t)
-				if (result.Status != 0) != m.refused || strings.Contains(result.Output, staleSizeRemedy) != m.refused {
+				if result.Status != map[bool]int{true: 1}[m.refused] || strings.Contains(result.Output, staleSizeRemedy) != m.refused {
 					t.Errorf("status %d\n%s%s", result.Status, result.Output, result.Errors)
 				}
 			})
@@ -52,9 +53,21 @@ func TestStaleCache(t *testing.T) {
 	}
 }
 
-func readGrownFiles(t *testing.T, f *fileSystem, mayFail bool) {
+// An extended attribute gives an empty file a block, which is no sign of an old size.
+func TestEmptyFileWithABlock(t *testing.T) {
+	chosen(t, "passthrough")
+	f := startFileSystem(t, "passthrough", 1)
+	source := filepath.Join(f.dir, "state", "source", "empty")
+	writeSynced(t, source, nil, 0)
+	harness.Command{Program: "python3", Arguments: []string{"-c", "import os, sys; os.setxattr(sys.argv[1], 'user.a', bytes(2000))", source}}.Run(t)
+	if got, err := vfs.ReadFile(openRoot(t, f.root(1)), "empty", 1); err != nil || len(got) > 0 {
+		t.Errorf("read %q: %v", got, err)
+	}
+}
+
+func openRoot(t *testing.T, path string) vfs.Dir {
 	t.Helper()
-	files, err := vfs.OS(f.root(2))
+	files, err := vfs.OS(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +76,13 @@ func readGrownFiles(t *testing.T, f *fileSystem, mayFail bool) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer dir.Close()
+	t.Cleanup(func() { dir.Close() })
+	return dir
+}
+
+func readGrownFiles(t *testing.T, f *fileSystem, mayFail bool) {
+	t.Helper()
+	dir := openRoot(t, f.root(2))
 	content := make([]byte, 6<<20)
 	rand.NewChaCha8([32]byte{}).Read(content)
 	for _, seen := range []int{0, 1000, 4096, 1 << 20} {
@@ -78,7 +97,7 @@ func readGrownFiles(t *testing.T, f *fileSystem, mayFail bool) {
 				t.Fatal(err)
 			}
 			got, err := vfs.ReadFile(dir, name, int64(len(content)))
-			if refused := mayFail && more > 0 && strings.Contains(fmt.Sprint(err), staleSizeRemedy); !refused && (err != nil || !bytes.Equal(got, want)) {
+			if refused := mayFail && more > 0 && errors.Is(err, vfs.ErrStaleSize); !refused && (err != nil || !bytes.Equal(got, want)) {
 				t.Errorf("%s: read %d bytes: %v", name, len(got), err)
 			}
 		}

@@ -73,7 +73,7 @@ func verify(args []string, s streams) error {
 		v.Path = filepath.Join(root, at)
 		verdicts = append(verdicts, v)
 		if !*asJSON {
-			v.print(s)
+			v.print(s, err)
 		}
 		return err
 	}); err != nil {
@@ -114,9 +114,12 @@ func summary(verdicts []verdict, asJSON bool, s streams) error {
 	return nil
 }
 
-func (v *verdict) print(s streams) {
+// print calls a log damaged only if it could be read: the other word must not invite a repair.
+func (v *verdict) print(s streams, unread error) {
 	word := "sound   "
-	if !v.Sound {
+	if unread != nil {
+		word = "NOT READ"
+	} else if !v.Sound {
 		word = "DAMAGED "
 	}
 	fmt.Fprintln(s.out, word, printable.Text(v.Path))
