@@ -2,9 +2,12 @@ package filesystems
 
 import (
 	"fmt"
+	"path"
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -58,7 +61,8 @@ func TestCephEvictionOnNFSRig(t *testing.T) {
 
 // A read right after an eviction can get the size that the evicted client last reported. The rest
 // of that page is then cached as zeros, which a takeover must not mistake for the end of the log.
-// With one partition there is no journal that would reveal the missing records.
+// The reader keeps that page mapped, so it cannot be dropped. With one partition there is no journal
+// that would reveal the missing records.
 func TestReaderDuringCephEvictionOnNFSRig(t *testing.T) {
 	rig := harness.FindRig(t)
 	rig.Need(t, harness.CephFS)
@@ -75,6 +79,10 @@ func TestReaderDuringCephEvictionOnNFSRig(t *testing.T) {
 	}
 	old.Freeze(t)
 	readSegments(t, rig, 2, options.Dir)
+	pinner := path.Base(options.Dir)
+	rig.Do(t, "spawn", "c2", pinner, "--", "sh", "-c", "probe pin -for 10m "+options.Dir+"/"+topic+"/*/*/*.log")
+	testwait.Until(t, timeout, "the segment to be mapped", func() bool { return strings.Contains(rig.Do(t, "logs", "c2", pinner), "pinned") })
+	t.Log(rig.Do(t, "logs", "c2", pinner))
 	leader := rig.StartOn(t, 2, options)
 	l.produceAt(leader)
 	l.awaitAcks(time.Now(), old)
