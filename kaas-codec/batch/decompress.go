@@ -9,6 +9,8 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/kaas-rs/kaas/kaas-codec/internal/gunzip"
 )
 
 const (
@@ -32,7 +34,7 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	case Snappy:
 		return decompressSnappy(dst, src, limit.bytes(), s2.Decode)
 	case Lz4:
-		return decompressLz4(dst, src, limit.bytes())
+		return decompressLz4(dst, src, limit.bytes(), true)
 	case Zstd:
 		return decompressZstd(dst, src, limit.bytes())
 	default:
@@ -40,15 +42,23 @@ func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error)
 	}
 }
 
-// decompressProduced is decompress without the extensions of S2, which only Go clients can read.
+// decompressProduced is decompress with Kafka's checks. It refuses the extensions of S2, which only
+// Go clients can read, and leaves the content of an lz4 frame to the batch's CRC.
 func decompressProduced(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
-	if codec == Snappy {
+	switch codec {
+	case Snappy:
 		return decompressSnappy(dst, src, limit.bytes(), snappy.DecodeStrict)
+	case Lz4:
+		return decompressLz4(dst, src, limit.bytes(), false)
+	default:
+		return decompress(dst, src, codec, limit)
 	}
-	return decompress(dst, src, codec, limit)
 }
 
 func decompressGzip(dst, src []byte, limit int) ([]byte, error) {
+	if out, ok := gunzip.Decode(dst, src, limit); ok {
+		return out, nil
+	}
 	reader := take(&pools.gzipReaders, newGzipReader)
 	defer pools.gzipReaders.Put(reader)
 	if err := reader.Reset(bytes.NewReader(src)); err != nil {

@@ -57,7 +57,7 @@ func framedAsLz4(b []byte) bool {
 
 // decompressLz4 decodes the usual frames block by block. The library's reader would take two
 // buffers of the frame's largest block, 8 MiB for Go's producers, and copy through both.
-func decompressLz4(dst, src []byte, limit int) (out []byte, err error) {
+func decompressLz4(dst, src []byte, limit int, hashContent bool) (out []byte, err error) {
 	if !framedAsLz4(src) {
 		reader := take(&pools.lz4Readers, newLz4Reader)
 		defer pools.lz4Readers.Put(reader)
@@ -73,7 +73,7 @@ func decompressLz4(dst, src []byte, limit int) (out []byte, err error) {
 		}
 		return err == nil
 	})
-	if size, stated := lz4ContentSize(src); err == nil && (stated && size != uint64(len(out)) || !matchesXXHash32(checksum, out)) {
+	if size, stated := lz4ContentSize(src); err == nil && (stated && size != uint64(len(out)) || hashContent && !matchesXXHash32(checksum, out)) {
 		err = fmt.Errorf("size or checksum of the content: %w", ErrMalformed)
 	}
 	return out, decodeError(Lz4, err)

@@ -62,7 +62,6 @@ var deviations = map[string]int16{
 	"timestamp above 64 bits":      0,
 	"bytes after the stream, gzip": 0,
 	"wrong content size":           0,
-	"wrong content checksum":       0,
 	"bytes after the stream, lz4":  0,
 
 	"bytes after the stream, snappy": -1,

@@ -19,11 +19,19 @@ func validateRecords(batch Batch, r Rules, t *Tripwires, site Site) (Batch, erro
 	checker := recordChecker{rules: r}
 	base, largest, counting := batch.BaseTimestamp(), NoTimestamp, true
 	checked := r.Compacted || r.bounded()
-	for index := int32(0); walker.next(); index++ {
-		timestamp := base + walker.record.TimestampDelta
-		if checked {
-			checker.check(index, walker.record.Key, timestamp, false)
+	for index := int32(0); ; index++ {
+		if !checked && walker.left > 0 {
+			if size, timestampDelta, offsetDelta := skimRecord(walker.rest); size > 0 && offsetDelta == int(index) {
+				walker.rest, walker.left = walker.rest[size:], walker.left-1
+				largest = max(largest, base+int64(timestampDelta))
+				continue
+			}
 		}
+		if !walker.next() {
+			break
+		}
+		timestamp := base + walker.record.TimestampDelta
+		checker.check(index, walker.record.Key, timestamp, false)
 		largest = max(largest, timestamp)
 		counting = counting && walker.record.OffsetDelta == index
 	}

@@ -117,6 +117,12 @@ func streamCases(t testing.TB) (cases []validation) {
 		}
 		out.Bytes()[out.Len()-map[string]int{"block": 5, "content": 1}[name]]++ // the end mark is between them
 		add("wrong "+name+" checksum", batch.Lz4, out.Bytes())
+		if last := &cases[len(cases)-1]; name == "content" {
+			if _, err := firstError(last.records, 0); !errors.Is(err, batch.ErrMalformed) {
+				t.Errorf("reading a wrong content checksum: %v", err)
+			}
+			last.want = nil // as in Kafka, only consumers check it
+		}
 	}
 	const sized = "\x04\x22\x4d\x18\x68\x40\x01\x00\x00\x00\x00\x00\x00\x00\x2c" // states one byte
 	add("wrong content size", batch.Lz4, []byte(sized), compress(t, batch.Lz4, records)[7:])
@@ -202,5 +208,40 @@ func TestCorrectionKeepsTheProducer(t *testing.T) {
 		sameRecords(t, plainRecords(t, onlyBatch(t, got)), []plainRecord{
 			{offset: 0, timestamp: now - 5, value: []byte("a")}, {offset: 1, timestamp: now, value: []byte("b")},
 		})
+	}
+}
+
+// Validate has a shortcut for plain records, which Records lacks.
+func TestValidateAgreesWithRecordsOnEveryWrongByte(t *testing.T) {
+	builder := batch.NewBuilder()
+	builder.Add(now, nil, []byte("v"))
+	builder.Add(now+100, []byte("k"), make([]byte, 70), batch.Header{Key: "h"})
+	builder.Add(now-3, []byte("k"), nil)
+	builder.Add(now, nil, nil)
+	good, err := builder.Build()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for at := batch.HeaderSize; at < len(good); at++ {
+		for value := range 256 {
+			sent := batch.Batch(edited(good, func(b []byte) { b[at] = byte(value) }))
+			_, unreadable := firstError(sent, 0)
+			got, err := validation{records: sent}.validate(nil)
+			if (err == nil) != (unreadable == nil) {
+				t.Fatalf("byte %d is %d: Validate says %v, and Records %v", at, value, err, unreadable)
+			}
+			if err != nil {
+				continue
+			}
+			largest := batch.NoTimestamp
+			for i, record := range collect(t, got) {
+				if largest = max(largest, got.BaseTimestamp()+record.TimestampDelta); int(record.OffsetDelta) != i {
+					t.Fatalf("byte %d is %d: record %d has the offset %d", at, value, i, record.OffsetDelta)
+				}
+			}
+			if got.MaxTimestamp() != largest {
+				t.Fatalf("byte %d is %d: maximum timestamp %d, want %d", at, value, got.MaxTimestamp(), largest)
+			}
+		}
 	}
 }
