@@ -224,7 +224,7 @@ func TestValidateAgreesWithRecordsOnEveryWrongByte(t *testing.T) {
 	}
 	for at := batch.HeaderSize; at < len(good); at++ {
 		for value := range 256 {
-			sent := batch.Batch(edited(good, func(b []byte) { b[at] = byte(value) }))
+			sent := edited(good, func(b []byte) { b[at] = byte(value) })
 			_, unreadable := firstError(sent, 0)
 			got, err := validation{records: sent}.validate(nil)
 			if (err == nil) != (unreadable == nil) {
