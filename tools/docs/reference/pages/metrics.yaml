@@ -37,6 +37,12 @@
       attributes: [state]
       advice: >-
         `fenced` for long: restart the broker, or unregister it.
+    - name: kaas.snapshots
+      advice: >-
+        Each keeps deleted segments on the volumes until it expires.
+    - name: kaas.backup.last.timestamp
+      advice: >-
+        Older than your schedule allows: a [backup](../operate/backup.md) has failed.
     - name: kaas.cluster.topics
     - name: kaas.cluster.partitions
       advice: >-
