@@ -38,6 +38,6 @@ func (r *repair) settleTransactions(ctx context.Context, p *storage.Partition, t
 		}
 		return p.Promote(ctx) // aborts them: this cluster's coordinators know nothing of the source's producers
 	}
-	commitDecided := func(open storage.ProducerState) bool { return state.commitsIn(open, partitionID{t.row.ID, index}) }
+	commitDecided := func(open storage.ProducerState) bool { return state.commits.Include(open, t.row.ID, index) }
 	return p.SettleTransactions(ctx, commitDecided, report)
 }
