@@ -97,6 +97,11 @@ func TestAuditLogOfClients(t *testing.T) {
 		cli.New(client, time.Minute).ChangeSnapshot(ctx, deletion, false)
 	}
 	lines.expect(t, ops+"DeleteSnapshot SNAPSHOT:nightly RESOURCE_NOT_FOUND backed_up=true")
+	for _, dryRun := range []bool{true, false} {
+		clone := adminapi.CloneTopic{Source: "orders", Target: "copy", Snapshot: "nightly", DryRun: dryRun}
+		cli.New(client, time.Minute).CloneTopic(ctx, clone, func(string) {})
+	}
+	lines.expect(t, ops+"CloneTopic TOPIC:copy INVALID_REQUEST source=orders; snapshot=nightly; groups=false")
 
 	app := saslClient(t, b, scram.Auth{User: "ada", Pass: "hunter2"}.AsSha512Mechanism(), kgo.ClientID("app"))
 	cli.New(app, time.Minute).SetDrained(ctx, 0, true, false)

@@ -74,6 +74,8 @@ func TestRestore(t *testing.T) {
 	first := softDelete(t, term, "orders").String()
 	sh.Expect("topics list --deleted", 0, "orders "+first+" 1 ")
 	sh.Await("__complete topics restore ''", 0, "orders :4")
+	sh.Expect("topics clone orders", 2, "name two topics")
+	sh.Expect("topics clone orders copy --snapshot=", 2, "invalid snapshot name")
 	sh.Expect("topics restore orders --dry-run", 0, "would be restored")
 	sh.Expect("topics restore other --id "+first, 1, "no soft-deleted topic has this name")
 	sh.Expect("topics list", 0, "!orders", "!other")

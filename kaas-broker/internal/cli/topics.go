@@ -15,7 +15,7 @@ import (
 
 func topicsCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "topics", Aliases: []string{"topic"}, Short: "List, describe, create, alter, delete and restore topics",
+		Use: "topics", Aliases: []string{"topic"}, Short: "List, describe, create, alter, delete, restore and clone topics",
 		Example: `Create a topic, look at it, and keep its records for a day:
   kaas topics create orders --partitions 6
   kaas topics describe orders
@@ -23,7 +23,7 @@ func topicsCommand(p *Process) *cobra.Command {
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listTopics(c))
-	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), restoreTopic(c))
+	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), restoreTopic(c), cloneTopic(c, p))
 	return cmd
 }
 

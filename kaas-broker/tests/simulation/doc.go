@@ -104,6 +104,7 @@
 //
 // TestSnapshots creates snapshots during transfers between accounts, an exactly-once pipeline,
 // compaction, retention, moves and failures. It restores each one, which must show one instant.
+// TestClones clones the transfers instead, and uses the clones up without changing their source.
 //
 // Package bubble says what is not the same each time. Further limits: a frozen process has no
 // effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes

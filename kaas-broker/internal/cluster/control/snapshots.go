@@ -11,7 +11,7 @@ import (
 func (t *Term) snapshotOptions() snapshot.Options {
 	return snapshot.Options{
 		Config: t.Config, Stores: t.Stores, Assignments: t.assignments, Policies: t.policies, DataPlane: t.DataPlane,
-		Peers: t.controller.node.PeerClient, Now: t.Now, Logger: t.Logger,
+		Topics: t.store, Peers: t.controller.node.PeerClient, Now: t.Now, Logger: t.Logger,
 	}
 }
 
@@ -46,6 +46,15 @@ func (s Snapshots) List(ctx context.Context, query adminapi.SnapshotQuery) (admi
 		return adminapi.SnapshotList{}, err
 	}
 	return term.snapshots.List(ctx, query)
+}
+
+// Clone implements api.Snapshots.
+func (s Snapshots) Clone(ctx context.Context, request adminapi.CloneTopic) (adminapi.CloneState, error) {
+	term, err := s.controller.awaitTerm(ctx)
+	if err != nil {
+		return adminapi.CloneState{}, err
+	}
+	return term.snapshots.Clone(ctx, request)
 }
 
 // Known lists the snapshots and the damage that a scrub has found, from memory. Both are nil unless

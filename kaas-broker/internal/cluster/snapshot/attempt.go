@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -30,13 +32,14 @@ const (
 	fileTimeout = 5 * time.Minute
 )
 
-// attempt is one try to make a snapshot.
+// attempt is one try to make a snapshot or a clone.
 type attempt struct {
 	*Manager
 
 	creation *creation
 	try      int
 	id       snapshotpart.Attempt
+	only     uuid.UUID // the one topic that a clone needs, or uuid.Nil
 
 	// Set by awaitLeaders.
 	online  []*storage.Volume
@@ -62,17 +65,25 @@ func (m *Manager) attempt(ctx context.Context, c *creation, try int) error {
 	m.setAttemptID(a.id.ID)
 	defer m.requestSweep()
 	defer m.setAttemptID("")
-	if err := a.awaitLeaders(ctx); err != nil {
-		return err
+	if c.clone != nil {
+		return a.clone(ctx, *c.clone)
 	}
-	if err := a.prepare(ctx); err != nil {
-		return err
-	}
-	parts, err := a.cutAndLink(ctx)
+	parts, err := a.capture(ctx)
 	if err != nil {
 		return err
 	}
 	return a.publish(ctx, parts)
+}
+
+// capture fills the attempt's directories, and returns each broker's last response to Link.
+func (a *attempt) capture(ctx context.Context) (reports, error) {
+	if err := a.awaitLeaders(ctx); err != nil {
+		return nil, err
+	}
+	if err := a.prepare(ctx); err != nil {
+		return nil, err
+	}
+	return a.cutAndLink(ctx)
 }
 
 func (m *Manager) setAttemptID(id string) {
@@ -89,7 +100,9 @@ func (a *attempt) reportf(format string, arguments ...any) {
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	a.creation.activity = activity
+	if a.creation.activity != "" { // an abandoned call may report after the end
+		a.creation.activity = activity
+	}
 }
 
 // onRoots runs a step on the volumes that were online when the attempt began.
@@ -137,7 +150,7 @@ func (a *attempt) cutAndLink(ctx context.Context) (reports, error) {
 func (a *attempt) cut(ctx context.Context) (err error) {
 	holding, cancel := context.WithTimeout(ctx, snapshotpart.MaxHold)
 	defer cancel()
-	hold := snapshotpart.Request{Step: snapshotpart.Hold, Attempt: a.id, CallsPerSecond: max(callsPerSecond/max(len(a.brokers), 1), 1)}
+	hold := snapshotpart.Request{Step: snapshotpart.Hold, Attempt: a.id, Only: a.only, CallsPerSecond: max(callsPerSecond/max(len(a.brokers), 1), 1)}
 	if _, failures := a.askAll(holding, a.brokers, hold); len(failures) > 0 {
 		return failures.first()
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -25,17 +26,26 @@ const (
 
 var errCanceled = errors.New("kaas snapshots delete has canceled its creation")
 
-// creation is one request for a snapshot, with all its attempts.
+// creation is one request for a snapshot or a clone, with all its attempts.
 type creation struct {
 	adminapi.CreateSnapshot
 
 	name     string
-	canceled chan struct{} // closed under Manager.mu
+	clone    *adminapi.CloneTopic    // nil for a snapshot
+	groups   []adminapi.GroupOffsets // of a clone; read only after its end
+	canceled chan struct{}           // closed under Manager.mu
 	ended    chan struct{}
 
 	// Manager.mu guards these.
 	activity string // empty once it has ended
-	failure  string
+	failure  error
+}
+
+func (c *creation) kind() string {
+	if c.clone != nil {
+		return "clone"
+	}
+	return "snapshot"
 }
 
 // start checks a request, and hands it to Run.
@@ -61,7 +71,7 @@ func (m *Manager) start(ctx context.Context, name string, request adminapi.Creat
 	case existing.Request == request.Request || slices.ContainsFunc(m.creations, func(c *creation) bool { return c.Request == request.Request }):
 		return nil // a repeat
 	case running != nil && !dryRun:
-		return adminapi.Refuse(kerr.ReassignmentInProgress, "snapshot %s is being created", running.name)
+		return adminapi.Refuse(kerr.ReassignmentInProgress, "%s %s is being created", running.kind(), running.name)
 	case exists && !request.Replace:
 		return errExists()
 	case !exists && len(list.Snapshots) >= snapshots.MaxCount:
@@ -69,10 +79,14 @@ func (m *Manager) start(ctx context.Context, name string, request adminapi.Creat
 	case dryRun:
 		return nil
 	}
-	c := &creation{CreateSnapshot: request, name: name, canceled: make(chan struct{}), ended: make(chan struct{}), activity: "starting"}
+	m.startLocked(&creation{CreateSnapshot: request, name: name})
+	return nil
+}
+
+func (m *Manager) startLocked(c *creation) {
+	c.canceled, c.ended, c.activity = make(chan struct{}), make(chan struct{}), "starting"
 	m.creations = append(m.creations[max(len(m.creations)+1-maxCreations, 0):], c)
 	m.started <- c // empty, because no creation is running
-	return nil
 }
 
 func errExists() error {
@@ -101,18 +115,18 @@ func (m *Manager) create(term context.Context, c *creation) {
 		case <-ctx.Done():
 		}
 	}()
-	began, log := time.Now(), m.Logger.With().Str("snapshot", c.name).Logger()
+	began, log := time.Now(), m.Logger.With().Str(c.kind(), c.name).Logger()
 	var err error
 	for try := 1; ; try++ {
 		err = m.attempt(ctx, c, try)
-		if _, refused := errors.AsType[*kerr.Error](err); err == nil || refused {
+		if err == nil || isRefusal(err) {
 			break
 		}
 		if try == maxAttempts {
 			err = fmt.Errorf("%d attempts have failed, the last because %w", try, err)
 			break
 		}
-		log.Info().Err(err).Msg("attempt to create a snapshot has failed")
+		log.Info().Err(err).Msg("attempt to create a " + c.kind() + " has failed")
 		if err = retry.Sleep(ctx, retry.Delay(firstBackoff, maxBackoff, try)); err != nil {
 			break
 		}
@@ -121,23 +135,28 @@ func (m *Manager) create(term context.Context, c *creation) {
 	case term.Err() != nil:
 		return // it stays running for this term's last answers, and the client asks the next controller
 	case err != nil:
-		log.Warn().Err(err).Msg("snapshot was not created")
+		log.Warn().Err(err).Msg(c.kind() + " was not created")
 	default:
-		log.Info().Dur("took", time.Since(began)).Msg("snapshot created")
+		log.Info().Dur("took", time.Since(began)).Msg(c.kind() + " created")
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if c.activity = ""; err != nil {
-		c.failure = err.Error()
-	}
+	c.activity, c.failure = "", err
 	close(c.ended)
+}
+
+// isRefusal reports whether another attempt would fail in the same way.
+func isRefusal(err error) bool {
+	_, refused := errors.AsType[*kerr.Error](err)
+	_, notAdded := errors.AsType[*metastore.CloneRefusedError](err)
+	return refused || notAdded
 }
 
 // cancelCreation ends the creation of a snapshot with that name, and reports whether there was one.
 func (m *Manager) cancelCreation(ctx context.Context, name string) bool {
 	m.mu.Lock()
 	c := m.runningLocked()
-	if c == nil || c.name != name {
+	if c == nil || c.clone != nil || c.name != name {
 		m.mu.Unlock()
 		return false
 	}
@@ -158,7 +177,13 @@ func (m *Manager) describeCreations() (all []adminapi.SnapshotCreation) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	for _, c := range m.creations {
-		all = append(all, adminapi.SnapshotCreation{Name: c.name, Request: c.Request, Activity: c.activity, Error: c.failure})
+		described := adminapi.SnapshotCreation{Name: c.name, Request: c.Request, Activity: c.activity}
+		if c.failure != nil {
+			described.Error = c.failure.Error()
+		}
+		if c.clone == nil {
+			all = append(all, described)
+		}
 	}
 	return all
 }

@@ -10,10 +10,14 @@
 //     check, which proves that the broker was the leader then.
 //  5. Write the cluster directory's files, and publish the directories by renaming them.
 //
+// An attempt to clone a topic reads a published snapshot, or takes steps 1 to 4 for that topic and the
+// coordinator partitions. It links them a second time, takes the links over, ends their transactions,
+// renames the topic's directories into place, and adds its row last.
+//
 // The manager also removes expired snapshots and the remains of attempts, stores the time of the last
 // backup, and turns the reports of a scrub into problems.
 //
 // The tests of this package need whole brokers. Run them in kaas-broker:
 //
-//	go test . -run 'Snapshot'
+//	go test . -run 'Snapshot|Clone'
 package snapshot

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -94,6 +95,9 @@ func (a *attempt) choose(current *assignment.Assignment, from reports) (chosen m
 		}
 	}
 	for _, t := range current.Topics() {
+		if a.only != uuid.Nil && t.ID != a.only {
+			continue
+		}
 		for i := 0; t.State == assignment.Live && i < len(t.Partitions); i++ {
 			need(assignment.Key{Topic: t.ID, Partition: int32(i)}, t.Name, t.Partitions[i])
 		}
@@ -138,8 +142,11 @@ func (a *attempt) leaveOut(lacking []partition, surveys reports, failed failures
 	if len(lacking) > maxNamed {
 		named = append(named, fmt.Sprintf("and %d more", len(lacking)-maxNamed))
 	}
-	return adminapi.Refuse(kerr.LeaderNotAvailable,
-		"partitions are offline: %s; see kaas status, or leave them out with --allow-incomplete", strings.Join(named, ", "))
+	advice := "see kaas status"
+	if a.creation.clone == nil {
+		advice += ", or leave them out with --allow-incomplete"
+	}
+	return adminapi.Refuse(kerr.LeaderNotAvailable, "partitions are offline: %s; %s", strings.Join(named, ", "), advice)
 }
 
 func (a *attempt) whyOffline(p partition, surveys reports, failed failures) string {

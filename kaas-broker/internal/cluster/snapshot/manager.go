@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kerr"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -26,6 +28,7 @@ type Options struct {
 	Stores      *stores.Stores
 	Assignments *assignment.Ledger
 	Policies    *policy.Ledger
+	Topics      *metastore.Store
 	DataPlane   *dataplane.Ref
 	// Peers returns the client for the other brokers. A single broker never calls it.
 	Peers func() *http.Client
@@ -34,7 +37,7 @@ type Options struct {
 	Logger zerolog.Logger
 }
 
-// Manager creates, lists and removes snapshots. It is safe for concurrent use.
+// Manager creates, lists and removes snapshots, and clones topics. It is safe for concurrent use.
 type Manager struct {
 	Options
 
@@ -42,6 +45,9 @@ type Manager struct {
 	renaming vfs.BoundedCall
 	// reading needs only the first volume. checking needs all, and may hang on any of them.
 	reading, checking vfs.BoundedCall
+	// cloneChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
+	cloneChecks vfs.BoundedCall
+	cloning     chan struct{}
 
 	started   chan *creation // to Run, which takes it at once
 	toMeasure chan *measurement
@@ -50,7 +56,8 @@ type Manager struct {
 
 	mu          sync.Mutex // never held across a file call
 	creations   []*creation
-	attemptID   string // of the attempt under way, which sweeps spare
+	attemptID   string    // of the attempt under way, which sweeps spare
+	cloneID     uuid.UUID // of the clone under way, likewise
 	known       *adminapi.SnapshotList
 	damage      []snapshots.Damage
 	measurement *measurement // nil once a client has its result
@@ -64,7 +71,8 @@ func New(o Options) *Manager {
 	return &Manager{
 		Options: o, renaming: vfs.BoundedCall{Slots: make(chan struct{}, 1)}, reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
 		started: make(chan *creation, 1), toMeasure: make(chan *measurement, 1), sweepDue: make(chan struct{}, 1),
-		checking: vfs.BoundedCall{Slots: make(chan struct{}, 1)},
+		checking:    vfs.BoundedCall{Slots: make(chan struct{}, 1)},
+		cloneChecks: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, cloning: make(chan struct{}, 1),
 	}
 }
 

@@ -167,7 +167,7 @@ func (m *Manager) hasExpired(s adminapi.Snapshot) bool {
 	return s.Error == "" && !m.earlier().Before(s.Expires)
 }
 
-// sweep removes the remains of attempts and of removals.
+// sweep removes the remains of attempts, clones and removals.
 func (m *Manager) sweep(ctx context.Context) error {
 	for {
 		err := m.change(ctx, func(roots snapshots.Roots) error {
@@ -176,7 +176,7 @@ func (m *Manager) sweep(ctx context.Context) error {
 			m.mu.Lock()
 			keep := m.attemptID
 			m.mu.Unlock()
-			return roots.Sweep(slice, keep)
+			return errors.Join(m.sweepClones(slice, roots), roots.Sweep(slice, keep))
 		})
 		if !errors.Is(err, context.DeadlineExceeded) || ctx.Err() != nil {
 			return err

@@ -119,12 +119,12 @@ func (r Root) retire(name string) (string, error) {
 }
 
 func (r Root) unlink(ctx context.Context, retired string) error {
-	return r.do(func(all vfs.Dir) error {
-		return walk(ctx, all, retired, func(dir vfs.Dir, entry vfs.Entry) error {
-			if entry.IsDir {
-				return dir.Rmdir(entry.Name)
-			}
-			return dir.Remove(entry.Name)
-		})
-	})
+	return r.do(func(all vfs.Dir) error { return walk(ctx, all, retired, removeEntry) })
+}
+
+func removeEntry(dir vfs.Dir, entry vfs.Entry) error {
+	if entry.IsDir {
+		return dir.Rmdir(entry.Name)
+	}
+	return dir.Remove(entry.Name)
 }

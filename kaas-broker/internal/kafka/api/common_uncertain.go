@@ -5,6 +5,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // uncertainMessage is shown by the admin tools.
@@ -24,6 +26,9 @@ func uncertain[Q kmsg.Request, R kmsg.Response](fill func(request Q, response R,
 }
 
 func failCreateTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse, code int16, message *string) {
+	if adminapi.Has(&request.UnknownTags) { // a response without the field would mean that clones are unknown
+		adminapi.Put(&response.UnknownTags, adminapi.CloneState{Outcome: adminapi.Outcome{ErrorCode: code, ErrorMessage: uncertainMessage}})
+	}
 	for _, t := range request.Topics {
 		result := kmsg.NewCreateTopicsResponseTopic()
 		result.Topic, result.ErrorCode, result.ErrorMessage = t.Topic, code, message

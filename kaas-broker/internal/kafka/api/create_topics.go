@@ -18,6 +18,7 @@ package api
 //   - Two names in one request that differ only in dots and underscores collide.
 //   - A topic has at most 10,000 partitions.
 // The only setting kaas.restore.topic.id restores a soft-deleted topic instead of creating one.
+// A tagged field clones a topic.
 
 import (
 	"cmp"
@@ -50,6 +51,7 @@ func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, reques
 	h.restoreTopics(ctx, client, creations, request.ValidateOnly)
 	h.executeCreations(ctx, client, creations, request.ValidateOnly)
 	response := responseTo[*kmsg.CreateTopicsResponse](request)
+	h.answerClone(ctx, r, request, &response.UnknownTags)
 	for _, c := range creations {
 		if c.err == nil && !request.ValidateOnly {
 			h.awaitServed(ctx, c.topic, 0, client.until)

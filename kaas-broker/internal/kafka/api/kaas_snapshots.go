@@ -9,10 +9,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
-// Snapshots creates, deletes and lists snapshots, on the active controller.
+// Snapshots creates, deletes and lists snapshots, and clones topics, on the active controller.
 type Snapshots interface {
 	Change(context.Context, adminapi.SnapshotChange) error
 	List(context.Context, adminapi.SnapshotQuery) (adminapi.SnapshotList, error)
+	Clone(context.Context, adminapi.CloneTopic) (adminapi.CloneState, error)
 }
 
 // answerSnapshotChange serves the tagged field of `kaas snapshots create` and `delete`, if a

@@ -12,6 +12,7 @@ import (
 )
 
 func (c changes) createTopics(request *kmsg.CreateTopicsRequest, response *kmsg.CreateTopicsResponse) {
+	c.cloneTopic(request, response)
 	if request.ValidateOnly {
 		return
 	}

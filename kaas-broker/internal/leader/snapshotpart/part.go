@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
@@ -42,6 +43,9 @@ func holdPart(o Options, r Request) *part {
 	p := &part{
 		options: o, attempt: r.Attempt, leaderships: o.Partitions.Leaderships(),
 		linked: map[string][]snapshots.Partition{}, directories: map[string]*snapshots.Attempt{},
+	}
+	if r.Only != uuid.Nil {
+		p.leaderships = slices.DeleteFunc(p.leaderships, func(l ownership.Leadership) bool { return !l.Key.IsSlot() && l.Key.Topic != r.Only })
 	}
 	p.byPartition = make(map[*storage.Partition]*ownership.Leadership, len(p.leaderships))
 	partitions := make([]*storage.Partition, len(p.leaderships))

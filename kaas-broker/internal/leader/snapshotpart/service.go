@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -52,6 +54,8 @@ type Request struct {
 	Attempt Attempt `json:"attempt"`
 	// CallsPerSecond goes with Hold, and limits this broker's file calls for links.
 	CallsPerSecond int `json:"callsPerSecond,omitzero"`
+	// Only goes with Hold, and limits it to this topic and the coordinator partitions.
+	Only uuid.UUID `json:"only,omitzero"`
 	// Skip goes with Link, and lists held partitions that the snapshot does not need from this broker.
 	Skip []assignment.Key `json:"skip,omitempty"`
 }

@@ -1,0 +1,49 @@
+package adminapi
+
+// CloneTopic is the tagged field of a CreateTopics request that names no topics. The first request
+// starts the clone, and its repeats ask for the progress. The response has a CloneState.
+type CloneTopic struct {
+	// Request is a random UUID, by which each controller recognizes a repeat.
+	Request string `json:"request"`
+	Source  string `json:"source"`
+	Target  string `json:"target"`
+	// Snapshot names the snapshot that has the source. Without it, the clone is of the live topic.
+	Snapshot string `json:"snapshot,omitempty"`
+	// Groups asks for CloneState.Groups.
+	Groups bool `json:"groups,omitzero"`
+	// DryRun only checks the request.
+	DryRun bool `json:"dryRun,omitzero"`
+}
+
+// CloneState is the progress or the result of a CloneTopic.
+type CloneState struct {
+	Outcome
+
+	// Started means that this request has started the clone.
+	Started bool `json:"started,omitzero"`
+	// Activity says what is being done, and what is left.
+	Activity string `json:"activity,omitempty"`
+	// Ended means that the topic exists, or that Outcome says why the clone has failed.
+	Ended bool `json:"ended,omitzero"`
+
+	// Groups are the source's committed offsets at the instant of the clone, which the client commits.
+	Groups []GroupOffsets `json:"groups,omitempty"`
+	// DeniedGroups counts the groups that are left out, because the client lacks Read on them.
+	DeniedGroups int `json:"deniedGroups,omitzero"`
+	// GroupsUnknown means that an earlier controller has made the clone, and had the offsets.
+	GroupsUnknown bool `json:"groupsUnknown,omitzero"`
+}
+
+// GroupOffsets are the committed offsets of a group in one topic.
+type GroupOffsets struct {
+	Group   string            `json:"group"`
+	Offsets []CommittedOffset `json:"offsets"`
+}
+
+// CommittedOffset is a group's position in a partition.
+type CommittedOffset struct {
+	Partition   int32  `json:"partition"`
+	Offset      int64  `json:"offset"`
+	LeaderEpoch int32  `json:"leaderEpoch"`
+	Metadata    []byte `json:"metadata,omitempty"` // need not be UTF-8
+}

@@ -1,0 +1,115 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+var errNoClones = withMessage(kerr.UnsupportedVersion, "the active controller cannot clone topics: it is Apache Kafka or an earlier release of kaas")
+
+// CloneTopic returns when the clone is complete: first its outcome, and then one for each group. It
+// starts again if the active controller changes. The client's timeout bounds each request, and progress
+// gets what is being done.
+func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, progress func(string)) []Outcome {
+	request.Request = uuid.NewString()
+	state, err := c.awaitClone(ctx, request, progress)
+	topic := Outcome{Name: request.Target, Action: Created}
+	if topic.finish(request.DryRun, err); !topic.Done {
+		return []Outcome{topic}
+	}
+	topic.Warnings = []string{fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the cloned records; turn them on with: %s",
+		request.Target, topicconfig.ResumeCommand(request.Target))}
+	outcomes := []Outcome{topic}
+	for i, g := range state.Groups {
+		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))
+		outcomes = append(outcomes, c.commitCloned(ctx, request.Target, g))
+	}
+	switch others := (Outcome{Name: "groups", Action: Altered}); {
+	case state.DeniedGroups > 0:
+		others.Error = fmt.Sprintf("the client lacks an ACL for Read on %d of them, whose offsets are not copied", state.DeniedGroups)
+		return append(outcomes, others)
+	case state.GroupsUnknown:
+		others.Error = "their offsets are not copied, because the active controller has changed; delete the clone, and repeat the command"
+		return append(outcomes, others)
+	}
+	return outcomes
+}
+
+func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (state adminapi.CloneState, _ error) {
+	controller := &relay{client: c}
+	pause := backoff.Backoff{Initial: 10 * time.Millisecond, Max: maxSnapshotPoll}
+	for starts := 0; ; {
+		err := controller.ask(ctx, func(ctx context.Context, broker kmsg.Requestor) (err error) {
+			state, err = c.requestClone(ctx, broker, request)
+			return err
+		})
+		if err = cmp.Or(err, state.Err()); err != nil || state.Ended {
+			return state, err
+		}
+		if state.Started {
+			if starts++; starts > maxControllerChanges+1 {
+				return state, errors.New("the active controller keeps changing; see kaas status")
+			}
+		}
+		progress(state.Activity)
+		if err := backoff.Sleep(ctx, pause.Next()); err != nil {
+			return state, err
+		}
+	}
+}
+
+// requestClone leaves the errors that a repeat cannot cure in the state.
+func (c *Client) requestClone(ctx context.Context, broker kmsg.Requestor, clone adminapi.CloneTopic) (adminapi.CloneState, error) {
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.TimeoutMillis = c.timeoutMillis
+	adminapi.Put(&request.UnknownTags, clone)
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return adminapi.CloneState{}, err
+	}
+	state, found, err := adminapi.Get[adminapi.CloneState](&response.UnknownTags)
+	switch code := state.ErrorCode; {
+	case !found:
+		return state, errNoClones
+	case !state.Ended && (code == kerr.NotController.Code || code == kerr.RequestTimedOut.Code):
+		return state, state.Err()
+	}
+	return state, err
+}
+
+// commitCloned skips a group with members, whose coordinator would refuse the commit.
+func (c *Client) commitCloned(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
+	defer cancel()
+	o := Outcome{Name: "group " + g.Group, Action: Altered}
+	described, _, err := c.group(ctx, g.Group)
+	if active := checkInactive(&described); err == nil && active != nil {
+		o.Action, o.Warnings = Unchanged, []string{fmt.Sprintf("the offsets of group %s are not copied, because it has members", g.Group)}
+		return o
+	}
+	var offsets kadm.Offsets
+	for _, at := range g.Offsets {
+		offsets.Add(kadm.Offset{Topic: topic, Partition: at.Partition, At: at.Offset, LeaderEpoch: at.LeaderEpoch, Metadata: string(at.Metadata)})
+		o.Changes = append(o.Changes, Change{Key: partitionName(topic, at.Partition), To: text(at.Offset)})
+	}
+	if err == nil {
+		err = retry(ctx, func() error {
+			responses, err := c.adm.CommitOffsets(ctx, g.Group, offsets)
+			return cmp.Or(err, responses.Error())
+		}, kerr.UnknownTopicOrPartition)
+	}
+	o.finish(false, err)
+	return o
+}

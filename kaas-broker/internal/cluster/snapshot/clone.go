@@ -1,0 +1,175 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+)
+
+// Clone starts a clone, or reports its progress. If the state has ended, an error is the clone's.
+func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic) (adminapi.CloneState, error) {
+	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request {
+		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "a clone needs a UUID for its request")
+	}
+	if m.inMemory() {
+		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a clone needs --data-dir")
+	}
+	if state, known, err := m.advanceClone(request, false); known {
+		return state, err
+	}
+	if _, made := m.Topics.Made(metastore.WithRequest(ctx, request.Request), request.Target); made {
+		return adminapi.CloneState{Ended: true, GroupsUnknown: request.Groups}, nil
+	}
+	if err := m.checkClone(ctx, request); err != nil || request.DryRun {
+		return adminapi.CloneState{Ended: err == nil}, err
+	}
+	state, _, err := m.advanceClone(request, true)
+	return state, err
+}
+
+// advanceClone returns the state of a request that this term knows. With start, it hands another to
+// Run, unless Run is busy.
+func (m *Manager) advanceClone(request adminapi.CloneTopic, start bool) (_ adminapi.CloneState, known bool, _ error) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	// The whole request must match, because the client's ACLs were checked for its names.
+	if i := slices.IndexFunc(m.creations, func(c *creation) bool { return c.clone != nil && *c.clone == request }); i >= 0 {
+		c := m.creations[i]
+		if c.activity != "" || c.failure != nil {
+			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == ""}, true, c.failure
+		}
+		return adminapi.CloneState{Ended: true, Groups: c.groups}, true, nil
+	}
+	if !start || m.runningLocked() != nil {
+		return adminapi.CloneState{Activity: "waiting for a snapshot or another clone"}, false, nil
+	}
+	c := &creation{CreateSnapshot: adminapi.CreateSnapshot{Request: request.Request}, name: request.Target, clone: &request}
+	m.startLocked(c)
+	return adminapi.CloneState{Started: true, Activity: c.activity}, true, nil
+}
+
+// checkClone refuses what the attempts would refuse before they link.
+func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) error {
+	if request.Snapshot == "" {
+		row, err := findSource(m.Assignments.Current(), request)
+		if err != nil {
+			return err
+		}
+		volumes := make([]string, len(row.Partitions))
+		for i := range volumes {
+			volumes[i] = row.Partitions[i].Home().Volume
+		}
+		return m.Topics.CheckClone(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
+	}
+	if err := snapshots.CheckName(request.Snapshot); err != nil {
+		return adminapi.Refuse(kerr.InvalidRequest, "%v", err)
+	}
+	return m.withRoots(ctx, m.cloneChecks, func(roots snapshots.Roots) error {
+		return readPublished(roots, request, func(s *source) error { return m.Topics.CheckClone(s.newClone(request)) })
+	})
+}
+
+// clone is an attempt to make a clone. The topic gets its row last, so clients see all of it or nothing.
+func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error {
+	defer a.setCloneID(uuid.Nil)
+	read := func(roots snapshots.Roots, work func(*source) error) error {
+		return readPublished(roots, request, work)
+	}
+	if a.online = a.volumes(); request.Snapshot == "" {
+		var err error
+		if read, err = a.snapshotSource(ctx, request); err != nil {
+			return err
+		}
+	}
+	b := &cloneBuilder{attempt: a, request: request}
+	if err := b.run(ctx, read); err != nil {
+		return err
+	}
+	a.reportf("adding the topic")
+	err := a.onRoots(ctx, func(roots snapshots.Roots) error {
+		// After this check, a successor finds the staged partitions either complete or in place.
+		err := a.Stores.Claim.Check()
+		for _, root := range roots {
+			if err == nil && slices.Contains(b.clone.Volumes, root.Volume) {
+				err = root.PlaceClone(b.clone.Dirs)
+			}
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	a.creation.groups = b.groups
+	return a.Topics.AddClone(ctx, b.clone)
+}
+
+func (m *Manager) setCloneID(id uuid.UUID) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.cloneID = id
+}
+
+// sweepClones removes the working directories of the clones that have ended, and the topic directories
+// of those that have no row.
+func (m *Manager) sweepClones(ctx context.Context, roots snapshots.Roots) error {
+	var errs []error
+	for _, root := range roots {
+		ids, err := root.Clones()
+		errs = append(errs, err)
+		for _, id := range ids {
+			errs = append(errs, m.sweepClone(ctx, root, id))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// sweepClone checks the claim after the listing, so the clone is not a successor's. If it is not under
+// way either, no controller can add its row any more.
+//
+// Atomic? No. Repeatable? Yes: the directory that names the clone goes last. Other writers? A late
+// rename fails after AbortClone. Names again? No.
+func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.UUID) error {
+	m.mu.Lock()
+	underWay := id == m.cloneID
+	m.mu.Unlock()
+	if underWay {
+		return nil
+	}
+	if err := m.Stores.Claim.Check(); err != nil {
+		return err
+	}
+	added, err := m.Topics.HasRow(ctx, id)
+	if err == nil && !added {
+		if err = root.AbortClone(ctx, id); err == nil {
+			err = m.removeUnlisted(ctx, root.Volume, id)
+		}
+	}
+	if err != nil {
+		return fmt.Errorf("remove the remains of a clone: %w", err)
+	}
+	return root.RetireClone(id)
+}
+
+func (m *Manager) removeUnlisted(ctx context.Context, volume string, id uuid.UUID) error {
+	if _, holdsTopics := m.Stores.Volumes.Member(volume); !holdsTopics {
+		return nil
+	}
+	v, err := m.Stores.Volumes.Volume(volume)
+	if err != nil {
+		return err
+	}
+	topics, err := topicdir.List(v)
+	if i := slices.IndexFunc(topics, func(t topicdir.Topic) bool { return t.ID == id }); i >= 0 {
+		return topicdir.Delete(ctx, v, topics[i], m.Stores.Cluster.RaiseEpochFloor)
+	}
+	return err
+}

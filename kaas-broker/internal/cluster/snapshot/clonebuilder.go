@@ -1,0 +1,202 @@
+package snapshot
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/slotreplay"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
+	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// parallelClones is how many partitions are open at a time, to hide a file server's latency.
+const parallelClones = 8
+
+// neverTrim is more bytes than a coordinator partition has.
+const neverTrim = 1 << 50
+
+// cloneBuilder stages the partitions of a clone, so that any broker can take them over.
+type cloneBuilder struct {
+	*attempt
+
+	request adminapi.CloneTopic
+	source  *source
+	engine  *storage.Engine
+	stages  map[string]*snapshots.Stage // by volume
+	done    atomic.Int64                // partitions, with the coordinator's
+
+	// The results, which only a successful run leaves to its caller.
+	clone  *metastore.Clone
+	groups []adminapi.GroupOffsets
+}
+
+// run takes as long as partitions are finished, and gives up on a volume that hangs.
+func (b *cloneBuilder) run(ctx context.Context, read sourceReader) error {
+	if len(b.cloning) > 0 { // waiting for it would hold up the snapshots too
+		return errors.New("an earlier clone still waits for a volume; see kaas status")
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	var before int64
+	call := vfs.BoundedCall{Slots: b.cloning, OverdueAfter: fileTimeout, Overdue: func() (time.Duration, error) {
+		if now := b.done.Load(); now > before {
+			before = now
+			return fileTimeout, nil
+		}
+		return 0, adminapi.Refuse(kerr.KafkaStorageError, "a volume does not answer; see kaas status")
+	}}
+	return b.onVolumes(ctx, call, b.online, func(roots snapshots.Roots) error {
+		return read(roots, func(s *source) error {
+			b.source = s
+			return b.build(ctx, roots)
+		})
+	})
+}
+
+func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err error) {
+	if b.clone, err = b.Topics.PlanClone(ctx, b.source.newClone(b.request)); err != nil {
+		return err
+	}
+	b.setCloneID(b.clone.Dirs.ID)
+	b.stages = map[string]*snapshots.Stage{}
+	for i, root := range roots {
+		partitions := b.source.count(root.Volume)
+		if partitions == 0 {
+			continue
+		}
+		if err := refuseIfFull(cmp.Or(b.online[i].FullError(), b.online[i].AdmitPartitions(partitions))); err != nil {
+			return err
+		}
+		staged, err := root.StageClone(b.clone.Dirs.ID)
+		if err != nil {
+			return err
+		}
+		defer staged.Close()
+		b.stages[root.Volume] = staged
+	}
+	// The broker's own engine would apply retention, and report these partitions in its metrics.
+	if b.engine, err = storage.NewEngine(storage.Options{Logger: b.Logger, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, b.engine.Close()) }()
+	commits, err := b.replaySlots(ctx)
+	if err != nil {
+		return err
+	}
+	return b.each(ctx, "cloning", b.source.partitions, func(ctx context.Context, p snapshots.Located) error { return b.settle(ctx, p, commits) })
+}
+
+func (b *cloneBuilder) each(ctx context.Context, activity string, all []snapshots.Located, do func(context.Context, snapshots.Located) error) error {
+	last := b.done.Load() + int64(len(all))
+	report := func(done int64) { b.reportf("%s, %d of %d partitions left", activity, last-done, len(all)) }
+	report(b.done.Load())
+	work, running := errgroup.WithContext(ctx)
+	work.SetLimit(parallelClones)
+	for _, p := range all {
+		work.Go(func() error {
+			if err := running.Err(); err != nil {
+				return err
+			}
+			if err := do(running, p); err != nil {
+				return fmt.Errorf("partition %s: %w", p, err)
+			}
+			report(b.done.Add(1))
+			return nil
+		})
+	}
+	return work.Wait()
+}
+
+// take leads a second set of links, so the snapshot gets no claim and no manifest. It passes no
+// volume, whose free space only the broker's own engine may account for.
+func (b *cloneBuilder) take(ctx context.Context, p snapshots.Located, o storage.TakeOptions) (*storage.Partition, error) {
+	dir, err := b.stages[p.Volume].Link(ctx, b.source.snapshot, p)
+	if err != nil {
+		return nil, err
+	}
+	o.Label = "the clone of " + p.String()
+	return b.engine.Take(ctx, dir, o)
+}
+
+// replaySlots finds the decided commits. They were acknowledged before their markers were written, so
+// aborting every open transaction would tear them.
+func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, error) {
+	states := make(map[int32]slotreplay.State)
+	for _, p := range b.source.slots {
+		states[p.Index] = slotreplay.New()
+	}
+	err := b.each(ctx, "reading the coordinator's decisions", b.source.slots, func(ctx context.Context, p snapshots.Located) error {
+		partition, err := b.take(ctx, p, storage.TakeOptions{Config: slot.Config()})
+		if err != nil {
+			return err
+		}
+		defer partition.Abandon()
+		log, err := slot.Open(ctx, partition, states[p.Index].Apply, slot.Options{TrimBytes: neverTrim})
+		if err == nil {
+			log.Close()
+		}
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	commits := slotreplay.Commits{}
+	for _, state := range states {
+		commits.Add(state)
+	}
+	if b.request.Groups {
+		for _, state := range states {
+			b.addGroups(state, commits)
+		}
+		slices.SortFunc(b.groups, func(a, b adminapi.GroupOffsets) int { return cmp.Compare(a.Group, b.Group) })
+	}
+	return commits, nil
+}
+
+func (b *cloneBuilder) addGroups(state slotreplay.State, commits slotreplay.Commits) {
+	for group, offsets := range state.Offsets {
+		commits.CompleteStaged(group, offsets)
+		g := adminapi.GroupOffsets{Group: group}
+		for _, p := range b.source.partitions {
+			if c, found := offsets.Get(offset.Partition{Topic: b.source.row.Name, Partition: p.Index}, p.TopicID); found {
+				g.Offsets = append(g.Offsets, adminapi.CommittedOffset{Partition: p.Index, Offset: c.Offset, LeaderEpoch: c.LeaderEpoch, Metadata: []byte(c.Metadata)})
+			}
+		}
+		if len(g.Offsets) > 0 {
+			b.groups = append(b.groups, g)
+		}
+	}
+}
+
+// settle ends a partition's open transactions: no coordinator knows the clone's id.
+func (b *cloneBuilder) settle(ctx context.Context, p snapshots.Located, commits slotreplay.Commits) error {
+	partition, err := b.take(ctx, p, storage.TakeOptions{Config: b.clone.Storage, MinEpoch: b.clone.MinEpoch})
+	if err != nil {
+		return err
+	}
+	decided := func(open storage.ProducerState) bool { return commits.Include(open, p.TopicID, p.Index) }
+	if err = partition.SettleTransactions(ctx, decided, func(storage.ProducerState) {}); err == nil {
+		err = partition.Detach(ctx)
+	}
+	if err == nil {
+		return partition.Handover(ctx)
+	}
+	partition.Abandon()
+	if errors.Is(err, errors.ErrUnsupported) {
+		return adminapi.Refuse(kerr.PolicyViolation, "%v", err)
+	}
+	return err
+}

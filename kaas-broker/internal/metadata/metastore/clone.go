@@ -1,0 +1,145 @@
+package metastore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+)
+
+// NewClone is a topic whose directories the caller makes from those of another.
+type NewClone struct {
+	Name string
+	// Source gives the settings. It may have been deleted.
+	Source *assignment.Topic
+	// Volumes names one volume for each partition.
+	Volumes []string
+	// Request is as in WithRequest, so Made finds the clone.
+	Request string
+}
+
+// Clone is a NewClone with an id, and without a row yet.
+type Clone struct {
+	NewClone
+
+	Dirs topicdir.Topic
+	// MinEpoch is above the leader epochs of all earlier topics of this name.
+	MinEpoch storage.Epoch
+	Storage  storage.Config
+
+	before *assignment.Assignment // MinEpoch covers its topics
+}
+
+// CloneRefusedError says why a clone cannot be added. It wraps an error of CreateTopics, ErrMirrored or
+// ErrCordoned.
+type CloneRefusedError struct{ Reason error }
+
+func (e *CloneRefusedError) Error() string { return e.Reason.Error() }
+func (e *CloneRefusedError) Unwrap() error { return e.Reason }
+
+// config pauses the cleanup, which could delete the records that the clone is meant to recover.
+func (n NewClone) config() map[string]string {
+	config := make(map[string]string, len(n.Source.Config)+1)
+	maps.Copy(config, n.Source.Config)
+	config[topicconfig.CleanupPaused] = "true"
+	return config
+}
+
+// CheckClone returns a *CloneRefusedError if AddClone would do so now.
+func (s *Store) CheckClone(n NewClone) (err error) {
+	s.options.Ledger.Current().Edit(func(draft *assignment.Draft) { err = s.checkClone(draft, n) })
+	return err
+}
+
+func (s *Store) checkClone(draft *assignment.Draft, n NewClone) error {
+	err := s.checksOf(draft).newTopic(NewTopic{Name: n.Name, Partitions: int32(len(n.Volumes)), Config: n.config()})
+	switch {
+	case err != nil:
+	case n.Source.Mirror.Follows():
+		err = fmt.Errorf("%w: topic %s follows the mirror %s; clone it after its promotion", ErrMirrored, n.Source.Name, n.Source.Mirror.Name)
+	case deletedSince(draft, n.Request)[n.Name]:
+		err = fmt.Errorf("%w: the clone was deleted as soon as it was complete", ErrUnknownTopic)
+	}
+	for _, name := range n.Volumes {
+		if volume, _ := s.member(name); err == nil && volume.Cordoned {
+			err = fmt.Errorf("%w: %s, and a clone stays on the volumes of its source", ErrCordoned, name)
+		}
+	}
+	if err != nil {
+		return &CloneRefusedError{err}
+	}
+	return nil
+}
+
+// PlanClone checks a clone, and gives it an id. It adds no row: the next controller would complete a
+// topic that is "making" with empty partitions.
+func (s *Store) PlanClone(ctx context.Context, n NewClone) (*Clone, error) {
+	c := &Clone{NewClone: n, Dirs: topicdir.Topic{Name: n.Name, Partitions: int32(len(n.Volumes))}, before: s.options.Ledger.Current()}
+	if err := s.CheckClone(n); err != nil {
+		return nil, err
+	}
+	effective, err := s.options.Resolve(n.config())
+	if err != nil {
+		return nil, err
+	}
+	if err := s.raiseFloorFor(ctx, []building{{Topic: c.Dirs}}); err != nil {
+		return nil, err
+	}
+	floor, err := s.options.Floor.EpochFloor()
+	if err != nil {
+		return nil, fmt.Errorf("read the floor of epochs: %w", err)
+	}
+	c.MinEpoch, c.Storage = floor+1, effective.Storage()
+	c.Dirs.ID, err = newTopicID()
+	return c, err
+}
+
+// AddClone adds the row of a clone whose directories are in place, and waits briefly for its leaders.
+//
+// Atomic? Yes, one write of the assignment. Repeatable? No: Made finds the result. One writer? The
+// ledger. Names again? The id is new.
+func (s *Store) AddClone(ctx context.Context, c *Clone) error {
+	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
+		if err := s.checkClone(draft, c.NewClone); err != nil {
+			return err
+		}
+		for _, other := range draft.Topics() {
+			if _, covered := c.before.Topic(other.ID); other.Name == c.Name && !covered {
+				return errors.New("another topic has had its name meanwhile")
+			}
+		}
+		row := &assignment.Topic{
+			Name: c.Name, ID: c.Dirs.ID, State: assignment.Live, Config: c.config(), Request: c.Request,
+			Partitions: make([]assignment.Partition, len(c.Volumes)), ReplicationFactor: c.Source.ReplicationFactor,
+		}
+		settle(row, c.Volumes)
+		s.place(draft, row, 0)
+		draft.Put(row)
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	s.notify()
+	s.awaitLeaders(ctx, []uuid.UUID{c.Dirs.ID})
+	s.awaitApplied(ctx)
+	return nil
+}
+
+// HasRow reports whether the stored assignment has a topic in any state. Unlike Ledger.Current, it waits
+// for the writes under way, and fails after one whose outcome is unknown.
+func (s *Store) HasRow(ctx context.Context, id uuid.UUID) (bool, error) {
+	stored, err := s.options.Ledger.Change(ctx, func(*assignment.Draft) error { return nil })
+	if err != nil {
+		return false, err
+	}
+	_, found := stored.Topic(id)
+	return found, nil
+}
