@@ -50,13 +50,21 @@ func TestBackupAndRestorePages(t *testing.T) {
 
 	restore.run("--target "+data, "--data-dir "+data+"\n", "rm -r")
 	start("kaas --data-dir "+data, live)
-	restore.run("kaas consume", "--delete-config")
+	restore.run("kaas consume -t orders", "--delete-config")
+
+	restore.shell("kaas snapshots create nightly --replace -b " + live).Run(t)
+	restore.shell("kaas produce -t orders mistake -b " + live).Run(t)
+	restore.run("clone orders yesterday", "-t yesterday", "delete yesterday", "clone orders orders")
+	restore.shell("kaas produce -t orders again -b " + live).Run(t)
+	if got := restore.shell("kaas consume -t orders -g billing --max-messages 2 -b " + live).Run(t); got != "two\nagain\n" {
+		t.Errorf("in the clone, the group goes on with %q", got)
+	}
 
 	restore.shell("kaas produce -t orders wrong -b " + live).Run(t)
 	restore.run("--target fetched", "--new-cluster-id")
 	beside := start("kaas --data-dir scratch", scratch)
 	expect("kaas topics describe orders -b "+scratch, "orders")
-	restore.run("topics delete", "> scratch.properties", "mirror create")
+	restore.run("topics delete orders", "> scratch.properties", "mirror create")
 	restore.repeat("mirror promote")
 	restore.run("mirror delete")
 	beside.Kill()
