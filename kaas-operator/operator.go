@@ -61,6 +61,9 @@ type Options struct {
 // Run waits to become the leader and then reconciles until ctx ends. It returns an error when it
 // loses the leadership. The process must exit when Run returns, because the Lease is free then.
 func Run(ctx context.Context, api *rest.Config, o Options) error {
+	if o.Namespace == "" || o.Cluster == "" { // an empty namespace would select all namespaces
+		return errors.New("operator.Options.Namespace and Cluster are required")
+	}
 	m, err := newManager(api, o)
 	if err != nil {
 		return fmt.Errorf("connect to Kubernetes: %w", err)

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -37,7 +38,7 @@ type Term interface {
 	Size(ctx context.Context, topic *assignment.Topic) (int64, error)
 }
 
-// Options describe the controller. All but the functions are required.
+// Options describe the controller. Client, Cluster and Pod are required.
 type Options struct {
 	Client  client.Client // its calls have a timeout
 	Cluster client.ObjectKey
@@ -57,6 +58,9 @@ type Options struct {
 
 // Run keeps the status current until ctx ends. It writes only what has changed.
 func Run(ctx context.Context, o Options, term Term) {
+	if required.Check(o.Logger, o, "Client", "Cluster.Namespace", "Cluster.Name", "Pod") != nil {
+		return
+	}
 	w := &writer{Options: o, term: term, deleted: &deletedTopics{term: term}}
 	var work sync.WaitGroup
 	defer work.Wait()

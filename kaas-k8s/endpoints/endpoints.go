@@ -9,6 +9,8 @@ import (
 	"github.com/rs/zerolog"
 	discoveryv1 "k8s.io/api/discovery/v1"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 )
 
 const (
@@ -17,7 +19,7 @@ const (
 	callTimeout = 5 * time.Second
 )
 
-// Options describe the pods of a cluster. All are needed.
+// Options describe the pods of a cluster. All but Logger are required.
 type Options struct {
 	Client    client.Reader
 	Namespace string
@@ -32,6 +34,9 @@ type Options struct {
 // Run removes brokers whose pods are gone, until ctx ends. Only one broker of a cluster should run
 // it.
 func Run(ctx context.Context, o Options) {
+	if required.Check(o.Logger, o, "Client", "Namespace", "Service", "Self", "PodOf", "Fenced", "Remove") != nil {
+		return
+	}
 	w := watcher{options: o, missed: map[int32]int{}}
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()

@@ -1,6 +1,7 @@
 package lease
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 )
 
 // Name is the Lease's name in every namespace.
@@ -34,7 +37,7 @@ var (
 	ErrUnread = errors.New("the Lease " + Name + " was not read yet")
 )
 
-// Options describe a Lease. All are needed.
+// Options describe a Lease. All but Logger are required.
 type Options struct {
 	Client    client.Client
 	Namespace string
@@ -45,14 +48,19 @@ type Options struct {
 // Lease is the Lease of a namespace, as the brokers of one cluster see it. Make it with New.
 type Lease struct {
 	options Options
+	invalid error // a required option is missing
 
 	mu      sync.Mutex
 	refusal error
 	trouble bool // the last call failed
 }
 
-// New returns a Lease of which nothing was read yet.
-func New(o Options) *Lease { return &Lease{options: o, refusal: ErrUnread} }
+// New returns a Lease of which nothing was read yet. If a required option is missing, Refusal and
+// Await return that error, and Hold returns at once.
+func New(o Options) *Lease {
+	invalid := required.Check(o.Logger, o, "Client", "Namespace", "ClusterID")
+	return &Lease{options: o, invalid: invalid, refusal: cmp.Or(invalid, ErrUnread)}
+}
 
 // Refusal is why this cluster may not use the namespace: nil, ErrUnread, or an ErrTaken that tells
 // people what to do. It is what Await or Hold saw last.
@@ -81,6 +89,9 @@ func (l *Lease) Hold(ctx context.Context, holder string, epoch int32, work func(
 }
 
 func (l *Lease) await(ctx context.Context, seen *sight) error {
+	if l.invalid != nil {
+		return l.invalid
+	}
 	for {
 		if ctx.Err() != nil {
 			return context.Cause(ctx)

@@ -2,6 +2,8 @@ package mirrors
 
 import (
 	"context"
+	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -25,7 +28,7 @@ type Term interface {
 	MirrorStatus(name string) (status declare.MirrorStatus, known bool)
 }
 
-// Options configure Run.
+// Options configure Run. Client and Namespace are required.
 type Options struct {
 	// Client reads and writes without a cache, and its calls time out.
 	Client    client.Client
@@ -38,7 +41,7 @@ type Options struct {
 
 // Run applies the resources until ctx ends.
 func Run(ctx context.Context, o Options, term Term) {
-	if len(o.Secrets) == 0 {
+	if len(o.Secrets) == 0 || required.Check(o.Logger, o, "Client") != nil {
 		return
 	}
 	c := &controller{options: o, term: term, reconcilers: make(map[string]*reconciler)}
@@ -78,6 +81,10 @@ func (c *controller) poll(ctx context.Context) error {
 	var list v1alpha1.KafkaMirrorList
 	if err := c.options.Client.List(ctx, &list, client.InNamespace(c.options.Namespace)); err != nil {
 		return err
+	}
+	// Without a namespace, the list has the resources of all namespaces.
+	if slices.ContainsFunc(list.Items, func(o v1alpha1.KafkaMirror) bool { return o.Namespace != "" }) && c.options.Namespace == "" {
+		return errors.New("mirrors.Options.Namespace is required")
 	}
 	objects := make(map[string]*v1alpha1.KafkaMirror)
 	for _, name := range c.term.DeclaredMirrors() { // deleted, unless the list has it

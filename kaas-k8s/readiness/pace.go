@@ -74,6 +74,10 @@ func (p *Pacer) Check(ctx context.Context, serving error) error {
 
 // wanted returns how long the broker has to serve before its pod is ready.
 func (p *Pacer) wanted(ctx context.Context) time.Duration {
+	if p.Client == nil {
+		p.Logger.Error().Msg("brokers cannot pace rolling updates: readiness.Pacer.Client is required")
+		return 0
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	set := &appsv1.StatefulSet{}

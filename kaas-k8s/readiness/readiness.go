@@ -15,6 +15,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -40,7 +41,7 @@ const (
 	lateWrite = 5 * time.Minute
 )
 
-// Options describe a pod. All are needed.
+// Options describe a pod. All but Logger are required.
 type Options struct {
 	Client    client.Client
 	Namespace string
@@ -52,6 +53,9 @@ type Options struct {
 // Run keeps the condition true to Ready until ctx ends. While the API server is unavailable it
 // tries again.
 func Run(ctx context.Context, o Options) {
+	if required.Check(o.Logger, o, "Client", "Namespace", "Pod", "Ready") != nil {
+		return
+	}
 	r := reporter{options: o}
 	tick := time.NewTicker(lookEvery)
 	defer tick.Stop()

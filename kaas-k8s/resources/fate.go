@@ -40,6 +40,9 @@ const (
 // resource, one by one, as people do. It asks until there is an answer; known is false when ctx
 // ended before.
 func (s *Source) Outlive(ctx context.Context) (meant, known bool) {
+	if s.invalid != nil {
+		return false, false
+	}
 	began := time.Now()
 	found := s.fate(ctx)
 	for last := false; !last && found == alive; {

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/event"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -20,7 +21,7 @@ const callTimeout = 15 * time.Second
 // ErrPaused means that the API server is not asked for now. Pause tells for how long.
 var ErrPaused = errors.New("the Kubernetes API is unavailable")
 
-// Options describe a Source. All but ListDecides are required.
+// Options describe a Source. Client, Namespace, New and NewList are required.
 type Options struct {
 	// Client reads and writes without a cache.
 	Client    client.WithWatch
@@ -43,13 +44,18 @@ type Options struct {
 // Source is where the resources of one kind are read and written. It is safe for concurrent use.
 type Source struct {
 	options Options
+	invalid error // a required option is missing
 	outage  outage
 	readErr atomic.Pointer[error]
 }
 
-// NewSource returns a Source. It sends no request.
+// NewSource returns a Source. It sends no request. If a required option is missing, it never sends
+// one: ReadError and Create return that error, and Follow and Outlive return at once.
 func NewSource(o Options) *Source {
-	return &Source{options: o, outage: outage{logger: o.Logger, kind: o.Kind, unharmed: o.Unharmed}}
+	return &Source{
+		options: o, invalid: required.Check(o.Logger, o, "Client", "Namespace", "New", "NewList"),
+		outage: outage{logger: o.Logger, kind: o.Kind, unharmed: o.Unharmed},
+	}
 }
 
 // Pause is how long the API server is not asked; 0 or less: it is.
@@ -60,7 +66,7 @@ func (s *Source) ReadError() error {
 	if err := s.readErr.Load(); err != nil {
 		return *err
 	}
-	return nil
+	return s.invalid
 }
 
 // Call writes to the API server, unless that is known to be unavailable: the error is ErrPaused
@@ -83,6 +89,9 @@ func (s *Source) Call(ctx context.Context, write func(ctx context.Context) error
 
 // Create writes a new resource. That kind or namespace are gone counts as an outage.
 func (s *Source) Create(ctx context.Context, o client.Object) error {
+	if s.invalid != nil {
+		return s.invalid
+	}
 	err := s.Call(ctx, func(ctx context.Context) error { return s.options.Client.Create(ctx, o) })
 	if isGone(err) {
 		s.outage.failed(err)
@@ -94,7 +103,7 @@ func (s *Source) Create(ctx context.Context, o client.Object) error {
 // events; nothing depends on them, so that one which cannot be written is only logged.
 func (s *Source) Tell(ctx context.Context, o client.Object, kind, reason, message string) {
 	s.options.Logger.Info().Str("resource", o.GetName()).Str("reason", reason).Msg(message)
-	if s.outage.left() > 0 {
+	if s.invalid != nil || s.outage.left() > 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)

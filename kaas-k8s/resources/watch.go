@@ -49,6 +49,9 @@ const (
 // Follow keeps a store up to date until ctx ends. client-go's reflector goes on after ended watches
 // and expired versions. Its own loop would log each failure in a format of its own.
 func (s *Source) Follow(ctx context.Context, store Store) {
+	if s.invalid != nil {
+		return
+	}
 	last := "" // version that the reflector has asked for
 	from := &lister{cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {

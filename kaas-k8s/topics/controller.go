@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -85,6 +86,9 @@ func AddToScheme(scheme *runtime.Scheme) error {
 // Run works until ctx ends. It never gives up: while the API server is unavailable topics work on,
 // and resources follow later.
 func (c *Controller) Run(ctx context.Context, term Term) {
+	if required.Check(c.options.Logger, c.options, "Client", "Namespace") != nil {
+		return
+	}
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](initialBackoff, maxBackoff))
 	r := &reconciler{
 		options: c.options, term: term, queue: queue, view: newView(queue.Add),

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -61,6 +62,13 @@ func New(o Options) *Controller { return &Controller{options: o} }
 // Run works until ctx ends. It never gives up: while the API server is unavailable ACLs and quotas
 // stay as they are.
 func (c *Controller) Run(ctx context.Context, term Term) {
+	fields := []string{"Client", "Namespace"}
+	if c.options.Operator {
+		fields = append(fields, "Cluster") // it names the Secrets with the credentials
+	}
+	if required.Check(c.options.Logger, c.options, fields...) != nil {
+		return
+	}
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](initialBackoff, maxBackoff))
 	r := &reconciler{
 		options: c.options, term: term, queue: queue, view: newView(queue.Add), credentials: newCredentials(c.options),
