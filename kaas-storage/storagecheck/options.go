@@ -83,6 +83,8 @@ func (o *Options) complete() (vfs.ClaimCheck, error) {
 	}
 	var err error
 	switch alone := o.Role == ""; {
+	case o.Dir == "": // which would check the working directory
+		err = errors.New("no directory to check")
 	case !alone && o.Role != roleHolder && o.Role != roleTaker:
 		err = fmt.Errorf("--role is holder or taker, not %q", o.Role)
 	case alone && o.Peer != "":
