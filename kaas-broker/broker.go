@@ -101,6 +101,9 @@ type Broker struct {
 // must own alone. Nothing is served before Run. An error names the directory, file or address that
 // is to blame, and leaves nothing open.
 func Open(ctx context.Context, o Options) (*Broker, error) {
+	if err := o.check(); err != nil {
+		return nil, err
+	}
 	o.Logger = observe.WithSpanIDs(o.Logger, o.TracerProvider)
 	levels := loglevel.New(o.Logger.GetLevel())
 	auditLog := audit.New(levels.AtLeastAsStarted(o.Logger))

@@ -2,6 +2,7 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"time"
@@ -86,6 +87,17 @@ type Options struct {
 
 // Address is where clients of a listener are sent.
 type Address = declare.Address
+
+// check refuses a Config that is missing or incomplete. An empty path would be the working directory.
+func (o *Options) check() error {
+	switch c := o.Config; {
+	case c == nil:
+		return errors.New("broker.Options.Config is required: make it with config.Load")
+	case c.Mode != config.ModeDev && o.Memory == nil && (c.Mode == "" || c.DataDir == "" || c.ClusterDir == "" || c.DataVolume.Name == ""):
+		return errors.New("broker.Options.Config lacks Mode, DataDir, ClusterDir or DataVolume: make it with config.Load")
+	}
+	return nil
+}
 
 // now is the machine's time of day.
 func (o *Options) now() time.Time {
