@@ -33,7 +33,7 @@ func TestReleaseServesATopicWithRecordValidation(t *testing.T) {
 			kaas("produce -t orders two", "")
 			kaas("consume -t orders --from-beginning --max-messages 2", "one\ntwo\n")
 			kaas("config set log.retention.bytes=1000000000", "")
-			kaas("config unset -t orders kaas.record.validation", "")
+			kaas("config unset -t orders kaas.record.validation", "removed")
 			kaas("config set -t orders segment.ms=60000", "")
 			broker.Stop(t)
 

@@ -76,6 +76,9 @@ const SourceDefault = "default"
 // Hidden stands for a sensitive value.
 const Hidden = "(hidden)"
 
+// undescribed stands for the value of a topic's key that the broker removes but does not describe.
+const undescribed = "(any value; this broker does not show the key)"
+
 var sources = map[kmsg.ConfigSource]string{
 	kmsg.ConfigSourceDynamicTopicConfig:         "topic",
 	kmsg.ConfigSourceGroupConfig:                "group",
@@ -183,7 +186,7 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 		// The request is sent even if nothing seems to change: a broker's view may be behind.
 		err = c.alterConfig(ctx, r, edit, dryRun)
 	}
-	if o.Changes = edit.changes(before); len(o.Changes) > 0 || err != nil {
+	if o.Changes = edit.changes(r, before); len(o.Changes) > 0 || err != nil {
 		o.Action = Altered
 	}
 	o.finish(dryRun, err)
@@ -246,7 +249,7 @@ func (c *Client) alterConfig(ctx context.Context, r Resource, edit ConfigEdit, v
 }
 
 // changes compares the edit with the settings before it, without repeating a secret.
-func (e ConfigEdit) changes(before []Setting) (changes []Change) {
+func (e ConfigEdit) changes(r Resource, before []Setting) (changes []Change) {
 	settings := make(map[string]Setting, len(before))
 	for _, s := range before {
 		settings[s.Key] = s
@@ -261,8 +264,11 @@ func (e ConfigEdit) changes(before []Setting) (changes []Change) {
 		}
 	}
 	for _, key := range unique(e.Unset) {
-		if old := settings[key]; old.override {
+		switch old, known := settings[key]; {
+		case old.override:
 			changes = append(changes, Change{Key: key, From: cmp.Or(old.Value, new(Hidden))})
+		case !known && r.kind == kmsg.ConfigResourceTypeTopic: // see withoutTopicKeys
+			changes = append(changes, Change{Key: key, From: new(undescribed)})
 		}
 	}
 	return changes
