@@ -109,7 +109,14 @@ func (p *Process) report(cmd *cobra.Command, err error) int {
 	case errors.As(err, &reported):
 		return int(reported)
 	case errors.As(err, &usage):
-		p.notice(cmd)(fmt.Sprintf("%v; see %s --help", err, cmd.CommandPath()))
+		text := fmt.Sprintf("%v; see %s --help", err, cmd.CommandPath())
+		lines := []string{text}
+		if _, several := errors.AsType[*config.ProblemsError](usage.error); several {
+			lines = strings.Split(text, "\n") // it has escaped the line breaks within a problem
+		}
+		for _, line := range lines {
+			p.notice(cmd)(line)
+		}
 		return exitUsage
 	default:
 		p.notice(cmd)(err.Error())

@@ -6,9 +6,13 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync"
+	"syscall"
 	"testing"
+	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -224,12 +228,60 @@ func TestOfflineSnapshotUsage(t *testing.T) {
 		"restore dir":                               "--data-dir",
 		"restore --data-dir new":                    "which snapshot?",
 		"restore dir --dta-dir new":                 "--data-dir",
+		"restore d --allow-damage=maybe":            "want true or false",
 		"restore d --adopt-remote --release-remote": "only one of",
 	} {
 		sh.Expect("snapshots "+line, 2, want)
 	}
 	sh.Expect("free-space --data-dir d --delete-snapshot ../a", 2, "invalid snapshot name")
 	sh.Expect("free-space --data-dir d --delete-snapshot a --delete-topic b", 2, "only one of")
+}
+
+func TestConfigurationProblemsStayReadable(t *testing.T) {
+	sh := clitest.NewShell(t, "")
+	for _, command := range []string{"snapshots restore dir", "repair-volumes", "free-space"} {
+		sh.Expect(command+" --data-dir same --cluster-dir same --log-dirs bulk", 2,
+			"flag --cluster-dir", "flag --log-dirs", "--help", `!\n`)
+	}
+}
+
+func TestSnapshotsInADeeperDirectoryAreNamed(t *testing.T) {
+	t.Parallel()
+	live, fetched := newLayout(t, false), t.TempDir()
+	sh, _ := live.serve(t, nil)
+	dirs := createSnapshot(sh, "nightly")
+	for _, dir := range dirs {
+		succeed(t, os.CopyFS(fetched+dir, os.DirFS(dir)))
+	}
+	succeed(t, os.CopyFS(fetched+live.data+"/.kaas-snapshots/.attempt.x", os.DirFS(dirs[0])))
+	sh.Expect("snapshots verify "+fetched, 1, fetched+dirs[0], fetched+dirs[1], "!.attempt")
+	sh.Expect("snapshots restore "+fetched+newLayout(t, false).flags(), 1, fetched+dirs[0], fetched+dirs[1])
+	sh.Expect("snapshots verify "+live.data, 1, dirs[0])
+	sh.Expect("snapshots verify "+t.TempDir(), 1, "an incomplete copy")
+}
+
+// The signals reach the whole process, so this test is not parallel.
+func TestInterruptedVerification(t *testing.T) {
+	sh, _ := newLayout(t, false).serve(t, nil)
+	fill(sh)
+	dirs := createSnapshot(sh, "nightly")
+	signals, done := make(chan os.Signal, 1), make(chan struct{})
+	signal.Notify(signals, os.Interrupt)
+	defer signal.Stop(signals)
+	var sender sync.WaitGroup
+	defer sender.Wait()
+	defer close(done)
+	sender.Go(func() {
+		for tick := time.Tick(10 * time.Millisecond); syscall.Kill(os.Getpid(), syscall.SIGINT) == nil; {
+			<-signals
+			select {
+			case <-done:
+				return
+			case <-tick:
+			}
+		}
+	})
+	sh.Expect("snapshots verify --rate 1 "+strings.Join(dirs, " "), 1, "interrupted", "!partition")
 }
 
 func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
@@ -240,6 +292,7 @@ func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
 	succeed(t, os.Remove(matchOne(t, dirs[1]+"/videos/*/*/*.log")))
 	// A file of an earlier copy to the same place does not count.
 	succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0"), "manifest.00ffffff"), []byte("{}"), 0o600))
+	sh.Expect("snapshots restore --allow-damage=false --skip-records=true "+strings.Join(dirs, " ")+target.flags(), 1, "nothing was changed")
 	sh.Expect("snapshots restore --allow-damage "+strings.Join(dirs, " ")+target.flags(), 1, "kaas repair-partition -- videos 0", "brokers can start", "!orders-0")
 
 	restored, stop := target.serve(t, nil)
@@ -276,7 +329,7 @@ func TestVerifyReportsDamageToTheCluster(t *testing.T) {
 	fill(sh)
 	dirs := createSnapshot(sh, "nightly")
 	verify := "snapshots verify " + strings.Join(dirs, " ")
-	sh.Expect(verify+" --rate 1GiB", 0, "matches its inventory", "Read 1.5 MB")
+	sh.Expect(verify+" --rate 1GiB", 0, "matches its inventory: 2 partitions and 4 coordinator partitions", "Read 1.5 MB")
 
 	copies := copyDirs(t, dirs)
 	flipByte(t, matchOne(t, copies[2]+"/videos/*/*/*.log"), 5000)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -50,7 +51,10 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 				return usageError{err}
 			}
 			var o restore.Options
-			paths, args := cutDirectories(args, map[string]*bool{skipRecordsFlag: &o.SkipRecords, allowDamageFlag: &o.AllowDamage, newIDFlag: &o.NewClusterID})
+			paths, args, err := cutDirectories(args, map[string]*bool{skipRecordsFlag: &o.SkipRecords, allowDamageFlag: &o.AllowDamage, newIDFlag: &o.NewClusterID})
+			if err != nil {
+				return err
+			}
 			c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
 			switch {
 			case errors.Is(err, config.ErrHelp):
@@ -88,13 +92,18 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 
 // cutDirectories separates the arguments from the broker's flags, which all have a value but for those
 // that print a text. It sets the command's own switches.
-func cutDirectories(args []string, own map[string]*bool) (paths, flags []string) {
+func cutDirectories(args []string, own map[string]*bool) (paths, flags []string, err error) {
 	for i := 0; i < len(args); i++ {
+		name, value, _ := strings.Cut(args[i], "=")
 		switch arg := args[i]; {
 		case own[arg] != nil:
 			*own[arg] = true
+		case own[name] != nil:
+			if *own[name], err = strconv.ParseBool(value); err != nil {
+				return nil, nil, usagef("%s: want true or false", arg)
+			}
 		case arg == "--":
-			return append(paths, args[i+1:]...), flags
+			return append(paths, args[i+1:]...), flags, nil
 		case !strings.HasPrefix(arg, "-"):
 			paths = append(paths, arg)
 		case strings.Contains(arg, "=") || i+1 == len(args) || slices.Contains([]string{"-h", "--help", "--version"}, arg):
@@ -104,7 +113,7 @@ func cutDirectories(args []string, own map[string]*bool) (paths, flags []string)
 			i++
 		}
 	}
-	return paths, flags
+	return paths, flags, nil
 }
 
 func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string, mode broker.RemoteRepair) (err error) {

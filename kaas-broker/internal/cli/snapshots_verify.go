@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -18,7 +19,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -127,7 +127,9 @@ func (p *Process) verifySnapshot(ctx context.Context, cmd *cobra.Command, s *sna
 	stop := p.showState(cmd, restore.DescribeVerification(s, scrub.Segments, meter))
 	findings, err := s.Verify(ctx, scrub.Segments, meter)
 	stop()
-	if err != nil {
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted; the snapshot is not verified")
+	} else if err != nil {
 		return err
 	}
 	if err := scrub.Finish(findings); err != nil {
@@ -139,7 +141,7 @@ func (p *Process) verifySnapshot(ctx context.Context, cmd *cobra.Command, s *sna
 	}
 	var text page
 	total, read := snapshots.SizeOf(s.Segments()), snapshots.SizeOf(scrub.Segments)
-	text.linef("The %s matches its inventory: %s, with %s of records.", s.Inventory.Label(), counted(len(s.Partitions), "partition"), display.Bytes(total))
+	text.linef("The %s matches its inventory: %s, with %s of records.", s.Inventory.Label(), countPartitions(s), display.Bytes(total))
 	if len(scrub.Segments) > 0 {
 		text.linef("Read %s in %s, and found no damage.", display.Bytes(read), counted(len(scrub.Segments), "segment"))
 	}
@@ -148,6 +150,17 @@ func (p *Process) verifySnapshot(ctx context.Context, cmd *cobra.Command, s *sna
 	}
 	_, err = io.WriteString(p.Stdout, text.text.String())
 	return err
+}
+
+// countPartitions counts those of topics apart, as kaas snapshots list and kaas status do.
+func countPartitions(s *snapshots.Snapshot) string {
+	slots := 0
+	for _, p := range s.Partitions {
+		if p.IsCoordinator() {
+			slots++
+		}
+	}
+	return counted(len(s.Partitions)-slots, "partition") + " and " + counted(slots, "coordinator partition")
 }
 
 func (p *Process) noticeFindings(cmd *cobra.Command, findings []snapshots.Finding) {
@@ -161,23 +174,6 @@ func (p *Process) noticeFindings(cmd *cobra.Command, findings []snapshots.Findin
 
 func (p *Process) showState(cmd *cobra.Command, state func() string) (stop func()) {
 	return showChangingProgress(p.Stderr, func() string { return cmd.CommandPath() + ": " + state() })
-}
-
-func openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error) {
-	closeAll = func() {
-		for _, dir := range dirs {
-			_ = dir.Close()
-		}
-	}
-	for _, path := range paths {
-		dir, err := stores.OpenRoot(path)
-		if err != nil {
-			closeAll()
-			return nil, nil, err
-		}
-		dirs = append(dirs, dir)
-	}
-	return dirs, closeAll, nil
 }
 
 // liveRoots opens the volumes on which a directory is the cluster's own snapshot, and not a copy.

@@ -56,6 +56,9 @@ func (e *DamageError) Error() string {
 	return "the snapshot is incomplete or damaged, and nothing was changed: " + e.Findings[0].String()
 }
 
+// ErrInterrupted means that the context has ended before the restore was complete.
+var ErrInterrupted = errors.New("interrupted; run this command again before you start a broker")
+
 type restore struct {
 	Options
 
@@ -65,6 +68,14 @@ type restore struct {
 
 // Run restores a snapshot. After an error, call it again before any broker starts.
 func Run(ctx context.Context, o Options) error {
+	err := run(ctx, o)
+	if err != nil && ctx.Err() != nil {
+		return ErrInterrupted
+	}
+	return err
+}
+
+func run(ctx context.Context, o Options) error {
 	if o.Progress == nil {
 		o.Progress = func(func() string) func() { return func() {} }
 	}

@@ -192,3 +192,26 @@ func TestPartitionsThatWereOfflineStartEmpty(t *testing.T) {
 		sh.Await("status", 0)
 	})
 }
+
+func TestInterruptedRestoreSaysWhatToDo(t *testing.T) {
+	t.Parallel()
+	source := makeSnapshot(t)
+	for _, step := range []string{"verified", "restored"} {
+		target := vfs.NewMem(0)
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		err := restore.Run(ctx, restore.Options{
+			Sources: []vfs.Dir{source}, Stores: stores.Options{Config: settings(t), Memory: target}, Report: func(string) {},
+			Progress: func(state func() string) func() {
+				if strings.HasPrefix(state(), step) {
+					cancel()
+				}
+				return func() {}
+			},
+		})
+		if !errors.Is(err, restore.ErrInterrupted) {
+			t.Errorf("interrupted while partitions are %s: %v", step, err)
+		}
+		finish(t, source, target)
+	}
+}

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// maxSearched is how many directories the search for snapshots lists.
+const maxSearched = 200
+
+func openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error) {
+	closeAll = func() {
+		for _, dir := range dirs {
+			_ = dir.Close()
+		}
+	}
+	for _, path := range paths {
+		dir, err := stores.OpenRoot(path)
+		if err == nil {
+			dirs = append(dirs, dir)
+			err = refuseParentOfSnapshots(path, dir)
+		}
+		if err != nil {
+			closeAll()
+			return nil, nil, err
+		}
+	}
+	return dirs, closeAll, nil
+}
+
+// refuseParentOfSnapshots names the snapshots below a directory that is none itself. restic and tar
+// put a copy below its original path, which ends in a hidden directory.
+func refuseParentOfSnapshots(path string, dir vfs.Dir) error {
+	if isSnapshot(dir) {
+		return nil
+	}
+	var found []string
+	queue := []string{path}
+	for i := 0; i < len(queue) && i < maxSearched; i++ {
+		below, err := stores.OpenRoot(queue[i])
+		if err != nil {
+			continue
+		}
+		if isSnapshot(below) {
+			found = append(found, queue[i])
+		} else {
+			queue = append(queue, placesOfSnapshots(queue[i], below)...)
+		}
+		_ = below.Close()
+	}
+	if len(found) == 0 {
+		return nil
+	}
+	return fmt.Errorf("%s has no inventory.json; name all directories of one snapshot, which are below it: %s", path, strings.Join(found, " "))
+}
+
+func isSnapshot(dir vfs.Dir) bool {
+	_, err := snapshots.ReadInventory(dir)
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+// placesOfSnapshots returns the subdirectories, without a volume's topics and unfinished snapshots.
+func placesOfSnapshots(path string, dir vfs.Dir) (paths []string) {
+	entries, _ := dir.List()
+	volume := slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == snapshots.DirName })
+	for _, e := range entries {
+		hidden := strings.HasPrefix(e.Name, ".")
+		if e.IsDir && (hidden || !volume) && (!hidden || filepath.Base(path) != snapshots.DirName) {
+			paths = append(paths, filepath.Join(path, e.Name))
+		}
+	}
+	return paths
+}
