@@ -245,6 +245,15 @@ func TestConfigurationProblemsStayReadable(t *testing.T) {
 	}
 }
 
+func TestSnapshotDirectoriesAreAbsolute(t *testing.T) {
+	root := t.TempDir()
+	t.Chdir(root)
+	sh, _ := layout{data: "data/", cluster: "./control", bulk: root + "/bulk"}.serve(t, nil)
+	dirs := createSnapshot(sh, "nightly")
+	t.Chdir(t.TempDir())
+	sh.Expect("snapshots verify "+strings.Join(dirs, " "), 0)
+}
+
 func TestSnapshotsInADeeperDirectoryAreNamed(t *testing.T) {
 	t.Parallel()
 	live, fetched := newLayout(t, false), t.TempDir()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
+	"path/filepath"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -44,15 +46,21 @@ func (*Manager) onVolumes(ctx context.Context, call vfs.BoundedCall, all []*stor
 	})
 }
 
-// directory is the path of a snapshot on a volume, or "" if this broker does not know the volume.
+// directory is the path of a snapshot on a volume, or "" if this broker does not know the volume. It
+// is absolute, because the client has another working directory.
 func (m *Manager) directory(volume, name string) string {
-	if volume == volumes.ClusterDir {
-		return snapshots.Path(m.Config.ClusterDir, name)
+	root := m.Config.ClusterDir
+	if volume != volumes.ClusterDir {
+		member, known := m.Stores.Volumes.Member(volume)
+		if !known {
+			return ""
+		}
+		root = member.Path
 	}
-	if member, known := m.Stores.Volumes.Member(volume); known {
-		return snapshots.Path(member.Path, name)
+	if absolute, err := filepath.Abs(root); err == nil && !path.IsAbs(root) {
+		root = absolute
 	}
-	return ""
+	return snapshots.Path(root, name)
 }
 
 const spaceAdvice = "delete snapshots, topics or records, or enlarge the volume"
