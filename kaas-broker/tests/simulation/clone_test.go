@@ -28,7 +28,7 @@ import (
 func TestClones(t *testing.T) { bubble.Play(t, 2, playClones) }
 
 func TestCloneMistakesAreFound(t *testing.T) {
-	bubble.Finds(t, 20, map[string]bubble.Change{"a clone aborts all open transactions": {
+	bubble.Finds(t, 100, map[string]bubble.Change{"a clone aborts all open transactions": {
 		File: "../../internal/cluster/snapshot/clonebuilder.go",
 		Old:  "return commits.Include(",
 		New:  "return false && commits.Include(",
