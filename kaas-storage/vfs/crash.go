@@ -27,12 +27,15 @@ type Crash struct {
 	// mu guards every shadow. It comes after the locks of Mem.
 	mu       sync.Mutex
 	sequence int64
-	moves    map[memNode]*change // between two directories, until they are durable
+	moves    *pendingMoves // a map would make this released type incomparable
 }
+
+// pendingMoves are the renames between two directories that are not durable yet.
+type pendingMoves struct{ byChild map[memNode]*change }
 
 // NewCrash makes an empty file system of the given size in bytes (see NewMem).
 func NewCrash(budgetBytes int64) *Crash {
-	c := &Crash{mem: NewMem(budgetBytes), moves: make(map[memNode]*change)}
+	c := &Crash{mem: NewMem(budgetBytes), moves: &pendingMoves{map[memNode]*change{}}}
 	c.mem.root.shadow = newShadowDir()
 	c.mem.journal, c.mem.space.blocks = c, true
 	return c
@@ -192,7 +195,7 @@ func (c *Crash) renamed(from, to *memDir, path, oldName, newName string, child m
 	}
 	c.changedLocked(to, changed)
 	if from != to {
-		changed.from, c.moves[child] = from, changed
+		changed.from, c.moves.byChild[child] = from, changed
 		from.shadow.modified, from.shadow.pending = time.Now(), append(from.shadow.pending, changed)
 	}
 }
@@ -207,7 +210,7 @@ func (d *memDir) namesOf(file *memFile) (names []string) {
 }
 
 func (c *Crash) changedLocked(dir *memDir, changed *change) {
-	if move := c.moves[changed.child]; move != nil {
+	if move := c.moves.byChild[changed.child]; move != nil {
 		c.settleLocked(move.dir, move) // or the child could survive in two directories
 	}
 	changed.sequence, changed.dir = c.nextLocked(), dir
@@ -227,8 +230,8 @@ func (c *Crash) settleLocked(dir *memDir, until *change) {
 		changed := dir.shadow.pending[0]
 		dir.shadow.pending = dir.shadow.pending[1:]
 		changed.applyEntry(dir, dir.shadow.entries)
-		if c.moves[changed.child] == changed {
-			delete(c.moves, changed.child)
+		if c.moves.byChild[changed.child] == changed {
+			delete(c.moves.byChild, changed.child)
 			other := changed.from
 			if other == dir {
 				other = changed.dir
