@@ -3,8 +3,8 @@ module github.com/kaas-rs/kaas/kaas-storage/cmd/kaas-log
 go 1.26.0
 
 require (
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261229234839-b30081b54db5
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261229234839-b30081b54db5
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261230060443-bd40134e0c95
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261230060443-bd40134e0c95
 )
 
 require (
