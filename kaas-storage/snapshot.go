@@ -107,9 +107,17 @@ func (s *Snapshot) Release() error {
 	case snapshotHeld:
 		s.endHoldLocked(snapshotReleased)
 	case snapshotDropped:
-		return context.Cause(s.ctx)
+		return s.dropped()
 	}
 	return nil
+}
+
+// dropped says why the snapshot's context has ended, or is nil. Engine.Close ends it without a cause.
+func (s *Snapshot) dropped() error {
+	if err := context.Cause(s.ctx); !errors.Is(err, context.Canceled) {
+		return err
+	}
+	return ErrClosed
 }
 
 func (s *Snapshot) endHoldLocked(next int32) {
@@ -137,7 +145,7 @@ func (s *Snapshot) Link(ctx context.Context, p *Partition) (SnapshotPartition, e
 	case phase == snapshotHeld:
 		err = errNotReleased
 	case phase == snapshotDropped:
-		err = context.Cause(s.ctx)
+		err = s.dropped()
 	case !part.begun.Load():
 		err = retry.Sleep(ctx, s.spend(callsOfLink))
 	}

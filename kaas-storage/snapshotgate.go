@@ -174,7 +174,7 @@ func (part *snapshotPart) await(ctx context.Context) error {
 		case <-p.ended:
 			err = p.Err()
 		case <-part.snapshot.ctx.Done():
-			err = context.Cause(part.snapshot.ctx)
+			err = part.snapshot.dropped()
 		case <-ctx.Done():
 			err = context.Cause(ctx)
 		}

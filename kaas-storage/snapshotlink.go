@@ -117,7 +117,7 @@ func (l *linker) store(stalled context.Context) (err error) {
 
 // proceed is called before each file, with the space that it needs.
 func (l *linker) proceed(stalled context.Context, size int64) error {
-	if err := cmp.Or(context.Cause(stalled), context.Cause(l.snapshot.ctx), l.p.Err()); err != nil {
+	if err := cmp.Or(context.Cause(stalled), l.snapshot.dropped(), l.p.Err()); err != nil {
 		return err
 	}
 	if size > 0 && !l.p.volume.Spare(max(size, logdir.FileBlock), false) {
