@@ -77,7 +77,7 @@ func TestSubstrateOnOneHost(t *testing.T) {
 	if code != exitOK {
 		t.Fatalf("exit %d: %s%s", code, out, problems)
 	}
-	judgeReport(t, dir, []byte(out), 10)
+	judgeReport(t, dir, []byte(out), 11)
 }
 
 // Two that know nothing of each other but a directory and a name.
@@ -102,7 +102,7 @@ func TestSubstrateOnTwoHosts(t *testing.T) {
 	if err := holder.Wait(); err != nil {
 		t.Errorf("holder: %v", err)
 	}
-	judgeReport(t, dir, out.Bytes(), 10)
+	judgeReport(t, dir, out.Bytes(), 11)
 }
 
 func TestSubstrateLeavesAnotherTrialAlone(t *testing.T) {

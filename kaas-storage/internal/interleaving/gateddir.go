@@ -157,6 +157,8 @@ type gatedCache struct {
 }
 
 func (c gatedCache) ReadDirect(p []byte, off int64) (int, error) {
+	c.file.owner.directReads.Add(1)
+	defer c.file.owner.directReads.Add(-1)
 	return c.file.read(c.Cache.ReadDirect, p, off)
 }
 

@@ -19,8 +19,10 @@ type Owner struct {
 	fs      *gatedFS
 	engine  *storage.Engine
 	judging atomic.Bool // the judge reads: its calls do not wait and leave no trace
-	lead    *leadership // the latest; only the owner's goroutine changes it, while no other process runs
-	work    sync.WaitGroup
+	// directReads are under way. One can be part of the opening of an inherited segment.
+	directReads atomic.Int32
+	lead        *leadership // the latest; only the owner's goroutine changes it, while no other process runs
+	work        sync.WaitGroup
 	// unchecked is the claim that the owner has held last, until its first check.
 	unchecked atomic.Pointer[watchedClaim]
 

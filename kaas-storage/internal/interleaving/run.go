@@ -176,7 +176,7 @@ func (w *world) let(c *call) {
 func (w *world) observe() error {
 	blocked := make(map[*Owner]bool)
 	for _, c := range w.gate.calls() {
-		if strings.Contains(c.text, "open") || strings.Contains(c.text, "create") {
+		if strings.Contains(c.text, "open") || strings.Contains(c.text, "create") || c.owner.directReads.Load() > 0 {
 			blocked[c.owner] = true
 		}
 	}
