@@ -4,8 +4,8 @@ go 1.26.0
 
 require (
 	github.com/google/uuid v1.6.0
-	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261230060443-bd40134e0c95
-	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261230060443-bd40134e0c95
+	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261230064118-ef724a8a370f
+	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261230064118-ef724a8a370f
 	github.com/rs/zerolog v1.35.1
 )
 
