@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
 
-// The broker does not decode batches that are stored while a topic is not compacted, so that a
+// The broker does not decode most batches that are stored while a topic is not compacted, so that a
 // later compaction meets bombs of any size. It begins with those that can be read, whose keys it
 // replaces, and goes on over those that are above its limit.
 func TestCompactedBombs(t *testing.T) {
@@ -27,7 +27,7 @@ func TestCompactedBombs(t *testing.T) {
 			watch(t, broker, compactedBombBound)
 			runBeside(t, broker.Bootstrap())
 			createTopic(t, broker.Bootstrap(), "bombed", 1, "segment.ms", "1", "min.cleanable.dirty.ratio", "0", "max.message.bytes", "10000000")
-			connection := dial(t, broker.Bootstrap())
+			connection := dialTrusted(t, broker)
 			store(t, connection, "bombed", keyedBomb(t, codec, 1000*mib, "above the limit"))
 			for round := range rounds {
 				store(t, connection, "bombed", keyedBomb(t, codec, size, "again", fmt.Sprint("once ", round)))
@@ -67,7 +67,7 @@ func keyedBomb(t *testing.T, codec batch.Compression, size int, keys ...string) 
 	if err != nil {
 		t.Fatal(err)
 	}
-	return bytes.Clone(made)
+	return recent(bytes.Clone(made))
 }
 
 // alterTopic sets one configuration of a topic.

@@ -37,6 +37,22 @@ func store(t *testing.T, r *rawconn.Conn, topic string, records []byte) {
 	}
 }
 
+// dialTrusted returns a connection whose first compressed batch was valid. The broker stores its
+// later ones unread if they are recent.
+func dialTrusted(t *testing.T, broker *harness.Broker) *rawconn.Conn {
+	t.Helper()
+	createTopic(t, broker.Bootstrap(), "valid", 1)
+	connection := dial(t, broker.Bootstrap())
+	store(t, connection, "valid", bomb(t, batch.Gzip, 1, 1))
+	return connection
+}
+
+// recent sets a batch's maximum timestamp to a second from now, whatever its records have.
+func recent(b []byte) []byte {
+	binary.BigEndian.PutUint64(b[35:], uint64(time.Now().Add(time.Second).UnixMilli()))
+	return seal(b)
+}
+
 // listOffsetsRequest asks for a time.
 func listOffsetsRequest(topic string, timestamp int64) *kmsg.ListOffsetsRequest {
 	request := kmsg.NewPtrListOffsetsRequest()
@@ -53,23 +69,23 @@ func TestPromisedTimestamps(t *testing.T) {
 	broker := start(t, harness.Options{Decodes: []string{"timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1)
 	made := bomb(t, batch.Gzip, bombBytes, 1)
-	binary.BigEndian.PutUint64(made[35:], math.MaxInt64)
-	connection := dial(t, broker.Bootstrap())
+	promised := batch.Batch(made).MaxTimestamp() + 1
+	connection := dialTrusted(t, broker)
 	for range pick(50, 500) {
-		store(t, connection, "bombed", seal(made))
+		store(t, connection, "bombed", recent(made))
 	}
 	watch(t, broker, bombBound)
 	runBeside(t, broker.Bootstrap())
 	for range pick(100, 1000) {
 		hasty := dial(t, broker.Bootstrap())
-		if err := hasty.Send(listOffsetsRequest("bombed", math.MaxInt64-1)); err != nil {
+		if err := hasty.Send(listOffsetsRequest("bombed", promised)); err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(20 * time.Millisecond)
 		hasty.Close()
 	}
 	began := time.Now()
-	response, err := connection.Call(listOffsetsRequest("bombed", math.MaxInt64-1), time.Minute)
+	response, err := connection.Call(listOffsetsRequest("bombed", promised), time.Minute)
 	if err != nil {
 		t.Fatal(err)
 	}
