@@ -23,11 +23,13 @@ forbid "$kubernetes" "brokertest compiles these in" "$packages"
 forbid "$kubernetes" "kaas-broker must not require these" "$(<kaas-broker/go.mod)"
 forbid 'kaas/kaas-broker' "kaas-k8s must not require kaas-broker; shared types belong in kaas-controller/declare" "$(<kaas-k8s/go.mod)"
 
-export GOWORK=off GOFLAGS="${GOFLAGS:-} -mod=mod"
+# Nothing is compiled here, so the check need not depend on the checksum database.
+export GOWORK=off GOSUMDB=off GOFLAGS="${GOFLAGS:-} -mod=mod"
 outside=$(mktemp -d)
 trap 'rm -rf "$outside"' EXIT
 cd "$outside"
 go mod init example.com/outside 2>/dev/null
+cp "$root/kaas-broker/go.sum" .
 while read -r module; do
   path=github.com/kaas-rs/kaas/$module
   go mod edit -replace "$path=$root/$module"
