@@ -34,6 +34,21 @@ func sameSettings(row *assignment.Topic, d assignment.Declaration) bool {
 	return maps.Equal(spelled(row.Config), spelled(row.WithInherited(d.Config)))
 }
 
+// apartFromPause is a locked topic without the pause of its cleanup that a restore has added.
+// Undoing that pause would delete the restored records.
+func apartFromPause(row *assignment.Topic, d assignment.Declaration) *assignment.Topic {
+	const key = "kaas.cleanup.paused"
+	if row == nil || !row.Guard.Locked || row.Config[key] != "true" {
+		return row
+	}
+	row = row.Clone()
+	delete(row.Config, key)
+	if declared, has := d.Config[key]; has {
+		row.Config[key] = declared
+	}
+	return row
+}
+
 // spelled is a configuration as resources say it: clients may write lists of volumes in other ways.
 func spelled(config map[string]string) map[string]string {
 	var spec v1alpha1.KafkaTopicSpec

@@ -144,17 +144,17 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	if next, decided := planData(s, o); decided {
 		return next
 	}
-	switch {
+	switch live := apartFromPause(s.live, d); {
 	case s.live == nil || !sameDeclaration(s.live.Declared, d):
 		return step{do: declare, declaration: d}
 	case int(d.Partitions) > len(s.live.Partitions):
 		return planShrunk(s, o, d)
-	case s.live.Guard.Locked && !sameSettings(s.live, d):
+	case live.Guard.Locked && !sameSettings(live, d):
 		// A client changed the topic while it was not locked. With that change as the former
 		// declaration, the next step undoes it.
-		d.Config = s.live.Config
+		d.Config = live.Config
 		return step{do: declare, declaration: d}
-	case !agree(s.live, d):
+	case !agree(live, d):
 		return step{do: follow, row: s.live}
 	}
 	if next, decided := planMove(s, o); decided {

@@ -44,11 +44,16 @@ func (c *cluster) tryGrow(name string, partitions int32) error {
 }
 
 func (c *cluster) tryRetention(name, value string) error {
+	return c.tryConfig(name, map[string]string{"retention.ms": value})
+}
+
+func (c *cluster) tryConfig(name string, config map[string]string) error {
+	resource := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name}
+	for key, value := range config {
+		resource.Configs = append(resource.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: key, Value: &value})
+	}
 	request := kmsg.NewPtrAlterConfigsRequest()
-	request.Resources = []kmsg.AlterConfigsRequestResource{{
-		ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: name,
-		Configs: []kmsg.AlterConfigsRequestResourceConfig{{Name: "retention.ms", Value: &value}},
-	}}
+	request.Resources = []kmsg.AlterConfigsRequestResource{resource}
 	response, err := request.RequestWith(c.t.Context(), c.client)
 	c.must(err)
 	return answer(response.Resources[0].ErrorCode, response.Resources[0].ErrorMessage)
@@ -108,6 +113,41 @@ func TestGitWins(t *testing.T) {
 			c.t.Error("the topic has outlived its resource")
 		}
 	})
+}
+
+func TestGitWinsKeepsCleanupPaused(t *testing.T) {
+	const paused = "kaas.cleanup.paused"
+	for _, declared := range []string{"", "false", "true"} {
+		inCluster(t, newAPIServer(), topics.Options{GitWins: true}, func(c *cluster) {
+			spec := retaining(1, "1000")
+			if declared != "" {
+				spec.Config[paused] = v1alpha1.TextValue(declared)
+			}
+			c.apply("orders", spec)
+			// A restore also changes the stored topic without its resource.
+			c.settle()
+			c.annotate("orders", v1alpha1.AnnotationPause, "true")
+			c.settle()
+			c.must(c.tryConfig("orders", map[string]string{"retention.ms": "5", paused: "true"}))
+			c.annotate("orders", v1alpha1.AnnotationPause, "false")
+			c.settle()
+			c.restart()
+			c.settle()
+			if got := c.topic("orders").Config; got[paused] != "true" || got["retention.ms"] != "1000" {
+				c.t.Errorf("declared %q: the settings are %v", declared, got)
+			}
+			c.expectViolation("orders", c.tryRetention("orders", "5"))
+			if err := c.tryRetention("orders", "1000"); declared == "true" {
+				c.expectViolation("orders", err)
+				return
+			}
+			c.settle()
+			if got := c.topic("orders").Config[paused]; got != declared {
+				c.t.Errorf("declared %q: after the resumption it is %q", declared, got)
+			}
+			c.expectViolation("orders", c.tryConfig("orders", map[string]string{"retention.ms": "1000", paused: "true"}))
+		})
+	}
 }
 
 func TestGitWinsLeavesTopicsOfClients(t *testing.T) {

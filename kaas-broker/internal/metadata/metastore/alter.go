@@ -222,7 +222,7 @@ func (s *Store) altered(draft *assignment.Draft, a Alteration) (*assignment.Topi
 	if maps.Equal(next.Config, row.Config) {
 		return row, nil
 	}
-	if err := s.mayAlter(row); err != nil {
+	if err := s.mayAlter(row); err != nil && !onlyResumesCleanup(row, next.Config) {
 		return nil, err
 	}
 	if _, err := s.options.Resolve(next.Config); err != nil {

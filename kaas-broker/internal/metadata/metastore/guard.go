@@ -3,9 +3,11 @@ package metastore
 import (
 	"context"
 	"fmt"
+	"maps"
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -40,6 +42,15 @@ func (s *Store) mayAlter(row *assignment.Topic) error {
 		return fmt.Errorf("%w: topic %s is declared by the %s; change that resource instead", ErrGuarded, row.Name, row.Guard.Owner)
 	}
 	return nil
+}
+
+// onlyResumesCleanup reports whether config merely drops a pause that no manifest asks for, such as
+// that of a restore.
+func onlyResumesCleanup(row *assignment.Topic, config map[string]string) bool {
+	resumed := maps.Clone(row.Config)
+	delete(resumed, topicconfig.CleanupPaused)
+	return maps.Equal(resumed, config) && topicconfig.IsCleanupPaused(row.Config) &&
+		(row.Declared == nil || !topicconfig.IsCleanupPaused(row.Declared.Config))
 }
 
 // mayDelete returns ErrGuarded if clients may not delete a topic.
