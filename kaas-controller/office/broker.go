@@ -25,6 +25,8 @@ type broker struct {
 
 	silent bool // it was not heard for some time
 	cut    bool // and yet it lives
+	// alikeAt is when clients last reached both it and the controller, or neither.
+	alikeAt time.Time
 
 	fencedIn assignment.Version // the first that shows it fenced; zero until there is one
 
@@ -108,6 +110,9 @@ func (o *Office) lookAtBrokers(now time.Time) {
 		silent := now.Sub(b.heard) >= silence
 		o.changed = o.changed || silent != b.silent
 		b.silent, b.cut = silent, false
+		if o.desk.dirHeartbeats.of[b.ID].Reached == o.reached() {
+			b.alikeAt = now
+		}
 		o.noteFence(b)
 		state, why := o.judge(b)
 		if state == b.State {
@@ -189,7 +194,7 @@ func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 		return assignment.Fenced, "its heartbeats have stopped on the network and in the cluster directory"
 	case liveness == unclear:
 		return b.State, b.why
-	case o.reached() && !dirHeartbeat.Reached:
+	case o.reached() && o.reachDiffers(b):
 		return assignment.Fenced, "neither the controller nor clients reach it"
 	default:
 		b.cut = true
@@ -202,6 +207,10 @@ func (o *Office) reached() bool {
 	b := o.brokers[o.options.Node]
 	return b != nil && b.said.Reached
 }
+
+// reachDiffers reports whether clients reach only one of a broker and the controller. The two say so
+// by different ways, so a difference counts only when it has outlasted the delay of a heartbeat.
+func (o *Office) reachDiffers(b *broker) bool { return o.desk.looked.Sub(b.alikeAt) >= beatTime }
 
 // cutOff reports whether another broker should be controller. Of two that do not reach each other,
 // the other would be no better, unless clients reach only that one.
@@ -217,7 +226,7 @@ func (o *Office) cutOff(now time.Time) bool {
 		others++
 		if b.cut {
 			cut++
-			lonely = lonely || o.desk.dirHeartbeats.of[b.ID].Reached && !o.reached()
+			lonely = lonely || !o.reached() && o.reachDiffers(b)
 		}
 	}
 	return others > 1 && 2*cut > others || lonely

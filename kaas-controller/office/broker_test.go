@@ -71,8 +71,11 @@ func TestCutOff(t *testing.T) {
 			t.Errorf("it got %d partitions that it cannot know of", after[2]-before[2])
 		}
 		w.broker(2).set(unreached, true)
-		w.settle(time.Second)
-		time.Sleep(time.Second)
+		time.Sleep(2 * time.Second)
+		if after, _ := w.leaders(); after[2] != before[2] {
+			t.Errorf("one heartbeat without clients has left it %d partitions", after[2])
+		}
+		time.Sleep(2 * time.Second)
 		if after, _ := w.leaders(); after[2] != 0 {
 			t.Errorf("neither clients nor the controller reach it, and it leads %d", after[2])
 		}

@@ -15,8 +15,7 @@ import (
 
 const (
 	// slowJoin is after how long a start logs that it waits for a controller.
-	slowJoin = 10 * time.Second
-	// upkeepInterval is also how long a request counts as evidence that clients reach this broker.
+	slowJoin       = 10 * time.Second
 	upkeepInterval = 5 * time.Second
 )
 
@@ -89,7 +88,6 @@ func (m *Member) upkeep(ctx context.Context) {
 			return
 		case <-tick.C:
 		}
-		m.reporter.reached.Store(false)
 		reach.advance(ctx)
 	}
 }

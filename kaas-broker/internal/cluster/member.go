@@ -53,7 +53,7 @@ func (m *Member) Attach(p dataplane.Plane) error {
 func (m *Member) Route(table api.Table) api.Table {
 	table = m.forwarder.route(table)
 	for i := range table {
-		table[i].Start = m.reporter.noticeClients(table[i].Start)
+		table[i].Start = m.clients.observe(table[i].Start)
 	}
 	return table
 }

@@ -36,6 +36,7 @@ type membership struct {
 	controller *control.Controller
 	office     activeOffice
 	peers      *peerClient
+	clients    clientActivity
 	reporter   *reporter
 	trials     *trial.Prover
 	writes     *writehealth.Monitor
@@ -66,7 +67,7 @@ func (m *membership) connect() {
 		Controller: m.activeController, ControllerChanged: controllerChanged, Server: m.sessions,
 		Apply: m.applyAssignment, Decide: o.Policies.Apply,
 		Report: m.reporter.report, ReportChanged: m.reporter.changed,
-		TLS: m.peers.clientTLS, Dial: o.Dial, Logger: o.Logger,
+		TLS: m.peers.clientTLS, Dial: m.peers.connect, Logger: o.Logger,
 	})
 	m.placement = placement.New(placement.Options{
 		Node: node, Session: m.session, Read: m.readMetadata, Release: m.peers.release, Apply: o.Follower.Apply, Logger: o.Logger,
@@ -79,7 +80,7 @@ func (m *membership) connect() {
 	})
 	m.election = election.New(election.Options{
 		Dir: o.Stores.Cluster, Node: node, Incarnation: m.incarnation, Address: m.address,
-		Reached:       m.reporter.reached.Load,
+		Reached:       m.reached,
 		InSession:     m.session.InSession,
 		Ask:           m.peers.askIfController,
 		Serve:         m.serveTerm,

@@ -44,12 +44,16 @@ func (p *peerClient) open(certificates *trust.Trust) {
 
 func (p *peerClient) ready() bool { return p.trust.Load() != nil }
 
-func (p *peerClient) dialTLS(ctx context.Context, network, address string, config *tls.Config) (net.Conn, error) {
-	dial := p.dial
-	if dial == nil {
-		dial = new(net.Dialer).DialContext
+// connect opens a connection to a broker's peer port.
+func (p *peerClient) connect(ctx context.Context, network, address string) (net.Conn, error) {
+	if p.dial == nil {
+		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	plain, err := dial(ctx, network, address)
+	return p.dial(ctx, network, address)
+}
+
+func (p *peerClient) dialTLS(ctx context.Context, network, address string, config *tls.Config) (net.Conn, error) {
+	plain, err := p.connect(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -40,7 +40,7 @@ func (m *Member) Drain(ctx context.Context) {
 		return
 	}
 	m.awaitNewLeaders(ctx, led)
-	if m.reporter.reached.Load() { // a closed port gives clients no leader hint
+	if m.clients.recent() { // a closed port gives clients no leader hint
 		_ = retry.Sleep(ctx, m.options.Config.Shutdown.Linger)
 	}
 }
