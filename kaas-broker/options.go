@@ -40,7 +40,8 @@ type Options struct {
 	Memory vfs.FS
 	// OpenVolume opens the file system of a volume beside the data directory, for volumes in memory
 	// and for tests in which one is missing, hangs or is replaced: it is called again and again, and
-	// what it returns is closed. nil: the configured path.
+	// what it returns is closed. With Memory, it also opens a cluster directory outside of the data
+	// directory, as the volume "cluster". nil: the configured path.
 	OpenVolume func(config.Volume) (vfs.FS, error)
 	// OpenRemoteStore opens the store of tiered storage, unless its URL begins with file://. It must
 	// not wait for the store, or an outage would prevent the start. The broker closes a store that

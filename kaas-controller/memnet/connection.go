@@ -13,11 +13,10 @@ import (
 type connection struct {
 	network       *Network
 	in, out       *wire
-	host, peer    netip.Addr // which may differ from the addresses: those can be loopback
+	host          netip.Addr // which may differ from local: that can be loopback
+	link          link
 	local, remote netip.AddrPort
 }
-
-func (c *connection) link() link { return between(c.host, c.peer) }
 
 func (c *connection) Read(p []byte) (int, error)  { return c.in.read(p) }
 func (c *connection) Write(p []byte) (int, error) { return c.out.write(p) }

@@ -19,15 +19,8 @@ type Network struct {
 	lastPort  uint16
 }
 
-// link is a pair of hosts, the lower address first.
-type link struct{ low, high netip.Addr }
-
-func between(a, b netip.Addr) link {
-	if b.Less(a) {
-		a, b = b, a
-	}
-	return link{a, b}
-}
+// link is the connections that one host opens to another.
+type link struct{ from, to netip.Addr }
 
 // New returns a network without hosts.
 func New() *Network {
@@ -43,33 +36,35 @@ func New() *Network {
 func (n *Network) Host(ip string) *Host { return &Host{network: n, ip: netip.MustParseAddr(ip)} }
 
 // Cut lets nothing pass between two hosts. What is written meanwhile arrives after Mend.
-func (n *Network) Cut(a, b *Host) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	pair := between(a.ip, b.ip)
-	if n.cuts[pair] != nil {
-		return
-	}
-	n.cuts[pair] = make(chan struct{})
-	n.hold(pair, true)
-}
+func (n *Network) Cut(a, b *Host) { n.set(true, link{a.ip, b.ip}, link{b.ip, a.ip}) }
 
-// Mend ends a Cut.
-func (n *Network) Mend(a, b *Host) {
+// Mend ends a Cut, and a Block of either direction.
+func (n *Network) Mend(a, b *Host) { n.set(false, link{a.ip, b.ip}, link{b.ip, a.ip}) }
+
+// Block cuts or restores one direction, as a firewall does: the dials of from hang, and the
+// connections that it has opened to the other host stall. Connections in the other direction work.
+func (n *Network) Block(from, to *Host, blocked bool) { n.set(blocked, link{from.ip, to.ip}) }
+
+func (n *Network) set(cut bool, links ...link) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	pair := between(a.ip, b.ip)
-	if n.cuts[pair] == nil {
-		return
+	for _, l := range links {
+		switch {
+		case cut == (n.cuts[l] != nil):
+			continue
+		case cut:
+			n.cuts[l] = make(chan struct{})
+		default:
+			close(n.cuts[l])
+			delete(n.cuts, l)
+		}
+		n.hold(l, cut)
 	}
-	close(n.cuts[pair])
-	delete(n.cuts, pair)
-	n.hold(pair, false)
 }
 
 func (n *Network) hold(pair link, held bool) {
 	for c := range n.open {
-		if c.link() == pair {
+		if c.link == pair {
 			c.in.hold(held)
 		}
 	}
@@ -132,7 +127,7 @@ func (h *Host) Dial(ctx context.Context, _, address string) (net.Conn, error) {
 	}
 	for {
 		n.mu.Lock()
-		cut := n.cuts[between(h.ip, to.Addr())]
+		cut := n.cuts[link{h.ip, to.Addr()}]
 		if cut == nil {
 			defer n.mu.Unlock()
 			return n.connect(netip.AddrPortFrom(from, n.nextPort()), h.ip, to)
@@ -158,8 +153,8 @@ func (n *Network) connect(from netip.AddrPort, host netip.Addr, to netip.AddrPor
 		return nil, refused
 	}
 	there, back := newWire(), newWire()
-	near := &connection{network: n, in: back, out: there, host: host, peer: to.Addr(), local: from, remote: to}
-	far := &connection{network: n, in: there, out: back, host: to.Addr(), peer: host, local: to, remote: from}
+	near := &connection{network: n, in: back, out: there, host: host, link: link{host, to.Addr()}, local: from, remote: to}
+	far := &connection{network: n, in: there, out: back, host: to.Addr(), link: near.link, local: to, remote: from}
 	select {
 	case l.waiting <- far:
 	default:

@@ -22,9 +22,9 @@ func TestControllerDiesDuringChange(t *testing.T) {
 		}
 		for attempt := range 20 {
 			controller := r.cluster.who(Controller)
-			another := r.cluster.process(1 + controller.node%3)
-			client := r.client(administrator, kgo.SeedBrokers(another.ip+":9092"), kgo.RequestRetries(0))
-			time.AfterFunc(time.Duration(1+attempt)*time.Millisecond, controller.kill)
+			another := r.cluster.Process(1 + controller.Node%3)
+			client := r.client(administrator, kgo.SeedBrokers(another.Address()), kgo.RequestRetries(0))
+			time.AfterFunc(time.Duration(1+attempt)*time.Millisecond, controller.Kill)
 			response, err := createTopic(context.Background(), client.SeedBrokers()[0], fmt.Sprint("topic-", attempt), 1)
 			if err != nil {
 				t.Errorf("attempt %d: %v", attempt, err)

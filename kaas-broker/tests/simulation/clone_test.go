@@ -84,7 +84,7 @@ func (b *bank) makeClones(random *rand.Rand, origin bounds) map[string][]string 
 		time.Sleep(randomDuration(random, 0, 300*time.Millisecond))
 		var troubles sync.WaitGroup
 		if round >= healthy {
-			schedule := troublesOfASnapshot(random, b.cluster.size)
+			schedule := troublesOfASnapshot(random, b.cluster.Size())
 			troubles.Go(func() { b.cluster.Play(schedule) })
 		}
 		request := adminapi.CloneTopic{Source: transfersTopic, Target: fmt.Sprint("clone-", round)}
@@ -148,7 +148,7 @@ func (b *bank) useUp(random *rand.Rand, clones []string) {
 		}
 	}
 	b.await("writes to the clones", write, client.Close)
-	b.cluster.Play(Schedule{{Kind: PowerOff, Node: 1 + random.IntN(b.cluster.size), For: 5 * time.Second}})
+	b.cluster.Play(Schedule{{Kind: PowerOff, Node: 1 + random.IntN(b.cluster.Size()), For: 5 * time.Second}})
 	b.await("writes to the clones", write, client.Close)
 	b.repeat("the retention of a clone", func(ctx context.Context, client *kgo.Client) error {
 		resume := []kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused}, {Name: "retention.ms", Value: new("1")}}
@@ -170,7 +170,7 @@ func (b *bank) useUp(random *rand.Rand, clones []string) {
 func (b *bank) countedBytes() map[string]uint32 {
 	var dirs []vfs.Dir
 	for _, volume := range volumes {
-		if dir, err := b.cluster.witnesses[volume].OpenDir(snapshots.DirName + "/" + cloneSnapshot); err == nil {
+		if dir, err := b.cluster.Volume(volume).Direct.OpenDir(snapshots.DirName + "/" + cloneSnapshot); err == nil {
 			defer dir.Close()
 			dirs = append(dirs, dir)
 		}

@@ -52,11 +52,11 @@ func (c *Cluster) damage(t Trouble) {
 		return
 	}
 	hit := &targets[random.IntN(len(targets))]
-	p := c.process(hit.node)
+	p := c.Process(hit.node)
 	if hit.inJournal() || random.IntN(2) == 0 { // only the loss of the page cache makes a journal matter
-		p.powerOff()
+		p.PowerOff()
 	} else {
-		p.kill()
+		p.Kill()
 	}
 	c.operator.expect(hit)
 	if err := c.spoil(hit, t.Kind == DeleteJournal && hit.inJournal(), random); err != nil {
@@ -67,7 +67,7 @@ func (c *Cluster) damage(t Trouble) {
 
 // spoil deletes the target's file, or flips one of its bits.
 func (c *Cluster) spoil(hit *target, remove bool, random *rand.Rand) error {
-	dir, err := c.witnesses[hit.volume].OpenDir(hit.dir)
+	dir, err := c.Volume(hit.volume).Direct.OpenDir(hit.dir)
 	if err != nil {
 		return err
 	}
@@ -98,7 +98,7 @@ func (c *Cluster) spoil(hit *target, remove bool, random *rand.Rand) error {
 
 // segmentTargets are the batches of all topics, or only the last of each partition.
 func (c *Cluster) segmentTargets(onlyLast bool) (all []target) {
-	a, err := c.decided()
+	a, err := c.Assignment()
 	if err != nil {
 		return nil
 	}
@@ -154,7 +154,7 @@ func (c *Cluster) journalTargets() (all []target) {
 
 // list returns the sorted names in a directory that have a suffix; none if it has gone.
 func (c *Cluster) list(volume, at, suffix string) (names []string) {
-	dir, err := c.witnesses[volume].OpenDir(at)
+	dir, err := c.Volume(volume).Direct.OpenDir(at)
 	if err != nil {
 		return nil
 	}
@@ -173,13 +173,13 @@ const maxFileSize = 1 << 30
 
 // synced returns a file up to the first byte that a crash of its server could still change.
 func (c *Cluster) synced(volume, at, name string) []byte {
-	dir, err := c.witnesses[volume].OpenDir(at)
+	dir, err := c.Volume(volume).Direct.OpenDir(at)
 	if err != nil {
 		return nil
 	}
 	defer dir.Close()
 	data, _ := vfs.ReadFile(dir, name, maxFileSize)
-	for _, change := range c.servers[volume].Pending() {
+	for _, change := range c.Volume(volume).Server.Pending() {
 		if change.Name == name {
 			data = data[:min(int64(len(data)), change.Offset)]
 		}

@@ -25,25 +25,25 @@ func playReplacedController(t *testing.T, seed uint64) {
 	for round := range 4 {
 		time.Sleep(10 * time.Second)
 		old := r.cluster.who(Controller)
-		other := r.cluster.process(1 + old.node%3)
-		toOld := r.client(administrator, kgo.SeedBrokers(old.ip+":9092"), kgo.RequestRetries(0))
-		toOther := r.client(judge, kgo.SeedBrokers(other.ip+":9092"), kgo.RequestRetries(0))
+		other := r.cluster.Process(1 + old.Node%3)
+		toOld := r.client(administrator, kgo.SeedBrokers(old.Address()), kgo.RequestRetries(0))
+		toOther := r.client(judge, kgo.SeedBrokers(other.Address()), kgo.RequestRetries(0))
 		// This also opens the connection on which the last request waits for the thaw.
 		if err := deleteOrCreateSteady(toOld, false); !errors.Is(err, kerr.TopicAlreadyExists) {
 			t.Fatalf("round %d: create the existing topic: %v", round, err)
 		}
 
-		old.freeze(true)
+		old.Freeze(true)
 		time.Sleep(10 * time.Second)
 		if err := deleteOrCreateSteady(toOther, true); err != nil {
-			t.Errorf("round %d: delete the topic while %s is frozen: %v", round, old.name, err)
+			t.Errorf("round %d: delete the topic while %s is frozen: %v", round, old.Name, err)
 		}
-		time.AfterFunc(time.Second, func() { old.freeze(false) })
+		time.AfterFunc(time.Second, func() { old.Freeze(false) })
 		err := deleteOrCreateSteady(toOld, false)
 		toOld.Close()
 		toOther.Close()
 		if err != nil {
-			t.Fatalf("round %d: create the deleted topic on %s: %v", round, old.name, err)
+			t.Fatalf("round %d: create the deleted topic on %s: %v", round, old.Name, err)
 		}
 	}
 }

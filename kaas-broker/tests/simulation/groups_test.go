@@ -155,7 +155,7 @@ func (g *group) judgeOffsets() {
 }
 
 func (g *group) unsettled(since time.Time) string {
-	a, err := g.run.cluster.decided()
+	a, err := g.run.cluster.Assignment()
 	if err != nil {
 		return err.Error()
 	}

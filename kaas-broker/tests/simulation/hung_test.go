@@ -28,7 +28,7 @@ func playHungVolume(t *testing.T, seed uint64) {
 		return
 	}
 	time.Sleep(10 * time.Second) // until all partitions are where they stay
-	a, err := r.cluster.decided()
+	a, err := r.cluster.Assignment()
 	if err != nil {
 		t.Fatal(err)
 	}

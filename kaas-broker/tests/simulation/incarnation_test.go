@@ -15,22 +15,22 @@ func TestLastRegistrationWins(t *testing.T) { bubble.Play(t, 1, playLastRegistra
 func playLastRegistration(t *testing.T, seed uint64) {
 	r := &run{t: t, seed: seed, cluster: New(t, seed, 3)}
 	defer r.cluster.End()
-	first := r.cluster.process(1)
-	first.freeze(true)
-	r.cluster.start(1)
-	second := r.cluster.process(1)
+	first := r.cluster.Process(1)
+	first.Freeze(true)
+	r.cluster.StartBroker(1)
+	second := r.cluster.Process(1)
 	r.createSteady()
-	first.freeze(false)
+	first.Freeze(false)
 	select {
-	case <-second.ended:
+	case <-second.Ended():
 	case <-time.After(time.Minute):
 		t.Fatal("the process that registered first still runs")
 	}
-	if !errors.Is(second.err, broker.ErrSameNode) {
-		t.Errorf("the process that registered first ended with %v", second.err)
+	if err := second.Stop(); !errors.Is(err, broker.ErrFenced) {
+		t.Errorf("the process that registered first ended with %v", err)
 	}
 	time.Sleep(10 * time.Second)
-	if !first.lives() || first.broker.Load() == nil {
+	if !first.Lives() || first.Broker() == nil {
 		t.Error("the process that registered last does not serve")
 	}
 }

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -49,20 +51,22 @@ func playInterruptedChanges(t *testing.T, seed uint64) {
 func (r *run) freezeControllerAt(step vfs.OpKind, prefix string, change func(controller *process)) {
 	time.Sleep(5 * time.Second) // lets the writes of the last failover end
 	old := r.cluster.who(Controller)
-	old.onCall.Store(new(func(op vfs.Op) {
-		if op.Kind == step && strings.HasPrefix(op.Name, prefix) && old.onCall.Swap(nil) != nil {
-			during(4800*time.Millisecond, old.freeze) // less than the client's timeout
+	var met atomic.Bool
+	defer r.cluster.Inject(old.Mount(testcluster.ClusterDir).Intercept(func(op vfs.Op) error {
+		if op.Kind == step && strings.HasPrefix(op.Name, prefix) && !met.Swap(true) {
+			testcluster.During(4800*time.Millisecond, old.Freeze) // less than the client's timeout
 		}
-	}))
+		return nil
+	}))()
 	change(old)
 	if r.cluster.who(Controller) == old {
-		r.t.Errorf("the controller %s was not replaced", old.name)
+		r.t.Errorf("the controller %s was not replaced", old.Name)
 	}
 }
 
 func createOn(t *testing.T, r *run, p *process, name string) error {
 	t.Helper()
-	client := r.client(administrator, kgo.SeedBrokers(p.ip+":9092"), kgo.RequestRetries(0))
+	client := r.client(administrator, kgo.SeedBrokers(p.Address()), kgo.RequestRetries(0))
 	defer client.Close()
 	response, err := createTopic(t.Context(), client.SeedBrokers()[0], name, 1)
 	if err != nil {

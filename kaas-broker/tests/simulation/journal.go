@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -30,14 +31,18 @@ func (c *Cluster) JournalUse() JournalUse {
 
 type journalCounters struct{ topicWrites, slotWrites, replays atomic.Int64 }
 
-func (j *journalCounters) noteCall(op vfs.Op) {
-	written := op.After && op.Err == nil && (op.Kind == vfs.OpWriteAt || op.Kind == vfs.OpWriteVec)
-	switch {
-	case !written || path.Ext(op.Name) != ".journal":
-	case strings.HasPrefix(op.Path, config.ClusterName+"/"):
-		j.slotWrites.Add(1)
-	default:
-		j.topicWrites.Add(1)
+// counter returns the hook that counts the journal writes of a mount.
+func (j *journalCounters) counter(m *mount) vfs.Hook {
+	return func(op vfs.Op) error {
+		written := op.After && op.Err == nil && (op.Kind == vfs.OpWriteAt || op.Kind == vfs.OpWriteVec)
+		switch {
+		case !written || path.Ext(op.Name) != ".journal":
+		case m.Volume == testcluster.ClusterDir || strings.HasPrefix(op.Path, config.ClusterName+"/"):
+			j.slotWrites.Add(1)
+		default:
+			j.topicWrites.Add(1)
+		}
+		return nil
 	}
 }
 

@@ -40,9 +40,7 @@ func playPowerOff(t *testing.T, seed uint64) {
 	}
 	for node := range brokers {
 		// Slow syncs make commits overlap, and only those are journaled.
-		for _, m := range r.cluster.process(node + 1).mounts {
-			m.slowDown(40 * time.Millisecond)
-		}
+		r.cluster.Inject(r.cluster.Process(node + 1).OnMounts(func(m *mount) fault { return m.Slow(40 * time.Millisecond) }))
 		time.Sleep(3 * time.Second)
 		r.cluster.Happen(Trouble{Kind: PowerOff, Node: node + 1, For: time.Second})
 	}

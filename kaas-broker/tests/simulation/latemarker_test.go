@@ -24,8 +24,8 @@ func playLateMarker(t *testing.T, seed uint64) {
 	}
 	time.Sleep(10 * time.Second) // lets all brokers take their coordinator partitions
 	// With the active controller on the third node, the cut below moves nothing.
-	old := r.cluster.process(1 + r.cluster.who(Controller).node%3)
-	groups := r.cluster.process(1 + old.node%3)
+	old := r.cluster.Process(1 + r.cluster.who(Controller).Node%3)
+	groups := r.cluster.Process(1 + old.Node%3)
 	p := &offsetProducer{t: t, run: r, bootstrap: groups}
 	p.transactionalID, p.group = p.keyOn(old, transactionKey), p.keyOn(groups, groupKey)
 	p.init()
@@ -33,15 +33,15 @@ func playLateMarker(t *testing.T, seed uint64) {
 	p.end(true) // opens the connection on which the late marker waits
 	p.stage(2)
 
-	r.cluster.cut(old.ip, groups.ip, 1)
+	heal := r.cluster.Inject(r.cluster.isolate(old, Trouble{Kind: CutPeer, Other: groups.Node}))
 	p.end(true)
-	old.freeze(true)
+	old.Freeze(true)
 	for p.coordinator(p.transactionalID, transactionKey) == old {
 		time.Sleep(50 * time.Millisecond)
 	}
 	p.stage(3)
-	r.cluster.cut(old.ip, groups.ip, -1)
-	old.freeze(false)
+	heal()
+	old.Freeze(false)
 	time.Sleep(5 * time.Second)
 	p.end(false)
 
@@ -67,7 +67,7 @@ type offsetProducer struct {
 // frozen broker.
 func (p *offsetProducer) send(to func() *process, request kmsg.Request, code func(kmsg.Response) int16) kmsg.Response {
 	for attempt := 0; ; attempt++ {
-		client := p.run.client(judge, kgo.SeedBrokers(to().ip+":9092"), kgo.RequestRetries(0))
+		client := p.run.client(judge, kgo.SeedBrokers(to().Address()), kgo.RequestRetries(0))
 		response, err := client.SeedBrokers()[0].Request(p.t.Context(), request)
 		client.Close()
 		if err == nil {
@@ -90,7 +90,7 @@ func (p *offsetProducer) coordinator(key string, kind int8) *process {
 		found = r.(*kmsg.FindCoordinatorResponse).Coordinators[0]
 		return found.ErrorCode
 	})
-	return p.run.cluster.process(int(found.NodeID))
+	return p.run.cluster.Process(int(found.NodeID))
 }
 
 func (p *offsetProducer) groupCoordinator() *process { return p.coordinator(p.group, groupKey) }
@@ -106,7 +106,7 @@ func (p *offsetProducer) keyOn(broker *process, kind int8) string {
 			return key
 		}
 	}
-	p.t.Fatalf("%s coordinates nothing", broker.name)
+	p.t.Fatalf("%s coordinates nothing", broker.Name)
 	return ""
 }
 

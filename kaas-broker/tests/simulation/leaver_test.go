@@ -55,7 +55,7 @@ func (l *leaver) change(ctx context.Context) {
 		time.Sleep(time.Duration(1+l.random.IntN(3000)) * time.Millisecond)
 		name := leaverTopics[l.random.IntN(len(leaverTopics))]
 		request := [...]kmsg.Request{createRequest(name), deleteRequest(name)}[l.random.IntN(2)]
-		err := l.run.cluster.sendAndLeave(1+l.random.IntN(l.run.cluster.size), request, time.Duration(l.random.IntN(10_000))*time.Microsecond)
+		err := l.run.cluster.sendAndLeave(1+l.random.IntN(l.run.cluster.Size()), request, time.Duration(l.random.IntN(10_000))*time.Microsecond)
 		l.run.cluster.Notef("a client left its %s of %s: %v", kmsg.NameForKey(request.Key()), name, err)
 	}
 }

@@ -72,7 +72,7 @@ func (r *run) changeLevel(random *rand.Rand, level clusterdir.Level) {
 	defer troubles.Wait()
 	var schedule Schedule
 	for _, within := range []time.Duration{50 * time.Millisecond, shortTimeout} {
-		trouble := NewTrouble(random, r.cluster.size, 8*time.Second)
+		trouble := NewTrouble(random, r.cluster.Size(), 8*time.Second)
 		trouble.Begin = randomDuration(random, 0, within)
 		schedule = append(schedule, trouble)
 	}

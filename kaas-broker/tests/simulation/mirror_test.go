@@ -99,7 +99,7 @@ func inBackground(work func(context.Context)) (stop func()) {
 func (m *migration) underFaults(within time.Duration, step func()) {
 	schedule := make(Schedule, 3)
 	for i := range schedule {
-		schedule[i] = NewTrouble(m.random, m.cluster.size, 8*time.Second)
+		schedule[i] = NewTrouble(m.random, m.cluster.Size(), 8*time.Second)
 		schedule[i].Begin = randomDuration(m.random, 0, within)
 		if i > 0 {
 			schedule[i].Kind = []Kind{Kill, PowerOff, Freeze, Replace}[m.random.IntN(4)]
@@ -116,7 +116,7 @@ func (m *migration) underFaults(within time.Duration, step func()) {
 func (m *migration) create(blocked bool) {
 	m.awaitController()
 	m.underFaults(100*time.Millisecond, func() {
-		m.change(map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + m.source.cluster.process(1).ip + ":9092"})
+		m.change(map[string]string{adminapi.KeyCreate: "true", adminapi.KeySource: "bootstrap.servers=" + m.source.cluster.Process(1).Address()})
 	})
 	if blocked {
 		m.awaitState(adminapi.StateBlocked)
@@ -137,7 +137,7 @@ func (m *migration) promote(key string) {
 }
 
 func (m *migration) promotionIsStored() bool {
-	a, err := m.cluster.decided()
+	a, err := m.cluster.Assignment()
 	if err != nil {
 		return false
 	}

@@ -23,7 +23,7 @@ const moveTimeout = 10 * time.Second
 // Brokers may refuse that, and the fate of a request without an answer does not matter: the judge
 // wants every partition to reach the volume that the controller has written down.
 func (c *Cluster) relocate(t Trouble) {
-	a, err := c.decided()
+	a, err := c.Assignment()
 	if err != nil {
 		c.Notef("nothing moves: %v", err)
 		return
@@ -42,7 +42,7 @@ func (c *Cluster) relocate(t Trouble) {
 			}
 			dir, row := kmsg.NewAlterReplicaLogDirsRequestDir(), kmsg.NewAlterReplicaLogDirsRequestDirTopic()
 			row.Topic, row.Partitions = topic.Name, []int32{int32(i)}
-			dir.Dir, dir.Topics = pathOf(to), append(dir.Topics, row)
+			dir.Dir, dir.Topics = c.Volume(to).Path, append(dir.Topics, row)
 			request.Dirs = append(request.Dirs, dir)
 		}
 	}
@@ -65,7 +65,7 @@ func another(volume string, chance uint64) string {
 // choice is a number that follows from the seed, the moment and the partition.
 func (c *Cluster) choice(topic string, partition int) uint64 {
 	h := fnv.New64a()
-	fmt.Fprint(h, c.seed, time.Since(c.began), topic, partition)
+	fmt.Fprint(h, c.seed, c.Elapsed(), topic, partition)
 	return h.Sum64() >> 8
 }
 
@@ -92,16 +92,6 @@ func (c *Cluster) ask(request *kmsg.AlterReplicaLogDirsRequest) {
 	}
 }
 
-// decided is what the newest controller has written down.
-func (c *Cluster) decided() (*assignment.Assignment, error) {
-	dir, err := c.witnesses[assignment.DefaultVolume].OpenDir("__cluster")
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
-	return assignment.Read(dir)
-}
-
 // AwaitMoves returns how many partitions have moved when all lie where they shall. It complains when
 // ctx ends first.
 func (c *Cluster) AwaitMoves(ctx context.Context) (moved int) {
@@ -120,7 +110,7 @@ func (c *Cluster) AwaitMoves(ctx context.Context) (moved int) {
 
 // moves counts the partitions that have moved, and lists those that are still to do so.
 func (c *Cluster) moves() (moved int, late []string, err error) {
-	a, err := c.decided()
+	a, err := c.Assignment()
 	if err != nil {
 		return 0, nil, err
 	}

@@ -24,17 +24,17 @@ func playFrozenNewLeader(t *testing.T, seed uint64) {
 	for attempt := range 24 {
 		time.Sleep(20 * time.Second) // until each broker leads its share
 		leader := r.cluster.who(Controller)
-		dead, newLeader := r.cluster.process(1+leader.node%3), r.cluster.process(1+(leader.node+1)%3)
-		dead.kill()
+		dead, newLeader := r.cluster.Process(1+leader.Node%3), r.cluster.Process(1+(leader.Node+1)%3)
+		dead.Kill()
 		time.Sleep(time.Duration(6+attempt) * 500 * time.Microsecond)
-		newLeader.freeze(true)
+		newLeader.Freeze(true)
 		time.Sleep(10 * time.Second)
 		before := r.epochs(leader)
-		newLeader.freeze(false)
+		newLeader.Freeze(false)
 		time.Sleep(2 * time.Second)
 		for partition, epoch := range r.epochs(leader) {
 			if epoch != before[partition] {
-				t.Errorf("attempt %d: partition %d went from epoch %d to %d when %s woke up", attempt, partition, before[partition], epoch, newLeader.name)
+				t.Errorf("attempt %d: partition %d went from epoch %d to %d when %s woke up", attempt, partition, before[partition], epoch, newLeader.Name)
 			}
 		}
 		r.cluster.Revive()
@@ -43,14 +43,14 @@ func playFrozenNewLeader(t *testing.T, seed uint64) {
 
 // epochs are the epochs of the steady topic's partitions as one broker shows them.
 func (r *run) epochs(of *process) []int32 {
-	client := r.client(judge, kgo.SeedBrokers(of.ip+":9092"))
+	client := r.client(judge, kgo.SeedBrokers(of.Address()))
 	defer client.Close()
 	name := steady
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &name}}
 	response, err := client.SeedBrokers()[0].Request(context.Background(), request)
 	if err != nil {
-		r.t.Errorf("ask %s for its metadata: %v", of.name, err)
+		r.t.Errorf("ask %s for its metadata: %v", of.Name, err)
 		return nil
 	}
 	epochs := make([]int32, partitions)

@@ -56,7 +56,7 @@ func (o *operator) expect(hit *target) {
 				return
 			case <-time.After(healthPeriod):
 			}
-			for _, p := range o.cluster.processes() {
+			for _, p := range o.cluster.Processes() {
 				for _, name := range o.checkHealth(p) {
 					o.repair(p, name)
 				}
@@ -82,14 +82,14 @@ func (o *operator) injected() *target {
 
 // checkHealth returns the partitions that a process rightly reports as damaged.
 func (o *operator) checkHealth(p *process) (names []partitionName) {
-	b := p.broker.Load()
-	if b == nil || !p.lives() {
+	b := p.Broker()
+	if b == nil || !p.Lives() {
 		return nil
 	}
 	for _, d := range b.Report().PartitionsDamaged {
 		name, hit := partitionName{d.Topic, d.Partition}, o.injected()
 		if hit == nil || d.Topic == declare.CoordinatorTopic || !hit.inJournal() && hit.partition != name {
-			o.cluster.t.Errorf("broker %s reports damage that was not injected: %s", p.name, d.Reason)
+			o.cluster.t.Errorf("broker %s reports damage that was not injected: %s", p.Name, d.Reason)
 			continue
 		}
 		names = append(names, name)
@@ -99,24 +99,27 @@ func (o *operator) checkHealth(p *process) (names []partitionName) {
 
 // damageWatch is the log of one process. A line that names damage before there is any fails the run.
 // It needs the debug level, at which failed takeovers are logged.
-type damageWatch struct{ process *process }
+type damageWatch struct {
+	cluster *Cluster
+	process *process
+}
 
 var damageWords = [][]byte{[]byte("corrupt"), []byte("damaged"), []byte(storage.ErrNoManifest.Error())}
 
 func (w damageWatch) Write(line []byte) (int, error) {
-	c := w.process.cluster
+	c := w.cluster
 	names := slices.ContainsFunc(damageWords, func(word []byte) bool { return bytes.Contains(line, word) })
-	if names && c.operator.injected() == nil && !w.process.isKilled() {
-		c.t.Errorf("%s broker %s logs damage that was not injected: %s", c.now(), w.process.name, line)
+	if names && c.operator.injected() == nil && !w.process.Killed() {
+		c.t.Errorf("%s broker %s logs damage that was not injected: %s", c.Now(), w.process.Name, line)
 	}
-	return c.output.Write(line)
+	return c.Output().Write(line)
 }
 
 // repair follows the runbook: a dry run, then the repair. If the response to the repair is lost, the
 // dry run is all that an operator knows.
 func (o *operator) repair(p *process, name partitionName) {
 	c := o.cluster
-	client, err := kgo.NewClient(kgo.SeedBrokers(p.ip+":9092"), kgo.Dialer(c.Client(repairer)))
+	client, err := kgo.NewClient(kgo.SeedBrokers(p.Address()), kgo.Dialer(c.Client(repairer)))
 	if err != nil {
 		c.t.Errorf("no client for repairs: %v", err)
 		return
@@ -125,7 +128,7 @@ func (o *operator) repair(p *process, name partitionName) {
 	earlier, _ := o.losses(name)
 	for _, dryRun := range []bool{true, false} {
 		report, err := requestRepair(client.SeedBrokers()[0], adminapi.RepairRequest{Topic: name.topic, Partition: name.index, DryRun: dryRun})
-		c.Notef("repair of %v by %s, dry run %t: %+v, %v", name, p.name, dryRun, report.Repair, err)
+		c.Notef("repair of %v by %s, dry run %t: %+v, %v", name, p.Name, dryRun, report.Repair, err)
 		if err != nil {
 			return
 		}

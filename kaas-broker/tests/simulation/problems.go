@@ -9,28 +9,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// problems are those in the /healthz of the brokers that can answer.
-func (c *Cluster) problems() (all []health.Problem) {
-	for _, p := range c.processes() {
-		p.mu.Lock()
-		frozen := p.frozen
-		p.mu.Unlock()
-		if b := p.broker.Load(); b != nil && p.lives() && !frozen {
-			all = append(all, b.Report().ProblemList...)
-		}
-	}
-	return all
-}
-
 func (c *Cluster) listsProblem() bool {
-	return slices.ContainsFunc(c.problems(), func(p health.Problem) bool { return p.Severity != string(declare.SeverityWarning) })
+	return slices.ContainsFunc(c.Problems(), func(p health.Problem) bool { return p.Severity != string(declare.SeverityWarning) })
 }
 
 // ExpectNoProblems wants all problems and warnings to end within a minute. Troubles must be over.
 func (c *Cluster) ExpectNoProblems() {
-	for deadline := time.Now().Add(stalls.Limit); len(c.problems()) > 0; time.Sleep(time.Second) {
+	for deadline := time.Now().Add(stalls.Limit); len(c.Problems()) > 0; time.Sleep(time.Second) {
 		if time.Now().After(deadline) {
-			c.t.Errorf("all is healed, but these problems are listed: %+v", c.problems())
+			c.t.Errorf("all is healed, but these problems are listed: %+v", c.Problems())
 			return
 		}
 		c.Revive() // a broker may have ended after the last trouble

@@ -46,7 +46,7 @@ func playLongTrouble(t *testing.T, seed uint64) {
 		work.Go(func() { r.runProbe(working, p) })
 	}
 	time.Sleep(10 * time.Second)
-	if listed := r.cluster.problems(); len(listed) > 0 {
+	if listed := r.cluster.Problems(); len(listed) > 0 {
 		t.Errorf("before any trouble: %+v", listed)
 	}
 	r.cluster.Play(Schedule{trouble})

@@ -125,7 +125,7 @@ func (q *workQueue) strikes(within time.Duration) (schedule Schedule) {
 		})
 		q.faults++
 	}
-	other := NewTrouble(q.random, q.cluster.size, 8*time.Second)
+	other := NewTrouble(q.random, q.cluster.Size(), 8*time.Second)
 	other.Begin = randomDuration(q.random, 0, within)
 	if q.unsynced || q.random.IntN(2) == 0 {
 		other.Kind, other.Node, other.Other = []Kind{CutPeer, CutPeers}[q.random.IntN(2)], leader, coordinator

@@ -58,12 +58,12 @@ func (l *shareLedger) deliver(d delivery) {
 	l.deliveries++
 	if c, found := l.confirmed[d.job]; found {
 		if late := d.asked.Sub(c.at); late > replacedLeaderGrace || late >= 0 && c.address == d.leader.address {
-			l.run.t.Errorf("%s: %s delivers %+v, %v after %s has confirmed it", l.run.cluster.now(), d.leader.address, d.job, late, c.address)
+			l.run.t.Errorf("%s: %s delivers %+v, %v after %s has confirmed it", l.run.cluster.Now(), d.leader.address, d.job, late, c.address)
 		}
 	}
 	// A leader that loads the state again forgets its locks, and also the attempts that they count.
 	if held := l.locked[d.job]; held.leader == d.leader && held.count < d.count && time.Since(held.asked) < shareLock {
-		l.run.t.Errorf("%s: %s delivers %+v while it is locked", l.run.cluster.now(), d.leader.address, d.job)
+		l.run.t.Errorf("%s: %s delivers %+v while it is locked", l.run.cluster.Now(), d.leader.address, d.job)
 	}
 	l.locked[d.job] = d
 }

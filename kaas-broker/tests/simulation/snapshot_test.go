@@ -19,9 +19,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -79,17 +79,15 @@ func (b *bank) takeSnapshots() (requested map[string]bounds, final books, moved 
 		time.Sleep(randomDuration(random, time.Second, 3*time.Second))
 		var troubles sync.WaitGroup
 		if round > 0 {
-			schedule := troublesOfASnapshot(random, b.cluster.size)
+			schedule := troublesOfASnapshot(random, b.cluster.Size())
 			troubles.Go(func() { b.cluster.Play(schedule) })
 		}
-		b.delayNextHold(random, &troubles)
+		disarm := b.cluster.Inject(b.delayNextHold(random, &troubles))
 		name := fmt.Sprint("round-", round)
 		if requested[name] = b.createSnapshot(name); round == 0 && !requested[name].confirmed {
 			b.t.Errorf("snapshot %s has failed in a healthy cluster", name)
 		}
-		for _, p := range b.cluster.processes() {
-			p.onCall.Store(nil)
-		}
+		disarm()
 		troubles.Wait()
 	}
 	b.cluster.Notef("quiet")
@@ -119,18 +117,18 @@ func troublesOfASnapshot(random *rand.Rand, brokers int) Schedule {
 
 // delayNextHold cuts the controller from one broker just before the next hold, in one of six cases for
 // longer than the others wait.
-func (b *bank) delayNextHold(random *rand.Rand, troubles *sync.WaitGroup) {
-	delay, offset := randomDuration(random, 0, 300*time.Millisecond), 1+random.IntN(b.cluster.size-1)
+func (b *bank) delayNextHold(random *rand.Rand, troubles *sync.WaitGroup) fault {
+	delay, offset := randomDuration(random, 0, 300*time.Millisecond), 1+random.IntN(b.cluster.Size()-1)
 	var once sync.Once
-	for _, p := range b.cluster.processes() {
-		hook := func(op vfs.Op) {
+	return b.cluster.onVolume(testcluster.ClusterDir, func(p *process, m *mount) fault {
+		return m.Intercept(func(op vfs.Op) error {
 			if op.Kind == vfs.OpMkdir && strings.HasPrefix(op.Name, ".attempt.") {
-				cut := Trouble{Kind: CutPeer, Node: p.node, Other: 1 + (p.node-1+offset)%b.cluster.size, For: delay}
+				cut := Trouble{Kind: CutPeer, Node: p.Node, Other: 1 + (p.Node-1+offset)%b.cluster.Size(), For: delay}
 				once.Do(func() { troubles.Go(func() { b.cluster.Happen(cut) }) })
 			}
-		}
-		p.onCall.Store(&hook)
-	}
+			return nil
+		})
+	})
 }
 
 // createSnapshot may fail. Its snapshot may then still be published.
@@ -175,7 +173,7 @@ func (b *bank) published() []string {
 }
 
 func (b *bank) stored(volume string) (names []string) {
-	dir, err := b.cluster.witnesses[volume].OpenDir(snapshots.DirName)
+	dir, err := b.cluster.Volume(volume).Direct.OpenDir(snapshots.DirName)
 	if err != nil {
 		return nil
 	}
@@ -189,12 +187,12 @@ func (b *bank) stored(volume string) (names []string) {
 
 func (b *bank) judgeSnapshot(name string, within bounds, live books) {
 	what := "snapshot " + name
-	r := &run{t: b.t, seed: b.seed, cluster: newCluster(b.t, b.seed, 1, memnet.New(), 0, nil)}
+	r := &run{t: b.t, seed: b.seed, cluster: newCluster(b.t, testcluster.Options{Seed: b.seed, Brokers: 1})}
 	if err := b.restore(name, r.cluster); err != nil {
 		b.t.Errorf("restore %s: %v", what, err)
 		return
 	}
-	r.cluster.start(1)
+	r.cluster.StartBroker(1)
 	defer r.cluster.End()
 	restored := r.audit(what)
 	b.judgeBounds(what, restored, within)
@@ -220,11 +218,11 @@ func (b *bank) judgeBounds(what string, has books, within bounds) {
 
 // restore verifies a snapshot, and copies it to the volumes of a cluster that has not started.
 func (b *bank) restore(name string, to *Cluster) error {
-	c, err := config.Load(config.Input{Args: arguments(1, "10.1.0.1")})
+	c, err := to.Config(1, "10.1.0.1")
 	if err != nil {
 		return err
 	}
-	mount := func(volume string) vfs.FS { return to.servers[volume].Client("restore").Process("restore") }
+	mount := func(volume string) vfs.FS { return to.Volume(volume).Server.Client("restore").Process("restore") }
 	o := restore.Options{
 		Stores: stores.Options{
 			Config: c, Memory: mount(assignment.DefaultVolume), OpenVolume: func(v config.Volume) (vfs.FS, error) { return mount(v.Name), nil },
@@ -233,7 +231,7 @@ func (b *bank) restore(name string, to *Cluster) error {
 	}
 	for _, volume := range volumes {
 		// A volume without partitions may have been offline.
-		if dir, err := b.cluster.witnesses[volume].OpenDir(snapshots.DirName + "/" + name); err == nil {
+		if dir, err := b.cluster.Volume(volume).Direct.OpenDir(snapshots.DirName + "/" + name); err == nil {
 			defer dir.Close()
 			o.Sources = append(o.Sources, dir)
 		}

@@ -24,8 +24,8 @@ func (c *Cluster) addLimit(t Trouble) *vfs.Limits {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	// A server without limits does not count.
-	c.servers[t.Volume].SetLimits(vfs.Limits{Bytes: math.MaxInt64, Inodes: math.MaxInt64})
-	usage, _ := c.witnesses[t.Volume].Usage() // never fails in memory
+	c.Volume(t.Volume).Server.SetLimits(vfs.Limits{Bytes: math.MaxInt64, Inodes: math.MaxInt64})
+	usage, _ := c.Volume(t.Volume).Direct.Usage() // never fails in memory
 	bytes, limit := usage.Total-usage.Free+t.Spare*blockSize, &vfs.Limits{}
 	switch t.Kind {
 	case NoInodes:
@@ -52,5 +52,5 @@ func (c *Cluster) applyLimitsLocked(volume string) {
 	for _, l := range c.limits[volume] {
 		all = vfs.Limits{Bytes: lower(all.Bytes, l.Bytes), Inodes: lower(all.Inodes, l.Inodes), Quota: lower(all.Quota, l.Quota)}
 	}
-	c.servers[volume].SetLimits(all)
+	c.Volume(volume).Server.SetLimits(all)
 }

@@ -3,13 +3,11 @@ package simulation
 import (
 	"context"
 	"math/rand/v2"
-	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 const (
@@ -34,51 +32,9 @@ func newStandby(seed uint64, brokers int, length time.Duration) Schedule {
 	return Schedule{t}
 }
 
-// makeStandby returns the switch for a trouble of standbyKinds.
-func (p *process) makeStandby(kind Kind) func(bool) {
-	if kind == DrainBroker {
-		return p.drain
-	}
-	return func(on bool) {
-		for _, volume := range volumes {
-			switch m := p.mounts[volume]; {
-			case kind == CrawlFiles && on:
-				m.slowDown(crawl)
-			case kind == CrawlFiles:
-				m.slowDown(-crawl)
-			case on:
-				m.failWith(kind)
-			default:
-				m.failWith("")
-			}
-		}
-	}
-}
-
-func (m *mount) failWith(kind Kind) {
-	m.process.mu.Lock()
-	defer m.process.mu.Unlock()
-	m.failing = kind
-}
-
-// writeError is the error that a trouble gives a call, or nil.
-func (k Kind) writeError(op vfs.Op) error {
-	switch {
-	case op.After:
-		return nil
-	case k == ReadOnly && op.Kind.Mutating():
-		return syscall.EROFS
-	case k == FailWrites && (op.Kind == vfs.OpWriteAt || op.Kind == vfs.OpWriteVec || op.Kind == vfs.OpSync):
-		return syscall.EIO
-	default:
-		return nil
-	}
-}
-
 // drain does what `kaas brokers drain` and undrain do. Other troubles may make it fail.
-func (p *process) drain(drained bool) {
+func (c *Cluster) drain(node int, drained bool) {
 	const timeout = 5 * time.Second
-	c := p.cluster
 	client, err := kgo.NewClient(kgo.SeedBrokers(c.Bootstrap()...), kgo.Dialer(c.Client(drainer)))
 	if err != nil {
 		c.t.Errorf("no client for drains: %v", err)
@@ -87,5 +43,5 @@ func (p *process) drain(drained bool) {
 	defer client.Close()
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	c.Notef("%+v", admin.New(client, timeout).SetDrained(ctx, int32(p.node), drained, false))
+	c.Notef("%+v", admin.New(client, timeout).SetDrained(ctx, int32(node), drained, false))
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"syscall"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -38,11 +40,11 @@ func playStandby(t *testing.T, seed uint64) {
 	test := standbyCases[seed%uint64(len(standbyCases))]
 	r, stop := startWide(t, seed)
 	defer r.cluster.End()
-	node := r.cluster.controller()
+	node := r.cluster.Controller()
 	if seed/uint64(len(standbyCases))%2 == 1 {
-		node = node%r.cluster.size + 1
+		node = node%r.cluster.Size() + 1
 	}
-	trouble := r.cluster.process(node).makeStandby(test.kind)
+	trouble := r.cluster.fault(r.cluster.Process(node), Trouble{Kind: test.kind})
 	trouble(true)
 	time.Sleep(test.leaves)
 	for partition, leader := range r.leaders() {
@@ -60,7 +62,7 @@ func playStandby(t *testing.T, seed uint64) {
 	trouble(false)
 	stop()
 	time.Sleep(test.returns)
-	if status := r.status(); !status.Healthy || status.Brokers[node-1].Leads != wideWidth/r.cluster.size {
+	if status := r.status(); !status.Healthy || status.Brokers[node-1].Leads != wideWidth/r.cluster.Size() {
 		t.Errorf("%s, broker %d, after its recovery: %+v", test.kind, node, status)
 	}
 	r.expectNoMoves(func() { time.Sleep(30 * time.Second) })
@@ -74,10 +76,8 @@ func TestSlowBrokerHasItsJournalFenced(t *testing.T) { bubble.Play(t, 1, playSlo
 func playSlowJournal(t *testing.T, seed uint64) {
 	r, stop := startWide(t, seed)
 	defer r.cluster.End()
-	node := r.cluster.controller()%r.cluster.size + 1
-	for _, m := range r.cluster.process(node).mounts {
-		m.slowDown(10 * crawl)
-	}
+	node := r.cluster.Controller()%r.cluster.Size() + 1
+	r.cluster.Process(node).OnMounts(func(m *mount) fault { return m.Slow(10 * crawl) })(true)
 	time.Sleep(time.Minute)
 	stop()
 	if b, use := r.status().Brokers[node-1], r.cluster.JournalUse(); b.Standby != string(assignment.Slow) || b.Leads > 0 || use.Replays == 0 {
@@ -92,16 +92,15 @@ func playCommonTrouble(t *testing.T, seed uint64) {
 	kind := []Kind{ReadOnly, FailWrites, CrawlFiles, FullVolume}[seed%4]
 	r, stop := startWide(t, seed)
 	defer r.cluster.End()
+	var faults []fault
+	for _, p := range r.cluster.Processes() {
+		faults = append(faults, r.cluster.fault(p, Trouble{Kind: kind, Volume: volumes[1]}))
+	}
+	if kind == FullVolume { // for one broker only, as with a quota
+		faults = []fault{r.cluster.Process(2).Mount(volumes[1]).Fail(syscall.ENOSPC)}
+	}
 	r.expectNoMoves(func() {
-		during(50*time.Second, func(on bool) {
-			if kind == FullVolume { // for one broker only, as with a quota
-				r.cluster.process(2).mounts[volumes[1]].fill(on)
-				return
-			}
-			for _, p := range r.cluster.processes() {
-				p.makeStandby(kind)(on)
-			}
-		})
+		testcluster.During(50*time.Second, testcluster.All(faults...))
 		stop()
 		time.Sleep(30 * time.Second)
 	})
@@ -140,13 +139,13 @@ func playSkewedLoad(t *testing.T, seed uint64) {
 		t.Errorf("the load is not skewed: the busiest broker starts with %d busy partitions", got)
 	}
 	moved := r.movesDuring(func() { time.Sleep(4 * time.Minute) })
-	if got := busiest(); got != busy/r.cluster.size || len(moved) > busy {
+	if got := busiest(); got != busy/r.cluster.Size() || len(moved) > busy {
 		t.Errorf("the busiest broker has %d busy partitions, after moves from %v", got, moved)
 	}
 	r.expectNoMoves(func() { time.Sleep(90 * time.Second) })
-	controller := r.cluster.controller()
+	controller := r.cluster.Controller()
 	for partition, from := range r.movesDuring(func() {
-		r.cluster.process(controller).kill()
+		r.cluster.Process(controller).Kill()
 		time.Sleep(30 * time.Second)
 	}) {
 		if from != int32(controller) {
@@ -162,7 +161,7 @@ func startWide(t *testing.T, seed uint64) (r *run, stop func()) {
 	r = &run{t: t, seed: seed, cluster: New(t, seed, 3), records: newLedger(t, "wide", wideWidth)}
 	time.Sleep(10 * time.Second)
 	r.create(r.records.topic, wideWidth)
-	time.Sleep(30*time.Second + r.cluster.chance(5*time.Second)) // all samples of the probes are fast
+	time.Sleep(30*time.Second + r.cluster.Chance(5*time.Second)) // all samples of the probes are fast
 	stop = r.startProducer()
 	time.Sleep(time.Second)
 	return r, stop

@@ -167,7 +167,7 @@ func (t *topics) produce(ctx context.Context) {
 	defer client.Close()
 	sending, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	producer := int(time.Since(t.run.cluster.began)) // each client has its own
+	producer := int(t.run.cluster.Elapsed()) // each client has its own
 	for partition := range t.current.partitions {
 		s := ledger.Stamp{Producer: producer, Number: int(partition)}
 		record, err := client.ProduceSync(sending, &kgo.Record{Partition: partition, Value: []byte(s.String())}).First()

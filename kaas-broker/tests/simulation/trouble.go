@@ -1,17 +1,13 @@
 package simulation
 
 import (
-	"fmt"
-	"hash/fnv"
-	"maps"
 	"slices"
-	"strconv"
-	"strings"
 	"sync"
+	"syscall"
 	"time"
 
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Play lets a schedule happen and returns when all of it is over and each broker runs again.
@@ -28,181 +24,135 @@ func (c *Cluster) Play(s Schedule) {
 	c.Revive()
 }
 
-// Revive starts each broker that does not run.
-func (c *Cluster) Revive() {
-	for node := range c.size {
-		if !c.process(node + 1).lives() {
-			c.start(node + 1)
-		}
-	}
-}
-
 // Happen begins a trouble and returns when it is over.
 func (c *Cluster) Happen(t Trouble) {
 	p := c.who(t.Node)
 	if t.Node == Controller {
-		c.Notef("the controller is %s", p.name)
+		c.Notef("the controller is %s", p.Name)
 	}
-	who := p.name
+	who := p.Name
 	if t.Kind.aboutVolume() || t.Kind.isDamage() {
 		who = t.subject()
 	}
 	c.Notef("%s: %s, for %v", who, t.Kind, t.For)
 	switch t.Kind {
 	case Kill:
-		p.kill()
+		p.Kill()
 		c.startAfter(t.For, p)
 	case PowerOff:
-		p.powerOff()
+		p.PowerOff()
 		c.startAfter(t.For, p)
 	case Stop:
 		c.restart(p, t.For)
-	case Freeze:
-		during(t.For, p.freeze)
 	case Replace:
-		during(t.For, func(frozen bool) {
-			if p.freeze(frozen); frozen {
+		testcluster.During(t.For, func(frozen bool) {
+			if p.Freeze(frozen); frozen {
 				c.startAfter(t.For/2, p)
 			}
 		})
-	case CutPeers, CutPeer, CutClients, CutAll:
-		c.isolate(p, t)
-	case HangFiles:
-		during(t.For, p.hold)
-	case FreezeMount:
-		mounts := c.mounts(assignment.DefaultVolume)
-		during(t.For, func(frozen bool) {
-			p.freeze(frozen)
-			for _, m := range mounts {
-				m.blockClusterDir(frozen)
-			}
-		})
-	case DeadMounts:
-		during(t.For, p.evict)
-	case ReadOnly, FailWrites, CrawlFiles, DrainBroker:
-		during(t.For, p.makeStandby(t.Kind))
-	case SlowFiles, HangVolume, SlowVolume, FullVolume, NoSpace, NoInodes, NoQuota, CrashVolume:
-		c.disturbFiles(p, t)
+	case NoSpace, NoInodes, NoQuota:
+		c.runOut(t)
+	case CrashVolume:
+		c.CrashServer(t.Volume)
 	case DamageSegment, DamageJournal, DeleteJournal:
 		c.damage(t)
 	case MoveSome, DrainVolume:
 		c.relocate(t)
 	case RollingChange:
-		for node := range c.size {
-			c.restart(c.process(node+1), t.For/10)
+		for node := range c.Size() {
+			c.restart(c.Process(node+1), t.For/10)
 		}
+	default:
+		testcluster.During(t.For, c.fault(p, t))
 	}
 	c.Notef("%s: %s, over", who, t.Kind)
 }
 
-func (c *Cluster) disturbFiles(p *process, t Trouble) {
+// fault returns the switch of a trouble that only begins and ends.
+func (c *Cluster) fault(p *process, t Trouble) fault {
+	hang := func(m *mount) fault { return m.Hang }
+	fail := func(err error) func(*mount) fault { return func(m *mount) fault { return m.Fail(err) } }
+	slow := func(of *process, m *mount) fault { return m.Slow(c.Chance(500*time.Millisecond, of.Name)) }
 	switch t.Kind {
+	case Freeze:
+		return p.Freeze
+	case FreezeMount:
+		// Every broker uses these directories, and so has capabilities for them.
+		shared := []string{c.ClusterPath("."), c.ClusterPath(testcluster.HeartbeatDir)}
+		return testcluster.All(p.Freeze, c.onVolume(testcluster.ClusterDir, func(_ *process, m *mount) fault {
+			return m.HangCalls(func(op vfs.Op) bool { return !op.After && slices.Contains(shared, op.Path) })
+		}))
+	case HangFiles:
+		return p.OnMounts(hang)
 	case SlowFiles:
-		together(slices.Collect(maps.Values(p.mounts)), func(m *mount) { m.slowFor(t.For) })
+		return p.OnMounts(func(m *mount) fault { return slow(p, m) })
+	case CrawlFiles:
+		return p.OnMounts(func(m *mount) fault { return m.Slow(crawl) })
+	case DeadMounts:
+		return p.OnMounts(fail(syscall.ENOENT))
+	case ReadOnly:
+		return p.OnMounts(fail(syscall.EROFS))
+	case FailWrites:
+		return p.OnMounts(func(m *mount) fault { return m.FailCalls(syscall.EIO, isWrite) })
+	case DrainBroker:
+		return func(on bool) { c.drain(p.Node, on) }
 	case HangVolume:
-		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.hold) })
+		return c.onVolume(t.Volume, func(_ *process, m *mount) fault { return m.Hang })
 	case SlowVolume:
-		together(c.mounts(t.Volume), func(m *mount) { m.slowFor(t.For) })
+		return c.onVolume(t.Volume, slow)
 	case FullVolume:
-		together(c.mounts(t.Volume), func(m *mount) { during(t.For, m.fill) })
-	case NoSpace, NoInodes, NoQuota:
-		c.runOut(t)
-	case CrashVolume:
-		c.servers[t.Volume].Crash(c.survives)
+		return c.onVolume(t.Volume, func(_ *process, m *mount) fault { return m.Fail(syscall.ENOSPC) })
 	default:
+		return c.isolate(p, t)
 	}
 }
 
-func during(d time.Duration, trouble func(bool)) {
-	trouble(true)
-	time.Sleep(d)
-	trouble(false)
+func isWrite(op vfs.Op) bool {
+	return op.Kind == vfs.OpWriteAt || op.Kind == vfs.OpWriteVec || op.Kind == vfs.OpSync
 }
 
-// together disturbs volumes at the same time.
-func together(all []*mount, trouble func(*mount)) {
-	var work sync.WaitGroup
-	for _, m := range all {
-		work.Go(func() { trouble(m) })
+// onVolume applies a fault to the mounts that the current processes have of a volume.
+func (c *Cluster) onVolume(volume string, of func(*process, *mount) fault) fault {
+	var all []fault
+	for _, p := range c.Processes() {
+		all = append(all, of(p, p.Mount(volume)))
 	}
-	work.Wait()
+	return testcluster.All(all...)
+}
+
+// isolate cuts the address of a process from others, in both directions.
+func (c *Cluster) isolate(p *process, t Trouble) fault {
+	var other string
+	if t.Kind == CutPeer {
+		other = c.Process(t.Other).IP
+	}
+	isCut := func(h testcluster.Host) bool {
+		client := h.Node == testcluster.Clients
+		return t.Kind == CutAll || t.Kind == CutPeers && !client || t.Kind == CutClients && client || h.IP == other
+	}
+	return c.CutLinks(func(from, to testcluster.Host) bool {
+		return from.IP == p.IP && isCut(to) || to.IP == p.IP && isCut(from)
+	})
 }
 
 // restart ends a process in order and starts the next one after a delay.
 func (c *Cluster) restart(p *process, delay time.Duration) {
-	p.stop()
-	<-p.ended
+	_ = p.Stop() // the cluster judges the error
 	c.startAfter(delay, p)
 }
 
 // startAfter starts the next process of a node, unless something else has.
 func (c *Cluster) startAfter(delay time.Duration, p *process) {
 	time.Sleep(delay)
-	if c.process(p.node) == p {
-		c.start(p.node)
+	if c.Process(p.Node) == p {
+		c.StartBroker(p.Node)
 	}
-}
-
-// survives says what of the unsynced changes a crash of the file server leaves.
-func (c *Cluster) survives(change fileserver.Change) bool {
-	h := fnv.New64a()
-	fmt.Fprint(h, c.seed, time.Since(c.began), change)
-	return h.Sum64()%2 == 0
-}
-
-// isolate cuts a process from others.
-func (c *Cluster) isolate(p *process, t Trouble) {
-	c.mu.Lock()
-	var from []string
-	for _, ip := range c.hosts {
-		client := strings.HasPrefix(ip, clients)
-		switch {
-		case ip == p.ip,
-			t.Kind == CutPeers && client, t.Kind == CutClients && !client,
-			t.Kind == CutPeer && ip != c.current[t.Other].ip:
-		default:
-			from = append(from, ip)
-		}
-	}
-	c.mu.Unlock()
-	during(t.For, func(cut bool) {
-		for _, ip := range from {
-			c.cut(p.ip, ip, map[bool]int{true: 1, false: -1}[cut])
-		}
-	})
-}
-
-func (c *Cluster) processes() []*process {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return append([]*process(nil), c.current[1:]...)
 }
 
 // who is the process that a trouble is about.
 func (c *Cluster) who(node int) *process {
 	if node == Controller {
-		node = max(1, c.controller())
+		node = max(1, c.Controller())
 	}
-	return c.process(node)
-}
-
-// controller is the node that the cluster directory names as controller; 0 if none.
-func (c *Cluster) controller() (node int) {
-	dir, err := c.witnesses[assignment.DefaultVolume].OpenDir("__cluster/signs")
-	if err != nil {
-		return 0
-	}
-	defer dir.Close()
-	heartbeats, err := dir.List()
-	if err != nil {
-		return 0
-	}
-	for _, heartbeat := range heartbeats { // sorted, so that the highest epoch comes last
-		if parts := strings.Split(heartbeat.Name, "."); len(parts) > 2 && parts[0] == "controller" {
-			if n, err := strconv.Atoi(parts[2]); err == nil {
-				node = n
-			}
-		}
-	}
-	return node
+	return c.Process(node)
 }

@@ -11,7 +11,7 @@ import (
 
 // noteUnexpected remembers what a broker says when it answers a producer that it does not know what
 // went wrong.
-func (p *process) noteUnexpected(api protocol.API) protocol.API {
+func (c *Cluster) noteUnexpected(p *process, api protocol.API) protocol.API {
 	const produce = 0
 	if api.Key != produce {
 		return api
@@ -25,7 +25,7 @@ func (p *process) noteUnexpected(api protocol.API) protocol.API {
 				for _, t := range response.Topics {
 					for _, row := range t.Partitions {
 						if row.ErrorCode == kerr.UnknownServerError.Code && row.ErrorMessage != nil {
-							p.cluster.Notef("%s: unknown error of %s-%d: %s", p.name, t.Topic, row.Partition, *row.ErrorMessage)
+							c.Notef("%s: unknown error of %s-%d: %s", p.Name, t.Topic, row.Partition, *row.ErrorMessage)
 						}
 					}
 				}

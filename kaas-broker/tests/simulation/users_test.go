@@ -52,11 +52,11 @@ func (u *users) change(ctx context.Context) {
 	for ctx.Err() == nil {
 		time.Sleep(time.Duration(1+u.random.IntN(500)) * time.Millisecond)
 		if u.random.IntN(2) == 0 {
-			u.look(1 + u.random.IntN(u.run.cluster.size))
+			u.look(1 + u.random.IntN(u.run.cluster.Size()))
 			continue
 		}
 		u.tried++
-		code, err := u.send(u.run.cluster.process(1 + u.random.IntN(u.run.cluster.size)))
+		code, err := u.send(u.run.cluster.Process(1 + u.random.IntN(u.run.cluster.Size())))
 		switch failure := kerr.ErrorForCode(code); {
 		case errors.Is(err, syscall.ECONNREFUSED): // nothing was sent
 		case err != nil, errors.Is(failure, kerr.RequestTimedOut):
@@ -79,7 +79,7 @@ func (u *users) send(target *process) (code int16, err error) {
 	upsertion.Salt, upsertion.SaltedPassword = []byte("salt"), make([]byte, 32)
 	request := kmsg.NewPtrAlterUserSCRAMCredentialsRequest()
 	request.Upsertions = append(request.Upsertions, upsertion)
-	client := u.run.client(keeper, kgo.SeedBrokers(target.ip+":9092"), kgo.RequestRetries(0))
+	client := u.run.client(keeper, kgo.SeedBrokers(target.Address()), kgo.RequestRetries(0))
 	defer client.Close()
 	response, err := client.SeedBrokers()[0].Request(ctx, request)
 	if err != nil {
@@ -96,8 +96,8 @@ func (u *users) send(target *process) (code int16, err error) {
 func (u *users) look(node int) bool {
 	ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 	defer cancel()
-	process := u.run.cluster.process(node)
-	client := u.run.client(keeper, kgo.SeedBrokers(process.ip+":9092"), kgo.RequestRetries(0))
+	process := u.run.cluster.Process(node)
+	client := u.run.client(keeper, kgo.SeedBrokers(process.Address()), kgo.RequestRetries(0))
 	defer client.Close()
 	request := kmsg.NewPtrDescribeUserSCRAMCredentialsRequest()
 	wanted := kmsg.NewDescribeUserSCRAMCredentialsRequestUser()
@@ -111,7 +111,7 @@ func (u *users) look(node int) bool {
 	if found := response.(*kmsg.DescribeUserSCRAMCredentialsResponse).Results[0]; found.ErrorCode == 0 {
 		iterations = found.CredentialInfos[0].Iterations
 	}
-	shown := process.name + " " + u.name()
+	shown := process.Name + " " + u.name()
 	if iterations > u.tried || iterations < u.shown[shown] {
 		u.run.t.Errorf("%s shows password %d; it has shown %d, and %d was tried last", shown, iterations, u.shown[shown], u.tried)
 	}
@@ -121,7 +121,7 @@ func (u *users) look(node int) bool {
 
 // judge waits until all brokers show the last password that was confirmed.
 func (u *users) judge() {
-	for node := range u.run.cluster.size {
+	for node := range u.run.cluster.Size() {
 		u.run.await(fmt.Sprintf("broker %d shows the password of %s", node+1, u.name()), func(ctx context.Context) {
 			for ctx.Err() == nil && !u.look(node+1) {
 				time.Sleep(100 * time.Millisecond)

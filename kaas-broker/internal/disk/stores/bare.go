@@ -15,7 +15,7 @@ import (
 // volumes.ClusterDir, and neither checks nor writes an identity. With create, it first makes a
 // missing directory; otherwise the error then wraps fs.ErrNotExist.
 func (o Options) OpenBare(v config.Volume, create bool) (root vfs.Dir, err error) {
-	own := v.Name == assignment.DefaultVolume || v.Name == volumes.ClusterDir
+	own := v.Name == assignment.DefaultVolume || v.Name == volumes.ClusterDir && !o.opensClusterDir()
 	disk, path := o.Memory, "."
 	switch {
 	case own && disk != nil:

@@ -35,6 +35,13 @@ func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
 		if err := f.mounts.admit(o, assignment.DefaultVolume, o.Config.DataDir, inMemory); err != nil {
 			return nil, nil, "", fmt.Errorf("data directory %s: %w", o.Config.DataDir, err)
 		}
+		if o.opensClusterDir() {
+			if cluster, err = f.openVolume(config.Volume{Name: volumes.ClusterDir, Path: o.Config.ClusterDir}); err != nil {
+				return nil, nil, "", fmt.Errorf("open cluster directory %s: %w", o.Config.ClusterDir, err)
+			}
+			f.closeable = append(f.closeable, cluster)
+			return wrap(inMemory), cluster, ".", nil
+		}
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
@@ -48,6 +55,12 @@ func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
 		return nil, nil, "", err
 	}
 	return wrap(data), wrap(cluster), ".", nil
+}
+
+// opensClusterDir reports whether OpenVolume provides the cluster directory: Memory is only one
+// volume.
+func (o Options) opensClusterDir() bool {
+	return o.Memory != nil && o.OpenVolume != nil && isSeparate(o.Config)
 }
 
 func (o Options) wrapFS(inner vfs.FS) vfs.FS {

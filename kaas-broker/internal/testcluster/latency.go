@@ -1,4 +1,4 @@
-package simulation
+package testcluster
 
 import (
 	"context"
@@ -32,7 +32,7 @@ func newDistant(conn net.Conn, c *Cluster, resets bool) distant {
 
 func (d distant) Read(p []byte) (int, error) {
 	n, err := d.Conn.Read(p)
-	time.Sleep(d.cluster.chance(latency, d.way))
+	time.Sleep(d.cluster.Chance(latency, d.way))
 	if errors.Is(err, io.EOF) && d.resets {
 		err = &net.OpError{Op: "read", Net: "tcp", Err: os.NewSyscallError("read", syscall.ECONNRESET)}
 	}
@@ -54,44 +54,10 @@ func (l distantListener) Accept() (net.Conn, error) {
 
 // dial connects a broker or, where the end of the other side shall be a reset, a client.
 func (c *Cluster) dial(ctx context.Context, from *memnet.Host, address string, resets bool) (net.Conn, error) {
-	time.Sleep(time.Microsecond + c.chance(latency, address))
+	time.Sleep(time.Microsecond + c.Chance(latency, address))
 	conn, err := from.Dial(ctx, "tcp", address)
 	if err != nil {
 		return nil, err
 	}
 	return newDistant(conn, c, resets), nil
-}
-
-// link is a pair of hosts by their addresses, the lower one first.
-type link [2]string
-
-func between(a, b string) link { return link{min(a, b), max(a, b)} }
-
-// cut stops or restores the network between two addresses. Several troubles may cut it.
-func (c *Cluster) cut(a, b string, by int) {
-	c.mu.Lock()
-	c.cuts[between(a, b)] += by
-	c.mu.Unlock()
-	c.relink()
-}
-
-// relink makes the network what troubles and frozen processes leave of it.
-func (c *Cluster) relink() {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	frozen := map[string]bool{}
-	for _, p := range c.all {
-		p.mu.Lock()
-		frozen[p.ip] = frozen[p.ip] || p.frozen && !p.killed
-		p.mu.Unlock()
-	}
-	for i, a := range c.hosts {
-		for _, b := range c.hosts[:i] {
-			if frozen[a] || frozen[b] || c.cuts[between(a, b)] > 0 {
-				c.network.Cut(c.network.Host(a), c.network.Host(b))
-			} else {
-				c.network.Mend(c.network.Host(a), c.network.Host(b))
-			}
-		}
-	}
 }
