@@ -57,6 +57,11 @@ type Broker struct {
 	Peer        string      `json:"peer,omitempty"`      // where other brokers do, as host:port
 	// Standby is not a state, because older releases compare State with Alive. They drop this field.
 	Standby Standby `json:"standby,omitempty"`
+	// Failures counts the recent losses of its partitions, and Quarantines those of its process for
+	// bad storage. Each doubles a wait, which the next controller continues. They are not sent to
+	// brokers, and older releases drop them.
+	Failures    int `json:"failures,omitempty"`
+	Quarantines int `json:"quarantines,omitempty"`
 }
 
 // Endpoint is the address of one listener, as it is advertised.

@@ -40,6 +40,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
 		if _, known := a.Broker(id); known || b.leads() {
+			b.Failures, b.Quarantines = b.failures.count, b.quarantine.count
 			brokers = append(brokers, b.Broker)
 		}
 	}
@@ -51,7 +52,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 
 func sameBroker(a, b assignment.Broker) bool {
 	return a.ID == b.ID && a.Incarnation == b.Incarnation && a.State == b.State && a.Rack == b.Rack && a.Peer == b.Peer &&
-		a.Standby == b.Standby && slices.Equal(a.Listeners, b.Listeners)
+		a.Standby == b.Standby && a.Failures == b.Failures && a.Quarantines == b.Quarantines && slices.Equal(a.Listeners, b.Listeners)
 }
 
 func (c change) apply(d *assignment.Draft) {

@@ -18,32 +18,46 @@ type failures struct {
 	since    time.Time // when it last came back, or its wait ended
 }
 
-// inheritFailures continues the wait that an earlier controller has begun, if any.
-func inheritFailures(reason assignment.Standby, now time.Time) failures {
-	if reason != assignment.Unstable {
-		return failures{}
+// inheritFailures continues the count of an earlier controller, and its wait if there was one.
+func inheritFailures(row assignment.Broker, now time.Time) failures {
+	f := failures{count: row.Failures, since: now}
+	if row.Standby == assignment.Unstable && f.count == 0 { // an older release has dropped the count
+		f.count = 2
 	}
-	return failures{count: 2, unstable: true, since: now}
+	f.unstable = hasOutages(row.Standby) || row.State == assignment.Fenced && f.count > 1
+	return f
+}
+
+func hasOutages(reason assignment.Standby) bool {
+	return reason == assignment.Unstable || reason == assignment.Unreachable
 }
 
 // add doubles the wait if the broker has lost partitions. Otherwise the wait only begins again, so
 // that it does not grow far beyond the time between two failures.
 func (f *failures) add(lostPartitions bool, now time.Time) {
-	if !f.unstable && now.Sub(f.since) >= forgetFailures {
-		f.count = 0
-	}
 	if lostPartitions || f.count < 2 {
 		f.count++
 	}
 	f.unstable = f.count > 1
 }
 
-// observe ends the wait of an available broker. The last part of each wait, and all of the first, is
-// the calm before any balancing.
-func (f *failures) observe(now time.Time) {
-	if f.unstable && now.Sub(f.since) >= retry.Delay(calm, maxQuarantineBackoff, f.count)-calm {
+// observe follows an available broker, and reports whether the count has changed. Outages that the
+// broker reports itself are a failure too, whose wait begins when they have ended. The last part of
+// each wait, and all of the first, is the calm before any balancing.
+func (f *failures) observe(reported assignment.Standby, now time.Time) (changed bool) {
+	before := f.count
+	switch {
+	case hasOutages(reported):
+		if !f.unstable {
+			f.count++
+		}
+		f.unstable, f.since = true, now
+	case f.unstable && now.Sub(f.since) >= retry.Delay(calm, maxQuarantineBackoff, f.count)-calm:
 		f.unstable, f.since = false, now
+	case !f.unstable && now.Sub(f.since) >= forgetFailures:
+		f.count = 0
 	}
+	return f.count != before
 }
 
 // countFailure must follow Office.suspect, before the broker's state changes to next.

@@ -132,3 +132,52 @@ func TestSuspectStopsNoBalancing(t *testing.T) {
 		})
 	}
 }
+
+func TestWaitKeepsDoublingAcrossControllerFailovers(t *testing.T) {
+	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		for wait := 5 * time.Second; wait < 2*time.Minute; wait *= 2 {
+			f.failOver()
+			f.run(time.Second)
+			f.kill(0)
+			f.failOver()
+			f.run(4 * time.Second)
+			f.expectReturn(0, wait)
+		}
+		f.run(30 * time.Minute)
+		f.failOver()
+		f.run(time.Second)
+		f.kill(0)
+		f.expectReturn(0, 5*time.Second)
+	})
+}
+
+func TestQuarantineKeepsDoublingAcrossControllerFailovers(t *testing.T) {
+	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		for wait := 30 * time.Second; wait < 3*time.Minute; wait *= 2 {
+			f.setFailing(time.Minute, 0)
+			f.run(2 * time.Second)
+			f.failOver()
+			f.run(time.Second)
+			f.setLatency(time.Millisecond, 0)
+			f.expectAfter(wait, 0, 6, 6)
+			f.expectAfter(10*time.Second, 4, 4, 4)
+			f.failOver()
+			f.run(time.Second)
+		}
+	})
+}
+
+func TestOutagesThatABrokerReportsDoubleItsWait(t *testing.T) {
+	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		for i, reason := range []assignment.Standby{assignment.Unstable, assignment.Unreachable, assignment.Unstable, assignment.Unreachable} {
+			f.nodes[0].Standby = reason
+			f.expectAfter(time.Minute, 0, 6, 6)
+			f.nodes[0].Standby = ""
+			f.expectAfter(5*time.Second<<i-time.Second, 0, 6, 6)
+			f.expectAfter(6*time.Second, 4, 4, 4)
+		}
+	})
+}

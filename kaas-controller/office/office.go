@@ -66,8 +66,8 @@ func New(o Options) *Office {
 	}
 	for _, row := range o.Ledger.Current().Brokers {
 		office.brokers[row.ID] = &broker{
-			Broker: row, heard: now, why: "an earlier controller said so", quarantine: inheritQuarantine(row.Standby, now),
-			failures: inheritFailures(row.Standby, now),
+			Broker: row, heard: now, why: "an earlier controller said so", quarantine: inheritQuarantine(row, now),
+			failures: inheritFailures(row, now),
 		}
 		if row.Standby == assignment.Slow {
 			office.desk.slowBegan = now

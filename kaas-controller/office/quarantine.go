@@ -50,12 +50,12 @@ type quarantine struct {
 	count   int // of this process's quarantines
 }
 
-// inheritQuarantine continues the quarantine that an earlier controller has begun, if any.
-func inheritQuarantine(reason assignment.Standby, now time.Time) (q quarantine) {
-	if reason == assignment.Slow || reason == assignment.WriteErrors {
-		q.begin(reason, now)
+// inheritQuarantine continues the count of an earlier controller, and its quarantine if there was one.
+func inheritQuarantine(row assignment.Broker, now time.Time) quarantine {
+	if row.Standby != assignment.Slow && row.Standby != assignment.WriteErrors {
+		return quarantine{count: row.Quarantines}
 	}
-	return q
+	return quarantine{reason: row.Standby, lastBad: now, count: max(1, row.Quarantines)}
 }
 
 func (q *quarantine) begin(reason assignment.Standby, now time.Time) {

@@ -40,7 +40,7 @@ func (b *broker) rank() rank {
 			return rankFailing
 		}
 		return rankRecovered
-	case assignment.Drained:
+	case assignment.Drained, assignment.Unreachable:
 	}
 	return rankDrained // also for the reasons of later releases
 }
@@ -83,7 +83,7 @@ func (o *Office) updateStandbys(now time.Time) {
 		}
 		o.checkWrites(b, now)
 		o.checkLatency(b, now)
-		b.failures.observe(now)
+		o.changed = b.failures.observe(b.said.Standby, now) || o.changed
 		if erratic := now.Sub(b.erraticAt) < failingBackoff; erratic != b.erratic {
 			b.erratic, o.changed = erratic, true
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -220,7 +221,7 @@ func (p *Placement) Vacate(ctx context.Context, k assignment.Key) (asked bool) {
 		return false
 	}
 	timeout := releaseTimeout
-	unhealthy := leader.Standby == assignment.Slow || leader.Standby == assignment.WriteErrors || leader.Standby == assignment.Unstable
+	unhealthy := slices.Contains([]assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}, leader.Standby)
 	if leader.State == assignment.Draining || leader.Standby != "" && !unhealthy {
 		timeout = drainReleaseTimeout
 	}
