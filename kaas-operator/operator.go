@@ -82,10 +82,11 @@ func Run(ctx context.Context, api *rest.Config, o Options) error {
 func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	writer := owned.Writer{Client: m.GetClient(), Cluster: o.Cluster}
 	reporter := condition.Reporter{Client: m.GetClient(), Events: m.GetEventRecorder(owned.Operator)}
+	detector := newDetector(m.GetAPIReader())
 	users := &user.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
 		Namespace: o.Namespace, SecretPrefix: o.SecretPrefix, Overlap: o.PasswordOverlap, Restricted: o.RestrictUsers,
-		ClientsCASecret: o.ClientsCASecret, ClusterCASecret: o.ClusterCASecret,
+		ClientsCASecret: o.ClientsCASecret, ClusterCASecret: o.ClusterCASecret, Pruning: detector,
 	}
 	uncached, err := client.New(m.GetConfig(), client.Options{
 		HTTPClient: m.GetHTTPClient(), Scheme: m.GetScheme(), Mapper: m.GetRESTMapper(), FieldOwner: owned.Operator,
@@ -96,10 +97,11 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	copies := &secretcopy.Reconciler{
 		Writer: owned.Writer{Client: uncached, Cluster: o.Cluster}, Cache: m.GetClient(), Reporter: reporter,
 		Namespace: o.Namespace, Allowed: strings.Fields(strings.ReplaceAll(o.SecretNamespaces, ",", " ")), Source: users.Published,
+		Pruning: detector,
 	}
 	listeners := &cluster.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
-		CASecret: o.ClusterCASecret, ClientsCASecret: o.ClientsCASecret,
+		CASecret: o.ClusterCASecret, ClientsCASecret: o.ClientsCASecret, Pruning: detector,
 	}
 	return errors.Join(
 		listeners.AddTo(m, o.Namespace),
@@ -125,7 +127,7 @@ func newManager(api *rest.Config, o Options) (manager.Manager, error) {
 		Logger: o.Logger,
 		Cache: cache.Options{
 			DefaultNamespaces: map[string]cache.Config{o.Namespace: {}},
-			DefaultTransform:  cache.TransformStripManagedFields(),
+			DefaultTransform:  stripManagedFields,
 			ByObject: map[client.Object]cache.ByObject{
 				&corev1.Pod{}: {Label: labels.SelectorFromSet(labels.Set{"app.kubernetes.io/component": "broker"})},
 			},

@@ -77,6 +77,8 @@ const (
 	CertificateExpiring ProblemKind = "CertificateExpiring"
 	// ListenerPending means that an outside listener lacks its address, or a certificate for it.
 	ListenerPending ProblemKind = "ListenerPending"
+	// FieldsLost means that an older CRD drops fields of Kubernetes resources.
+	FieldsLost ProblemKind = "FieldsLost"
 	// TieringBehind means that a topic's uploads to the remote store lag.
 	TieringBehind ProblemKind = "TieringBehind"
 	// MirrorBehind means that a mirror is over five minutes behind its source.
@@ -159,6 +161,7 @@ var problemClasses = [...]ProblemClass{
 	{ConnectionsRefused, SeverityWarning, ScopeBroker, "KaasProblem"},
 	{CertificateExpiring, SeverityWarning, ScopeBroker, "KaasCertificateExpiring"},
 	{ListenerPending, SeverityWarning, ScopeBroker, "KaasProblem"},
+	{FieldsLost, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{TieringBehind, SeverityWarning, ScopeBroker, "KaasTieringBehind"},
 	{MirrorBehind, SeverityWarning, ScopeCluster, "KaasMirrorBehind"},
 	{MirrorOffsetsStale, SeverityWarning, ScopeCluster, "KaasMirrorOffsetsStale"},

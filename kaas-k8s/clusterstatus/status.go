@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -54,6 +55,8 @@ type Options struct {
 	LastBackup func() time.Time
 	// OperatorDown is called every 5 s with whether no operator has renewed its Lease for 30 s.
 	OperatorDown func(bool)
+	// Pruning is shown the KafkaCluster, so that its Problem includes it. May be nil.
+	Pruning *pruning.Detector
 }
 
 // Run keeps the status current until ctx ends. It writes only what has changed.
@@ -98,6 +101,7 @@ func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	if err := w.Client.Get(ctx, w.Cluster, read); err != nil {
 		return interval, client.IgnoreNotFound(err)
 	}
+	_, _ = w.Pruning.Check(ctx, read) // the next write checks again
 	changed := read.DeepCopy()
 	w.describe(&changed.Status)
 	operatorDown := w.operatorIsGone(ctx)

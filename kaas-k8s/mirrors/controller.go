@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -37,6 +38,8 @@ type Options struct {
 	// cluster without mirrors needs neither the CRD nor permissions for it.
 	Secrets []string
 	Logger  zerolog.Logger
+	// Pruning finds the fields that an older CRD drops, which then remove nothing. May be nil.
+	Pruning *pruning.Detector
 }
 
 // Run applies the resources until ctx ends.

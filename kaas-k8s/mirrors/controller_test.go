@@ -20,6 +20,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/mirrors"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources/fakeapi"
@@ -96,7 +97,7 @@ func run(t *testing.T, s spec, test func(f *fixture)) {
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.create("old", s)
-		go mirrors.Run(t.Context(), mirrors.Options{Client: f, Secrets: []string{"source", "empty", "absent"}}, f)
+		go mirrors.Run(t.Context(), mirrors.Options{Client: f, Secrets: []string{"source", "empty", "absent"}, Pruning: pruning.New(nil)}, f)
 		test(f)
 	})
 }

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/event"
 )
@@ -54,7 +55,10 @@ func (r *reconciler) reconcile(ctx context.Context, o *v1alpha1.KafkaMirror) {
 	case v1alpha1.IsPaused(o):
 		err = r.writeStatus(ctx, o, nil)
 	default:
-		err = r.writeStatus(ctx, o, r.apply(ctx, o))
+		var lost pruning.Fields
+		if lost, err = r.options.Pruning.Check(ctx, o); err == nil && len(lost) == 0 {
+			err = r.writeStatus(ctx, o, r.apply(ctx, o))
+		}
 	}
 	failing := err != nil && !apierrors.IsConflict(err) && ctx.Err() == nil
 	if failing && !r.failing {

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -64,6 +65,8 @@ type Options struct {
 	// Problems is broker.Broker.ClusterProblems. nil: resources do not show damaged partitions.
 	Problems func(context.Context) (problems []decl.Problem, complete bool)
 	Logger   zerolog.Logger
+	// Pruning finds the fields that an older CRD drops, which then remove nothing. May be nil.
+	Pruning *pruning.Detector
 }
 
 // Controller keeps topics and resources the same while this process is the cluster's controller.

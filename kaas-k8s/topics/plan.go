@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -14,6 +15,8 @@ type situation struct {
 	topic string
 	// resources name the topic, in order of their right to it.
 	resources []*v1alpha1.KafkaTopic
+	// lost are the fields of the first resource that its CRD drops.
+	lost pruning.Fields
 	// live is the topic that has the name, also while it is being made; nil: there is none.
 	live *assignment.Topic
 	// outlived are topics that clients have deleted, and whose resources may still be there.
@@ -129,7 +132,7 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	switch wanted := guardOf(s.resources, s.gitWins); {
 	case s.live != nil && s.live.Guard != wanted:
 		return step{do: guard, row: s.live, guard: wanted}
-	case !o.DeletionTimestamp.IsZero():
+	case !o.DeletionTimestamp.IsZero(), len(s.lost) > 0:
 		return step{do: wait}
 	case isSuspended(o):
 		return step{do: show}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -68,6 +69,9 @@ const loggedAttempt = 5
 func (r *reconciler) reconcile(ctx context.Context, topic string) error {
 	for range maxSteps {
 		s := r.situation(topic)
+		if err := r.findLost(ctx, s); err != nil {
+			return err
+		}
 		next := plan(s)
 		switch next.do {
 		case wait:
@@ -130,6 +134,17 @@ func (r *reconciler) situation(topic string) *situation {
 	s.damage = *r.damage.Load()
 	r.view.describe(s)
 	return s
+}
+
+// findLost completes a situation with the fields that its resource has lost.
+func (r *reconciler) findLost(ctx context.Context, s *situation) (err error) {
+	if len(s.resources) > 0 {
+		s.lost, err = r.options.Pruning.Check(ctx, s.resources[0])
+	}
+	if len(s.lost) > 0 {
+		r.queue.AddAfter(s.topic, pruning.Recheck)
+	}
+	return err
 }
 
 // outlived finds the topics of a name that were deleted while a resource declared them.

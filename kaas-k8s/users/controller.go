@@ -10,6 +10,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -49,6 +50,8 @@ type Options struct {
 	// Report is called with the pending revocations every 10 s, and nil when Run ends. May be nil.
 	Report func([]declare.Problem)
 	Logger zerolog.Logger
+	// Pruning finds the fields that an older CRD drops, which then remove nothing. May be nil.
+	Pruning *pruning.Detector
 }
 
 // Controller follows KafkaUser resources while this process is the cluster's controller.

@@ -86,7 +86,7 @@ func (r *reconciler) reconcile(ctx context.Context, name string) error {
 	case o != nil && v1alpha1.IsPaused(o):
 		return r.pause(ctx, o)
 	case o != nil:
-		return r.declare(ctx, o)
+		return r.declareComplete(ctx, o)
 	case gone.verdict == revoked:
 		return r.undeclare(ctx, name)
 	case gone.verdict == lost:

@@ -30,6 +30,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 		p.followMirrors,
 		p.removeBrokers,
 		p.reportStatus,
+		p.reportLostFields,
 	}
 }
 
@@ -37,7 +38,7 @@ func (p *pod) duties() []func(context.Context, *broker.Term) {
 // same.
 func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 	o := topics.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, KeepDeleted: p.KeepDeleted, GitWins: p.GitWins, Logger: p.log}
-	o.Problems = p.problems
+	o.Problems, o.Pruning = p.problems, p.pruning
 	if argo := topics.ArgoCD(p.ArgoCD); argo.Application != "" {
 		o.ArgoCD = &argo
 	}
@@ -73,13 +74,14 @@ func (p *pod) formatLevel() int {
 func (p *pod) followUsers(ctx context.Context, term *broker.Term) {
 	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Restricted: p.RestrictUsers, Logger: p.log}
 	o.Report = func(pending []declare.Problem) { p.setProblems("users", pending) }
+	o.Pruning = p.pruning
 	users.New(o).Run(ctx, term)
 }
 
 // followMirrors applies the KafkaMirror resources of the namespace.
 func (p *pod) followMirrors(ctx context.Context, term *broker.Term) {
 	secrets := strings.Fields(strings.ReplaceAll(p.MirrorSecrets, ",", " "))
-	mirrors.Run(ctx, mirrors.Options{Client: p.api, Namespace: p.Namespace, Secrets: secrets, Logger: p.log}, term)
+	mirrors.Run(ctx, mirrors.Options{Client: p.api, Namespace: p.Namespace, Secrets: secrets, Logger: p.log, Pruning: p.pruning}, term)
 }
 
 // reportStatus writes the controller's part of the KafkaCluster's status.
@@ -92,7 +94,7 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
 		Pod: p.Name, Version: p.version, Logger: p.log, MissingData: p.missingData, Problems: p.problems,
 		OperatorDown: func(down bool) { p.reportOperator(term, down) },
-		FormatLevel:  p.formatLevel, LastBackup: term.LastBackup,
+		FormatLevel:  p.formatLevel, LastBackup: term.LastBackup, Pruning: p.pruning,
 	}, term)
 }
 

@@ -17,6 +17,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/command"
 	"github.com/kaas-rs/kaas/kaas-k8s/addresses"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/crdcheck"
 	"github.com/kaas-rs/kaas/kaas-k8s/identity"
@@ -42,6 +43,7 @@ type pod struct {
 	version string
 	rackErr error // why the broker has no rack although it should
 	pacer   readiness.Pacer
+	pruning *pruning.Detector // nil without api
 
 	once  sync.Once
 	lease *lease.Lease // use leaseOf
@@ -86,6 +88,7 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 		return nil
 	}
 	p.api, o.Elected, o.MissingData, o.CheckPlatform = api, p.elected, p.missingData, p.checkAPIServer
+	p.pruning = pruning.New(p.readStored)
 	if p.NoReadinessGate {
 		o.DelayReady = p.pacer.Err
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync/atomic"
 	"time"
 
@@ -18,6 +19,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 	"sigs.k8s.io/controller-runtime/pkg/source"
 
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
@@ -42,6 +44,8 @@ type Reconciler struct {
 	CASecret string
 	// ClientsCASecret is the same for the users' certificates. It is only checked for its expiry.
 	ClientsCASecret string
+	// Pruning finds the fields that an older CRD drops. May be nil.
+	Pruning *pruning.Detector
 
 	leaseIsStale atomic.Bool
 	wake         chan event.GenericEvent // nil before AddTo
@@ -99,7 +103,15 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	}
 	changed := cluster.DeepCopy()
 	changed.Status.ObservedGeneration = cluster.Generation
-	changed.Status.Listeners = p.run(ctx)
+	switch lost, err := r.Pruning.Check(ctx, cluster); {
+	case err != nil:
+		p.fail(err)
+	case len(lost) > 0:
+		p.problemf(reasonFieldsLost, "an older CRD has dropped %s, so Services, routes and certificates stay as they are; "+
+			"apply the CRDs of this version, and run helm upgrade", strings.Join(lost, ", "))
+	default:
+		changed.Status.Listeners = p.run(ctx)
+	}
 	p.releaseReplicas(ctx)
 	p.observeBrokers(&changed.Status, r.leaseIsStale.Load())
 	conditions := p.checkAuthorities(ctx, &changed.Status, r.CASecret, r.ClientsCASecret)

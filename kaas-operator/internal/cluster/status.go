@@ -29,6 +29,7 @@ const (
 	reasonCertificateExpired = "CertificateExpired"
 	reasonRouteNotAccepted   = "RouteNotAccepted"
 	reasonNameConflict       = "NameConflict"
+	reasonFieldsLost         = "FieldsLost"
 	reasonFailed             = "ReconcileFailed"
 )
 

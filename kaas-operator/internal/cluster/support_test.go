@@ -100,7 +100,7 @@ func (f *fixture) converge() {
 	r := &cluster.Reconciler{
 		Writer: owned.Writer{Client: api, Cluster: "kaas"}, Uncached: f.Client,
 		Reporter: condition.Reporter{Client: api, Events: f.API},
-		CASecret: f.clusterCA, ClientsCASecret: f.clientsCA,
+		CASecret: f.clusterCA, ClientsCASecret: f.clientsCA, Pruning: f.Detector(),
 	}
 	r.SetLeaseStale(f.leaseIsStale)
 	f.Converge(func() error {

@@ -50,7 +50,7 @@ func New(t *testing.T) *API {
 	a.Admin = fake.NewClientBuilder().WithScheme(scheme).
 		// The default tracker keeps managed fields, which is slow.
 		WithObjectTracker(clienttesting.NewObjectTracker(scheme, kubernetes.Codecs.UniversalDecoder())).
-		WithStatusSubresource(&v1alpha1.KafkaUser{}, &v1alpha1.KafkaTopic{}, &v1alpha1.KafkaCluster{}).Build()
+		WithStatusSubresource(&v1alpha1.KafkaUser{}, &v1alpha1.KafkaTopic{}, &v1alpha1.KafkaCluster{}).WithReturnManagedFields().Build()
 	a.Client = interceptor.NewClient(a.Admin, interceptor.Funcs{
 		Create: func(ctx context.Context, c client.WithWatch, o client.Object, with ...client.CreateOption) error {
 			return a.write(func() error { return c.Create(ctx, o, with...) })

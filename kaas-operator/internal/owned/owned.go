@@ -17,6 +17,8 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/controller/controllerutil"
 	"sigs.k8s.io/controller-runtime/pkg/log"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 )
 
 // Operator is the operator's name in labels, events and managed fields, and that of its Lease.
@@ -128,5 +130,5 @@ func (w Writer) describe(o client.Object) string {
 // IsStale reports whether a write failed because the cache was behind. That is no fault: the
 // reconciler tries again and does not report it.
 func IsStale(err error) bool {
-	return errors.Is(err, ErrStale) || apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err)
+	return errors.Is(err, ErrStale) || errors.Is(err, pruning.ErrChanged) || apierrors.IsConflict(err) || apierrors.IsAlreadyExists(err)
 }

@@ -17,6 +17,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
@@ -58,6 +59,8 @@ type Reconciler struct {
 	Allowed []string
 	// Source returns what is copied for a user, or nil. With ErrWithheld, it has no data.
 	Source func(context.Context, client.Reader, *v1alpha1.KafkaUser) (*corev1.Secret, error)
+	// Pruning finds the fields that an older CRD drops. May be nil.
+	Pruning *pruning.Detector
 }
 
 // Reconcile brings the copies of one user's Secret up to date.
@@ -66,6 +69,12 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	err := r.Cache.Get(ctx, request.NamespacedName, user)
 	if err != nil || !user.DeletionTimestamp.IsZero() || v1alpha1.IsPaused(user) {
 		return reconcile.Result{}, client.IgnoreNotFound(err)
+	}
+	switch lost, err := r.Pruning.Check(ctx, user); {
+	case err != nil || lost.Has("template"):
+		return requeue(pruning.Recheck, err)
+	case len(lost) > 0:
+		return requeue(pruning.Recheck, r.updateExisting(ctx, user))
 	}
 	var source *corev1.Secret
 	var withheld error
@@ -88,6 +97,25 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return requeue(retryFailed, err)
 	}
 	return requeue(pollInterval, err)
+}
+
+// updateExisting keeps the copies of a user that has lost fields current, so that they follow a
+// rotation. It writes no status, which would erase those fields.
+func (r *Reconciler) updateExisting(ctx context.Context, user *v1alpha1.KafkaUser) error {
+	source, err := r.Source(ctx, r.Cache, user)
+	if errors.Is(err, ErrWithheld) {
+		return nil
+	}
+	if source == nil || err != nil {
+		return err
+	}
+	for _, namespace := range r.Allowed {
+		secret := &corev1.Secret{}
+		if r.Writer.Client.Get(ctx, client.ObjectKey{Namespace: namespace, Name: source.Name}, secret) == nil && r.Writer.Owns(user, secret) {
+			err = errors.Join(err, r.copyTo(ctx, namespace, user, source, nil))
+		}
+	}
+	return err
 }
 
 // copyAll continues after a namespace has failed. The condition has the first failure's reason.

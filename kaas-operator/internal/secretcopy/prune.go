@@ -55,6 +55,9 @@ func (r *Reconciler) isWanted(ctx context.Context, from client.Reader, owner cli
 	if v1alpha1.IsPaused(user) {
 		return true, nil
 	}
+	if lost, err := r.Pruning.Check(ctx, user); err != nil || len(lost) > 0 {
+		return true, err
+	}
 	source, err := r.Source(ctx, from, user)
 	if errors.Is(err, ErrWithheld) {
 		err = nil

@@ -35,6 +35,9 @@ func (r *Reconciler) connectionOf(ctx context.Context, user *v1alpha1.KafkaUser,
 	if err := r.Client.Get(ctx, client.ObjectKey{Namespace: r.Namespace, Name: r.Cluster}, &cluster); err != nil {
 		return connection{}, client.IgnoreNotFound(err)
 	}
+	if err := r.checkFields(ctx, &cluster, "maxReplicas"); err != nil {
+		return connection{}, err
+	}
 	var first connection
 	named, authType := user.Annotations[v1alpha1.AnnotationListener], user.Spec.Authentication.Type
 	for _, listener := range cluster.Spec.Listeners {

@@ -13,6 +13,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
+	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
@@ -26,6 +27,7 @@ const (
 	reasonSecretMissing = "SecretMissing"
 	reasonForeignSecret = "ForeignSecret"
 	reasonInvalid       = "Invalid"
+	reasonFieldsLost    = "FieldsLost"
 	reasonFailed        = "ReconcileFailed"
 
 	reasonAddressPending = "AddressPending"
@@ -50,6 +52,8 @@ type Reconciler struct {
 	Restricted bool
 	// ClientsCASecret and ClusterCASecret hold CAs that an administrator provides. Empty: none.
 	ClientsCASecret, ClusterCASecret string
+	// Pruning finds the fields that an older CRD drops. May be nil.
+	Pruning *pruning.Detector
 }
 
 // outcome is the state of a user's credentials.
@@ -86,6 +90,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	done, err := r.provide(ctx, user)
 	if owned.IsStale(err) {
 		return requeueAt(time.Time{}, err)
+	}
+	if errors.Is(err, errFieldsLost) {
+		return requeueAt(time.Now().Add(pruning.Recheck), r.hold(ctx, user))
 	}
 	if err != nil {
 		return requeueAt(time.Now().Add(problemRetry), r.reportFailure(ctx, user, err))
@@ -124,6 +131,9 @@ func (r *Reconciler) reportFailure(ctx context.Context, user *v1alpha1.KafkaUser
 }
 
 func (r *Reconciler) provide(ctx context.Context, user *v1alpha1.KafkaUser) (outcome, error) {
+	if err := r.checkFields(ctx, user, "authorization", "quotas", "secretNamespaces"); err != nil {
+		return outcome{}, err
+	}
 	switch a := user.Spec.Authentication; {
 	case !a.NeedsOperator():
 		return outcome{}, r.deleteSecret(ctx, user)
