@@ -236,6 +236,7 @@ func (c *checkpointer) nextManifest(state frozen) *manifest.Manifest {
 	m.LeaderEpochs = state.epochs
 	m.Producers = state.producers
 	m.Mirror = state.mirror
+	m.Damaged = c.p.knownDamage()
 	m.Synced, m.Aborted = 0, segment.AbortedSums{}.Add(state.segments, state.end)
 	if s := state.own.segment; s != nil {
 		m.RecoverySegment = s.Base
@@ -269,10 +270,10 @@ func (c *checkpointer) shortenTail() {
 	c.startIfDueLocked()
 }
 
-// behindRecoveryPoint reports whether the manifest lacks anything that was appended or removed. The
-// caller holds maintenance.
+// behindRecoveryPoint reports whether the manifest lacks anything that was appended, removed or
+// found damaged. The caller holds maintenance.
 func (c *checkpointer) behindRecoveryPoint() bool {
-	return c.manifest.RecoveryPoint < c.p.logEnd.Load()
+	return c.manifest.RecoveryPoint < c.p.logEnd.Load() || c.lacksDamage()
 }
 
 // persistOrFail is persist, with the volume's reserve where it finds no space. An error ends the

@@ -7,12 +7,22 @@ import (
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
 )
 
-// Damage returns the first *CorruptionError that a read or a compaction of this leadership has
-// found, or nil. Appends and reads of other offsets continue. Damage is forgotten once retention or
-// DeleteRecords has deleted its segment.
-func (p *Partition) Damage() error { return p.damage.first(p.storedFrom()) }
+// Damage returns the first *CorruptionError that a read or a compaction has found, also under an
+// earlier leader, or nil. Appends and reads of other offsets continue. Damage is forgotten after a
+// repair, and once retention or DeleteRecords has deleted its segment.
+func (p *Partition) Damage() error {
+	known := p.knownDamage()
+	if len(known) == 0 {
+		return nil
+	}
+	return &CorruptionError{Dir: p.dir.Path(), File: known[0].File, Offset: known[0].Position, Cause: known[0].Cause}
+}
+
+// knownDamage lists the damage of the records that are still stored. The caller must not change it.
+func (p *Partition) knownDamage() []manifest.Damage { return p.damage.from(p.storedFrom()) }
 
 // failedRead returns the error to report for a read of the log, and acts on damage.
 func (p *Partition) failedRead(err error) error {
@@ -40,6 +50,15 @@ func (p *Partition) failedRead(err error) error {
 	}
 	if p.damage.add(damage, p.endOfFile(damage.File)) {
 		p.logger().Error().Err(damage).Msg("partition is damaged: reads of that place fail, writes continue")
+		_ = p.spawn(func() { // the caller may hold maintenance
+			if p.checkpointer.lock(p.engine.ctx) != nil {
+				return
+			}
+			defer p.checkpointer.unlock()
+			if err := p.checkpointer.storeDamage(); err != nil {
+				p.logger().Warn().Err(err).Msg("damage is not stored yet: a crash would end its report")
+			}
+		})
 	}
 	return damage
 }
@@ -68,35 +87,55 @@ func (p *Partition) endOfFile(name string) int64 {
 	return end
 }
 
+// lacksDamage reports whether the manifest lacks known damage. The caller holds maintenance.
+func (c *checkpointer) lacksDamage() bool {
+	return slices.ContainsFunc(c.p.knownDamage(), func(d manifest.Damage) bool { return !slices.Contains(c.manifest.Damaged, d) })
+}
+
+// storeDamage adds the known damage to the manifest. The recovery point stays, so that the next
+// leader still verifies the tail. The caller holds maintenance.
+//
+// The four questions are answered at Manifest.Write. After an error either manifest may be on the
+// volume, and both describe the same log. The next checkpoint stores the damage too.
+func (c *checkpointer) storeDamage() error {
+	if ended := c.p.Err() != nil; ended || !c.lacksDamage() {
+		return nil
+	}
+	m := *c.manifest
+	m.Damaged = c.p.knownDamage()
+	err := c.withDeadline(func(watch *logdir.Watchdog) error {
+		watch.Begin()
+		_, err := m.Write(c.p.dir)
+		return err
+	})
+	if err == nil {
+		c.manifest = &m
+	}
+	return err
+}
+
 // damagedFiles lists a partition's damage by ascending end offset.
 type damagedFiles struct {
 	mu    sync.Mutex
-	found []damagedFile
-}
-
-type damagedFile struct {
-	err *CorruptionError
-	end int64
+	found []manifest.Damage // shared with manifests, so it is replaced and never changed
 }
 
 // add records damage that outlasts the known damage, and reports whether it did.
 func (d *damagedFiles) add(err *CorruptionError, end int64) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if slices.ContainsFunc(d.found, func(f damagedFile) bool { return f.end >= end || f.err.File == err.File }) {
+	if slices.ContainsFunc(d.found, func(f manifest.Damage) bool { return f.End >= end || f.File == err.File }) {
 		return false
 	}
-	d.found = append(d.found, damagedFile{err, end})
+	d.found = append(slices.Clip(d.found), manifest.Damage{File: err.File, Position: err.Offset, Cause: err.Cause, End: end})
 	return true
 }
 
-func (d *damagedFiles) first(from int64) error {
+func (d *damagedFiles) from(offset int64) []manifest.Damage {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	for _, f := range d.found {
-		if f.end > from {
-			return f.err
-		}
+	if i := slices.IndexFunc(d.found, func(f manifest.Damage) bool { return f.End > offset }); i >= 0 {
+		return d.found[i:]
 	}
 	return nil
 }

@@ -77,7 +77,7 @@ func (p *Partition) Move(ctx context.Context, o MoveOptions) error {
 	if o.Volume == nil || o.Volume.core == nil {
 		return errors.Join(fmt.Errorf("move %s: MoveOptions.Volume must come from OpenVolume", p.label), o.Dir.Close())
 	}
-	m := &mover{p: p, o: o, target: o.Volume.core, began: time.Now(), credit: pace.EmptyBucket(), copies: make(map[logdir.SegmentName]*fileCopy)}
+	m := &mover{p: p, o: o, target: o.Volume.core, began: time.Now(), credit: pace.EmptyBucket(), copies: make(map[string]*fileCopy)}
 	err := m.move(ctx)
 	m.close()
 	if err != nil {
@@ -92,7 +92,7 @@ type mover struct {
 	o      MoveOptions
 	target *volume.Volume
 	began  time.Time
-	copies map[logdir.SegmentName]*fileCopy
+	copies map[string]*fileCopy
 	copied int64       // bytes of all files
 	total  int64       // as far as it is known
 	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
@@ -112,6 +112,9 @@ func (m *mover) move(ctx context.Context) error {
 		case <-serving.Done():
 		}
 	}()
+	if err := m.copySaved(serving); err != nil {
+		return err
+	}
 	if err := m.copyServed(serving); err != nil {
 		return err
 	}

@@ -32,17 +32,17 @@ type fileCopy struct {
 	unsynced int64
 }
 
-func (m *mover) copyOf(name logdir.SegmentName) *fileCopy {
+func (m *mover) copyOf(name string) *fileCopy {
 	c := m.copies[name]
 	if c == nil {
-		c = &fileCopy{name: name.String()}
+		c = &fileCopy{name: name}
 		m.copies[name] = c
 	}
 	return c
 }
 
 func (m *mover) size(name logdir.SegmentName) int64 {
-	if c := m.copies[name]; c != nil {
+	if c := m.copies[name.String()]; c != nil {
 		return c.size
 	}
 	return 0
@@ -96,8 +96,8 @@ func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 			return err
 		}
 	}
-	if s.Compacted() && !m.copyOf(s.Log.Name).made {
-		return m.write(ctx, m.copyOf(s.Log.Name), nil) // compaction may have left nothing, but wants its file
+	if s.Compacted() && !m.copyOf(s.Log.Name.String()).made {
+		return m.write(ctx, m.copyOf(s.Log.Name.String()), nil) // compaction may have left nothing, but wants its file
 	}
 	return nil
 }
@@ -109,7 +109,7 @@ func (m *mover) copyFile(ctx context.Context, file *segment.File, until int64) e
 		if err != nil {
 			return err
 		}
-		if err := m.write(ctx, m.copyOf(file.Name), data); err != nil {
+		if err := m.write(ctx, m.copyOf(file.Name.String()), data); err != nil {
 			return err
 		}
 		if err := m.pace(ctx); err != nil {
@@ -188,7 +188,7 @@ func (m *mover) sync(ctx context.Context, c *fileCopy) error {
 
 // settle syncs the copy of a file, and closes both unless they grow: there may be any number.
 func (m *mover) settle(ctx context.Context, file *segment.File, grows bool) error {
-	c := m.copies[file.Name]
+	c := m.copies[file.Name.String()]
 	if c == nil || c.file == nil {
 		return nil
 	}
@@ -196,6 +196,10 @@ func (m *mover) settle(ctx context.Context, file *segment.File, grows bool) erro
 		return err
 	}
 	file.CloseUnused()
+	return m.closeCopy(ctx, c)
+}
+
+func (m *mover) closeCopy(ctx context.Context, c *fileCopy) error {
 	closing := c.file
 	c.file = nil
 	if err := m.call(ctx, m.target, closing.Close); err != nil {
@@ -218,7 +222,7 @@ func (m *mover) addPending(ctx context.Context, s *segment.Segment, end int64) e
 		if len(add.data) == 0 {
 			continue
 		}
-		if err := m.write(ctx, m.copyOf(add.file.Name), add.data); err != nil {
+		if err := m.write(ctx, m.copyOf(add.file.Name.String()), add.data); err != nil {
 			return err
 		}
 	}

@@ -135,6 +135,7 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 		p.checkpointer.dirty = dirtyBytes{bytes: t.Tail.Size(), limit: p.checkpointer.dirty.limit, last: time.Now()}
 	}
 	p.cleaned.Store(t.Manifest.Cleaned)
+	p.damage.found = t.Manifest.Damaged
 	p.mirror.state, p.mirror.storedCaughtUp = t.Tail.Mirror, t.Manifest.Mirror.CaughtUp
 	p.mirror.publish()
 	p.loader.init(p)

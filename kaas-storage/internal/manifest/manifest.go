@@ -78,6 +78,9 @@ type Manifest struct {
 	// Remote is set from before the first upload until the store has nothing left to delete.
 	// Manifests share it, so it is replaced and never changed.
 	Remote *RemoteState `json:"remote,omitempty"`
+	// Damaged is the known damage by ascending end. Earlier releases ignore it, and drop it with their
+	// first manifest. Manifests share it, so it is replaced and never changed.
+	Damaged []Damage `json:"damaged,omitempty"`
 }
 
 // JournalReference names a journal, and the path by which its entries name this partition.
@@ -319,6 +322,7 @@ func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 		Aborted:         old.Aborted,
 		Mirror:          old.Mirror,
 		Remote:          old.Remote,
+		Damaged:         old.inheritedDamage(),
 	}
 	if last, found := old.LastSegment(); found && old.RecoveryPoint > old.FirstLocal() {
 		m.Chain = append(m.Chain, ChainEntry{Epoch: old.Epoch, First: old.OwnFirst, End: old.RecoveryPoint, LastSegment: last, IndexState: old.Recovery})

@@ -167,6 +167,9 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		return err
 	}
 	t.Manifest, t.Previous = manifest.Successor(old, t.Claim.Epoch), old.Epoch
+	if o.Repair {
+		t.Manifest.Damaged = nil // the repair has read the whole log, and found it sound
+	}
 	t.Manifest.Synced, t.Replayed = t.Tail.End, walk.replayed
 	if err := t.commit(dir, o, names); err != nil {
 		return err
