@@ -122,6 +122,49 @@ func TestAuditLogOfClients(t *testing.T) {
 	lines.expect(t, ops+"DeleteTopics TOPIC:orders OK")
 }
 
+func TestAuditLogTellsToolsFromApplications(t *testing.T) {
+	lines, ctx := make(auditLines, 100), within(t)
+	b := open(t, broker.Options{Logger: zerolog.New(lines), Config: load(t,
+		"--health-addr", "off", "--listeners", "PLAINTEXT://127.0.0.1:0", "--override", "group.initial.rebalance.delay.ms=0",
+	)})
+	serve(t, b)
+	if err := b.CreateTopic(ctx, "orders", 1, nil); err != nil {
+		t.Fatal(err)
+	}
+	const ops, app = "User:ANONYMOUS 127.0.0.1 ops ", "User:ANONYMOUS 127.0.0.1 app "
+	member := newClient(t, b, kgo.ClientID("app"), kgo.ConsumerGroup("g"), kgo.ConsumeTopics("orders"), kgo.FetchMaxWait(10*time.Millisecond))
+	member.ProduceSync(ctx, &kgo.Record{Topic: "orders"}, &kgo.Record{Topic: "orders"})
+	member.PollFetches(ctx)
+	if err := member.CommitUncommittedOffsets(ctx); err != nil {
+		t.Fatal(err)
+	}
+	member.LeaveGroup()
+
+	client := newClient(t, b, kgo.ClientID("ops"))
+	tool := cli.New(client, time.Minute)
+	for _, offset := range []string{"0", "1"} {
+		position, _ := cli.ParsePosition(offset, time.Now())
+		if _, err := tool.ResetOffsets(ctx, "g", nil, position, false, false); err != nil {
+			t.Fatal(err)
+		}
+		lines.expect(t, ops+"ResetOffsets GROUP:g OK topic=orders; partition=0; offset="+offset)
+	}
+
+	standalone := kadm.NewClient(newClient(t, b, kgo.ClientID("app")))
+	for offset := range int64(3) {
+		standalone.CommitOffsets(ctx, "own", kadm.OffsetsList{{Topic: "orders", At: offset}}.Offsets())
+	}
+	lines.expect(t, app+"ResetOffsets GROUP:own OK topic=orders; partition=0; offset=0")
+	standalone.LeaveGroup(ctx, kadm.LeaveGroup("g").InstanceIDs("static"))
+	lines.expect(t, app+"RemoveMember GROUP:g UNKNOWN_MEMBER_ID member=static")
+
+	producer := newClient(t, b, kgo.ClientID("app"), kgo.TransactionalID("t"))
+	producer.BeginTransaction()
+	producer.ProduceSync(ctx, &kgo.Record{Topic: "orders"})
+	tool.AbortTransactions(ctx, []string{"t"}, false)
+	lines.expect(t, ops+"FenceProducer TRANSACTIONAL_ID:t ")
+}
+
 func TestAuditLogNamesCustomResources(t *testing.T) {
 	lines, terms, ctx := make(auditLines, 100), make(chan *broker.Term, 1), t.Context()
 	serve(t, open(t, broker.Options{Logger: zerolog.New(lines), Elected: func(ctx context.Context, term *broker.Term) {

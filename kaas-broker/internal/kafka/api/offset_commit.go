@@ -90,6 +90,7 @@ func (h *Handlers) sortOut(conn *protocol.Conn, c *commitCall) {
 		var name string
 		if name, errs[t] = h.offsetTopic(conn, snapshot, auth.Read, c.request.Version, topic.Topic, topic.TopicID); errs[t] == nil {
 			found[t], errs[t] = findTopic(snapshot, name)
+			c.request.Topics[t].Topic = name // for the audit log: v10 has only the id
 		}
 	}
 	c.answer(func(t int) error { return errs[t] })

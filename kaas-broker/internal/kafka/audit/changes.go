@@ -43,6 +43,14 @@ var describers = map[kmsg.Key]describer{
 	kmsg.UnregisterBroker:          of(changes.unregisterBroker),
 	kmsg.UpdateFeatures:            of(changes.updateFeatures),
 	kmsg.WriteTxnMarkers:           of(changes.writeMarkers),
+
+	// See tools.
+	kmsg.ConsumerGroupDescribe: changes.noteDescription,
+	kmsg.DescribeGroups:        changes.noteDescription,
+	kmsg.DescribeTransactions:  changes.noteDescription,
+	kmsg.InitProducerID:        of(changes.fenceProducer),
+	kmsg.LeaveGroup:            of(changes.removeMembers),
+	kmsg.OffsetCommit:          of(changes.commitOffsets),
 }
 
 // IsAdministrative reports whether Changed describes the requests of an API.
@@ -76,7 +84,8 @@ func (c changes) add(resource, details string, codes ...int16) {
 	e.operation, e.resource, e.details, e.result = c.operation, resource, details, resultOK
 	switch code := cmp.Or(codes...); code {
 	case 0:
-	case kerr.TopicAuthorizationFailed.Code, kerr.GroupAuthorizationFailed.Code, kerr.ClusterAuthorizationFailed.Code:
+	case kerr.TopicAuthorizationFailed.Code, kerr.GroupAuthorizationFailed.Code, kerr.ClusterAuthorizationFailed.Code,
+		kerr.TransactionalIDAuthorizationFailed.Code:
 		return // logged as a denial
 	case kerr.NotLeaderForPartition.Code, kerr.NotCoordinator.Code, kerr.CoordinatorLoadInProgress.Code:
 		return // the client retries

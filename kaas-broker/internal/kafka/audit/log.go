@@ -40,10 +40,13 @@ const (
 type Log struct {
 	logger  zerolog.Logger
 	repeats repeats
+	tools   tools
 }
 
 // New returns a log that writes to logger, at level info.
-func New(logger zerolog.Logger) *Log { return &Log{logger: logger} }
+func New(logger zerolog.Logger) *Log {
+	return &Log{logger: logger, tools: tools{conns: map[*protocol.Conn]*usage{}}}
+}
 
 // entry is one line.
 type entry struct {
