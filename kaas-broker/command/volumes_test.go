@@ -100,6 +100,27 @@ func TestDrain(t *testing.T) {
 	}
 }
 
+func TestDrainNamesSoftDeletedTopics(t *testing.T) {
+	t.Parallel()
+	p := start(t, "--data-dir", t.TempDir(), "--log-dirs", "old="+t.TempDir()+":reserved", "--override", "kaas.topic.soft.delete.ms=3600000")
+	awaitVolumes(t, p)
+	call(t, p.address, exitOK, "", "topics", "create", "orders", "--config", "kaas.volumes=old")
+	call(t, p.address, exitOK, "", "topics", "delete", "orders")
+	said, warned := call(t, p.address, exitFailed, "", "volumes", "drain", "old", "--to", "default")
+	if mention(t, "drain", warned, []string{"old still has the deleted topics [orders]"}); strings.Contains(said, "empty") {
+		t.Errorf("the drain says %s", said)
+	}
+	call(t, p.address, exitOK, "", "topics", "restore", "orders")
+	said, _ = call(t, p.address, exitOK, "", "volumes", "drain", "old", "--to", "default")
+	mention(t, "drain", said, []string{"old is empty"})
+
+	said, _ = call(t, p.address, exitOK, "", "config", "describe")
+	mention(t, "settings", said, []string{"kaas.topic.soft.delete.ms", "kaas.data.dir"})
+	if strings.Count(said, "kaas.log.dirs") != 1 || strings.Contains(said, "kaas.journal.enable") {
+		t.Errorf("settings: %s", said)
+	}
+}
+
 // The leaders take the request, and the controller writes it down, wherever it is.
 func TestMoveInACluster(t *testing.T) {
 	t.Parallel()

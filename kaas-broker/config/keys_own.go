@@ -54,7 +54,7 @@ const (
 	keyPrefixes        = "kaas.sasl.oauthbearer.principal.prefixes"
 )
 
-// ownKeys are those that are no documented broker keys of Kafka. DescribeConfigs leaves them out.
+// ownKeys are those that are no documented broker keys of Kafka. See Values.Describe.
 var ownKeys = append([]Key{
 	served(keySuperUsers, configdef.TypeString, "", static, nil,
 		"Principals that may do everything regardless of ACLs, separated by semicolons: User:ada;Group:ops."),

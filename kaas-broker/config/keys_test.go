@@ -117,6 +117,23 @@ func TestDescribeOfAnUntouchedBroker(t *testing.T) {
 }
 
 // Sources and synonyms recorded from Kafka 3.7.2 with the same settings.
+func TestDescribeOfOwnKeys(t *testing.T) {
+	c := load(t, nil, nil, "kaas.journal.enable=false\nkaas.remote.storage.url=s3://b/p?endpoint=https://u:hunter2@h\nsuper.users=User:hunter2\n")
+	if entries := c.Values.Describe(nil); len(entries) != 285 {
+		t.Errorf("Kafka's tools get %d keys", len(entries))
+	}
+	got := map[string]string{}
+	for _, entry := range c.Values.Describe([]string{"kaas.*", "super.users"}) {
+		got[entry.Name] = orNull(entry.Value)
+		if data, _ := json.Marshal(entry); strings.Contains(string(data), "hunter2") || !strings.HasPrefix(entry.Name, "kaas.") {
+			t.Errorf("described: %s", data)
+		}
+	}
+	if got["kaas.journal.enable"] != "false" || got["kaas.log.level"] != "info" || got["kaas.remote.storage.url"] != "s3://b/p?[hidden]" {
+		t.Errorf("described: %v", got)
+	}
+}
+
 func TestDescribeSources(t *testing.T) {
 	c := load(t, nil, nil, "log.retention.hours=100\nlog.retention.minutes=6001\nlog.roll.hours=50\nlog.flush.interval.ms=5000\n"+
 		"log.flush.scheduler.interval.ms=7000\nlog.dirs=/d\nssl.key.password=secret\nnode.id=4\n")

@@ -2,6 +2,7 @@ package config
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
@@ -93,33 +94,42 @@ func (v Values) Synonyms(name string) []configdef.Synonym {
 }
 
 func synonym(key Key, text string, source configdef.Source) configdef.Synonym {
-	s := configdef.Synonym{Name: key.Name, Source: source}
-	if !key.Sensitive() {
-		s.Value = &text
+	return configdef.Synonym{Name: key.Name, Source: source, Value: shown(key, text)}
+}
+
+// shown is a value as DescribeConfigs returns it, nil for a secret. The parameters of the remote
+// store's URL are hidden, because its endpoint may contain a credential.
+func shown(key Key, text string) *string {
+	if key.Sensitive() {
+		return nil
 	}
-	return s
+	if location, _, found := strings.Cut(text, "?"); found && key.Name == keyRemoteURL {
+		text = location + "?[hidden]"
+	}
+	return &text
 }
 
 // Describe answers DescribeConfigs for this broker: Kafka's keys in alphabetical order and behind
 // them its volumes, if it has names for some, and what else was set while it runs; all when names
 // is empty, names that do not exist left out. NewerKeys are shown only where they are set or asked
-// for.
+// for. The other keys that begin with "kaas." must be named, or all of them by "kaas.*", so that
+// Kafka's tools list Kafka's keys.
 func (v Values) Describe(names []string) []configdef.Entry {
 	names = slices.Sorted(slices.Values(names)) // a client may send very many
 	asked := func(name string) bool {
 		_, found := slices.BinarySearch(names, name)
-		return found
+		_, allOwn := slices.BinarySearch(names, "kaas.*")
+		return found || allOwn && strings.HasPrefix(name, "kaas.")
 	}
 	newer := slices.DeleteFunc(NewerKeys(), func(key Key) bool { return !v.setAnywhere(key.Name) && !asked(key.Name) })
 	keys := sorted([][]Key{Keys(), newer})
-	if volumes, _ := find(keyVolumes); v.Set(keyVolumes) {
-		keys = append(keys, volumes)
-	}
-	if key, _ := find(keyAllowUnruled); v.Set(keyAllowUnruled) && asked(keyAllowUnruled) { // for kaas mirror check
-		keys = append(keys, key)
-	}
-	if key, _ := find(keyValidation); v.setAnywhere(keyValidation) || asked(keyValidation) {
-		keys = append(keys, key)
+	for _, key := range ownKeys {
+		switch {
+		case key.Name == keyAllowUnruled && v.Set(key.Name) && asked(key.Name), // for kaas mirror check
+			strings.HasPrefix(key.Name, "kaas.") && asked(key.Name),
+			(key.Name == keyVolumes || key.Name == keyValidation) && v.setAnywhere(key.Name):
+			keys = append(keys, key)
+		}
 	}
 	for _, name := range v.changed() {
 		if _, known := find(name); !known {
@@ -149,9 +159,8 @@ func (v Values) entry(key Key) configdef.Entry {
 		entry.ReadOnly = true
 		entry.Doc += " kaas reads it only when it starts."
 	}
-	if value, ok := v.Lookup(key.Name); ok && !entry.Sensitive {
-		text := value.Text()
-		entry.Value = &text
+	if value, ok := v.Lookup(key.Name); ok {
+		entry.Value = shown(key, value.Text())
 	}
 	if len(entry.Synonyms) > 0 {
 		entry.Source = entry.Synonyms[0].Source

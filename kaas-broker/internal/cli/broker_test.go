@@ -171,14 +171,15 @@ func TestVolumesDryRun(t *testing.T) {
 	sh.Await("volumes", 0, "default 1 ", "gold 0 ", "!moves")
 }
 
-func TestVolumeIsNotEmptyWhileNoBrokerListsAPartition(t *testing.T) {
+// No broker lists the partition, but the controller knows that it is on another volume.
+func TestDrainBesideAMissingVolume(t *testing.T) {
 	t.Parallel()
 	data, old := t.TempDir(), "old="+t.TempDir()+":cordoned"
 	b, stop := serve(t, nil, config.Input{Args: []string{"--data-dir", data, "--log-dirs", old + ",gold=" + t.TempDir()}})
 	clitest.NewShell(t, b.Addr("PLAINTEXT").String()).Await("topics create orders --config kaas.volumes=gold", 0)
 	stop()
 	b, _ = serve(t, nil, config.Input{Args: []string{"--data-dir", data, "--log-dirs", old}})
-	clitest.NewShell(t, b.Addr("PLAINTEXT").String()).Await("volumes drain old --timeout 2s", 1, "volume of partition orders-0")
+	clitest.NewShell(t, b.Addr("PLAINTEXT").String()).Await("volumes drain old --timeout 2s", 0, "old is empty")
 }
 
 func TestDrainDryRun(t *testing.T) {

@@ -105,7 +105,11 @@ func (c *Client) FirstBroker(ctx context.Context) (Resource, error) {
 
 // DescribeConfig returns these keys of a resource, or all if there are none.
 func (c *Client) DescribeConfig(ctx context.Context, r Resource, keys []string) (Config, error) {
-	settings, err := c.settingsWith(ctx, r, keys)
+	asked := keys
+	if r.kind == kmsg.ConfigResourceTypeBroker {
+		asked = append([]string{"kaas.*"}, keys...) // other brokers ignore that name
+	}
+	settings, err := c.settingsWith(ctx, r, asked)
 	if err == nil {
 		err = c.checkKnown(ctx, r, settings, keys)
 	}
@@ -131,7 +135,7 @@ func (c *Client) settingsWith(ctx context.Context, r Resource, keys []string) ([
 	named, err := c.settings(ctx, r, missing...)
 	settings = append(settings, named...)
 	slices.SortFunc(settings, func(a, b Setting) int { return cmp.Compare(a.Key, b.Key) })
-	return settings, err
+	return slices.CompactFunc(settings, func(a, b Setting) bool { return a.Key == b.Key }), err
 }
 
 // settings describes a resource, in the order of the keys. kadm can neither name keys nor tell

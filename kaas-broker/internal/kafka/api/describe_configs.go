@@ -14,8 +14,10 @@ package api
 //   - Asked about another broker, a broker returns that broker's dynamic settings (Kafka refuses).
 //   - The loggers are those of kaas (package loglevel).
 //   - If a request repeats a resource very often, the further repetitions are refused.
-// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics, and one
-// for only kaas.problems the problems of this broker. Resource type 100 is a mirror.
+//   - kaas's own broker keys are returned if they are named, or all of them for the name "kaas.*".
+// A request for only the broker setting kaas.deleted.topics lists the soft-deleted topics, one for
+// kaas.partition.volumes the volume of each partition, and one for kaas.problems the problems of
+// this broker. Resource type 100 is a mirror.
 
 import (
 	"context"
@@ -66,6 +68,8 @@ func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, req
 		case err != nil:
 		case asksOnlyFor(request, adminapi.DeletedTopicsKey):
 			entries, err = h.softDeletedEntry(r.Conn)
+		case asksOnlyFor(request, adminapi.PlacementsKey):
+			entries, err = h.placementsEntry(r.Conn)
 		case asksOnlyFor(request, problems.Key), asksOnlyFor(request, problems.KeyWithWarnings):
 			entries, err = h.problemsEntry(r.Conn, wanted.ConfigNames[0])
 		}
@@ -117,7 +121,7 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 				size += 2 * len(value)
 			}
 		}
-		if names := len(wanted.ConfigNames); names > 0 {
+		if names := len(wanted.ConfigNames); names > 0 && !slices.Contains(wanted.ConfigNames, "kaas.*") {
 			keys = min(keys, names)
 		}
 		size += configBytes * keys
@@ -152,16 +156,16 @@ func (h *Handlers) configEntries(conn *protocol.Conn, view configView, resource 
 	case kmsg.ConfigResourceTypeClientMetrics:
 		return only(brokerconfig.DescribeSubscription(h.Policies.Current().Subscriptions[resource.name]), names), nil
 	default:
-		return only(h.brokerEntries(view.values, resource.name, names), names), nil
+		return h.brokerEntries(view.values, resource.name, names), nil
 	}
 }
 
 func (h *Handlers) brokerEntries(values config.Values, name string, names []string) []configdef.Entry {
 	if name == policy.AllBrokers {
-		return values.DescribeCommon()
+		return only(values.DescribeCommon(), names)
 	}
 	if id, _ := brokerID(name); id != h.Broker.NodeID {
-		return valuesUnder(config.Values{}, h.Policies.Current(), id).DescribeChanged()
+		return only(valuesUnder(config.Values{}, h.Policies.Current(), id).DescribeChanged(), names)
 	}
 	return values.Describe(names)
 }

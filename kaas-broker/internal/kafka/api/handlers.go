@@ -54,6 +54,8 @@ type Topics interface {
 	RestoreTopic(ctx context.Context, name string, id uuid.UUID, validateOnly bool) metastore.Outcome
 	// SoftDeleted never blocks. known is false unless this broker is the active controller.
 	SoftDeleted() (topics []adminapi.DeletedTopic, known bool)
+	// Placements never blocks, and is known where SoftDeleted is.
+	Placements() (all []adminapi.Placement, known bool)
 	// Made and Deleted find what an earlier attempt of the same request has done, see
 	// metastore.WithRequest.
 	Made(ctx context.Context, name string) (*catalog.Topic, bool)

@@ -1,6 +1,10 @@
 package logdirs
 
-import "github.com/twmb/franz-go/pkg/kmsg"
+import (
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+)
 
 // Hear makes a view of what brokers say, as Look does.
 func Hear(answers map[int32][]kmsg.DescribeLogDirsResponseDir) *View {
@@ -15,3 +19,9 @@ func Hear(answers map[int32][]kmsg.DescribeLogDirsResponseDir) *View {
 
 // Hidden is why a job does not end though nothing seems to be left.
 func (j *Job) Hidden(view *View) string { return j.hidden(view) }
+
+// Unlisted compares a view with the controller's list, and returns the job's obstacle and verdict.
+func (j *Job) Unlisted(view *View, placements []adminapi.Placement) (string, error) {
+	view.compare(placements)
+	return j.unlisted(view), j.checkDeleted(view)
+}

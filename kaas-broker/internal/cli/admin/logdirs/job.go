@@ -84,7 +84,7 @@ func (j *Job) Run(ctx context.Context) error {
 				nothing = 0
 			}
 			if nothing == calm || nothing > 0 && j.allSeen(view) {
-				return nil
+				return j.checkDeleted(view)
 			}
 		}
 		select {
@@ -99,7 +99,7 @@ func (j *Job) Run(ctx context.Context) error {
 func (j *Job) Plan(ctx context.Context, view *View) ([]Partition, error) {
 	j.chosen, j.seen = map[Place]string{}, map[Place]bool{}
 	left := j.left(view)
-	if obstacle := j.hidden(view); obstacle != "" {
+	if obstacle := cmp.Or(j.hidden(view), j.unlisted(view)); obstacle != "" {
 		return nil, errors.New(obstacle)
 	}
 	destinations, err := j.destinations(ctx, view, j.resting(left))
@@ -112,7 +112,7 @@ func (j *Job) Plan(ctx context.Context, view *View) ([]Partition, error) {
 // resting are the partitions that are not yet on their way to one of the wanted volumes.
 func (j *Job) resting(left []Partition) (resting []Partition) {
 	for _, p := range left {
-		if p.Target == "" || len(j.To) > 0 && !slices.Contains(j.To, p.Target) {
+		if p.Target == "" || p.Target == j.From || len(j.To) > 0 && !slices.Contains(j.To, p.Target) {
 			resting = append(resting, p)
 		}
 	}
@@ -143,25 +143,15 @@ func (j *Job) hidden(view *View) string {
 	return ""
 }
 
-// unlisted names a partition that may still have to move, because its volume is unknown.
-func (j *Job) unlisted(view *View) string {
-	for _, place := range view.unlisted {
-		if j.Picks == nil || j.Picks(place) {
-			return fmt.Sprintf("no broker reports the volume of partition %s; see kaas status", place)
-		}
-	}
-	return ""
-}
-
-// left are the partitions that have not arrived, or are about to leave again.
+// left are the partitions that have not arrived, are about to leave again, or are moving to From.
 func (j *Job) left(view *View) (left []Partition) {
 	for i := range view.Volumes {
 		volume := &view.Volumes[i]
-		if j.From != "" && volume.Name != j.From {
-			continue
-		}
 		there := slices.Contains(j.To, volume.Name)
 		for _, p := range volume.Partitions {
+			if j.From != "" && volume.Name != j.From && p.Target != j.From {
+				continue
+			}
 			if (j.Picks == nil || j.Picks(p.Place)) && !(there && j.goesRight(p)) {
 				left = append(left, p)
 				j.seen[p.Place] = true
@@ -203,7 +193,7 @@ func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle 
 func (j *Job) destinations(ctx context.Context, view *View, resting []Partition) (map[Place]string, error) {
 	var fresh []Partition
 	for _, p := range resting {
-		if home := view.home(p.Place); slices.Contains(j.To, home) {
+		if home := view.home(p.Place); slices.Contains(j.To, home) || j.From != "" && home != j.From {
 			j.chosen[p.Place] = home // which ends the move to another one
 		} else if before := view.Volume(j.chosen[p.Place]); before == nil || before.Offline != nil {
 			fresh = append(fresh, p)

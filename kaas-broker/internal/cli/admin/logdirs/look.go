@@ -66,7 +66,9 @@ type View struct {
 	Silent []int32
 
 	paths    map[int32]map[string]string // of a volume's name, by broker
-	unlisted []Place
+	unlisted []unlisted
+	// unconfirmed says why the active controller has not confirmed that all partitions are known.
+	unconfirmed string
 }
 
 // Volume finds a volume by its name or path, nil if there is none.
@@ -91,27 +93,9 @@ func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
 	}
 	view, err := LookAt(ctx, cluster, brokers)
 	if err == nil {
-		view.findUnlisted(metadata)
+		view.findUnlisted(ctx, cluster, metadata)
 	}
 	return view, err
-}
-
-// findUnlisted finds the partitions that are changing their leader, which neither broker lists.
-// Those of an offline volume are unlisted too, and cannot be told from them.
-func (v *View) findUnlisted(metadata *kmsg.MetadataResponse) {
-	if slices.ContainsFunc(v.Volumes, func(volume Volume) bool { return len(volume.Blind) > 0 }) {
-		return
-	}
-	for _, topic := range metadata.Topics {
-		if topic.Topic == nil {
-			continue
-		}
-		for _, p := range topic.Partitions {
-			if place := (Place{*topic.Topic, p.Partition}); v.home(place) == "" {
-				v.unlisted = append(v.unlisted, place)
-			}
-		}
-	}
 }
 
 // LookAt is Look for a caller that knows the brokers.
@@ -170,35 +154,35 @@ func ask(ctx context.Context, broker *kgo.Broker, node int32) tale {
 		return t
 	}
 	t.dirs = response.Dirs
-	names, err := described(ctx, broker, node)
-	t.volumes, t.err = configured(names, response.Dirs), err
+	names, _, err := describedSetting(ctx, broker, node, keyVolumes) // nil if there is only the data directory
+	t.volumes, t.err = configured(config.VolumesTold(*cmp.Or(names, new(""))), response.Dirs), err
 	return t
 }
 
 // keyVolumes is the configuration that says what a broker calls its volumes.
 const keyVolumes = "kaas.log.dirs"
 
-// described is what a broker's configuration says of its volumes.
-func described(ctx context.Context, broker *kgo.Broker, node int32) ([]config.Volume, error) {
+// describedSetting returns one setting of a broker. known is false if the broker does not have it.
+func describedSetting(ctx context.Context, broker *kgo.Broker, node int32, key string) (value *string, known bool, _ error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	resource := kmsg.NewDescribeConfigsRequestResource()
-	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(node)), []string{keyVolumes}
+	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(node)), []string{key}
 	request.Resources = append(request.Resources, resource)
 	answer, err := broker.RetriableRequest(ctx, request)
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	for _, row := range answer.(*kmsg.DescribeConfigsResponse).Resources {
 		if err := refusal(row.ErrorCode, row.ErrorMessage); err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		for _, c := range row.Configs {
-			if c.Name == keyVolumes && c.Value != nil {
-				return config.VolumesTold(*c.Value), nil
+			if c.Name == key {
+				return c.Value, true, nil
 			}
 		}
 	}
-	return nil, nil // there is only the data directory
+	return nil, false, nil
 }
 
 // configured finds the name of each directory. The first one is the data directory; one without a
