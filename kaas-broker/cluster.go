@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -16,6 +17,7 @@ import (
 func (b *Broker) openCluster(ctx context.Context) (err error) {
 	b.catalog = catalog.New()
 	b.follower = catalog.NewFollower(b.catalog, b.settings.Resolve)
+	b.statusPage.Settings = observe.ServeSettings(b.settings.Values)
 	b.cluster, err = cluster.Open(ctx, cluster.Options{
 		Options: control.Options{
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,

@@ -20,6 +20,7 @@ func (b *Broker) statusPageHandler() http.Handler {
 func (b *Broker) runStatusPage(ctx context.Context) error {
 	var work sync.WaitGroup
 	work.Go(func() { b.observed.Sample(ctx) })
+	work.Go(func() { b.observed.CompareSettings(ctx, b.settings.Values) })
 	if !b.statusPage.Off {
 		work.Go(func() { b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient) })
 	}

@@ -91,6 +91,9 @@ const (
 	MirrorRecordsLeftBehind ProblemKind = "MirrorRecordsLeftBehind"
 	// MirrorEpochsLow means that the leader epochs for mirrored topics are running out.
 	MirrorEpochsLow ProblemKind = "MirrorEpochsLow"
+	// SettingsDiffer means that brokers have different values of a setting that must agree. It is a
+	// warning, because every rolling change of such a setting causes it.
+	SettingsDiffer ProblemKind = "SettingsDiffer"
 )
 
 // Severity says how urgent a problem is.
@@ -168,6 +171,7 @@ var problemClasses = [...]ProblemClass{
 	{MirrorRecordsMissed, SeverityWarning, ScopeCluster, "KaasMirrorRecordsMissed"},
 	{MirrorRecordsLeftBehind, SeverityWarning, ScopeCluster, "KaasMirrorRecordsLeftBehind"},
 	{MirrorEpochsLow, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{SettingsDiffer, SeverityWarning, ScopeCluster, "KaasProblem"},
 }
 
 // ProblemClasses lists the kinds of this release, the gravest first.

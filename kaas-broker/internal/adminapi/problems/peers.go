@@ -2,7 +2,6 @@ package problems
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"net/http"
 
@@ -23,8 +22,7 @@ func (b *Board) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
 		http.Error(w, "this broker is starting", http.StatusServiceUnavailable)
 		return
 	}
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(b.List()) // the client has gone
+	peerjson.Write(w, b.List())
 }
 
 // Gather merges this broker's problems with those of the other brokers that are not fenced. complete

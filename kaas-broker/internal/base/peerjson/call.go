@@ -28,7 +28,12 @@ func Serve[Q, R any](answer func(context.Context, Q) R) http.Handler {
 			http.Error(w, err.Error(), http.StatusBadRequest)
 			return
 		}
-		w.Header().Set("Content-Type", "application/json")
-		_ = json.NewEncoder(w).Encode(answer(r.Context(), request)) // the caller has gone
+		Write(w, answer(r.Context(), request))
 	})
+}
+
+// Write responds with a document.
+func Write(w http.ResponseWriter, document any) {
+	w.Header().Set("Content-Type", "application/json")
+	_ = json.NewEncoder(w).Encode(document) // the caller has gone
 }

@@ -79,6 +79,22 @@ func Validate(broker config.Values, overrides map[string]string) error {
 	return cmp.Or(err, CheckTiering(broker, overrides))
 }
 
+// Defaults returns the values that a topic inherits, by broker key and in the topic key's unit.
+// Settings without effect are left out.
+func Defaults(broker config.Values) map[string]string {
+	r, all := resolver{broker: broker}, map[string]string{}
+	for _, key := range allKeys {
+		switch from, _ := config.FindRunning(key.Broker); {
+		case !from.Served, key.Name == "message.timestamp.difference.max.ms":
+		case key.Name == "message.timestamp.before.max.ms", key.Name == "message.timestamp.after.max.ms":
+			all[key.Broker] = strconv.FormatInt(r.timestampBound(key.Name), 10)
+		default:
+			all[key.Broker] = r.value(key.Name).Text()
+		}
+	}
+	return all
+}
+
 // parseAll parses what can be parsed and joins the errors of the rest, in the order of the keys'
 // names.
 func parseAll(overrides map[string]string) (map[string]configdef.Value, error) {

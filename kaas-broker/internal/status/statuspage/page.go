@@ -38,6 +38,8 @@ type Page struct {
 	Off bool
 	// Problems is served to other brokers beside the part, also if the page is off. It may be nil.
 	Problems *problems.Board
+	// Settings is served like Problems, at observe.SettingsPath. It may be nil.
+	Settings http.Handler
 
 	running atomic.Pointer[caches]
 }

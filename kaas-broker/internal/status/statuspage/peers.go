@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -28,6 +29,9 @@ func (p *Page) PeerHandler() (path string, handler http.Handler) {
 	}
 	if p.Problems != nil {
 		mux.Handle(problems.Path, p.Problems)
+	}
+	if p.Settings != nil {
+		mux.Handle(observe.SettingsPath, p.Settings)
 	}
 	return servicePath, mux
 }

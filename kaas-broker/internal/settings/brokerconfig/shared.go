@@ -1,0 +1,102 @@
+package brokerconfig
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+)
+
+// SharedValue is one broker's value of a setting that must be the same on all brokers. Brokers of
+// different releases exchange it as JSON, so the form of Effective must not change.
+type SharedValue struct {
+	// Effective is equal for equivalent values, such as 1 hour and 60 minutes.
+	Effective string `json:"effective"`
+	// Given is KEY=VALUE as the broker has it. It is empty for a private setting.
+	Given string `json:"given,omitempty"`
+}
+
+// sharedKeys decide what a partition's leader, a coordinator or the active controller does. These
+// roles move between brokers. Topic defaults and group settings are added to them.
+var sharedKeys = []string{
+	"auto.create.topics.enable", "default.replication.factor", "delete.topic.enable", "num.partitions",
+	"log.cleaner.enable", "log.retention.check.interval.ms", "offset.metadata.max.bytes", "offsets.retention.minutes",
+	"producer.id.expiration.ms", "transaction.max.timeout.ms", "transaction.partition.verification.enable",
+	"transactional.id.expiration.ms", "kaas.balance.min.bytes.per.second", "kaas.format.level", "kaas.leader.racks",
+	"kaas.log.dirs", "kaas.remote.copy.max.age.ms", "kaas.replicas.same.rack", "kaas.storage.allow.unsafe",
+	"kaas.storage.group.access", "kaas.topic.soft.delete.ms",
+}
+
+// privateKeys must agree too. Their values are not shown, because /healthz has no authentication.
+var privateKeys = []string{
+	"allow.everyone.if.no.acl.found", "authorizer.class.name", "super.users", "ssl.client.auth", "ssl.principal.mapping.rules",
+	"sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience", "sasl.oauthbearer.expected.issuer",
+	"sasl.oauthbearer.sub.claim.name", "kaas.sasl.oauthbearer.principal.prefixes", "kaas.mirror.allowed.networks",
+	"kaas.remote.storage.url",
+}
+
+// Shared returns the settings that must be the same on all brokers, by broker key.
+func Shared(values config.Values) map[string]SharedValue {
+	texts, names := topicconfig.Defaults(values), slices.Concat(sharedKeys, privateKeys)
+	for _, key := range slices.Concat(config.Keys(), config.NewerKeys()) {
+		if key.Served && strings.HasPrefix(key.Name, "group.") && key.Name != "group.share.max.share.sessions" {
+			names = append(names, key.Name)
+		}
+	}
+	for _, name := range names {
+		value, _ := values.Lookup(name)
+		texts[name] = value.Text()
+	}
+	shared := make(map[string]SharedValue, len(texts))
+	for name, text := range texts {
+		switch text = canonical(name, text); {
+		case slices.Contains(privateKeys, name):
+			shared[name] = SharedValue{Effective: fmt.Sprintf("%x", sha256.Sum256([]byte(text)))}
+		default:
+			shared[name] = SharedValue{Effective: text, Given: given(values, name, text)}
+		}
+	}
+	return shared
+}
+
+// canonical leaves out what has no effect on the cluster, such as the order of a set.
+func canonical(name, text string) string {
+	var members []string
+	switch name {
+	case "authorizer.class.name": // all classes are the same authorizer
+		return strconv.FormatBool(text != "")
+	case "kaas.log.dirs": // each broker has its own mount points
+		for _, v := range config.VolumesTold(text) {
+			if v.Path != "" {
+				members = append(members, v.Name)
+			}
+		}
+	case "super.users":
+		for user := range strings.SplitSeq(text, ";") {
+			members = append(members, strings.TrimSpace(user))
+		}
+	case "log.cleanup.policy", "kaas.leader.racks", "kaas.mirror.allowed.networks", "group.coordinator.rebalance.protocols",
+		"sasl.enabled.mechanisms", "sasl.oauthbearer.expected.audience":
+		members = strings.Split(text, ",")
+	default:
+		return text
+	}
+	slices.Sort(members)
+	return strings.Join(slices.DeleteFunc(slices.Compact(members), func(m string) bool { return m == "" }), ",")
+}
+
+// given names the synonym that decides a value, because the operator has to change that one.
+func given(values config.Values, name, effective string) string {
+	if chain := config.Chain(name); len(chain) > 1 {
+		for _, synonym := range chain {
+			if value, found := values.Lookup(synonym); found {
+				return synonym + "=" + value.Text()
+			}
+		}
+	}
+	return name + "=" + effective
+}

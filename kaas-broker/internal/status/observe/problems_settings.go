@@ -1,0 +1,90 @@
+package observe
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+const (
+	// SettingsPath is where ServeSettings answers on the peer port.
+	SettingsPath = "/kaas.status.v1/settings"
+	// settingsGrace is longer than a dynamic change takes to reach all brokers.
+	settingsGrace = time.Second
+)
+
+// sharedSettings are one broker's, by key.
+type sharedSettings = map[string]brokerconfig.SharedValue
+
+// ServeSettings returns the settings that must agree to another broker, which the caller must
+// authenticate.
+func ServeSettings(values func() config.Values) http.Handler {
+	return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { peerjson.Write(w, brokerconfig.Shared(values())) })
+}
+
+// CompareSettings lists the settings that differ between brokers, until ctx ends. Brokers that do
+// not answer are left out, and so are releases without SettingsPath.
+func (b *Broker) CompareSettings(ctx context.Context, values func() config.Values) {
+	var differing onsets[string]
+	for wait := settingsGrace; retry.Sleep(ctx, wait) == nil; {
+		all := map[int32]sharedSettings{}
+		for _, a := range peerjson.GetAll[sharedSettings](ctx, b.Cluster.PeerClient(), b.Config.BrokerID, b.Cluster.Assignment().Brokers, SettingsPath) {
+			all[a.Broker.ID] = a.Value
+		}
+		messages := map[string]string{}
+		if len(all) > 0 {
+			all[b.Config.BrokerID] = brokerconfig.Shared(values())
+		}
+		for name := range all[b.Config.BrokerID] {
+			if difference := differenceIn(name, all); difference != "" {
+				messages[name] = difference
+			}
+		}
+		var f findings
+		for _, name := range differing.lasting(slices.Collect(maps.Keys(messages)), settingsGrace) {
+			f.addf(declare.SettingsDiffer, "%s must be the same on all brokers: %s", name, messages[name])
+		}
+		b.Problems.Set("settings", f)
+		if wait = sampleInterval; len(f) < len(messages) {
+			wait = settingsGrace
+		}
+	}
+}
+
+// differenceIn says which brokers have which value, in the same words on every broker. It is empty
+// if all agree.
+func differenceIn(name string, all map[int32]sharedSettings) string {
+	var values []brokerconfig.SharedValue
+	brokers := map[string][]string{} // by effective value
+	for _, id := range slices.Sorted(maps.Keys(all)) {
+		if value, known := all[id][name]; known {
+			if brokers[value.Effective] == nil {
+				values = append(values, value)
+			}
+			brokers[value.Effective] = append(brokers[value.Effective], fmt.Sprint(id))
+		}
+	}
+	if len(values) < 2 {
+		return ""
+	}
+	parts, hidden := make([]string, len(values)), "one value"
+	for i, value := range values {
+		ids, noun := brokers[value.Effective], "broker"
+		if len(ids) > 1 {
+			noun = "brokers"
+		}
+		parts[i], hidden = fmt.Sprintf("%s on %s %s", cmp.Or(value.Given, hidden), noun, strings.Join(ids, ", ")), "another"
+	}
+	return strings.Join(parts, "; ")
+}
