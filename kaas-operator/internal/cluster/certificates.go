@@ -64,11 +64,12 @@ func signedByOperator(l *v1alpha1.Listener) bool {
 }
 
 func (p *pass) sign(ctx context.Context, l *v1alpha1.Listener, hosts []string) ([]byte, error) {
-	source := pki.Source{Namespace: p.cluster.Namespace, Name: p.cluster.Name + clusterCASuffix, Provided: p.caSecret, TrustIssuers: true}
+	source := pki.Source{Namespace: p.cluster.Namespace, Name: p.cluster.Name + clusterCASuffix, Provided: p.caSecret, TrustIssuers: true, Overlap: caOverlap}
 	ca, err := source.Open(ctx, p.Writer)
 	if err != nil {
 		return nil, err
 	}
+	p.caSwitch = ca.SwitchAt
 	secret := &corev1.Secret{ObjectMeta: p.named(objectName(p.cluster, l, signedSuffix)), Type: corev1.SecretTypeTLS}
 	return ca.Bundle, p.Apply(ctx, p.cluster, secret, func() error {
 		pair, _, err := ca.Issue(

@@ -118,6 +118,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 	if p.stale {
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	}
+	conditions = append(conditions, p.announceSwitch(&changed.Status)...)
 	conditions = append(conditions, summarize(changed, p.problems))
 	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, conditions...); {
 	case owned.IsStale(err):
@@ -143,6 +144,7 @@ type pass struct {
 	tlsRoutes, openShiftRoutes, certificates optionalKind
 
 	exposed  map[string][]*endpoint // by listener, without those that failed
+	caSwitch time.Time              // when the brokers' certificates move to a new CA; zero: there is none
 	problems []problem
 	stale    bool // a write was based on an outdated cache
 }

@@ -12,8 +12,11 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 )
 
-// CAExpiring is the type of the one condition that is a warning while it holds.
-const CAExpiring = "CAExpiring"
+// The types of the conditions that are warnings while they hold.
+const (
+	CAExpiring = "CAExpiring"
+	CAChanging = "CAChanging"
+)
 
 // True returns a condition that holds.
 func True(conditionType, reason, message string) metav1.Condition {
@@ -57,7 +60,7 @@ func (r Reporter) Report(
 	}
 	for _, c := range transitions {
 		severity := corev1.EventTypeWarning
-		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring {
+		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring && c.Type != CAChanging {
 			severity = corev1.EventTypeNormal
 		}
 		// The API server refuses an event whose note is longer than 1 KiB.

@@ -1,7 +1,6 @@
 package pki
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -43,9 +42,7 @@ func others(bundle []byte, current []*x509.Certificate) []*x509.Certificate {
 		all, _ = cert.ParseCertsPEM(bundle)
 	}
 	return slices.DeleteFunc(all, func(other *x509.Certificate) bool {
-		return !time.Now().Before(other.NotAfter) || slices.ContainsFunc(current, func(c *x509.Certificate) bool {
-			return bytes.Equal(other.RawSubjectPublicKeyInfo, c.RawSubjectPublicKeyInfo) && bytes.Equal(other.SubjectKeyId, c.SubjectKeyId)
-		})
+		return !time.Now().Before(other.NotAfter) || slices.ContainsFunc(current, func(c *x509.Certificate) bool { return sameKey(other, c) })
 	})
 }
 

@@ -1,6 +1,7 @@
 package pki
 
 import (
+	"cmp"
 	"context"
 	"crypto"
 	"crypto/x509"
@@ -39,6 +40,8 @@ var ErrDamaged = errors.New("the CA cannot be read; restore its Secret, or delet
 type CA struct {
 	// Bundle holds the certificates to trust, in PEM. The first is this CA's.
 	Bundle []byte
+	// SwitchAt is when the successor of a provided CA takes over. It is zero if there is none.
+	SwitchAt time.Time
 
 	certificate *x509.Certificate
 	key         crypto.Signer
@@ -61,11 +64,11 @@ func Ensure(ctx context.Context, w owned.Writer, namespace, name string) (*CA, e
 	return ca, nil
 }
 
-// RenewAt is when the CA's own certificate is due. For a provided CA that is when it or one of its
-// issuers expires.
+// RenewAt is when the CA's own certificate is due. For a provided CA that is when its successor
+// takes over, or else when it or one of its issuers expires.
 func (ca *CA) RenewAt() time.Time {
 	if ca.provided {
-		return ca.expiry
+		return cmp.Or(ca.SwitchAt, ca.expiry)
 	}
 	return ca.certificate.NotAfter.Add(-caRenewal)
 }

@@ -29,12 +29,18 @@ type Source struct {
 	// TrustIssuers adds the CAs above a provided one to the bundle. Clients on OpenSSL need the root.
 	// Brokers must not get it: they would accept every certificate below that root.
 	TrustIssuers bool
+	// Overlap is how long a provided CA with a new key is only published, while its predecessor
+	// still issues the certificates.
+	Overlap time.Duration
 }
 
 // Open returns the CA and keeps its bundle current. A provided CA that is missing or unusable is
 // never replaced with a generated one. The error wraps ErrUnusable or one of Ensure.
 func (s Source) Open(ctx context.Context, w owned.Writer) (*CA, error) {
 	if s.Provided == "" {
+		if err := s.dropSigner(ctx, w); err != nil {
+			return nil, err
+		}
 		return Ensure(ctx, w, s.Namespace, s.Name)
 	}
 	secret := &corev1.Secret{}
@@ -44,20 +50,29 @@ func (s Source) Open(ctx context.Context, w owned.Writer) (*CA, error) {
 	case err != nil:
 		return nil, fmt.Errorf("read Secret %s: %w", s.Provided, err)
 	}
+	ca, trusted, err := s.chooseSigner(ctx, w, secret)
+	if err == nil {
+		err = ca.publish(ctx, w, s.Namespace, s.Name, trusted...)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return ca, nil
+}
+
+// load returns the usable CA of a Secret, and the certificates that its peers trust.
+func (s Source) load(secret *corev1.Secret) (*CA, []*x509.Certificate, error) {
 	ca, chain, err := parseProvided(secret)
 	for i := 0; err == nil && i < len(chain); i++ {
 		err = checkIssuer(chain[i])
 	}
 	if err != nil {
-		return nil, fmt.Errorf("%w: Secret %s: %w", ErrUnusable, s.Provided, err)
+		return nil, nil, err
 	}
 	if !s.TrustIssuers {
 		chain = chain[:1]
 	}
-	if err := ca.publish(ctx, w, s.Namespace, s.Name, chain...); err != nil {
-		return nil, err
-	}
-	return ca, nil
+	return ca, chain, nil
 }
 
 // parseProvided reads Strimzi's keys or cert-manager's. The chain begins with the CA's certificate.

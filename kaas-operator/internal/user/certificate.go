@@ -28,10 +28,13 @@ const (
 	storePasswordKey = "user.password"
 )
 
+// caOverlap lets the brokers load a new CA, which takes the kubelet up to two minutes.
+const caOverlap = 10 * time.Minute
+
 func (r *Reconciler) caName() string { return r.Cluster + "-clients-ca" }
 
 func (r *Reconciler) openCA(ctx context.Context) (*pki.CA, error) {
-	return pki.Source{Namespace: r.Namespace, Name: r.caName(), Provided: r.ClientsCASecret}.Open(ctx, r.Writer)
+	return pki.Source{Namespace: r.Namespace, Name: r.caName(), Provided: r.ClientsCASecret, Overlap: caOverlap}.Open(ctx, r.Writer)
 }
 
 // ReconcileCA keeps the users' CA and its bundle current. Brokers need it before there is any user.
@@ -87,7 +90,7 @@ func (r *Reconciler) provideCertificate(ctx context.Context, user *v1alpha1.Kafk
 		done.secret, done.due.UTC().Format(time.DateOnly))
 	if ca.RenewAt().Before(done.due) { // no watch reports that a provided CA has expired
 		done.due = ca.RenewAt()
-		if r.ClientsCASecret != "" {
+		if r.ClientsCASecret != "" && ca.SwitchAt.IsZero() {
 			done.message = fmt.Sprintf("the Secret %s has the user's certificate, which works until its CA expires on %s",
 				done.secret, done.due.UTC().Format(time.DateOnly))
 		}

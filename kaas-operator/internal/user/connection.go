@@ -60,7 +60,8 @@ func (r *Reconciler) connectionOf(ctx context.Context, user *v1alpha1.KafkaUser,
 
 func connectionTo(cluster *v1alpha1.KafkaCluster, listener v1alpha1.Listener, user *v1alpha1.KafkaUser) connection {
 	c := connection{protocol: "PLAINTEXT", listener: listener.Name}
-	if listener.TLS {
+	// A Gateway finds a broker by the TLS handshake, and terminates TLS for a listener without it.
+	if listener.TLS || listener.Type == v1alpha1.ListenerTLSRoute {
 		c.protocol = "SSL"
 	}
 	if user.Spec.Authentication.HasPassword() {
