@@ -143,9 +143,10 @@ broker:
   nodeSelector: {}
   # Tolerations of the brokers' pods.
   tolerations: []
-  # Affinity of the brokers' pods.
+  # Affinity of the brokers' pods. Anti-affinity without a labelSelector gets that of the brokers.
   affinity: {}
-  # Topology spread of the brokers' pods. Empty: across nodes and zones where possible.
+  # Topology spread of the brokers' pods. Empty: across nodes and zones where possible. A constraint
+  # without a labelSelector gets that of the brokers.
   topologySpreadConstraints: []
   # PriorityClass of the brokers' pods.
   priorityClassName: ""
@@ -251,7 +252,7 @@ operator:
   tolerations: []
   # Affinity of the operator's pods.
   affinity: {}
-  # Topology spread of the operator's pods.
+  # Topology spread of the operator's pods. A constraint without a labelSelector gets theirs.
   topologySpreadConstraints: []
   # PriorityClass of the operator's pods.
   priorityClassName: ""
@@ -523,6 +524,14 @@ observability:
     #   KaasVolumeAlmostFull: {threshold: 0.2, for: 5m, labels: {severity: critical}}
     #   KaasRecordsRewritten: {enabled: false}
     rules: {}
+  # PromQL matchers that limit the alerts and the dashboard to this release, such as
+  # 'cluster="eu", job="orders"'. Empty: the job of the PodMonitor or of OTLP, if one of them is
+  # enabled, and else the labels namespace and pod.
+  selectors:
+    # Matchers for the brokers' series.
+    brokers: ""
+    # Matchers for the operator's series.
+    operator: ""
   # A Grafana dashboard in a ConfigMap.
   dashboard:
     # Whether the chart creates the ConfigMap.

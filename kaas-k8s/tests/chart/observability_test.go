@@ -26,13 +26,20 @@ func read(t *testing.T, path string) string {
 	return string(text)
 }
 
-// Each alert fires when it should, and none in a healthy cluster.
-func TestAlertRules(t *testing.T) {
+func findPromtool(t *testing.T) string {
+	t.Helper()
 	promtool, err := exec.LookPath("promtool")
 	if err != nil {
 		t.Skip("promtool is not in PATH; Debian has it in the package prometheus")
 	}
-	for _, arguments := range [][]string{{"check", "rules", rulesFile}, {"test", "rules", "testdata/rules/alerts.yaml"}} {
+	return promtool
+}
+
+// Each alert fires when it should, and none in a healthy cluster.
+func TestAlertRules(t *testing.T) {
+	t.Parallel()
+	promtool := findPromtool(t)
+	for _, arguments := range [][]string{{"check", "rules", rulesFile}, {"test", "rules", "testdata/rules/alerts.yaml", "testdata/rules/days.yaml"}} {
 		if output, err := exec.CommandContext(t.Context(), promtool, arguments...).CombinedOutput(); err != nil {
 			t.Errorf("promtool %s: %v\n%s", strings.Join(arguments, " "), err, output)
 		}

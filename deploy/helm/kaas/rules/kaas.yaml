@@ -1,6 +1,7 @@
 # Rules for Prometheus. The chart makes a PrometheusRule of them with
-# observability.alerts.enabled=true. Without the Prometheus operator, name this file under
-# rule_files. docs/runbook.md says what to do about each alert. An alert's threshold stands at the
+# observability.alerts.enabled=true, and limits each query to its release. Without the Prometheus
+# operator, name this file under rule_files once for all clusters.
+# docs/runbook.md says what to do about each alert. An alert's threshold stands at the
 # end of its expression, where observability.alerts.rules replaces it. kaas_problems counts what
 # `kaas status` lists; the other metrics give a threshold or a label, and cover older brokers.
 groups:
@@ -18,7 +19,10 @@ groups:
   - name: kaas.alerts
     rules:
       - alert: KaasNotMeasured
-        expr: absent(kaas_controller)
+        # Where the rules cover several clusters, one that was seen within a day is missed.
+        expr: |-
+          max by (job, namespace) (max_over_time(kaas_controller[1d])) unless max by (job, namespace) (kaas_controller)
+            or on () absent(kaas_controller)
         for: 10m
         labels: {severity: critical}
         annotations:

@@ -3,10 +3,41 @@
 ([<>]) [0-9.]+$
 {{- end -}}
 
-{{/* rules is rules/kaas.yaml with the changes of observability.alerts. */}}
+{{/*
+seriesSelectors gives the matchers of PromQL for this release's series, as {brokers, operator}. The PodMonitors and OTLP
+name a job after the release. Any other scrape is known only by its pods.
+*/}}
+{{- define "kaas.seriesSelectors" -}}
+{{- $values := .Values.observability -}}
+{{- $namespace := .Release.Namespace -}}
+{{- $brokers := include "kaas.fullname" . -}}
+{{- $operator := include "kaas.operatorName" . -}}
+{{- $own := dict "brokers" (printf `job="%s/%s"` $namespace $brokers) "operator" (printf `job="%s/%s"` $namespace $operator) -}}
+{{- if not (or $values.podMonitor.enabled $values.otlp.metrics.endpoint) -}}
+{{- /* Kubernetes cuts the name of a Deployment's pod to 58 characters, before its random part. */ -}}
+{{- $pods := printf "%s[a-z0-9]*-?[a-z0-9]{5}" (printf "%s-" $operator | trunc 58) -}}
+{{- $own = dict "brokers" (printf `namespace=%q, pod=~"%s-[0-9]+"` $namespace $brokers) "operator" (printf `namespace=%q, pod=~%q` $namespace $pods) -}}
+{{- end -}}
+{{- merge dict (default dict $values.selectors) $own | toYaml -}}
+{{- end -}}
+
+{{/* limitQuery takes (list QUERY SELECTORS), and adds to each metric the matchers of its source. */}}
+{{- define "kaas.limitQuery" -}}
+{{- $query := index . 0 -}}
+{{- $metrics := dict "brokers" `kaas_\w+` "operator" `leader_election_\w+|controller_runtime_\w+` "recorded" `kaas:[\w:]+` -}}
+{{- range $source := list "brokers" "operator" "recorded" -}}
+{{- $matchers := get (index $ 1) $source | replace "$" "$$" -}}
+{{- $query = regexReplaceAll (printf `\b(%s)(?:\{([^}]*)\})?` (get $metrics $source)) $query (printf "${1}{%s, ${2}}" $matchers) -}}
+{{- end -}}
+{{- replace ", }" "}" $query -}}
+{{- end -}}
+
+{{/* rules is rules/kaas.yaml for this release alone, with the changes of observability.alerts. */}}
 {{- define "kaas.rules" -}}
 {{- $values := .Values.observability.alerts -}}
 {{- $file := .Files.Get "rules/kaas.yaml" | fromYaml -}}
+{{- $release := printf "%s/%s" .Release.Namespace (include "kaas.fullname" .) -}}
+{{- $selectors := set (include "kaas.seriesSelectors" . | fromYaml) "recorded" (printf "kaas_release=%q" $release) -}}
 {{- range $group := $file.groups -}}
 {{- $rules := list -}}
 {{- range $rule := .rules -}}
@@ -21,14 +52,28 @@
 {{- end -}}
 {{- /* Only the chart knows that a cluster without any backup should have one. */ -}}
 {{- if and (eq (default "" .alert) "KaasBackupOld") ($.Values.backup).schedule -}}
-{{- $none := printf "max by (job, namespace) (kaas_controller{namespace=%q}) unless on (job, namespace) kaas_backup_last_timestamp_seconds" $.Release.Namespace -}}
+{{- $none := "max by (job, namespace) (kaas_controller) unless on (job, namespace) kaas_backup_last_timestamp_seconds" -}}
 {{- $_ := set $rule "expr" (printf "(%s)\nor %s" $none .expr) -}}
 {{- end -}}
+{{- $_ := set $rule "expr" (include "kaas.limitQuery" (list .expr $selectors)) -}}
+{{- $_ := set $rule "labels" (merge (dict "kaas_release" $release) (default dict .labels)) -}}
 {{- if ne $change.enabled false }}{{ $rules = append $rules $rule }}{{ end -}}
 {{- end -}}
 {{- $_ := set $group "rules" $rules -}}
 {{- end -}}
 {{- toYaml $file -}}
+{{- end -}}
+
+{{/* dashboard is dashboards/kaas.json for this release alone. Grafana keeps one dashboard for each uid. */}}
+{{- define "kaas.dashboard" -}}
+{{- $release := printf "%s/%s" .Release.Namespace (include "kaas.fullname" .) -}}
+{{- $matchers := (include "kaas.seriesSelectors" . | fromYaml).brokers | toJson | trimPrefix `"` | trimSuffix `"` -}}
+{{- $dashboard := .Files.Get "dashboards/kaas.json" | replace `job=~\"$job\", namespace=~\"$namespace\"` $matchers | mustFromJson -}}
+{{- $variables := list -}}
+{{- range $dashboard.templating.list }}{{ if not (has .name (list "namespace" "job")) }}{{ $variables = append $variables . }}{{ end }}{{ end -}}
+{{- $_ := set $dashboard.templating "list" $variables -}}
+{{- $_ := set $dashboard "uid" (printf "kaas-%s" (sha256sum $release | trunc 16)) -}}
+{{- set $dashboard "title" (printf "kaas %s" $release) | toJson -}}
 {{- end -}}
 
 {{- define "kaas.checkAlerts" -}}

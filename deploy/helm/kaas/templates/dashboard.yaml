@@ -12,7 +12,8 @@ metadata:
     {{- toYaml . | nindent 4 }}
   {{- end }}
 data:
-  kaas.json: |
-    {{- $.Files.Get "dashboards/kaas.json" | nindent 4 }}
+  # Grafana's sidecar writes the keys of all ConfigMaps into one folder.
+  {{ printf "%s.%s.json" (include "kaas.fullname" $) $.Release.Namespace | quote }}: |
+    {{- include "kaas.dashboard" $ | nindent 4 }}
 {{- end }}
 {{- end }}

@@ -26,8 +26,10 @@ spec:
       {{- end }}
       securityContext:
         {{- toYaml $operator.podSecurityContext | nindent 8 }}
+      {{- $placement := deepCopy $operator }}
+      {{- include "kaas.selectOwnPods" (list (include "kaas.operatorSelectorLabels" $) (default list $placement.topologySpreadConstraints) (default dict $placement.affinity)) }}
       {{- range $key := list "priorityClassName" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" }}
-      {{- with get $operator $key }}
+      {{- with get $placement $key }}
       {{- dict $key . | toYaml | nindent 6 }}
       {{- end }}
       {{- end }}

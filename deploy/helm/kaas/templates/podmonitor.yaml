@@ -29,6 +29,9 @@ spec:
         # A broker keeps its name when its pod gets another address.
         - sourceLabels: [__meta_kubernetes_pod_name]
           targetLabel: instance
+        # The rules and the dashboard select this job.
+        - targetLabel: job
+          replacement: {{ $.Release.Namespace }}/{{ include .name $ }}
 {{- end }}
 {{- end }}
 {{- end }}

@@ -13,7 +13,7 @@
 # expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ range (index .initContainers 4).volumeMounts }}{{ if not .readOnly }}{{ .name }} {{ end }}{{ end }}{{ end }} = restic-tmp
 # expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ range .volumes }}{{ .name }} {{ end }}{{ end }} = data cluster vol-bulk resources token client certificate restic-tmp
 # expect Role/kaas-backup {{ range .rules }}{{ .resources }}{{ .verbs }} {{ end }} = [kafkausers kafkatopics kafkamirrors][list] [secrets][list]
-# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasBackupOld" }}{{ printf "%.70s" .expr }}{{ end }}{{ end }} = (max by (job, namespace) (kaas_controller{namespace="kafka"}) unless o
+# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasBackupOld" }}{{ printf "%.90s" .expr }}{{ end }}{{ end }} = (max by (job, namespace) (kaas_controller{namespace="kafka", pod=~"kaas-[0-9]+"}) unless o
 backup: {schedule: "0 2 * * *", existingSecret: restic}
 observability: {alerts: {enabled: true}}
 storage:

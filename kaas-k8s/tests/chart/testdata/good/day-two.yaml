@@ -8,9 +8,9 @@
 # expect PersistentVolumeClaim/kaas-data {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false daily keep true
 # expect PersistentVolumeClaim/kaas-cluster {{ range .metadata.annotations }}{{ . }} {{ end }} = Prune=false,Delete=false hourly keep true
 # expect PersistentVolumeClaim/kaas-vol-bulk {{ range .metadata.annotations }}{{ . }} {{ end }} = Delete=false,Prune=false,Replace=false daily keep true
-# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasVolumeAlmostFull" }}{{ .expr }} {{ .for }} {{ .labels }}{{ end }}{{ end }} = min by (job, namespace, volume) (kaas_log_dir_usable_bytes / kaas_log_dir_total_bytes) < 0.25 5m map[severity:critical team:streaming]
-# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasTransactionHangs" "KaasRecordsRewritten" }}{{ .expr }} {{ .labels }}{{ end }}{{ end }} = kaas_transactions_oldest_age_seconds > 2592000 map[severity:warning team:streaming]
-# expect PrometheusRule/kaas {{ range (index .spec.groups 0).rules }}{{ .labels }} {{ end }} = <no value> <no value>
+# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasVolumeAlmostFull" }}{{ .expr }} {{ .for }} {{ .labels }}{{ end }}{{ end }} = min by (job, namespace, volume) (kaas_log_dir_usable_bytes{namespace="kafka", pod=~"kaas-[0-9]+"} / kaas_log_dir_total_bytes{namespace="kafka", pod=~"kaas-[0-9]+"}) < 0.25 5m map[kaas_release:kafka/kaas severity:critical team:streaming]
+# expect PrometheusRule/kaas {{ range (index .spec.groups 1).rules }}{{ if eq .alert "KaasTransactionHangs" "KaasRecordsRewritten" }}{{ .expr }} {{ .labels }}{{ end }}{{ end }} = kaas_transactions_oldest_age_seconds{namespace="kafka", pod=~"kaas-[0-9]+"} > 2592000 map[kaas_release:kafka/kaas severity:warning team:streaming]
+# expect PrometheusRule/kaas {{ range (index .spec.groups 0).rules }}{{ .labels }} {{ end }} = map[kaas_release:kafka/kaas] map[kaas_release:kafka/kaas]
 listeners:
   - {name: outside, port: 9094, type: nodeport}
 networkPolicy: {enabled: true}

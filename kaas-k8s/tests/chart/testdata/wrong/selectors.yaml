@@ -1,0 +1,2 @@
+# refused: selectors
+observability: {selectors: {brokers: '{job="kaas"}'}}
