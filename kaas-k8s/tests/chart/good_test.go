@@ -17,17 +17,18 @@ import (
 
 func TestGoodValues(t *testing.T) {
 	eachFile(t, "good", func(t *testing.T, file string) {
-		output, message, ok := template(t, file)
-		if !ok {
-			t.Fatalf("refused:\n%s", message)
-		}
-		found := parse(t, output)
+		found := parse(t, rendered(t, file))
 		for _, comment := range comments(t, file, "expect") {
 			found.check(t, comment)
 		}
 		checkPods(t, found)
-		// Argo CD renders the chart repeatedly, and takes each difference for a change.
-		if again, _, _ := template(t, file); again != output {
+	})
+}
+
+// Argo CD renders the chart repeatedly, and takes each difference for a change.
+func TestRenderingIsRepeatable(t *testing.T) {
+	eachFile(t, "good", func(t *testing.T, file string) {
+		if again, _, _ := template(t, file); again != rendered(t, file) {
 			t.Error("two renderings of the same values differ")
 		}
 	})

@@ -11,6 +11,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -92,6 +93,26 @@ func comments(t *testing.T, file, keyword string) []string {
 		}
 	}
 	return found
+}
+
+// renderings has a function for each values file, which renders it once for all tests.
+var renderings sync.Map
+
+// rendered is template for a file that the chart must accept.
+func rendered(t *testing.T, file string) string {
+	t.Helper()
+	render, _ := renderings.LoadOrStore(file, sync.OnceValues(func() (string, error) {
+		output, message, ok := template(t, file)
+		if !ok {
+			return "", errors.New(message)
+		}
+		return output, nil
+	}))
+	output, err := render.(func() (string, error))()
+	if err != nil {
+		t.Fatalf("refused:\n%v", err)
+	}
+	return output
 }
 
 // template renders the chart with a values file and the arguments that it names.

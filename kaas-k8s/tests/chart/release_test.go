@@ -3,8 +3,8 @@ package chart
 import (
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/apiserver"
@@ -23,6 +23,8 @@ func startCluster(t *testing.T) cluster {
 	if err := os.WriteFile(c.kubeconfig, []byte(c.MustKubectl(t, "", "config", "view", "--raw")), 0o600); err != nil {
 		t.Fatal(err)
 	}
+	c.MustKubectl(t, "", "apply", "--server-side", "-f", chartDir+"/crds")
+	c.MustKubectl(t, "", "wait", "--for=condition=Established", "--timeout=3m", "-f", chartDir+"/crds")
 	return c
 }
 
@@ -53,7 +55,8 @@ func (c cluster) install(t *testing.T, release, namespace string, values ...stri
 
 func (c cluster) installChart(t *testing.T, chart, release, namespace string, values ...string) (message string, ok bool) {
 	t.Helper()
-	arguments := []string{"upgrade", "--install", release, chart, "--namespace", namespace}
+	// The server validates each object itself. Helm would parse all its schemas for that.
+	arguments := []string{"upgrade", "--install", release, chart, "--namespace", namespace, "--skip-crds", "--disable-openapi-validation"}
 	for _, value := range values {
 		arguments = append(arguments, "--set", value)
 	}
@@ -78,26 +81,21 @@ func (c cluster) mustRefuse(t *testing.T, words, release, namespace string, valu
 
 func (c cluster) acceptsGoodValues(t *testing.T) {
 	c.namespace(t, "kafka")
-	c.MustKubectl(t, "", "apply", "--server-side", "-f", chartDir+"/crds")
-	c.MustKubectl(t, "", "wait", "--for=condition=Established", "--timeout=3m", "-f", chartDir+"/crds")
+	api := c.Client(t)
+	var seen sync.Map // most objects are the same for most values
 	eachFile(t, "good", func(t *testing.T, file string) {
-		manifests, message, ok := template(t, file)
-		if !ok {
-			t.Fatal(message)
-		}
-		output := c.MustKubectl(t, withoutMonitoring(manifests), "apply", "--server-side", "--dry-run=server", "-f", "-")
-		if strings.Contains(output, "Warning") {
-			t.Error(output)
+		for _, document := range separator.Split(rendered(t, file), -1) {
+			// Only the Prometheus operator brings the kinds for monitoring.
+			if !strings.Contains(document, "\napiVersion: ") || strings.Contains(document, "\napiVersion: monitoring.coreos.com/") {
+				continue
+			}
+			if _, again := seen.LoadOrStore(document, true); !again {
+				if err := api.DryRun(t.Context(), document); err != nil {
+					t.Errorf("%v in:%s", err, document)
+				}
+			}
 		}
 	})
-}
-
-// withoutMonitoring leaves out what only the Prometheus operator brings the kinds for.
-func withoutMonitoring(manifests string) string {
-	documents := slices.DeleteFunc(separator.Split(manifests, -1), func(document string) bool {
-		return strings.Contains(document, "\napiVersion: monitoring.coreos.com/")
-	})
-	return strings.Join(documents, "\n---\n")
 }
 
 func (c cluster) keepsClaim(t *testing.T) {

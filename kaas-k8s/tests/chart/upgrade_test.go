@@ -14,8 +14,7 @@ import (
 func releasedChart(t *testing.T, commit string) string {
 	t.Helper()
 	dir := t.TempDir()
-	// With the current CRDs: its own would conflict with those that other tests have applied.
-	const script = `git -C ../../.. archive "$0:deploy/helm/kaas" | tar -x -C "$1" --exclude crds && cp -RL ../../../deploy/helm/kaas/crds "$1"`
+	const script = `git -C ../../.. archive "$0:deploy/helm/kaas" | tar -x -C "$1" --exclude crds`
 	unpack := exec.CommandContext(t.Context(), "bash", "-o", "pipefail", "-c", script, commit, dir)
 	if output, err := unpack.CombinedOutput(); err != nil {
 		t.Skipf("needs the commit %s: %v\n%s", commit, err, output)

@@ -21,8 +21,9 @@ func TestResourceDefinitions(t *testing.T) {
 	if err != nil || len(files) == 0 {
 		t.Fatalf("found no manifests: %v", err)
 	}
+	api := server.Client(t)
 	for _, file := range files {
-		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) { applyEach(t, server, file) })
+		t.Run(strings.TrimSuffix(filepath.Base(file), ".yaml"), func(t *testing.T) { applyEach(t, api, file) })
 	}
 	t.Run("largest user", func(t *testing.T) { largestUser(t, server) })
 	t.Run("types read what is accepted", func(t *testing.T) { readAll(t, server) })
@@ -39,22 +40,22 @@ func TestResourceDefinitions(t *testing.T) {
 }
 
 // applyEach applies the documents of a file in turn.
-func applyEach(t *testing.T, server *apiserver.Server, file string) {
+func applyEach(t *testing.T, api apiserver.Client, file string) {
 	content, err := os.ReadFile(file)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for document := range strings.SplitSeq(string(content), "\n---\n") {
-		output, err := server.Kubectl(t.Context(), document, "apply", "-f", "-")
+		err := api.Put(t.Context(), document)
 		firstLine, _, _ := strings.Cut(strings.TrimSpace(document), "\n")
 		sentence, refused := strings.CutPrefix(firstLine, "# refused: ")
 		switch {
 		case !refused && err != nil:
-			t.Errorf("was refused: %s\n%s", output, document)
+			t.Errorf("was refused: %v\n%s", err, document)
 		case refused && err == nil:
 			t.Errorf("was accepted:\n%s", document)
-		case refused && !strings.Contains(output, sentence):
-			t.Errorf("the answer lacks %q:\n%s\n%s", sentence, output, document)
+		case refused && !strings.Contains(err.Error(), sentence):
+			t.Errorf("the answer lacks %q:\n%v\n%s", sentence, err, document)
 		}
 	}
 }
