@@ -6,6 +6,7 @@
 # both always on the rig. For the other tests, a machine without cgroup v1 uses kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
+# FULL                  1 adds the tests with Prometheus and Traefik
 # KAAS_LONG             1 adds the tests that take minutes, among them an upgrade
 # KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last release)
 set -euo pipefail
@@ -70,6 +71,17 @@ load_restic() {
   export KAAS_LIVE_RESTIC=$restic
 }
 
+# With FULL=1, tests run Prometheus and Traefik. Only conda-forge has both.
+install_addons() {
+  [[ ${FULL:-} == 1 ]] || return 0
+  if ! command -v micromamba >/dev/null; then
+    echo "test-kubernetes.sh: without micromamba, the tests with Prometheus and Traefik are skipped" >&2
+    return
+  fi
+  "$rig/install.sh" addons
+  export KAAS_LIVE_ADDONS=$home/addons/bin
+}
+
 load_previous() {
   local previous=${KAAS_PREVIOUS:-$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' releases.txt)}
   if ! git cat-file -e "$previous^{commit}" 2>/dev/null; then
@@ -130,6 +142,7 @@ run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -tes
 
 test_on_rig() {
   local manifests status=0
+  install_addons
   start_rig
   [[ -z ${KAAS_LONG:-} ]] || load_previous
   # These use the processor time that the live tests leave while they wait.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# install.sh: installs the packages of conda.txt from conda-forge into $KAAS_RIG_HOME/conda, with
-# micromamba. build.sh then links those programs instead of compiling them.
+# install.sh [addons]: installs the packages of conda.txt from conda-forge into $KAAS_RIG_HOME/conda, with
+# micromamba. build.sh then links those programs instead of compiling them. With "addons" it
+# installs those of addons.txt, which only the nightly tests run, into $KAAS_RIG_HOME/addons.
 # KAAS_RIG_KUBERNETES  another version of Kubernetes than that of conda.txt, such as 1.29.4
 set -euo pipefail
 # shellcheck source=lib.sh
@@ -8,8 +9,10 @@ set -euo pipefail
 
 need flock micromamba
 lock
-wanted=$RIG/conda.txt
-sed -E "s/^(kubernetes-(client|node|server))==(.*)/\1==${KAAS_RIG_KUBERNETES:-\\3}/" "$HERE/conda.txt" >"$wanted"
+list=conda.txt
+[[ ${1:-} != addons ]] || list=addons.txt CONDA=$RIG/addons
+wanted=$RIG/$list
+sed -E "s/^(kubernetes-(client|node|server))==(.*)/\1==${KAAS_RIG_KUBERNETES:-\\3}/" "$HERE/$list" >"$wanted"
 cmp -s "$wanted" "$CONDA/.installed" && exit
 say "installing $(grep -v '^#' "$wanted" | xargs)"
 rm -rf "$CONDA"

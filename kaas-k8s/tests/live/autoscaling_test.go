@@ -128,7 +128,7 @@ func (n *namespace) outsideOptions() []kgo.Opt {
 	return []kgo.Opt{
 		kgo.SeedBrokers(status().BootstrapServers),
 		kgo.Dialer(func(ctx context.Context, network, address string) (net.Conn, error) {
-			return dialOnly(status(), "")(ctx, network, address)
+			return dialOnly(status())(ctx, network, address)
 		}),
 	}
 }

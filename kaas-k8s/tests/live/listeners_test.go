@@ -26,24 +26,17 @@ const listenerValues = `
 storage: {accessMode: ReadWriteOnce}
 broker: {replicaCount: 2, minReadySeconds: 0}
 listeners:
-  - name: gateway
-    port: 9093
-    type: tlsroute
-    tls: true
-    configuration:
-      issuerRef: {name: test}
-      parentRefs: [{name: public}]
-      bootstrap: {host: kafka.gateway.test}
-      hostTemplate: broker-{nodeId}.gateway.test
+  - {name: issued, port: 9093, type: cluster-ip, tls: true, configuration: {issuerRef: {name: test}}}
   - {name: nodes, port: 9095, type: nodeport, tls: true, configuration: {preferredNodePortAddressType: InternalIP}}
   - {name: balanced, port: 9096, type: loadbalancer, tls: true}
   - {name: services, port: 9097, type: cluster-ip, tls: true}
   - {name: inside, port: 9098, tls: true}
 `
 
-// TestListeners has a listener of each type. Its clients know only the status of the KafkaCluster.
+// TestListeners has a listener of each type that needs no proxy. Its clients know only the status of
+// the KafkaCluster.
 func TestListeners(t *testing.T) {
-	needRig(t, "connects to nodes and Services, and replaces the CRDs of cert-manager and the Gateway API")
+	needRig(t, "connects to nodes and Services, and replaces the CRD of cert-manager")
 	inParallelAtOnce(t)
 	n := newNamespace(t, "listeners")
 	t.Cleanup(func() {
@@ -53,20 +46,16 @@ func TestListeners(t *testing.T) {
 	})
 	n.installValues(listenerValues)
 
-	t.Log("the optional APIs arrive after the operator")
-	n.clusterSays("install the Gateway API")
+	t.Log("cert-manager arrives after the operator")
 	n.clusterSays("install cert-manager")
 	n.installCRD("KAAS_LIVE_CERT_MANAGER", "deploy/crds/cert-manager.io_certificates.yaml")
-	n.installCRD("KAAS_LIVE_GATEWAY_API", "config/crd/standard/gateway.networking.k8s.io_tlsroutes.yaml")
-	n.issue("kaas-gateway-issued")
-	n.clusterSays("Accepted is not reported yet")
-	gateway := n.startGateway(n.acceptRoutes(3))
+	n.issue("kaas-issued-issued")
 
 	t.Log("brokers serve while a load balancer is pending")
 	n.apply(orders)
 	n.ready("orders")
 	n.clusterSays("has no load balancer yet")
-	n.roundTrips(gateway, "inside", "services", "nodes", "gateway")
+	n.roundTrips("inside", "services", "nodes", "issued")
 
 	t.Log("load balancers arrive and change, and no broker restarts")
 	const containers = "{.status.containerStatuses[0].containerID}"
@@ -75,9 +64,9 @@ func TestListeners(t *testing.T) {
 		n.balance("kaas-balanced-"+service, 200+i)
 	}
 	n.clusterSays("all listeners are set up")
-	n.roundTrips(gateway, "balanced")
+	n.roundTrips("balanced")
 	n.balance("kaas-balanced-1", 210)
-	n.roundTrips(gateway, "balanced")
+	n.roundTrips("balanced")
 	if n.get("pod/kaas-1", containers) != before {
 		t.Error("kaas-1 has restarted")
 	}
@@ -94,14 +83,14 @@ func TestListeners(t *testing.T) {
 	})
 	n.clusterShows("(Unknown NoOperator|False) ") // a False from a busy moment stays
 	n.kubectl("delete", "pod", "kaas-1")
-	n.roundTrips(gateway, "nodes", "gateway", "balanced")
+	n.roundTrips("nodes", "issued", "balanced")
 
 	t.Log("a listener changes its type, and the objects of the others go")
 	n.kubectl("scale", "deployment/kaas-operator", "--replicas=1")
 	n.kubectl("patch", "kkc/kaas", "--type=merge", "-p",
 		"spec: {listeners: [{name: balanced, port: 9096, type: cluster-ip, tls: false}]}")
 	n.eventually("three Services are left", func() bool {
-		return n.kubectl("get", "services,secrets,tlsroutes,certificates", "-l", "kaas.rs/listener", "-o",
+		return n.kubectl("get", "services,secrets,certificates", "-l", "kaas.rs/listener", "-o",
 			"jsonpath={.items[*].metadata.name} {.items[*].spec.type}") == "kaas-balanced-0 kaas-balanced-1 kaas-balanced-bootstrap ClusterIP ClusterIP ClusterIP"
 	})
 }
@@ -137,14 +126,14 @@ func (n *namespace) expectQuietPass() {
 	}
 }
 
-func (n *namespace) roundTrips(gateway string, listeners ...string) {
+func (n *namespace) roundTrips(listeners ...string) {
 	n.t.Helper()
 	for _, name := range listeners {
 		n.eventually("records pass through the listener "+name, func() bool {
 			var status v1alpha1.ListenerStatus
 			err := json.Unmarshal([]byte(n.get("kkc/kaas", `{.status.listeners[?(@.name=="`+name+`")]}`)), &status)
 			if err == nil {
-				err = roundTripThrough(n.t.Context(), status, gateway)
+				err = roundTripThrough(n.t.Context(), status)
 			}
 			if err != nil {
 				n.t.Logf("%s: %v", name, err)
@@ -162,13 +151,13 @@ func (n *namespace) refreshMounts() {
 }
 
 // roundTripThrough reaches both brokers, writes a record to each partition and reads them back.
-func roundTripThrough(ctx context.Context, l v1alpha1.ListenerStatus, gateway string) error {
+func roundTripThrough(ctx context.Context, l v1alpha1.ListenerStatus, options ...kgo.Opt) error {
 	ctx, cancel := context.WithTimeout(ctx, 20*time.Second)
 	defer cancel()
-	client, err := kgo.NewClient(
-		kgo.SeedBrokers(strings.Split(l.BootstrapServers, ",")...), kgo.Dialer(dialOnly(l, gateway)), kgo.RequestRetries(0),
+	client, err := kgo.NewClient(append(options,
+		kgo.SeedBrokers(strings.Split(l.BootstrapServers, ",")...), kgo.Dialer(dialOnly(l)), kgo.RequestRetries(0),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.DisableIdempotentWrite(), kgo.MetadataMinAge(time.Second),
-	)
+	)...)
 	if err != nil {
 		return err
 	}
@@ -199,7 +188,7 @@ func roundTripThrough(ctx context.Context, l v1alpha1.ListenerStatus, gateway st
 
 // dialOnly refuses addresses that are not the listener's: unlike a client outside, the test could
 // reach the pods by their own names.
-func dialOnly(l v1alpha1.ListenerStatus, gateway string) func(context.Context, string, string) (net.Conn, error) {
+func dialOnly(l v1alpha1.ListenerStatus) func(context.Context, string, string) (net.Conn, error) {
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM([]byte(strings.Join(l.Certificates, "")))
 	allowed := strings.Split(l.BootstrapServers, ",")
@@ -212,7 +201,7 @@ func dialOnly(l v1alpha1.ListenerStatus, gateway string) func(context.Context, s
 		}
 		host, _, _ := net.SplitHostPort(address)
 		if strings.HasSuffix(address, ".gateway.test:443") { // in place of a DNS record
-			address = gateway
+			address = proxyAddress
 		}
 		dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: 3 * time.Second}, Config: &tls.Config{RootCAs: roots, ServerName: host}}
 		return dialer.DialContext(ctx, network, address)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -13,9 +14,10 @@ import (
 )
 
 // TestRoutes runs the listeners and the Ingress of the manual's page on routes. The Routes are
-// validated by OpenShift's own CRD, and a stand-in does the work of router and ingress controller.
+// validated by OpenShift's own CRD, and Traefik passes connections on as they say. It reads the
+// Ingress itself.
 func TestRoutes(t *testing.T) {
-	needRig(t, "connects to Services, and replaces OpenShift's CRD of Route")
+	traefik := needAddon(t, "traefik")
 	page := read(t, filepath.Join(checkout(t), "docs", "kubernetes", "routes.md"))
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(strings.ReplaceAll(page, "example.com", "gateway.test"), -1)
 	if len(blocks) != 4 {
@@ -30,26 +32,27 @@ func TestRoutes(t *testing.T) {
 	n.apply(orders + "---\n" + blocks[3][1])
 	n.clusterSays("no router has admitted")
 
-	backends := map[string]string{}
-	const rules = `{range .spec.rules[*]}{.host} {.http.paths[0].backend.service.name} {.http.paths[0].backend.service.port.number}{"\n"}{end}`
-	for rule := range strings.Lines(n.get("ingress/kaas", rules)) {
-		fields := strings.Fields(rule)
-		backends[fields[0]] = fmt.Sprintf("%s.%s.svc.cluster.local:%s", fields[1], n.name, fields[2])
-	}
+	var routers, services string
 	for name := range strings.FieldsSeq(n.get("routes", "{.items[*].metadata.name}")) {
 		host, backend := n.admitRoute(name)
-		backends[host] = backend
+		routers += fmt.Sprintf("%s: {rule: 'HostSNI(`%s`)', service: %[1]s, tls: {passthrough: true}},", name, host)
+		services += fmt.Sprintf("%s: {loadBalancer: {servers: [{address: %q}]}},", name, backend)
 	}
 	n.clusterSays("all listeners are set up")
 	n.ready("orders")
-	proxy := n.startGateway(backends)
-	n.roundTrips(proxy, "router", "named", "ingress")
+	routes := filepath.Join(t.TempDir(), "routes.yaml")
+	if err := os.WriteFile(routes, fmt.Appendf(nil, "tcp: {routers: {%s}, services: {%s}}", routers, services), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.apply("{apiVersion: networking.k8s.io/v1, kind: IngressClass, metadata: {name: nginx}, spec: {controller: k8s.io/ingress-nginx}}")
+	n.startTraefik(traefik, "--providers.file.filename="+routes, "--providers.kubernetesingressnginx.watchnamespace="+n.name)
+	n.roundTrips("router", "named", "ingress")
 	var ingress v1alpha1.ListenerStatus
 	if err := json.Unmarshal([]byte(n.get("kkc/kaas", "{.status.listeners[1]}")), &ingress); err != nil {
 		t.Fatal(err)
 	}
 	ingress.BootstrapServers = "kafka.gateway.test:443"
-	n.eventually("clients bootstrap through the Ingress", func() bool { return roundTripThrough(t.Context(), ingress, proxy) == nil })
+	n.eventually("clients bootstrap through the Ingress", func() bool { return roundTripThrough(t.Context(), ingress) == nil })
 	n.expectQuietPass()
 }
 

@@ -163,3 +163,46 @@ func (p *resticPage) enter(text string) {
 	}
 	command{text: text}.follow(p.t, p.dir)
 }
+
+// TestBackupWithCertificatesAndTiering backs up a cluster whose only listener wants certificates.
+func TestBackupWithCertificatesAndTiering(t *testing.T) {
+	needRig(t, "keeps restic's repository in a folder of the node")
+	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
+		t.Skip("the rig has no image of restic")
+	}
+	inParallel(t)
+	n := newNamespace(t, "certified")
+	page := n.openResticPage()
+	const values = `authorization: {type: simple}
+remoteStorage: {url: "file:///cold", existingClaim: cold}
+listeners: [{name: certs, port: 9093, tls: true, authentication: {type: tls}}]
+`
+	if err := os.WriteFile(filepath.Join(page.dir, "values.yaml"), []byte(values), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	n.apply("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: cold}, " +
+		"spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}")
+	page.enter("helm install kaas deploy/helm/kaas -n kafka --values values.yaml --wait")
+	n.apply(userManifest("shop", "type: tls") + `---
+{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: shop}, spec: {config: {remote.storage.enable: true, local.retention.ms: 1}}}
+---
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaUser
+metadata: {name: kaas-backup-login}
+spec:
+  authentication: {type: tls}
+  authorization: {type: simple, acls: [{resource: {type: cluster}, operations: [Alter]}]}
+`)
+	n.ready("shop")
+	n.kubectl("wait", "--for=condition=Ready", "kafkausers", "--all", "--timeout", waitTimeout.String())
+	if err := n.credentialsOf("shop").produce("shop"); err != nil {
+		t.Fatal(err)
+	}
+	cold := (&snapshotter{namespace: n}).folderOf("cold")
+	n.eventually("the record is in the remote store", func() bool {
+		objects, _ := filepath.Glob(filepath.Join(cold, "*", "shop", "*", "0", "*"))
+		return len(objects) > 0
+	})
+	page.followThrough("kubectl delete")
+	n.awaitBackupAfter("")
+}

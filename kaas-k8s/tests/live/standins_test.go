@@ -1,23 +1,16 @@
 package live
 
 import (
-	"bytes"
-	"context"
-	"crypto/tls"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
 )
 
-// These stand in for cert-manager, a Gateway and a cloud. Each acts only on the objects that the
+// These stand in for cert-manager and a cloud. Each acts only on the objects that the
 // operator has written.
 
-// installCRD installs a file of the Go module whose folder a variable names, until the test ends.
+// installCRD installs a file or a folder of the Go module whose folder a variable names, until the test ends.
 func (n *namespace) installCRD(variable, file string) {
 	n.t.Helper()
 	if os.Getenv(variable) == "" {
@@ -64,91 +57,3 @@ func (n *namespace) balance(service string, number int) {
 	n.patchStatus("service/"+service, "loadBalancer: {ingress: [{ip: "+ip+"}]}")
 	n.eventually("the status names "+ip, func() bool { return strings.Contains(n.get("kkc/kaas", "{.status.listeners}"), ip) })
 }
-
-// startGateway passes connections through to the backend of their server name until the test ends.
-// It returns its address.
-func (n *namespace) startGateway(backends map[string]string) string {
-	n.t.Helper()
-	ctx := n.t.Context()
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		n.t.Fatal(err)
-	}
-	var work sync.WaitGroup
-	n.t.Cleanup(func() {
-		listener.Close()
-		work.Wait()
-	})
-	work.Go(func() {
-		for {
-			client, err := listener.Accept()
-			if err != nil {
-				return
-			}
-			work.Go(func() { passThrough(ctx, client, backends) })
-		}
-	})
-	return listener.Addr().String()
-}
-
-// acceptRoutes returns the address of each host name's backend.
-func (n *namespace) acceptRoutes(count int) map[string]string {
-	n.t.Helper()
-	var routes []struct {
-		Metadata struct{ Name string }
-		Spec     struct {
-			Hostnames  []string
-			ParentRefs []json.RawMessage
-			Rules      []struct {
-				BackendRefs []struct {
-					Name string
-					Port int
-				}
-			}
-		}
-	}
-	n.eventually("all TLSRoutes are there", func() bool {
-		return json.Unmarshal([]byte(n.get("tlsroutes", "{.items}")), &routes) == nil && len(routes) == count
-	})
-	backends := map[string]string{}
-	for _, route := range routes {
-		backend := route.Spec.Rules[0].BackendRefs[0]
-		backends[route.Spec.Hostnames[0]] = fmt.Sprintf("%s.%s.svc.cluster.local:%d", backend.Name, n.name, backend.Port)
-		n.patchStatus("tlsroute/"+route.Metadata.Name, fmt.Sprintf(
-			"parents: [{parentRef: %s, controllerName: kaas.rs/test, conditions: [%s, %s]}]",
-			route.Spec.ParentRefs[0], trueCondition("Accepted"), trueCondition("ResolvedRefs")))
-	}
-	return backends
-}
-
-func passThrough(ctx context.Context, client net.Conn, backends map[string]string) {
-	defer client.Close()
-	defer context.AfterFunc(ctx, func() { client.Close() })()
-	hello, host := &recordingConn{Conn: client}, ""
-	// The handshake only parses the client's hello, and then fails.
-	_ = tls.Server(hello, &tls.Config{GetConfigForClient: func(h *tls.ClientHelloInfo) (*tls.Config, error) {
-		host = h.ServerName
-		return nil, io.EOF
-	}}).HandshakeContext(ctx)
-	backend, err := new(net.Dialer).DialContext(ctx, "tcp", backends[host])
-	if err != nil {
-		return
-	}
-	var upstream sync.WaitGroup
-	upstream.Go(func() {
-		_, _ = io.Copy(backend, io.MultiReader(&hello.read, client))
-		backend.Close()
-	})
-	_, _ = io.Copy(client, backend)
-	client.Close()
-	upstream.Wait()
-}
-
-// recordingConn keeps what is read from it and drops what is written.
-type recordingConn struct {
-	net.Conn
-	read bytes.Buffer
-}
-
-func (c *recordingConn) Read(p []byte) (int, error)  { return io.TeeReader(c.Conn, &c.read).Read(p) }
-func (c *recordingConn) Write(p []byte) (int, error) { return len(p), nil }
