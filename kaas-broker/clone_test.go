@@ -354,6 +354,22 @@ func TestCloneOfAMirrorNeedsItsPromotion(t *testing.T) {
 	})
 }
 
+func TestCloneCountsAgainstTheMutationQuota(t *testing.T) {
+	playSnapshots(t, 3, nil, func(s *snapshotting) {
+		controller, _ := s.roles()
+		_, err := controller.cluster.Policies().Change(s.t.Context(), func(next *policy.Policy) error {
+			next.Quotas = []auth.Quota{{Entity: auth.Entity{User: "ANONYMOUS"}, Limits: map[string]float64{auth.ControllerMutationRate: 0.3}}}
+			return nil
+		})
+		succeed(s.t, err)
+		time.Sleep(time.Second)
+		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "first"})
+		s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "second"}, "quota")
+		time.Sleep(time.Minute)
+		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "second"})
+	})
+}
+
 func TestCloneNeedsACLs(t *testing.T) {
 	prepare := func(f *faulty) {
 		f.overrides = []string{"authorizer.class.name=" + config.StandardAuthorizer, "super.users=User:ANONYMOUS"}

@@ -21,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // snapshotting is a cluster with records in each partition, and a client of a broker that is not the
@@ -231,6 +232,39 @@ func TestSnapshotKeepsATopicThatIsDeletedBeforeItsLinks(t *testing.T) {
 		if created.Partitions != testPartitions+40 || attempts() != 1 || deleted.Sub(began) > time.Second {
 			s.t.Errorf("created %+v in %d attempts; the deletion took %v", created, attempts(), deleted.Sub(began))
 		}
+	})
+}
+
+func TestSnapshotsAreRemovedBesideAVolumeThatHangs(t *testing.T) {
+	var hangs atomic.Bool
+	var released chan struct{}
+	playSnapshots(t, 3, func(f *faulty) {
+		released = make(chan struct{})
+		bulk := fileserver.New(fileserver.Policy{})
+		f.bulk = func(node int) vfs.FS {
+			return vfs.NewFault(bulk.Client(fmt.Sprint(node)).Process("kaas"), func(vfs.Op) error {
+				if hangs.Load() {
+					<-released
+				}
+				return nil
+			})
+		}
+	}, func(s *snapshotting) {
+		s.mustCreate("first", adminapi.CreateSnapshot{Keep: time.Minute})
+		s.mustCreate("second", adminapi.CreateSnapshot{Keep: 3 * time.Minute})
+		s.mustCreate("third", adminapi.CreateSnapshot{})
+		time.Sleep(55 * time.Second)
+		hangs.Store(true)
+		time.Sleep(4 * time.Minute)
+		if outcome := s.delete("third", false); !outcome.Done {
+			s.t.Errorf("%+v", outcome)
+		}
+		s.expectStored()
+		hangs.Store(false)
+		close(released)
+		time.Sleep(3 * time.Minute)
+		s.mustCreate("first", adminapi.CreateSnapshot{})
+		s.expectStored("first")
 	})
 }
 

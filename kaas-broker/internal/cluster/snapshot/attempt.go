@@ -109,7 +109,7 @@ func (a *attempt) reportf(format string, arguments ...any) {
 func (a *attempt) onRoots(ctx context.Context, work func(snapshots.Roots) error) error {
 	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
 	defer cancel()
-	return a.onVolumes(ctx, a.renaming, a.online, work)
+	return a.inTurn(ctx, a.online, work)
 }
 
 func (a *attempt) prepare(ctx context.Context) error {
@@ -243,7 +243,7 @@ func (a *attempt) publish(ctx context.Context, parts reports) error {
 		}
 		// The time to keep it starts now, so that slow links do not use it up.
 		inventory.Expires = a.later().Add(a.creation.Keep).UTC()
-		return roots.Publish(ctx, inventory, a.creation.Replace, a.Stores.Claim.Check)
+		return roots.Publish(inventory, a.creation.Replace)
 	})
 	if errors.Is(err, snapshots.ErrExists) {
 		return errExists()

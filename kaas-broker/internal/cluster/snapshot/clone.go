@@ -23,22 +23,23 @@ func (m *Manager) Clone(ctx context.Context, request adminapi.CloneTopic) (admin
 	if m.inMemory() {
 		return adminapi.CloneState{}, adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a clone needs --data-dir")
 	}
-	if state, known, err := m.advanceClone(request, false); known {
+	if state, known, err := m.advanceClone(request, nil); known {
 		return state, err
 	}
 	if _, made := m.Topics.Made(metastore.WithRequest(ctx, request.Request), request.Target); made {
 		return adminapi.CloneState{Ended: true, GroupsUnknown: request.Groups}, nil
 	}
-	if err := m.checkClone(ctx, request); err != nil || request.DryRun {
+	partitions, err := m.checkClone(ctx, request)
+	if err != nil || request.DryRun {
 		return adminapi.CloneState{Ended: err == nil}, err
 	}
-	state, _, err := m.advanceClone(request, true)
+	state, _, err := m.advanceClone(request, func() error { return metastore.TakeQuota(ctx, partitions, false) })
 	return state, err
 }
 
-// advanceClone returns the state of a request that this term knows. With start, it hands another to
-// Run, unless Run is busy.
-func (m *Manager) advanceClone(request adminapi.CloneTopic, start bool) (_ adminapi.CloneState, known bool, _ error) {
+// advanceClone returns the state of a request that this term knows. It hands another to Run if admit
+// is not nil and allows that, unless Run is busy.
+func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) (_ adminapi.CloneState, known bool, _ error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	// The whole request must match, because the client's ACLs were checked for its names.
@@ -49,8 +50,11 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, start bool) (_ admin
 		}
 		return adminapi.CloneState{Ended: true, Groups: c.groups}, true, nil
 	}
-	if !start || m.runningLocked() != nil {
+	if admit == nil || m.runningLocked() != nil {
 		return adminapi.CloneState{Activity: "waiting for a snapshot or another clone"}, false, nil
+	}
+	if err := admit(); err != nil {
+		return adminapi.CloneState{}, false, err
 	}
 	c := &creation{CreateSnapshot: adminapi.CreateSnapshot{Request: request.Request}, name: request.Target, clone: &request}
 	m.startLocked(c)
@@ -58,24 +62,32 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, start bool) (_ admin
 }
 
 // checkClone refuses what the attempts would refuse before they link.
-func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) error {
+func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (partitions int32, _ error) {
 	if request.Snapshot == "" {
 		row, err := findSource(m.Assignments.Current(), request)
 		if err != nil {
-			return err
+			return 0, err
 		}
 		volumes := make([]string, len(row.Partitions))
 		for i := range volumes {
 			volumes[i] = row.Partitions[i].Home().Volume
 		}
-		return m.Topics.CheckClone(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
+		return int32(len(volumes)), m.Topics.CheckClone(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
 	}
 	if err := snapshots.CheckName(request.Snapshot); err != nil {
-		return adminapi.Refuse(kerr.InvalidRequest, "%v", err)
+		return 0, adminapi.Refuse(kerr.InvalidRequest, "%v", err)
 	}
-	return m.withRoots(ctx, m.cloneChecks, func(roots snapshots.Roots) error {
-		return readPublished(roots, request, func(s *source) error { return m.Topics.CheckClone(s.newClone(request)) })
+	var planned metastore.NewClone
+	err := m.withRoots(ctx, m.cloneChecks, func(roots snapshots.Roots) error {
+		return readPublished(roots, request, func(s *source) error {
+			planned = s.newClone(request)
+			return m.Topics.CheckClone(planned)
+		})
 	})
+	if err != nil {
+		return 0, err
+	}
+	return int32(len(planned.Volumes)), nil
 }
 
 // clone is an attempt to make a clone. The topic gets its row last, so clients see all of it or nothing.
@@ -97,7 +109,7 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	a.reportf("adding the topic")
 	err := a.onRoots(ctx, func(roots snapshots.Roots) error {
 		// After this check, a successor finds the staged partitions either complete or in place.
-		err := a.Stores.Claim.Check()
+		err := roots[0].Claim()
 		for _, root := range roots {
 			if err == nil && slices.Contains(b.clone.Volumes, root.Volume) {
 				err = root.PlaceClone(b.clone.Dirs)
@@ -144,7 +156,7 @@ func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.U
 	if underWay {
 		return nil
 	}
-	if err := m.Stores.Claim.Check(); err != nil {
+	if err := root.Claim(); err != nil {
 		return err
 	}
 	added, err := m.Topics.HasRow(ctx, id)

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"slices"
 	"sync"
@@ -19,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -41,8 +43,9 @@ type Options struct {
 type Manager struct {
 	Options
 
-	// renaming lets one change of the snapshots' directories run at a time. A call that hangs keeps it.
-	renaming vfs.BoundedCall
+	// turn lets one change of the snapshots' directories run at a time. changes also counts those that
+	// were abandoned on a volume that hangs.
+	turn, changes chan struct{}
 	// reading needs only the first volume. checking needs all, and may hang on any of them.
 	reading, checking vfs.BoundedCall
 	// cloneChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
@@ -63,13 +66,13 @@ type Manager struct {
 	measurement *measurement // nil once a client has its result
 }
 
-// maxReads bounds the listings that can hang on a dead file server.
+// maxReads bounds the calls of one kind that can hang on a dead file server.
 const maxReads = 4
 
 // New returns a manager that creates and removes nothing before Run.
 func New(o Options) *Manager {
 	return &Manager{
-		Options: o, renaming: vfs.BoundedCall{Slots: make(chan struct{}, 1)}, reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
+		Options: o, turn: make(chan struct{}, 1), changes: make(chan struct{}, maxReads), reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
 		started: make(chan *creation, 1), toMeasure: make(chan *measurement, 1), sweepDue: make(chan struct{}, 1),
 		checking:    vfs.BoundedCall{Slots: make(chan struct{}, 1)},
 		cloneChecks: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, cloning: make(chan struct{}, 1),
@@ -132,11 +135,31 @@ func (m *Manager) withRoots(ctx context.Context, call vfs.BoundedCall, work func
 	return m.onVolumes(ctx, call, m.volumes(), work)
 }
 
-// change is withRoots for work that renames. Its claim check keeps a replaced controller from
-// removing the snapshots of its successor.
+// change is inTurn on the online volumes.
 func (m *Manager) change(ctx context.Context, work func(snapshots.Roots) error) error {
-	return m.withRoots(ctx, m.renaming, func(roots snapshots.Roots) error {
-		if err := m.Stores.Claim.Check(); err != nil {
+	return m.inTurn(ctx, m.volumes(), work)
+}
+
+// inTurn runs work that renames, and abandons it when one of its volumes goes offline. Abandoned work
+// fails its claim checks, so the fence against a replaced controller also holds against it.
+func (m *Manager) inTurn(ctx context.Context, all []*storage.Volume, work func(snapshots.Roots) error) error {
+	select {
+	case m.turn <- struct{}{}:
+		defer func() { <-m.turn }()
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+	ctx, abandon := context.WithCancel(ctx)
+	defer abandon()
+	call := vfs.BoundedCall{Slots: m.changes, OverdueAfter: time.Second, Overdue: func() (time.Duration, error) {
+		online := m.volumes()
+		if i := slices.IndexFunc(all, func(v *storage.Volume) bool { return !slices.Contains(online, v) }); i >= 0 {
+			return 0, fmt.Errorf("volume %s has gone offline", all[i].ID())
+		}
+		return time.Second, nil
+	}}
+	return m.onVolumes(ctx, call, all, func(roots snapshots.Roots) error {
+		if err := roots[0].Claim(); err != nil {
 			return err
 		}
 		return work(roots)

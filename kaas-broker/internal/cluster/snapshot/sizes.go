@@ -94,6 +94,9 @@ func withSizes(all []adminapi.Snapshot, exclusive map[string]int64) []adminapi.S
 	sized := make([]adminapi.Snapshot, len(all))
 	for i, s := range all {
 		if bytes, measured := exclusive[s.Name]; measured {
+			if s.Error == "" {
+				bytes = min(bytes, s.Bytes) // an inventory cannot count itself
+			}
 			s.ExclusiveBytes = &bytes
 		}
 		sized[i] = s

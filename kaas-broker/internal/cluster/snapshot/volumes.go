@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,7 +32,8 @@ func (m *Manager) volumes() []*storage.Volume {
 	return append([]*storage.Volume{first}, slices.DeleteFunc(m.Stores.Online(), func(v *storage.Volume) bool { return v == first })...)
 }
 
-func (*Manager) onVolumes(ctx context.Context, call vfs.BoundedCall, all []*storage.Volume, work func(snapshots.Roots) error) error {
+func (m *Manager) onVolumes(ctx context.Context, call vfs.BoundedCall, all []*storage.Volume, work func(snapshots.Roots) error) error {
+	claim := func() error { return cmp.Or(m.Stores.Claim.Check(), context.Cause(ctx)) }
 	return call.Run(ctx, func() error {
 		var roots snapshots.Roots
 		for _, v := range all {
@@ -40,7 +42,7 @@ func (*Manager) onVolumes(ctx context.Context, call vfs.BoundedCall, all []*stor
 				return fmt.Errorf("volume %s: %w", v.ID(), err)
 			}
 			defer dir.Close()
-			roots = append(roots, snapshots.Root{Volume: v.ID(), Dir: dir})
+			roots = append(roots, snapshots.Root{Volume: v.ID(), Dir: dir, Claim: claim})
 		}
 		return work(roots)
 	})

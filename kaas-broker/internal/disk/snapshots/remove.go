@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -15,8 +14,8 @@ import (
 // volume has it.
 //
 // Atomic? The rename on the first root decides. Repeatable? Sweep finishes it. Other writers? Any
-// number may remove the same files. Names again? Files are unlinked only below a random name, so a
-// slow removal never reaches into a later snapshot.
+// number may remove the same files. Names again? Root.retire is fenced, and files are unlinked only
+// below a random name, so a slow removal never reaches a later snapshot.
 func (r Roots) Remove(ctx context.Context, name string) error {
 	if err := CheckName(name); err != nil {
 		return err
@@ -91,31 +90,6 @@ func (r Root) retireAll(names []string, keepID string, published []string) (err 
 		}
 	}
 	return err
-}
-
-// retire durably renames a directory to a name that only removals use, and returns that name.
-func (r Root) retire(name string) (string, error) {
-	retired := removedPrefix + NewID()
-	err := r.do(func(all vfs.Dir) error {
-		err := all.Rename(name, retired)
-		if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
-			// Some full file systems refuse even a rename. No reader accepts the directory without
-			// its inventory, whose removal frees a block.
-			_ = within(all, name, func(dir vfs.Dir) error { return errors.Join(dir.Remove(inventoryName), dir.Sync()) })
-			err = all.Rename(name, retired)
-		}
-		if err != nil {
-			// A file server answers a resent rename with an error.
-			if _, missing := all.Stat(retired); missing != nil {
-				return fmt.Errorf("remove %s: %w", name, err)
-			}
-		}
-		return all.Sync()
-	})
-	if err != nil {
-		return "", err
-	}
-	return retired, nil
 }
 
 func (r Root) unlink(ctx context.Context, retired string) error {

@@ -1,7 +1,6 @@
 package snapshots
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -14,6 +13,8 @@ import (
 type Root struct {
 	Volume string
 	Dir    vfs.Dir
+	// Claim returns nil only while the caller may publish and remove snapshots. It is nil if no broker runs.
+	Claim func() error
 }
 
 // Roots are the places of a cluster's snapshots. The first holds the cluster directory, and decides
@@ -46,13 +47,12 @@ func (r Roots) Prepare(id string) error {
 }
 
 // Publish turns the attempt inventory.ID into a snapshot. If the name is taken, it returns ErrExists
-// or, with replace, retires that snapshot. check must return nil only while the caller is the active
-// controller. Call Sweep afterwards, also after an error.
+// or, with replace, retires that snapshot. Call Sweep afterwards, also after an error.
 //
 // Atomic? The rename on the first root decides. Repeatable? No: Sweep removes what a failure leaves.
 // Other writers? A successor renames the attempt on the first root before it touches its files, so
 // that rename either fails or publishes a whole snapshot. Names again? Yes, so readers compare ids.
-func (r Roots) Publish(ctx context.Context, inventory Inventory, replace bool, check func() error) error {
+func (r Roots) Publish(inventory Inventory, replace bool) error {
 	if err := r.writeInventories(inventory); err != nil {
 		return err
 	}
@@ -63,10 +63,13 @@ func (r Roots) Publish(ctx context.Context, inventory Inventory, replace bool, c
 	if taken && !replace {
 		return fmt.Errorf("%w: %s", ErrExists, inventory.Name)
 	}
-	if err := errors.Join(ctx.Err(), check()); err != nil {
+	if err := r[0].checkClaim(); err != nil {
 		return err
 	}
 	for _, root := range r {
+		if err := root.fence(inventory.ID); err != nil {
+			return err
+		}
 		if _, err := root.retire(inventory.Name); unlessGone(err) != nil {
 			return err
 		}

@@ -86,7 +86,7 @@ func TestVerifyKeepsToItsRate(t *testing.T) {
 		part, err := a.WritePart(1, []snapshots.Partition{p})
 		must(t, err)
 		inventory.Volumes = []snapshots.Volume{{Name: "default", Parts: []snapshots.File{part}}}
-		must(t, roots.Publish(t.Context(), inventory, false, stillActive))
+		must(t, roots.Publish(inventory, false))
 		s, err := snapshots.Open([]vfs.Dir{openDir(t, disk, "default/.kaas-snapshots/nightly")})
 		must(t, err)
 

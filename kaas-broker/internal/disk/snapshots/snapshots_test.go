@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 
@@ -65,12 +66,18 @@ func attempt(t testing.TB, roots snapshots.Roots, name string) snapshots.Invento
 	return inventory
 }
 
-func stillActive() error { return nil }
+func claimed(roots snapshots.Roots, claim func() error) snapshots.Roots {
+	roots = slices.Clone(roots)
+	for i := range roots {
+		roots[i].Claim = claim
+	}
+	return roots
+}
 
 func create(t testing.TB, roots snapshots.Roots, name string) snapshots.Inventory {
 	t.Helper()
 	inventory := attempt(t, roots, name)
-	must(t, roots.Publish(t.Context(), inventory, false, stillActive))
+	must(t, roots.Publish(inventory, false))
 	return inventory
 }
 
@@ -120,16 +127,16 @@ func TestPublishAndRemove(t *testing.T) {
 	disk := vfs.NewMem(0)
 	roots := rootsOn(t, disk)
 	first, second := create(t, roots, "nightly"), attempt(t, roots, "nightly")
-	if err := roots.Publish(t.Context(), second, false, stillActive); !errors.Is(err, snapshots.ErrExists) {
+	if err := roots.Publish(second, false); !errors.Is(err, snapshots.ErrExists) {
 		t.Fatalf("a second snapshot of the name: %v", err)
 	}
-	if err := roots.Publish(t.Context(), second, true, func() error { return storage.ErrFenced }); !errors.Is(err, storage.ErrFenced) {
+	if err := claimed(roots, func() error { return storage.ErrFenced }).Publish(second, true); !errors.Is(err, storage.ErrFenced) {
 		t.Fatalf("a replaced controller: %v", err)
 	}
 	if listed, err := snapshots.List(roots[0].Dir); err != nil || len(listed) != 1 || listed[0].Inventory.ID != first.ID {
 		t.Fatalf("%+v: %v", listed, err)
 	}
-	must(t, errors.Join(roots.Sweep(t.Context(), second.ID), roots.Publish(t.Context(), second, true, stillActive), roots.Sweep(t.Context(), "")))
+	must(t, errors.Join(roots.Sweep(t.Context(), second.ID), roots.Publish(second, true), roots.Sweep(t.Context(), "")))
 	if ids := requireWhole(t, disk); !slices.Equal(ids, []string{second.ID}) {
 		t.Fatalf("%v is not the replacement", ids)
 	}
@@ -168,11 +175,61 @@ func TestASweptAttemptCannotBePublished(t *testing.T) {
 	roots := rootsOn(t, disk)
 	inventory := attempt(t, roots, "nightly")
 	// The successor sweeps right after the last check of the claim.
-	if err := roots.Publish(t.Context(), inventory, false, func() error { return roots.Sweep(t.Context(), "") }); err == nil {
+	if err := claimed(roots, func() error { return roots.Sweep(t.Context(), "") }).Publish(inventory, false); err == nil {
 		t.Error("the replaced controller has published")
 	}
 	if _, err := snapshots.OpenAttempt(roots[1].Dir, inventory.ID); !errors.Is(err, fs.ErrNotExist) || len(requireWhole(t, disk)) > 0 {
 		t.Errorf("OpenAttempt: %v", err)
+	}
+}
+
+// A controller freezes before one of its file calls, and wakes up after its successor has published.
+func TestAReplacedControllerSparesTheSuccessorsSnapshot(t *testing.T) {
+	for name, prepare := range map[string]func(*testing.T, snapshots.Roots) func(snapshots.Roots) error{
+		"remove": func(t *testing.T, _ snapshots.Roots) func(snapshots.Roots) error {
+			return func(old snapshots.Roots) error { return old.Remove(t.Context(), "nightly") }
+		},
+		"replace": func(t *testing.T, roots snapshots.Roots) func(snapshots.Roots) error {
+			inventory := attempt(t, roots, "nightly")
+			return func(old snapshots.Roots) error { return old.Publish(inventory, true) }
+		},
+		"sweep": func(t *testing.T, roots snapshots.Roots) func(snapshots.Roots) error {
+			must(t, roots[:1].Remove(t.Context(), "nightly"))
+			return func(old snapshots.Roots) error { return old.Sweep(t.Context(), "") }
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			for frozenAt := int64(1); ; frozenAt++ {
+				disk := vfs.NewMem(0)
+				roots := rootsOn(t, disk)
+				create(t, roots, "nightly")
+				run := prepare(t, roots)
+				var next snapshots.Inventory
+				var calls atomic.Int64
+				var replaced atomic.Bool
+				old := claimed(rootsOn(t, vfs.NewFault(disk, func(op vfs.Op) error {
+					if !op.After && strings.Contains(op.Path, snapshots.DirName) && calls.Add(1) == frozenAt {
+						replaced.Store(true)
+						next = attempt(t, roots, "nightly")
+						must(t, roots.Publish(next, true))
+					}
+					return nil
+				})), func() error {
+					if replaced.Load() {
+						return storage.ErrFenced
+					}
+					return nil
+				})
+				if err := run(old); !replaced.Load() {
+					must(t, err)
+					return
+				}
+				must(t, roots.Sweep(t.Context(), ""))
+				if ids := requireWhole(t, disk); !slices.Equal(ids, []string{next.ID}) {
+					t.Fatalf("frozen at call %d: %v are left", frozenAt, ids)
+				}
+			}
+		})
 	}
 }
 
@@ -187,7 +244,7 @@ func TestPowerCutsLeaveWholeSnapshotsOrNone(t *testing.T) {
 	}))
 	create(t, roots, "nightly")
 	cuts = nil
-	must(t, errors.Join(roots.Publish(t.Context(), attempt(t, roots, "nightly"), true, stillActive), roots.Remove(t.Context(), "nightly")))
+	must(t, errors.Join(roots.Publish(attempt(t, roots, "nightly"), true), roots.Remove(t.Context(), "nightly")))
 	cuts = append(cuts, crash.PowerCut(vfs.SurviveNone))
 	seen := make(map[string]bool)
 	for _, cut := range cuts {

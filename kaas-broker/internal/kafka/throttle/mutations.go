@@ -38,14 +38,12 @@ type mutations struct {
 	longest time.Duration // that the client has to wait
 }
 
-type mutationsKey struct{}
-
 // within returns the context from which Topics knows who asks, for requests that may change topics.
 func (m *mutations) within(ctx context.Context, key int16) context.Context {
 	if key != keyMetadata && strictSince(key) == math.MaxInt16 {
 		return ctx
 	}
-	return context.WithValue(ctx, mutationsKey{}, m)
+	return metastore.WithQuota(ctx, m.allow)
 }
 
 func (m *mutations) wait() time.Duration { return m.longest }
@@ -127,15 +125,11 @@ func refusedOutcome(err error) metastore.Outcome { return metastore.Outcome{Err:
 func sift[Row, Result any](
 	ctx context.Context, rows []Row, size func(Row) int32, validateOnly bool, refuse func(error) Result, change func(allowed []Row) []Result,
 ) []Result {
-	m, counted := ctx.Value(mutationsKey{}).(*mutations)
-	if !counted {
-		return change(rows)
-	}
 	results := make([]Result, len(rows))
 	var allowed []Row
 	var places []int
 	for i, row := range rows {
-		if err := m.allow(size(row), validateOnly); err != nil {
+		if err := metastore.TakeQuota(ctx, size(row), validateOnly); err != nil {
 			results[i] = refuse(err)
 			continue
 		}
