@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/rs/zerolog"
@@ -85,9 +86,14 @@ func cutRemoteRepair(args []string) (mode broker.RemoteRepair, rest []string, _ 
 		"--release-remote": broker.ReleaseRemote, "--adopt-remote": broker.AdoptRemote, "--recover-remote": broker.RecoverRemote,
 	}
 	for _, arg := range args {
-		switch chosen, own := modes[arg]; {
+		name, value, hasValue := strings.Cut(arg, "=")
+		set, invalid := strconv.ParseBool(value)
+		switch chosen, own := modes[name]; {
 		case !own:
 			rest = append(rest, arg)
+		case hasValue && invalid != nil:
+			return "", nil, fmt.Errorf("%s: want true or false", arg)
+		case hasValue && !set:
 		case mode != "" && mode != chosen:
 			return "", nil, errors.New("use only one of --release-remote, --adopt-remote and --recover-remote")
 		default:

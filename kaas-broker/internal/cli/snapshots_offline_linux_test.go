@@ -326,9 +326,30 @@ func TestRestoreOfATieredClusterNeedsAFlag(t *testing.T) {
 	if made := contents(t, target.root); len(made) > 1 {
 		t.Errorf("the refused restore has made %v", made)
 	}
-	sh.Expect(restore+" --release-remote", 0, "has no remote records", "remote storage: released")
+	sh.Expect(restore+" --release-remote=false", 1, "add one of these flags")
+	sh.Expect(restore+" --release-remote=true", 0, "has no remote records", "remote storage: released")
 	restored, _ := target.serve(t, nil)
 	restored.Await("consume -t orders --from-beginning --max-messages 1", 0, "first")
+}
+
+func TestRestoreTakesRemoteStorageOver(t *testing.T) {
+	t.Parallel()
+	for flag, want := range map[string]string{"--adopt-remote": "first third", "--recover-remote": "first second third"} {
+		store := []string{"--remote-storage", "file://" + t.TempDir(), "--override", "remote.log.manager.task.interval.ms=50", "--override", "log.retention.check.interval.ms=50"}
+		sh, stop := newLayout(t, false, store...).serve(t, nil)
+		sh.Expect("topics create orders -c remote.storage.enable=true -c local.retention.ms=1", 0)
+		sh.Expect("produce -t orders first", 0)
+		sh.Await("topics describe orders", 0, "COPY-LAG 0 1 0 0 B 73 B 0 B")
+		directories := createSnapshot(sh, "nightly")
+		sh.Expect("produce -t orders second", 0)
+		sh.Await("topics describe orders", 0, "COPY-LAG 0 2 1 0 B 147 B 0 B")
+		stop()
+		target := newLayout(t, false, store...)
+		sh.Expect("snapshots restore "+strings.Join(directories, " ")+target.flags()+" "+flag, 0, "The snapshot is restored")
+		restored, _ := target.serve(t, nil)
+		restored.Expect("produce -t orders third", 0)
+		restored.Await(fmt.Sprint("consume -t orders --from-beginning --max-messages ", len(strings.Fields(want))), 0, want)
+	}
 }
 
 func TestVerifyReportsDamageToTheCluster(t *testing.T) {
