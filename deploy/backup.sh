@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Backs up a release of the chart: a CSI snapshot of each volume, and a folder with the manifests that
-# restore it. docs/kubernetes/volume-snapshots.md has the whole procedure.
+# restore it. docs/operate/backup.md has the whole procedure.
 set -euo pipefail
 
 if (($# < 3 || $# > 4)); then
@@ -75,7 +75,7 @@ brokers=$(kube get pods --selector "app.kubernetes.io/instance=$release,app.kube
 if [[ $driver == nfs.csi.k8s.io && -n $brokers ]]; then
   cat >&2 <<END
 The snapshots of $driver are not atomic, so one of running brokers would restore with damaged partitions.
-Set backup.schedule instead, which backs up with "kaas snapshots" (docs/kubernetes/backup.md).
+Set backup.schedule instead, which backs up with "kaas snapshots" (docs/operate/backup.md).
 Or stop the brokers with broker.replicaCount=0.
 END
   exit 1

@@ -38,7 +38,7 @@ storage:
   # Annotations of every claim that the chart creates, such as those of a backup tool.
   annotations: {}
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
-  # Then set it to false again. docs/kubernetes/volume-snapshots.md has the commands.
+  # Then set it to false again. docs/operate/restore.md has the commands.
   repair: false
   # With repair: rebuild a damaged or missing list of topics. See docs/operate/cluster-files.md.
   rebuildAssignment: false
@@ -301,7 +301,7 @@ remoteStorage:
   # over from the original cluster), or recover (also rebuild partitions from it).
   onRepair: ""
 
-# Scheduled backups with restic, on any file system. See docs/kubernetes/backup.md.
+# Scheduled backups with restic, on any file system. See docs/operate/backup.md.
 backup:
   # When a CronJob backs up, in cron's form, such as "0 2 * * *". Empty: no backups.
   schedule: ""

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -65,7 +66,11 @@ func openPage(t *testing.T, page string, addresses ...string) *recipe {
 	if err != nil {
 		t.Fatal(err)
 	}
-	text := strings.NewReplacer(addresses...).Replace(string(raw))
+	// kaas-k8s/tests/live follows the sections that need Kubernetes.
+	sections := slices.DeleteFunc(strings.SplitAfter(string(raw), "\n## "), func(section string) bool {
+		return strings.Contains(section, "\n$ kubectl ") || strings.Contains(section, "\n$ deploy/backup.sh ")
+	})
+	text := strings.NewReplacer(addresses...).Replace(strings.Join(sections, ""))
 	for _, block := range fileBlock.FindAllStringSubmatch(text, -1) {
 		r.write(block[2], block[1])
 	}

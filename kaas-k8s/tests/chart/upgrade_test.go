@@ -51,7 +51,7 @@ func (c cluster) refusesClaimChange(t *testing.T) {
 		"storage.controlPlane.enabled=true", "storage.controlPlane.existingClaim=kaas-cluster")
 }
 
-// docs/kubernetes/volume-snapshots.md creates the claims with kubectl, which then owns their fields.
+// docs/operate/restore.md creates the claims with kubectl, which then owns their fields.
 func (c cluster) upgradesRestoredClaims(t *testing.T) {
 	const namespace = "restored"
 	c.namespace(t, namespace)

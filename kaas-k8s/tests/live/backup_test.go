@@ -21,7 +21,7 @@ func onBulk(name string) string {
 	return fmt.Sprintf("---\n{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: %s}, spec: {storage: {volumes: [bulk]}}}\n", name)
 }
 
-// TestBackup follows docs/kubernetes/volume-snapshots.md for a cluster that changes between the
+// TestBackup follows the manual on CSI snapshots for a cluster that changes between the
 // snapshots of its two volumes. The restored brokers run as another user. Brokers and operator export
 // by OTLP meanwhile.
 func TestBackup(t *testing.T) {
@@ -48,7 +48,7 @@ func TestBackup(t *testing.T) {
 		return exported("kaas.kubernetes.requests") && exported("controller_runtime_reconcile_total")
 	})
 
-	dir, commands := openPage(t, "volume-snapshots.md")
+	dir, commands := openPage(t, csiBackup...)
 	backUp, restore := commands[0], commands[1:]
 	script := exec.CommandContext(t.Context(), "bash", "-c", backUp.text)
 	script.Dir, script.Stderr = dir, t.Output()
@@ -111,14 +111,14 @@ func TestBackup(t *testing.T) {
 	checkKeyModes(t, snapshots.folderOf("kaas-data"))
 }
 
-// openPage returns a page's commands, and a folder to type them in.
-func openPage(t *testing.T, page string) (dir string, commands []command) {
+// openPage returns the commands of pages, and a folder to type them in.
+func openPage(t *testing.T, pages ...string) (dir string, commands []command) {
 	t.Helper()
 	root, dir := filepath.Join(os.Getenv("KAAS_LIVE_CHART"), "..", "..", ".."), t.TempDir()
 	if err := os.CopyFS(filepath.Join(dir, "deploy"), os.DirFS(filepath.Join(root, "deploy"))); err != nil {
 		t.Fatal(err)
 	}
-	return dir, commandsOfPages(t, root, page)
+	return dir, commandsOfPages(t, root, pages...)
 }
 
 func checkKeyModes(t *testing.T, volume string) {

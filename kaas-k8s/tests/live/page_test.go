@@ -19,6 +19,12 @@ var tour = []string{
 	"install.md", "topics.md", "settings.md", "security.md", "upgrade.md", "troubleshooting.md", "uninstall.md",
 }
 
+// These name the sections of pages that are about Kubernetes.
+var (
+	scheduledBackup = []string{"../operate/backup.md#On Kubernetes", "../operate/restore.md#On Kubernetes"}
+	csiBackup       = []string{"../operate/backup.md#With CSI snapshots", "../operate/restore.md#From CSI snapshots"}
+)
+
 func TestPage(t *testing.T) { followPages(t, tour...) }
 
 func TestPageOnUsers(t *testing.T) { followPages(t, "users.md") }
@@ -28,7 +34,13 @@ func commandsOfPages(t *testing.T, root string, pages ...string) []command {
 	t.Helper()
 	var all []command
 	for _, page := range pages {
-		commands := commandsOf(read(t, filepath.Join(root, "docs", "kubernetes", page)))
+		file, heading, isSection := strings.Cut(page, "#")
+		text := read(t, filepath.Join(root, "docs", "kubernetes", file))
+		if isSection {
+			_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
+			text, _, _ = strings.Cut(text, "\n## ")
+		}
+		commands := commandsOf(text)
 		if len(commands) == 0 {
 			t.Fatalf("%s has no console block", page)
 		}

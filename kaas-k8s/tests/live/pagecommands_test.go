@@ -37,10 +37,10 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 			"kubectl logs", "helm uninstall",
 		}},
 		{"users", []string{"users.md"}, 10, []string{"--install", "kind: KafkaUser", "kind: Job", "kaas.rs/rotate"}},
-		{"backup", []string{"backup.md"}, 15, []string{
+		{"backup", scheduledBackup, 15, []string{
 			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status",
 		}},
-		{"volume snapshots", []string{"volume-snapshots.md"}, 9, []string{
+		{"volume snapshots", csiBackup, 9, []string{
 			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",
 		}},
 	} {
@@ -65,7 +65,7 @@ func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("found the pages %q: %v", pages, err)
 	}
-	followed := append([]string{"users.md", "backup.md", "volume-snapshots.md"}, tour...)
+	followed := append([]string{"users.md"}, tour...)
 	for _, page := range pages {
 		name := filepath.Base(page)
 		if strings.Contains(read(t, page), "```console") && !slices.Contains(followed, name) {

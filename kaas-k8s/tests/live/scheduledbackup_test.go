@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// TestScheduledBackup follows docs/kubernetes/backup.md for two brokers with three volumes. Between
+// TestScheduledBackup follows the manual for two brokers with three volumes. Between
 // its two procedures, the schedule takes a second backup and the namespace is deleted.
 func TestScheduledBackup(t *testing.T) {
 	needRig(t, "keeps restic's repository in a folder of the node")
@@ -91,7 +91,7 @@ func (n *namespace) openResticPage() *resticPage {
 	store.apply("{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: repository}, " +
 		"spec: {accessModes: [ReadWriteMany], resources: {requests: {storage: 1Gi}}}}")
 	p := &resticPage{namespace: n, repository: store.folderOf("repository")}
-	p.dir, p.commands = openPage(n.t, "backup.md")
+	p.dir, p.commands = openPage(n.t, scheduledBackup...)
 	for name, text := range map[string]string{
 		"restic.env": fmt.Sprintf("RESTIC_REPOSITORY=%s\nRESTIC_PASSWORD=for-this-test\n", p.repository),
 		"values.yaml": `broker: {replicaCount: 2, minReadySeconds: 1}
