@@ -28,19 +28,19 @@ const (
 	timeout    = 2 * time.Minute
 )
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-func kaas(t *testing.T, line string) string {
+func kaas(t testing.TB, line string) string {
 	t.Helper()
 	return harness.Command{Program: harness.Binary(t), Arguments: strings.Fields(line)}.Run(t)
 }
 
-func connect(t *testing.T, bootstrap string, options ...kgo.Opt) *kgo.Client {
+func connect(t testing.TB, bootstrap string, options ...kgo.Opt) *kgo.Client {
 	t.Helper()
 	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(bootstrap, ",")...), kgo.MetadataMinAge(100*time.Millisecond),
 		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchCompression(kgo.NoCompression()))...)
@@ -269,4 +269,18 @@ func TestAnEarlierReleaseBesideSnapshots(t *testing.T) {
 	if got := kaas(t, "consume -t orders --from-beginning --max-messages 1"+at); got != "one\n" {
 		t.Errorf("after the restore, the earlier release serves %q", got)
 	}
+}
+
+func TestSnapshotIsRefusedDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
+	c := harness.StartCluster(t, 2, harness.Options{Binary: lastWithoutSnapshots.Binary(t)})
+	left := len(c.Brokers)
+	c.RollTo(t, harness.Binary(t), func() {
+		left--
+		create := harness.Command{Program: harness.Binary(t), Arguments: []string{"snapshots", "create", "nightly", "-b", c.Bootstrap()}}
+		result := create.Try(t)
+		if refused := result.Status != 0 && strings.Contains(result.Errors, "earlier release"); left > 0 && !refused || left == 0 && result.Status != 0 {
+			t.Errorf("with %d old brokers: %+v", left, result)
+		}
+	})
 }

@@ -95,6 +95,12 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.see("#mirrors tbody", `^orders old blocked – – .*resync.* audit old mirroring 0 \d+ s`)
 	b.await(element("#mirrors")+".hidden", `^false$`)
 
+	for _, command := range []string{"create nightly", "create weekly", "delete nightly --backed-up"} {
+		harness.Command{Program: harness.Binary(t), Arguments: strings.Fields("snapshots " + command + " -b " + cluster.Bootstrap())}.Run(t)
+	}
+	b.see("#snapshots tbody", `^weekly \d+ s .* 7 [\d.]+ kB$`)
+	b.see("#summary", `last backup \d+ s ago`)
+
 	// From here on the page updates by itself.
 	var producing sync.WaitGroup
 	defer producing.Wait()

@@ -165,6 +165,18 @@ func staticBinary(t testing.TB) string {
 	return binary
 }
 
+// Install copies a program of this machine into /bin of a virtual one, with its shared libraries.
+func (r *Rig) Install(t testing.TB, machine, program string) {
+	t.Helper()
+	r.Do(t, "put", machine, program, "/bin/"+filepath.Base(program))
+	for _, word := range strings.Fields(Command{Program: "ldd", Arguments: []string{program}}.Try(t).Output) {
+		if filepath.IsAbs(word) {
+			r.Do(t, "exec", machine, "--", "mkdir", "-p", filepath.Dir(word))
+			r.Do(t, "put", machine, word, word)
+		}
+	}
+}
+
 // Do runs a command of the rig.
 func (r *Rig) Do(t testing.TB, arguments ...string) string {
 	t.Helper()
