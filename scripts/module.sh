@@ -3,7 +3,7 @@
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
 # FULL      1 includes the tests of nightly-tests.txt, and makes test play more schedules
-# THIRD     0, 1 or 2 restricts fuzz to about a third of its targets, and cross to one system
+# THIRD     0, 1 or 2 restricts race and fuzz to about a third of their tests, and cross to one system
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -70,15 +70,16 @@ test() {
 }
 
 # Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
-# the size of the heap.
+# the size of the heap. The length of a test's name decides its third.
 race() {
-  local package skipped tested=()
+  local package skipped tested=() third=.
+  [[ -z ${THIRD:-} ]] || third="^(...)*.{$THIRD}\$"
   skipped=$("$root/scripts/skipped.sh" race-packages)
   for package in "$@"; do
     if has_unit_tests "$package" && [[ ! $(path_of "$package") =~ $skipped ]]; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
-  CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout 20m -race -short \
+  CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout 20m -race -short -run "$third" \
     -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "${tested[@]}"
 }
 
