@@ -345,7 +345,7 @@ func TestRestoreTakesRemoteStorageOver(t *testing.T) {
 		sh.Await("topics describe orders", 0, "COPY-LAG 0 2 1 0 B 147 B 0 B")
 		stop()
 		target := newLayout(t, false, store...)
-		sh.Expect("snapshots restore "+strings.Join(directories, " ")+target.flags()+" "+flag, 0, "The snapshot is restored")
+		sh.Expect("snapshots restore "+strings.Join(directories, " ")+target.flags()+" --remote-storage "+store[1]+" "+flag, 0, "The snapshot is restored")
 		restored, _ := target.serve(t, nil)
 		restored.Expect("produce -t orders third", 0)
 		restored.Await(fmt.Sprint("consume -t orders --from-beginning --max-messages ", len(strings.Fields(want))), 0, want)
