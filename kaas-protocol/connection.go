@@ -48,6 +48,7 @@ type connection struct {
 	cancel      context.CancelCauseFunc
 	stopping    <-chan struct{} // closed when the server stops
 	closing     chan struct{}   // closed by the writer when a handler has said Close
+	answered    chan struct{}   // closed by the writer when it has finished the last request
 	saslSession *saslSession    // nil without SASL
 
 	// Of the reader:
@@ -64,6 +65,7 @@ type connection struct {
 type exchange struct {
 	server    *Server
 	pipeline  *pipeline
+	watchdog  *watchdog // of the writer that finishes it
 	request   Request
 	row       *row
 	finish    FinishFunc
@@ -82,14 +84,13 @@ func (c *connection) serve(ctx context.Context) {
 	defer stop()
 	err := c.open(ctx)
 	if err == nil {
-		var writer sync.WaitGroup
-		writer.Go(func() { c.writeLoop(ctx) })
+		go c.writeLoop(ctx)
 		err = c.readLoop(ctx)
 		close(c.queue)
 		if !answersFirst(err) {
 			c.end(err)
 		}
-		c.awaitWriter(ctx, &writer)
+		c.awaitWriter(ctx)
 	}
 	if answersFirst(err) && ctx.Err() == nil {
 		c.because(err)
@@ -173,16 +174,11 @@ func (c *connection) because(reason error) {
 }
 
 // awaitWriter waits until everything that was started has been answered, or the client has gone.
-func (c *connection) awaitWriter(ctx context.Context, writer *sync.WaitGroup) {
-	answered := make(chan struct{})
-	go func() {
-		defer close(answered)
-		writer.Wait()
-	}()
-	if err := c.watch(ctx, answered, nil); err != nil {
+func (c *connection) awaitWriter(ctx context.Context) {
+	if err := c.watch(ctx, c.answered, nil); err != nil {
 		c.end(err)
 	}
-	<-answered
+	<-c.answered
 }
 
 // linger sends FIN and swallows what the client still sends, until it closes too or lingerTime has

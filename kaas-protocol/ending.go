@@ -32,6 +32,8 @@ func endLabel(reason error) string {
 		return "handler"
 	case errors.Is(reason, errSlowRequest), errors.Is(reason, errSlowClient):
 		return "slow"
+	case errors.Is(reason, errStalled):
+		return "storage"
 	case errors.Is(reason, errPanic):
 		return "panic"
 	case errors.As(reason, &refusal):
@@ -46,7 +48,7 @@ func endLabel(reason error) string {
 func (c *connection) logEnd() {
 	level, skipped := zerolog.DebugLevel, 0
 	switch endLabel(c.reason) {
-	case "refused", "login", "session", "slow", "error":
+	case "refused", "login", "session", "slow", "storage", "error":
 		if count, ok := c.server.refusals.allow(time.Now()); ok {
 			level, skipped = zerolog.WarnLevel, count
 		}

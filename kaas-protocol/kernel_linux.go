@@ -1,6 +1,7 @@
 package protocol
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"runtime"
@@ -9,19 +10,26 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// sendFileBytes bounds one call, so that a slow file server is not taken for one that hangs.
+const sendFileBytes = 1 << 20
+
 // sendFile sends size bytes of a file from an offset with sendfile. The file's own position is not
 // used, so that any number of connections can send from one handle. errors.ErrUnsupported, with
 // nothing sent, means that this file or transport cannot.
-func (s *socket) sendFile(file *os.File, offset, size int64) (int64, error) {
+func (s *socket) sendFile(w *watchdog, file *os.File, offset, size int64) (int64, error) {
 	if s.raw == nil {
 		return 0, errors.ErrUnsupported
 	}
+	s.sendingFile.Lock()
+	defer s.sendingFile.Unlock()
 	defer runtime.KeepAlive(file)
 	source, sent := int(file.Fd()), int64(0)
 	for sent < size {
-		n, err := s.step(func(descriptor int) (int, error) {
+		n, err := s.step(func(descriptor int) (n int, err error) {
+			// The socket does not block, so the call waits only for the file, never for the client.
 			position := offset + sent
-			return unix.Sendfile(descriptor, source, &position, int(min(size-sent, 1<<30)))
+			stalled := w.guard(func() { n, err = unix.Sendfile(descriptor, source, &position, int(min(size-sent, sendFileBytes))) })
+			return n, cmp.Or(stalled, err)
 		})
 		switch {
 		case sent == 0 && (errors.Is(err, unix.EINVAL) || errors.Is(err, unix.ENOSYS)):

@@ -8,7 +8,9 @@ import (
 )
 
 // sendFile is not used here: sections are copied.
-func (s *socket) sendFile(*os.File, int64, int64) (int64, error) { return 0, errors.ErrUnsupported }
+func (s *socket) sendFile(*watchdog, *os.File, int64, int64) (int64, error) {
+	return 0, errors.ErrUnsupported
+}
 
 // peerState knows nothing here: a client that left is noticed by the next read or write.
 func (s *socket) peerState() (reset, finished, drained bool) { return false, false, false }

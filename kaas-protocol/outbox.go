@@ -32,6 +32,12 @@ type buffers struct {
 // outbox sends responses on one connection. Only the writer goroutine uses it.
 type outbox struct {
 	connection *connection
+	watchdog   watchdog
+
+	// What the writer holds, for replaceWriter.
+	exchange *exchange
+	sections [][]Section
+	cut      codec.FetchCut // names the section that is being sent
 }
 
 // send encodes a reply and sends it whole; anything less is an error, after which the stream is of
@@ -78,13 +84,15 @@ func (o *outbox) splice(envelope []byte, cuts []codec.FetchCut, reply Reply) (in
 		buffer = new([stagingBytes]byte)
 	}
 	defer pool.Put(buffer)
-	s := stage{connection: o.connection, buffer: buffer[:0]}
+	s := stage{outbox: o, buffer: buffer[:0]}
+	o.sections = reply.Sections
+	defer func() { o.sections = nil }()
 	sent := 0
 	for _, cut := range cuts {
 		if err := s.bytes(envelope[sent:cut.At]); err != nil {
 			return s.sent, err
 		}
-		sent = cut.At
+		sent, o.cut = cut.At, cut
 		if err := s.section(reply.section(cut.Topic, cut.Partition)); err != nil {
 			return s.sent, fmt.Errorf("send records: %w", err)
 		}
@@ -105,9 +113,10 @@ func sendFailure(err error) error {
 
 // stage gathers what is sent, so that many small pieces leave in one system call.
 type stage struct {
-	connection *connection
-	buffer     []byte
-	sent       int64
+	*outbox
+
+	buffer []byte
+	sent   int64
 }
 
 // bytes adds a piece.
@@ -135,7 +144,7 @@ func (s *stage) section(records Section) error {
 			if err := s.flush(); err != nil {
 				return err
 			}
-			n, err := s.connection.socket.sendFile(file, offset, size)
+			n, err := s.connection.socket.sendFile(&s.watchdog, file, offset, size)
 			s.sent += n
 			if err == nil || n > 0 || !errors.Is(err, errors.ErrUnsupported) {
 				return err
@@ -155,7 +164,10 @@ func (s *stage) copied(records Section, size int64) error {
 		}
 		free := s.buffer[len(s.buffer):cap(s.buffer)]
 		free = free[:min(int64(len(free)), size-offset)]
-		n, err := records.ReadAt(free, offset)
+		n, err := 0, error(nil)
+		if stalled := s.watchdog.guard(func() { n, err = records.ReadAt(free, offset) }); stalled != nil {
+			return stalled
+		}
 		if n < len(free) {
 			if err == nil || errors.Is(err, io.EOF) {
 				err = errShortSection

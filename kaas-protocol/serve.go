@@ -119,6 +119,7 @@ func (s *Server) newConnection(l *listener, transport net.Conn) *connection {
 		pipeline: newPipeline(s.limits, time.Now()),
 		queue:    make(chan *exchange, s.limits.InFlightRequests),
 		closing:  make(chan struct{}),
+		answered: make(chan struct{}),
 		public: NewConn(ConnInfo{
 			ID:       fmt.Sprintf("%s-%s-%d", transport.LocalAddr(), transport.RemoteAddr(), s.serial.Add(1)),
 			Listener: l.config.Name,
@@ -154,7 +155,8 @@ func (s *Server) Shutdown(ctx context.Context) error {
 	}
 }
 
-// Close closes listeners and connections at once and waits for their goroutines.
+// Close closes listeners and connections at once and waits for their goroutines, except for those
+// that hang in a read of records (see Request.Guard).
 func (s *Server) Close() error {
 	if s.signal(s.stopping) {
 		<-s.finished

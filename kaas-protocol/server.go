@@ -32,6 +32,7 @@ type Server struct {
 	buffers   buffers
 	listeners []*listener
 	serial    atomic.Uint64
+	stalled   atomic.Int32 // writers that were replaced and still hang
 
 	refusals sometimes
 

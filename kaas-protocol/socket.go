@@ -4,6 +4,7 @@ import (
 	"errors"
 	"net"
 	"os"
+	"sync"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -18,6 +19,7 @@ type socket struct {
 	sendTimeout time.Duration
 	pace        atomic.Pointer[pace]
 	raw         syscall.RawConn // nil when the transport is no socket of the operating system
+	sendingFile sync.RWMutex    // locked during sendFile
 }
 
 func newSocket(transport net.Conn, sendTimeout time.Duration) *socket {
@@ -59,6 +61,17 @@ func (s *socket) Write(p []byte) (int, error) {
 			return written, errSlowClient
 		}
 	}
+}
+
+// Close does not wait for sendfile, which may hang in the file. Go closes a descriptor only after
+// that call, so the client is sent a FIN first.
+func (s *socket) Close() error {
+	if !s.sendingFile.TryRLock() {
+		defer func() { go s.Conn.Close() }()
+		return s.closeWrite()
+	}
+	defer s.sendingFile.RUnlock()
+	return s.Conn.Close()
 }
 
 // closeWrite sends FIN; errors.ErrUnsupported when the transport cannot.

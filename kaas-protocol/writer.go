@@ -12,16 +12,45 @@ import (
 // writeLoop answers requests in the order in which they were started, until the reader closes the
 // queue. It calls every FinishFunc, also when nothing can be sent any more.
 func (c *connection) writeLoop(ctx context.Context) {
-	ctx, cancel := context.WithCancel(ctx)
+	out := &outbox{connection: c}
+	out.watchdog.abandon = func() bool { return c.replaceWriter(ctx, out) }
+	answering, cancel := context.WithCancel(ctx)
 	defer cancel()
-	out := outbox{connection: c}
 	for x := range c.queue {
-		if c.answer(ctx, &out, x) {
+		out.exchange, x.watchdog = x, &out.watchdog
+		if c.answer(answering, out, x) {
 			cancel()
 			close(c.closing)
 			c.wake()
 		}
+		if out.exchange = nil; out.watchdog.abandoned {
+			c.server.stalled.Add(-1)
+			return
+		}
 	}
+	close(c.answered)
+}
+
+// replaceWriter ends the connection of a writer that hangs in a file call. That goroutine keeps only
+// what its call uses, and a new writer finishes the requests that are queued.
+func (c *connection) replaceWriter(ctx context.Context, stalled *outbox) bool {
+	if c.server.stalled.Load() >= maxStalled && ctx.Err() == nil {
+		return false
+	}
+	c.server.stalled.Add(1)
+	c.end(errStalled)
+	c.server.release(stalled.exchange.charged)
+	stalled.exchange.charged = charge{}
+	for t, topic := range stalled.sections {
+		for p, section := range topic {
+			if section != nil && (t != stalled.cut.Topic || p != stalled.cut.Partition) {
+				topic[p] = nil
+				go section.Release() // may hang too, if it closes a file
+			}
+		}
+	}
+	go c.writeLoop(ctx)
+	return true
 }
 
 // answer completes one request, sends its response and takes it off the pipeline. It reports
@@ -36,7 +65,9 @@ func (c *connection) answer(ctx context.Context, out *outbox, x *exchange) (clos
 		err = c.runSend(ctx, out, x, reply)
 		closed = reply.Close && err == nil
 	}
-	reply.release()
+	if len(reply.Sections) > 0 {
+		_ = out.watchdog.guard(reply.release) // the last user of a removed file closes it
+	}
 	c.failed(ctx, x, err)
 	recycle, unsettled := c.runSettle(ctx, x, reply)
 	c.failed(ctx, x, unsettled)

@@ -87,7 +87,7 @@
         `client`, `idle` and `shutdown` are normal. `refused`: malformed or unsupported requests.
         `files`: partitions needed the file descriptors; raise `ulimit -n`.
         `login`: failed authentication. `session`: late re-authentication. `slow`: the client does
-        not read. `error`, `panic`: see the log.
+        not read. `storage`: a read of records hung for 5 s. `error`, `panic`: see the log.
     - name: kaas.client.software
       attributes: [name, version]
       advice: >-
