@@ -66,25 +66,29 @@ func (o ReadOptions) cut(readable, first int64) int64 {
 // Errors: ErrOffsetOutOfRange, ErrClosed, ErrFenced (another leader took over while the idle files
 // were closed), *StorageError, *CorruptionError, ErrNotCached, ErrRemote.
 func (p *Partition) Read(offset int64, o ReadOptions) (*Section, error) {
-	if o.Loads != nil {
-		if s := p.loader.coldSegment(offset, o); s != nil {
-			return p.loader.read(s, offset, o)
-		}
-	}
 	for {
 		if p.isRemote(offset) {
 			section, next, err := p.tier.reader.read(offset, o)
 			if offset = next; next == 0 {
 				return section, err
 			}
-			continue
+		} else if s := p.loader.coldSegment(offset, o); s != nil {
+			return p.loader.read(&p.loader.files, s, offset, o)
+		} else if section, err := p.readFiles(offset, o); !errors.Is(err, ErrNotCached) {
+			return section, err
 		}
+	}
+}
+
+// readFiles is the blocking read. ErrNotCached means that local retention has passed the offset.
+func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
+	for {
 		section, segments, err := p.readWithoutFillers(offset, o)
 		if p.isRemote(offset) { // its file is gone, so the section may be of a later one
 			if section != nil {
 				section.Release()
 			}
-			continue
+			return nil, ErrNotCached
 		}
 		if errors.Is(err, errNothingFits) {
 			return nil, nil

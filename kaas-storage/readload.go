@@ -52,18 +52,12 @@ func (l *Loads) Wait(ctx context.Context) {
 	l.started, l.MaxWait = nil, l.MaxWait-time.Since(began)
 }
 
-func (l *Loads) take(p *Partition, d *load) {
-	if l.taken == nil {
-		l.taken = map[*Partition]*load{}
-	}
-	l.taken[p] = d
-}
-
 const (
 	// freshSeconds is for how long written records are assumed to be in the page cache.
 	freshSeconds = 3
-	// maxRunningLoads bounds the goroutines of a partition that hangs.
-	maxRunningLoads = 16
+	// The running loads of one partition, which bound its goroutines and threads if they hang.
+	maxFileLoads   = 16
+	maxRemoteLoads = 64
 	// minLoadBytes keeps the last few bytes of a response from starting a load in every partition.
 	minLoadBytes = 64 << 10
 	// slowLoad is how long a load counts against Loads.MaxBytes. One that hangs must not block others.
@@ -72,32 +66,41 @@ const (
 	// longer needs another load, and may miss that one too while its other partitions have records.
 	sectionExpiry = time.Minute
 	// errorExpiry is the same for a load that has found no section.
-	errorExpiry = 2 * time.Second
+	errorExpiry = time.Second
 )
 
-// loader runs the loads of one partition.
+// loader is the table of a partition's loads: the reads of records that are not at hand.
 type loader struct {
-	p       *Partition
-	streams readahead.Streams
-	fresh   atomic.Int64 // the high watermark of freshSeconds ago
+	p             *Partition
+	files, remote source
+	streams       readahead.Streams
+	fresh         atomic.Int64 // the high watermark of freshSeconds ago
 
 	mu         sync.Mutex
 	watermarks [freshSeconds]int64 // one for each second since, the oldest first
 	loads      map[loadKey]*load   // running, or not taken yet
-	running    int
+}
+
+// source is where loads find records.
+type source struct {
+	// load blocks. ErrNotCached means that it has no result to keep, and Read must look again.
+	load func(*load) (*Section, error)
+	free int // how many more loads may run; guarded by loader.mu
 }
 
 type loadKey struct {
+	source    *source
 	offset    int64
 	committed bool
 }
 
-// load is one Read in the background.
+// load is one read in the background.
 type load struct {
 	loadKey
+	segment *segment.Segment // nil for the remote store
 	options ReadOptions
 	limit   int64 // the readable end of the log when it started
-	size    int64 // expected of its section, at least 1
+	size    int64 // counts against Loads.MaxBytes
 	done    chan struct{}
 
 	// Guarded by loader.mu until it has ended.
@@ -108,7 +111,7 @@ type load struct {
 }
 
 func (l *loader) init(p *Partition) {
-	l.p = p
+	l.p, l.files, l.remote = p, source{l.loadFile, maxFileLoads}, source{p.tier.reader.load, maxRemoteLoads}
 	l.streams = readahead.Streams{Gate: &p.volume.Reads, Budget: &p.engine.readAhead, Go: p.engine.start}
 	l.fresh.Store(p.watermark.Load())
 	for i := range l.watermarks {
@@ -128,42 +131,22 @@ func (l *loader) tick() {
 	copy(l.watermarks[:], l.watermarks[1:])
 	l.watermarks[freshSeconds-1] = l.p.watermark.Load()
 	for key, d := range l.loads {
-		switch age := time.Since(d.since); {
-		case d.section != nil && age < sectionExpiry:
+		if d.section != nil && time.Since(d.since) < sectionExpiry {
 			d.section.segment.Log.Touch()
-		case d.ended && age >= errorExpiry:
+		} else if d.section != nil {
 			delete(l.loads, key)
 		}
 	}
 }
 
-// coldSegment returns the segment of an offset, if reading it may have to wait for a file server.
-func (l *loader) coldSegment(offset int64, o ReadOptions) *segment.Segment {
-	p := l.p
-	if p.volume.Local || offset >= l.fresh.Load() || p.isRemote(offset) {
-		return nil
-	}
-	bounds, segments := p.Offsets(), segment.From(*p.segments.Load(), offset)
-	if offset < bounds.LogStart || offset >= o.limit(bounds) || len(segments) == 0 {
-		return nil
-	}
-	if _, cached := findCached(segments[0], offset, o.limit(bounds), o); cached && segments[0].Log.Opened.Load() {
-		return nil
-	}
-	return segments[0]
-}
-
-// read is Read of a cold segment.
-func (l *loader) read(s *segment.Segment, offset int64, o ReadOptions) (*Section, error) {
+// read returns the result of a load for the request o.Loads. Until there is one, it makes sure that
+// a load runs, and returns ErrNotCached.
+func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOptions) (*Section, error) {
 	if o.MaxBytes <= 0 && !o.AtLeastOneBatch {
 		return nil, nil
 	}
-	key, limit, request := loadKey{offset, o.Committed}, o.limit(l.p.Offsets()), o.Loads
+	key, limit, request := loadKey{from, offset, o.Committed}, o.limit(l.p.Offsets()), o.Loads
 	if d := request.taken[l.p]; d != nil && d.loadKey == key {
-		if d.section != nil && !d.section.more && limit > d.limit {
-			o.Loads = nil // the long poll has caught up, and what follows was just written
-			return l.p.Read(offset, o)
-		}
 		if section, valid := d.result(o, limit); valid {
 			return section, d.err
 		}
@@ -172,6 +155,8 @@ func (l *loader) read(s *segment.Segment, offset int64, o ReadOptions) (*Section
 	defer l.mu.Unlock()
 	switch d := l.loads[key]; {
 	case d == nil:
+	case errors.Is(d.err, ErrRemote): // stays until it expires, which is the backoff for the store
+		return nil, d.err
 	case d.ended:
 		section, valid := d.result(o, limit)
 		if valid && section == nil && d.section != nil {
@@ -182,7 +167,7 @@ func (l *loader) read(s *segment.Segment, offset int64, o ReadOptions) (*Section
 			request.take(l.p, d)
 			return section, d.err
 		}
-	case time.Since(d.since) >= l.p.engine.options.IODeadline:
+	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline: // the store has timeouts
 		d.since = time.Now() // an error for each request would make clients retry in a loop
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
 		request.take(l.p, &load{loadKey: key, err: err})
@@ -193,93 +178,53 @@ func (l *loader) read(s *segment.Segment, offset int64, o ReadOptions) (*Section
 		}
 		return nil, ErrNotCached
 	}
-	return nil, l.startLocked(s, &load{loadKey: key, options: o, limit: limit})
-}
-
-// startLocked returns ErrNotCached unless the engine is closed.
-func (l *loader) startLocked(s *segment.Segment, d *load) error {
-	request := d.options.Loads
-	if l.running == maxRunningLoads || request.bytes >= int64(max(request.MaxBytes, 1)) {
-		return ErrNotCached
+	if from.free == 0 || request.bytes >= int64(max(request.MaxBytes, 1)) {
+		return nil, ErrNotCached
 	}
-	d.options.Loads, d.since, d.done = nil, time.Now(), make(chan struct{})
-	size := min(int64(max(d.options.MaxBytes, 0)), s.Committed.Load())
-	d.size = max(size, min(minLoadBytes, s.Committed.Load()), 1)
-	err := l.p.engine.start(func() {
-		defer time.AfterFunc(slowLoad, l.p.notify).Stop() // a long poll can then start other loads
-		section, err := l.run(s, d.offset, size, d.options)
-		l.mu.Lock()
-		d.section, d.err, d.ended, d.since = section, err, true, time.Now()
-		l.running--
-		l.mu.Unlock()
-		close(d.done)
-		l.p.notify()
-	})
-	if err != nil {
-		return err
+	d := &load{loadKey: key, segment: s, options: o, limit: limit, done: make(chan struct{}), since: time.Now()}
+	if d.options.Loads = nil; s != nil {
+		d.size = max(min(int64(max(o.MaxBytes, minLoadBytes)), s.Committed.Load()), 1)
+	}
+	if err := l.p.engine.start(func() { l.run(d) }); err != nil {
+		return nil, err
 	}
 	if l.loads == nil {
 		l.loads = map[loadKey]*load{}
 	}
-	l.loads[d.loadKey] = d
-	l.running++
+	l.loads[key], from.free = d, from.free-1
 	request.started, request.bytes = append(request.started, d), request.bytes+d.size
-	return ErrNotCached
+	return nil, ErrNotCached
 }
 
-// run makes all file calls that serving a section needs, and returns the section released.
-func (l *loader) run(s *segment.Segment, offset, size int64, o ReadOptions) (section *Section, err error) {
-	if offset <= s.Base && size > 0 {
-		l.streams.Load(s, 0, size) // saves the read of the first header
+func (l *Loads) take(p *Partition, d *load) {
+	if l.taken == nil {
+		l.taken = map[*Partition]*load{}
 	}
-	l.p.volume.Reads.Do(readahead.Demanded, 0, func() { section, err = l.p.Read(offset, o) })
-	if section == nil {
-		return nil, err
-	}
-	defer section.Release()
-	if section.remote != nil {
-		return nil, ErrNotCached
-	}
-	l.streams.Load(section.segment, section.offset, section.fileEnd())
-	if o.Committed {
-		aborted, err := section.Aborted()
-		if err != nil {
-			return nil, err
-		}
-		section.aborted = &aborted
-	}
-	section.segment.Log.Touch() // after a slow load, the file would count as idle
-	return section, nil
+	l.taken[p] = d
 }
 
-// readAhead is called when a loaded section has been sent. Earlier, its reads would compete with
-// that response; now they overlap with the consumer's work.
-func (l *loader) readAhead(sent *Section) {
-	if segments := segment.From(*l.p.segments.Load(), sent.segment.Base); len(segments) > 0 {
-		l.streams.ReadAhead(segments, sent.offset)
+// run outlives the request that has started the load.
+func (l *loader) run(d *load) {
+	defer time.AfterFunc(slowLoad, l.p.notify).Stop() // a long poll can then start other loads
+	section, err := d.source.load(d)
+	l.mu.Lock()
+	d.section, d.err, d.ended, d.since = section, err, true, time.Now()
+	d.source.free++
+	if errors.Is(err, ErrNotCached) {
+		delete(l.loads, d.loadKey)
+	} else if section == nil {
+		time.AfterFunc(errorExpiry, func() { l.expire(d) })
 	}
+	l.mu.Unlock()
+	close(d.done)
+	l.p.notify()
 }
 
-// result cuts the section of a load that has ended to the options of a later Read. It is not valid
-// if that needs another load. limit is the readable end of the log.
-func (d *load) result(o ReadOptions, limit int64) (section *Section, valid bool) {
-	s := d.section
-	switch {
-	case d.err != nil:
-		return nil, !errors.Is(d.err, ErrNotCached)
-	case s == nil:
-		return nil, limit == d.limit && (d.options.AtLeastOneBatch || !o.AtLeastOneBatch && o.MaxBytes <= d.options.MaxBytes)
+func (l *loader) expire(d *load) {
+	defer l.p.notify() // a long poll can then try again
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.loads[d.loadKey] == d {
+		delete(l.loads, d.loadKey)
 	}
-	size := o.cut(s.size, s.first)
-	if size == 0 || size > s.size {
-		return nil, s.first <= s.size
-	}
-	file, open := s.segment.Log.UseIfOpen()
-	if !open {
-		return nil, false
-	}
-	return &Section{
-		partition: s.partition, from: s.from, segment: s.segment, file: file, offset: s.offset, size: size, first: s.first,
-		more: s.more || size < s.size || limit > d.limit, skipped: s.skipped, aborted: s.aborted, loaded: true,
-	}, true
 }

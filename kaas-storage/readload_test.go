@@ -1,6 +1,7 @@
 package storage_test
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -10,6 +11,8 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/remote"
+	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -144,6 +147,24 @@ func TestAbandonedLoadClosesItsFile(t *testing.T) {
 				synctest.Wait()
 			}), "1 open, 1 open parent, 2 read")
 		}
+	})
+}
+
+func TestFailedRemoteLoadIsRepeatedAfterABackoff(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f := newTiered(t)
+		f.upload(1, 2)
+		f.store.Set(func(context.Context, remotetest.Op) error { return remote.ErrNotFound })
+		_, err := f.section(0)
+		f.refuses(err, storage.ErrRemote)
+		f.store.Set(nil)
+		changed := make(chan struct{}, 1)
+		synctest.Wait()
+		defer f.Watch(changed)()
+		_, err = f.section(0)
+		f.refuses(err, storage.ErrRemote)
+		<-changed
+		f.serves(f.log...)
 	})
 }
 

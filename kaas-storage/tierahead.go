@@ -2,99 +2,25 @@ package storage
 
 import (
 	"context"
-	"math"
-	"slices"
-	"sync"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 )
 
 const (
 	// One connection is too slow for a consumer, so read-ahead uses parallel GETs.
-	maxReadAhead  = 64 << 20
 	readAheadGet  = 4 << 20
 	aheadSegments = 32 // at once
-	// readerMemory is the time constant of a reader's recent bytes, and its window is windowFactor
-	// times those. So a fast reader has the full window after three round trips, and a slow one gets
-	// only what it consumes before the cache stops protecting it.
-	readerMemory  = time.Second
-	windowFactor  = 4
-	maxReaderIdle = 2 * time.Second
-	maxReaders    = 16 // that one partition tells apart
 )
 
-// sequentialReaders recognizes a reader by the offset at which its last section has ended.
-type sequentialReaders struct {
-	mu       sync.Mutex
-	known    []sequentialReader // least recent first
-	planning bool               // a goroutine fills the windows
-}
-
-type sequentialReader struct {
-	first, next int64   // of its last section
-	recent      float64 // bytes
-	at          time.Time
-	window      int64 // bytes from next on; 0 once the planner has taken it
-}
-
-// note records a read of the blocks from first to end, and reports whether to start the planner.
-func (s *sequentialReaders) note(first, end, size int64) (start bool) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	reader := sequentialReader{first: first, next: end, recent: float64(size), at: time.Now()}
-	if i := slices.IndexFunc(s.known, func(r sequentialReader) bool { return r.first <= first && first <= r.next }); i >= 0 {
-		if end <= s.known[i].next {
-			return false // a share group reads a block many times
-		}
-		reader.recent *= float64(end-s.known[i].next) / float64(end-first)
-		idle := time.Since(s.known[i].at)
-		reader.recent += s.known[i].recent * math.Exp(-idle.Seconds()/readerMemory.Seconds())
-		if s.known = slices.Delete(s.known, i, i+1); idle < maxReaderIdle {
-			reader.window = int64(min(windowFactor*reader.recent, maxReadAhead))
-		}
-	} else if len(s.known) == maxReaders {
-		s.known = slices.Delete(s.known, 0, 1)
+// fillWindow loads what the cache lacks of so many bytes from an offset on.
+func (r *remoteReader) fillWindow(offset, window int64) {
+	window = min(window, r.blocks.Share())
+	next, bytes := r.blocks.Missing(offset, window)
+	if bytes > readAheadGet {
+		bytes -= bytes % readAheadGet
 	}
-	s.known = append(s.known, reader)
-	start = reader.window > 0 && !s.planning
-	s.planning = s.planning || start
-	return start
-}
-
-// takeWindow returns the next window to fill. If there is none, the planner must end.
-func (s *sequentialReaders) takeWindow() (from, window int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	i := slices.IndexFunc(s.known, func(r sequentialReader) bool { return r.window > 0 })
-	if s.planning = i >= 0; s.planning {
-		from, window = s.known[i].next, s.known[i].window
-		s.known[i].window = 0
-	}
-	return from, window
-}
-
-// readAhead follows a read that has consumed its blocks.
-func (r *remoteReader) readAhead(read *remoteSection) {
-	for _, e := range read.blocks {
-		e.MarkRead()
-	}
-	if r.readers.note(read.blocks[0].First, read.end(), read.pinned) {
-		_ = r.p.engine.start(r.planAhead) // fails only when the engine is closed
-	}
-}
-
-// planAhead also fills the windows that have moved while it waited for an index.
-func (r *remoteReader) planAhead() {
-	for from, window := r.readers.takeWindow(); window > 0; from, window = r.readers.takeWindow() {
-		window = min(window, r.blocks.Share())
-		next, bytes := r.blocks.Missing(from, window)
-		if bytes > readAheadGet {
-			bytes -= bytes % readAheadGet
-		}
-		if bytes > 0 && bytes >= min(readAheadGet, window/2) {
-			r.loadAhead(r.tier.ctx, next, bytes, window)
-		}
+	if bytes > 0 && bytes >= min(readAheadGet, window/2) {
+		r.loadAhead(r.tier.ctx, next, bytes, window)
 	}
 }
 

@@ -7,7 +7,6 @@ import (
 	"io"
 	"slices"
 	"strconv"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -18,14 +17,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/object"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/rangecache"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/recovery"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
-	// maxLoads bounds the offsets of one partition that wait for the store.
-	maxLoads = 64
-	// failureMemory is how long reads of an offset get the error of its last load.
-	failureMemory = time.Second
 	// cachedPage is how many keys a read lists.
 	cachedPage = 128
 
@@ -41,19 +35,14 @@ type remoteReader struct {
 
 	blocks, indexes, listings *rangecache.Set
 	metadata                  singleflight.Group
-	readers                   sequentialReaders
 	failure                   atomic.Pointer[readFailure] // the last one
-
-	mu     sync.Mutex
-	loads  map[int64]error // by offset: ErrNotCached while it runs, then its failure
-	warned time.Time
+	warned                    atomic.Int64                // when a failure was last logged, in Unix nanoseconds
 }
 
 func (r *remoteReader) open(t *tiering) {
 	r.p, r.tier = t.p, t
 	shared := t.p.engine.remote
 	r.blocks, r.indexes, r.listings = shared.blocks.NewSet(), shared.metadata.NewSet(), shared.metadata.NewSet()
-	r.loads = map[int64]error{}
 }
 
 func (r *remoteReader) close() {
@@ -65,46 +54,20 @@ func (r *remoteReader) close() {
 // remoteError hides the type of the cause: a directory store's errors look like those of a volume.
 func remoteError(cause error) error { return fmt.Errorf("%w: %s", ErrRemote, cause.Error()) }
 
-// startLoad returns the error for a read that has missed the cache.
-func (r *remoteReader) startLoad(offset int64) error {
-	if err := r.p.Err(); err != nil {
-		return err
-	}
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if err := r.loads[offset]; err != nil || len(r.loads) >= maxLoads {
-		return cmp.Or(err, ErrNotCached)
-	}
-	r.loads[offset] = cmp.Or(r.p.engine.start(func() { r.load(offset) }), ErrNotCached)
-	return r.loads[offset]
-}
-
-// load outlives the read that has started it.
-func (r *remoteReader) load(offset int64) {
-	ctx := r.tier.ctx
-	e, err := r.loadBlock(ctx, offset)
+// load is the source for the remote store. Its result is in the cache.
+func (r *remoteReader) load(d *load) (*Section, error) {
+	e, err := r.loadBlock(r.tier.ctx, d.offset)
 	if err == nil {
 		e.Release(false)
-	} else if ctx.Err() == nil && offset >= r.tier.current().LogStart {
-		r.noteFailedLoad(offset, err)
-		_ = retry.Sleep(ctx, failureMemory)
 	}
-	r.mu.Lock()
-	delete(r.loads, offset)
-	r.mu.Unlock()
-	r.p.notify()
-}
-
-func (r *remoteReader) noteFailedLoad(offset int64, err error) {
-	defer r.p.notify()
-	r.reportFailedRead(offset, fmt.Errorf("offset %d: %w", offset, err))
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.loads[offset] = remoteError(err)
-	if time.Since(r.warned) >= logInterval {
-		r.warned = time.Now()
-		r.p.logger().Warn().Err(err).Int64("offset", offset).Msg("read from remote store failed")
+	if err == nil || r.tier.ctx.Err() != nil || d.offset < r.tier.current().LogStart {
+		return nil, ErrNotCached
 	}
+	r.reportFailedRead(d.offset, fmt.Errorf("offset %d: %w", d.offset, err))
+	if last, now := r.warned.Load(), time.Now().UnixNano(); now-last >= int64(logInterval) && r.warned.CompareAndSwap(last, now) {
+		r.p.logger().Warn().Err(err).Int64("offset", d.offset).Msg("read from remote store failed")
+	}
+	return nil, remoteError(err)
 }
 
 // loadBlock returns the block of a tiered offset, pinned. Without anything cached it makes three

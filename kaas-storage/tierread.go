@@ -56,7 +56,11 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	}
 	first := r.blocks.Pin(offset)
 	if first == nil {
-		return nil, 0, r.startLoad(offset)
+		if err = r.p.Err(); err == nil {
+			// The load belongs to no request, because the store must not delay other records.
+			_, err = r.p.loader.read(&r.p.loader.remote, nil, offset, ReadOptions{AtLeastOneBatch: true, Loads: &Loads{}})
+		}
+		return nil, 0, err
 	}
 	data, pinnable := blockOf(first).from(offset), r.p.engine.remote.options.CacheBytes/4-o.Pinned
 	switch {
@@ -75,7 +79,10 @@ func (r *remoteReader) read(offset int64, o ReadOptions) (section *Section, next
 	s := &remoteSection{blocks: []*rangecache.Entry{first}, pinned: first.Size, whole: size == int64(len(data))}
 	if s.whole {
 		size += s.extend(r.blocks, o.cut(math.MaxInt64, 0)-size, pinnable)
-		r.readAhead(s)
+		for _, e := range s.blocks {
+			e.MarkRead()
+		}
+		r.p.loader.streams.ReadRemote(first.First, s.end(), s.pinned, r.fillWindow)
 	}
 	more := !s.whole || s.end() < o.limit(r.p.Offsets())
 	return &Section{partition: r.p, from: offset, remote: s, offset: int64(len(blockOf(first).data) - len(data)), size: size, more: more}, 0, nil

@@ -88,6 +88,20 @@ func TestConsumersThatStopWasteAFifthAtMost(t *testing.T) {
 	})
 }
 
+func TestRepeatedSectionIsReadAgainAfterAPause(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var files server
+		streams, segments := files.log(1, ChunkBytes)
+		for i, pause := range []time.Duration{0, 5 * time.Second} {
+			time.Sleep(pause)
+			streams.Load(segments[0], 0, ChunkBytes)
+			if streams.Load(segments[0], 0, ChunkBytes); files.calls.Load() != int64(i+1) {
+				t.Errorf("%d reads after a pause of %v, want %d", files.calls.Load(), pause, i+1)
+			}
+		}
+	})
+}
+
 func TestBudgetBoundsUnreadBytes(t *testing.T) {
 	var b Budget
 	b.earn(1 << 40)

@@ -1,11 +1,12 @@
-// Package readahead brings segments from a file server into the page cache before they are sent.
-// Left to itself, the kernel reads 128 KiB at a time, and a pod cannot change that.
+// Package readahead recognizes sequential consumers, and loads records before they ask for them: from
+// a file server into the page cache, or from the remote store into its cache.
 //
 // It holds no records, and no result depends on it: the sender reads whatever it has failed to load,
 // or the kernel has evicted.
 package readahead
 
 import (
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -14,15 +15,18 @@ import (
 )
 
 const (
-	// ChunkBytes is the size of one read, and the largest that NFS has.
-	ChunkBytes = 1 << 20
-	pageBytes  = 4 << 10
-	// maxAhead is how many chunks a stream may have beyond its last section.
-	maxAhead = 16
 	// maxStreams is how many consumers of one partition are told apart.
 	maxStreams = 16
-	// streamIdleAfter is the time after which a consumer counts as gone.
+	// streamIdleAfter is the time without progress after which a consumer counts as gone.
 	streamIdleAfter = 30 * time.Second
+	// pausedAfter is the same for a consumer that only counts as slow.
+	pausedAfter = 2 * time.Second
+	// A remote window is windowFactor times a consumer's recent bytes, whose time constant is
+	// recentTime. So a fast consumer has the full window after three round trips, and a slow one gets
+	// only what it consumes before the cache stops protecting it.
+	recentTime      = time.Second
+	windowFactor    = 4
+	maxRemoteWindow = 64 << 20
 )
 
 // Streams recognizes the sequential consumers of one partition by their positions.
@@ -34,10 +38,12 @@ type Streams struct {
 
 	mu      sync.Mutex
 	streams []*stream // the least recently used first
+	filling bool      // a goroutine fills the remote windows
 	closed  bool
 }
 
-// extent is a range of bytes of a log file.
+// extent is a range of bytes of a log file, or without a segment a range of remote offsets. A file
+// is sent unread, so the offset at which its section ends is not known.
 type extent struct {
 	segment  *segment.Segment
 	from, to int64
@@ -45,96 +51,39 @@ type extent struct {
 
 // stream is one sequential consumer.
 type stream struct {
-	last     extent   // its last section
-	chunks   []*chunk // consecutive, from that section on
-	needed   int      // how many of them hold that section
-	demanded int64    // bytes of all its sections
-	used     time.Time
+	last     extent  // its last section
+	repeated bool    // the one before began at the same position
+	total    int64   // bytes of all its sections
+	recent   float64 // the same, decaying
+	advanced time.Time
+
+	chunks []*chunk // of files: consecutive, from that section on
+	needed int      // how many of them hold that section
+	window int64    // of the remote store: bytes after that section that are still to be requested
 }
 
-type chunk struct {
-	extent
-	spent int64 // of the budget, and not settled yet
-	done  chan struct{}
-}
-
-// Load returns when the bytes [from, to) of a segment have been read.
-func (s *Streams) Load(of *segment.Segment, from, to int64) {
-	for _, c := range s.plan(extent{of, from, min(to, of.Committed.Load())}) {
-		<-c.done
-	}
-}
-
-// plan returns the chunks that hold the section.
-func (s *Streams) plan(section extent) (needed []*chunk) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.closed {
-		return nil
-	}
-	t := s.advanceLocked(section)
-	next := extent{segment: section.segment, to: section.from &^ (pageBytes - 1)}
-	if len(t.chunks) > 0 {
-		next = t.chunks[len(t.chunks)-1].extent
-	}
-	for next.segment == section.segment && next.to < section.to {
-		next = next.following([]*segment.Segment{section.segment})
-		next.to = min(next.to, (section.to+pageBytes-1)&^(pageBytes-1))
-		t.chunks = append(t.chunks, s.start(Demanded, &chunk{extent: next}))
-	}
-	for _, c := range t.chunks {
-		if c.segment == section.segment && c.from < section.to {
-			needed = append(needed, c)
-			left := min(c.spent, max(c.to-section.to, 0))
-			s.Budget.settle(c.spent-left, true)
-			c.spent = left
-		}
-	}
-	t.needed = len(needed)
-	return needed
-}
-
-// ReadAhead starts to read what follows the section that was loaded from a position of the first
-// segment.
-func (s *Streams) ReadAhead(segments []*segment.Segment, from int64) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	i := slices.IndexFunc(s.streams, func(t *stream) bool { return t.last.segment == segments[0] && t.last.from == from })
-	if i < 0 || s.streams[i].needed == 0 {
-		return
-	}
-	t := s.streams[i]
-	next := t.chunks[len(t.chunks)-1].extent
-	// The distance grows with the evidence that the consumer goes on.
-	for ahead := int64(len(t.chunks) - t.needed); ahead < maxAhead && ahead*ChunkBytes+ChunkBytes/2 <= t.demanded; ahead++ {
-		if next = next.following(segments); next.segment == nil || !s.Budget.spend(next.to-next.from) {
-			break
-		}
-		t.chunks = append(t.chunks, s.start(Ahead, &chunk{extent: next, spent: next.to - next.from}))
-	}
-}
-
-// advanceLocked moves the stream that a section continues to that section, or begins a new one.
-func (s *Streams) advanceLocked(section extent) *stream {
-	t, demanded := &stream{}, section.to-section.from
+// advanceLocked moves the stream that a section of size bytes continues, or begins a new one. It
+// returns how many of the bytes are new to the stream, and for how long that had not advanced.
+func (s *Streams) advanceLocked(section extent, size int64) (t *stream, gained int64, idle time.Duration) {
+	t, gained = &stream{}, size
 	if i := slices.IndexFunc(s.streams, func(t *stream) bool { return section.continues(t.last) }); i >= 0 {
 		t = s.streams[i]
 		s.streams = slices.Delete(s.streams, i, i+1)
-		if t.last.segment == section.segment {
-			demanded = max(section.to-t.last.to, 0)
+		t.repeated = t.last.segment == section.segment && t.last.from == section.from
+		if t.last.segment == section.segment { // a share group reads a range many times
+			section.to = max(section.to, t.last.to)
+			gained = int64(float64(size) * float64(section.to-t.last.to) / float64(max(section.to-section.from, 1)))
 		}
 	} else if len(s.streams) == maxStreams {
-		s.dropOldestLocked()
+		s.dropChunksLocked(s.streams[0])
+		s.streams = slices.Delete(s.streams, 0, 1)
 	}
-	t.demanded += demanded
-	s.Budget.earn(demanded)
-	for len(t.chunks) > 0 && (t.chunks[0].segment != section.segment || t.chunks[0].to <= section.from) {
-		s.Budget.settle(t.chunks[0].spent, false)
-		t.chunks = t.chunks[1:]
+	s.streams, t.last, idle = append(s.streams, t), section, time.Since(t.advanced)
+	if gained > 0 {
+		t.recent = float64(gained) + t.recent*math.Exp(-idle.Seconds()/recentTime.Seconds())
+		t.total, t.advanced = t.total+gained, time.Now()
 	}
-	t.last, t.used = section, time.Now()
-	s.streams = append(s.streams, t)
-	return t
+	return t, gained, idle
 }
 
 // continues allows an overlap, because a section may end inside a batch.
@@ -142,54 +91,56 @@ func (e extent) continues(last extent) bool {
 	if e.segment == last.segment {
 		return last.from <= e.from && e.from <= last.to
 	}
-	return e.from == 0 && last.to == last.segment.Committed.Load() && last.segment.End.Load() == e.segment.Base
+	return e.segment != nil && last.segment != nil &&
+		e.from == 0 && last.to == last.segment.Committed.Load() && last.segment.End.Load() == e.segment.Base
 }
 
-// following returns the chunk after e, which has no segment at the end of the log.
-func (e extent) following(segments []*segment.Segment) extent {
-	from := e.to
-	for i := slices.Index(segments, e.segment); i >= 0 && i < len(segments); i, from = i+1, 0 {
-		if size := segments[i].Committed.Load(); from < size {
-			return extent{segments[i], from, min(from&^(pageBytes-1)+ChunkBytes, size)}
-		}
+// ReadRemote notes a read of size bytes that hold the remote offsets [from, to). For a sequential
+// consumer, fill is called with the bytes to load from an offset on. One goroutine makes all these
+// calls, so a window that has moved while fill waited is filled once.
+func (s *Streams) ReadRemote(from, to, size int64, fill func(offset, window int64)) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	t, gained, idle := s.advanceLocked(extent{nil, from, to}, size)
+	if gained == 0 || idle >= pausedAfter {
+		return
 	}
-	return extent{}
+	if t.window = int64(min(windowFactor*t.recent, maxRemoteWindow)); !s.filling {
+		s.filling = s.Go(func() {
+			for offset, window := s.takeWindow(); window > 0; offset, window = s.takeWindow() {
+				fill(offset, window)
+			}
+		}) == nil
+	}
 }
 
-func (s *Streams) start(priority Priority, c *chunk) *chunk {
-	c.done = make(chan struct{})
-	err := s.Go(func() {
-		defer close(c.done)
-		s.Gate.Do(priority, c.to-c.from, func() { c.segment.Log.Prefetch(c.from, c.to-c.from) })
-	})
-	if err != nil {
-		close(c.done)
+func (s *Streams) takeWindow() (offset, window int64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	i := slices.IndexFunc(s.streams, func(t *stream) bool { return t.window > 0 })
+	if s.filling = i >= 0; s.filling {
+		offset, window, s.streams[i].window = s.streams[i].last.to, s.streams[i].window, 0
 	}
-	return c
+	return offset, window
 }
 
 // Expire forgets the consumers that have stopped.
 func (s *Streams) Expire() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.streams) > 0 && time.Since(s.streams[0].used) >= streamIdleAfter {
-		s.dropOldestLocked()
-	}
+	s.streams = slices.DeleteFunc(s.streams, func(t *stream) bool {
+		gone := s.closed || time.Since(t.advanced) >= streamIdleAfter
+		if gone {
+			s.dropChunksLocked(t)
+		}
+		return gone
+	})
 }
 
 // Close forgets all consumers. Later loads do nothing.
 func (s *Streams) Close() {
 	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.closed = true
-	for len(s.streams) > 0 {
-		s.dropOldestLocked()
-	}
-}
-
-func (s *Streams) dropOldestLocked() {
-	for _, c := range s.streams[0].chunks {
-		s.Budget.settle(c.spent, false)
-	}
-	s.streams = slices.Delete(s.streams, 0, 1)
+	s.mu.Unlock()
+	s.Expire()
 }
