@@ -54,7 +54,7 @@ var newerKeys = []Key{
 	ignored("log.remote.copy.lag.bytes", configdef.TypeLong, "-1", dynamic),
 	ignored("log.remote.copy.lag.ms", configdef.TypeLong, "0", dynamic),
 	served(keyRemoteFetchWait, configdef.TypeInt, "500", dynamic, configdef.AtLeast(1),
-		"How long a Fetch without records waits for the remote store or for a slow file server. The read continues after that, for the next Fetch."),
+		"How long a Fetch or ShareFetch without records waits for the remote store or for a slow file server. The read continues after that, for the next Fetch."),
 	served(keyRemoteListTimeout, configdef.TypeLong, "30000", dynamic, configdef.AtLeast(1),
 		"Timeout of a search by timestamp in a tiered partition, for ListOffsets requests without a timeout of their own."),
 	served(keyRemoteCopiers, configdef.TypeInt, "10", dynamic, configdef.AtLeast(1),

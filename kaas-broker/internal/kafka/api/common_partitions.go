@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -61,20 +62,20 @@ func (h *Handlers) partitionAt(ctx context.Context, r *protocol.Request, topic *
 	if err != nil {
 		return nil, err
 	}
-	return p, checkLeaderEpoch(ctx, p, believed, r.Received)
+	if err = compareLeaderEpoch(p, believed); err != nil {
+		err = cmp.Or(p.Confirm(ctx, r.Received), err)
+	}
+	return p, err
 }
 
-// checkLeaderEpoch compares the epoch that a client believes to be current with the partition's
+// compareLeaderEpoch compares the epoch that a client believes to be current with the partition's
 // (KIP-320); -1 is not checked. Of two different epochs a leader that was replaced does not know
-// which one is right, and Java consumers ask it for ever when it answers UNKNOWN_LEADER_EPOCH. So a
-// fence check comes first that began at notBefore or later.
-func checkLeaderEpoch(ctx context.Context, p *storage.Partition, believed int32, notBefore time.Time) error {
+// which one is right, and Java consumers ask it for ever when it answers UNKNOWN_LEADER_EPOCH. So the
+// caller checks the claim before it reports the error.
+func compareLeaderEpoch(p *storage.Partition, believed int32) error {
 	epoch := int32(p.Epoch())
 	if believed < 0 || believed == epoch {
 		return nil
-	}
-	if err := p.Confirm(ctx, notBefore); err != nil {
-		return err
 	}
 	if believed < epoch {
 		return kerr.FencedLeaderEpoch

@@ -8,7 +8,11 @@ package api
 //
 // A long poll waits on watermarks. A log error other than damage ends it at once; an unknown
 // partition neither ends nor prolongs it. Before an empty response, the leader checks that it has not
-// been replaced, or a fenced leader would return nothing forever.
+// been replaced, or a fenced leader would return nothing forever. A partition whose check hangs for
+// 2 s gets NOT_LEADER_OR_FOLLOWER.
+//
+// A partition that this broker is taking over has no records and no error for up to 2 s. It holds
+// only a response without records.
 //
 // Records that must come from a file server are loaded for all partitions at once. The response waits
 // for them only briefly if it has other records; the rest are ready for the next request.
@@ -43,7 +47,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -75,10 +78,10 @@ type fetchCall struct {
 	maxBytes int
 	minBytes int
 
-	snapshot  *catalog.Snapshot // of the last read; nil before the first
-	notBefore time.Time         // an older claim check is too old for that read
-	pinned    int64             // bytes of the remote cache that the rows' sections hold
-	loads     storage.Loads
+	poll     longPoll
+	snapshot *catalog.Snapshot // of the last pass; nil before the first
+	pinned   int64             // bytes of the remote cache that the rows' sections hold
+	records  bool              // a row has some
 
 	one fetchBuffer
 }
@@ -115,8 +118,8 @@ func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 		return c.refuse(err), nil
 	}
 	defer c.release() // what the reply took over is not released
-	if err := c.poll(ctx); err != nil {
-		return protocol.Reply{}, err
+	if c.poll.run(ctx, len(c.rows), c.pass, c.claims); ctx.Err() != nil {
+		return protocol.Reply{}, context.Cause(ctx)
 	}
 	c.conclude(ctx)
 	return c.reply(), nil
@@ -133,113 +136,22 @@ func (c *fetchCall) begin() error {
 		c.maxBytes = min(c.maxBytes, max(int(c.request.MaxBytes), 0))
 	}
 	c.minBytes = min(int(c.request.MinBytes), c.maxBytes)
-	c.loads = newLoads(c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
+	c.poll = c.handlers.newLongPoll(c.conn.Draining(), c.maxBytes, time.Duration(c.request.MaxWaitMillis)*time.Millisecond)
 	count := len(c.session.Wanted())
 	c.pooled = fetchRows.Get().(*[]fetchRow)
 	c.rows = slices.Grow(*c.pooled, count)[:count]
 	return nil
 }
 
-const damageBackoff = 250 * time.Millisecond
-
-// poll reads until there is enough to answer, or max_wait is over.
-func (c *fetchCall) poll(ctx context.Context) error {
-	began := time.Now()
-	if !c.read(ctx) && c.request.MaxWaitMillis > 0 && len(c.rows) > 0 {
-		if err := c.await(ctx, c.maxWait(), c.read); err != nil {
-			return err
-		}
-	}
-	if err := c.awaitRemote(ctx, began); err != nil {
-		return err
-	}
-	return c.confirmEmpty(ctx)
-}
-
-func (c *fetchCall) maxWait() time.Duration {
-	wait := time.Duration(c.request.MaxWaitMillis) * time.Millisecond
+// claims is a claimsFunc.
+func (c *fetchCall) claims(check func(*storage.Partition) error) {
 	for i := range c.rows {
-		if err := c.rows[i].err; err != nil && isDamage(err) {
-			wait = min(wait, damageBackoff)
+		if row := &c.rows[i]; row.wrongEpoch || !c.records && row.err == nil && row.partition != nil {
+			if err := check(row.partition); err != nil {
+				row.fail(err)
+			}
 		}
 	}
-	return wait
-}
-
-// await calls read after each change of a partition, until the response is due or the wait is over.
-func (c *fetchCall) await(ctx context.Context, wait time.Duration, read func(context.Context) (due bool)) error {
-	timer := time.NewTimer(wait)
-	defer timer.Stop()
-	watch := newFetchWatch(c.rows)
-	defer func() { watch.end() }()
-	for {
-		// What came before the watch began makes no noise, so the next look is after it.
-		if read(ctx) {
-			return nil
-		}
-		if !watch.covers(c.rows) {
-			watch.end()
-			watch = newFetchWatch(c.rows)
-			continue
-		}
-		resume := worktime.Pause(ctx)
-		select {
-		case <-watch.changed:
-			resume()
-			continue
-		case <-timer.C:
-		case <-c.conn.Draining():
-		case <-ctx.Done():
-			return context.Cause(ctx)
-		}
-		resume()
-		// What was read before the wait may be deleted by now: DeleteRecords and retention do not
-		// wake a waiting fetch.
-		read(ctx)
-		return nil
-	}
-}
-
-// maxConfirmedAge is how old the fence check behind an answer without records may be.
-const maxConfirmedAge = time.Second
-
-// confirmEmpty checks the leadership of every partition if the answer has no records.
-func (c *fetchCall) confirmEmpty(ctx context.Context) error {
-	if c.hasRecords() {
-		return nil
-	}
-	notBefore := time.Now().Add(-maxConfirmedAge)
-	for len(c.rows) > 1 && !awaitChecks(ctx, notBefore, len(c.rows), c.healthyPartition) {
-		if c.read(ctx); c.hasRecords() {
-			return nil
-		}
-	}
-	for i := range c.rows {
-		row := &c.rows[i]
-		if row.err != nil {
-			continue
-		}
-		if err := row.partition.Confirm(ctx, notBefore); err != nil {
-			row.fail(err)
-		}
-	}
-	return ctx.Err()
-}
-
-func (c *fetchCall) hasRecords() bool {
-	for i := range c.rows {
-		if c.rows[i].size > 0 {
-			return true
-		}
-	}
-	return false
-}
-
-func (c *fetchCall) healthyPartition(i int) *storage.Partition {
-	if c.rows[i].err != nil {
-		return nil
-	}
-	return c.rows[i].partition
 }
 
 func (c *fetchCall) release() {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -20,17 +21,12 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 		magic = 1
 	}
 	for offset := wanted.Offset; ; {
-		section, err := row.partition.Read(offset, o)
-		if err != nil {
-			return err
+		data, err := []byte(nil), error(nil)
+		if stalled := c.asked.Guard(ctx, func() { data, err = readBytes(row.partition, offset, o) }); stalled != nil || err != nil {
+			return cmp.Or(stalled, err)
 		}
-		if section == nil {
+		if data == nil {
 			return row.ended()
-		}
-		data, err := sectionBytes(section)
-		section.Release()
-		if err != nil {
-			return err
 		}
 		converted, next, err := c.convertDown(ctx, row.topic.Effective.CompressionLevels, data, magic, wanted.Offset)
 		if err != nil {
@@ -79,7 +75,12 @@ func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data [
 	return converted, next, err
 }
 
-func sectionBytes(section *storage.Section) ([]byte, error) {
+func readBytes(p *storage.Partition, offset int64, o storage.ReadOptions) ([]byte, error) {
+	section, err := p.Read(offset, o)
+	if section == nil {
+		return nil, err
+	}
+	defer section.Release()
 	data := make([]byte, section.Size())
 	if _, err := section.ReadAt(data, 0); err != nil && !errors.Is(err, io.EOF) {
 		return nil, &storage.StorageError{Op: "read log", Path: "section", Err: err}

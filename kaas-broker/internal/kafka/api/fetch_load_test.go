@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -147,6 +148,53 @@ func TestHangingClaimCheckHoldsBackNoOther(t *testing.T) {
 		defer server.hang(vfs.OpCheck)()
 		time.AfterFunc(time.Second, func() { b.write("t", 1, "b") })
 		b.fetchesWithin(1100*time.Millisecond, request, "", "b")
+	})
+}
+
+func TestUnconfirmedPartitionIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var server coldServer
+		b := newBench(t, server.mount)
+		request := coldTopic(b, 2)
+		wanted := request.Topics[0].Partitions
+		wanted[0].FetchOffset, wanted[1].FetchOffset = 1, 1
+		defer server.hang(vfs.OpCheck)()
+		b.fetchesWithin(2600*time.Millisecond, request, kerr.NotLeaderForPartition.Message, "")
+		wanted[0].CurrentLeaderEpoch, wanted[1].FetchOffset = 1<<30, 0
+		b.fetchesWithin(100*time.Millisecond, request, kerr.NotLeaderForPartition.Message, "a")
+	})
+}
+
+func TestFetchWaitsWhileSlowClaimChecksEnd(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var server coldServer
+		b := newBench(t, server.mount)
+		request := coldTopic(b, 4)
+		for i := range request.Topics[0].Partitions {
+			request.Topics[0].Partitions[i].FetchOffset = 1
+		}
+		var checks atomic.Int64
+		server.cool(func(op vfs.Op) error {
+			if op.Kind == vfs.OpCheck {
+				time.Sleep(time.Duration(checks.Add(1)) * 1500 * time.Millisecond)
+			}
+			return nil
+		})
+		b.fetchesWithin(7*time.Second, request, "", "", "", "")
+		server.hook.Store(nil)
+	})
+}
+
+func TestTakeoverHoldsNoFetchThatHasRecords(t *testing.T) {
+	duringTakeover(t, time.Second, func(b *bench, moving *catalog.Topic, began time.Time) {
+		b.write("open", 0, "a")
+		open, _ := b.catalog.Snapshot().ByName("open")
+		request := fetchRequest(12, moving, 0, -1)
+		request.Topics = append(request.Topics, fetchRequest(12, open, 0, 0).Topics...)
+		topics := b.fetch(request).Topics
+		if code, got := topics[0].Partitions[0].ErrorCode, values(t, topics[1].Partitions[0].RecordBatches); code != 0 || len(got) != 1 || time.Since(began) > 0 {
+			t.Errorf("error %d and records %q after %v", code, got, time.Since(began))
+		}
 	})
 }
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,17 +20,17 @@ import (
 
 // fetchRow is what came of reading one partition.
 type fetchRow struct {
-	topic     *catalog.Topic
-	partition *storage.Partition
-	err       error
-	section   protocol.Section // nil without records
-	size      int
-	full      bool // waiting will not make the section larger: it has reached a limit, or the end of its segment
-	bounds    storage.Offsets
-	diverging divergence
-	aborted   []kmsg.FetchResponseTopicPartitionAbortedTransaction
-	loading   bool // its records are being loaded from a file server or the remote store
-	stranger  bool // unknown to this broker from the start of the request on
+	topic      *catalog.Topic
+	partition  *storage.Partition
+	err        error
+	section    protocol.Section // nil without records
+	size       int
+	full       bool // waiting will not make the section larger: it has reached a limit, or the end of its segment
+	bounds     storage.Offsets
+	diverging  divergence
+	aborted    []kmsg.FetchResponseTopicPartitionAbortedTransaction
+	wrongEpoch bool // err refuses the client's leader epoch, which only the current leader may do
+	stranger   bool // unknown to this broker from the start of the request on
 }
 
 // divergence is where the client's log parts from this one (KIP-320).
@@ -57,44 +58,82 @@ func (r *fetchRow) release() {
 	r.section, r.size, r.full = nil, 0, false
 }
 
-// read reads the partitions within the response's limit, and reports whether the answer is due:
-// there is enough, or something to report at once.
-func (c *fetchCall) read(ctx context.Context) (due bool) {
-	due = c.pass(ctx)
-	for awaitLoads(ctx, &c.loads) {
-		if due = c.pass(ctx); due {
-			break
-		}
-	}
-	return due
-}
+const damageBackoff = 250 * time.Millisecond
 
-// pass tries each partition once, in the order of the response, and starts the loads that it lacks.
-func (c *fetchCall) pass(ctx context.Context) (due bool) {
+// pass is a passFunc. It reads in the order of the response, within its limit.
+func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 	snapshot := c.handlers.Catalog.Snapshot()
 	total, strangers := 0, 0
-	c.pinned, c.notBefore = 0, time.Now().Add(-maxConfirmedAge)
+	c.pinned = 0
 	for i := range c.rows {
-		row, wanted := &c.rows[i], &c.session.Wanted()[i]
-		if snapshot == c.snapshot && row.stillAtEnd(wanted.Offset) {
-			continue
+		row := &c.rows[i]
+		if row.partition != nil {
+			if c.poll.watch(i, row.partition); snapshot == c.snapshot && row.stillAtEnd(c.session.Wanted()[i].Offset) {
+				continue
+			}
 		}
 		row.release()
 		earlier := row.err
 		*row = fetchRow{bounds: unknownBounds, stranger: row.stranger}
-		if err := c.readOne(ctx, row, snapshot, wanted, total); err != nil {
-			row.settle(err, earlier)
+		err := c.readOne(ctx, i, snapshot, total)
+		if until, held := holdDeadline(err, c.asked.Received, maxHold); held && time.Now().Before(until) {
+			c.poll.watch(i, takeover{c.handlers, row.topic, c.session.Wanted()[i].Partition, until})
+			if until.After(result.held) {
+				result.held = until
+			}
+		} else if err != nil {
+			result.loading = row.settle(err, earlier) || result.loading
 		}
 		row.stranger = (row.stranger || c.snapshot == nil) && row.unknown()
 		if row.stranger {
 			strangers++
-			continue
+		} else if row.err != nil && isDamage(row.err) && c.poll.deadline.Sub(c.poll.began) > damageBackoff {
+			c.poll.deadline = c.poll.began.Add(damageBackoff)
 		}
 		total += row.size
-		due = due || row.urgent() || row.full
+		result.enough, result.urgent = result.enough || row.full, result.urgent || row.urgent()
+		result.claims = result.claims || row.wrongEpoch
 	}
-	c.snapshot = snapshot
-	return due || total >= c.minBytes || strangers == len(c.rows)
+	c.snapshot, c.records = snapshot, total > 0
+	result.records, result.enough = c.records, result.enough || total >= c.minBytes || strangers == len(c.rows)
+	return result
+}
+
+// takeover is a watchable partition that this broker is taking over.
+type takeover struct {
+	handlers *Handlers
+	topic    *catalog.Topic
+	index    int32
+	until    time.Time
+}
+
+func (t takeover) Watch(changed chan<- struct{}) (stop func()) {
+	ctx, cancel := context.WithCancel(context.Background())
+	go func() {
+		_, _ = t.handlers.hold(ctx, t.topic, t.index, t.until) // the next pass gets the result
+		select {
+		case changed <- struct{}{}:
+		case <-ctx.Done():
+		}
+	}()
+	return cancel
+}
+
+// settle records the error of a read. Records that are still being loaded are not an error,
+// unless an earlier read of this request found that the download had failed.
+func (r *fetchRow) settle(err, earlier error) (loading bool) {
+	switch {
+	case !errors.Is(err, storage.ErrNotCached):
+	case errors.Is(earlier, storage.ErrRemote):
+		err = earlier
+	default:
+		r.release()
+		err = r.ended()
+	}
+	if err != nil {
+		r.fail(readError(r.partition, err))
+	}
+	return err == nil
 }
 
 // stillAtEnd reports whether the last read found the consumer at the high watermark, and nothing has
@@ -118,25 +157,27 @@ func (r *fetchRow) unknown() bool {
 }
 
 // readOne reads one partition; taken is what the ones before it have used of the response's limit.
-func (c *fetchCall) readOne(ctx context.Context, row *fetchRow, snapshot *catalog.Snapshot, wanted *fetchsession.Wanted, taken int) error {
-	var err error
+func (c *fetchCall) readOne(ctx context.Context, i int, snapshot *catalog.Snapshot, taken int) (err error) {
+	row, wanted := &c.rows[i], &c.session.Wanted()[i]
 	if row.topic, err = c.topic(snapshot, wanted); err != nil {
 		return err
 	}
 	if err := c.readable(row.topic); err != nil {
 		return err
 	}
-	if row.partition, err = c.handlers.awaitPartition(ctx, c.asked, row.topic, wanted.Partition); err != nil {
+	if row.partition, err = c.handlers.partition(row.topic, wanted.Partition); err != nil {
 		return err
 	}
-	if err := checkLeaderEpoch(ctx, row.partition, wanted.LeaderEpoch, c.notBefore); err != nil {
+	c.poll.watch(i, row.partition)
+	if err := compareLeaderEpoch(row.partition, wanted.LeaderEpoch); err != nil {
+		row.wrongEpoch = true
 		return err
 	}
 	row.bounds = row.partition.Offsets()
 	if err := row.compare(wanted); err != nil || row.diverging.found {
 		return err
 	}
-	o := storage.ReadOptions{MaxBytes: min(int(wanted.MaxBytes), c.maxBytes-taken), Loads: &c.loads}
+	o := storage.ReadOptions{MaxBytes: min(int(wanted.MaxBytes), c.maxBytes-taken), Loads: &c.poll.loads}
 	if c.request.Version >= fetchWithLimit {
 		o.AtLeastOneBatch, o.NoPartialFirstBatch = taken == 0, true
 	}
@@ -144,7 +185,8 @@ func (c *fetchCall) readOne(ctx context.Context, row *fetchRow, snapshot *catalo
 		err = c.readConverted(ctx, row, wanted, o)
 	} else {
 		o.Committed, o.Pinned = c.request.IsolationLevel == readCommitted, c.pinned
-		err = c.readSection(row, wanted, o)
+		stalled := c.asked.Guard(ctx, func() { err = c.readSection(row, wanted, o) })
+		err = cmp.Or(stalled, err)
 	}
 	if taken > 0 && row.size == 0 { // a batch that did not fit will not fit after a wait either
 		row.full = wanted.Offset < row.readableEnd(o.Committed)

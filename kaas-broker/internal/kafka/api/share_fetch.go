@@ -15,7 +15,8 @@ package api
 //     attempts are not reduced (Kafka halves them).
 //   - Control batches, empty batches and gaps between batches are never acquired.
 //   - An unknown topic gets UNKNOWN_TOPIC_ID for each partition (Kafka may fail the whole request).
-//   - A request without records waits up to 500 ms for a load, even if MaxWaitMs is lower.
+//   - A request without records waits up to remote.fetch.max.wait.ms for a load, even if MaxWaitMs
+//     is lower.
 //   - A request may name 100,000 partitions (INVALID_REQUEST), and the sessions of a broker may have
 //     1,000,000 (SHARE_SESSION_LIMIT_REACHED).
 
@@ -62,7 +63,7 @@ func (h *Handlers) shareFetch(_ context.Context, r *protocol.Request, request *k
 		}
 		if !timedOut && throttle == 0 && request.MaxRecords > 0 {
 			fetch := sharepartition.Fetch{
-				Member: c.key.Member, MaxRecords: int64(request.MaxRecords), RecordLimit: request.ShareAcquireMode == recordLimit,
+				Request: r, Member: c.key.Member, MaxRecords: int64(request.MaxRecords), RecordLimit: request.ShareAcquireMode == recordLimit,
 				MaxBytes: int64(min(int(request.MaxBytes), h.Config.Fetch.MaxBytes, allowance)),
 			}
 			if request.MaxBytes <= 0 { // no records, as in Kafka; without the wait a client would spin

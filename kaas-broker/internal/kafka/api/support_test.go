@@ -96,6 +96,7 @@ type setup struct {
 	config config.Config
 	logger zerolog.Logger
 	fs     vfs.FS
+	remote storage.RemoteOptions
 	wrap   func(*setup, api.Partitions) api.Partitions
 	// cluster is what the handlers know of other brokers; nil: there are none.
 	cluster    func(*bench, api.Partitions) api.Cluster
@@ -137,10 +138,10 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 	must(t, err)
 	b.volume, err = storage.OpenVolume(s.fs, storage.VolumeOptions{ClusterID: cluster.ClusterID(), ID: "default"})
 	must(t, err)
-	b.engine, err = storage.NewEngine(storage.Options{Tripwires: b.decodeCounters, RetentionInterval: -1})
+	b.engine, err = storage.NewEngine(storage.Options{Tripwires: b.decodeCounters, RetentionInterval: -1, Remote: s.remote})
 	must(t, err)
 	pool := poolOf(s.dataDir, b.volume, s.volumes)
-	owned := ownership.Options{Engine: b.engine, Volumes: pool, Catalog: b.catalog}
+	owned := ownership.Options{ClusterID: cluster.ClusterID(), Engine: b.engine, Volumes: pool, Catalog: b.catalog}
 	if s.groups != nil {
 		owned.Slots = b.slots(cluster)
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
+	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -19,14 +20,16 @@ var ErrPending = errors.New("share-partition is loading")
 
 // Fetch is one request for records. Acquire subtracts what it takes from the limits.
 type Fetch struct {
-	Member string
+	// Request guards the reads of files.
+	Request *protocol.Request
+	Member  string
 	// MaxRecords may be exceeded to complete a batch, unless RecordLimit is set (KIP-1206).
 	MaxRecords  int64
 	RecordLimit bool
 	// MaxBytes may be exceeded by the first batch.
 	MaxBytes int64
 	// Loads has the reads from a file server that Acquire has started.
-	Loads storage.Loads
+	Loads *storage.Loads
 
 	acquired bool
 	pinned   int64 // bytes of the remote cache
@@ -43,13 +46,10 @@ func (p *Partition) Acquire(ctx context.Context, f *Fetch, added Mark) (*Records
 	if ready, err := p.ready(added); !ready || f.Full() {
 		return nil, err
 	}
-	resume := worktime.Pause(ctx)
-	select {
-	case p.reading <- struct{}{}:
-		defer func() { <-p.reading }()
-	case <-ctx.Done():
+	if !p.lockReading(ctx) {
+		return nil, ErrPending
 	}
-	resume()
+	defer p.unlockReading()
 	settings := p.manager.options.Settings(p.source.Group)
 	for range maxReads {
 		if ctx.Err() != nil {
@@ -59,10 +59,39 @@ func (p *Partition) Acquire(ctx context.Context, f *Fetch, added Mark) (*Records
 			return records, err
 		}
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.wakeLocked()
+	p.skipped.Store(true) // more may follow
 	return nil, nil
+}
+
+// lockReading gives up on a holder that is slow, because it may hang in a read. Later calls then do
+// not wait for that holder at all.
+func (p *Partition) lockReading(ctx context.Context) bool {
+	defer worktime.Pause(ctx)()
+	for {
+		skipped := p.skipped.Load() // before the attempt, so that the holder's wake-up comes after it
+		select {
+		case p.reading <- struct{}{}:
+			return true
+		default:
+			if skipped {
+				return false
+			}
+		}
+		select {
+		case p.reading <- struct{}{}:
+			return true
+		case <-time.After(maxCheckWait):
+			p.skipped.Store(true)
+		}
+	}
+}
+
+func (p *Partition) unlockReading() {
+	if <-p.reading; p.skipped.Swap(false) {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+		p.wakeLocked()
+	}
 }
 
 func (p *Partition) ready(added Mark) (bool, error) {
@@ -88,7 +117,12 @@ func (p *Partition) acquireOnce(ctx context.Context, f *Fetch, settings groupcon
 		return nil, false, ErrPending
 	}
 	if chosen.skipTo(log.Offsets().LogStart); chosen.wants() {
-		records, err = p.read(chosen, f, settings.ReadCommitted)
+		if stalled := f.Request.Guard(ctx, func() { records, err = p.read(chosen, f, settings.ReadCommitted) }); stalled != nil {
+			if records != nil {
+				records.Release()
+			}
+			return nil, false, stalled
+		}
 	}
 	switch {
 	case errors.Is(err, storage.ErrOffsetOutOfRange) && chosen.next() < log.Offsets().LogStart:

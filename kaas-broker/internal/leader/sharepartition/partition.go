@@ -3,6 +3,7 @@ package sharepartition
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -22,7 +23,8 @@ type Partition struct {
 	source  Source
 	start   int64 // for the next load; belongs to the goroutine that queues or sends that
 
-	reading     chan struct{}    // a mutex that can be awaited with a context
+	reading     chan struct{}    // a mutex that can be awaited with a timeout
+	skipped     atomic.Bool      // the release of reading must wake the fetches
 	recordBytes int64            // average of the last acquisition; guarded by reading
 	slowCheck   chan checkResult // of a claim check that a fetch has left behind; guarded by reading
 

@@ -54,7 +54,7 @@ func (p *Partition) read(chosen *selection, f *Fetch, committed bool) (records *
 	size := min(f.MaxBytes, max(minSectionBytes, 2*p.recordBytes*chosen.records))
 	section, err := p.source.Log.Read(chosen.next(), storage.ReadOptions{
 		MaxBytes: int(size), AtLeastOneBatch: !f.acquired, NoPartialFirstBatch: true, Committed: committed, Pinned: f.pinned,
-		Loads: &f.Loads,
+		Loads: f.Loads,
 	})
 	if section == nil {
 		return nil, err

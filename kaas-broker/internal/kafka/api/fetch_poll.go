@@ -1,0 +1,206 @@
+package api
+
+// The long poll of Fetch and ShareFetch. Its rule: whatever hangs, each healthy partition is served
+// within a bound. So a pass over the partitions only starts what is slow, and all waits are here.
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
+	"github.com/kaas-rs/kaas/kaas-storage"
+)
+
+const (
+	// The bounds of how long a slow partition delays the records of others. Without the lower one, a
+	// slow consumer with max_wait_ms=0 might get only those of its partitions that need no load.
+	minLoadWait = 10 * time.Millisecond
+	maxLoadWait = 100 * time.Millisecond
+	// maxConfirmedAge is how old the claim check behind a response without records may be.
+	maxConfirmedAge = time.Second
+	// maxConfirmWait is how long that response waits while no check ends. A client may leave out
+	// the partitions whose records it still holds, and cannot ask for them meanwhile.
+	maxConfirmWait = 2 * time.Second
+)
+
+// passResult is the state of a response after a pass.
+type passResult struct {
+	records bool      // it has some
+	enough  bool      // waiting would not improve it
+	urgent  bool      // it has something to report at once
+	loading bool      // a partition's records are being loaded
+	held    time.Time // until when takeovers may hold it
+	claims  bool      // it needs claim checks even with records
+}
+
+// passFunc tries each partition once.
+type passFunc func(context.Context) passResult
+
+// claimsFunc calls check for each partition that only its current leader may report as the response
+// does, and replaces that report by the error.
+type claimsFunc func(check func(*storage.Partition) error)
+
+// longPoll decides when a response is due.
+type longPoll struct {
+	handlers        *Handlers
+	began, deadline time.Time
+	draining, stop  <-chan struct{} // either ends the poll
+	loads           storage.Loads
+
+	changed chan struct{} // nil during the first pass, which usually finds records
+	watches []watch       // one for each partition
+	timer   *time.Timer
+}
+
+// watchable signals a channel when a pass may have a new result.
+type watchable interface {
+	Watch(changed chan<- struct{}) (stop func())
+}
+
+type watch struct {
+	target watchable
+	stop   func()
+}
+
+func (h *Handlers) newLongPoll(draining <-chan struct{}, maxBytes int, maxWait time.Duration) longPoll {
+	now := time.Now()
+	return longPoll{
+		handlers: h, began: now, deadline: now.Add(maxWait), draining: draining,
+		loads: storage.Loads{MaxBytes: maxBytes, MaxWait: min(max(maxWait, minLoadWait), maxLoadWait)},
+	}
+}
+
+// run repeats pass until the response is due. A pass follows every wait, also the last one, because
+// retention deletes records without waking the poll.
+func (p *longPoll) run(ctx context.Context, partitions int, pass passFunc, claims claimsFunc) {
+	defer p.unwatch()
+	result := p.read(ctx, pass)
+	for wait := p.remaining(result); wait > 0 && !p.ended(ctx); wait = p.remaining(result) {
+		if p.changed == nil {
+			p.changed, p.watches, p.timer = make(chan struct{}, 1), make([]watch, partitions), time.NewTimer(wait)
+		} else {
+			p.sleep(ctx, wait)
+		}
+		result = p.read(ctx, pass)
+	}
+	if !result.records || result.claims {
+		p.confirm(ctx, result, pass, claims)
+	}
+}
+
+// read is a pass, and another after the loads that it has started. The byte limits thus apply in
+// Kafka's order.
+func (p *longPoll) read(ctx context.Context, pass passFunc) passResult {
+	result := pass(ctx)
+	for p.awaitLoads(ctx) {
+		if result = pass(ctx); result.enough || result.urgent {
+			break
+		}
+	}
+	return result
+}
+
+// awaitLoads reports whether loads have started since its last call.
+func (p *longPoll) awaitLoads(ctx context.Context) bool {
+	started := p.loads.Started() && ctx.Err() == nil
+	if started {
+		defer worktime.Pause(ctx)()
+	}
+	p.loads.Wait(ctx)
+	return started
+}
+
+// remaining is how long the response may still wait. One that has nothing to say outlasts the
+// request's maximum wait for a load or a takeover, or a client with a short one would spin.
+func (p *longPoll) remaining(r passResult) (wait time.Duration) {
+	if !r.enough && !r.urgent {
+		wait = time.Until(p.deadline)
+	}
+	if r.records || r.urgent {
+		return wait
+	}
+	if r.loading {
+		wait = max(wait, p.handlers.values().RemoteStorage().FetchMaxWait-time.Since(p.began))
+	}
+	return max(wait, time.Until(r.held))
+}
+
+func (p *longPoll) sleep(ctx context.Context, wait time.Duration) {
+	defer worktime.Pause(ctx)()
+	p.timer.Reset(wait)
+	select {
+	case <-p.changed:
+	case <-p.timer.C:
+	case <-p.draining:
+	case <-p.stop:
+	case <-ctx.Done():
+	}
+}
+
+func (p *longPoll) ended(ctx context.Context) bool {
+	select {
+	case <-p.draining:
+	case <-p.stop:
+	default:
+		return ctx.Err() != nil
+	}
+	return true
+}
+
+// watch makes the changes of a partition wake the poll. A pass calls it before it looks at the target.
+func (p *longPoll) watch(partition int, target watchable) {
+	if p.changed == nil || p.watches[partition].target == target {
+		return
+	}
+	if stop := p.watches[partition].stop; stop != nil {
+		stop()
+	}
+	p.watches[partition] = watch{target, target.Watch(p.changed)}
+}
+
+func (p *longPoll) unwatch() {
+	for _, w := range p.watches {
+		if w.stop != nil {
+			w.stop()
+		}
+	}
+}
+
+// confirm checks the claims concurrently, or a replaced leader would send empty responses forever.
+// While a check hangs, it keeps looking for records of the other partitions.
+func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc, claims claimsFunc) {
+	notBefore, immediate := time.Now().Add(-maxConfirmedAge), endedContext(ctx)
+	// check counts the checks that outlast ctx, and gives their partitions the error unconfirmed.
+	check := func(ctx context.Context, unconfirmed error) (running int) {
+		claims(func(log *storage.Partition) error {
+			err := log.Confirm(ctx, notBefore)
+			if err != nil && errors.Is(err, context.Cause(ctx)) {
+				running, err = running+1, unconfirmed
+			}
+			return err
+		})
+		return running
+	}
+	progress := time.Now()
+	for running := check(immediate, nil); running > 0; running = check(immediate, nil) {
+		limited, cancel := context.WithTimeout(ctx, maxLoadWait)
+		resume := worktime.Pause(ctx)
+		left := check(limited, nil)
+		resume()
+		cancel()
+		if left == 0 {
+			return
+		}
+		if left < running {
+			progress = time.Now()
+		}
+		if result.records || ctx.Err() != nil || time.Since(progress) >= maxConfirmWait {
+			check(immediate, kerr.NotLeaderForPartition)
+			return
+		}
+		result = p.read(ctx, pass)
+	}
+}
