@@ -91,7 +91,7 @@ func TestVerdicts(t *testing.T) {
 				held := make(chan error)
 				go func() { held <- runHolder(t.Context(), o, sideOf(c.holder(server), "a", c.mount)) }()
 				var out bytes.Buffer
-				taken := runTaker(t.Context(), o, sideOf(c.taker(server), "b", nfs), &out, io.Discard)
+				taken := runTaker(t.Context(), o, sideOf(c.taker(server), "b", nfs), side{}, &out, io.Discard)
 				for role, err := range map[string]error{roleTaker: taken, roleHolder: <-held} {
 					if (err == nil) != (c.verdict == verdictSafe) || errors.Is(err, ErrUnsafe) != (c.verdict == verdictUnsafe) {
 						t.Errorf("%s: %v", role, err)

@@ -5,6 +5,8 @@
 // it takes the log over, and reports the result. They exchange messages through files in a
 // directory of the volume, so they can run in one process, on two mounts or on two machines.
 //
+// With Options.Speed the taker then measures the log engine on the volume.
+//
 // Only evidence of a possible loss makes a volume unsafe. Any other failure means that the check
 // could not be completed.
 package storagecheck

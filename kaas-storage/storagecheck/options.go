@@ -19,6 +19,7 @@ type Options struct {
 	Peer        string // name of the check, the same on both machines
 	ClaimCheck  string // name of a vfs.ClaimCheck
 	JSON        bool
+	Speed       bool          // also measure latency, throughput and failover; the holder ignores it
 	ByHand      bool          // also wait until the operator has frozen the holder's machine
 	Freeze      time.Duration // for which the holder makes no file call
 	Wait        time.Duration // for the other side
@@ -36,6 +37,7 @@ func (o *Options) Flags(set *flag.FlagSet) {
 	set.StringVar(&o.Peer, "peer", "", "`NAME` of the check, the same on both machines")
 	set.StringVar(&o.ClaimCheck, "claim-check", "auto", "`NAME` of the claim check, as in kaas.storage.claim.check")
 	set.BoolVar(&o.JSON, "json", false, "report as JSON")
+	set.BoolVar(&o.Speed, "speed", false, "also measure latency, throughput and failover, for about a minute")
 	set.BoolVar(&o.ByHand, "by-hand", false, "also wait until you freeze the holder's machine")
 	set.DurationVar(&o.Freeze, "freeze", 8*time.Second, "`TIME` for which the holder is frozen")
 	set.DurationVar(&o.Wait, "wait", 5*time.Minute, "`TIME` to wait for the other side")
@@ -66,8 +68,15 @@ while the holder is at work, while it is frozen with its files open, and with
 --by-hand while you have frozen its whole machine. Then it looks for every
 acknowledged record. The taker prints the report.
 
+With --speed, the taker then runs the log engine for about a minute, and reports
+produce latency, throughput, calls a second and the time of a failover. That
+stores at most 1 GiB and a quarter of the free space. It loads the volume fully,
+and so slows down brokers that use it.
+
+    COMMAND /mnt/volume --speed
+
 Brokers may be running. Only the directory kaas-substrate-NAME in DIR is written,
-and it is removed at the end. After a crash, remove it with rm -r.
+and it is removed at the end, also after Ctrl-C. After a crash, use rm -r.
 
 Exit status of both sides: 0 safe, 1 unsafe, 2 the check could not be completed.
 `, "COMMAND", command)

@@ -56,6 +56,7 @@ type report struct {
 	SyncMillis  float64  `json:"syncMs"` // means
 	CheckMillis float64  `json:"checkMs"`
 	Steps       []*step  `json:"steps"`
+	Speed       *speed   `json:"speed,omitempty"`
 
 	json bool
 	out  io.Writer
@@ -112,33 +113,41 @@ func (r *report) add(s *step) {
 	}
 }
 
-// finish prints the verdict and returns it as the result of Run. stopped is why the steps ended
+// judge sets the verdict and returns it as the result of Run. stopped is why the steps ended
 // early, or nil. Evidence against the volume outweighs it.
-func (r *report) finish(stopped error) error {
+func (r *report) judge(stopped error) error {
 	result := stopped
 	if errors.Is(stopped, vfs.ErrStaleSize) { // of the files through which the two sides talk
 		r.Unsafe = append(r.Unsafe, vfs.ErrStaleSize.Error())
 	}
 	switch {
 	case len(r.Unsafe) > 0 || slices.ContainsFunc(r.Steps, func(s *step) bool { return !s.OK }):
-		r.Verdict, result = verdictUnsafe, ErrUnsafe
+		r.Verdict, r.Fences, result = verdictUnsafe, false, ErrUnsafe
 		r.advise("docs/operate/file-systems.md lists the file systems and mount options that work.")
 	case stopped != nil:
 		r.Verdict = verdictIncomplete
 	default:
 		r.Verdict, r.Fences = verdictSafe, true
 	}
+	return result
+}
+
+func (r *report) finish() error {
 	if r.json {
 		encoder := json.NewEncoder(printable.JSON(r.out))
 		encoder.SetIndent("", "  ")
-		return errors.Join(result, encoder.Encode(r))
+		return encoder.Encode(r)
 	}
 	r.printSummary()
-	return result
+	return nil
 }
 
 func (r *report) printSummary() {
 	fmt.Fprintln(r.out)
+	if r.Speed != nil {
+		r.Speed.print(r.out)
+		fmt.Fprintln(r.out)
+	}
 	if r.SyncMillis+r.CheckMillis > 0 {
 		fmt.Fprintf(r.out, "On average a sync takes %.2f ms and a claim check %.2f ms. Each commit makes both.\n", r.SyncMillis, r.CheckMillis)
 	}

@@ -43,7 +43,7 @@ func Run(ctx context.Context, o Options, out, progress io.Writer) error {
 		return err
 	case roleTaker:
 		fmt.Fprintf(progress, "waiting for the other machine: --role holder --peer %s\n", o.Peer)
-		return runTaker(ctx, &o, own, out, progress)
+		return runTaker(ctx, &o, own, own, out, progress)
 	}
 	second, err := openSide(cmp.Or(o.SecondMount, o.Dir), check)
 	if err != nil {
@@ -64,7 +64,7 @@ func runBoth(ctx context.Context, o *Options, holder, taker side, out, progress 
 			stopTaker(err)
 		}
 	}()
-	err := runTaker(takerCtx, o, taker, out, progress)
+	err := runTaker(takerCtx, o, taker, holder, out, progress)
 	stopHolder()
 	<-done
 	if ctx.Err() != nil {

@@ -3,6 +3,7 @@ package storagecheck
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -14,6 +15,8 @@ type side struct {
 	disk vfs.FS
 	path string
 	info sideInfo
+	// openBelow opens a directory of the volume as a file system of its own.
+	openBelow func(path string) (vfs.FS, error)
 }
 
 // sideInfo is what the holder tells the taker about itself.
@@ -33,7 +36,10 @@ func openSide(path string, check vfs.ClaimCheck) (side, error) {
 		return side{}, err
 	}
 	description, _ := vfs.Describe(disk)
-	return side{disk: disk, path: path, info: sideInfo{
+	openBelow := func(below string) (vfs.FS, error) {
+		return vfs.OSWith(filepath.Join(path, below), vfs.OSOptions{Check: check})
+	}
+	return side{disk: disk, path: path, openBelow: openBelow, info: sideInfo{
 		Process: fmt.Sprintf("%s, process %d", host, os.Getpid()), Client: clientID(path), Description: description,
 	}}, nil
 }

@@ -17,3 +17,11 @@ func clientID(path string) string {
 	}
 	return fmt.Sprintf("%s/%d", bytes.TrimSpace(boot), stat.Dev)
 }
+
+// dropPagesOf removes a synced file from the page cache. file is nil for one in memory.
+func dropPagesOf(file *os.File) error {
+	if file == nil {
+		return nil
+	}
+	return unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED)
+}

@@ -2,4 +2,8 @@
 
 package storagecheck
 
+import "os"
+
 func clientID(string) string { return "" }
+
+func dropPagesOf(*os.File) error { return nil }

@@ -1,6 +1,7 @@
 package storagecheck
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,8 @@ func isUnsafe(err error) bool {
 // quitTimeout bounds the wait for the holder to confirm the verdict.
 const quitTimeout = 30 * time.Second
 
-func runTaker(ctx context.Context, o *Options, s side, out, progress io.Writer) error {
+// runTaker uses second, this machine's other mount or else s, as the first leader of --speed.
+func runTaker(ctx context.Context, o *Options, s, second side, out, progress io.Writer) error {
 	root, err := s.disk.OpenDir(".")
 	if err != nil {
 		return err
@@ -51,12 +53,34 @@ func runTaker(ctx context.Context, o *Options, s side, out, progress io.Writer) 
 		options: o, side: s, dir: dir, progress: progress, acked: map[int64]string{},
 		holder: &mailbox{dir: dir, timeout: o.Wait + o.Freeze}, report: newReport(o.JSON, out),
 	}
-	result := t.report.finish(t.run(ctx))
+	stopped := t.run(ctx)
+	result := t.report.judge(stopped)
 	quitting, cancel := context.WithTimeout(ctx, o.Freeze+quitTimeout)
 	defer cancel()
 	// A holder that misses this finds the directory gone, and ends without a verdict.
 	_, _ = t.holder.ask(quitting, request{Op: opQuit, Verdict: t.report.Verdict})
-	return result
+	if o.Speed && stopped == nil { // the holder has left, so its polls take no calls
+		result = cmp.Or(result, t.measureSpeed(ctx, second))
+	}
+	return errors.Join(result, t.report.finish())
+}
+
+func (t *taker) measureSpeed(ctx context.Context, second side) error {
+	result := &speed{}
+	t.report.Speed = result
+	err := measureSpeed(ctx, second, t.side, t.options.workDir(), t.progress, result)
+	if err == nil && !result.TwoClients && !t.side.info.Description.Mount.Local() {
+		t.report.advise("One client wrote, took over and read, so its caches may flatter the failover and the cold reads. " +
+			"With --second-mount they do not.")
+	}
+	if err == nil {
+		return nil
+	}
+	if result.Error = err.Error(); isUnsafe(err) {
+		t.report.Unsafe = append(t.report.Unsafe, result.Error)
+		return t.report.judge(err)
+	}
+	return fmt.Errorf("measure the speed: %w", err)
 }
 
 // awaitHolder waits until the holder has made the working directory.

@@ -566,6 +566,10 @@ jobs:
   podAnnotations: {}
 
 test:
+  # `helm test` also measures the speed of each shared volume. That loads it fully for about a minute.
+  speed: false
+  # `helm test` prints the report of each shared volume as JSON.
+  json: false
   # Additional labels of the pods of `helm test`.
   podLabels: {}
   # Additional annotations of the pods of `helm test`.

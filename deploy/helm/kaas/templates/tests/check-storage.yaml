@@ -58,7 +58,8 @@ spec:
           image: {{ include "kaas.image" $ }}
           imagePullPolicy: {{ $.Values.image.pullPolicy }}
           # Index 0 is the holder. Index 1 is the taker, whose log has the report.
-          args: ["check-storage", "/volume", "--role", "$(JOB_COMPLETION_INDEX)", "--peer", "$(JOB_UID)"]
+          args: ["check-storage", "/volume", "--role", "$(JOB_COMPLETION_INDEX)", "--peer", "$(JOB_UID)"
+            {{- range $flag := list "speed" "json" }}{{ if dig "test" $flag false $.Values.AsMap }}, "--{{ $flag }}"{{ end }}{{ end }}]
           env:
             - name: JOB_UID
               valueFrom:
