@@ -107,7 +107,7 @@ func (f *faulty) produceOnce(at *node, partition int32) {
 	time.Sleep(100 * time.Millisecond)
 }
 
-func TestProbeTakesTwoCallsInFiveSeconds(t *testing.T) {
+func TestProbesTakeOneCallInTwoSeconds(t *testing.T) {
 	playFaulty(t, 1, nil, func(f *faulty) {
 		var calls atomic.Int32
 		f.disturb(func(op vfs.Op) error {
@@ -117,7 +117,7 @@ func TestProbeTakesTwoCallsInFiveSeconds(t *testing.T) {
 			return nil
 		}, f.nodes...)
 		time.Sleep(time.Minute)
-		if got := calls.Load(); got < 22 || got > 26 {
+		if got := calls.Load(); got < 28 || got > 32 {
 			f.t.Errorf("%d calls in a minute", got)
 		}
 	})

@@ -60,7 +60,7 @@ const (
 	OtherProblem ProblemKind = "Other"
 	// VolumeAlmostFull means that less than a tenth of a volume is free.
 	VolumeAlmostFull ProblemKind = "VolumeAlmostFull"
-	// CommitsSlow means that syncs on a volume take over a second on average.
+	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"
 	// CompactionFailing means that a partition's last compaction failed or skipped batches.
 	CompactionFailing ProblemKind = "CompactionFailing"

@@ -11,7 +11,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/writehealth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
@@ -132,8 +131,6 @@ type State interface {
 	Neighbors(context.Context) (Neighborhood, bool)
 	// Trials tests whether the volumes fence.
 	Trials() *trial.Prover
-	// Writes has the latency and the errors of this broker's writes. A single broker's is empty.
-	Writes() *writehealth.Monitor
 	// SlowBrokers lists the brokers with a slow mount. Only the active controller knows them all.
 	SlowBrokers() []int32
 }

@@ -3,20 +3,26 @@ package cluster
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
-	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // candidatePath answers 204 if the broker could take over as active controller. Older releases
 // answer 404, so no controller resigns for them.
 const candidatePath = "/kaas.cluster.v1/candidate"
+
+// rankHeader has the fitness.Rank of a possible successor. v0.0.5 does not send it, and answers 204
+// below fitness.Impaired.
+const rankHeader = "Kaas-Rank"
 
 // withoutPlatform is the query of a broker that has no Options.CheckPlatform, and needs none of a
 // candidate.
@@ -34,46 +40,46 @@ const (
 )
 
 var (
-	errPlatformLost = errors.New("this broker cannot reach the platform's API server, and another broker can")
-	errQuarantined  = errors.New("this broker's storage is slow or failing, and another broker's is not")
+	errUnfit        = errors.New("this broker is not fit to be the active controller")
+	errPlatformLost = errors.New("it cannot reach the platform's API server")
+	errQuarantined  = errors.New("its storage is slow or failing, and another broker's is not")
 )
 
-// handover moves the controller role away from a broker that fails Options.CheckPlatform or has
-// unhealthy storage, if another broker is fit. While all brokers fail, it changes nothing.
+// handover moves the controller role to a broker of a lower fitness.Rank. While all brokers have the
+// same fault, it changes nothing.
 type handover struct {
 	*membership
 
-	steady    atomic.Bool // the last platformStreak checks succeeded
-	outranked atomic.Bool // the last check failed, and another broker was a candidate
-	resign    chan error  // unbuffered: only a running term receives
+	steady    atomic.Pointer[fitness.Rank] // the worst of the last platformStreak checks; nil before
+	outranked atomic.Bool                  // at the last check, another broker had a lower rank
+	resign    chan error                   // unbuffered: only a running term receives
 }
 
 // run checks this broker until ctx ends.
 func (h *handover) run(ctx context.Context) {
 	var (
-		passed, outranked int // checks in a row
-		notBefore         time.Time
-		backoff           = retry.Backoff{Initial: initialHandoverBackoff, Max: maxHandoverBackoff}
+		ranks     = slices.Repeat([]fitness.Rank{fitness.Barred}, platformStreak)
+		outranked int // checks in a row
+		notBefore time.Time
+		backoff   = retry.Backoff{Initial: initialHandoverBackoff, Max: maxHandoverBackoff}
 	)
 	tick := time.NewTicker(platformInterval)
 	defer tick.Stop()
 	for {
-		unfit := h.check(ctx)
-		if passed++; unfit != nil {
-			passed = 0
-		}
-		h.steady.Store(passed >= platformStreak)
-		if outranked++; passed > 0 || !h.hasCandidate(ctx) {
+		fit := h.check(ctx)
+		ranks = append(ranks[1:], fit.Rank)
+		h.steady.Store(new(slices.Max(ranks)))
+		if outranked++; fit.Rank == fitness.Fit || !h.hasCandidate(ctx, fit.Rank) {
 			outranked = 0
 		}
 		h.outranked.Store(outranked > 0)
 		switch {
-		case passed >= platformStreak:
+		case slices.Max(ranks) == fitness.Fit:
 			backoff.Reset()
 			notBefore = time.Time{}
 		case outranked >= platformStreak && time.Now().After(notBefore):
 			select {
-			case h.resign <- unfit:
+			case h.resign <- fit.Cause:
 				notBefore = time.Now().Add(backoff.Next())
 			default:
 			}
@@ -86,21 +92,41 @@ func (h *handover) run(ctx context.Context) {
 	}
 }
 
-// check returns why this broker should not be the active controller, or nil.
-func (h *handover) check(ctx context.Context) error {
-	if h.quarantined() {
-		return errQuarantined
+// awaitResignation returns an errUnfit when the term should end, or nil when ctx ends.
+func (h *handover) awaitResignation(ctx context.Context) error {
+	changed := make(chan struct{}, 1)
+	defer h.options.Stores.Volumes.Watch(changed)()
+	for {
+		if fit := h.options.Stores.Volumes.Fitness(); fit.Rank == fitness.Barred {
+			return fmt.Errorf("%w: %w", errUnfit, fit.Cause)
+		}
+		select {
+		case cause := <-h.resign:
+			return fmt.Errorf("%w: %w", errUnfit, cause)
+		case <-changed:
+		case <-ctx.Done():
+			return nil
+		}
+	}
+}
+
+// check adds the active controller's verdict and the platform to what the volumes show.
+func (h *handover) check(ctx context.Context) fitness.Fitness {
+	fit := h.options.Stores.Volumes.Fitness()
+	self, _ := h.Assignment().Broker(h.options.Config.BrokerID)
+	if self.Incarnation == h.incarnation && (self.Standby == assignment.Slow || self.Standby == assignment.WriteErrors) {
+		fit.Demote(fitness.Impaired, errQuarantined)
 	}
 	ctx, cancel := context.WithTimeout(ctx, platformTimeout)
 	defer cancel()
-	if h.options.CheckPlatform != nil && h.options.CheckPlatform(ctx) != nil {
-		return errPlatformLost
+	if fit.Rank < fitness.Impaired && h.options.CheckPlatform != nil && h.options.CheckPlatform(ctx) != nil {
+		fit.Demote(fitness.Impaired, errPlatformLost)
 	}
-	return nil
+	return fit
 }
 
-// hasCandidate asks the other live brokers whether one of them could take over.
-func (h *handover) hasCandidate(ctx context.Context) bool {
+// hasCandidate asks the other live brokers whether one of them has a lower rank.
+func (h *handover) hasCandidate(ctx context.Context, own fitness.Rank) bool {
 	ctx, cancel := context.WithTimeout(ctx, platformTimeout)
 	defer cancel()
 	var (
@@ -110,7 +136,7 @@ func (h *handover) hasCandidate(ctx context.Context) bool {
 	for _, other := range h.Assignment().Brokers {
 		if other.ID != h.options.Config.BrokerID && other.State == assignment.Alive {
 			requests.Go(func() {
-				if h.isCandidate(ctx, other.Peer) {
+				if h.rankOf(ctx, other.Peer) < own {
 					found.Store(true)
 					cancel()
 				}
@@ -121,30 +147,46 @@ func (h *handover) hasCandidate(ctx context.Context) bool {
 	return found.Load()
 }
 
-func (h *handover) isCandidate(ctx context.Context, address string) bool {
+// rankOf is fitness.Barred for a broker that cannot be a successor.
+func (h *handover) rankOf(ctx context.Context, address string) fitness.Rank {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "https://"+address+candidatePath, nil)
 	if err != nil {
-		return false
+		return fitness.Barred
 	}
 	if h.options.CheckPlatform == nil {
 		request.URL.RawQuery = withoutPlatform
 	}
 	response, err := h.peers.http.Load().Do(request)
 	if err != nil {
-		return false
+		return fitness.Barred
 	}
 	_ = response.Body.Close()
-	return response.StatusCode == http.StatusNoContent
+	return readRank(response)
 }
 
-// ServeHTTP answers candidatePath. A full volume rules a broker out: a new term begins with writes,
-// so the cluster might be left without a controller.
-func (h *handover) ServeHTTP(w http.ResponseWriter, r *http.Request) {
-	stores := h.options.Stores
-	fit := h.steady.Load() && (h.options.CheckPlatform != nil || r.URL.RawQuery == withoutPlatform)
-	if fit && stores.ClusterDirRefusal() == nil && !slices.ContainsFunc(stores.Online(), (*storage.Volume).Full) {
-		w.WriteHeader(http.StatusNoContent)
-		return
+func readRank(response *http.Response) fitness.Rank {
+	if rank, err := strconv.ParseInt(response.Header.Get(rankHeader), 10, 32); err == nil {
+		return fitness.Rank(rank)
+	} else if response.StatusCode == http.StatusNoContent {
+		return fitness.Degraded
 	}
-	w.WriteHeader(http.StatusServiceUnavailable)
+	return fitness.Barred
+}
+
+// ServeHTTP answers candidatePath.
+func (h *handover) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	rank, fit, steady := fitness.Barred, h.options.Stores.Volumes.Fitness(), h.steady.Load()
+	if fit.Successor && steady != nil && (h.options.CheckPlatform != nil || r.URL.RawQuery == withoutPlatform) {
+		rank = max(fit.Rank, *steady)
+	}
+	writeRank(w, rank)
+}
+
+func writeRank(w http.ResponseWriter, rank fitness.Rank) {
+	w.Header().Set(rankHeader, strconv.Itoa(int(rank)))
+	if rank < fitness.Impaired {
+		w.WriteHeader(http.StatusNoContent)
+	} else {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
 }

@@ -29,7 +29,7 @@ func (m *Member) JournalOwner() string {
 // ConfigureOwnership implements Lifecycle. The broker leads what the controller assigns to it.
 func (m *Member) ConfigureOwnership(o *ownership.Options) {
 	o.Plan, o.Changed, o.Admit = m.placement, m.reporter.notify, m.options.Format.Admit
-	o.Failed = m.partitionFailed
+	o.Failed = m.options.Stores.Volumes.PartitionFailed
 	// After a failover, commits and urgent takeovers share the volume's slots and the file server's
 	// budget with the rest.
 	o.Background = o.Parallel / 2
@@ -63,7 +63,6 @@ func (m *Member) Tasks() map[string]func(context.Context) error {
 	return map[string]func(context.Context) error{
 		"cluster":             m.tasks.awaitFailure,
 		"storage trials":      infallible(m.runTrials),
-		"storage probes":      infallible(m.writes.Run),
 		"controller handover": infallible(m.handover.run),
 	}
 }

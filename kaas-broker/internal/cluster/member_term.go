@@ -139,25 +139,15 @@ func (b *clusterBrokers) ConfigureFormat(t *formatlevel.Term) {
 	t.Dead = func(owner string) bool { return journals.IsDead(b.assignments.Current(), owner) }
 }
 
-// Run also ends when the cluster directory turns out not to fence on this broker, or for a handover.
+// Run also ends when this broker resigns.
 func (b *clusterBrokers) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)
-	watching.Go(func() {
-		b.self.options.Stores.AwaitClusterDirRefusal(ctx)
-		cancel(nil)
-	})
-	watching.Go(func() {
-		select {
-		case reason := <-b.self.handover.resign:
-			cancel(reason)
-		case <-ctx.Done():
-		}
-	})
+	watching.Go(func() { cancel(b.self.handover.awaitResignation(ctx)) })
 	err := b.office.Run(ctx)
-	if reason := context.Cause(ctx); errors.Is(reason, errPlatformLost) || errors.Is(reason, errQuarantined) {
+	if reason := context.Cause(ctx); errors.Is(reason, errUnfit) {
 		return reason
 	}
 	return err

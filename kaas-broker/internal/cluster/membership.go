@@ -11,7 +11,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/writehealth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/clusterview"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -39,7 +38,6 @@ type membership struct {
 	clients    clientActivity
 	reporter   *reporter
 	trials     *trial.Prover
-	writes     *writehealth.Monitor
 	handover   *handover
 	tasks      *taskGroup
 
@@ -55,7 +53,6 @@ func (m *membership) connect() {
 	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
 	m.handover = &handover{membership: m, resign: make(chan error)}
 	m.trials = o.Stores.NewProver(m.trialPeers)
-	m.writes = o.Stores.NewWriteMonitor()
 	m.controller = control.New(o.Options, m)
 	m.sessions = session.NewServer(session.ServerOptions{
 		ClusterID: o.Stores.Cluster.ClusterID(), Current: m.Assignment, Controller: m.activeController, InOffice: m.IsController,
@@ -85,7 +82,7 @@ func (m *membership) connect() {
 		Ask:           m.peers.askIfController,
 		Serve:         m.serveTerm,
 		PeerHeartbeat: m.office.peerHeartbeat,
-		Eligible:      func() bool { return o.Stores.ClusterDirRefusal() == nil },
+		Eligible:      func() bool { return o.Stores.Volumes.Fitness().Stands(m.handover.outranked.Load()) },
 		LastInLine:    m.handover.outranked.Load,
 		Unsafe:        func(err error) { m.trials.Fail(volumes.ClusterDir, err) },
 		Logger:        o.Logger,

@@ -20,11 +20,12 @@ func (r *reporter) report() office.Report {
 	if plane, err := o.DataPlane.Get(); err == nil {
 		r.pacer.wait(plane.Partitions.TakingOver)
 	}
+	fit := o.Stores.Volumes.Fitness()
 	report := office.Report{
-		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: o.Stores.Volumes.Usable(),
-		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: m.writes.Probes(), Load: o.Load(),
+		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: fit.Volumes,
+		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Load: o.Load(),
 		// Controllers of every release move all partitions away from a draining broker.
-		Draining: r.draining.Load() || o.Stores.Fault() != nil,
+		Draining: r.draining.Load() || fit.Fault != nil,
 	}
 	if plane, err := o.DataPlane.Get(); err == nil {
 		health := plane.Partitions.Health()

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/writehealth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -69,7 +68,5 @@ func (*singleState) Session() (Session, bool) { return Session{}, false }
 func (*singleState) Neighbors(context.Context) (Neighborhood, bool) { return Neighborhood{}, false }
 
 func (s *singleState) Trials() *trial.Prover { return s.trials }
-
-func (*singleState) Writes() *writehealth.Monitor { return &writehealth.Monitor{} }
 
 func (*singleState) SlowBrokers() []int32 { return nil }

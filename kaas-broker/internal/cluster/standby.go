@@ -4,7 +4,6 @@ import (
 	"errors"
 	"slices"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/writehealth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -39,21 +38,6 @@ func (*Single) SetDrained(drained bool) error {
 	}
 	return nil
 }
-
-// quarantined reports whether the active controller has found this broker's storage unhealthy.
-func (m *membership) quarantined() bool {
-	self, _ := m.Assignment().Broker(m.options.Config.BrokerID)
-	return self.Incarnation == m.incarnation && (self.Standby == assignment.Slow || self.Standby == assignment.WriteErrors)
-}
-
-func (m *membership) partitionFailed(k assignment.Key, volume string, err error) {
-	if k.IsSlot() {
-		volume = m.options.Stores.Slots.Volume.ID()
-	}
-	m.writes.PartitionFailed(volume, k, err)
-}
-
-func (m *membership) Writes() *writehealth.Monitor { return m.writes }
 
 func (m *membership) SlowBrokers() (ids []int32) {
 	if o := m.office.current.Load(); o != nil {

@@ -3,7 +3,7 @@
 //
 // [Open] refuses directories on which data could be lost or mixed up: an unsafe or unmounted file
 // system, the data of Apache Kafka, or the directory of another cluster. While the broker runs,
-// [Stores.Fault] reports a mount that has died or does not fence.
+// [Stores.Volumes] monitors them.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //

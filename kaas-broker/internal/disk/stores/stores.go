@@ -42,7 +42,6 @@ type Stores struct {
 
 	options     Options
 	fileSystems fileSystems
-	monitor     *mountMonitor
 	// reopenCluster opens a new handle to the cluster directory.
 	reopenCluster func() (vfs.Dir, error)
 }
@@ -80,8 +79,11 @@ func (s *Stores) open(ctx context.Context) error {
 		return s.ClusterDirError(err)
 	}
 	options := volumeOptions(c, s.Cluster.ClusterID())
-	if err := s.openVolumes(data, options); err != nil {
+	if err := s.openData(data, options); err != nil {
 		return err
+	}
+	pool := volumes.Options{
+		Members: c.AllVolumes(), Default: s.Data, Volume: options, Cluster: s.Cluster, Logger: o.Logger, Open: s.fileSystems.openVolume,
 	}
 	s.Slots = &Slots{Volume: s.Data, cluster: s.Cluster}
 	var nested bool
@@ -90,11 +92,14 @@ func (s *Stores) open(ctx context.Context) error {
 		if s.Slots.Volume, err = storage.OpenVolume(cluster, options); err != nil {
 			return s.ClusterDirError(err)
 		}
+		pool.ClusterVolume, pool.ClusterPath = s.Slots.Volume, c.ClusterDir
 	}
-	s.monitor = s.monitorMounts()
 	if c.Mode == config.ModeDev {
+		s.Volumes = volumes.New(pool)
 		return nil
 	}
+	pool.ProbeFile = fmt.Sprintf(".kaas-latency.%d", c.BrokerID)
+	s.Volumes = volumes.New(pool)
 	if err := probeSpace(s.Cluster.Root(), c.BrokerID); err != nil {
 		return s.ClusterDirError(err)
 	}
@@ -124,7 +129,7 @@ func volumeOptions(c *config.Config, clusterID string) storage.VolumeOptions {
 	return o
 }
 
-func (s *Stores) openVolumes(data vfs.FS, options storage.VolumeOptions) (err error) {
+func (s *Stores) openData(data vfs.FS, options storage.VolumeOptions) (err error) {
 	c := s.options.Config
 	if isSeparate(c) {
 		if err := refuseEmpty(data, s.Cluster.Root()); errors.Is(err, ErrNotMounted) {
@@ -138,10 +143,6 @@ func (s *Stores) openVolumes(data vfs.FS, options storage.VolumeOptions) (err er
 	} else if err != nil {
 		return fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
-	s.Volumes = volumes.New(volumes.Options{
-		Members: c.AllVolumes(), Default: s.Data, Volume: options, Cluster: s.Cluster, Logger: s.options.Logger,
-		Open: s.fileSystems.openVolume,
-	})
 	return nil
 }
 
@@ -191,11 +192,8 @@ func (s *Stores) Online() []*storage.Volume {
 func (s *Stores) Start() map[string]func(context.Context) error {
 	s.fileSystems.mounts.beginLogging()
 	tasks := map[string]func(context.Context) error{"volumes": s.Volumes.Run}
-	if c := s.options.Config; c.Mode != config.ModeDev {
-		tasks["mounts"] = s.monitor.Run
-		if c.Storage.GroupAccess && s.options.Memory == nil {
-			tasks["file modes"] = s.options.shareFiles
-		}
+	if c := s.options.Config; c.Mode != config.ModeDev && c.Storage.GroupAccess && s.options.Memory == nil {
+		tasks["file modes"] = s.options.shareFiles
 	}
 	return tasks
 }

@@ -1,3 +1,3 @@
-// Package volumes keeps the volumes of a cluster open that topics lie on (Kafka's log directories).
-// Each is a world of its own: one that is missing, full or hangs takes nothing from the others.
+// Package volumes opens and monitors the volumes that topics are stored on (Kafka's log directories).
+// Each has its own monitor, so one that is missing, full or hangs does not affect the others.
 package volumes

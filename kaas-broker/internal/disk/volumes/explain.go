@@ -26,7 +26,7 @@ func explain(err error) error {
 }
 
 // explainStamp says what to do about a directory that is not the volume.
-func (k *keeper) explainStamp(err error, known bool) error {
+func (m *monitor) explainStamp(err error, known bool) error {
 	switch {
 	case errors.Is(err, storage.ErrForeignVolume):
 		return fmt.Errorf("that is another volume, so check the path: %w", err)
@@ -34,7 +34,7 @@ func (k *keeper) explainStamp(err error, known bool) error {
 		return explain(err)
 	case known:
 		return fmt.Errorf("its file system is probably not mounted: mount it. If it is lost for good and this is its replacement, "+
-			"stop all brokers, remove %s/%s from the cluster directory, and run kaas repair-volumes: %w", clusterdir.VolumesName, k.member.Name, err)
+			"stop all brokers, remove %s/%s from the cluster directory, and run kaas repair-volumes: %w", clusterdir.VolumesName, m.member.Name, err)
 	default:
 		return fmt.Errorf("%w %w", errNew, err)
 	}

@@ -22,7 +22,7 @@ func (p *Pool) OpenAll(ctx context.Context) (opened map[string]*storage.Volume, 
 		}
 		var volume *storage.Volume
 		err := call.Run(ctx, func() (err error) {
-			volume, err = (&keeper{pool: p, member: m}).find(ctx)
+			volume, err = (&monitor{pool: p, member: m}).find(ctx)
 			return err
 		})
 		switch {

@@ -3,7 +3,6 @@ package volumes
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -23,9 +22,10 @@ var (
 
 // Pool is the volumes of this broker. It is safe for concurrent use.
 type Pool struct {
-	members []config.Volume
-	options Options
-	started atomic.Pointer[time.Time] // of Run; nil before
+	members  []config.Volume
+	options  Options
+	monitors []*monitor
+	started  atomic.Pointer[time.Time] // of Run; nil before
 
 	mu       sync.Mutex
 	states   map[string]state
@@ -100,24 +100,6 @@ func (p *Pool) Mounted(name string) (*storage.Volume, error) {
 	default:
 		return s.volume, nil
 	}
-}
-
-// Usable names the volumes but the default one that this broker can use, in order. One that has not
-// been looked at yet is among them, so that a broker that starts keeps its partitions there.
-func (p *Pool) Usable() []string {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	var names []string
-	for name, s := range p.states {
-		if p.refused[name] != nil {
-			continue
-		}
-		if name != assignment.DefaultVolume && (s.offline == nil || isUnopened(s.offline)) {
-			names = append(names, name)
-		}
-	}
-	slices.Sort(names)
-	return names
 }
 
 // Default is the volume that every cluster has. It is always open.

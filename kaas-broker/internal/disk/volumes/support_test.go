@@ -20,6 +20,8 @@ import (
 // machine is what a broker runs on: file systems at paths, which come and go.
 type machine struct {
 	cluster   vfs.FS
+	data      vfs.FS
+	probeFile string
 	directory string // where the paths are real; empty: in memory
 
 	mu      sync.Mutex
@@ -28,7 +30,7 @@ type machine struct {
 }
 
 func newMachine() *machine {
-	return &machine{cluster: vfs.NewMem(0), mounted: map[string]vfs.FS{}}
+	return &machine{cluster: vfs.NewMem(0), data: vfs.NewMem(0), mounted: map[string]vfs.FS{}}
 }
 
 // mount replaces what is at a path; nil: there is no directory.
@@ -84,13 +86,13 @@ func (m *machine) start(t *testing.T, controller bool) (p *volumes.Pool, stop fu
 		}
 	}
 	o := storage.VolumeOptions{ClusterID: cluster.ClusterID(), ID: "default"}
-	data, err := storage.OpenVolume(vfs.NewMem(0), o)
+	data, err := storage.OpenVolume(m.data, o)
 	if err != nil {
 		t.Fatal(err)
 	}
 	p = volumes.New(volumes.Options{
 		Members: []config.Volume{{Name: "default"}, {Name: "a", Path: "/a"}, {Name: "b", Path: "/b"}},
-		Default: data, Open: m.open, Volume: o, Cluster: cluster, Logger: zerolog.New(m),
+		Default: data, Open: m.open, Volume: o, Cluster: cluster, Logger: zerolog.New(m), ProbeFile: m.probeFile,
 	})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)

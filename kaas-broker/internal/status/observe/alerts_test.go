@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 )
 
 // alertRule returns the text of an alert's rule in the Helm chart.
@@ -37,7 +38,7 @@ func TestThresholdsAreThoseOfTheAlertRules(t *testing.T) {
 		return value
 	}
 	for alert, want := range map[string]float64{
-		"KaasCommitsSlow": slowSync.Seconds(), "KaasTransactionHangs": hungTransaction.Seconds(), "KaasTieringBehind": maxCopyLag,
+		"KaasCommitsSlow": fitness.SlowSync.Seconds(), "KaasTransactionHangs": hungTransaction.Seconds(), "KaasTieringBehind": maxCopyLag,
 		"KaasMirrorBehind": maxMirrorLag.Seconds(), "KaasMirrorOffsetsStale": maxMirrorLag.Seconds(),
 	} {
 		if got := threshold(alert); got != want {

@@ -10,7 +10,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -22,7 +21,6 @@ const (
 
 // The default thresholds of the alert rules.
 const (
-	slowSync        = time.Second
 	hungTransaction = time.Hour
 	maxCopyLag      = 256 << 20 // bytes for each partition
 	maxMirrorLag    = 5 * time.Minute
@@ -33,7 +31,7 @@ const (
 func (b *Broker) Sample(ctx context.Context) {
 	s := sampler{Broker: b, listing: make(chan struct{}, 1)}
 	for retry.Sleep(ctx, sampleInterval) == nil {
-		f := slices.Concat(s.unreachablePeers(ctx), s.slowVolumes(), b.laggingUploads())
+		f := slices.Concat(s.unreachablePeers(ctx), b.laggingUploads())
 		if b.Groups.OldestTransaction() > hungTransaction {
 			f.addf(declare.TransactionHanging, `a transaction has been open for over an hour. Run "kaas transactions list --open" to find it.`)
 		}
@@ -45,13 +43,7 @@ func (b *Broker) Sample(ctx context.Context) {
 type sampler struct {
 	*Broker
 	unreachable onsets[int32]
-	syncs       map[*storage.Volume]syncTotals
 	listing     chan struct{} // a listing that hangs keeps it
-}
-
-type syncTotals struct {
-	count int64
-	took  time.Duration
 }
 
 // unreachablePeers finds a broken link between two brokers that both reach the controller.
@@ -66,19 +58,6 @@ func (s *sampler) unreachablePeers(ctx context.Context) (f findings) {
 		f.addf(declare.BrokerUnreachable, "the peer port of broker %d does not answer, which stops transactions and share groups: "+
 			"check the network and its --peer-listener", node)
 	}
-	return f
-}
-
-func (s *sampler) slowVolumes() (f findings) {
-	totals := map[*storage.Volume]syncTotals{}
-	for _, v := range s.Stores.Online() {
-		count, took := v.Syncs()
-		totals[v] = syncTotals{count, took}
-		if before := s.syncs[v]; count > before.count && (took-before.took)/time.Duration(count-before.count) > slowSync {
-			f.volumef(declare.CommitsSlow, v.ID(), "syncs on volume %s take over %v on average", v.ID(), slowSync)
-		}
-	}
-	s.syncs = totals
 	return f
 }
 

@@ -16,7 +16,7 @@ import (
 )
 
 func (b *Broker) volumeProblems() (f findings) {
-	if err := b.Stores.DeadMount(); err != nil {
+	if err := b.deadMount(); err != nil {
 		f.addf(declare.MountDead, "a mount is dead, and the broker needs a restart: %v", err)
 	}
 	for _, v := range b.Stores.Online() {

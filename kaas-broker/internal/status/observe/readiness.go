@@ -54,7 +54,7 @@ func (r *Readiness) Ready() error {
 	if r.draining.Load() {
 		return errDraining
 	}
-	if err := r.broker.Stores.Fault(); err != nil {
+	if err := r.broker.Stores.Volumes.Fitness().Fault; err != nil {
 		return err
 	}
 	return r.checks.run(r.check)

@@ -54,7 +54,7 @@ func (b *Broker) Report() health.Report {
 	for site, counts := range b.DecodeCounters.Snapshot() {
 		addCounts(&r, site, counts)
 	}
-	if err := b.Stores.DeadMount(); err != nil {
+	if err := b.deadMount(); err != nil {
 		r.DeadMount = err.Error()
 	}
 	return r

@@ -6,6 +6,7 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -13,11 +14,24 @@ import (
 // writeErrorGrace hides the single errors that a restart of a file server causes.
 const writeErrorGrace = 3 * time.Second
 
+// deadMount says which of the data and cluster directories has lost its mount, or is nil.
+func (b *Broker) deadMount() error {
+	for _, v := range b.Stores.Volumes.States() {
+		if v.State == fitness.Dead && v.Role != fitness.Other {
+			return v.Cause
+		}
+	}
+	return nil
+}
+
 // mountProblems end when the mount has recovered, although the broker stays a standby for longer.
 func (b *Broker) mountProblems() (f findings) {
-	for _, p := range b.Cluster.Writes().Probes() {
-		if p.Failing && p.Streak >= writeErrorGrace {
-			f.volumef(declare.WritesFailing, p.Volume, "writes to volume %s fail: %v", p.Volume, b.Cluster.Writes().LastError(p.Volume))
+	for _, v := range b.Stores.Volumes.States() {
+		switch {
+		case v.State == fitness.Failing && v.Probe.Streak >= writeErrorGrace:
+			f.volumef(declare.WritesFailing, v.Name, "writes to volume %s fail: %v", v.Name, v.Cause)
+		case v.State == fitness.Slow || v.State == fitness.Hanging:
+			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.volumeName(v.Name), b.Config.BrokerID, v.Cause)
 		}
 	}
 	for _, id := range b.Cluster.SlowBrokers() {

@@ -1,4 +1,4 @@
-package writehealth
+package volumes
 
 import (
 	"crypto/rand"
@@ -68,13 +68,14 @@ func (p *probeFile) close() {
 	}
 }
 
-func (p *probeFile) remove() {
+func (p *probeFile) remove() error {
 	if p.file == nil {
-		return
+		return nil
 	}
 	p.close()
-	if root, err := p.volume.OpenDir("."); err == nil {
-		_ = root.Remove(p.name) // or the next start replaces it
-		_ = root.Close()
+	root, err := p.volume.OpenDir(".")
+	if err != nil {
+		return err
 	}
+	return errors.Join(root.Remove(p.name), root.Close())
 }
