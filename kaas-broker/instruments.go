@@ -9,7 +9,7 @@ import (
 
 // openCounters is the first step of Open, because other parts count events and list problems.
 func (b *Broker) openCounters(context.Context) (err error) {
-	b.observed = &observe.Broker{Problems: problems.NewBoard(b.config.BrokerID)}
+	b.observed = &observe.Broker{Problems: problems.NewBoard(b.config.BrokerID), Waits: new(observe.RequestWaits)}
 	b.counters, err = observe.NewCounters(b.options.MeterProvider)
 	return err
 }
@@ -20,7 +20,7 @@ func (b *Broker) openInstruments(context.Context) (err error) {
 		Config: b.config, Version: b.options.Version, Started: b.started,
 		Engine: b.engine, RemoteOwner: b.remote.owner,
 		Cluster: b.cluster, Stores: b.stores, Format: b.format, Catalog: b.catalog, Partitions: b.partitions, Groups: b.groups,
-		Throttle: b.throttle, Traffic: b.traffic, DecodeCounters: b.decodeCounters, Server: b.server, Problems: b.observed.Problems,
+		Throttle: b.throttle, Traffic: b.traffic, DecodeCounters: b.decodeCounters, Server: b.server, Problems: b.observed.Problems, Waits: b.observed.Waits,
 	}
 	b.observed.Problems.Open(b.observed.FindProblems)
 	b.readiness = observe.NewReadiness(b.observed, b.apis)

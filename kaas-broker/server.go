@@ -48,6 +48,7 @@ func (b *Broker) servedAPIs(table api.Table) []protocol.API {
 			apis[i] = wrap(apis[i])
 		}
 	}
+	b.observed.Waits.Watch(apis)
 	return apis
 }
 

@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -62,6 +63,11 @@ func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
 			if r.Status != "degraded" || r.PartitionsLed+r.SlotsLed > 0 || n.cluster.IsController() || r.IsController ||
 				!errors.Is(n.Ready(), volumes.ErrRefused) {
 				t.Errorf("controller %t, ready %v, %+v", n.cluster.IsController(), n.Ready(), r)
+			}
+			for _, p := range r.ProblemList {
+				if why := r.VolumesUnsafe[1].Reason; strings.Contains(p.Message, why) && p.Kind != "VolumeUnsafe" {
+					t.Errorf("the reason is repeated: %+v", p)
+				}
 			}
 			if _, err := n.producerIDs.Next(f.t.Context()); !errors.Is(err, volumes.ErrRefused) {
 				t.Errorf("a producer id: %v", err)

@@ -42,6 +42,8 @@ const (
 	BrokerSlow ProblemKind = "BrokerSlow"
 	// BrokerUnreachable means that a broker that is not fenced does not answer on its peer port.
 	BrokerUnreachable ProblemKind = "BrokerUnreachable"
+	// RequestsSlow means that requests of producers or consumers wait for seconds, whatever the cause.
+	RequestsSlow ProblemKind = "RequestsSlow"
 	// RevocationPending means that revoked access is still in force, may be, or returns at a restart.
 	RevocationPending ProblemKind = "RevocationPending"
 	// CertificateExpired means that a listener's TLS certificate or client CA has expired.
@@ -147,6 +149,7 @@ var problemClasses = [...]ProblemClass{
 	{WritesFailing, SeverityError, ScopeBroker, "KaasWritesFailing"},
 	{BrokerSlow, SeverityError, ScopeCluster, "KaasBrokerSlow"},
 	{BrokerUnreachable, SeverityError, ScopeBroker, "KaasProblem"},
+	{RequestsSlow, SeverityError, ScopeBroker, "KaasProblem"},
 	{RevocationPending, SeverityError, ScopeCluster, "KaasRevocationPending"},
 	{CertificateExpired, SeverityError, ScopeBroker, "KaasCertificateExpiring"},
 	{TransactionHanging, SeverityError, ScopeBroker, "KaasTransactionHangs"},

@@ -74,7 +74,7 @@ func (h *handover) run(ctx context.Context) {
 		}
 		h.outranked.Store(outranked > 0)
 		switch {
-		case slices.Max(ranks) == fitness.Fit:
+		case slices.Max(ranks) == fitness.Fit, h.InSession() && h.Assignment().Controller != h.options.Config.BrokerID:
 			backoff.Reset()
 			notBefore = time.Time{}
 		case outranked >= platformStreak && time.Now().After(notBefore):

@@ -152,7 +152,7 @@ groups:
           summary: 'A broker does not accept new connections'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasconnectionswaiting
       - alert: KaasProblem
-        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|SettingsDiffer"}) > 0
+        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|SettingsDiffer"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -40,6 +40,7 @@ type Broker struct {
 	DecodeCounters *batch.Tripwires
 	Server         *protocol.Server
 	Problems       *problems.Board
+	Waits          *RequestWaits
 
 	grace   gracePeriods
 	sampled atomic.Pointer[findings] // see Sample

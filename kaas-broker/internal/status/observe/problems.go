@@ -29,6 +29,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.leadershipProblems(&partitions),
 		b.clusterProblems(),
 		connectionProblems(b.Server.Overloads()),
+		b.Waits.problems(),
 		b.tieringProblems(),
 		mirrorProblems(b.Cluster.Mirrors().Statuses()),
 	)

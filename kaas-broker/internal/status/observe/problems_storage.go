@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -30,6 +31,9 @@ func (b *Broker) volumeProblems() (f findings) {
 		}
 	}
 	for _, v := range b.offlineVolumes() {
+		if b.Stores.Volumes.Refusal(v.Volume) != nil {
+			v.Reason = "it is unsafe" // the reason follows
+		}
 		f.volumef(declare.VolumeOffline, v.Volume, "volume %s (%s) is offline: %s", v.Volume, v.Path, v.Reason)
 	}
 	for _, v := range b.volumesUnsafe() {
@@ -80,6 +84,9 @@ func (b *Broker) partitionProblems(h *ownership.Health) (f findings) {
 	}
 	topics := b.Catalog.Snapshot()
 	for _, failed := range b.failures(h) {
+		if errors.Is(failed.Err, volumes.ErrOffline) { // volumeProblems says why, once
+			failed.Reason = "its volume is offline"
+		}
 		switch topic, exists := topics.ByID(failed.Key.Topic); {
 		case damaged[failed.Key].Err != nil:
 		case failed.Key.IsSlot():

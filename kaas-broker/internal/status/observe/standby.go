@@ -28,7 +28,7 @@ func (b *Broker) deadMount() error {
 func (b *Broker) mountProblems() (f findings) {
 	for _, v := range b.Stores.Volumes.States() {
 		switch {
-		case v.State == fitness.Failing && v.Probe.Streak >= writeErrorGrace:
+		case v.Probe.Failing && v.Probe.Streak >= writeErrorGrace:
 			f.volumef(declare.WritesFailing, v.Name, "writes to volume %s fail: %v", v.Name, v.Cause)
 		case v.State == fitness.Slow || v.State == fitness.Hanging:
 			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.volumeName(v.Name), b.Config.BrokerID, v.Cause)
