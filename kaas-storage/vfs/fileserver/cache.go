@@ -97,7 +97,7 @@ func (f *clientFile) revalidate(n *inode) {
 		own = f.unsynced
 	}
 	for _, w := range own {
-		f.view = written(f.view, w.data, w.Offset)
+		f.view = w.appliedTo(f.view)
 	}
 }
 
@@ -107,10 +107,10 @@ func (c *Client) write(n *inode, w *change) {
 	file.unsynced = append(file.unsynced, w)
 	if decide(c.server.policy.Delay) {
 		file.unsent = append(file.unsent, w)
-		file.view = written(file.view, w.data, w.Offset)
+		file.view = w.appliedTo(file.view)
 	} else {
 		c.send(n, file, []*change{w})
-		file.view = written(file.view, w.data, w.Offset)
+		file.view = w.appliedTo(file.view)
 	}
 	if known, ok := c.attributes[n]; ok {
 		known.size, known.modified = int64(len(file.view)), time.Now()
@@ -125,7 +125,7 @@ func (c *Client) send(n *inode, file *clientFile, writes []*change) {
 		if w.Offset+w.Size > int64(len(n.data)) {
 			c.server.beforeAppend(c, n)
 		}
-		n.data = written(n.data, w.data, w.Offset)
+		n.data = w.appliedTo(n.data)
 		n.pending = append(n.pending, w)
 		n.version++
 	}
@@ -148,8 +148,8 @@ func (c *Client) sync(n *inode) {
 	c.flush(n)
 	file := c.file(n)
 	for _, w := range file.unsynced {
-		n.durableData = written(n.durableData, w.data, w.Offset)
-		n.data = written(n.data, w.data, w.Offset)
+		n.durableData = w.appliedTo(n.durableData)
+		n.data = w.appliedTo(n.data)
 	}
 	if len(file.unsynced) > 0 {
 		n.version++

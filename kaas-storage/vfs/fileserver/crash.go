@@ -27,6 +27,8 @@ type change struct {
 	child  *inode
 	data   []byte
 
+	before, after []byte // the last content that the write was applied to, and the result
+
 	links    []string  // of a rename: the names that the child still has in this directory
 	transfer *transfer // of a rename between two directories
 	leaves   bool      // this is the transfer's side of the old name
@@ -41,7 +43,9 @@ func (c *change) pieces() []*change {
 		return []*change{c}
 	}
 	half := len(c.data) / 2
-	first, second := *c, *c
+	first := *c
+	first.before, first.after = nil, nil
+	second := first
 	first.data, first.Size = c.data[:half], int64(half)
 	second.data, second.Size, second.Offset = c.data[half:], int64(len(c.data)-half), c.Offset+int64(half)
 	return []*change{&first, &second}

@@ -126,6 +126,16 @@ func (s *Server) add(p *Process, create func(id string) *inode) *inode {
 	return n
 }
 
+// appliedTo returns a file's content after a write. A client's view, the server's content and the
+// durable one are mostly the same slice, so that one copy serves all three.
+func (w *change) appliedTo(data []byte) []byte {
+	is := func(other []byte) bool { return len(data) > 0 && len(data) == len(other) && &data[0] == &other[0] }
+	if !is(w.before) && !is(w.after) {
+		w.before, w.after = data, written(data, w.data, w.Offset)
+	}
+	return w.after
+}
+
 // written returns data with p at off, as a new slice.
 func written(data, p []byte, off int64) []byte {
 	end := max(int64(len(data)), off+int64(len(p)))
