@@ -37,8 +37,9 @@ func newVolumes(o Options) (all []*Volume) {
 	for _, name := range names {
 		// As on NFS, a write stays in its client's page cache until the file is synced or closed.
 		server := fileserver.New(fileserver.Policy{Delay: func() bool { return true }, KeepUnsynced: true})
-		all = append(all, &Volume{name, "/vols/" + name, server, server.Client("direct").Process("direct")})
+		all = append(all, &Volume{name, "/" + name, server, server.Client("direct").Process("direct")})
 	}
+	all[0].Path = "/data"
 	return all
 }
 

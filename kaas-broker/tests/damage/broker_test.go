@@ -15,7 +15,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
-	"github.com/kaas-rs/kaas/kaas-controller/memnet"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -27,10 +27,7 @@ const (
 
 type volumes map[string]vfs.FS
 
-const (
-	host         = "10.0.0.1" // in a network in memory
-	startTimeout = 30 * time.Second
-)
+const startTimeout = 30 * time.Second
 
 // running is a cluster of one broker, so that the files of a cluster exist.
 type running struct {
@@ -41,47 +38,41 @@ type running struct {
 
 // start returns when the broker is ready, or has had the time for it.
 func start(on volumes, log *warnings, overrides ...string) (*running, error) {
-	arguments := []string{
-		"--listeners", "PLAINTEXT://" + host + ":9092", "--node-id", "1", "--health-addr", "off",
-		"--data-dir", "/" + dataVolume, "--log-dirs", bulkVolume + "=/" + bulkVolume,
-	}
-	for _, override := range append(overrides, "kaas.storage.reserve.bytes=8192", "auto.create.topics.enable=false",
-		"authorizer.class.name="+config.StandardAuthorizer, "super.users=User:ANONYMOUS") {
-		arguments = append(arguments, "--override", override)
-	}
-	settings, err := config.Load(config.Input{Args: arguments})
-	if err != nil {
-		return nil, err
-	}
-	machine := memnet.New().Host(host)
-	opening, opened := context.WithTimeout(context.Background(), startTimeout)
-	defer opened()
-	b, err := broker.Open(opening, broker.Options{
-		Config: settings, Logger: zerolog.New(log).Level(zerolog.WarnLevel), Listen: machine.Listen, Dial: machine.Dial,
-		Memory: on[dataVolume], OpenVolume: func(v config.Volume) (vfs.FS, error) { return on[v.Name], nil },
+	c := testcluster.Start(unjudged{}, testcluster.Options{
+		Brokers: 1, Volumes: []string{bulkVolume},
+		Settings: append(overrides, "kaas.storage.reserve.bytes=8192", "auto.create.topics.enable=false",
+			"authorizer.class.name="+config.StandardAuthorizer, "super.users=User:ANONYMOUS"),
+		Adjust: func(_ *testcluster.Process, o *broker.Options) {
+			o.Logger = zerolog.New(log).Level(zerolog.WarnLevel)
+			o.Memory, o.OpenVolume = on[dataVolume], func(v config.Volume) (vfs.FS, error) { return on[v.Name], nil }
+		},
 	})
-	if err != nil {
+	p := c.Process(1)
+	stop := func() error {
+		defer time.Sleep(backoff) // lets the reads of its connections return
+		defer p.Kill()
+		return p.Stop()
+	}
+	opening, cancel := context.WithTimeout(context.Background(), startTimeout)
+	defer cancel()
+	if err := p.AwaitOpen(opening); err != nil {
+		_ = stop() // returns the same error
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- b.Run(ctx) }()
-	r := &running{broker: b, stop: sync.OnceValue(func() error {
-		cancel()
-		err := <-ended
-		machine.Kill()
-		return err
-	})}
-	for b.Ready() != nil && opening.Err() == nil {
+	for p.Broker().Ready() != nil && opening.Err() == nil {
 		time.Sleep(backoff)
 	}
-	conn, err := machine.Dial(ctx, "tcp", host+":9092")
+	conn, err := c.Client(1)(context.Background(), "tcp", p.Address())
 	if err != nil {
-		return nil, errors.Join(err, r.stop())
+		return nil, errors.Join(err, stop())
 	}
-	r.client = &client{rawconn.New(conn, "damage")}
-	return r, nil
+	return &running{&client{rawconn.New(conn, "damage")}, p.Broker(), stop}, nil
 }
+
+// unjudged ignores a broker that ends: on damaged volumes it may, and stop returns its error.
+type unjudged struct{}
+
+func (unjudged) Errorf(string, ...any) {}
 
 // expectProblemIfFailed wants a listed problem if the broker has failed a request. Only the client
 // sees a wrong checksum in records that are sent without being read.

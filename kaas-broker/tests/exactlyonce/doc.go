@@ -6,7 +6,7 @@
 // input to the output. Meanwhile the broker is killed, loses power, hangs, is replaced while it
 // hangs and wakes up, and its disk is slow; clients crash and freeze, also right before and after
 // they end a transaction; markers are lost and late, and those of a replaced coordinator arrive at
-// its successor (memory_test.go, node_test.go).
+// its successor (memory_test.go, courier_test.go).
 //
 // Both transaction protocols of KIP-890 are in every run: one producer follows the first, one the
 // second, and one changes with each of its processes, as does one member of the group. Aborted

@@ -5,65 +5,63 @@ import (
 	"math/rand/v2"
 	"net"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
-// memory is a world in which everything is simulated: the disk, the network, and time by the bubble
-// that it lives in.
+// brokerOptions let sessions and transactions end soon.
+var brokerOptions = map[string]string{
+	"group.initial.rebalance.delay.ms": "0", "group.min.session.timeout.ms": "1000",
+	"transaction.abort.timed.out.transaction.cleanup.interval.ms": "1000",
+}
+
+// memory is a world of a single broker in a test cluster.
 type memory struct {
-	t         verdict
-	seed      uint64
-	mistake   mistake
-	processes sync.WaitGroup
+	t          verdict
+	seed       uint64
+	cluster    *testcluster.Cluster
+	leader     atomic.Pointer[testcluster.Process] // the latest one that is open
+	deliveries sync.Map                            // the coordinator.Delivery of each process
+	slowDisks  sync.WaitGroup
+	background sync.WaitGroup
 
 	mu     sync.Mutex
 	random *rand.Rand
-	disk   *vfs.Crash
-	nodes  []*node // the last one leads
-	slow   time.Duration
 	faulty bool
 }
 
 func newMemory(t verdict, seed uint64, m mistake) *memory {
-	w := &memory{t: t, seed: seed, mistake: m, random: rand.New(rand.NewPCG(seed, 1)), disk: vfs.NewCrash(256 << 20), faulty: true}
+	w := &memory{t: t, seed: seed, random: rand.New(rand.NewPCG(seed, 1)), faulty: true}
+	settings := []string{"log.segment.bytes=10000"}
+	for key, value := range brokerOptions {
+		settings = append(settings, key+"="+value)
+	}
+	adjust := func(p *testcluster.Process, o *broker.Options) {
+		o.WrapAPI = m.api
+		o.WrapDelivery = func(d coordinator.Delivery) coordinator.Delivery {
+			if m.delivery != nil {
+				d = m.delivery(d)
+			}
+			w.deliveries.Store(p, d)
+			return courier{w, p}
+		}
+	}
+	w.cluster = testcluster.New(t, testcluster.Options{Seed: seed, Brokers: 1, Single: true, Settings: settings, Adjust: adjust})
 	w.start()
 	return w
 }
 
 func (w *memory) start() {
-	n, err := startNode(w, w.disk)
-	if err != nil {
+	p := w.cluster.StartBroker(1)
+	if err := p.AwaitOpen(context.Background()); err != nil {
 		w.t.Fatalf("seed %d: start: %v", w.seed, err)
 	}
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.nodes = append(w.nodes, n)
-}
-
-func (w *memory) leader() *node {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.nodes[len(w.nodes)-1]
-}
-
-func (w *memory) below(d time.Duration) time.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return time.Duration(w.random.Int64N(int64(d)))
-}
-
-// syncTime is how long a sync of a file takes.
-func (w *memory) syncTime() time.Duration {
-	w.mu.Lock()
-	slow := w.slow
-	w.mu.Unlock()
-	if slow > 0 {
-		return w.below(slow)
-	}
-	return time.Millisecond + w.below(2*time.Millisecond)
+	w.leader.Store(p)
 }
 
 // road is what becomes of a marker on its way.
@@ -82,92 +80,74 @@ func (w *memory) road() (late time.Duration, lost bool) {
 	return 0, false
 }
 
-func (w *memory) setSlow(slow time.Duration) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.slow = slow
-}
-
-func (w *memory) bootstrap() []string { return []string{"kaas:9092"} }
+func (w *memory) bootstrap() []string { return w.cluster.Bootstrap() }
 
 func (w *memory) dial(ctx context.Context, _ string) (net.Conn, error) {
-	return w.leader().connect(ctx)
+	return w.cluster.Client(1)(ctx, "tcp", w.leader.Load().Address())
 }
 
-func (w *memory) createTopic(name string, partitions int32) {
-	if err := w.leader().broker.CreateTopic(context.Background(), name, partitions, nil); err != nil {
-		w.t.Fatalf("seed %d: %v", w.seed, err)
-	}
-}
+func (w *memory) createTopic(name string, partitions int32) { createTopic(w.t, w, name, partitions) }
 
 // disturb does one bad thing to the broker and says what.
 func (w *memory) disturb(random *rand.Rand) string {
-	old := w.leader()
-	sleepUpTo := func(d time.Duration) { time.Sleep(time.Duration(random.Int64N(int64(d)))) }
+	old := w.leader.Load()
+	upTo := func(d time.Duration) time.Duration { return time.Duration(random.Int64N(int64(d))) }
+	slow := old.Mount(testcluster.Data).Slow(500 * time.Millisecond)
 	switch random.IntN(6) {
 	case 0:
-		old.kill()
-		sleepUpTo(time.Second)
+		old.Kill()
+		time.Sleep(upTo(time.Second))
 		w.start()
 		return "kill"
 	case 1:
-		// On a slow disk there is more that is not yet durable.
-		w.setSlow(500 * time.Millisecond)
-		sleepUpTo(2 * time.Second)
-		old.kill()
-		w.setSlow(0)
-		w.mu.Lock()
-		w.disk = w.disk.PowerCut(vfs.SurviveSeeded(random.Uint64()))
-		w.mu.Unlock()
-		sleepUpTo(time.Second)
+		testcluster.During(upTo(2*time.Second), slow) // leaves more that is not yet durable
+		old.PowerOff()
+		w.cluster.CrashServer(testcluster.Data)
+		time.Sleep(upTo(time.Second))
 		w.start()
 		return "power cut"
 	case 2:
-		old.frozen.shut()
-		old.deposed.Store(true)
-		sleepUpTo(3 * time.Second)
+		old.Freeze(true)
+		time.Sleep(upTo(3 * time.Second))
 		w.start()
-		sleepUpTo(8 * time.Second)
-		old.frozen.open()
+		time.Sleep(upTo(8 * time.Second))
+		old.Freeze(false)
 		return "zombie"
 	case 3:
-		old.deposed.Store(true)
 		w.start()
 		return "takeover"
 	case 4:
-		old.frozen.shut()
-		sleepUpTo(5 * time.Second)
-		old.frozen.open()
+		testcluster.During(upTo(5*time.Second), old.Freeze)
 		return "freeze"
 	default:
-		w.setSlow(500 * time.Millisecond)
-		time.AfterFunc(time.Duration(random.Int64N(int64(8*time.Second))), func() { w.setSlow(0) })
+		w.slowDisks.Wait() // their delays would add up
+		d := upTo(8 * time.Second)
+		w.slowDisks.Go(func() { testcluster.During(d, slow) })
 		return "slow disk"
 	}
 }
 
 // heal ends all faults that may still be under way.
 func (w *memory) heal() {
+	w.slowDisks.Wait()
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.slow, w.faulty = 0, false
+	w.faulty = false
 }
 
 // end stops everything.
 func (w *memory) end() {
-	for _, n := range w.nodes {
-		n.stop()
-	}
-	w.processes.Wait()
-	for _, n := range w.nodes {
-		w.checkOpacity(n)
+	w.cluster.End()
+	w.background.Wait()
+	for _, p := range w.cluster.AllProcesses() {
+		w.checkOpacity(p.Broker())
 	}
 }
 
-// checkOpacity complains of records that a node looked into, or encoded anew, whether it was killed
+// checkOpacity complains of records that a broker looked into, or encoded anew, whether it was killed
 // or not. The coordinator's are the broker's own, and each connection has a batch validated.
-func (w *memory) checkOpacity(n *node) {
-	report := n.broker.Report()
+func (w *memory) checkOpacity(b *broker.Broker) {
+	report := b.Report()
 	for _, counts := range []map[string]int64{report.RecordDecodes, report.BatchReencodes} {
 		for site, count := range counts {
 			if site != string(batch.SiteCoordinator) && site != string(batch.SiteValidation) {
