@@ -70,6 +70,9 @@ type Options struct {
 	// controller reports them, and does not create them automatically; while known is false, it
 	// creates no topic automatically. It must not block. nil: no data is missing.
 	MissingData func() (topics []string, known bool)
+	// TopicLimit returns the limits for a topic's name. For a topic with limits, their Unread replaces
+	// the known of MissingData. It must be fast, and must not call the broker. nil: there are none.
+	TopicLimit func(topic string) declare.TopicLimit
 	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
 	// nil: /readyz follows Broker.Ready.
 	DelayReady func() error

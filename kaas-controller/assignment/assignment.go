@@ -131,6 +131,9 @@ type Guard struct {
 	Protected bool `json:"protected,omitempty"`
 	// Detached: the object has no effect on the topic, and need not exist.
 	Detached bool `json:"detached,omitempty"`
+	// Readers is the declarer's record of who may read the topic. The controller only stores it. It is
+	// a string because guards are compared. v0.0.5 drops it.
+	Readers string `json:"readers,omitempty"`
 }
 
 // Declaration is a topic's desired state from outside the cluster, such as a resource of

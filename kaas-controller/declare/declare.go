@@ -42,6 +42,17 @@ type DeclaredUser struct {
 	RevokePassword bool
 }
 
+// TopicLimit is what holds for the topics whose names begin with a prefix, whoever creates or changes
+// them. They cannot name or select a further reserved volume. Limits only refuse growth.
+type TopicLimit struct {
+	// Prefix is empty for a topic without limits.
+	Prefix string
+	// MaxPartitions is the limit for all of these topics together.
+	MaxPartitions int
+	// Unread means that their declarations have not been read, so none is created automatically.
+	Unread bool
+}
+
 // Volume is a directory for topics that all brokers of a cluster reach (Kafka's log directory).
 type Volume struct {
 	Name string

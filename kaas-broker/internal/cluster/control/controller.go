@@ -20,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -46,6 +47,8 @@ type Options struct {
 	Elected func(context.Context, *Term)
 	// MissingData is broker.Options.MissingData.
 	MissingData func() (topics []string, known bool)
+	// TopicLimit is broker.Options.TopicLimit, and may be nil.
+	TopicLimit func(topic string) declare.TopicLimit
 	// Now is the wall clock.
 	Now    func() time.Time
 	Logger zerolog.Logger

@@ -72,6 +72,9 @@ func topicFacts(t *assignment.Topic) map[string]string {
 			facts[name] = "true"
 		}
 	}
+	if t.Guard.Readers != "" {
+		facts["readers"] = t.Guard.Readers
+	}
 	maps.Copy(facts, t.Config)
 	return facts
 }

@@ -64,6 +64,11 @@ func (b policyBatcher) write(ctx context.Context, edits []*policyEdit) {
 		}
 		return nil
 	})
+	if errors.Is(err, policy.ErrTooLarge) && len(edits) > 1 { // a large edit must not fail a revocation
+		b.write(ctx, edits[:len(edits)/2])
+		b.write(ctx, edits[len(edits)/2:])
+		return
+	}
 	// It is in force, and awaitConfirmed waits for the brokers. If a restart loses what is not stored,
 	// the platform declares it again.
 	if errors.Is(err, office.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {

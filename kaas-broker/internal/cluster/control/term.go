@@ -93,6 +93,7 @@ func (t *Term) storeOptions() metastore.Options {
 		VolumeKnown:   t.Stores.Cluster.VolumeKnown,
 		Resolve:       t.resolveTopic,
 		CheckCapacity: t.Files.Check,
+		TopicLimit:    t.TopicLimit,
 		Abandon:       t.DataPlane.CloseTopic,
 		HasMirror:     t.hasMirror,
 		SoftDelete:    t.Config.Topics.SoftDelete,

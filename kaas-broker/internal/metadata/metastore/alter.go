@@ -90,18 +90,21 @@ func (c *checks) growth(g Growth) (*assignment.Topic, []string, error) {
 	if g.Total <= present {
 		return nil, nil, fmt.Errorf("%w: there are %d already, %d would not be more", ErrInvalidPartitions, present, g.Total)
 	}
-	if err := cmp.Or(c.partitions(g.Total), c.partitionLimit(g.Total-present)); err != nil {
+	if err := cmp.Or(c.partitions(g.Total), c.partitionLimit(g.Topic, g.Total-present)); err != nil {
 		return nil, nil, err
 	}
 	config := g.affinity
 	if config == nil {
 		config = row.Config
 	}
+	if err := c.store.checkReserved(g.Topic, row.Config, config); err != nil {
+		return nil, nil, err
+	}
 	volumes, err := c.choose(config, row.Partitions, g.Total-present)
 	if err != nil {
 		return nil, nil, err
 	}
-	c.total += int(g.Total - present)
+	c.add(g.Topic, int(g.Total-present))
 	return row, volumes, nil
 }
 
@@ -149,6 +152,11 @@ func (s *Store) putGrown(draft *assignment.Draft, id uuid.UUID, g Growth, volume
 	present := int32(len(row.Partitions))
 	if g.Total <= present {
 		return fmt.Errorf("%w: there are %d by now, %d would not be more", ErrInvalidPartitions, present, g.Total)
+	}
+	if s.limitOf(row.Name).Prefix != "" {
+		if err := s.checksOf(draft).prefixLimit(row.Name, g.Total-present); err != nil {
+			return err
+		}
 	}
 	next := row.Clone()
 	next.Partitions = append(next.Partitions, make([]assignment.Partition, g.Total-present)...)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"slices"
 	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Why a topic is not created automatically. An empty topic in the place of one whose data is missing
@@ -40,14 +42,21 @@ func Automatically(ctx context.Context) context.Context {
 }
 
 // automaticCheck returns the check that the names of one request must pass.
-func (s *Store) automaticCheck(ctx context.Context) func(name string) error {
+func (s *Store) automaticCheck(ctx context.Context, topics []NewTopic) func(name string) error {
 	if s.problems.missing.list == nil || ctx.Value(automaticKey{}) == nil {
 		return func(string) error { return nil }
 	}
+	// Asked before the list, which is then complete for the prefixes that have been read.
+	limits := make(map[string]declare.TopicLimit, len(topics))
+	for _, n := range topics {
+		limits[n.Name] = s.limitOf(n.Name)
+	}
 	missing, known := s.problems.missing.list()
 	return func(name string) error {
-		switch {
-		case !known:
+		switch limit := limits[name]; {
+		case limit.Unread:
+			return ErrDeclarationsUnread
+		case !known && limit.Prefix == "":
 			s.problems.missing.refused.Store(&name)
 			return ErrDeclarationsUnread
 		case slices.Contains(missing, name):

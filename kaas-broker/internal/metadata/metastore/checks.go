@@ -16,10 +16,12 @@ type checks struct {
 	total  int               // partitions of all topics
 	load   affinity.Load     // the same by volume
 	folded map[string]string // topic name by catalog.Fold of it
+
+	byPrefix map[string]int // partitions by the prefix of their declare.TopicLimit
 }
 
 func (s *Store) checksOf(draft *assignment.Draft) *checks {
-	c := &checks{store: s, draft: draft, load: affinity.Load{}, folded: map[string]string{}}
+	c := &checks{store: s, draft: draft, load: affinity.Load{}, folded: map[string]string{}, byPrefix: map[string]int{}}
 	for _, t := range draft.Topics() {
 		if t.HoldsName() {
 			c.count(t)
@@ -30,7 +32,7 @@ func (s *Store) checksOf(draft *assignment.Draft) *checks {
 
 // count adds the partitions and the name of a topic.
 func (c *checks) count(t *assignment.Topic) {
-	c.total += len(t.Partitions)
+	c.add(t.Name, len(t.Partitions))
 	for i := range t.Partitions {
 		c.load[t.Partitions[i].Home().Volume]++
 	}
@@ -39,7 +41,7 @@ func (c *checks) count(t *assignment.Topic) {
 
 // discount reverses count.
 func (c *checks) discount(t *assignment.Topic) {
-	c.total -= len(t.Partitions)
+	c.add(t.Name, -len(t.Partitions))
 	for i := range t.Partitions {
 		c.load[t.Partitions[i].Home().Volume]--
 	}
@@ -51,7 +53,7 @@ func (c *checks) newTopic(n NewTopic) error {
 	if err := c.name(n.Name); err != nil {
 		return err
 	}
-	if err := cmp.Or(c.partitions(n.Partitions), c.partitionLimit(n.Partitions)); err != nil {
+	if err := cmp.Or(c.partitions(n.Partitions), c.partitionLimit(n.Name, n.Partitions)); err != nil {
 		return err
 	}
 	if _, err := c.store.options.Resolve(n.Config); err != nil {
@@ -60,7 +62,10 @@ func (c *checks) newTopic(n NewTopic) error {
 	if _, err := c.store.eligible(n.Config); err != nil {
 		return err
 	}
-	c.total += int(n.Partitions)
+	if err := c.store.checkReserved(n.Name, nil, n.Config); err != nil {
+		return err
+	}
+	c.add(n.Name, int(n.Partitions))
 	c.folded[catalog.Fold(n.Name)] = n.Name
 	return nil
 }
@@ -90,11 +95,11 @@ func (c *checks) partitions(partitions int32) error {
 	return nil
 }
 
-// partitionLimit checks new partitions, together with the existing ones, against the partition
-// limit.
-func (c *checks) partitionLimit(more int32) error {
-	if c.store.options.CheckCapacity == nil {
-		return nil
+// partitionLimit checks new partitions of a topic, together with the existing ones, against the
+// partition limits.
+func (c *checks) partitionLimit(topic string, more int32) error {
+	if err := c.prefixLimit(topic, more); err != nil || c.store.options.CheckCapacity == nil {
+		return err
 	}
 	if err := c.store.options.CheckCapacity(c.total + int(more)); err != nil {
 		return fmt.Errorf("%w: %w", ErrPartitionLimit, err)

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -71,6 +73,9 @@ func (s *Store) checkClone(draft *assignment.Draft, n NewClone) error {
 		if volume, _ := s.member(name); err == nil && volume.Cordoned {
 			err = fmt.Errorf("%w: %s, and a clone stays on the volumes of its source", ErrCordoned, name)
 		}
+	}
+	if err == nil { // the source may have been moved to volumes that its settings do not name
+		err = s.checkReserved(n.Name, nil, map[string]string{topicconfig.Volumes: strings.Join(slices.Compact(slices.Sorted(slices.Values(n.Volumes))), ",")})
 	}
 	if err != nil {
 		return &CloneRefusedError{err}

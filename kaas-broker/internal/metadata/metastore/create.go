@@ -45,7 +45,7 @@ func (s *Store) CreateTopics(ctx context.Context, topics []NewTopic, validateOnl
 	all := make([]Outcome, len(topics))
 	ids := make([]uuid.UUID, len(topics))
 	var rows []*assignment.Topic
-	mayCreate := s.automaticCheck(ctx)
+	mayCreate := s.automaticCheck(ctx, topics)
 	addRows := func(draft *assignment.Draft) error {
 		rows = nil
 		checks := s.checksOf(draft)

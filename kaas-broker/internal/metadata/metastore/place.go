@@ -74,5 +74,5 @@ func (s *Store) checkAffinity(row *assignment.Topic, config map[string]string) e
 		return nil
 	}
 	_, err := s.eligible(config)
-	return err
+	return cmp.Or(err, s.checkReserved(row.Name, row.Config, config))
 }

@@ -60,7 +60,7 @@ func (s *Store) checkRestore(draft *assignment.Draft, row *assignment.Topic) err
 	if err := checks.name(row.Name); err != nil {
 		return err
 	}
-	return checks.partitionLimit(int32(len(row.Partitions)))
+	return checks.partitionLimit(row.Name, int32(len(row.Partitions)))
 }
 
 // RestoreTopic is that of the store, or ErrNoController.

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -70,7 +71,9 @@ type Options struct {
 	// CheckCapacity says why the brokers cannot lead so many partitions, over all topics, if they
 	// cannot. nil if they always can.
 	CheckCapacity func(partitions int) error
-	Logger        zerolog.Logger
+	// TopicLimit is broker.Options.TopicLimit. nil if there are no such limits.
+	TopicLimit func(topic string) declare.TopicLimit
+	Logger     zerolog.Logger
 }
 
 // Store changes topics. Run it beside its use.

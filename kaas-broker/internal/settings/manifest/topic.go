@@ -42,7 +42,7 @@ func (r *reader) topic(object *yaml.Node, fields map[string]*yaml.Node) Topic {
 	t := Topic{Place: r.at(object)}
 	nameField, name := "metadata.name", r.objectName(fields)
 	// A manifest without spec is a topic with the broker's defaults.
-	spec := r.fields("spec", fields["spec"], []string{"topicName", "partitions", "replicas", "config", "storage"})
+	spec := r.fields("spec", fields["spec"], []string{"topicName", "partitions", "replicas", "config", "storage", "readers"})
 	if other, has := r.text("spec.topicName", spec["topicName"]); has && other != "" {
 		nameField, name = "spec.topicName", other
 	}
