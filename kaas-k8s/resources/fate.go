@@ -87,6 +87,9 @@ func (s *Source) fate(ctx context.Context) fate {
 		if found == unknown && s.options.ListDecides {
 			found, err = s.fateByList(ctx)
 		}
+		if found == unknown && s.options.DoubtSpares && ctx.Err() == nil {
+			found = going
+		}
 		if found != unknown {
 			return found
 		}

@@ -38,6 +38,10 @@ type Options struct {
 	// checks them gets no answer. Then a refused write cannot hold them up, but a slow deletion of
 	// the CRD may be mistaken for them.
 	ListDecides bool
+	// DoubtSpares makes deletions count as not meant if that dry run gets no answer. It is for a
+	// namespace that the brokers outlive: its deletion removes their Role, and a retry would succeed
+	// as soon as the namespace is back.
+	DoubtSpares bool
 	Logger      zerolog.Logger
 }
 
@@ -47,6 +51,8 @@ type Source struct {
 	invalid error // a required option is missing
 	outage  outage
 	readErr atomic.Pointer[error]
+	// forbiddenSince is the first of the reads in a row that were forbidden; nil: the last was not.
+	forbiddenSince atomic.Pointer[time.Time]
 }
 
 // NewSource returns a Source. It sends no request. If a required option is missing, it never sends
@@ -67,6 +73,24 @@ func (s *Source) ReadError() error {
 		return *err
 	}
 	return s.invalid
+}
+
+// ForbiddenSince reports whether the API server has answered each of Follow's reads with 403
+// Forbidden since some time.
+func (s *Source) ForbiddenSince() (since time.Time, forbidden bool) {
+	if first := s.forbiddenSince.Load(); first != nil {
+		return *first, true
+	}
+	return since, false
+}
+
+// CanList asks the API server whether the resources can be listed now.
+func (s *Source) CanList(ctx context.Context) bool {
+	if s.invalid != nil {
+		return false
+	}
+	found, _ := s.fateByList(ctx)
+	return found == alive
 }
 
 // Call writes to the API server, unless that is known to be unavailable: the error is ErrPaused

@@ -116,6 +116,11 @@ func (s *Source) checkVersion(ctx context.Context, version string) error {
 
 func (s *Source) noteRead(ctx context.Context, err error) {
 	s.readErr.Store(&err)
+	if apierrors.IsForbidden(err) {
+		s.forbiddenSince.CompareAndSwap(nil, new(time.Now()))
+	} else {
+		s.forbiddenSince.Store(nil)
+	}
 	switch {
 	case err == nil:
 		s.outage.over()

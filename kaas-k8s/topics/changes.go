@@ -19,12 +19,12 @@ func (r *reconciler) watchTopics(ctx context.Context) {
 	seen := assignment.Empty()
 	for {
 		now := r.term.Assignment()
-		for _, t := range now.Topics() {
+		for _, t := range r.ownTopics(now) {
 			if before, found := seen.Topic(t.ID); !found || before != t {
 				r.queue.Add(t.Name)
 			}
 		}
-		for _, t := range seen.Topics() {
+		for _, t := range r.ownTopics(seen) {
 			if _, found := now.Topic(t.ID); !found {
 				r.queue.Add(t.Name)
 			}

@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -27,6 +28,8 @@ const DefaultKeepDeleted = 24 * time.Hour
 const (
 	// workers is how many topics are worked on at once: a limit for calls to the API server, too.
 	workers = 32
+	// teamWorkers is the same for each team.
+	teamWorkers = 4
 	// initialBackoff and maxBackoff are between attempts at one topic.
 	initialBackoff = 100 * time.Millisecond
 	maxBackoff     = time.Minute
@@ -55,6 +58,8 @@ type Options struct {
 	Namespace string
 	// Cluster is the name of the release. Resources that are written carry it as a label.
 	Cluster string
+	// Teams declare the topics with their prefixes in their own namespaces. nil: there are none.
+	Teams *teams.Teams
 	// KeepDeleted is how long the data of a topic stays after its resource was deleted, counted
 	// while the cluster has a controller; 0 deletes it at once.
 	KeepDeleted time.Duration
@@ -72,7 +77,7 @@ type Options struct {
 // Controller keeps topics and resources the same while this process is the cluster's controller.
 type Controller struct {
 	options Options
-	running atomic.Pointer[reconciler] // nil outside of Run
+	running atomic.Pointer[map[string]*reconciler] // by namespace; nil outside of Run
 }
 
 // New returns a Controller. It does nothing before Run.
@@ -92,31 +97,56 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 	if required.Check(c.options.Logger, c.options, "Client", "Namespace") != nil {
 		return
 	}
+	o := c.options
+	if o.Teams != nil && o.Problems != nil {
+		o.Problems = shareProblems(o.Problems)
+	}
+	all := map[string]*reconciler{o.Namespace: newReconciler(o, nil, term)}
+	for _, team := range o.Teams.All() {
+		all[team.Namespace] = newReconciler(o.forTeam(team), team, term)
+	}
+	c.running.Store(&all)
+	defer c.running.CompareAndSwap(&all, nil)
+	var work sync.WaitGroup
+	for _, r := range all {
+		work.Go(func() { r.run(ctx) })
+	}
+	work.Wait()
+}
+
+// newReconciler returns the reconciler of a namespace. team is nil for that of the brokers.
+func newReconciler(o Options, team *teams.Team, term Term) *reconciler {
 	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](initialBackoff, maxBackoff))
 	r := &reconciler{
-		options: c.options, term: term, queue: queue, view: newView(queue.Add),
+		options: o, team: team, term: term, queue: queue, view: newView(queue.Add),
 		source: resources.NewSource(resources.Options{
-			Client: c.options.Client, Namespace: c.options.Namespace, Kind: v1alpha1.KindKafkaTopic,
+			Client: o.Client, Namespace: o.Namespace, Kind: v1alpha1.KindKafkaTopic,
 			New:      func() client.Object { return &v1alpha1.KafkaTopic{} },
 			NewList:  func() client.ObjectList { return &v1alpha1.KafkaTopicList{} },
-			Unharmed: "Topics work on", Logger: c.options.Logger,
+			Unharmed: "Topics work on", DoubtSpares: team != nil, Logger: o.Logger,
 		}),
 	}
-	r.damage.Store(&damageReport{complete: c.options.Problems == nil})
-	c.running.Store(r)
-	defer c.running.CompareAndSwap(r, nil)
+	r.damage.Store(&damageReport{complete: o.Problems == nil})
+	return r
+}
+
+func (r *reconciler) run(ctx context.Context) {
 	var work sync.WaitGroup
 	work.Go(func() { r.source.Follow(ctx, r.view) })
 	work.Go(func() { r.watchTopics(ctx) })
 	work.Go(func() { r.checkDeletions(ctx) })
 	work.Go(func() { r.remindOfSoftDeleted(ctx) })
-	if c.options.Problems != nil {
+	if r.options.Problems != nil {
 		work.Go(func() { r.watchDamage(ctx) })
 	}
-	for range workers {
+	count := workers
+	if r.team != nil {
+		count = teamWorkers
+	}
+	for range count {
 		work.Go(func() { r.work(ctx) })
 	}
 	<-ctx.Done()
-	queue.ShutDown()
+	r.queue.ShutDown()
 	work.Wait()
 }

@@ -60,7 +60,7 @@ func (r *reconciler) watchDamage(ctx context.Context) {
 			}
 		}
 		r.damage.Store(now)
-		for _, t := range r.term.Assignment().Topics() {
+		for _, t := range r.ownTopics(r.term.Assignment()) {
 			if now.complete != before.complete || now.byTopic[t.ID] != before.byTopic[t.ID] {
 				r.queue.Add(t.Name)
 			}

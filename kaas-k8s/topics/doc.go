@@ -17,6 +17,9 @@
 // Annotations and Options.GitWins limit both sides (guard.go). What they ask for is stored with the
 // topic, and the cluster refuses clients by that.
 //
+// Each team has a reconciler of its own, with its own view, queue and workers. It sees only the
+// topics with the team's prefix, and that of the brokers' namespace only the others (teams.go).
+//
 // Concurrency: steps of one topic run one after the other, those of several side by side. The view
 // has a lock of its own, which is never held during a call to the API server or the cluster.
 package topics

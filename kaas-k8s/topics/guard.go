@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/readers"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -37,7 +38,7 @@ func isAuthored(o *v1alpha1.KafkaTopic) bool {
 // of them can protect it.
 func guardOf(all []*v1alpha1.KafkaTopic, gitWins bool) assignment.Guard {
 	owner := all[0]
-	guard := assignment.Guard{Detached: isSuspended(owner)}
+	guard := assignment.Guard{Detached: isSuspended(owner), Readers: readers.Encode(owner.Namespace, owner.Spec.Readers)}
 	guard.Locked = gitWins && isAuthored(owner) && !guard.Detached
 	if i := slices.IndexFunc(all, func(o *v1alpha1.KafkaTopic) bool { return v1alpha1.IsProtected(o) }); i >= 0 {
 		guard.Protected, owner = true, all[i]

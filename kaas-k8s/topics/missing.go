@@ -10,25 +10,34 @@ import (
 )
 
 // MissingData returns, sorted, the topics whose resources have an id in their status that the volume
-// lacks. known is false outside of Run, and until the resources have been listed. It does not wait
-// for the API server, and fits broker.Options.MissingData.
+// lacks. known is false outside of Run, and until the resources beside the brokers have been
+// listed. It does not wait for the API server, and fits broker.Options.MissingData.
 func (c *Controller) MissingData() (topics []string, known bool) {
-	r := c.running.Load()
-	if r == nil {
+	all := c.running.Load()
+	if all == nil {
 		return nil, false
 	}
+	known = (*all)[c.options.Namespace].view.answered.Load()
+	for _, r := range *all {
+		topics = append(topics, r.missingData()...)
+	}
+	slices.Sort(topics)
+	return slices.Compact(topics), known
+}
+
+func (r *reconciler) missingData() (topics []string) {
 	r.view.mu.Lock()
 	defer r.view.mu.Unlock()
 	// Read under the lock, the assignment has every topic that a status in the view names.
 	now := r.term.Assignment()
+	byID := r.ownByID(now)
 	for _, o := range r.view.objects {
 		live, _ := now.Named(topicOf(o))
-		if !v1alpha1.IsUnmanaged(o) && lacksData(o, live, now.Topic) {
+		if !v1alpha1.IsUnmanaged(o) && r.owns(topicOf(o)) && lacksData(o, live, byID) {
 			topics = append(topics, topicOf(o))
 		}
 	}
-	slices.Sort(topics)
-	return slices.Compact(topics), r.view.answered
+	return topics
 }
 
 // lacksData reports whether the volume lacks the id in a resource's status, and the resource has not

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -31,8 +32,11 @@ type situation struct {
 	offline bool
 	// damage is that of all topics.
 	damage damageReport
-	// gitWins is that of Options.
+	// gitWins and teams are those of Options.
 	gitWins bool
+	teams   *teams.Teams
+	// foreign: another namespace declares the topic, so nothing of it is known here.
+	foreign bool
 	// objectName is what a resource for the topic would be called.
 	objectName string
 	// byID finds any topic that the volume knows, in every state.
@@ -75,6 +79,8 @@ type step struct {
 // that delete topics.
 func plan(s *situation) step {
 	switch {
+	case s.foreign:
+		return step{do: show}
 	case len(s.outlived) > 0:
 		return step{do: remove, row: s.outlived[0]}
 	case s.live != nil && s.live.State == assignment.Making:
@@ -87,6 +93,8 @@ func plan(s *situation) step {
 		return planDeclared(s, s.resources[0])
 	case s.live == nil || isInternal(s.topic):
 		return step{do: show}
+	case s.live.Guard.Detached && !s.live.Guard.Protected && s.live.Guard.Readers != "":
+		return step{do: guard, row: s.live, guard: assignment.Guard{Detached: true}} // no resource could end the grant
 	case s.live.Guard.Detached && !s.live.Guard.Protected && s.live.Declared != nil:
 		return step{do: release, row: s.live}
 	case s.live.Guard.Detached && !s.live.Guard.Protected:
@@ -129,13 +137,21 @@ func hasHeir(s *situation) bool {
 
 // planDeclared decides for a topic that has a resource.
 func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
-	switch wanted := guardOf(s.resources, s.gitWins); {
+	wanted := guardOf(s.resources, s.gitWins)
+	if s.live != nil && s.lost.Has("readers") {
+		wanted.Readers = s.live.Guard.Readers
+	}
+	switch {
 	case s.live != nil && s.live.Guard != wanted:
 		return step{do: guard, row: s.live, guard: wanted}
 	case !o.DeletionTimestamp.IsZero(), len(s.lost) > 0:
 		return step{do: wait}
 	case isSuspended(o):
 		return step{do: show}
+	}
+	o, verdict := s.teams.ConfineTopic(o)
+	if verdict.Refused {
+		return refused(reason(verdict.Reason), "%s", verdict.Message)
 	}
 	if name := o.TopicName(); name != s.topic {
 		return refused(reasonNotSupported, "a topic cannot be renamed: set spec.topicName back to %s, or make another KafkaTopic for %s", s.topic, name)
@@ -162,6 +178,9 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	}
 	if next, decided := planMove(s, o); decided {
 		return next
+	}
+	if verdict.Message != "" {
+		return refused(reason(verdict.Reason), "%s", verdict.Message)
 	}
 	return step{do: show}
 }

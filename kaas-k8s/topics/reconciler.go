@@ -16,6 +16,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -28,9 +29,10 @@ const (
 	refusedBackoff = time.Minute
 )
 
-// reconciler is a Controller's work in one term.
+// reconciler is a Controller's work for one namespace in one term.
 type reconciler struct {
 	options Options
+	team    *teams.Team // nil beside the brokers
 	term    Term
 	view    *view
 	queue   workqueue.TypedRateLimitingInterface[string] // names of topics
@@ -122,7 +124,12 @@ func refusal(do verb, err error) (outcome step, permanent bool) {
 // situation is how things are now.
 func (r *reconciler) situation(topic string) *situation {
 	now := r.term.Assignment()
-	s := &situation{topic: topic, byID: now.Topic, outlived: outlived(now, topic), pool: r.term.Volumes(), gitWins: r.options.GitWins}
+	s := &situation{topic: topic, byID: r.ownByID(now), pool: r.term.Volumes(), gitWins: r.options.GitWins, teams: r.options.Teams}
+	if s.foreign = !r.owns(topic); s.foreign {
+		r.view.describe(s)
+		return s
+	}
+	s.outlived = outlived(now, topic)
 	if s.live, _ = now.Named(topic); s.live != nil {
 		s.outside = r.term.OutsideBinding(s.live)
 	}

@@ -20,7 +20,7 @@ const reminder = 50 * time.Minute
 // remindOfSoftDeleted writes these events as long as there are soft-deleted topics.
 func (r *reconciler) remindOfSoftDeleted(ctx context.Context) {
 	for {
-		for _, t := range r.term.Assignment().Topics() {
+		for _, t := range r.ownTopics(r.term.Assignment()) {
 			if t.State == assignment.Kept && ctx.Err() == nil {
 				name := objectName(t.Name, "", func(string) bool { return true })
 				gone := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: r.options.Namespace}}

@@ -50,6 +50,8 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 	for i, o := range s.resources {
 		changed := o.DeepCopy()
 		switch {
+		case s.foreign:
+			changed.Status = foreignStatus(o, s.teams)
 		case v1alpha1.IsUnmanaged(o) || v1alpha1.IsPaused(o) && i == 0:
 			changed.Status = suspendedStatus(o, s)
 		case i > 0:

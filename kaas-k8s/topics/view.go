@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -21,7 +22,7 @@ type view struct {
 
 	mu        sync.Mutex
 	complete  chan struct{} // closed after the first list
-	answered  bool          // the API server has sent a list, or said that the CRD is missing
+	answered  atomic.Bool   // the API server has sent a list, or said that the CRD is missing
 	objects   map[string]*v1alpha1.KafkaTopic
 	topics    map[string]map[string]bool      // names of the objects that name a topic
 	removed   map[types.UID]bool              // by this process, and not reported yet
@@ -126,7 +127,7 @@ func (v *view) Replace(list []any, version string) error {
 			v.lost[topicOf(o)] = o
 		}
 	}
-	v.answered = true
+	v.answered.Store(true)
 	select {
 	case <-v.complete:
 	default:
@@ -136,11 +137,7 @@ func (v *view) Replace(list []any, version string) error {
 }
 
 // KindGone implements resources.KindWatcher: without the CRD, no resource can name missing data.
-func (v *view) KindGone() {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	v.answered = true
-}
+func (v *view) KindGone() { v.answered.Store(true) }
 
 // Distrust is part of resources.Store.
 func (v *view) Distrust() {

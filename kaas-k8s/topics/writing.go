@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/internal/readers"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
@@ -47,6 +48,9 @@ func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1
 	}
 	resources.Label(o, r.options.Cluster)
 	inheritGuard(o, row.Guard)
+	if former == nil {
+		o.Spec.Readers = readers.Of(row, r.options.Namespace)
+	}
 	o.Labels, o.Annotations = r.options.ArgoCD.metadata(o)
 	if o.Spec.TopicName = s.topic; o.Name == s.topic {
 		o.Spec.TopicName = ""

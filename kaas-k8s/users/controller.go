@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/internal/required"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
@@ -20,6 +21,8 @@ const (
 	// workers is how many resources are worked on at once. Their changes share one write of the
 	// cluster's policy.
 	workers = 32
+	// teamWorkers is the same for each team.
+	teamWorkers = 4
 	// initialBackoff and maxBackoff are between attempts at one resource.
 	initialBackoff = 100 * time.Millisecond
 	maxBackoff     = time.Minute
@@ -42,12 +45,15 @@ type Options struct {
 	Namespace string
 	// Cluster is the name of the release. Resources that are written carry it as a label.
 	Cluster string
+	// Teams declare the users with their prefixes in their own namespaces. nil: there are none.
+	Teams *teams.Teams
 	// Operator says that an operator creates passwords and certificates for the users.
 	Operator bool
 	// Restricted keeps resources from allowing operations on the cluster, and from being a principal
 	// that may do them, such as a super user.
 	Restricted bool
-	// Report is called with the pending revocations every 10 s, and nil when Run ends. May be nil.
+	// Report is called every 10 s with the pending revocations and the teams that cannot be read, and
+	// with nil when Run ends. May be nil.
 	Report func([]declare.Problem)
 	Logger zerolog.Logger
 	// Pruning finds the fields that an older CRD drops, which then remove nothing. May be nil.
@@ -72,25 +78,55 @@ func (c *Controller) Run(ctx context.Context, term Term) {
 	if required.Check(c.options.Logger, c.options, fields...) != nil {
 		return
 	}
-	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](initialBackoff, maxBackoff))
-	r := &reconciler{
-		options: c.options, term: term, queue: queue, view: newView(queue.Add), credentials: newCredentials(c.options),
-		source: resources.NewSource(resources.Options{
-			Client: c.options.Client, Namespace: c.options.Namespace, Kind: v1alpha1.KindKafkaUser,
+	o, credentials := c.options, newCredentials(c.options)
+	all := []*reconciler{newReconciler(o, nil, o.Namespace, term)}
+	for _, team := range o.Teams.All() {
+		all = append(all, newReconciler(o.forTeam(team), team, o.Namespace, term))
+	}
+	var work sync.WaitGroup
+	if granting, can := term.(grantingTerm); can && o.Teams != nil {
+		o.grant(granting.Assignment(), all) // before any user is confined
+		work.Go(func() { o.watchGrants(ctx, granting, all) })
+	}
+	merged := &reports{report: o.Report, byNamespace: map[string][]declare.Problem{}}
+	for _, r := range all {
+		r.credentials, r.options.Report = credentials, merged.of(r.options.Namespace, r.team == nil)
+		work.Go(func() { r.run(ctx) })
+	}
+	work.Wait()
+}
+
+// newReconciler returns the reconciler of a namespace. team is nil for home, that of the brokers.
+func newReconciler(o Options, team *teams.Team, home string, term Term) *reconciler {
+	source := func(namespace string) *resources.Source {
+		return resources.NewSource(resources.Options{
+			Client: o.Client, Namespace: namespace, Kind: v1alpha1.KindKafkaUser,
 			New:      func() client.Object { return &v1alpha1.KafkaUser{} },
 			NewList:  func() client.ObjectList { return &v1alpha1.KafkaUserList{} },
-			Unharmed: "ACLs and quotas are unchanged", ListDecides: true, Logger: c.options.Logger,
-		}),
+			Unharmed: "ACLs and quotas are unchanged", ListDecides: true, Logger: o.Logger,
+		})
+	}
+	queue := workqueue.NewTypedRateLimitingQueue(workqueue.NewTypedItemExponentialFailureRateLimiter[string](initialBackoff, maxBackoff))
+	r := &reconciler{
+		options: o, team: team, term: newScope(term, o, team), queue: queue, view: newView(queue.Add),
+		source: source(o.Namespace), home: source(home),
 	}
 	r.view.declared = r.declaredUIDs
+	return r
+}
+
+func (r *reconciler) run(ctx context.Context) {
 	var work sync.WaitGroup
 	work.Go(func() { r.source.Follow(ctx, r.view) })
 	work.Go(func() { r.checkDeletions(ctx) })
 	work.Go(func() { r.audit(ctx) })
-	for range workers {
+	if r.options.Teams != nil {
+		work.Go(func() { r.followGrants(ctx) })
+	}
+	for range cap(r.term.writers) {
 		work.Go(func() { r.work(ctx) })
 	}
 	<-ctx.Done()
-	queue.ShutDown()
+	r.queue.ShutDown()
 	work.Wait()
 }

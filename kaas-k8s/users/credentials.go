@@ -41,7 +41,7 @@ func isRevoked(o *v1alpha1.KafkaUser) bool {
 // newPassword returns the credential that the cluster lacks for a user, or nil.
 func (r *reconciler) newPassword(ctx context.Context, o *v1alpha1.KafkaUser) (*auth.Credential, error) {
 	if c, _ := r.credentials.last(o.Name); r.lacksPassword(o) && (c == nil || c.Revision != o.Status.PasswordRevision) {
-		r.credentials.refresh(ctx)
+		r.credentials.refresh(ctx, readInterval)
 	}
 	c, err := r.credentials.last(o.Name)
 	if !r.isNewPassword(o, c) {
@@ -66,7 +66,11 @@ func (r *reconciler) pollCredentials(ctx context.Context) {
 	if !r.options.Operator || len(names) == 0 {
 		return
 	}
-	r.credentials.refresh(ctx)
+	maxAge := readInterval
+	if r.team != nil {
+		maxAge = auditInterval / 2 // all teams share a read
+	}
+	r.credentials.refresh(ctx, maxAge)
 	for _, name := range names {
 		c, _ := r.credentials.last(name)
 		if o, _, _ := r.view.find(name); o != nil && r.isNewPassword(o, c) {
@@ -96,12 +100,12 @@ func newCredentials(o Options) *credentials {
 	return c
 }
 
-// refresh reads the Secrets, unless that has just been done.
-func (c *credentials) refresh(ctx context.Context) {
+// refresh reads the Secrets, unless the last read is younger than maxAge.
+func (c *credentials) refresh(ctx context.Context, maxAge time.Duration) {
 	c.turn <- struct{}{}
 	defer func() { <-c.turn }()
 	before := c.latest.Load()
-	if time.Since(before.at) < readInterval {
+	if time.Since(before.at) < maxAge {
 		return
 	}
 	entries, err := c.read(ctx)

@@ -15,16 +15,21 @@ import (
 // declare carries a resource out, and says on it what became of it.
 func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	spec := &o.DeepCopy().Spec
-	if why := r.forbiddenPrincipal(o.Name, spec); why != "" {
+	_, verdict := r.term.confine(o) // r.term leaves out the forbidden parts when it stores the user
+	why := verdict.Message
+	if !verdict.Refused {
+		why = r.forbiddenPrincipal(o.Name, spec)
+	}
+	if why != "" {
 		r.queue.AddAfter(o.Name, refusedBackoff)
 		if err := r.undeclare(ctx, o.Name); err != nil {
 			return err
 		}
 		became := forbidden(why)
-		became.nameless = true
+		became.nameless, became.reason = true, cmp.Or(verdict.Reason, became.reason)
 		return r.show(ctx, o, became)
 	}
-	dropped := r.dropClusterACLs(spec)
+	dropped := cmp.Or(verdict.Message, r.dropClusterACLs(spec))
 	// ACLs and quotas do not wait for the password.
 	password, passwordErr := r.newPassword(ctx, o)
 	principal, err := r.declareSpec(ctx, spec, declare.DeclaredUser{

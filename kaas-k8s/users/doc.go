@@ -18,6 +18,9 @@
 // The Controller revokes without any write to the API server. It audits the access in force every
 // 10 s, and reports what should have ended.
 //
+// Each team has a reconciler of its own, with its own view, queue and workers. It reaches the cluster
+// only through a scope, which hides the users of other namespaces and confines all that is stored.
+//
 // Concurrency: each resource has one worker at a time. The view has a lock of its own, which is
 // never held during a call to the API server or the cluster.
 package users

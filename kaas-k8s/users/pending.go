@@ -32,7 +32,7 @@ type finding struct{ user, what string }
 // audit reports pending revocations until ctx ends. It compares the access in force with the
 // resources, so it does not depend on how a revocation fails or where it hangs.
 func (r *reconciler) audit(ctx context.Context) {
-	defer r.report(nil)
+	defer r.options.Report(nil)
 	var (
 		before   map[finding]bool
 		messages map[finding]string // of the reported findings; they keep their first cause
@@ -63,7 +63,7 @@ func (r *reconciler) announce(ctx context.Context, findings []finding, former ma
 	if more := len(findings) - len(named); more > 0 {
 		all = append(all, fmt.Sprintf("revocations are pending for %d more KafkaUser resources", more))
 	}
-	r.report(all)
+	r.report(all, r.checkLockout(ctx))
 	ctx, cancel := context.WithTimeout(ctx, auditInterval)
 	defer cancel()
 	for _, f := range named {
@@ -79,11 +79,8 @@ func (r *reconciler) announce(ctx context.Context, findings []finding, former ma
 	return messages
 }
 
-func (r *reconciler) report(messages []string) {
-	if r.options.Report == nil {
-		return
-	}
-	var problems []declare.Problem
+// report adds the messages of pending revocations to other problems, and reports them all.
+func (r *reconciler) report(messages []string, problems []declare.Problem) {
 	for _, message := range messages {
 		problems = append(problems, declare.Problem{Kind: declare.RevocationPending, Message: message})
 	}
@@ -111,6 +108,9 @@ func (r *reconciler) findPending() (all []finding) {
 	names := r.term.DeclaredUsers()
 	if len(names) > 0 && r.source.ReadError() != nil {
 		all = append(all, finding{what: "the active controller cannot read the KafkaUser resources"})
+		if r.team != nil {
+			all[0].what += " of the team " + r.team.Namespace
+		}
 	}
 	for _, name := range names {
 		if what := r.pendingOf(name); what != "" {
@@ -130,6 +130,8 @@ func (r *reconciler) pendingOf(name string) string {
 		return ""
 	case deleted && gone.verdict != lost, o != nil && string(o.UID) != former.UID:
 		return "it was deleted, but its ACLs and password are still in force"
+	case !r.term.isConfined(former):
+		return "it has access that its namespace may no longer give"
 	case o == nil:
 		return ""
 	case json.Unmarshal(former.Spec, &applied) == nil && revokes(&o.Spec, &applied):

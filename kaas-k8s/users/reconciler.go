@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
@@ -27,13 +28,17 @@ const (
 	loggedAttempt = 5
 )
 
-// reconciler is a Controller's work in one term.
+// reconciler is a Controller's work for one namespace in one term.
 type reconciler struct {
 	options Options
-	term    Term
+	team    *teams.Team // nil beside the brokers
+	term    *scope
 	view    *view
 	queue   workqueue.TypedRateLimitingInterface[string] // names of resources
 	source  *resources.Source
+	// home is the brokers' namespace, where deletions are checked: the end of a team's namespace
+	// revokes its users, and only that of the CRD spares them.
+	home *resources.Source
 
 	credentials *credentials
 	failures    sync.Map // name of a resource to the error of its last attempt
@@ -52,7 +57,7 @@ func (r *reconciler) declaredUIDs() map[string]string {
 
 // checkDeletions finds out which deletions are meant.
 func (r *reconciler) checkDeletions(ctx context.Context) {
-	resources.CheckDeletions(ctx, r.source, r.view.reported, r.view.unchecked, r.view.settle, "ACLs and quotas stay")
+	resources.CheckDeletions(ctx, r.home, r.view.reported, r.view.unchecked, r.view.settle, "ACLs and quotas stay")
 }
 
 func (r *reconciler) work(ctx context.Context) {
@@ -83,6 +88,8 @@ func (r *reconciler) work(ctx context.Context) {
 // resource into the queue again.
 func (r *reconciler) reconcile(ctx context.Context, name string) error {
 	switch o, gone, _ := r.view.find(name); {
+	case o != nil && !r.term.owns(name):
+		return r.declare(ctx, o) // it only refuses, also a paused resource
 	case o != nil && v1alpha1.IsPaused(o):
 		return r.pause(ctx, o)
 	case o != nil:
@@ -118,6 +125,9 @@ func (r *reconciler) writeBack(ctx context.Context, name string) error {
 	o.UID = ""
 	if err := json.Unmarshal(former.Spec, &o.Spec); err != nil {
 		return fmt.Errorf("read the former spec: %w", err)
+	}
+	if r.team != nil {
+		o.Spec.Quotas = nil // they are the team's
 	}
 	resources.Label(o, r.options.Cluster)
 	if err := r.source.Create(ctx, o); err != nil {

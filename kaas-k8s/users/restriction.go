@@ -21,7 +21,7 @@ func (r *reconciler) forbiddenPrincipal(name string, spec *v1alpha1.KafkaUserSpe
 	if !r.options.Restricted {
 		return ""
 	}
-	term, can := r.term.(privileges)
+	term, can := r.term.cluster.(privileges)
 	if !can {
 		return "the cluster cannot tell who is a super user, and " + restrictedBy
 	}

@@ -24,9 +24,9 @@ const operatorTimeout = 30 * time.Second
 // Reasons of conditions and events, in a word for programs.
 const (
 	reasonApplied     = "Applied"
-	reasonRefused     = "Refused"   // by the cluster, until the resource is changed
-	reasonTrouble     = "Trouble"   // in the cluster; for an unknown time
-	reasonForbidden   = "Forbidden" // by Options.Restricted
+	reasonRefused     = "Refused" // by the cluster, until the resource is changed
+	reasonTrouble     = "Trouble" // in the cluster; for an unknown time
+	reasonForbidden   = v1alpha1.ReasonForbidden
 	reasonNoOperator  = "WaitingForOperator"
 	reasonNoEffect    = "NoEffect"
 	reasonRevoked     = "TakenAway"

@@ -2,6 +2,7 @@ package users
 
 import (
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -170,6 +171,25 @@ func (v *view) Distrust() {
 	for name, d := range v.deletions {
 		d.version = oldest
 		v.deleteLocked(name, d) // a check under way no longer recognizes it
+	}
+}
+
+// touchAll reports every resource as changed.
+func (v *view) touchAll() {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for name := range v.objects {
+		v.changed(name)
+	}
+}
+
+// revokeAll treats every user as deleted. The next list brings back those that still exist.
+func (v *view) revokeAll() {
+	declared := v.declared()
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	for _, name := range slices.AppendSeq(slices.Collect(maps.Keys(declared)), maps.Keys(v.objects)) {
+		v.deleteLocked(name, deletion{verdict: revoked})
 	}
 }
 

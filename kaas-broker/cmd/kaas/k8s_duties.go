@@ -14,6 +14,7 @@ import (
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/clusterstatus"
 	"github.com/kaas-rs/kaas/kaas-k8s/endpoints"
 	"github.com/kaas-rs/kaas/kaas-k8s/mirrors"
@@ -42,9 +43,12 @@ func (p *pod) followTopics(ctx context.Context, term *broker.Term) {
 	if argo := topics.ArgoCD(p.ArgoCD); argo.Application != "" {
 		o.ArgoCD = &argo
 	}
-	controller := topics.New(o)
-	p.topics.Store(controller)
-	controller.Run(ctx, term)
+	p.teams.run(ctx, func(ctx context.Context, all *teams.Teams) {
+		o.Teams = all
+		controller := topics.New(o)
+		p.topics.Store(controller)
+		controller.Run(ctx, term)
+	})
 }
 
 // missingData is broker.Options.MissingData.
@@ -75,7 +79,10 @@ func (p *pod) followUsers(ctx context.Context, term *broker.Term) {
 	o := users.Options{Client: p.api, Namespace: p.Namespace, Cluster: p.Cluster, Operator: p.Operator, Restricted: p.RestrictUsers, Logger: p.log}
 	o.Report = func(pending []declare.Problem) { p.setProblems("users", pending) }
 	o.Pruning = p.pruning
-	users.New(o).Run(ctx, term)
+	p.teams.run(ctx, func(ctx context.Context, all *teams.Teams) {
+		o.Teams = all
+		users.New(o).Run(ctx, term)
+	})
 }
 
 // followMirrors applies the KafkaMirror resources of the namespace.

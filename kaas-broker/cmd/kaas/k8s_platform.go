@@ -20,6 +20,6 @@ func platform(environ []string) *command.Platform {
 	if !identity.IsPod(environ) {
 		return &command.Platform{Telemetry: export, KafkaImage: true, Container: os.Args[0] == entrypoint}
 	}
-	p := &pod{}
+	p := &pod{teams: teamsFile{path: teamsPath}}
 	return &command.Platform{Environ: p.identify, Prepare: p.prepare, Telemetry: p.export, Waiting: p.waiting, Beside: p.beside, KafkaImage: true}
 }

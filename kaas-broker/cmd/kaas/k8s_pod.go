@@ -39,6 +39,7 @@ type pod struct {
 	topics atomic.Pointer[topics.Controller] // of the latest term
 
 	addresses *addresses.File // nil when all listeners advertise the pod's own name
+	teams     teamsFile
 
 	version string
 	rackErr error // why the broker has no rack although it should
@@ -81,6 +82,10 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 			o.OutsideListeners[name] = func() string { return p.addresses.Pending(name) }
 		}
 	}
+	if err := p.teams.open(p.Namespace, o.Config); err != nil {
+		return err
+	}
+	o.TopicLimit = p.topicLimit
 	api, err := connect(p.log, &p.calls)
 	if err != nil {
 		p.log.Warn().Err(err).Msg("Kubernetes gives this pod no access, so that KafkaTopic resources have no effect and the pod does not become ready; " +
@@ -120,7 +125,7 @@ func (p *pod) waiting(ctx context.Context, reason func() error) {
 }
 
 // beside says on the pod whether the broker is ready, and in the log whether a CRD is too old.
-// It also follows the broker's addresses.
+// It also follows the broker's addresses and the teams.
 func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	p.broker.Store(b)
 	var work sync.WaitGroup
@@ -128,6 +133,7 @@ func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	if p.addresses != nil {
 		work.Go(func() { p.addresses.Follow(ctx, b.Advertise) })
 	}
+	work.Go(func() { p.teams.follow(ctx, b.SetProblems) })
 	if p.api == nil {
 		return
 	}

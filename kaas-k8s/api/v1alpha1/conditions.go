@@ -13,6 +13,12 @@ const (
 	// ReasonInvalidVolumeBinding comes with the status False: spec.storage names a volume that is
 	// not there, or no volume that it allows takes partitions.
 	ReasonInvalidVolumeBinding = "InvalidVolumeBinding"
+	// ReasonForbidden comes with the status False: the resource's author may not ask for it, or for
+	// the parts that the message names.
+	ReasonForbidden = "Forbidden"
+	// ReasonOwnedByTeam comes with the status False: the resource is in the brokers' namespace, and
+	// has no effect because its name belongs to a team.
+	ReasonOwnedByTeam = "OwnedByTeam"
 )
 
 // Conditions of a KafkaCluster that the active controller sets to True while a fault lasts, and

@@ -76,6 +76,13 @@ type KafkaTopicSpec struct {
 	// volumes that are not reserved. A change applies to new partitions and moves
 	// none.
 	Storage *TopicStorage `json:"storage,omitempty"`
+	// Namespaces of the teams whose users may have ACLs for Read and Describe on
+	// this topic, 256 at most. Removing a team revokes those ACLs.
+	// +kubebuilder:validation:MaxItems=256
+	// +kubebuilder:validation:items:MaxLength=63
+	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?$`
+	// +listType=set
+	Readers []string `json:"readers,omitempty"`
 }
 
 // TopicStorage places a topic in a pool of volumes. At most one of the fields is set.

@@ -645,6 +645,17 @@ spec:
                 maximum: 10000
                 minimum: 1
                 type: integer
+              readers:
+                description: |-
+                  Namespaces of the teams whose users may have ACLs for Read and Describe on
+                  this topic, 256 at most. Removing a team revokes those ACLs.
+                items:
+                  maxLength: 63
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                  type: string
+                maxItems: 256
+                type: array
+                x-kubernetes-list-type: set
               replicas:
                 description: |-
                   Number of brokers that are listed as replicas. It adds no copies: kaas

@@ -1,0 +1,92 @@
+//go:build kubernetes
+
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-auth/names"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
+)
+
+const shopTeam = `{"teams": [{"namespace": "shop"}]}`
+
+func safeConfig(t *testing.T, settings ...string) *config.Config {
+	t.Helper()
+	arguments := []string{"--override", "authorizer.class.name=" + config.StandardAuthorizer}
+	for _, setting := range settings {
+		arguments = append(arguments, "--override", setting)
+	}
+	loaded, err := config.Load(config.Input{Args: arguments})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return loaded
+}
+
+func (f *teamsFile) write(t *testing.T, text string) {
+	t.Helper()
+	if err := os.WriteFile(f.path, []byte(text), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestUnsafeSettingsStopTheStartWithTeams(t *testing.T) {
+	mapping := safeConfig(t)
+	mapping.Listeners[0].Names, _ = names.Parse("RULE:^CN=[^.]*[.](.*)$/$1/")
+	for name, c := range map[string]*config.Config{
+		"no authorizer": {}, "allow everyone": safeConfig(t, "allow.everyone.if.no.acl.found=true"),
+		"super user": safeConfig(t, "super.users=User:shop.admin"), "its certificate": safeConfig(t, "super.users=User:CN=shop.admin"),
+		"mapping rules": mapping,
+	} {
+		f := &teamsFile{path: filepath.Join(t.TempDir(), "teams.json")}
+		if err := f.open("kafka", c); err != nil || f.current().unknown {
+			t.Errorf("%s, without a file: %v", name, err)
+		}
+		f.write(t, shopTeam)
+		if err := f.read(); err == nil || f.current().Teams != nil {
+			t.Errorf("%s: a running broker takes the teams", name)
+		}
+		if err := f.open("kafka", c); !errors.Is(err, errUnsafeTeams) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+func TestInvalidTeamsChangeNothing(t *testing.T) {
+	f := &teamsFile{path: filepath.Join(t.TempDir(), "teams.json")}
+	f.write(t, "{")
+	if err := f.open("kafka", safeConfig(t)); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	started := make(chan *teams.Teams)
+	go func() {
+		defer close(started)
+		f.run(ctx, func(ctx context.Context, all *teams.Teams) {
+			started <- all
+			<-ctx.Done()
+		})
+	}()
+	f.write(t, shopTeam)
+	if err := f.read(); err != nil || len((<-started).All()) != 1 {
+		t.Errorf("the duty has not waited for the teams: %v", err)
+	}
+	f.write(t, "")
+	if f.read() == nil || os.Remove(f.path) != nil || f.read() == nil || f.current().Owner("shop.x") == nil {
+		t.Error("an empty or a missing file is no error, or removes the team")
+	}
+	f.write(t, `{"teams": []}`)
+	if err := f.read(); err != nil || <-started != nil {
+		t.Errorf("the duty has not started again without teams: %v", err)
+	}
+	cancel()
+	if _, again := <-started; again {
+		t.Error("the duty has started once more")
+	}
+}
