@@ -21,6 +21,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/manager"
 	metrics "sigs.k8s.io/controller-runtime/pkg/metrics/server"
 
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
@@ -37,9 +38,11 @@ const reconcileTimeout = time.Minute
 type Options struct {
 	// Namespace has the cluster and its users.
 	Namespace string
-	// SecretNamespaces may get copies of users' Secrets, and are separated by commas. The operator
-	// reads and writes no other namespaces.
+	// SecretNamespaces may get copies of users' Secrets, and are separated by commas.
 	SecretNamespaces string
+	// Teams have their users in their own namespaces. The operator reads and writes no other
+	// namespaces than these. nil: there are none.
+	Teams *teams.Teams
 	// ClusterCASecret and ClientsCASecret name Secrets with the CAs for the brokers' and the users'
 	// certificates, which the operator never changes. Empty: it generates and renews that CA.
 	ClusterCASecret, ClientsCASecret string
@@ -86,7 +89,7 @@ func addControllers(ctx context.Context, m manager.Manager, o Options) error {
 	users := &user.Reconciler{
 		Writer: writer, Reporter: reporter, Uncached: m.GetAPIReader(),
 		Namespace: o.Namespace, SecretPrefix: o.SecretPrefix, Overlap: o.PasswordOverlap, Restricted: o.RestrictUsers,
-		ClientsCASecret: o.ClientsCASecret, ClusterCASecret: o.ClusterCASecret, Pruning: detector,
+		ClientsCASecret: o.ClientsCASecret, ClusterCASecret: o.ClusterCASecret, Pruning: detector, Teams: o.Teams,
 	}
 	uncached, err := client.New(m.GetConfig(), client.Options{
 		HTTPClient: m.GetHTTPClient(), Scheme: m.GetScheme(), Mapper: m.GetRESTMapper(), FieldOwner: owned.Operator,

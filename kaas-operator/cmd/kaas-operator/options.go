@@ -12,6 +12,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	operator "github.com/kaas-rs/kaas/kaas-operator"
 )
 
@@ -26,6 +27,7 @@ These variables configure it:
   KAAS_CLUSTER_NAME       the name of their KafkaCluster (default kaas)
   KAAS_SECRET_PREFIX      stands before a user's name in the name of its Secret
   KAAS_SECRET_NAMESPACES  the namespaces that may get copies of users' Secrets, separated by commas
+  KAAS_TEAMS              the teams in JSON, as in the chart: {"teams": [{"namespace": "shop"}]}
   KAAS_CLUSTER_CA_SECRET  a Secret with your own CA for the brokers' certificates
   KAAS_CLIENTS_CA_SECRET  a Secret with your own CA for the users' certificates
   KAAS_PASSWORD_OVERLAP   how long the previous password works after a rotation (default 1h)
@@ -38,8 +40,8 @@ These variables configure it:
 OTEL_EXPORTER_OTLP_ENDPOINT and the other variables of docs/operate/monitoring.md export metrics and
 traces, as in a broker.
 
-For a backup, this writes the Secrets, KafkaUsers, KafkaTopics and KafkaMirrors of POD_NAMESPACE to
-a file that kubectl create -f restores, and exits:
+For a backup, this writes the Secrets, KafkaUsers, KafkaTopics and KafkaMirrors of POD_NAMESPACE,
+and the users, their Secrets and the topics of each team, to a file that kubectl create -f restores:
 
   kaas-operator export FILE [--skip-secrets]
 `
@@ -77,9 +79,20 @@ func readOptions(getenv func(string) string, logs io.Writer) (options, error) {
 	if o.RestrictUsers, err = strconv.ParseBool(restrict); err != nil {
 		return o, fmt.Errorf("KAAS_RESTRICT_USERS is %q; write true or false", restrict)
 	}
+	if o.Teams, err = readTeams(getenv); err != nil {
+		return o, err
+	}
 	o.log, err = newLogger(getenv("KAAS_LOG_LEVEL"), getenv("KAAS_LOG_FORMAT"), logs)
 	o.Logger = logr.FromSlogHandler(zerolog.NewSlogHandler(o.log))
 	return o, err
+}
+
+func readTeams(getenv func(string) string) (*teams.Teams, error) {
+	all, err := teams.Parse([]byte(cmp.Or(getenv("KAAS_TEAMS"), `{"teams": []}`)), getenv("POD_NAMESPACE"))
+	if err != nil {
+		return nil, fmt.Errorf("KAAS_TEAMS: %w", err)
+	}
+	return all, nil
 }
 
 func newLogger(levelName, format string, to io.Writer) (zerolog.Logger, error) {

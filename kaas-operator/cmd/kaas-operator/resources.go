@@ -45,6 +45,10 @@ func (r exportRequest) run() error {
 	if namespace == "" {
 		return errNoNamespace
 	}
+	all, err := readTeams(os.Getenv)
+	if err != nil {
+		return err
+	}
 	log.SetLogger(logr.Discard())
 	api, err := findAPIServer()
 	if err != nil {
@@ -61,6 +65,11 @@ func (r exportRequest) run() error {
 	}
 	defer os.Remove(file.Name())
 	count, err := backup.Export(context.Background(), reader, namespace, r.secrets, file)
+	if err == nil {
+		var more int
+		more, err = backup.ExportTeams(context.Background(), reader, all, r.secrets, file, os.Stderr)
+		count += more
+	}
 	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return err
 	}

@@ -24,18 +24,27 @@ const pageSize = 100
 // Export writes the users, topics and mirrors of a namespace, and optionally its Secrets, as JSON
 // objects that `kubectl create -f` accepts in another cluster. It returns their number.
 func Export(ctx context.Context, from client.Reader, namespace string, secrets bool, to io.Writer) (count int, err error) {
-	var kinds []schema.GroupVersionKind
+	kinds := append(kindsOf(secrets), v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaMirror))
+	return export(ctx, from, namespace, kinds, to, func(*unstructured.Unstructured) bool { return true })
+}
+
+// kindsOf lists the kinds that teams have too.
+func kindsOf(secrets bool) (kinds []schema.GroupVersionKind) {
 	if secrets { // first, so that a running operator finds each user's password
 		kinds = append(kinds, corev1.SchemeGroupVersion.WithKind("Secret"))
 	}
-	for _, kind := range []string{v1alpha1.KindKafkaUser, v1alpha1.KindKafkaTopic, v1alpha1.KindKafkaMirror} {
-		kinds = append(kinds, v1alpha1.GroupVersion().WithKind(kind))
-	}
+	return append(kinds, v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaUser), v1alpha1.GroupVersion().WithKind(v1alpha1.KindKafkaTopic))
+}
+
+func export(
+	ctx context.Context, from client.Reader, namespace string, kinds []schema.GroupVersionKind, to io.Writer,
+	selects func(*unstructured.Unstructured) bool,
+) (count int, _ error) {
 	encoder := json.NewEncoder(to)
 	encoder.SetIndent("", "  ")
 	for _, kind := range kinds {
 		err := each(ctx, from, namespace, kind, func(o *unstructured.Unstructured) error {
-			if !isNeeded(o) {
+			if !isNeeded(o) || !selects(o) {
 				return nil
 			}
 			count++

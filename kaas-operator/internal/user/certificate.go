@@ -55,7 +55,7 @@ func asCAProblem(err error) error {
 }
 
 func (r *Reconciler) provideCertificate(ctx context.Context, user *v1alpha1.KafkaUser) (outcome, error) {
-	ca, err := r.openCA(ctx)
+	ca, err := r.beside().openCA(ctx)
 	if err != nil {
 		return outcome{}, asCAProblem(err)
 	}
@@ -74,7 +74,7 @@ func (r *Reconciler) provideCertificate(ctx context.Context, user *v1alpha1.Kafk
 		if pair, done.due, err = ca.Issue(pair, request); err != nil {
 			return nil, asCAProblem(err)
 		}
-		if connection, err = r.connectionOf(ctx, user, pair); err != nil {
+		if connection, err = r.beside().connectionOf(ctx, user, pair); err != nil {
 			return nil, err
 		}
 		data = secretData{pki.CertificateKey: ca.Bundle, certificateKey: pair.Certificate, privateKeyKey: pair.Key}

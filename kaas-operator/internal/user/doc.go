@@ -9,4 +9,7 @@
 //  2. The controller gives it to all brokers and sets status.appliedPasswordRevision.
 //  3. The operator publishes the new password in the user's Secret.
 //  4. After the overlap, the operator stores a verifier without the old password.
+//
+// Each team has a Reconciler of its own (teams.go). A team can write its Secrets and statuses, so only
+// the name and the spec of a KafkaUser decide what is issued and shared.
 package user

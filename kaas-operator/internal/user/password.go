@@ -31,7 +31,7 @@ func (r *Reconciler) providePassword(ctx context.Context, user *v1alpha1.KafkaUs
 			"for the Secret that it creates for this user; move the password to a Secret of another name, such as %[1]s-password, "+
 			"and name that one. Or set operator.secretPrefix in the chart, if there are no other users yet", p.SecretKey().Name)
 	}
-	connection, err := r.connectionOf(ctx, user, pki.Pair{})
+	connection, err := r.beside().connectionOf(ctx, user, pki.Pair{})
 	if err != nil {
 		return outcome{}, err
 	}

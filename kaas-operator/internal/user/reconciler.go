@@ -14,6 +14,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/pruning"
+	"github.com/kaas-rs/kaas/kaas-k8s/api/teams"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/condition"
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
@@ -52,8 +53,14 @@ type Reconciler struct {
 	Restricted bool
 	// ClientsCASecret and ClusterCASecret hold CAs that an administrator provides. Empty: none.
 	ClientsCASecret, ClusterCASecret string
+	// Teams have their users in their own namespaces. nil: there are none.
+	Teams *teams.Teams
 	// Pruning finds the fields that an older CRD drops. May be nil.
 	Pruning *pruning.Detector
+
+	members   []*Reconciler  // of the teams, in that of the brokers' namespace
+	home      *Reconciler    // of the brokers' namespace, in that of a team
+	verifiers *teamVerifiers // nil in the brokers' namespace
 }
 
 // outcome is the state of a user's credentials.
@@ -78,6 +85,16 @@ func problemf(reason, format string, arguments ...any) error {
 // Reconcile brings one user's Secret and status up to date. A problem leaves the credentials as
 // they are, so a mistake in a manifest does not lock the user out.
 func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
+	result, err := r.reconcileUser(ctx, request)
+	if r.verifiers != nil { // also for a user that is paused, has a problem, or is gone
+		if sharing := r.shareVerifier(ctx, request.NamespacedName); sharing != nil {
+			return reconcile.Result{}, errors.Join(err, sharing)
+		}
+	}
+	return result, err
+}
+
+func (r *Reconciler) reconcileUser(ctx context.Context, request reconcile.Request) (reconcile.Result, error) {
 	user := &v1alpha1.KafkaUser{}
 	if err := r.Client.Get(ctx, request.NamespacedName, user); err != nil || !user.DeletionTimestamp.IsZero() {
 		return reconcile.Result{}, client.IgnoreNotFound(err) // Kubernetes collects the Secret
@@ -130,13 +147,19 @@ func (r *Reconciler) reportFailure(ctx context.Context, user *v1alpha1.KafkaUser
 	return errors.Join(cause, err, r.Reporter.Report(ctx, user, changed, &changed.Status.Conditions, failed))
 }
 
-func (r *Reconciler) provide(ctx context.Context, user *v1alpha1.KafkaUser) (outcome, error) {
-	if err := r.checkFields(ctx, user, "authorization", "quotas", "secretNamespaces"); err != nil {
+func (r *Reconciler) provide(ctx context.Context, declared *v1alpha1.KafkaUser) (outcome, error) {
+	user, verdict := r.Teams.ConfineUser(declared, nil)
+	if verdict.Refused {
+		return outcome{status: metav1.ConditionFalse, reason: verdict.Reason, message: verdict.Message, secret: declared.Status.Secret}, nil
+	}
+	if err := r.checkFields(ctx, declared, "authorization", "quotas", "secretNamespaces"); err != nil {
 		return outcome{}, err
 	}
 	switch a := user.Spec.Authentication; {
 	case !a.NeedsOperator():
 		return outcome{}, r.deleteSecret(ctx, user)
+	case a.HasPassword() && r.verifiers != nil && !r.verifiers.admit(user.Name):
+		return outcome{}, problemf(reasonLimitExceeded, "the team has reached its limit of users with passwords; delete some, or use certificates")
 	case a.HasPassword():
 		return r.providePassword(ctx, user)
 	case a.CertificateRef != nil:

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -39,8 +40,15 @@ func retries() workqueue.TypedRateLimiter[reconcile.Request] {
 	return workqueue.NewTypedItemExponentialFailureRateLimiter[reconcile.Request](5*time.Millisecond, problemRetry)
 }
 
-// AddTo registers three controllers: for users, for the shared verifiers, and for the users' CA.
+// AddTo registers controllers for the users of each namespace, for the shared verifiers, and for the
+// users' CA.
 func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
+	var verifiers atomic.Pointer[queue] // set before the first pass, which the teams wait for
+	for _, team := range r.Teams.All() {
+		if err := r.addTeam(m, team, func() { (*verifiers.Load()).AddAfter(reconcile.Request{}, batchDelay) }); err != nil {
+			return err
+		}
+	}
 	usersOfSecret := func(ctx context.Context, secret client.Object) []reconcile.Request {
 		if r.isClientCA(ctx, secret.GetName()) {
 			return r.requests(ctx)
@@ -54,8 +62,8 @@ func (r *Reconciler) AddTo(ctx context.Context, m manager.Manager) error {
 			Watches(&corev1.Secret{}, handler.EnqueueRequestsFromMapFunc(usersOfSecret)).
 			Watches(&v1alpha1.KafkaCluster{}, handler.EnqueueRequestsFromMapFunc(allUsers)).
 			WithOptions(controller.Options{MaxConcurrentReconciles: workers, RateLimiter: retries()}).Complete(traced.Reconciler("kafkauser", r)),
-		onAnySecret(m, "verifiers", r.ReconcileVerifiers),
-		onAnySecret(m, "clients-ca", r.ReconcileCA),
+		onAnySecret(m, "verifiers", r.ReconcileVerifiers, verifiers.Store),
+		onAnySecret(m, "clients-ca", r.ReconcileCA, func(*queue) {}),
 	)
 }
 
@@ -89,11 +97,13 @@ func (r *Reconciler) requests(ctx context.Context, selection ...client.ListOptio
 	return requests
 }
 
-// onAnySecret runs a function at the start, and shortly after Secrets have changed.
-func onAnySecret(m manager.Manager, name string, run reconcile.Func) error {
+// onAnySecret runs a function at the start, and shortly after Secrets have changed. started gets its
+// queue.
+func onAnySecret(m manager.Manager, name string, run reconcile.Func, started func(*queue)) error {
 	soon := func(q queue) { q.AddAfter(reconcile.Request{}, batchDelay) }
 	return builder.ControllerManagedBy(m).Named(name).WithOptions(controller.Options{RateLimiter: retries()}).
 		WatchesRawSource(source.Func(func(_ context.Context, q queue) error {
+			started(&q)
 			q.Add(reconcile.Request{})
 			return nil
 		})).

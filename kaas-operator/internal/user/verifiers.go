@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/controller-runtime/pkg/client"
 	"sigs.k8s.io/controller-runtime/pkg/reconcile"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
@@ -29,7 +30,7 @@ func (r *Reconciler) ReconcileVerifiers(ctx context.Context, _ reconcile.Request
 
 func (r *Reconciler) shareVerifiers(ctx context.Context) error {
 	var secrets corev1.SecretList
-	if err := r.Client.List(ctx, &secrets, r.Labels()); err != nil {
+	if err := r.Client.List(ctx, &secrets, client.InNamespace(r.Namespace), r.Labels()); err != nil {
 		return fmt.Errorf("list the users' Secrets: %w", err)
 	}
 	entries, err := r.collect(secrets.Items)
@@ -62,9 +63,12 @@ func (r *Reconciler) shareVerifiers(ctx context.Context) error {
 // collect returns the encoded credentials by the names of their users.
 func (r *Reconciler) collect(secrets []corev1.Secret) (secretData, error) {
 	entries := make(secretData)
+	for _, team := range r.members {
+		maps.Copy(entries, r.verifiersOf(team, secrets))
+	}
 	for i := range secrets {
 		user, state := metav1.GetControllerOf(&secrets[i]), readState(secrets[i].Data)
-		if user == nil || secrets[i].Name != r.secretName(user.Name) || state.Credential.Revision == "" {
+		if user == nil || secrets[i].Name != r.secretName(user.Name) || state.Credential.Revision == "" || !r.Teams.Owns(r.Namespace, user.Name) {
 			continue
 		}
 		entry, err := json.Marshal(state.Credential)
