@@ -183,7 +183,7 @@ test-chart: ## Renders the Helm chart with valid and invalid values, and tests i
 	cd kaas-k8s/tests && PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
 
 .PHONY: test-kubernetes
-test-kubernetes: $(KAFKA)/.complete ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
+test-kubernetes: $(KAFKA)/.complete $(if $(FULL),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
 	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh -test.skip "$$(scripts/skipped.sh kubernetes)"
 
 .PHONY: test-kubernetes-nodes

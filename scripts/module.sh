@@ -35,7 +35,7 @@ sampled() { [[ -z ${THIRD:-} ]] || (($(path_of "$1" | cksum | cut -d' ' -f1) % 3
 # has_unit_tests PACKAGE: the others need real clients, Helm or Kubernetes.
 has_unit_tests() {
   case $(path_of "$1")/ in
-    /kaas-k8s/tests/topics/ | /kaas-k8s/tests/users/) ;;
+    /kaas-k8s/tests/topics/ | /kaas-k8s/tests/users/ | /kaas-k8s/tests/teams/) ;;
     /kaas-k8s/tests/* | /kaas-broker/tests/*) return 1 ;;
   esac
 }

@@ -163,7 +163,7 @@ test_upgrade() {
   start_rig
   load_previous
   [[ -n ${KAAS_LIVE_PREVIOUS_CHART:-} ]] || exit 1
-  run_on_rig "upgrade and rollback" -test.run '^TestUpgradeAndRollback$' "$@"
+  run_on_rig "upgrade and rollback" -test.run '^Test(UpgradeAndRollback|TeamsInRollbackAndOutage)$' "$@"
 }
 
 test_on_cluster() {

@@ -282,6 +282,12 @@ users:
   # The operator may read and write all Secrets in them. See docs/kubernetes/secret-copies.md.
   secretNamespaces: []
 
+# Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
+# optionally a prefix (the namespace and a dot), maxPartitions (1000) and the quotas of each of its users.
+# The operator may read and write all Secrets in these namespaces. Brokers restart when this becomes a list,
+# also an empty one, and not when the list changes. See docs/kubernetes/teams.md.
+teams: null
+
 # Tiered storage keeps old records in a bucket or on a cheaper volume. See docs/operate/tiered-storage.md.
 remoteStorage:
   # s3://BUCKET/PREFIX?region=REGION, or file:///DIRECTORY. Empty: no tiered storage.

@@ -31,7 +31,7 @@ func parse(t *testing.T, output string) resources {
 	for _, document := range separator.Split(output, -1) {
 		var head struct {
 			Kind     string
-			Metadata struct{ Name string }
+			Metadata struct{ Name, Namespace string }
 		}
 		if err := yaml.Unmarshal([]byte(document), &head); err != nil {
 			t.Fatalf("%v in:\n%s", err, document)
@@ -40,6 +40,9 @@ func parse(t *testing.T, output string) resources {
 			continue
 		}
 		key := head.Kind + "/" + head.Metadata.Name
+		if head.Metadata.Name == "kaas-broker" && head.Metadata.Namespace == "shop" { // a team has a Role of the same name
+			key = head.Kind + "/shop/kaas-broker"
+		}
 		if _, twice := found[key]; twice {
 			t.Errorf("%s is there twice", key)
 		}

@@ -36,6 +36,7 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 			"cat > values.yaml", "cat >> values.yaml", "helm test", "deploy/helm/kaas/crds",
 			"kubectl logs", "helm uninstall",
 		}},
+		{"teams", []string{"teams.md"}, 16, []string{"--install", "kind: Job", "kubectl wait --as bob", "kubectl get --as bob"}},
 		{"users", []string{"users.md"}, 10, []string{"--install", "kind: KafkaUser", "kind: Job", "kaas.rs/rotate"}},
 		{"backup", scheduledBackup, 15, []string{
 			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status",
@@ -65,7 +66,7 @@ func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("found the pages %q: %v", pages, err)
 	}
-	followed := append([]string{"users.md"}, tour...)
+	followed := append([]string{"users.md", "teams.md"}, tour...)
 	for _, page := range pages {
 		name := filepath.Base(page)
 		if strings.Contains(read(t, page), "```console") && !slices.Contains(followed, name) {

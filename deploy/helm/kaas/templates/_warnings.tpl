@@ -16,6 +16,10 @@ WARNING: remoteStorage.replaceUrl names the current store, so Helm would accept 
 WARNING: the namespace {{ . }} of users.secretNamespaces does not exist or is being deleted, so it gets no Secrets. Create it and run `helm upgrade`.
 
 {{ end -}}
+{{- range (include "kaas.teamNamespaces" . | fromYaml).missing -}}
+WARNING: the namespace {{ . }} of teams does not exist or is being deleted, so kaas cannot read it. Create it and run `helm upgrade`.
+
+{{ end -}}
 {{- end -}}
 
 {{/* bytes is the number that a Kubernetes quantity stands for, such as 1.5Gi, 500M or 1e9. */}}

@@ -28,6 +28,7 @@
   "env" (list (dict "name" "POD_NAMESPACE" "value" .Release.Namespace))
   "volumeMounts" (list (dict "name" "resources" "mountPath" "/kubernetes")
     (dict "name" "token" "mountPath" "/var/run/secrets/kubernetes.io/serviceaccount" "readOnly" true)) }}
+{{- if .Values.teams }}{{ $_ := set $export "env" (append $export.env (dict "name" "KAAS_TEAMS" "value" (include "kaas.teams" .))) }}{{ end }}
 {{- /* A new volume changes the paths, by which restic would group. Each link changes a file's ctime. */}}
 {{- $host := list "--host" $backup.host "--group-by" "host" }}
 {{- $save := concat (list "backup" "--ignore-inode") $host $dirs (list "/kubernetes/resources.json") }}

@@ -153,6 +153,11 @@ spec:
             {{- with include "kaas.certificateMounts" . }}
             {{- . | trim | nindent 12 }}
             {{- end }}
+            {{- if kindIs "slice" .Values.teams }}
+            - name: kaas-teams
+              mountPath: /var/run/kaas-teams
+              readOnly: true
+            {{- end }}
             {{- with $broker.extraVolumeMounts }}
             {{- toYaml . | nindent 12 }}
             {{- end }}
@@ -177,6 +182,11 @@ spec:
         {{- end }}
         {{- with include "kaas.certificateVolumes" . }}
         {{- . | trim | nindent 8 }}
+        {{- end }}
+        {{- if kindIs "slice" .Values.teams }}
+        - name: kaas-teams
+          configMap:
+            name: {{ $name }}-teams
         {{- end }}
         {{- with $broker.extraVolumes }}
         {{- toYaml . | nindent 8 }}

@@ -31,6 +31,17 @@ spec:
   validationActions: [Deny]
   matchResources:
     namespaceSelector:
+      {{- if .Values.teams }}
+      matchExpressions:
+        - key: kubernetes.io/metadata.name
+          operator: In
+          values:
+            - {{ .Release.Namespace | quote }}
+            {{- range .Values.teams }}
+            - {{ .namespace | quote }}
+            {{- end }}
+      {{- else }}
       matchLabels:
         kubernetes.io/metadata.name: {{ .Release.Namespace | quote }}
+      {{- end }}
 {{- end }}

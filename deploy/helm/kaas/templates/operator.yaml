@@ -64,6 +64,10 @@ spec:
             - name: KAAS_SECRET_NAMESPACES
               value: {{ join "," . | quote }}
             {{- end }}
+            {{- if .Values.teams }}
+            - name: KAAS_TEAMS
+              value: {{ include "kaas.teams" . | quote }}
+            {{- end }}
             {{- with ($operator.clusterCa).existingSecret }}
             - name: KAAS_CLUSTER_CA_SECRET
               value: {{ quote . }}
