@@ -333,22 +333,28 @@ func TestRestoreOfATieredClusterNeedsAFlag(t *testing.T) {
 }
 
 func TestRestoreTakesRemoteStorageOver(t *testing.T) {
+	if testing.Short() {
+		t.Skip("the restore waits for the original's ownership to expire")
+	}
 	t.Parallel()
 	for flag, want := range map[string]string{"--adopt-remote": "first third", "--recover-remote": "first second third"} {
-		store := []string{"--remote-storage", "file://" + t.TempDir(), "--override", "remote.log.manager.task.interval.ms=50", "--override", "log.retention.check.interval.ms=50"}
-		sh, stop := newLayout(t, false, store...).serve(t, nil)
-		sh.Expect("topics create orders -c remote.storage.enable=true -c local.retention.ms=1", 0)
-		sh.Expect("produce -t orders first", 0)
-		sh.Await("topics describe orders", 0, "COPY-LAG 0 1 0 0 B 73 B 0 B")
-		directories := createSnapshot(sh, "nightly")
-		sh.Expect("produce -t orders second", 0)
-		sh.Await("topics describe orders", 0, "COPY-LAG 0 2 1 0 B 147 B 0 B")
-		stop()
-		target := newLayout(t, false, store...)
-		sh.Expect("snapshots restore "+strings.Join(directories, " ")+target.flags()+" --remote-storage "+store[1]+" "+flag, 0, "The snapshot is restored")
-		restored, _ := target.serve(t, nil)
-		restored.Expect("produce -t orders third", 0)
-		restored.Await(fmt.Sprint("consume -t orders --from-beginning --max-messages ", len(strings.Fields(want))), 0, want)
+		t.Run(flag[2:], func(t *testing.T) {
+			t.Parallel()
+			store := []string{"--remote-storage", "file://" + t.TempDir(), "--override", "remote.log.manager.task.interval.ms=50", "--override", "log.retention.check.interval.ms=50"}
+			sh, stop := newLayout(t, false, store...).serve(t, nil)
+			sh.Expect("topics create orders -c remote.storage.enable=true -c local.retention.ms=1", 0)
+			sh.Expect("produce -t orders first", 0)
+			sh.Await("topics describe orders", 0, "COPY-LAG 0 1 0 0 B 73 B 0 B")
+			directories := createSnapshot(sh, "nightly")
+			sh.Expect("produce -t orders second", 0)
+			sh.Await("topics describe orders", 0, "COPY-LAG 0 2 1 0 B 147 B 0 B")
+			stop()
+			target := newLayout(t, false, store...)
+			sh.Expect("snapshots restore "+strings.Join(directories, " ")+target.flags()+" --remote-storage "+store[1]+" "+flag, 0, "The snapshot is restored")
+			restored, _ := target.serve(t, nil)
+			restored.Expect("produce -t orders third", 0)
+			restored.Await(fmt.Sprint("consume -t orders --from-beginning --max-messages ", len(strings.Fields(want))), 0, want)
+		})
 	}
 }
 
