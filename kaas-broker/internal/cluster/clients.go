@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -16,11 +18,15 @@ const (
 	maxEvidence = 20 * time.Second
 	// requestResolution keeps most requests from taking a lock.
 	requestResolution = 100 * time.Millisecond
+	// dependenceTime is how long after a request its work may still need other brokers: the default
+	// of transaction.max.timeout.ms.
+	dependenceTime = 15 * time.Minute
 )
 
 // clientActivity knows when clients last reached this broker. The zero value is ready to use.
 type clientActivity struct {
-	last atomic.Pointer[time.Time] // nil before the first request
+	last      timestamp
+	dependent timestamp // of the last request that needs calls between brokers
 
 	mu    sync.Mutex
 	until time.Time // when the evidence expires
@@ -31,17 +37,34 @@ func (c *clientActivity) observe(start protocol.StartFunc) protocol.StartFunc {
 	return func(ctx context.Context, request *protocol.Request) protocol.FinishFunc {
 		if request.Conn.Remote() != nil {
 			c.record(request.Received)
+			if dependsOnPeers(request.Message) {
+				c.dependent.advance(request.Received)
+			}
 		}
 		return start(ctx, request)
 	}
 }
 
+// dependsOnPeers reports whether a request belongs to a transaction or a share group.
+func dependsOnPeers(request kmsg.Request) bool {
+	switch r := request.(type) {
+	case *kmsg.ProduceRequest:
+		return r.TransactionID != nil
+	case *kmsg.InitProducerIDRequest:
+		return r.TransactionalID != nil
+	case *kmsg.AddPartitionsToTxnRequest, *kmsg.AddOffsetsToTxnRequest, *kmsg.TxnOffsetCommitRequest, *kmsg.EndTxnRequest,
+		*kmsg.ShareFetchRequest, *kmsg.ShareGroupHeartbeatRequest:
+		return true
+	default:
+		return false
+	}
+}
+
 func (c *clientActivity) record(at time.Time) {
-	interval := at.Sub(c.lastRequest())
+	interval := c.last.advance(at)
 	if interval < requestResolution {
 		return
 	}
-	c.last.Store(new(at))
 	valid := minEvidence
 	if interval < maxEvidence {
 		valid = min(max(2*interval, minEvidence), maxEvidence)
@@ -53,11 +76,14 @@ func (c *clientActivity) record(at time.Time) {
 	}
 }
 
-func (c *clientActivity) lastRequest() time.Time {
-	if last := c.last.Load(); last != nil {
-		return *last
+func (c *clientActivity) needPeers() bool { return time.Since(c.dependent.load()) < dependenceTime }
+
+// lastIndependent is the time of the last request, unless clients need this broker's peers too.
+func (c *clientActivity) lastIndependent() time.Time {
+	if c.needPeers() {
+		return time.Time{}
 	}
-	return time.Time{}
+	return c.last.load()
 }
 
 func (c *clientActivity) recent() bool {
@@ -66,5 +92,19 @@ func (c *clientActivity) recent() bool {
 	return time.Now().Before(c.until)
 }
 
-// reached is what the heartbeats tell the controller: whether this broker is of use to clients.
-func (m *membership) reached() bool { return m.clients.recent() }
+// timestamp is the latest of many times, to requestResolution.
+type timestamp struct{ at atomic.Pointer[time.Time] }
+
+func (t *timestamp) advance(to time.Time) (by time.Duration) {
+	if by = to.Sub(t.load()); by >= requestResolution {
+		t.at.Store(new(to))
+	}
+	return by
+}
+
+func (t *timestamp) load() time.Time {
+	if at := t.at.Load(); at != nil {
+		return *at
+	}
+	return time.Time{}
+}

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -127,6 +128,8 @@ type State interface {
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.
 	Session() (Session, bool)
+	// BrokenLinks are the links to other brokers that keep failing.
+	BrokenLinks() []peerlink.Fault
 	// Neighbors connects to the other live brokers, if there can be any.
 	Neighbors(context.Context) (Neighborhood, bool)
 	// Trials tests whether the volumes fence.

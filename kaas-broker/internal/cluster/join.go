@@ -9,15 +9,13 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
 
-const (
-	// slowJoin is after how long a start logs that it waits for a controller.
-	slowJoin       = 10 * time.Second
-	upkeepInterval = 5 * time.Second
-)
+// slowJoin is after how long a start logs that it waits for a controller.
+const slowJoin = 10 * time.Second
 
 // join makes the broker a member of the cluster that its directory belongs to. It returns when the
 // broker has an assignment and a policy.
@@ -31,6 +29,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 		return nil, err
 	}
 	m.connect()
+	m.peers.route(peerlink.Options{Peers: m.livePeers, ClientHeard: m.clients.lastIndependent, Logger: o.Logger})
 	m.forwarder = &forwarder{
 		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
 		incumbent: newIncumbency(m.IsController, o.Stores.Claim.Check),
@@ -68,28 +67,14 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("peers", m.servePeers)
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
-	m.tasks.start("upkeep", infallible(m.upkeep))
+	m.tasks.start("links", infallible(m.peers.links.Run))
+	m.tasks.start("reach", infallible(m.watchReach))
 	// A new controller publishes its assignment before it has read the policy.
 	err = m.placement.Await(ctx, func(a *assignment.Assignment) bool { return len(a.Slots) > 0 && o.Policies.Known() })
 	if err != nil {
 		return fmt.Errorf("wait for the controller: %w", err)
 	}
 	return nil
-}
-
-// upkeep does a member's periodic work until ctx ends.
-func (m *Member) upkeep(ctx context.Context) {
-	tick := time.NewTicker(upkeepInterval)
-	defer tick.Stop()
-	reach := reachCheck{membership: m.membership}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-		reach.advance(ctx)
-	}
 }
 
 // listenForPeers binds the port for other brokers. If the default port is in use, it takes a

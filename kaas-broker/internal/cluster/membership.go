@@ -41,6 +41,7 @@ type membership struct {
 	handover   *handover
 	tasks      *taskGroup
 
+	cutOff   atomic.Bool               // see watchReach
 	joined   atomic.Bool               // an assignment has named this process
 	lastRead atomic.Pointer[time.Time] // when the last successful readMetadata began
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/election"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
@@ -24,6 +25,8 @@ const handshakeTimeout = 5 * time.Second
 // peerClient connects to other brokers with this broker's certificate. It is safe for concurrent use.
 type peerClient struct {
 	dial func(ctx context.Context, network, address string) (net.Conn, error) // nil: TCP
+	// links choose the route of each connection. Only the probes of one direct link use dial.
+	links *peerlink.Links
 
 	// nil before open.
 	trust  atomic.Pointer[trust.Trust]
@@ -31,12 +34,16 @@ type peerClient struct {
 	client atomic.Pointer[peer.Client]
 }
 
-func (p *peerClient) open(certificates *trust.Trust) {
-	client := session.NewHTTPClient(certificates.ClientTLS(trust.Anyone), p.dial)
-	client.Transport.(*http.Transport).DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		// Each connection takes the current keys and certificate, which change while a broker runs.
-		return p.dialTLS(ctx, network, address, certificates.ClientTLS(trust.Anyone))
+// route must precede open.
+func (p *peerClient) route(o peerlink.Options) {
+	if o.Dial, o.NewHTTP = p.dial, p.newHTTP; o.Dial == nil {
+		o.Dial = new(net.Dialer).DialContext
 	}
+	p.links = peerlink.New(o)
+}
+
+func (p *peerClient) open(certificates *trust.Trust) {
+	client := p.newHTTP(p.connect)
 	p.http.Store(client)
 	p.client.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
 	p.trust.Store(certificates)
@@ -46,14 +53,20 @@ func (p *peerClient) ready() bool { return p.trust.Load() != nil }
 
 // connect opens a connection to a broker's peer port.
 func (p *peerClient) connect(ctx context.Context, network, address string) (net.Conn, error) {
-	if p.dial == nil {
-		return new(net.Dialer).DialContext(ctx, network, address)
-	}
-	return p.dial(ctx, network, address)
+	return p.links.Dial(ctx, network, address)
 }
 
-func (p *peerClient) dialTLS(ctx context.Context, network, address string, config *tls.Config) (net.Conn, error) {
-	plain, err := p.connect(ctx, network, address)
+func (p *peerClient) newHTTP(dial peerlink.DialFunc) *http.Client {
+	client := session.NewHTTPClient(new(tls.Config), nil)
+	client.Transport.(*http.Transport).DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
+		// Each connection takes the current keys and certificate, which change while a broker runs.
+		return dialTLS(ctx, dial, network, address, p.clientTLS(trust.Anyone))
+	}
+	return client
+}
+
+func dialTLS(ctx context.Context, dial peerlink.DialFunc, network, address string, config *tls.Config) (net.Conn, error) {
+	plain, err := dial(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/rs/zerolog"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -32,6 +33,7 @@ func TestPeerCallsFollowTheKeys(t *testing.T) {
 	certificates, err := trust.Open(t.Context(), trust.Options{Root: root, ClusterID: "c", Now: func() time.Time { return time.Unix(2e9, 0) }})
 	must(err)
 	var peers peerClient
+	peers.route(peerlink.Options{Peers: func() []peerlink.Peer { return nil }})
 	peers.open(certificates)
 
 	must(errors.Join(root.Remove("peer.00000001.key"), trust.MakeKey(root, 2)))

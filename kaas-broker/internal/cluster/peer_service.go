@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/session"
@@ -27,6 +28,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(peer.NewHandler(service)))
 	mux.Handle(onlyBrokers(peer.NewMirrorHandler(mirrorService{m.options})))
 	mux.Handle(onlyBrokers(peer.NewShareHandler(shareService{m.options})))
+	mux.Handle(onlyBrokers(peerlink.Path, m.peers.links))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))

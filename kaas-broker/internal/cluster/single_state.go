@@ -8,6 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -64,6 +65,8 @@ func (*singleState) PeerClient() *http.Client { return nil }
 func (*singleState) PolicyAge() time.Duration { return 0 }
 
 func (*singleState) Session() (Session, bool) { return Session{}, false }
+
+func (*singleState) BrokenLinks() []peerlink.Fault { return nil }
 
 func (*singleState) Neighbors(context.Context) (Neighborhood, bool) { return Neighborhood{}, false }
 

@@ -12,9 +12,11 @@ var errSingleBroker = errors.New("a single broker has no other broker to take it
 // standby is the gravest reason for which this broker asks to lead nothing.
 func (r *reporter) standby() assignment.Standby {
 	o := r.membership.options
-	switch racks := o.Config.Balance.LeaderRacks; {
+	switch racks, network := o.Config.Balance.LeaderRacks, r.membership.networkStandby(); {
 	case r.drained.Load():
 		return assignment.Drained
+	case network != "":
+		return network
 	case o.AddressPending != nil && o.AddressPending():
 		return assignment.NoAddress
 	case len(racks) > 0 && !slices.Contains(racks, o.Config.Rack):

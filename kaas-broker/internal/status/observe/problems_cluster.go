@@ -91,6 +91,14 @@ func (b *Broker) clusterProblems() (f findings) {
 			f = append(f, problems.Fenced(other.ID))
 		}
 	}
+	for _, link := range b.Cluster.BrokenLinks() {
+		consequence := "which stops transactions and share groups"
+		if link.Relayed {
+			consequence = "so another broker relays the connections"
+		}
+		f.addf(declare.BrokerUnreachable, "the peer port of broker %d does not answer, or not always, %s: "+
+			"check the network and its --peer-listener", link.Node, consequence)
+	}
 	if age := b.Cluster.PolicyAge(); age >= StalePolicy {
 		f.addf(declare.ACLsStale, "ACLs and users have not been refreshed for %v, and may be out of date: "+
 			"this broker cannot read the cluster directory", age.Round(time.Second))
