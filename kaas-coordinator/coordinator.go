@@ -19,7 +19,8 @@ import (
 type Coordinator struct {
 	options   Options
 	log       zerolog.Logger
-	seats     []atomic.Pointer[seat] // one for each slot of the cluster
+	seats     []atomic.Pointer[seat]           // one for each slot of the cluster
+	past      []atomic.Pointer[pastLeadership] // likewise; nil before the first has ended
 	consumers *consumers
 	reaping   trouble // of reap
 	// transactions are the options about them that hold now, but for the intervals.
@@ -43,6 +44,7 @@ func (s *seat) failing() bool {
 func New(o Options) *Coordinator {
 	o = o.withDefaults()
 	c := &Coordinator{options: o, log: o.Logger, seats: make([]atomic.Pointer[seat], o.Slots), consumers: newConsumers(o)}
+	c.past = make([]atomic.Pointer[pastLeadership], o.Slots)
 	c.transactions.Store(&o.Transactions)
 	return c
 }
@@ -97,9 +99,8 @@ const (
 // keep serves one slot again and again.
 func (c *Coordinator) keep(ctx context.Context, number int) {
 	backoff := retry.Backoff{Initial: initialBackoff, Max: maxBackoff}
-	var past pastLeadership
 	for ctx.Err() == nil {
-		p, err := c.acquireAndServe(ctx, number, &past)
+		p, err := c.acquireAndServe(ctx, number)
 		if ctx.Err() != nil {
 			break
 		}
@@ -118,8 +119,7 @@ func (c *Coordinator) keep(ctx context.Context, number int) {
 }
 
 // acquireAndServe returns the acquired partition, and an error if it was not served at all.
-// Otherwise it updates past.
-func (c *Coordinator) acquireAndServe(ctx context.Context, number int, past *pastLeadership) (*storage.Partition, error) {
+func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage.Partition, error) {
 	p, err := c.options.Source.Acquire(ctx, number)
 	if err != nil {
 		return nil, fmt.Errorf("acquire: %w", err)
@@ -128,14 +128,17 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int, past *pas
 		return p, fmt.Errorf("acquired %s after its end: %w", p.Label(), err)
 	}
 	defer c.seats[number].Store(nil)
-	outage := past.outage(int32(p.PreviousEpoch()))
-	if outage == 0 { // a loading slot accepts heartbeats, which promises whole sessions
+	outage, ledHere := c.Unanswered(number, int32(p.PreviousEpoch()))
+	if !ledHere { // a loading slot accepts heartbeats, which promises whole sessions
 		c.seats[number].Store(&seat{})
 	}
 	began := time.Now()
 	led, err := c.load(ctx, p)
 	if err != nil {
 		return p, err
+	}
+	if !ledHere {
+		outage = c.outageElsewhere(ctx, number, int32(p.PreviousEpoch()), led)
 	}
 	led.shortenSessions(outage)
 	c.serve(number, led)
@@ -145,9 +148,10 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int, past *pas
 	case <-ctx.Done():
 	}
 	// New requests are refused from now on; close answers the waiting ones.
+	c.past[number].Store(led.past()) // before the seat goes, so that Unanswered always finds one
 	c.seats[number].Store(nil)
 	led.close()
-	*past = led.past()
+	c.past[number].Store(led.past())
 	c.log.Debug().Int("slot", number).AnErr("reason", p.Err()).Msg("coordinator partition is no longer served")
 	return p, nil
 }

@@ -54,6 +54,10 @@ type Options struct {
 	// Features returns the optional protocols that may be used now. It is called under a slot's
 	// lock and must not block. nil: none.
 	Features func() Features
+	// Outage returns for how long no process has answered the groups of a slot that another one led
+	// at an epoch, or 0 if that is unknown; see Coordinator.Unanswered. The slot is not served before
+	// it returns. nil: members get a whole session after each move.
+	Outage func(ctx context.Context, slot int, epoch int32) time.Duration
 
 	Transactions TransactionOptions
 	ProducerIDs  ProducerIDs // nil: transactional producers cannot register

@@ -12,8 +12,14 @@ import (
 // errStalled is COORDINATOR_NOT_AVAILABLE, as for a write that times out in Kafka.
 var errStalled = fmt.Errorf("%w: the volume did not respond within offsets.commit.timeout.ms", group.ErrNotAvailable)
 
-// reconnectGrace is the time that a member has to find the coordinator again after an outage.
-const reconnectGrace = 4 * time.Second
+const (
+	// reconnectGrace is the time that a member has to find the coordinator again after an outage.
+	reconnectGrace = 4 * time.Second
+	// heartbeatSlack is added to a heartbeat interval that the coordinator has given a member.
+	heartbeatSlack = 2 * time.Second
+	// minOutage keeps an ordinary move from shortening sessions: they begin anew, as in Kafka.
+	minOutage = 10 * time.Second
+)
 
 // enterUnlessStalled is enter for commits and heartbeats. A connection serves its requests in order,
 // so their timeouts would add up if each one waited for a stalled volume.
@@ -62,31 +68,74 @@ func (l *leadership) noteAnswer() { l.answeredAfter.Store(int64(time.Since(l.beg
 // pastLeadership is what this process remembers of its last leadership of a slot.
 type pastLeadership struct {
 	epoch    int32
-	answered time.Time // zero if there was no leadership
+	answered time.Time
 }
 
-func (l *leadership) past() pastLeadership {
-	return pastLeadership{epoch: l.epoch, answered: l.began.Add(time.Duration(l.answeredAfter.Load()))}
+func (l *leadership) past() *pastLeadership {
+	return &pastLeadership{epoch: l.epoch, answered: l.began.Add(time.Duration(l.answeredAfter.Load()))}
 }
 
-// outage returns for how long no coordinator has answered the members of a slot that was taken over
-// from the epoch previous. It is 0 if another broker may have led the slot meanwhile.
-func (p pastLeadership) outage(previous int32) time.Duration {
-	if p.answered.IsZero() || previous != p.epoch {
+// Unanswered returns for how long the groups of a slot have had no answer from this process. led is
+// false unless its latest leadership of the slot had that epoch. The next leader needs it for
+// Options.Outage.
+func (c *Coordinator) Unanswered(slot int, epoch int32) (d time.Duration, led bool) {
+	if slot < 0 || slot >= len(c.seats) {
+		return 0, false
+	}
+	s := c.seats[slot].Load()
+	past := c.past[slot].Load()
+	if s != nil && s.led != nil { // a stalled leader does not notice that it was replaced
+		past = s.led.past()
+	}
+	if past == nil || past.epoch != epoch {
+		return 0, false
+	}
+	return time.Since(past.answered), true
+}
+
+// outageElsewhere asks Options.Outage, if the slot has members.
+func (c *Coordinator) outageElsewhere(ctx context.Context, number int, previous int32, led *leadership) time.Duration {
+	if c.options.Outage == nil || !led.hasMembers() {
 		return 0
 	}
-	return time.Since(p.answered)
+	if outage := c.options.Outage(ctx, number, previous); outage >= minOutage {
+		return outage
+	}
+	return 0
 }
 
-// shortenSessions counts an outage against the sessions of classic groups. librdkafka discards its
-// member id after a session timeout without a response. If that id got a whole new session, the next
-// rebalance would wait for it.
-func (l *leadership) shortenSessions(outage time.Duration) {
+func (l *leadership) hasMembers() bool {
 	l.Lock()
 	defer l.Unlock()
 	for _, e := range l.groups {
-		if g, classic := e.membership.(*classicGroup); classic {
+		if e.size() > 0 {
+			return true
+		}
+	}
+	return false
+}
+
+// shortenSessions counts an outage against the sessions. Otherwise a group would wait a whole session
+// for members that left meanwhile, or for a member id that librdkafka has discarded.
+func (l *leadership) shortenSessions(outage time.Duration) {
+	if outage <= 0 {
+		return
+	}
+	l.answeredAfter.Store(int64(time.Since(l.began) - outage)) // it lasts until the first answer
+	l.Lock()
+	defer l.Unlock()
+	for id, e := range l.groups {
+		switch g := e.membership.(type) {
+		case *classicGroup:
 			g.live.ShortenSessions(outage, reconnectGrace)
+		case *consumerGroup:
+			env := l.env(id)
+			g.machine.ShortenSessions(outage, env.Now.Add(max(reconnectGrace, env.Settings.HeartbeatInterval+heartbeatSlack)))
+			g.arm(g.machine.Deadline())
+		case *shareGroup:
+			env := l.shareEnv(id)
+			g.members.ShortenSessions(outage, env.Now.Add(max(reconnectGrace, env.HeartbeatInterval+heartbeatSlack)))
+			g.timer.set(l, g.members.Deadline(), g)
 		}
 	}
 }

@@ -79,12 +79,15 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 		stall, rebalance     time.Duration
 		otherLeader, returns bool
 		failedTakeover       bool
+		reported             time.Duration // by Options.Outage
 	}{
-		"longer than the session":   {stall: 90 * time.Second, rebalance: 4 * time.Second},
-		"shorter than the session":  {stall: 35 * time.Second, rebalance: 10 * time.Second},
-		"the member returns":        {stall: 90 * time.Second, rebalance: 45 * time.Second, returns: true},
-		"another leader in between": {stall: 90 * time.Second, rebalance: 45 * time.Second, otherLeader: true},
-		"a takeover fails first":    {stall: 90 * time.Second, rebalance: 4 * time.Second, failedTakeover: true},
+		"longer than the session":     {stall: 90 * time.Second, rebalance: 4 * time.Second},
+		"shorter than the session":    {stall: 35 * time.Second, rebalance: 10 * time.Second},
+		"the member returns":          {stall: 90 * time.Second, rebalance: 45 * time.Second, returns: true},
+		"another leader in between":   {stall: 90 * time.Second, rebalance: 45 * time.Second, otherLeader: true},
+		"another leader has stalled":  {stall: 90 * time.Second, rebalance: 15 * time.Second, otherLeader: true, reported: 30 * time.Second},
+		"another leader has answered": {stall: 90 * time.Second, rebalance: 45 * time.Second, otherLeader: true, reported: 3 * time.Second},
+		"a takeover fails first":      {stall: 90 * time.Second, rebalance: 4 * time.Second, failedTakeover: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -97,6 +100,7 @@ func TestOutageCountsAgainstClassicSessions(t *testing.T) {
 					return taken
 				}
 				o := coordinator.Options{Source: source, Offsets: coordinator.OffsetConfig{CommitTimeout: 2 * time.Second}}
+				o.Outage = func(context.Context, int, int32) time.Duration { return test.reported }
 				p := &process{t: t, Coordinator: coordinator.New(o)}
 				go p.Run(t.Context())
 				source <- take()

@@ -34,6 +34,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
 		incumbent: newIncumbency(m.IsController, o.Stores.Claim.Check),
 	}
+	m.outages = &slotOutages{membership: m.membership}
 	m.tasks = newTaskGroup(ctx)
 	m.tasks.start("election", m.election.Run)
 	if err = m.enter(ctx); err == nil {
@@ -68,6 +69,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
 	m.tasks.start("links", infallible(m.peers.links.Run))
+	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))
 	// A new controller publishes its assignment before it has read the policy.
 	err = m.placement.Await(ctx, func(a *assignment.Assignment) bool { return len(a.Slots) > 0 && o.Policies.Known() })

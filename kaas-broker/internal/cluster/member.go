@@ -19,6 +19,7 @@ type Member struct {
 	*membership
 
 	forwarder *forwarder
+	outages   *slotOutages
 }
 
 // JournalOwner implements Lifecycle.
@@ -40,7 +41,7 @@ func (m *Member) ConfigureCoordinator(o *coordinator.Options) {
 	node, leaders := m.options.Config.BrokerID, placement.Leaders{Placement: m.placement, Own: m.options.DataPlane.Own}
 	o.Delivery = delivery.Markers{Self: node, Leaders: leaders, Local: m.options.localMarkers(), Remote: m.peers.at}
 	o.Peers = delivery.Slots{Self: node, Count: o.Slots, Leaders: leaders, Remote: m.peers.at}
-	o.TopicGone = leaders.TopicGone
+	o.TopicGone, o.Outage = leaders.TopicGone, m.outages.ask
 }
 
 // Attach implements Lifecycle.

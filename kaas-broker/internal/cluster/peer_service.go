@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
@@ -29,6 +30,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(peer.NewMirrorHandler(mirrorService{m.options})))
 	mux.Handle(onlyBrokers(peer.NewShareHandler(shareService{m.options})))
 	mux.Handle(onlyBrokers(peerlink.Path, m.peers.links))
+	mux.Handle(onlyBrokers(outagePath, peerjson.Serve(m.outages.answer)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))

@@ -35,6 +35,14 @@ func (m *Machine) Expire(env Env) {
 	m.remove(env, expired, why)
 }
 
+// ShortenSessions takes elapsed off the sessions, but moves none to before earliest.
+func (m *Machine) ShortenSessions(elapsed time.Duration, earliest time.Time) {
+	for _, member := range m.members.rows {
+		t := member.timeouts
+		t.session = m.watch(t.session.Add(-max(0, min(elapsed, t.session.Sub(earliest)))))
+	}
+}
+
 func (m *Machine) extendSession(env Env, member *member) {
 	timeout := env.Settings.SessionTimeout
 	if member.Classic != nil {

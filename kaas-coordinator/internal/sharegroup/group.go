@@ -79,6 +79,13 @@ func (g *Group) Deadline() (first time.Time) {
 	return first
 }
 
+// ShortenSessions takes elapsed off the sessions, but moves none to before earliest.
+func (g *Group) ShortenSessions(elapsed time.Duration, earliest time.Time) {
+	for _, m := range g.members {
+		m.expires = m.expires.Add(-max(0, min(elapsed, m.expires.Sub(earliest))))
+	}
+}
+
 // Expire removes the members whose sessions have expired.
 func (g *Group) Expire(env Env) error {
 	expired := slices.DeleteFunc(g.memberIDs(), func(id string) bool { return env.Now.Before(g.members[id].expires) })
