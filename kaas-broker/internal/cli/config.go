@@ -27,6 +27,7 @@ The source of a value is topic, group, broker, cluster (set for all brokers), st
 	cmd.PersistentFlags().StringP("topic", "t", "", "the settings are those of `TOPIC`")
 	cmd.PersistentFlags().StringP("group", "g", "", "the settings are those of `GROUP`, which need not exist yet")
 	cmd.PersistentFlags().String("broker", "", "the settings are those of broker `ID`, or those set for all brokers with \"all\"")
+	cmd.PersistentFlags().Bool("loggers", false, "the settings are the log levels of the broker that --broker names, until it restarts")
 	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
 	completeFlag(cmd, "group", c.complete((*admin.Client).GroupNames))
 	defaultVerb(cmd, describeConfig(c))
@@ -46,7 +47,10 @@ The source of a value is topic, group, broker, cluster (set for all brokers), st
 // An empty value is an error: a script's unset variable must not widen a change to the cluster.
 func resourceOf(cmd *cobra.Command) (r admin.Resource, named bool, err error) {
 	topic, group, broker := cmd.Flag("topic"), cmd.Flag("group"), cmd.Flag("broker")
+	loggers, _ := cmd.Flags().GetBool("loggers")
 	switch {
+	case loggers && (!broker.Changed || broker.Value.String() == "all"):
+		return r, false, usagef("--loggers needs --broker with a broker's id")
 	case group.Changed && (topic.Changed || broker.Changed):
 		return r, false, usagef("--group, --topic and --broker exclude each other")
 	case group.Changed && group.Value.String() == "":
@@ -65,6 +69,9 @@ func resourceOf(cmd *cobra.Command) (r admin.Resource, named bool, err error) {
 	id, err := strconv.ParseUint(broker.Value.String(), 10, 31)
 	if err != nil {
 		return r, false, usagef("--broker %q: want a broker's id, or all", broker.Value)
+	}
+	if loggers {
+		return admin.LoggerResource(strconv.FormatUint(id, 10)), true, nil
 	}
 	return admin.BrokerResource(strconv.FormatUint(id, 10)), true, nil
 }

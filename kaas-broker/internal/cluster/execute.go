@@ -6,7 +6,10 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -16,10 +19,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// receive executes a request that another broker has forwarded, if this one is the controller.
+// receive executes a request that another broker has forwarded, if this one is its addressee or the
+// controller.
 func (f *forwarder) receive(ctx context.Context, r peer.Request) ([]byte, error) {
 	if f.handlers.Load() == nil {
 		return nil, errors.Join(peer.ErrNotHere, dataplane.ErrStarting)
+	}
+	if route := f.handlers.Load().Find(r.Key); !r.Own && route.Start != nil && adminapi.Addressable(route.Key) {
+		if message, err := decodeRequest(r); err == nil {
+			if to, addressed := addresseeOf(route, message); addressed && to.Broker == f.node {
+				return run(ctx, route.Start, r, message)
+			}
+		}
 	}
 	if !f.incumbent.holds(ctx) {
 		controller, known := f.cluster.activeController()
@@ -45,16 +56,27 @@ func (f *forwarder) execute(ctx context.Context, r peer.Request) ([]byte, error)
 	if start == nil {
 		return nil, fmt.Errorf("requests of key %d are not forwarded", r.Key)
 	}
-	header := codec.RequestHeader{Key: r.Key, Version: r.Version, ClientID: &r.ClientID}
-	message, err := codec.Latest().DecodeRequest(header, r.Body)
+	message, err := decodeRequest(r)
 	if err != nil {
 		return nil, fmt.Errorf("decode a forwarded request: %w", err)
 	}
+	return run(ctx, start, r, message)
+}
+
+func headerOf(r peer.Request) codec.RequestHeader {
+	return codec.RequestHeader{Key: r.Key, Version: r.Version, ClientID: &r.ClientID}
+}
+
+func decodeRequest(r peer.Request) (kmsg.Request, error) {
+	return codec.Latest().DecodeRequest(headerOf(r), r.Body)
+}
+
+func run(ctx context.Context, start protocol.StartFunc, r peer.Request, message kmsg.Request) ([]byte, error) {
 	ctx = metastore.WithRequest(ctx, r.ID)
 	conn := protocol.NewConn(protocol.ConnInfo{
 		ID: fmt.Sprintf("request %s of broker %d", r.ID, r.Node), Listener: r.Listener, Subject: r.Subject, ClientID: r.ClientID,
 	})
-	reply, err := start(ctx, &protocol.Request{Header: header, Message: message, Conn: conn, Received: time.Now(), Size: len(r.Body)})(ctx)
+	reply, err := start(ctx, &protocol.Request{Header: headerOf(r), Message: message, Conn: conn, Received: time.Now(), Size: len(r.Body)})(ctx)
 	if err != nil {
 		return nil, err
 	}

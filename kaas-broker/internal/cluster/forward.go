@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
@@ -53,13 +54,16 @@ type forwarder struct {
 	handlers atomic.Pointer[api.Table] // without forwarding; nil before route
 }
 
-// route keeps the handlers, and returns a copy whose controller routes forward.
+// route keeps the handlers, and returns a copy that forwards.
 func (f *forwarder) route(handlers api.Table) api.Table {
 	f.handlers.Store(&handlers)
 	table := slices.Clone(handlers)
 	for i, route := range handlers {
 		if route.OnController != nil {
 			table[i].Start = f.forwarding(route)
+		}
+		if adminapi.Addressable(route.Key) {
+			table[i].Start = f.addressing(table[i])
 		}
 	}
 	return table
@@ -71,11 +75,7 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 			return route.Start(ctx, r)
 		}
 		return func(ctx context.Context) (protocol.Reply, error) {
-			envelope := peer.Request{Listener: r.Conn.Listener(), Subject: *r.Conn.Subject()}
-			if r.Header.ClientID != nil {
-				envelope.ClientID = *r.Header.ClientID
-			}
-			response, err := f.send(ctx, r.Message, envelope, r.Received)
+			response, err := f.send(ctx, r.Message, envelopeOf(r), r.Received)
 			switch {
 			case err == nil:
 				return protocol.Reply{Message: response, Throttle: throttle.Reported(response)}, nil
@@ -93,6 +93,15 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 			}
 		}
 	}
+}
+
+// envelopeOf says who has sent a request.
+func envelopeOf(r *protocol.Request) peer.Request {
+	envelope := peer.Request{Listener: r.Conn.Listener(), Subject: *r.Conn.Subject()}
+	if r.Header.ClientID != nil {
+		envelope.ClientID = *r.Header.ClientID
+	}
+	return envelope
 }
 
 // sendInternal is send for a request that this broker has authorized itself, or that has no client.

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -32,9 +33,10 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 		o.finish(dryRun, err)
 		return o
 	}
-	if err = c.requestDrain(ctx, id, drained); err == nil {
+	broker := route.To(ctx, c.raw, id)
+	if err = requestDrain(ctx, broker, id, drained); err == nil {
 		err = retry(ctx, func() error {
-			_, roles, err := describeBrokers(ctx, c.raw.Broker(int(id)))
+			_, roles, err := describeBrokers(ctx, broker)
 			return cmp.Or(err, drainProgress(roles, id, drained))
 		}, errUnfinished)
 	}
@@ -53,11 +55,11 @@ func (c *Client) checkRunning(ctx context.Context, id int32) error {
 	return nil
 }
 
-func (c *Client) requestDrain(ctx context.Context, id int32, drained bool) error {
+func requestDrain(ctx context.Context, broker kmsg.Requestor, id int32, drained bool) error {
 	request := kmsg.NewPtrElectLeadersRequest()
 	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
 	adminapi.Put(&request.UnknownTags, adminapi.DrainRequest{Broker: id, Drain: &drained})
-	response, err := request.RequestWith(ctx, c.raw.Broker(int(id)))
+	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
 		return err
 	}

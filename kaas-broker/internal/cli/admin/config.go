@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"regexp"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
@@ -30,12 +32,26 @@ func GroupResource(id string) Resource { return Resource{kmsg.ConfigResourceType
 // BrokerResource names a broker by its id. The empty id stands for the defaults of all brokers.
 func BrokerResource(id string) Resource { return Resource{kmsg.ConfigResourceTypeBroker, id} }
 
+// LoggerResource names the log levels of a broker's process.
+func LoggerResource(id string) Resource { return Resource{kmsg.ConfigResourceTypeBrokerLogger, id} }
+
+// requestor returns the way to the broker that a resource belongs to, or else to any broker.
+func (c *Client) requestor(ctx context.Context, r Resource) kmsg.Requestor {
+	ofBroker := r.kind == kmsg.ConfigResourceTypeBroker || r.kind == kmsg.ConfigResourceTypeBrokerLogger
+	if id, err := strconv.ParseInt(r.name, 10, 32); ofBroker && err == nil {
+		return route.To(ctx, c.raw, int32(id))
+	}
+	return c.raw
+}
+
 func (r Resource) String() string {
 	switch {
 	case r.kind == kmsg.ConfigResourceTypeTopic:
 		return "topic " + r.name
 	case r.kind == kmsg.ConfigResourceTypeGroupConfig:
 		return "group " + r.name
+	case r.kind == kmsg.ConfigResourceTypeBrokerLogger:
+		return "loggers of broker " + r.name
 	case r.name == "":
 		return "all brokers"
 	default:
@@ -50,6 +66,8 @@ func (r Resource) source() kmsg.ConfigSource {
 		return kmsg.ConfigSourceDynamicTopicConfig
 	case r.kind == kmsg.ConfigResourceTypeGroupConfig:
 		return kmsg.ConfigSourceGroupConfig
+	case r.kind == kmsg.ConfigResourceTypeBrokerLogger:
+		return kmsg.ConfigSourceDynamicBrokerLoggerConfig
 	case r.name == "":
 		return kmsg.ConfigSourceDynamicDefaultBrokerConfig
 	default:
@@ -83,6 +101,7 @@ var sources = map[kmsg.ConfigSource]string{
 	kmsg.ConfigSourceDynamicTopicConfig:         "topic",
 	kmsg.ConfigSourceGroupConfig:                "group",
 	kmsg.ConfigSourceDynamicBrokerConfig:        "broker",
+	kmsg.ConfigSourceDynamicBrokerLoggerConfig:  "broker",
 	kmsg.ConfigSourceDynamicDefaultBrokerConfig: "cluster",
 	kmsg.ConfigSourceStaticBrokerConfig:         "static",
 	kmsg.ConfigSourceDefaultConfig:              SourceDefault,
@@ -96,11 +115,11 @@ type Config struct {
 
 // FirstBroker is the broker with the lowest id.
 func (c *Client) FirstBroker(ctx context.Context) (Resource, error) {
-	brokers, err := c.adm.ListBrokers(ctx)
+	brokers, err := c.liveBrokers(ctx)
 	if err != nil || len(brokers) == 0 {
-		return Resource{}, fmt.Errorf("list brokers: %w", cmp.Or(err, errNoAnswer))
+		return Resource{}, cmp.Or(err, errors.New("list the brokers: there are none"))
 	}
-	return BrokerResource(strconv.Itoa(int(brokers[0].NodeID))), nil
+	return BrokerResource(strconv.Itoa(int(slices.Min(brokers)))), nil
 }
 
 // DescribeConfig returns these keys of a resource, or all if there are none.
@@ -143,7 +162,7 @@ func (c *Client) settingsWith(ctx context.Context, r Resource, keys []string) ([
 func (c *Client) settings(ctx context.Context, r Resource, keys ...string) ([]Setting, error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	request.Resources = []kmsg.DescribeConfigsRequestResource{{ResourceType: r.kind, ResourceName: r.name, ConfigNames: keys}}
-	response, err := request.RequestWith(ctx, c.raw)
+	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
 	if err != nil || len(response.Resources) != 1 {
 		return nil, cmp.Or(err, errNoAnswer)
 	}
@@ -245,7 +264,7 @@ func (c *Client) alterConfig(ctx context.Context, r Resource, edit ConfigEdit, v
 	}
 	request := kmsg.NewPtrIncrementalAlterConfigsRequest()
 	request.ValidateOnly, request.Resources = validateOnly, append(request.Resources, resource)
-	response, err := request.RequestWith(ctx, c.raw)
+	response, err := request.RequestWith(ctx, c.requestor(ctx, r))
 	if err != nil || len(response.Resources) != 1 {
 		return cmp.Or(err, errNoAnswer)
 	}

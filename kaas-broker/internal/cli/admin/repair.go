@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -153,7 +154,7 @@ func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairReque
 	request.Topics = []kmsg.ElectLeadersRequestTopic{} // nil would be all topics
 	request.TimeoutMillis = c.timeoutMillis
 	adminapi.Put(&request.UnknownTags, r)
-	response, err := request.RequestWith(ctx, c.raw.Broker(int(id)))
+	response, err := request.RequestWith(ctx, route.To(ctx, c.raw, id))
 	if err != nil {
 		return adminapi.RepairReport{}, fmt.Errorf("broker %d: %w", id, err)
 	}
@@ -165,7 +166,7 @@ func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairReque
 }
 
 func (c *Client) liveBrokers(ctx context.Context) ([]int32, error) {
-	live, err := c.responsiveBroker(ctx)
+	live, err := route.Any(ctx, c.raw)
 	if err != nil {
 		return nil, fmt.Errorf("list the brokers: %w", err)
 	}

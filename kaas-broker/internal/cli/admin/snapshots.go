@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -82,7 +83,7 @@ func (c *Client) ChangeSnapshot(ctx context.Context, change adminapi.SnapshotCha
 	if change.Create != nil {
 		outcome.Action, change.Create.Request = Created, uuid.NewString()
 	}
-	broker, err := c.responsiveBroker(ctx)
+	broker, err := route.Any(ctx, c.raw)
 	if err == nil {
 		err = retry(ctx, func() error { return c.requestSnapshotChange(ctx, broker, change) })
 	}
@@ -108,7 +109,7 @@ func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requ
 	defer cancel()
 	return retry(ctx, func() (err error) {
 		if r.broker == nil {
-			r.broker, err = r.client.responsiveBroker(ctx)
+			r.broker, err = route.Any(ctx, r.client.raw)
 		}
 		if err == nil {
 			err = request(ctx, r.broker)

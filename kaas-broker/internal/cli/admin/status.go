@@ -13,12 +13,12 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -75,8 +75,7 @@ func (s *Status) warnf(format string, args ...any) {
 
 // Status checks the cluster. It fails only if no broker returns metadata.
 func (c *Client) Status(ctx context.Context) (Status, error) {
-	// kgo would send the requests that any broker can serve to a random one, which may be frozen.
-	live, err := c.responsiveBroker(ctx)
+	live, err := route.Any(ctx, c.raw)
 	if err != nil {
 		return Status{}, fmt.Errorf("describe the cluster: %w", err)
 	}
@@ -105,7 +104,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	for i, b := range cluster.Brokers {
 		ids[i] = b.NodeID
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
-		checks.Go(func() { pings[i] = ping(ctx, c.raw.Broker(int(b.NodeID))) })
+		checks.Go(func() { pings[i] = route.Ping(ctx, c.raw.Broker(int(b.NodeID))) })
 	}
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
@@ -134,35 +133,6 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	s.addReported(ids, listErrs)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
-}
-
-// ping asks for metadata without topics. A broker whose handlers are stuck may still answer
-// ApiVersions.
-func ping(ctx context.Context, broker *kgo.Broker) error {
-	request := kmsg.NewPtrMetadataRequest()
-	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
-	_, err := broker.Request(ctx, request)
-	return err
-}
-
-// responsiveBroker asks all known brokers at once, and returns the first that answers.
-func (c *Client) responsiveBroker(ctx context.Context) (*kgo.Broker, error) {
-	type answer struct {
-		broker *kgo.Broker
-		err    error
-	}
-	brokers := slices.Concat(c.raw.SeedBrokers(), c.raw.DiscoveredBrokers())
-	answers := make(chan answer, len(brokers))
-	for _, b := range brokers {
-		go func() { answers <- answer{b, ping(ctx, b)} }() // ends with ctx
-	}
-	var last answer
-	for range brokers {
-		if last = <-answers; last.err == nil {
-			break
-		}
-	}
-	return last.broker, last.err
 }
 
 // checkTimeout is how long a broker may take to answer before that is a problem.

@@ -16,8 +16,8 @@ import (
 
 // Problems lists what the brokers report, as far as they answer and this user may ask.
 func (c *Client) Problems(ctx context.Context) []declare.Problem {
-	brokers, _ := c.adm.ListBrokers(ctx)
-	all, _ := c.reportedProblems(ctx, brokers.NodeIDs())
+	brokers, _ := c.liveBrokers(ctx)
+	all, _ := c.reportedProblems(ctx, brokers)
 	return all
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
 // PartitionTiers describes a partition of a tiered topic. -1 stands for an unknown number. Only kaas
@@ -72,7 +73,7 @@ func (c *Client) tierSizes(ctx context.Context, brokers []int32, topics ...kmsg.
 			request := kmsg.NewPtrDescribeLogDirsRequest()
 			request.Topics = topics
 			adminapi.Put[[]adminapi.TieredPartition](&request.UnknownTags, nil)
-			if response, err := request.RequestWith(ctx, c.raw.Broker(int(id))); err == nil {
+			if response, err := request.RequestWith(ctx, route.To(ctx, c.raw, id)); err == nil {
 				lists[i], _, _ = adminapi.Get[[]adminapi.TieredPartition](&response.UnknownTags)
 			}
 		})

@@ -24,7 +24,8 @@ type Service interface {
 	WriteMarkers(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error
 	// PeersV2 are for the coordinator's slots. A *coordinator.Coordinator has these methods.
 	coordinator.PeersV2
-	// Forward executes a client's request on the controller and returns the body of the response.
+	// Forward executes a client's request on the controller, or on the broker that it names, and
+	// returns the body of the response.
 	Forward(ctx context.Context, r Request) ([]byte, error)
 	// Reach connects back to the asking broker, at its address for peers, and returns why it
 	// cannot; nothing if it can. After an error that is not known.

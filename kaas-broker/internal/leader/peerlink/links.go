@@ -232,6 +232,18 @@ func (l *Links) Faults() (faults []Fault) {
 	return faults
 }
 
+// Address returns the peer address of a broker, unless it is fenced or no route to it works now.
+func (l *Links) Address(node int32) (address string, reachable bool) {
+	peers := l.options.Peers()
+	i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == node })
+	if i < 0 {
+		return "", false
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return peers[i].Address, !slices.ContainsFunc(l.links, func(k *link) bool { return k.Peer == peers[i] && k.anyRoute.Current() >= minOutage })
+}
+
 // ReachesNoPeer reports whether this broker keeps failing to reach each of several peers. With one
 // peer, the fault may as well be that peer's.
 func (l *Links) ReachesNoPeer() bool {

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
@@ -83,7 +84,11 @@ func (v *View) Volume(name string) *Volume {
 
 // Look asks all brokers. The error is that of the last one when none has answered.
 func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
-	metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, cluster)
+	var metadata *kmsg.MetadataResponse
+	live, err := route.Any(ctx, cluster)
+	if err == nil {
+		metadata, err = kmsg.NewPtrMetadataRequest().RequestWith(ctx, live)
+	}
 	if err != nil {
 		return nil, fmt.Errorf("ask for the brokers: %w", err)
 	}
@@ -103,7 +108,7 @@ func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View,
 	tales := make([]tale, len(brokers))
 	var asking sync.WaitGroup
 	for i, id := range brokers {
-		asking.Go(func() { tales[i] = ask(ctx, cluster.Broker(int(id)), id) })
+		asking.Go(func() { tales[i] = ask(ctx, cluster, id) })
 	}
 	asking.Wait()
 	slices.SortFunc(tales, func(a, b tale) int { return cmp.Compare(a.broker, b.broker) })
@@ -135,13 +140,13 @@ type tale struct {
 // answerTime is how long one broker has to tell. One that has died must not stop the others' tale.
 const answerTime = 10 * time.Second
 
-func ask(ctx context.Context, broker *kgo.Broker, node int32) tale {
+func ask(ctx context.Context, cluster *kgo.Client, node int32) tale {
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	t := tale{broker: node}
+	t, broker := tale{broker: node}, route.To(ctx, cluster, node)
 	request := kmsg.NewPtrDescribeLogDirsRequest()
 	request.Topics = nil
-	answer, err := broker.RetriableRequest(ctx, request)
+	answer, err := broker.Request(ctx, request)
 	if err != nil {
 		t.err = err
 		return t
@@ -163,12 +168,12 @@ func ask(ctx context.Context, broker *kgo.Broker, node int32) tale {
 const keyVolumes = "kaas.log.dirs"
 
 // describedSetting returns one setting of a broker. known is false if the broker does not have it.
-func describedSetting(ctx context.Context, broker *kgo.Broker, node int32, key string) (value *string, known bool, _ error) {
+func describedSetting(ctx context.Context, broker kmsg.Requestor, node int32, key string) (value *string, known bool, _ error) {
 	request := kmsg.NewPtrDescribeConfigsRequest()
 	resource := kmsg.NewDescribeConfigsRequestResource()
 	resource.ResourceType, resource.ResourceName, resource.ConfigNames = kmsg.ConfigResourceTypeBroker, strconv.Itoa(int(node)), []string{key}
 	request.Resources = append(request.Resources, resource)
-	answer, err := broker.RetriableRequest(ctx, request)
+	answer, err := broker.Request(ctx, request)
 	if err != nil {
 		return nil, false, err
 	}

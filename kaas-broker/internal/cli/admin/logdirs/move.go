@@ -8,6 +8,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
 // ErrTryAgain says that a partition could not be sent to another volume now, because its leader
@@ -31,7 +33,7 @@ func (v *View) Send(ctx context.Context, cluster *kgo.Client, partitions []Parti
 		addTo(requests[p.Broker], path, p.Place)
 	}
 	for broker, request := range requests {
-		answer, err := cluster.Broker(int(broker)).RetriableRequest(ctx, request)
+		answer, err := route.To(ctx, cluster, broker).Request(ctx, request)
 		if err != nil {
 			for _, dir := range request.Dirs {
 				for _, topic := range dir.Topics {

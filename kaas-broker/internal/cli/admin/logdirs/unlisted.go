@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
 // unlisted is a partition that no broker lists on its volume. It is changing its leader, its volume
@@ -62,7 +63,7 @@ func askPlacements(ctx context.Context, cluster *kgo.Client, controller int32) (
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
-	list, known, err := describedSetting(ctx, cluster.Broker(int(controller)), controller, adminapi.PlacementsKey)
+	list, known, err := describedSetting(ctx, route.To(ctx, cluster, controller), controller, adminapi.PlacementsKey)
 	switch {
 	case err != nil || !known:
 		return nil, err

@@ -1,0 +1,120 @@
+// Package route finds a way to a broker for the administrative commands, which matter most while
+// some broker does not answer.
+package route
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+)
+
+// headStart is how long a broker has to answer before the others are asked to forward.
+const headStart = time.Second
+
+var errNotForwarded = errors.New("the broker does not forward requests")
+
+// Ping asks for metadata without topics. A broker whose handlers are stuck may still answer
+// ApiVersions.
+func Ping(ctx context.Context, broker *kgo.Broker) error {
+	request := kmsg.NewPtrMetadataRequest()
+	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
+	_, err := broker.Request(ctx, request)
+	return err
+}
+
+// Any asks all known brokers at once, and returns the first that answers. kgo would choose a random
+// one, which may be frozen.
+func Any(ctx context.Context, client *kgo.Client) (*kgo.Broker, error) {
+	return first(ctx, client, Ping)
+}
+
+func first(ctx context.Context, client *kgo.Client, try func(context.Context, *kgo.Broker) error) (*kgo.Broker, error) {
+	type answer struct {
+		broker *kgo.Broker
+		err    error
+	}
+	brokers := slices.Concat(client.SeedBrokers(), client.DiscoveredBrokers())
+	answers := make(chan answer, len(brokers))
+	for _, b := range brokers {
+		go func() { answers <- answer{b, try(ctx, b)} }() // ends with ctx
+	}
+	var last answer
+	for range brokers {
+		select {
+		case last = <-answers:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+		if last.err == nil {
+			break
+		}
+	}
+	return last.broker, last.err
+}
+
+// To returns a way to one broker: its own connection, or else another broker that forwards. The
+// latter answers for itself where an API is not adminapi.Addressable. If there is no way, requests
+// fail with the error of the broker's own connection.
+func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
+	direct := way{client.Broker(int(id)), id}
+	answered := make(chan error, 1)
+	go func() { answered <- Ping(ctx, direct.through) }() // ends with ctx
+	select {
+	case err := <-answered:
+		if err == nil {
+			return direct
+		}
+	case <-time.After(headStart):
+	}
+	// A broker that ignores the addressee would act itself, so an empty request comes first.
+	forwarding := make(chan way, 1)
+	go func() { // ends with ctx
+		other, err := first(ctx, client, func(ctx context.Context, other *kgo.Broker) error {
+			request := kmsg.NewPtrDescribeConfigsRequest()
+			adminapi.SetAddressee(request, adminapi.Addressee{Broker: id})
+			response, err := other.Request(ctx, request)
+			if to, found := adminapi.AddresseeOf(response); err == nil && (!found || to.Error != "") {
+				return errNotForwarded
+			}
+			return err
+		})
+		if err != nil {
+			other = direct.through
+		}
+		forwarding <- way{other, id}
+	}()
+	for {
+		select {
+		case found := <-forwarding:
+			return found
+		case err := <-answered:
+			if err == nil {
+				return direct
+			}
+		}
+	}
+}
+
+type way struct {
+	through *kgo.Broker
+	to      int32
+}
+
+func (w way) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+	adminapi.SetAddressee(request, adminapi.Addressee{Broker: w.to})
+	send := w.through.RetriableRequest
+	if request.Key() == kmsg.ElectLeaders.Int16() { // a repeated repair would lose the first one's report
+		send = w.through.Request
+	}
+	response, err := send(ctx, request)
+	if to, _ := adminapi.AddresseeOf(response); err == nil && to.Error != "" {
+		return nil, errors.New(to.Error)
+	}
+	return response, err
+}
