@@ -11,6 +11,7 @@ import (
 
 	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -20,9 +21,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
-// command runs f with a new client, as the command line does.
-func command[T any](s *scene, f func(*admin.Client) T) T {
+// connect returns a client that knows the brokers, as that of the command line does.
+func (s *scene) connect() *kgo.Client {
 	client := s.client()
+	s.must(client.Ping(s.t.Context()))
+	return client
+}
+
+func command[T any](s *scene, f func(*admin.Client) T) T {
+	client := s.connect()
 	defer client.Close()
 	return f(admin.New(client, 30*time.Second))
 }
@@ -82,7 +89,7 @@ func (s *scene) expectStatusOf(hidden int) {
 
 // expectMoveBy moves one of a leader's partitions to the other volume, after a dry run of a repair.
 func (s *scene) expectMoveBy(leader int) {
-	client, ctx := s.client(), s.within(time.Minute)
+	client, ctx := s.connect(), s.within(time.Minute)
 	defer client.Close()
 	place := logdirs.Place{Topic: "orders", Index: int32(slices.Index(s.leaders(), leader))}
 	repairs := admin.New(client, time.Minute).RepairPartition(ctx, place.Topic, place.Index, true)
@@ -159,7 +166,7 @@ func TestForwardedDrainIsAuthorizedAndAuditedOnce(t *testing.T) {
 		if !o.Done || log.count("DrainBroker") != 1 || log.count("DrainBroker", by, address, "User:ANONYMOUS") != 1 {
 			s.t.Errorf("%+v; %d records", o, log.count("DrainBroker"))
 		}
-		client := s.client()
+		client := s.connect()
 		defer client.Close()
 		_, err := kadm.NewClient(client).CreateACLs(s.within(time.Minute), kadm.NewACLs().Clusters().Allow("User:ANONYMOUS").AllowHosts("10.9.9.9").Operations(kadm.OpAlter))
 		s.must(err)

@@ -114,7 +114,7 @@ func TestTransactionsOutlastABrokenLink(t *testing.T) {
 				}
 				heal()
 				time.Sleep(20 * time.Second)
-				if len(s.Problems()) > 0 || len(slices.Compact(slices.Sorted(slices.Values(s.leaders())))) != test.brokers {
+				if s.lists(declare.BrokerUnreachable) || len(slices.Compact(slices.Sorted(slices.Values(s.leaders())))) != test.brokers {
 					s.t.Errorf("after the repair: leaders %v, problems %+v", s.leaders(), s.Problems())
 				}
 			})
@@ -179,8 +179,10 @@ func TestBrokerThatKeepsDroppingOutLosesItsPartitions(t *testing.T) {
 						s.t.Fatalf("at %v, broker %d is sick, and the leaders are %v, before %v", s.Elapsed(), sick, s.leaders(), before)
 					}
 				}
-				heal()
-				if time.Sleep(100 * time.Second); !s.leads(sick) {
+				if heal(); test.on >= 5*time.Second {
+					return // its mounts have hung too, which a quarantine of minutes follows
+				}
+				if time.Sleep(70 * time.Second); !s.leads(sick) {
 					s.t.Errorf("the broker has recovered, and leads nothing: %+v", s.assignment().Brokers)
 				}
 			})

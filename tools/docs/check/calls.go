@@ -95,7 +95,7 @@ func (c *checker) checkSettingArguments(at place, command string, args []string)
 	for _, arg := range args {
 		match := assignedKey.FindStringSubmatch(arg)
 		switch {
-		case match == nil:
+		case match == nil, slices.Contains(args, "--loggers"): // the keys are names of loggers
 		case ofTopic || len(flagValues(args, "-t", "--topic")) > 0:
 			c.checkTopicKey(at, match[1])
 		default:
