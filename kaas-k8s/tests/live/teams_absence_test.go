@@ -40,8 +40,10 @@ func TestTeamsInRollbackAndOutage(t *testing.T) {
 	}
 	n, owner, reader := newNamespace(t, "rollback"), newNamespace(t, "owner"), newNamespace(t, "reader")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")
-	n.applyCRDs(chart)
+	t.Cleanup(func() { n.applyCRDs(chart) })
+	n.applyCRDs(previousChart)
 	n.upgradeWithTeams(previousChart, previousImage)
+	n.applyCRDs(chart)
 	n.upgradeWithTeams(chart, image, owner.name, reader.name)
 	owner.apply(resource("KafkaTopic", "owner.orders", "", "{readers: [reader]}") + writer("owner.", "app"))
 	reader.apply(resource("KafkaUser", "reader.app", "",

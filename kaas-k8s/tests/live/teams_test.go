@@ -35,6 +35,7 @@ func TestTeams(t *testing.T) {
 			shop.describe()
 			billing.describe()
 		}
+		_, _ = n.tryKubectl("delete", "--ignore-not-found", "clusterrole/kaas-view."+n.name, "clusterrole/kaas-edit."+n.name)
 	})
 	dir, commands := openPage(t, "teams.md")
 	var upgrade command
@@ -91,7 +92,7 @@ func (n *namespace) countWithStreams(user credentials) {
 	for _, key := range []string{"bootstrap.servers", "security.protocol", "sasl.mechanism", "sasl.jaas.config"} {
 		java.Args = append(java.Args, key+"="+string(user[key]))
 	}
-	java.Stdout, java.Stderr = os.Stdout, os.Stderr
+	java.Stdout = os.Stdout // its states, and why it has failed
 	_, err := java.StdinPipe() // the application ends with its input, also if the test is killed
 	if err = errors.Join(err, java.Start()); err != nil {
 		n.t.Fatal(err)
