@@ -50,6 +50,9 @@ func (c *checkpointer) maintain(ctx context.Context, f func() error) error {
 
 // lock acquires maintenance when no snapshot needs the partition's files as they are.
 func (c *checkpointer) lock(ctx context.Context) error {
+	if err := c.p.completion.await(ctx); err != nil {
+		return err
+	}
 	for {
 		if err := c.p.acquire(ctx, c.maintenance); err != nil {
 			return err

@@ -90,7 +90,7 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 	}
 	shared := others > 0
 	switch {
-	case (shared || o.Journal.Always || o.CommitInterval > 0) && c.mayJournalLocked(g):
+	case (shared || o.Journal.Always || o.CommitInterval > 0) && c.mayJournalLocked(g, b.journal):
 		return journaled, b.journal
 	case shared || b.journal.remote:
 		return journalClaim, b.journal
@@ -99,7 +99,7 @@ func (c *committer) chooseLocked(g *commitGroup) (commitKind, *ownJournal) {
 }
 
 // mayJournalLocked reports whether g may be acknowledged without a sync of its segment.
-func (c *committer) mayJournalLocked(g *commitGroup) bool {
+func (c *committer) mayJournalLocked(g *commitGroup, j *ownJournal) bool {
 	p := c.p
 	if g == nil || g.inSegment {
 		return false
@@ -109,8 +109,10 @@ func (c *committer) mayJournalLocked(g *commitGroup) bool {
 		return false
 	}
 	// A roll syncs, so that one segment at most waits for a trim, and so that compaction, which only
-	// reads below synced offsets, can take the segment before.
-	if g.position == 0 && (c.lastWritten != nil || p.config.Load().Compact) {
+	// reads below synced offsets, can take the segment before. On a file server a leader's first
+	// segment syncs too: a killed process writes back each unsynced file before its sockets close,
+	// which after a new topic's first records would delay the failover by seconds.
+	if g.position == 0 && (c.lastWritten != nil || j.remote || p.config.Load().Compact) {
 		return false
 	}
 	// A replay stops at the first record that is neither synced nor journaled.

@@ -136,6 +136,10 @@ func (c *committer) startLocked() {
 // run begins as the writer. It gives that role up for the second stage of each commit, and returns
 // if another goroutine has it afterwards.
 func (c *committer) run() {
+	if err := c.p.completion.await(c.p.engine.ctx); err != nil {
+		c.p.fail(err)
+		return
+	}
 	for {
 		c.measureIfDue()
 		c.awaitInterval()

@@ -107,6 +107,7 @@ func (p *Partition) startCheck(run *checkRun) bool {
 }
 
 func (p *Partition) checkOnce() error {
+	p.completion.noteCheck()
 	watch := logdir.NewWatchdog(p.engine.options.IODeadline, func() {
 		p.fail(fmt.Errorf("check of %s: %w", p.label, ErrStalled))
 	})

@@ -56,6 +56,9 @@ func (j *journaling) needsRebind(enabled bool, current *ownJournal) bool {
 		return false
 	default:
 	}
+	if j.p.completion.isPending() {
+		return false // it binds when it completes
+	}
 	if !enabled || !j.mayBind() {
 		return j.named.Load()
 	}

@@ -36,6 +36,7 @@ type Partition struct {
 	previous  Epoch // see PreviousEpoch
 
 	checkpointer checkpointer
+	completion   completion
 	remover      remover
 	journaling   journaling
 	mirror       mirroring
@@ -141,7 +142,11 @@ func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover
 	p.loader.init(p)
 	p.tier.start(p, o.RemotePrefix, t.Manifest)
 	p.journaling.journals, p.journaling.path = journals, o.Path
-	p.journaling.use(bound)
+	if p.completion.p = p; t.Incomplete {
+		p.completion.postpone(t.Manifest, bound)
+	} else {
+		p.journaling.use(bound)
+	}
 	dir.OnFenced = p.fail
 	return p
 }
@@ -158,7 +163,7 @@ func (p *Partition) Label() string { return p.label }
 func (p *Partition) Epoch() Epoch { return p.claim.Epoch }
 
 // PreviousEpoch is the epoch that this leadership took the log over from; after a repair it may be
-// 0. Any epochs in between belong to failed takeovers, which served no request.
+// 0. Any epochs in between belong to takeovers that failed, or were lazy and changed nothing.
 func (p *Partition) PreviousEpoch() Epoch { return p.previous }
 
 // Offsets returns the log's bounds without taking a lock.

@@ -238,12 +238,28 @@ func (r *remover) removeDiscarded() {
 	}
 }
 
-// removeInheritedGarbage removes what a takeover has found, for one partition of the volume at a
-// time: in a failover, the file server's calls are needed for the takeovers.
+// manyTakeovers at once on a volume are a failover or a new topic, and not a few that are slow.
+const (
+	manyTakeovers        = 8
+	manyTakeoversRecheck = 100 * time.Millisecond
+)
+
+// removeInheritedGarbage completes a takeover and removes what it has found, for one partition of
+// the volume at a time, and not during a failover: the takeovers need the file server's calls.
 func (r *remover) removeInheritedGarbage(names []string, dead []recovery.DeadTail) {
 	select {
 	case r.p.upkeep.garbage <- struct{}{}:
 		defer func() { <-r.p.upkeep.garbage }()
+		for r.p.upkeep.takeovers.Load() >= manyTakeovers {
+			select {
+			case <-time.After(manyTakeoversRecheck):
+			case <-r.p.ended:
+				return
+			}
+		}
+		if r.p.completion.await(r.p.engine.ctx) != nil {
+			return
+		}
 		if len(dead) > 0 && r.p.enterVolume() == nil {
 			if err := recovery.CutTails(r.p.dir, dead); err != nil && !errors.Is(err, errors.ErrUnsupported) && r.p.Err() == nil {
 				r.p.logger().Warn().Err(err).Msg("bytes that are no part of the log could not be freed")

@@ -33,6 +33,12 @@ type TakeOptions struct {
 	// Plan is what PlanRepair has returned, or nil. It holds the journal's copies of damaged
 	// batches, which a handover before the repair would release.
 	Plan *Repair
+	// Lazy lets Take return before the new leader's manifest is written, if the previous leader was
+	// killed after a checkpoint of its last record. That saves a third of the file calls before the
+	// partition is served. The manifest follows before the first change, or in the background. If
+	// this process ends before that, the next leader may still find records that the previous one
+	// wrote too late to acknowledge them. So do not set it where the absence of a record is acted on.
+	Lazy bool
 	// Following says that the partition is a mirror. Only a repair that has lost the manifest uses it.
 	Following bool
 	// Entitled confirms that the partition is still assigned to this process. It is called after
@@ -61,7 +67,7 @@ func (o TakeOptions) withDefaults(e *Engine) TakeOptions {
 func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 	r := recovery.Options{
 		Volume: o.Volume.core, Path: o.Path, MinEpoch: o.MinEpoch, StillAssigned: o.Entitled,
-		Repair: o.Repair, Plan: o.Plan, Following: o.Following,
+		Repair: o.Repair, Plan: o.Plan, Following: o.Following, Lazy: o.Lazy,
 		Config: recovery.SegmentConfig{SegmentAge: o.Config.SegmentAge, IndexInterval: o.Config.IndexInterval, Compact: o.Config.Compact},
 	}
 	if journals != nil {
@@ -97,6 +103,8 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	}
 	var t *recovery.Takeover
 	began, endTakeover := time.Now(), e.journals.beginTakeover()
+	o.Volume.upkeep.takeovers.Add(1)
+	defer o.Volume.upkeep.takeovers.Add(-1)
 	err := e.blocking(ctx, v, func() error {
 		err := v.RetryWhenFull(func() (err error) {
 			if err = v.CheckFencing(); err == nil {
@@ -141,7 +149,7 @@ func (e *Engine) adopt(p *Partition, garbage []string, dead []recovery.DeadTail)
 	}
 	e.partitions[p], e.roster = struct{}{}, nil
 	e.mu.Unlock()
-	if len(garbage)+len(dead) > 0 {
+	if len(garbage)+len(dead) > 0 || p.completion.isPending() {
 		_ = p.spawn(func() { p.remover.removeInheritedGarbage(garbage, dead) }) // or the next leader removes it
 	}
 	return nil

@@ -16,9 +16,10 @@ type volumeUpkeep struct {
 	garbage     chan struct{} // holds a token while the garbage of a takeover is removed
 	relieve     bool          // see VolumeOptions.Relieve
 
-	refreshing    atomic.Bool // Engine.refresh is running
-	loggedFull    atomic.Bool // the state that was logged last
-	loggedFailure time.Time   // when a failed refresh was logged last; guarded by refreshing
+	takeovers     atomic.Int32 // under way
+	refreshing    atomic.Bool  // Engine.refresh is running
+	loggedFull    atomic.Bool  // the state that was logged last
+	loggedFailure time.Time    // when a failed refresh was logged last; guarded by refreshing
 }
 
 func newVolumeUpkeep(relieve bool) *volumeUpkeep {

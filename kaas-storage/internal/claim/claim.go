@@ -25,6 +25,8 @@ type Claim struct {
 	// OnUnnoticed decides whether a takeover goes on after ErrRemovalUnnoticed. Without it, it
 	// ends.
 	OnUnnoticed func(error) error
+	// FollowsLeader says that the leader of the epoch just below has not handed over.
+	FollowsLeader bool
 	// predecessors is the listing before the claim was made, if it shows every claim that can
 	// still lead; see followsLeader. Settle uses it once.
 	predecessors *logdir.Listing
@@ -99,7 +101,7 @@ func Make(dir vfs.Dir, atLeast logdir.Epoch, repair bool) (*Claim, error) {
 		}
 		c, err := holdClaim(dir, epoch)
 		if err == nil && followsLeader(names, epoch) {
-			c.predecessors = names
+			c.predecessors, c.FollowsLeader = names, true
 		}
 		return c, err
 	}

@@ -59,7 +59,7 @@ func (o *Owner) takeWhereItIs() (*storage.Partition, error) {
 		if err != nil {
 			return nil, err
 		}
-		p, err := o.engine.Take(context.Background(), dir, storage.TakeOptions{Label: o.name, Config: o.world.plan.Config, RemotePrefix: remotePrefix})
+		p, err := o.engine.Take(context.Background(), dir, storage.TakeOptions{Label: o.name, Config: o.world.plan.Config, RemotePrefix: remotePrefix, Lazy: o.world.plan.Lazy})
 		var moved *storage.MovedError
 		if !errors.As(err, &moved) {
 			return p, err

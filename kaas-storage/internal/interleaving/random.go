@@ -18,6 +18,7 @@ func randomPlan(seed uint64) (Plan, chooser) {
 		Name:    fmt.Sprintf("seed %d", seed),
 		Prelude: []Step{Take(), Append(0), Append(Plain)},
 		Policy:  func() fileserver.Policy { return randomPolicy(seed) },
+		Lazy:    seed%4 < 2,
 		Crashes: r.IntN(3),
 		Pauses:  r.IntN(4),
 		Config:  randomConfig(r),

@@ -31,6 +31,7 @@ func TestTiering(t *testing.T) {
 					random, plan := rand.New(rand.NewPCG(seed, 0)), twoOwners()
 					plan.Prelude = []Step{Take(), Transact(0), Append(0), Transact(0), tier, Append(0)}
 					plan.Owners[0].Steps, plan.Owners[1].Steps, plan.Config.RetentionAge = c.old, c.successor, -1
+					plan.Lazy = seed%2 == 1
 					plan.Store = func() bool { return random.IntN(3) == 0 }
 					if out := run([]Plan{plan, delayed(plan), withCrash(plan)}[seed%3], randomChooser(random)); out.verdict != nil {
 						t.Fatalf("seed %d: %v", seed, out)

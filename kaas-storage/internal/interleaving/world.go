@@ -30,6 +30,8 @@ type Plan struct {
 	Losses  []loss
 	Config  storage.Config
 	Options storage.Options
+	// Lazy is storage.TakeOptions.Lazy.
+	Lazy bool
 	// Source makes the partition a mirror of this log.
 	Source []batch.Batch
 	// Store gives the owners a remote store. It says whether the next PUT or DELETE times out.

@@ -31,6 +31,7 @@ type Options struct {
 	// Bind returns the journal that the new manifest names, or nil.
 	Bind func() *manifest.JournalReference
 
+	Lazy        bool
 	Repair      bool
 	Plan        *Repair
 	Following   bool
@@ -48,13 +49,15 @@ type SegmentConfig struct {
 // Takeover is what the five steps of a takeover produce: a log that one leader may append to.
 type Takeover struct {
 	Claim    *claim.Claim
-	Manifest *manifest.Manifest // one's own, as written
+	Manifest *manifest.Manifest // one's own; written unless Incomplete
 	Segments []*segment.Segment // all of the log, ascending; the last is one's own if the copy was not empty
 	Previous logdir.Epoch       // of the manifest that this one succeeds
 	Tail     Tail
 	Garbage  []string // names of older epochs that no later leader reads
 	Dead     []DeadTail
 	space    copySpace
+	// Incomplete says that the leader has yet to write Manifest: see mayPostpone.
+	Incomplete bool
 
 	journals     *ForeignJournals // nil without a volume
 	ReplayedFrom string           // the journal that the old manifest named
@@ -79,7 +82,7 @@ type Takeover struct {
 //	             the server crashes.
 //	5 manifest   Written, synced, and the claim checked after it. A new leader above us that listed
 //	             before our manifest would scan the old chain. If there is one, the check fails,
-//	             and no request has been served.
+//	             and no request has been served. See mayPostpone for a lazy takeover.
 func Take(ctx context.Context, dir vfs.Dir, o Options) (*Takeover, error) {
 	c, err := claim.Make(dir, o.MinEpoch, o.Repair)
 	if err != nil {
@@ -171,6 +174,7 @@ func (t *Takeover) succeed(ctx context.Context, dir vfs.Dir, o Options) error {
 		t.Manifest.Damaged = nil // the repair has read the whole log, and found it sound
 	}
 	t.Manifest.Synced, t.Replayed = t.Tail.End, walk.replayed
+	t.Incomplete = o.Lazy && t.mayPostpone(dir, old, walk)
 	if err := t.commit(dir, o, names); err != nil {
 		return err
 	}
@@ -185,9 +189,11 @@ func (t *Takeover) commit(dir vfs.Dir, o Options, names *logdir.Listing) error {
 	if err := t.listSegments(dir, names); err != nil {
 		return err
 	}
-	_, err := t.Manifest.Write(dir)
-	if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
-		return err
+	if !t.Incomplete {
+		_, err := t.Manifest.Write(dir)
+		if t.space.named = !errors.Is(err, vfs.ErrNotReplaced); err != nil {
+			return err
+		}
 	}
 	if err := t.Claim.Check(); err != nil {
 		return err
@@ -334,7 +340,7 @@ func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 			t.Dead = append(t.Dead, DeadTail{name.String(), c.ValidBytes, least})
 		}
 	}
-	if t.space.scarce && logdir.RemoveNames(dir, t.Garbage) == nil && CutTails(dir, t.Dead) == nil {
+	if t.space.scarce && !t.Incomplete && logdir.RemoveNames(dir, t.Garbage) == nil && CutTails(dir, t.Dead) == nil {
 		t.Garbage, t.Dead = nil, nil
 	}
 }

@@ -47,7 +47,9 @@ func TestRandomSchedules(t *testing.T) {
 	var total counts
 	for seed := first; seed < first+seeds && !t.Failed(); seed++ {
 		r := rand.New(rand.NewPCG(uint64(seed), 1))
-		total.add(play(t, fmt.Sprintf("KAAS_SEED=%d", seed), randomSetup(r), func(w *world) { randomScenario(w, r) }))
+		s := randomSetup(r)
+		s.lazy = seed%2 == 1
+		total.add(play(t, fmt.Sprintf("KAAS_SEED=%d", seed), s, func(w *world) { randomScenario(w, r) }))
 	}
 	t.Logf("%d seeds: %+v", seeds, total)
 	if least := min(total.journalWrites, total.trims, total.replays, total.sweeps, total.moves, total.deletions, total.overlaps); seeds >= 200 && least == 0 {

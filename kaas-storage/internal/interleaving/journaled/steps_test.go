@@ -90,7 +90,7 @@ func (b *broker) take(number int, volume, name string) (*storage.Partition, erro
 		return nil, err
 	}
 	return b.engine.Take(b.ctx, dir, storage.TakeOptions{
-		Label: name, Volume: b.volumes[volume], Config: w.configs[number], JournalRoot: w.root, Path: name,
+		Label: name, Volume: b.volumes[volume], Config: w.configs[number], JournalRoot: w.root, Path: name, Lazy: w.lazy,
 	})
 }
 

@@ -30,6 +30,7 @@ type setup struct {
 	configs [partitions]storage.Config
 	policy  func() fileserver.Policy
 	root    string // storage.TakeOptions.JournalRoot
+	lazy    bool   // storage.TakeOptions.Lazy
 	slots   int    // storage.VolumeOptions.Slots
 	// Claim checks that take time let commits overlap.
 	checkTakes time.Duration

@@ -1,0 +1,70 @@
+package storage
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/manifest"
+)
+
+// lazyChecks is how many claim checks an incomplete partition makes before it completes early. It
+// is not bound to the journal yet, so a waiting consumer costs it a check of its own each second.
+const lazyChecks = 3
+
+// completion is the last step of a lazy takeover. Every commit and every holder of maintenance
+// waits for it, except the link of a snapshot, which changes nothing in the partition.
+type completion struct {
+	p       *Partition
+	pending atomic.Pointer[pendingManifest] // nil once the manifest is written and the claim checked
+}
+
+type pendingManifest struct {
+	manifest *manifest.Manifest
+	bound    *ownJournal // that it names
+	writing  chan struct{}
+	checks   atomic.Int32
+}
+
+func (c *completion) postpone(m *manifest.Manifest, bound *ownJournal) {
+	c.pending.Store(&pendingManifest{manifest: m, bound: bound, writing: make(chan struct{}, 1)})
+}
+
+func (c *completion) isPending() bool { return c.pending.Load() != nil }
+
+// await writes the takeover's manifest, unless that is done. An error other than that of ctx has
+// ended the leadership. The four questions are answered at Manifest.Write.
+func (c *completion) await(ctx context.Context) error {
+	pending, p := c.pending.Load(), c.p
+	if pending == nil {
+		return nil
+	}
+	return p.runExclusive(ctx, pending.writing, func() error {
+		if !c.isPending() {
+			return nil
+		}
+		if err := p.volume.RetryWhenFull(func() error { return p.checkpointer.withDeadline(c.write) }); err != nil {
+			p.fail(err)
+			return p.Err()
+		}
+		p.journaling.use(pending.bound)
+		c.pending.Store(nil)
+		return nil
+	})
+}
+
+func (c *completion) write(watch *logdir.Watchdog) error {
+	watch.Begin()
+	if _, err := c.pending.Load().manifest.Write(c.p.dir); err != nil {
+		return c.p.claim.Explain(err)
+	}
+	watch.Begin()
+	return c.p.claim.Check()
+}
+
+// noteCheck is called for each claim check without a commit.
+func (c *completion) noteCheck() {
+	if pending := c.pending.Load(); pending != nil && pending.bound != nil && pending.checks.Add(1) == lazyChecks {
+		_ = c.p.spawn(func() { _ = c.await(c.p.engine.ctx) }) // the leadership's end reports an error
+	}
+}
