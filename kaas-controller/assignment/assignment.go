@@ -163,6 +163,9 @@ type Partition struct {
 	// Pinned says that people have chosen Assigned. The partition leaves it only when that broker
 	// stops, dies, is drained or has unhealthy storage. It is not sent to brokers.
 	Pinned bool `json:"pinned,omitempty"`
+	// Load is the partition's last reported load during a failover, in weighted bytes a second, and
+	// otherwise 0. Assigned takes the busiest partitions over first. Older releases drop it.
+	Load int64 `json:"load,omitzero"`
 }
 
 // DefaultVolume is the name of the volume that every cluster has: the data directory.

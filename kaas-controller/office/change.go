@@ -22,6 +22,7 @@ type row struct {
 	assigned, leader, epoch int32
 	moved                   *assignment.Move
 	pinned                  bool
+	load                    int64
 }
 
 func (c change) empty() bool { return c.brokers == nil && len(c.rows) == 0 }
@@ -32,7 +33,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	for _, t := range all {
 		for p, next := range t.next {
 			if next != t.now[p] {
-				c.rows[t.topic] = append(c.rows[t.topic], row{p, next.Assigned, next.Leader, next.Epoch, next.Moved, next.Pinned})
+				c.rows[t.topic] = append(c.rows[t.topic], row{p, next.Assigned, next.Leader, next.Epoch, next.Moved, next.Pinned, next.Load})
 			}
 		}
 	}
@@ -78,7 +79,7 @@ func set(partitions []assignment.Partition, rows []row) {
 	for _, r := range rows {
 		if r.partition < len(partitions) {
 			p := &partitions[r.partition]
-			p.Assigned, p.Leader, p.Epoch, p.Moved, p.Pinned = r.assigned, r.leader, r.epoch, r.moved, r.pinned
+			p.Assigned, p.Leader, p.Epoch, p.Moved, p.Pinned, p.Load = r.assigned, r.leader, r.epoch, r.moved, r.pinned, r.load
 		}
 	}
 }

@@ -62,6 +62,19 @@ func (l *brokerLoad) mustShed(now time.Time) bool {
 	return !l.overSince.IsZero() && now.Sub(l.overSince) >= overloadedAfter
 }
 
+// loadBeforeFailure is what a fenced broker has last reported of a partition. b may be nil.
+func (b *broker) loadBeforeFailure(k Key) int64 {
+	if b == nil || b.State != assignment.Fenced || b.said.Load == nil {
+		return 0
+	}
+	for _, p := range b.said.Load.Heaviest {
+		if p.Key == k {
+			return p.Weight
+		}
+	}
+	return 0
+}
+
 // sampleLoads updates the averages once per LoadInterval, and reports whether a broker should shed.
 func (o *Office) sampleLoads(a *assignment.Assignment, now time.Time) bool {
 	if o.options.MinLoad <= 0 || now.Sub(o.desk.sampled) < LoadInterval {

@@ -69,7 +69,7 @@ func (o *Office) findLeaders(all []table) {
 		for p := range t.next {
 			row := &t.next[p]
 			if l, found := leaders[t.key(p)]; found && l.epoch >= row.Epoch {
-				row.Leader, row.Epoch = l.node, l.epoch
+				row.Leader, row.Epoch, row.Load = l.node, l.epoch, 0
 			} else if b := o.brokers[row.Leader]; !b.leads() || b.reported {
 				row.Leader = assignment.NoBroker
 			}
@@ -89,6 +89,7 @@ func (o *Office) assign(all []table, now time.Time) {
 		}
 		if m.From != m.To {
 			row.Assigned, row.Pinned = m.To, m.Reason == balancer.Pinned
+			row.Load = max(row.Load, o.brokers[m.From].loadBeforeFailure(t.key(m.Partition)))
 			o.recordMove(t, m.Partition, o.reason(m, row.Home().Volume), now)
 		}
 		switch m.Reason {

@@ -132,15 +132,19 @@ func decodeEndpoint(m *controllerv1.Endpoint) assignment.Endpoint {
 }
 
 func encodePartition(p assignment.Partition) *controllerv1.Partition {
-	return &controllerv1.Partition{
+	m := &controllerv1.Partition{
 		Volume: p.Volume, Copy: p.Copy, Target: p.Target, Assigned: p.Assigned, Leader: p.Leader, Epoch: p.Epoch,
 	}
+	if p.Load != 0 {
+		m.Load = new(p.Load)
+	}
+	return m
 }
 
 func decodePartition(m *controllerv1.Partition) assignment.Partition {
 	return assignment.Partition{
 		Volume: m.GetVolume(), Copy: m.GetCopy(), Target: m.GetTarget(),
-		Assigned: m.GetAssigned(), Leader: m.GetLeader(), Epoch: m.GetEpoch(),
+		Assigned: m.GetAssigned(), Leader: m.GetLeader(), Epoch: m.GetEpoch(), Load: m.GetLoad(),
 	}
 }
 

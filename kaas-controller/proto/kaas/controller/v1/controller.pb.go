@@ -1486,6 +1486,7 @@ type Partition struct {
 	Epoch         int32                  `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`       // of the leader, or of the last one
 	Copy          int32                  `protobuf:"varint,5,opt,name=copy,proto3" json:"copy,omitempty"`         // the epoch of the leader that moved it to this volume; 0: it has never moved
 	Target        string                 `protobuf:"bytes,6,opt,name=target,proto3" json:"target,omitempty"`      // the volume that it shall move to; empty: it stays
+	Load          *int64                 `protobuf:"varint,7,opt,name=load,proto3,oneof" json:"load,omitempty"`   // only during a failover: the last reported load
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1560,6 +1561,13 @@ func (x *Partition) GetTarget() string {
 		return x.Target
 	}
 	return ""
+}
+
+func (x *Partition) GetLoad() int64 {
+	if x != nil && x.Load != nil {
+		return *x.Load
+	}
+	return 0
 }
 
 type ConfirmRequest struct {
@@ -2410,14 +2418,16 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x05state\x18\x02 \x01(\tR\x05state\x12\x1b\n" +
 	"\tsource_id\x18\x03 \x01(\tR\bsourceId\" \n" +
 	"\bReplicas\x12\x14\n" +
-	"\x05nodes\x18\x01 \x03(\x05R\x05nodes\"\x99\x01\n" +
+	"\x05nodes\x18\x01 \x03(\x05R\x05nodes\"\xbb\x01\n" +
 	"\tPartition\x12\x16\n" +
 	"\x06volume\x18\x01 \x01(\tR\x06volume\x12\x1a\n" +
 	"\bassigned\x18\x02 \x01(\x05R\bassigned\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\x05R\x06leader\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x05R\x05epoch\x12\x12\n" +
 	"\x04copy\x18\x05 \x01(\x05R\x04copy\x12\x16\n" +
-	"\x06target\x18\x06 \x01(\tR\x06target\"F\n" +
+	"\x06target\x18\x06 \x01(\tR\x06target\x12\x17\n" +
+	"\x04load\x18\a \x01(\x03H\x00R\x04load\x88\x01\x01B\a\n" +
+	"\x05_load\"F\n" +
 	"\x0eConfirmRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\"H\n" +
@@ -2609,6 +2619,7 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Policy)(nil),
 	}
 	file_kaas_controller_v1_controller_proto_msgTypes[14].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[19].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
