@@ -32,6 +32,8 @@ type Broker struct {
 	NodeID int32
 	Rack   string // empty: none
 	Fenced bool   // it is dead, or cut off, and serves no clients
+	// Draining says that it is shutting down, and sends its clients to the new leaders itself.
+	Draining bool
 	// Advertised is where clients of the named listener reach the broker. The port is -1 when it
 	// has no such listener.
 	Advertised func(listener string) (host string, port int32)

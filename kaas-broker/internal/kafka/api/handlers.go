@@ -166,6 +166,7 @@ type Handlers struct {
 	latest   atomic.Pointer[policyValues]
 
 	earlyBatches earlyBatches
+	failovers    failoverNotices
 	senders      senders
 }
 

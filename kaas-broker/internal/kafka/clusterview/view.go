@@ -113,7 +113,8 @@ func (v *View) membersOf(a *assignment.Assignment) *members {
 	m := &members{of: a, brokers: make([]api.Broker, len(a.Brokers)), living: make([]int32, 0, len(a.Brokers))}
 	for i := range a.Brokers {
 		b := &a.Brokers[i]
-		m.brokers[i] = api.Broker{NodeID: b.ID, Rack: b.Rack, Fenced: b.State == assignment.Fenced, Advertised: advertised(b.Listeners)}
+		m.brokers[i] = api.Broker{NodeID: b.ID, Rack: b.Rack, Advertised: advertised(b.Listeners)}
+		m.brokers[i].Fenced, m.brokers[i].Draining = b.State == assignment.Fenced, b.State == assignment.Draining
 		if b.ID == v.options.Node {
 			m.brokers[i].Advertised = v.options.Advertised
 		}

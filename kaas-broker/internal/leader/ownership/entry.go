@@ -27,6 +27,7 @@ type entry struct {
 	doubted   *storage.Partition // whose claim is being checked because of the plan
 	failure   error              // why the last attempt, or the last leadership, ended
 	attempts  int                // failures in a row
+	load      int64              // see Plan.Load; 0 once a takeover has begun
 	retry     *time.Timer
 	taking    *taking // the takeover under way, nil if there is none
 	wanted    bool    // this broker shall lead it

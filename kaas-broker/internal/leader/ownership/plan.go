@@ -19,6 +19,8 @@ type Plan interface {
 	// Epoch is the newest at which any broker is known to have led a partition or slot. It never
 	// blocks.
 	Epoch(k assignment.Key) int32
+	// Load is what a partition had before its leader failed, or 0. It never blocks.
+	Load(k assignment.Key) int64
 	// Outdated reports whether clients may have been told that a leadership has ended. It never
 	// blocks.
 	Outdated(k assignment.Key, epoch int32) bool
@@ -50,6 +52,9 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 	case e == nil && shall:
 		e = newEntry(k, label(), at)
 		m.entries[k] = e
+		if m.options.Plan != nil {
+			e.load = m.options.Plan.Load(k)
+		}
 		m.enqueueLocked(e, false)
 		m.announceArrivalLocked(k)
 	case e == nil:

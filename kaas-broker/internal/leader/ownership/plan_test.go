@@ -26,6 +26,7 @@ type plan struct {
 	refused  bool  // by CheckAssigned
 	moved    bool  // CheckAssigned finds out that another broker shall lead by now
 	vacated  []assignment.Key
+	loads    map[int32]int64 // by partition number
 	watchers []chan<- struct{}
 }
 
@@ -40,6 +41,8 @@ func (p *plan) Epoch(assignment.Key) int32 {
 	defer p.mu.Unlock()
 	return p.epoch
 }
+
+func (p *plan) Load(k assignment.Key) int64 { return p.loads[k.Partition] }
 
 func (*plan) Outdated(assignment.Key, int32) bool { return false }
 

@@ -2,6 +2,8 @@ package ownership
 
 import (
 	"slices"
+	"sort"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -18,19 +20,36 @@ const (
 )
 
 // queue orders the takeovers on one volume: first slots and partitions that a request waits for,
-// then the topics that clients have asked about, taking turns, then the rest. Entries that moved
-// are left behind where they were and skipped.
+// then those that were busy before a failover, then the topics that clients have asked about, taking
+// turns, then the rest. Entries that moved are left behind where they were and skipped.
 type queue struct {
 	volume         string
 	urgent, normal []*entry
 	byTopic        map[uuid.UUID][]*entry // the entries of normal again
 	preferred      []uuid.UUID            // topics of byTopic, the next one first
 	running        int                    // workers
+	busy           []*entry               // in the state queuedUrgent, the highest load first
+	takingBusy     int                    // takeovers of those under way
+	busyBegan      time.Time              // of the last of them
 }
+
+const (
+	// maxReserved bounds how long the takeover of a busy partition holds up those of idle ones.
+	maxReserved     = time.Second
+	reservedRecheck = 10 * time.Millisecond
+)
+
+// reserved reports whether the file server's calls are left to the busy partitions. Beside other
+// takeovers, each of their calls would wait for the server's budget.
+func (q *queue) reserved() bool { return q.takingBusy > 0 && time.Since(q.busyBegan) < maxReserved }
 
 func (q *queue) push(e *entry, urgent bool) {
 	urgent = urgent || e.key.IsSlot()
 	switch {
+	case e.load > 0 && e.state == queuedNowhere:
+		e.state = queuedUrgent
+		at := sort.Search(len(q.busy), func(i int) bool { return q.busy[i].load < e.load })
+		q.busy = slices.Insert(q.busy, at, e)
 	case urgent && e.state != queuedUrgent:
 		e.state = queuedUrgent
 		q.urgent = append(q.urgent, e)
@@ -41,10 +60,13 @@ func (q *queue) push(e *entry, urgent bool) {
 	}
 }
 
-// pop returns the next entry or nil; without background, only an urgent one.
+// pop returns the next entry or nil; without background, only an urgent or busy one.
 func (q *queue) pop(background bool) *entry {
 	var e *entry
-	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil || !background {
+	if e, q.urgent = dequeue(q.urgent, queuedUrgent); e != nil {
+		return e
+	}
+	if e, q.busy = dequeue(q.busy, queuedUrgent); e != nil || !background {
 		return e
 	}
 	for len(q.preferred) > 0 {
@@ -108,9 +130,9 @@ func (m *Manager) queueLocked(e *entry) *queue {
 }
 
 // nextLocked returns what the queue's worker takes next, nil if nothing.
-func (m *Manager) nextLocked(q *queue) *entry {
+func (m *Manager) nextLocked(q *queue, background bool) *entry {
 	for !m.closed {
-		e := q.pop(q.running <= m.options.Background)
+		e := q.pop(background)
 		switch {
 		case e == nil:
 			return nil

@@ -6,8 +6,10 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -77,6 +79,47 @@ func TestPreferredTopicsTakeTurns(t *testing.T) {
 		want := []string{"quiet0", "quiet2", "large0", "small0", "large1", "large2", "quiet1"}
 		if got := held.begun(); !slices.Equal(got, want) {
 			t.Errorf("order %v, want %v", got, want)
+		}
+	})
+}
+
+// failOver assigns all partitions of a topic at once.
+func failOver(b *bench, p *plan, partitions int32) {
+	topic := b.publish("t", partitions)
+	synctest.Wait()
+	p.mu.Lock()
+	for index := range partitions {
+		p.mine[key(topic, index)] = true
+	}
+	p.mu.Unlock()
+	p.assign(key(topic, 0), true)
+}
+
+func TestBusiestPartitionsAreTakenFirst(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{1: 5, 3: 9, 4: 7}}
+	bubble(t, ownership.Options{Plan: p, Parallel: 1}, func(b *bench) {
+		held := holdTakeovers(b)
+		close(held.gate)
+		failOver(b, p, 5)
+		if got, want := held.begun(), []string{"t3", "t4", "t1", "t0", "t2"}; !slices.Equal(got, want) {
+			t.Errorf("order %v, want %v", got, want)
+		}
+	})
+}
+
+func TestIdlePartitionsWaitASecondForBusyOnes(t *testing.T) {
+	p := &plan{mine: map[assignment.Key]bool{}, loads: map[int32]int64{3: 1}}
+	bubble(t, ownership.Options{Plan: p}, func(b *bench) {
+		held := holdTakeovers(b)
+		defer close(held.gate)
+		failOver(b, p, 5)
+		time.Sleep(900 * time.Millisecond)
+		if got := held.begun(); !slices.Equal(got, []string{"t3"}) {
+			t.Errorf("%v have begun, want only the busy one", got)
+		}
+		time.Sleep(200 * time.Millisecond)
+		if got := held.begun(); len(got) != 5 {
+			t.Errorf("only %v have begun beside a takeover that hangs", got)
 		}
 	})
 }

@@ -39,19 +39,36 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 
 // takeQueued takes over until nothing is queued.
 func (m *Manager) takeQueued(q *queue) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	for {
-		m.mu.Lock()
-		e := m.nextLocked(q)
-		if e == nil {
-			q.running--
+		background, reserved := q.running <= m.options.Background, q.reserved()
+		switch e := m.nextLocked(q, background && !reserved); {
+		case e != nil:
+			m.takeUnlocking(q, e)
+		case background && reserved && !m.closed:
 			m.mu.Unlock()
+			time.Sleep(reservedRecheck)
+			m.mu.Lock()
+		default:
+			q.running--
 			return
 		}
-		ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
-		take := m.beginTakeoverLocked(e, cancel, nil)
-		m.mu.Unlock()
-		_, _ = take(ctx) // the entry has the outcome
 	}
+}
+
+// takeUnlocking releases the mutex during the takeover.
+func (m *Manager) takeUnlocking(q *queue, e *entry) {
+	if e.load > 0 {
+		e.load, q.busyBegan = 0, time.Now()
+		q.takingBusy++
+		defer func() { q.takingBusy-- }()
+	}
+	ctx, cancel := context.WithTimeout(m.ctx, m.options.TakeoverTimeout)
+	take := m.beginTakeoverLocked(e, cancel, nil)
+	m.mu.Unlock()
+	defer m.mu.Lock()
+	_, _ = take(ctx) // the entry has the outcome
 }
 
 // beginTakeoverLocked marks a takeover as under way. The caller runs the returned function without
@@ -115,6 +132,7 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	}
 	o := storage.TakeOptions{Label: e.label, Volume: volume, Config: at.config()}
 	o.Essential = e.key.IsSlot() // consumers need their groups to work a full volume off
+	o.Lazy = !e.key.IsSlot()     // a coordinator acts on the absence of a record
 	if place, is := at.(topicPlace); is {
 		o.Following, o.RemotePrefix = place.topic.Mirror.Follows(), place.remotePrefix()
 	}

@@ -201,6 +201,12 @@ func (p *Placement) Epoch(k assignment.Key) int32 {
 	return row.Epoch
 }
 
+// Load is what a partition had before its leader failed, or 0.
+func (p *Placement) Load(k assignment.Key) int64 {
+	row, _ := Row(p.Current(), k)
+	return row.Load
+}
+
 // Outdated reports whether this broker was fenced while it led a partition at an epoch. Leader hints
 // have named the next epoch then.
 func (p *Placement) Outdated(k assignment.Key, epoch int32) bool {
