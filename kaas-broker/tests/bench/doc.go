@@ -28,7 +28,7 @@
 //   - cluster.go, clusterrun.go, clusterreport.go, outage.go, application.go: three brokers each,
 //     some of which are struck down
 //   - filerplan.go, testbed.go, filer.go: the workloads of -filer, and what they run on
-//   - traffic.go, steady.go, saturate.go, perftest.go, takeover.go: their load
+//   - traffic.go, steady.go, saturate.go, perftest.go, takeover.go, crash.go: their load
 //   - meter.go, journals.go, filertarget.go, filerreport.go: their figures, targets and report
 //   - baseline.go: two builds of kaas, request by request
 //   - disk.go, beside.go, loopback.go, thread.go, machine.go: the physical limits

@@ -12,18 +12,20 @@ import (
 
 func TestFilerPlan(t *testing.T) {
 	for args, want := range map[string]string{
-		"-filer -works one,many":                        "kaas one many; kaas-interval one many; kafka-cache one many; kafka-fsync one many",
-		"-filer -works one,java -baseline old":          "kaas one; baseline one; kaas java; baseline java",
-		"-filer -contestants kaas,baseline":             "the contestant baseline needs -baseline",
-		"-filer -works failover":                        "kaas failover",
-		"-filer -works local -contestants kaas-direct":  "kaas-direct local",
-		"-filer -works slow":                            "-works slow: choose from one, many",
-		"-filer -contestants pulsar":                    "-contestants pulsar: choose from kaas,",
-		"-filer -works idle -contestants kaas-interval": "none of these",
-		"-filer -cluster":                               "-filer has workloads of its own",
-		"-filer -duration 10ms":                         "-duration must be",
-		"-set a=b":                                      "-logs and -set need -filer",
-		"-filer -resume":                                "-resume needs -out",
+		"-filer -works one,many":                                          "kaas one many; kaas-interval one many; kafka-cache one many; kafka-fsync one many",
+		"-filer -works one,java -baseline old":                            "kaas one; baseline one; kaas java; baseline java",
+		"-filer -contestants kaas,baseline":                               "the contestant baseline needs -baseline",
+		"-filer -works failover":                                          "kaas failover",
+		"-filer -works local -contestants kaas-direct":                    "kaas-direct local",
+		"-filer -works crash -contestants kaas,kafka-cache -clients java": "kaas crash; kafka-cache crash",
+		"-filer -clients sarama":                                          `invalid value "sarama" for flag -clients`,
+		"-filer -works slow":                                              "-works slow: choose from one, many",
+		"-filer -contestants pulsar":                                      "-contestants pulsar: choose from kaas,",
+		"-filer -works idle -contestants kaas-interval":                   "none of these",
+		"-filer -cluster":                                                 "-filer has workloads of its own",
+		"-filer -duration 10ms":                                           "-duration must be",
+		"-set a=b":                                                        "-logs and -set need -filer",
+		"-filer -resume":                                                  "-resume needs -out",
 	} {
 		f, err := parse(strings.Fields(args), io.Discard)
 		var plan []lineup

@@ -47,7 +47,7 @@ func stages() []stage {
 	cloud := []string{"-profile", "cloud", "-passthrough"}
 	// Without -passthrough, so that bytes which are overwritten count too.
 	slowWrites := []string{"-profile", "cloud", "-write", "16ms"}
-	return []stage{
+	return append([]stage{
 		{clusterSize, cloud, []workload{
 			{workOne, "1 partition, 2,000 records/s", steady{partitions: 1, rate: 2000, floor: true}.run, false},
 			{workMany, "300 partitions, 2,000 records/s", steady{partitions: 300, rate: 2000, floor: true, trim: true}.run, false},
@@ -70,7 +70,7 @@ func stages() []stage {
 		{clusterSize, slowWrites, []workload{
 			{workSaturate, "5 producers at full speed, 1,000-byte records, 16 partitions, writes of 16 ms", runSaturate, false},
 		}},
-	}
+	}, crashStages(cloud)...)
 }
 
 func workloads() []workload {
@@ -110,7 +110,11 @@ func (f *flags) plan() ([]lineup, error) {
 				return !slices.Contains(works, w.name) || w.kaasOnly && kind.kafka || kind.only != nil && !slices.Contains(kind.only, w.name)
 			})
 			if len(left) > 0 && slices.Contains(servers, kind.name) {
-				plan = append(plan, lineup{stage{s.brokers, s.filer, left}, kind})
+				l := lineup{stage{s.brokers, s.filer, left}, kind}
+				if kind.kafka && isCrash(left[0].name) {
+					l.filer = nil
+				}
+				plan = append(plan, l)
 			}
 		}
 	}

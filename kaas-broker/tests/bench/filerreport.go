@@ -108,6 +108,8 @@ func comparedFigures(workload string) []titledFigure {
 	switch workload {
 	case workCreate, workFailover, workFailoverBusy:
 		return []titledFigure{{"s", seconds}, {"calls", func(m *measurement) float64 { return float64(m.Calls["all"]) }}}
+	case workCrash, workCreateIdle, workCrashIdle, workCrashClean:
+		return crashFigures(workload)
 	case workJava:
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
 	case workClusterProduce, workClusterProduce + tlsSuffix, workClusterConsume, workClusterConsume + tlsSuffix:
@@ -228,6 +230,9 @@ func (r *filerReport) method() string {
   records are counted by the consumer, after the warm-up.
 - In a failover the killed broker is not the controller. %d of its partitions get requests, and the
   slowest counts. All are led again when the health endpoints of the other brokers say so.
+- In the ~crash~ workloads Apache Kafka is on the local disk, with three replicas. Each client has its
+  library's default backoffs, and a classic consumer group. All of ~-clients~ run at once. A partition
+  is served when Metadata names its new leader. The calls exclude those of the clients' load.
 - ~saturate~ has no consumer, and a linger of %v. Its latency is mostly the wait in the producers'
   buffers of %d records each. Its throughput includes the filer's processor cost.
 - Where the cores add up to those of the machine, the processor bounds the result. Peak memory is

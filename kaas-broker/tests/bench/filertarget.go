@@ -43,11 +43,13 @@ type filerTarget struct {
 	refWorkload, refServer string
 	// trimmed demands a run in which each journal was trimmed.
 	trimmed bool
+	// client demands a run with this one among -clients.
+	client string
 }
 
 func filerTargets() []filerTarget {
 	perSecond := (*measurement).callsPerSecond
-	return []filerTarget{
+	return append([]filerTarget{
 		{workload: workOne, server: nameKaas, what: "p50 : floor", figure: quotient(p50, floor), limit: 1.25},
 		{workload: workMany, server: nameKaas, what: "p50 : floor", figure: quotient(p50, floor), limit: 1.5},
 		{workload: workMany, server: nameKaas, what: "p99 : floor", figure: quotient(p99, floor), limit: 3},
@@ -68,7 +70,7 @@ func filerTargets() []filerTarget {
 		{workload: workCreate, server: nameKaas, what: "s", figure: seconds, limit: 8},
 		{workload: workLocal, server: nameKaas, what: "p50, ms", figure: p50, limit: 1, refWorkload: workLocal, refServer: nameKafkaCache},
 		{workload: workSaturate, server: nameKaas, what: "bytes written per record byte", figure: amplification, limit: 1.1},
-	}
+	}, crashTargets()...)
 }
 
 // judge returns the measured figure, the limit and the verdict, as the table shows them.
@@ -85,7 +87,7 @@ func (t filerTarget) judge(r *filerReport) (value, limit, verdict string) {
 		}
 	}
 	measured, ok := r.median(t.workload, t.server, t.figure)
-	if !ok {
+	if waited, _ := r.median(t.workload, t.server, producerWait(t.client)); !ok || t.client != "" && waited == 0 {
 		return absent, limit, "not measured"
 	}
 	untrimmed, _ := r.median(t.workload, t.server, func(m *measurement) float64 { return float64(m.Journals - m.Trimmed) })

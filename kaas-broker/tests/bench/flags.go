@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
 // flags are the command line.
@@ -23,6 +25,7 @@ type flags struct {
 	// Only for -filer.
 	overrides []string
 	logs      string
+	clients   []string
 }
 
 func parse(args []string, stderr io.Writer) (flags, error) {
@@ -53,6 +56,11 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.Func("set", "with -filer, a further setting of kaas as `KEY=VALUE`; may be repeated", func(setting string) error {
 		f.overrides = append(f.overrides, setting)
 		return nil
+	})
+	f.clients = canary.Libraries()
+	set.Func("clients", "with -filer, the `LIST` of clients in the crash workloads (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
+		f.clients, err = selected("-clients", list, canary.Libraries(), func(name string) string { return name })
+		return err
 	})
 	err := set.Parse(args)
 	if f.contestants == "" {
@@ -130,6 +138,14 @@ func (f *flags) usualDuration() time.Duration {
 	return 10 * time.Second
 }
 
+// idlePartitions is the size of the idle topic in the crash workloads.
+func (f *flags) idlePartitions() int {
+	if f.quick {
+		return 240
+	}
+	return 2400
+}
+
 func (f *flags) settings() settings {
 	s := fullSettings()
 	if f.quick {
@@ -199,6 +215,7 @@ func (f *flags) command() string {
 	add(f.contestants != f.usualContestants(), "-contestants "+f.contestants)
 	add(f.works != "", "-works \""+f.works+"\"")
 	add(f.baseline != "", "-baseline "+f.baseline)
+	add(f.clients != nil && !slices.Equal(f.clients, canary.Libraries()), "-clients "+strings.Join(f.clients, ","))
 	add(f.idle, "-idle")
 	add(f.large, "-large")
 	add(f.duration != 0 && f.duration != f.usualDuration(), "-duration "+f.duration.String())

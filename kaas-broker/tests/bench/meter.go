@@ -27,6 +27,10 @@ type measurement struct {
 	Floor float64 `json:"floor_ms,omitempty"`
 	// WaitingSeconds is the failover time of partitions with a waiting request.
 	WaitingSeconds float64 `json:"waiting_seconds,omitempty"`
+	// Waits are those of each client after a crash.
+	Waits map[string]longestWaits `json:"longest_waits_s,omitempty"`
+	// LoadCalls is how many of the calls during a failover the clients would have caused without it.
+	LoadCalls float64 `json:"load_calls,omitempty"`
 	// Calls are by kind, with "all"; nil on the local disk.
 	Calls        map[string]int64 `json:"calls,omitempty"`
 	WrittenBytes int64            `json:"written_bytes,omitempty"`

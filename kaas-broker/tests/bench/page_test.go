@@ -32,6 +32,28 @@ func TestPerformancePage(t *testing.T) {
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
 
+func TestPerformancePageOfFailovers(t *testing.T) {
+	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "failover.json")); err != nil {
+		t.Skip("publish.sh failover has not run")
+	}
+	var run filerReport
+	readRun(t, "failover.json", &run)
+	page := newTable("workload", "what", "kaas", "kaas v0.0.5", "Kafka")
+	for _, workload := range []string{workCrash, workCrashIdle, workCrashClean, workCreateIdle} {
+		for _, line := range crashFigures(workload) {
+			cells := []string{"`" + workload + "`", line.title}
+			for _, server := range []string{nameKaas, nameBaseline, nameKafkaCache} {
+				value, _ := run.median(workload, server, line.of)
+				cells = append(cells, nonzero(value))
+			}
+			if cells[2] != absent {
+				page.add(cells...)
+			}
+		}
+	}
+	checkTables(t, "performance-failover.md", map[string]string{"benchmarks/failover.json": page.String()})
+}
+
 // checkTables compares the tables of a page, which are given by their source. With KAAS_RECORD=1 it
 // writes them.
 func checkTables(t *testing.T, name string, tables map[string]string) {

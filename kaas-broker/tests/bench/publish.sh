@@ -17,11 +17,12 @@ measure() {
   echo "$part took $((SECONDS - began)) s"
 }
 
-(($#)) || set -- backlog compressed filer glusterfs glusterfs-tail kafka4 local-disk mirror replicated restarts share site tiering wide
+(($#)) || set -- backlog compressed failover filer glusterfs glusterfs-tail kafka4 local-disk mirror replicated restarts share site tiering wide
 for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
+  failover) measure bench-filer 1 "-contestants kaas,baseline,kafka-cache -baseline .cache/released/kaas-eedccd7 -works crash,crash-create,crash-idle,crash-clean" ;;
   filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
@@ -35,7 +36,7 @@ for part; do
   share) measure bench 3 -share ;;
   tiering) ROUNDS=1 measure bench 1 -tiering ;;
   *)
-    echo "usage: publish.sh [backlog|compressed|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|replicated|restarts|share|site|tiering|wide]..." >&2
+    echo "usage: publish.sh [backlog|compressed|failover|filer|glusterfs|glusterfs-tail|kafka4|local-disk|mirror|replicated|restarts|share|site|tiering|wide]..." >&2
     exit 2
     ;;
   esac

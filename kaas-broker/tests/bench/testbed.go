@@ -65,11 +65,16 @@ type testbed struct {
 	tls      *tlsListeners
 	listener clientListener // of the workload that is running
 	produced bulk           // by the last runClusterProduce
+	// idlePartitions is 0 until runCreateIdle has run.
+	idlePartitions int
 }
 
 // start mounts a filer with these options, if there are any, and starts the brokers.
 func (b *testbed) start(ctx context.Context, dir string, brokers int, filerOptions []string) (err error) {
 	b.cluster = &cluster{controller: reportedController}
+	if b.kind.kafka {
+		b.cluster.controller = quorumLeader
+	}
 	b.dataDir = filepath.Join(dir, "1", "data")
 	if filerOptions != nil {
 		if b.profiles.dir != "" {
@@ -151,7 +156,7 @@ func (b *testbed) stop(ctx context.Context) error {
 // profile begins CPU profiles of this program and of each kaas, if they are wanted. The returned
 // function completes them.
 func (b *testbed) profile(ctx context.Context, workload string) (finish func() error) {
-	if b.profiles.dir == "" || b.kind.kafka || workload == workFailover || workload == workFailoverBusy {
+	if b.profiles.dir == "" || b.kind.kafka || workload == workFailover || workload == workFailoverBusy || isCrash(workload) || workload == "" {
 		return func() error { return nil }
 	}
 	base := filepath.Join(b.profiles.dir, b.kind.name+"-"+workload)

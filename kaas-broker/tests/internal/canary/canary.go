@@ -1,4 +1,4 @@
-// Package canary measures what applications notice of planned changes to a cluster. An application
+// Package canary measures what applications notice of changes to a cluster. An application
 // is an idempotent producer and a classic group with one consumer, on a topic of its own, with the
 // default timeouts and backoffs of its client library.
 //
@@ -20,7 +20,7 @@ import (
 	"time"
 )
 
-// Each of a topic's Partitions gets a record in each Interval.
+// By default, each of a topic's Partitions gets a record in each Interval.
 const (
 	Partitions = 12
 	Interval   = 50 * time.Millisecond
@@ -47,7 +47,9 @@ type Observation struct {
 
 // Application collects the lines of one application.
 type Application struct {
-	Library string
+	Library    string
+	partitions int
+	interval   time.Duration
 
 	mu          sync.Mutex
 	observed    Observation
@@ -55,8 +57,13 @@ type Application struct {
 }
 
 type progress struct {
-	next [Partitions]int64 // record number
-	sent [Partitions]int64 // of the last record
+	next []int64 // record number, by partition
+	sent []int64 // of the last record
+}
+
+func newApplication(library string, partitions int, interval time.Duration) *Application {
+	none := func() progress { return progress{make([]int64, partitions), make([]int64, partitions)} }
+	return &Application{Library: library, partitions: partitions, interval: interval, acked: none(), read: none()}
 }
 
 // Observe waits until all records sent so far are acknowledged and read, and returns what has
@@ -82,7 +89,7 @@ func (a *Application) Observe(ctx context.Context) (Observation, error) {
 func (a *Application) passed(moment int64) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return min(slices.Min(a.acked.sent[:]), slices.Min(a.read.sent[:])) > moment
+	return min(slices.Min(a.acked.sent), slices.Min(a.read.sent)) > moment
 }
 
 func (a *Application) record(line string) {

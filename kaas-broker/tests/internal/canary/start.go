@@ -2,6 +2,7 @@ package canary
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,6 +21,10 @@ type Options struct {
 	Bootstrap string // addresses, separated by commas
 	Root      string // of the repository, after make client-suites
 	KafkaHome string // has the Java client in libs
+	// The rest is optional. The defaults are Libraries, Partitions and Interval.
+	Libraries  []string
+	Partitions int
+	Interval   time.Duration
 }
 
 // Start runs an application for each library until stop is called. Their topics must be empty.
@@ -32,10 +37,13 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 		},
 		Librdkafka: {filepath.Join(o.Root, ".cache", "clients", "python", "bin", "python"), filepath.Join(sources, "canary.py")},
 	}
+	if o.Libraries == nil {
+		o.Libraries = Libraries()
+	}
 	ctx, cancel := context.WithCancel(ctx)
 	var running sync.WaitGroup
-	for _, library := range Libraries() {
-		a := &Application{Library: library}
+	for _, library := range o.Libraries {
+		a := newApplication(library, cmp.Or(o.Partitions, Partitions), cmp.Or(o.Interval, Interval))
 		applications = append(applications, a)
 		running.Go(func() {
 			if library == Franz {
@@ -54,7 +62,7 @@ func Start(ctx context.Context, o Options) (applications []*Application, stop fu
 func (a *Application) fail(err error) { a.record(fmt.Sprint("failed ", err)) }
 
 func (a *Application) runProcess(ctx context.Context, command []string, bootstrap string) error {
-	command = append(command, bootstrap, a.Library, strconv.Itoa(Partitions), strconv.FormatInt(Interval.Milliseconds(), 10))
+	command = append(command, bootstrap, a.Library, strconv.Itoa(a.partitions), strconv.FormatInt(a.interval.Milliseconds(), 10))
 	process := exec.CommandContext(ctx, command[0], command[1:]...)
 	var stderr strings.Builder
 	process.Stderr = &stderr
@@ -95,11 +103,11 @@ func (a *Application) runFranz(ctx context.Context, bootstrap string) error {
 			fetches.EachRecord(func(r *kgo.Record) { a.report("read", r, nil) })
 		}
 	})
-	tick := time.NewTicker(Interval)
+	tick := time.NewTicker(a.interval)
 	defer tick.Stop()
 	for number := 0; ctx.Err() == nil; number++ {
 		value := fmt.Append(nil, number, time.Now().UnixMilli())
-		for partition := range int32(Partitions) {
+		for partition := range int32(a.partitions) {
 			producer.Produce(ctx, &kgo.Record{Topic: Franz, Partition: partition, Value: value},
 				func(r *kgo.Record, err error) { a.report("acked", r, err) })
 		}

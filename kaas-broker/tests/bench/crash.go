@@ -1,0 +1,229 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
+)
+
+// The workloads in which a broker is killed while applications run. kaas is on the filer, and
+// Apache Kafka, which needs replicas for a failover, on the local disk.
+const (
+	workCrash      = "crash"
+	workCreateIdle = "crash-create"
+	workCrashIdle  = "crash-idle"
+	workCrashClean = "crash-clean"
+
+	busyPartitions = 30
+	busyRate       = 300
+	crashIdleTopic = "idle"
+)
+
+func crashStages(filer []string) []stage {
+	return []stage{
+		{clusterSize, filer, []workload{{name: workCrash, title: "one of three brokers killed, 30 partitions and 300 records/s for each client", run: runCrash}}},
+		{clusterSize, filer, []workload{
+			{name: workCreateIdle, title: "a new topic of idle partitions, until each has 1 kB", run: runCreateIdle},
+			{name: workCrashIdle, title: "`crash` beside those partitions", run: runCrashIdle},
+		}},
+		{clusterSize, filer, []workload{{name: workCrashClean, title: "the same after their checkpoints, as after some idle minutes", run: runCrashClean}}},
+	}
+}
+
+func isCrash(workload string) bool { return strings.HasPrefix(workload, workCrash) }
+
+func runCreateIdle(ctx context.Context, b *testbed, m *measurement) error {
+	b.idlePartitions, m.Partitions = b.flags.idlePartitions(), b.flags.idlePartitions()
+	first := b.cluster.brokers[0]
+	producer, err := kgo.NewClient(append(producerOptions(first.address, true, bulkLinger), kgo.UnknownTopicRetries(-1),
+		kgo.MetadataMinAge(time.Second), kgo.RetryBackoffFn(func(int) time.Duration { return trafficRetry }))...)
+	if err != nil {
+		return err
+	}
+	defer producer.Close()
+	var records []*kgo.Record
+	for i := range b.idlePartitions {
+		records = append(records, &kgo.Record{Topic: crashIdleTopic, Partition: int32(i), Value: b.values[0]})
+	}
+	ctx, cancel := context.WithTimeout(ctx, 2*drainTimeout)
+	defer cancel()
+	return b.measure(ctx, m, func() error {
+		if err := first.try(func(w *wire) error { return w.createTopics([]string{crashIdleTopic}, b.idlePartitions) }); err != nil {
+			return err
+		}
+		return producer.ProduceSync(ctx, records...).FirstErr()
+	})
+}
+
+func runCrashIdle(ctx context.Context, b *testbed, m *measurement) error {
+	if b.idlePartitions == 0 {
+		if err := runCreateIdle(ctx, b, &measurement{}); err != nil {
+			return err
+		}
+	}
+	return runCrash(ctx, b, m)
+}
+
+// runCrashClean waits for kaas's checkpoints of the idle partitions: each broker begins them after
+// two minutes, eight a second.
+func runCrashClean(ctx context.Context, b *testbed, m *measurement) error {
+	err := runCreateIdle(ctx, b, &measurement{})
+	if err == nil && !b.kind.kafka {
+		err = sleep(ctx, 2*time.Minute+time.Duration(b.idlePartitions/clusterSize/8)*time.Second)
+	}
+	if err != nil {
+		return err
+	}
+	return runCrash(ctx, b, m)
+}
+
+// runCrash measures the longest waits of each client, and the time until all partitions are served.
+func runCrash(ctx context.Context, b *testbed, m *measurement) error {
+	home, err := kafkaHome(ctx, b.flags.root)
+	if err != nil {
+		return err
+	}
+	if err := b.cluster.createTopics(ctx, b.flags.clients, busyPartitions); err != nil {
+		return err
+	}
+	applications, stop := canary.Start(ctx, canary.Options{
+		Bootstrap: strings.Join(b.cluster.addresses(), ","), Root: b.flags.root, KafkaHome: home,
+		Libraries: b.flags.clients, Partitions: busyPartitions, Interval: time.Second * busyPartitions / busyRate,
+	})
+	defer stop()
+	run := &restartRun{clusterRun{cluster: b.cluster, topics: b.flags.clients}, applications}
+	if _, err := run.observe(ctx); err != nil { // the clients' start does not count
+		return err
+	}
+	if err := b.killUnderLoad(ctx, run, m); err != nil {
+		return err
+	}
+	observations, err := run.observe(ctx)
+	m.Waits = map[string]longestWaits{}
+	for i, observed := range observations {
+		m.Waits[b.flags.clients[i]] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds()}
+		if len(observed.Errors) > 0 {
+			err = errors.Join(err, fmt.Errorf("%s: %d errors, the first: %s", b.flags.clients[i], len(observed.Errors), observed.Errors[0]))
+		}
+	}
+	return err
+}
+
+// killUnderLoad kills a broker that is not the controller. The file calls of the load, which it
+// measures before, do not count for the failover.
+func (b *testbed) killUnderLoad(ctx context.Context, run *restartRun, m *measurement) error {
+	var load measurement
+	if err := errors.Join(sleep(ctx, b.flags.duration), b.measure(ctx, &load, func() error { return sleep(ctx, b.flags.duration/2) })); err != nil {
+		return err
+	}
+	victim, err := run.victim(false)
+	if err != nil {
+		return err
+	}
+	survivor := b.cluster.brokers[victim%clusterSize]
+	if m.Partitions, err = survivor.unserved(victim); err != nil {
+		return err
+	}
+	if _, err := run.observe(ctx); err != nil { // only the waits from here on count
+		return err
+	}
+	err = b.measure(ctx, m, func() error {
+		ended := make(chan error, 1) // a killed process may take seconds to close its files
+		go func() { ended <- b.cluster.brokers[victim-1].kill(ctx) }()
+		return errors.Join(survivor.awaitServed(ctx, victim), <-ended)
+	})
+	m.LoadCalls = load.callsPerSecond() * m.Seconds
+	return errors.Join(err, sleep(ctx, b.flags.duration/2))
+}
+
+func (s *server) awaitServed(ctx context.Context, victim int) error {
+	ctx, cancel := context.WithTimeout(ctx, outageLimit)
+	defer cancel()
+	for {
+		left, err := s.unserved(victim)
+		if err != nil || left == 0 {
+			return err
+		}
+		if err := sleep(ctx, 100*time.Millisecond); err != nil {
+			return fmt.Errorf("%d partitions have no leader: %w", left, err)
+		}
+	}
+}
+
+// unserved counts the partitions that have the victim as their leader, or none. It asks for all
+// topics, because kaas would take a named one over sooner.
+func (s *server) unserved(victim int) (count int, err error) {
+	err = s.try(func(w *wire) error {
+		request := kmsg.NewPtrMetadataRequest()
+		request.Version = metadataVersion
+		response, err := w.ask(request)
+		if err != nil {
+			return err
+		}
+		for _, topic := range response.(*kmsg.MetadataResponse).Topics {
+			for _, p := range topic.Partitions {
+				if p.ErrorCode != 0 || int(p.Leader) == victim {
+					count++
+				}
+			}
+		}
+		return nil
+	})
+	return count, err
+}
+
+// longestWaits are those of any record during a failover, in seconds.
+type longestWaits struct {
+	Acknowledgment float64 `json:"acknowledgment"`
+	Consumer       float64 `json:"consumer"`
+}
+
+func producerWait(client string) figure {
+	return func(m *measurement) float64 { return m.Waits[client].Acknowledgment }
+}
+
+func consumerWait(client string) figure {
+	return func(m *measurement) float64 { return m.Waits[client].Consumer }
+}
+
+func callsPerPartition(m *measurement) float64 {
+	return (float64(m.Calls["all"]) - m.LoadCalls) / float64(m.Partitions)
+}
+
+func crashFigures(workload string) []titledFigure {
+	figures := []titledFigure{{"until every partition is served, s", seconds}, {"file calls for each partition", callsPerPartition}}
+	if workload == workCreateIdle {
+		figures[0].title = "until every partition has its records, s"
+		return figures
+	}
+	for _, client := range canary.Libraries() {
+		figures = append(figures,
+			titledFigure{client + ", longest wait for an acknowledgment, s", producerWait(client)},
+			titledFigure{client + ", longest wait of a consumer, s", consumerWait(client)})
+	}
+	return figures
+}
+
+// crashTargets compare with the baseline, if there is one, where the aim is to halve a time.
+func crashTargets() []filerTarget {
+	targets := []filerTarget{{workload: workCreateIdle, server: nameKaas, what: "s", figure: seconds, limit: 0.5, refWorkload: workCreateIdle, refServer: nameBaseline}}
+	for _, work := range []string{workCrashIdle, workCrashClean} {
+		targets = append(targets,
+			filerTarget{workload: work, server: nameKaas, what: "all served, s", figure: seconds, limit: 0.5, refWorkload: work, refServer: nameBaseline},
+			filerTarget{workload: work, server: nameKaas, what: "calls for each partition", figure: callsPerPartition, limit: 20})
+		for _, client := range canary.Libraries() {
+			lag := func(m *measurement) float64 { return consumerWait(client)(m) - producerWait(client)(m) }
+			targets = append(targets,
+				filerTarget{workload: work, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client), limit: 1},
+				filerTarget{workload: work, server: nameKaas, client: client, what: client + ", consumer after producer, s", figure: lag, limit: 1})
+		}
+	}
+	return targets
+}
