@@ -214,7 +214,7 @@ func (l *leader) take(ctx context.Context, i int) (*storage.Partition, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.engine.Take(ctx, dir, storage.TakeOptions{Label: path, Path: path, Volume: l.volume, Config: storage.DefaultConfig()})
+	return l.engine.Take(ctx, dir, storage.TakeOptions{Label: path, Path: path, Volume: l.volume, Config: storage.DefaultConfig(), Lazy: true})
 }
 
 // serverCalls counts the kinds of calls that an NFS client cannot answer from its cache.
