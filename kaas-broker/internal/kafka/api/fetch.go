@@ -32,8 +32,8 @@ package api
 //   - From v13, a deleted topic gets UNKNOWN_TOPIC_ID also in a session (Kafka:
 //     UNKNOWN_TOPIC_OR_PARTITION), because a session keeps only its ID. Both make a client refresh
 //     its metadata.
-//   - After another broker has failed, franz-go gets LEADER_NOT_AVAILABLE once, for one partition
-//     (Kafka: no error). It then refreshes its metadata at once, and not after 5 s.
+//   - After another broker has failed, a fetch session of franz-go gets LEADER_NOT_AVAILABLE once, for
+//     one partition (Kafka: no error). It then refreshes its metadata at once, and not after 5 s.
 //   - OFFSET_OUT_OF_RANGE comes with the real log start and high watermark (Kafka 3.7: -1).
 //   - Replica ids and racks are ignored, as are a follower's directory id (v17) and high watermark
 //     (v18). There are no followers, so clients always read from the leader.

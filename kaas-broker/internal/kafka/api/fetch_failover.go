@@ -43,9 +43,10 @@ func (n *failoverNotices) due(conn *protocol.Conn, cluster Cluster) bool {
 }
 
 // announceFailover gives one partition a retriable error, which the library hides from the
-// application. The next request reads that partition again.
+// application. The next request reads that partition again. A request without a session may be a
+// program's own, which would see the error.
 func (c *fetchCall) announceFailover() {
-	if len(c.rows) > 0 && c.handlers.failovers.due(c.conn, c.handlers.Cluster) {
+	if c.request.SessionID != 0 && len(c.rows) > 0 && c.handlers.failovers.due(c.conn, c.handlers.Cluster) {
 		c.rows[len(c.rows)-1].fail(fmt.Errorf("%w: another broker has failed", kerr.LeaderNotAvailable))
 	}
 }
