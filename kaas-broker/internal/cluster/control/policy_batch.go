@@ -12,7 +12,7 @@ import (
 // policyBatcher lets edits that wait at the same time share one write, because each write encodes
 // the whole policy and sends it to every broker.
 type policyBatcher struct {
-	term  *Term
+	store func(context.Context, func(next *policy.Policy) error) (*policy.Policy, error)
 	turn  chan struct{}    // has an element while a caller writes
 	edits chan *policyEdit // unbuffered: hands an edit to that caller
 }
@@ -25,7 +25,7 @@ type policyEdit struct {
 }
 
 func newPolicyBatcher(term *Term) policyBatcher {
-	return policyBatcher{term: term, turn: make(chan struct{}, 1), edits: make(chan *policyEdit)}
+	return policyBatcher{store: term.changePolicy, turn: make(chan struct{}, 1), edits: make(chan *policyEdit)}
 }
 
 // change makes an edit durable. It fails after the term, even if this broker has another one.
@@ -58,7 +58,7 @@ func (b policyBatcher) collect(first *policyEdit) []*policyEdit {
 func (b policyBatcher) write(ctx context.Context, edits []*policyEdit) {
 	ctx, cancel := context.WithTimeout(ctx, changeTimeout)
 	defer cancel()
-	_, err := b.term.changePolicy(ctx, func(next *policy.Policy) error {
+	_, err := b.store(ctx, func(next *policy.Policy) error {
 		for _, edit := range edits {
 			edit.refusal = edit.apply(next)
 		}
