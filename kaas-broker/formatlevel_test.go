@@ -168,7 +168,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 	playFaulty(t, 3, nil, func(f *faulty) {
 		controller, others := f.roles()
-		f.network.Cut(controller.host, others[0].host)
+		healthy := f.cutOff(others[0])
 		var failure error
 		f.blocked.Go(func() { failure = f.updateLevel(controller, unsafeDowngrade, 1, false) })
 		for range 30 {
@@ -181,7 +181,9 @@ func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 		if failure != nil && !errors.Is(failure, kerr.RequestTimedOut) {
 			f.t.Error(failure)
 		}
-		f.network.Mend(controller.host, others[0].host)
+		for _, n := range healthy {
+			f.network.Mend(n.host, others[0].host)
+		}
 		time.Sleep(30 * time.Second)
 		f.expectLowered()
 		f.expectShown(1, f.nodes...)
