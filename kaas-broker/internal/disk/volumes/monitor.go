@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -94,6 +95,10 @@ func (m *monitor) check(ctx context.Context, reopen, write bool) (c fitness.Chec
 	}
 	if c.Mount != nil {
 		return fitness.Check{Mount: fmt.Errorf("%s: %w", m.member.Path, c.Mount)}
+	}
+	if usage := volume.Usage(); write && (volume.Full() || display.AlmostFull(usage.Free, usage.Total)) {
+		// The engine measures only the volumes on which this broker leads a partition.
+		_ = m.call(ctx, false, volume.Refresh) // the next round tries again
 	}
 	if write && m.pool.options.ProbeFile != "" && !volume.Full() && m.pool.Refusal(m.member.Name) == nil {
 		var took time.Duration
