@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -100,11 +101,11 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		software             implementation
 		quorumErr, volumeErr error
 	)
-	pings, ids := make([]error, len(cluster.Brokers)), make([]int32, len(cluster.Brokers))
+	pings, ids := make([]timedPing, len(cluster.Brokers)), make([]int32, len(cluster.Brokers))
 	for i, b := range cluster.Brokers {
 		ids[i] = b.NodeID
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
-		checks.Go(func() { pings[i] = route.Ping(ctx, c.raw.Broker(int(b.NodeID))) })
+		checks.Go(func() { pings[i] = timePing(ctx, c.raw.Broker(int(b.NodeID))) })
 	}
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
@@ -135,21 +136,39 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-// checkTimeout is how long a broker may take to answer before that is a problem.
-const checkTimeout = 10 * time.Second
+type timedPing struct {
+	took time.Duration
+	err  error
+}
+
+func timePing(ctx context.Context, broker *kgo.Broker) timedPing {
+	began := time.Now()
+	err := route.Ping(ctx, broker)
+	return timedPing{time.Since(began), err}
+}
+
+const (
+	// checkTimeout is how long the checks wait for a broker.
+	checkTimeout = 10 * time.Second
+	// slowPing is how long a broker may take to answer before that is a problem. Only a client can
+	// see a network between clients and a broker that fails for seconds at a time.
+	slowPing = 4 * time.Second
+)
 
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 
-func (s *Status) addBrokers(pings []error, fenced []BrokerStatus, roles []adminapi.BrokerRole) {
+func (s *Status) addBrokers(pings []timedPing, fenced []BrokerStatus, roles []adminapi.BrokerRole) {
 	for _, role := range roles {
 		if b := s.broker(role.Broker); b != nil {
 			b.Standby = role.Standby
 		}
 	}
-	for i, err := range pings {
-		if b := &s.Brokers[i]; err != nil {
+	for i, p := range pings {
+		if b := &s.Brokers[i]; p.err != nil {
 			b.State = brokerUnreachable
-			s.problemf("broker %d does not answer at %s: %v", b.ID, b.Address, err)
+			s.problemf("broker %d does not answer at %s: %v", b.ID, b.Address, p.err)
+		} else if p.took > slowPing {
+			s.problemf("broker %d took %.1f s to answer at %s", b.ID, p.took.Seconds(), b.Address)
 		}
 	}
 	for _, b := range fenced {
