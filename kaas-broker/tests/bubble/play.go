@@ -20,7 +20,7 @@ import (
 )
 
 // seedTimeout is how long a seed may take in real time. What takes longer hangs.
-const seedTimeout = 2 * time.Minute
+const seedTimeout = 5 * time.Minute
 
 // Play plays seeds from 1 on: as many as KAAS_SEEDS says, or for as long, such as 3m; without it,
 // so many as are given. With KAAS_SEED it plays that one only.

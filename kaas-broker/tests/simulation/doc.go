@@ -1,6 +1,7 @@
 // Package simulation plays whole clusters that meet trouble: three to seven real brokers on one
 // network and three volumes, each with a file server of its own, all in memory, with franz-go as
-// their clients, in virtual time.
+// their clients, in virtual time. Package internal/testcluster runs the brokers. In two of five seeds
+// the cluster directory has a fourth volume.
 //
 // A seed chooses the schedule ([NewSchedule]): brokers are killed, with or without losing their
 // page cache, frozen and thawed, replaced while they are frozen, ended in order, cut from each
@@ -90,6 +91,17 @@
 //   - a repair names the lost offsets: 11 at most
 //   - a repair skips the offsets that a lost journal may have used: 9 at most
 //   - a full volume takes appends again: 1
+//
+// TestSickBroker gives one of three brokers a fault that comes and goes, with a period of 5 to 160 s
+// and a duty cycle of 10 to 100 %. One mount hangs, is slow or fails, one direction of a link is cut,
+// or the process freezes or crashes. At night, two further tests play each kind of fault, and an hour.
+//
+//   - After the first two minutes each client is served 95 % of the time. An operation that takes
+//     over 2 s counts as not served for all of its duration.
+//   - The partitions change their leaders at most 10 times each, on average.
+//   - When a client waits over 5 s twice in three minutes, a problem is listed.
+//
+// TestBusyBrokersListNothing has no fault, but bursts of requests and brokers without enough CPU time.
 //
 // TestFormatLevelChanges lowers the format level below 3 and raises it again, with the changing
 // groups and under the same faults.

@@ -62,13 +62,17 @@ func (c *committer) commit(ctx context.Context) {
 func (c *committer) send() (code int16, err error) {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
+	return c.run.commitOffset(ctx, c.client, c.group(), c.tried)
+}
+
+func (r *run) commitOffset(ctx context.Context, client *kgo.Client, group string, offset int64) (code int16, err error) {
 	partition := kmsg.NewOffsetCommitRequestTopicPartition()
-	partition.Offset = c.tried
+	partition.Offset = offset
 	topic := kmsg.NewOffsetCommitRequestTopic()
-	topic.Topic, topic.TopicID, topic.Partitions = steady, c.run.steadyID, append(topic.Partitions, partition)
+	topic.Topic, topic.TopicID, topic.Partitions = steady, r.steadyID, append(topic.Partitions, partition)
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group, request.Generation, request.Topics = c.group(), -1, append(request.Topics, topic)
-	response, err := request.RequestWith(ctx, c.client)
+	request.Group, request.Generation, request.Topics = group, -1, append(request.Topics, topic)
+	response, err := request.RequestWith(ctx, client)
 	if err != nil {
 		return 0, err
 	}

@@ -11,6 +11,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
 const (
@@ -54,12 +56,26 @@ func (c counts) String() string {
 		c.records, c.commits, c.topics, c.passwords, c.moved, c.groups)
 }
 
+// hasSeparateClusterDir is true for two of five seeds.
+func hasSeparateClusterDir(seed uint64) bool { return seed%5 < 2 }
+
+// onClusterDir turns half of the troubles of the data directory's volume to that of the cluster
+// directory.
+func onClusterDir(s Schedule) {
+	for i, t := range s {
+		if t.Volume == testcluster.Data && t.Kind != MoveSome && t.Kind != DrainVolume && t.For%2 == 0 {
+			s[i].Volume = testcluster.ClusterDir
+		}
+	}
+}
+
 func play(t Verdict, seed uint64, brokers int, schedule Schedule) *run {
 	var settings []string
 	if slices.ContainsFunc(schedule, func(t Trouble) bool { return t.Kind.isLimit() }) {
 		settings = append(settings, "kaas.storage.reserve.bytes=131072")
 	}
-	r := &run{t: t, seed: seed, cluster: New(t, seed, brokers, settings...), records: newLedger(t, steady, partitions)}
+	cluster := startCluster(t, testcluster.Options{Seed: seed, Brokers: brokers, Settings: settings, SeparateClusterDir: hasSeparateClusterDir(seed)})
+	r := &run{t: t, seed: seed, cluster: cluster, records: newLedger(t, steady, partitions)}
 	defer r.cluster.End()
 	if !r.createSteady() {
 		return r

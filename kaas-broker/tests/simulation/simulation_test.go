@@ -13,6 +13,9 @@ func TestCluster(t *testing.T) { bubble.Play(t, 20, playSeed) }
 func playSeed(t *testing.T, seed uint64) {
 	brokers := 3 + int(seed%3)*2
 	schedule := NewSchedule(seed, brokers, 20*time.Second)
+	if hasSeparateClusterDir(seed) {
+		onClusterDir(schedule)
+	}
 	began := time.Now()
 	r := play(t, seed, brokers, schedule)
 	if t.Failed() {
