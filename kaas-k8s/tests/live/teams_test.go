@@ -92,7 +92,7 @@ func (n *namespace) countWithStreams(user credentials) {
 	for _, key := range []string{"bootstrap.servers", "security.protocol", "sasl.mechanism", "sasl.jaas.config"} {
 		java.Args = append(java.Args, key+"="+string(user[key]))
 	}
-	java.Stdout = os.Stdout // its states, and why it has failed
+	java.Stdout = os.Stdout    // its states, and why it has failed
 	_, err := java.StdinPipe() // the application ends with its input, also if the test is killed
 	if err = errors.Join(err, java.Start()); err != nil {
 		n.t.Fatal(err)
