@@ -55,7 +55,7 @@ func (p *Partition) failedRead(err error) error {
 				return
 			}
 			defer p.checkpointer.unlock()
-			if err := p.checkpointer.storeDamage(); err != nil {
+			if err := p.checkpointer.storeDamage(); err != nil && p.Err() == nil {
 				p.logger().Warn().Err(err).Msg("damage is not stored yet: a crash would end its report")
 			}
 		})
@@ -98,8 +98,8 @@ func (c *checkpointer) lacksDamage() bool {
 // The four questions are answered at Manifest.Write. After an error either manifest may be on the
 // volume, and both describe the same log. The next checkpoint stores the damage too.
 func (c *checkpointer) storeDamage() error {
-	if ended := c.p.Err() != nil; ended || !c.lacksDamage() {
-		return nil
+	if ended := c.p.Err(); ended != nil || !c.lacksDamage() {
+		return ended
 	}
 	m := *c.manifest
 	m.Damaged = c.p.knownDamage()

@@ -12,8 +12,8 @@ type speed struct {
 	ColdReadMBPerSecond float64   `json:"coldReadMBPerSecond,omitzero"`
 	CallsPerSecond      int64     `json:"callsPerSecond,omitzero"` // the most that the volume serves
 	// FailoverSeconds is for failoverPartitions, scaled from FailoverPartitions if those are fewer.
-	FailoverSeconds    float64 `json:"failoverSeconds"`
-	FailoverPartitions int     `json:"failoverPartitions"`
+	FailoverSeconds    float64 `json:"failoverSeconds,omitzero"`
+	FailoverPartitions int     `json:"failoverPartitions,omitzero"`
 	MaxBytes           int64   `json:"maxBytes"`   // that the measurement may store
 	TwoClients         bool    `json:"twoClients"` // another client than the writer has taken over and read
 	Error              string  `json:"error,omitempty"`
