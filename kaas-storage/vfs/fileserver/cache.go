@@ -49,10 +49,10 @@ func (c *Client) attributesOf(n *inode) cachedAttributes {
 
 // ask gets an inode's attributes from the server. What this client wrote and has not sent counts.
 func (c *Client) ask(n *inode) cachedAttributes {
-	size := int64(len(n.data))
+	size := n.data.size
 	if file, ok := c.files[n]; ok && !n.isDir() {
 		file.revalidate(n)
-		size = int64(len(file.view))
+		size = file.view.size
 	}
 	if kept, known := c.stale[n]; known && kept.size >= 0 {
 		size = kept.size
@@ -64,8 +64,8 @@ func (c *Client) ask(n *inode) cachedAttributes {
 
 // clientFile is what a client has of a file in its memory.
 type clientFile struct {
-	view     []byte // content as this client sees it
-	version  int64  // of the server's data that view is made of
+	view     content // as this client sees it
+	version  int64   // of the server's data that view is made of
 	at       time.Time
 	unsent   []*change // writes that the server has not seen
 	unsynced []*change // writes since the last sync, unsent ones included
@@ -113,7 +113,7 @@ func (c *Client) write(n *inode, w *change) {
 		file.view = w.appliedTo(file.view)
 	}
 	if known, ok := c.attributes[n]; ok {
-		known.size, known.modified = int64(len(file.view)), time.Now()
+		known.size, known.modified = file.view.size, time.Now()
 		c.attributes[n] = known
 	}
 }
@@ -122,7 +122,7 @@ func (c *Client) write(n *inode, w *change) {
 func (c *Client) send(n *inode, file *clientFile, writes []*change) {
 	current := file.version == n.version
 	for _, w := range writes {
-		if w.Offset+w.Size > int64(len(n.data)) {
+		if w.Offset+w.Size > n.data.size {
 			c.server.beforeAppend(c, n)
 		}
 		n.data = w.appliedTo(n.data)

@@ -27,7 +27,7 @@ type change struct {
 	child  *inode
 	data   []byte
 
-	before, after []byte // the last content that the write was applied to, and the result
+	before, after content // the last content that the write was applied to, and the result
 
 	links    []string  // of a rename: the names that the child still has in this directory
 	transfer *transfer // of a rename between two directories
@@ -44,7 +44,7 @@ func (c *change) pieces() []*change {
 	}
 	half := len(c.data) / 2
 	first := *c
-	first.before, first.after = nil, nil
+	first.before, first.after = content{}, content{}
 	second := first
 	first.data, first.Size = c.data[:half], int64(half)
 	second.data, second.Size, second.Offset = c.data[half:], int64(len(c.data)-half), c.Offset+int64(half)
@@ -140,7 +140,7 @@ func crashFile(n *inode, survives func(Change) bool) {
 	for _, c := range n.pending {
 		for _, piece := range c.pieces() {
 			if survives(piece.Change) {
-				n.durableData = written(n.durableData, piece.data, piece.Offset)
+				n.durableData = n.durableData.written(piece.data, piece.Offset)
 			}
 		}
 	}

@@ -15,7 +15,7 @@ func (s *Server) Digest(w io.Writer) {
 	defer s.mu.Unlock()
 	inodes := slices.SortedFunc(maps.Keys(s.inodes), func(a, b *inode) int { return cmp.Compare(a.id, b.id) })
 	for _, n := range inodes {
-		fmt.Fprintf(w, "%s %t %x %x", n.id, n.removed, n.data, n.durableData)
+		fmt.Fprintf(w, "%s %t %x %x", n.id, n.removed, n.data.bytes(), n.durableData.bytes())
 		writeEntries(w, n.entries)
 		writeEntries(w, n.durableEntries)
 		writeChanges(w, n.pending)
@@ -37,7 +37,7 @@ func (c *Client) digest(w io.Writer, inodes []*inode) {
 			fmt.Fprintf(w, " %s:%d", n.id, known.size)
 		}
 		if file, ok := c.files[n]; ok {
-			fmt.Fprintf(w, " %s %t %x %d", n.id, file.version == n.version, file.view, len(file.handles))
+			fmt.Fprintf(w, " %s %t %x %d", n.id, file.version == n.version, file.view.bytes(), len(file.handles))
 			writeChanges(w, file.unsent)
 			writeChanges(w, file.unsynced)
 			fmt.Fprintf(w, " %d", file.failures)

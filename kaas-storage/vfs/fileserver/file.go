@@ -45,7 +45,7 @@ func (f *file) fail(operation string, err error) error {
 
 // content is the file as the client sees it: what it knew when it was last opened, where the policy
 // wants it.
-func (f *file) content() []byte {
+func (f *file) content() content {
 	cached := f.process.client.file(f.node)
 	if !recent(cached.at) || !decide(f.process.client.server.policy.Stale) {
 		cached.revalidate(f.node)
@@ -55,7 +55,7 @@ func (f *file) content() []byte {
 
 func (f *file) ReadAt(p []byte, off int64) (int, error) { return f.read(p, off, f.content) }
 
-func (f *file) read(p []byte, off int64, content func() []byte) (int, error) {
+func (f *file) read(p []byte, off int64, view func() content) (int, error) {
 	defer f.lock()()
 	if err := f.usable(); err != nil {
 		return 0, f.fail("read", err)
@@ -63,14 +63,7 @@ func (f *file) read(p []byte, off int64, content func() []byte) (int, error) {
 	if off < 0 {
 		return 0, f.fail("read", syscall.EINVAL)
 	}
-	data := content()
-	if off >= int64(len(data)) {
-		if len(p) == 0 {
-			return 0, nil
-		}
-		return 0, io.EOF
-	}
-	n := copy(p, data[off:])
+	n := view().readAt(p, off)
 	if n < len(p) {
 		return n, io.EOF
 	}
@@ -98,7 +91,7 @@ func (f *file) WriteVec(bufs [][]byte, off int64) (int64, error) {
 		return 0, nil
 	}
 	c := f.process.client
-	if err := c.server.admitLocked(blocks(off+int64(len(data)))-blocks(int64(len(f.node.data))), 0); err != nil {
+	if err := c.server.admitLocked(blocks(off+int64(len(data)))-blocks(f.node.data.size), 0); err != nil {
 		return 0, f.fail("write", err)
 	}
 	c.write(f.node, &change{
@@ -126,7 +119,7 @@ func (f *file) Size() (int64, error) {
 	if err := f.usable(); err != nil {
 		return 0, f.fail("stat", err)
 	}
-	return int64(len(f.content())), nil
+	return f.content().size, nil
 }
 
 // Close sends what is unsent, which another client that opens the file afterwards then sees, and

@@ -49,7 +49,7 @@ func (c *Client) FailWriteBack(fails func(Change) bool) {
 		n.pending = slices.DeleteFunc(n.pending, isFailed)
 		n.data = n.durableData
 		for _, w := range n.pending {
-			n.data = written(n.data, w.data, w.Offset)
+			n.data = n.data.written(w.data, w.Offset)
 		}
 		n.version++
 	}

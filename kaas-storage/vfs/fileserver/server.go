@@ -101,8 +101,8 @@ type inode struct {
 	entries        map[string]*inode // nil for files
 	durableEntries map[string]*inode
 
-	data        []byte // never changed in place: caches share it
-	durableData []byte
+	data        content
+	durableData content
 	version     int64 // counts the changes of data
 	sillyOwner  *Client
 
@@ -124,23 +124,4 @@ func (s *Server) add(p *Process, create func(id string) *inode) *inode {
 	n.links = 1
 	s.inodes[n] = struct{}{}
 	return n
-}
-
-// appliedTo returns a file's content after a write. A client's view, the server's content and the
-// durable one are mostly the same slice, so that one copy serves all three.
-func (w *change) appliedTo(data []byte) []byte {
-	is := func(other []byte) bool { return len(data) > 0 && len(data) == len(other) && &data[0] == &other[0] }
-	if !is(w.before) && !is(w.after) {
-		w.before, w.after = data, written(data, w.data, w.Offset)
-	}
-	return w.after
-}
-
-// written returns data with p at off, as a new slice.
-func written(data, p []byte, off int64) []byte {
-	end := max(int64(len(data)), off+int64(len(p)))
-	next := make([]byte, end)
-	copy(next, data)
-	copy(next[off:], p)
-	return next
 }

@@ -24,7 +24,7 @@ func (s *Server) usedLocked() (bytes, inodes int64) {
 			continue
 		}
 		inodes++
-		bytes += blocks(int64(len(n.data)))
+		bytes += blocks(n.data.size)
 		if n.isDir() {
 			bytes += block
 		}

@@ -23,10 +23,10 @@ func (s *Server) beforeAppend(writer *Client, n *inode) {
 		}
 		kept := staleFile{size: -1, zeros: -1}
 		if decide(s.policy.OldSize) {
-			kept.size = int64(len(n.data))
+			kept.size = n.data.size
 		}
-		if len(n.data)%block > 0 && decide(s.policy.OldPage) {
-			kept.zeros = int64(len(n.data))
+		if n.data.size%block > 0 && decide(s.policy.OldPage) {
+			kept.zeros = n.data.size
 		}
 		if kept.size >= 0 || kept.zeros >= 0 {
 			c.stale[n] = kept
@@ -35,14 +35,13 @@ func (s *Server) beforeAppend(writer *Client, n *inode) {
 }
 
 // cachedView returns what the client's cache makes of a file's content.
-func (c *Client) cachedView(n *inode, data []byte) []byte {
+func (c *Client) cachedView(n *inode, data content) content {
 	kept, known := c.stale[n]
 	if known && kept.size >= 0 {
-		data = data[:min(kept.size, int64(len(data)))]
+		data = content{}.written(data.head(kept.size), 0)
 	}
-	if known && kept.zeros >= 0 && kept.zeros < int64(len(data)) {
-		data = slices.Clone(data)
-		clear(data[kept.zeros:min((kept.zeros/block+1)*block, int64(len(data)))])
+	if known && kept.zeros >= 0 && kept.zeros < data.size {
+		data = data.written(make([]byte, min((kept.zeros/block+1)*block, data.size)-kept.zeros), kept.zeros)
 	}
 	return data
 }
@@ -80,7 +79,7 @@ func (f *file) Cache() vfs.Cache {
 }
 
 func (c cache) ReadDirect(p []byte, off int64) (int, error) {
-	return c.file.read(p, off, func() []byte {
+	return c.file.read(p, off, func() content {
 		cached := c.file.process.client.file(c.file.node)
 		cached.revalidate(c.file.node)
 		return cached.view
