@@ -1,6 +1,7 @@
 package fileserver
 
 import (
+	"slices"
 	"time"
 )
 
@@ -156,11 +157,5 @@ func (c *Client) sync(n *inode) {
 		file.revalidate(n)
 	}
 	file.unsynced = nil
-	kept := n.pending[:0]
-	for _, w := range n.pending {
-		if w.client != c {
-			kept = append(kept, w)
-		}
-	}
-	n.pending = kept
+	n.pending = slices.DeleteFunc(n.pending, func(w *change) bool { return w.client == c })
 }
