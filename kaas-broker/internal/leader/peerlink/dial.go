@@ -22,10 +22,9 @@ var errNoRelay = errors.New("no other broker can relay the connection")
 // Dial connects to a peer port, directly or through another broker. Its error is that of the direct
 // attempt.
 func (l *Links) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	var direct net.Conn
 	var directErr error
 	attempts := []attempt{
-		func(ctx context.Context) (net.Conn, error) {
+		func(ctx context.Context) (direct net.Conn, _ error) {
 			direct, directErr = l.dialDirect(ctx, network, address)
 			return direct, directErr
 		},
@@ -40,7 +39,8 @@ func (l *Links) Dial(ctx context.Context, network, address string) (net.Conn, er
 	if opened == nil {
 		return nil, directErr
 	}
-	c := &conn{Conn: opened, links: l, address: address, relayed: opened != direct, opened: time.Now()}
+	_, relayed := opened.(*tunnelConn)
+	c := &conn{Conn: opened, links: l, address: address, relayed: relayed, opened: time.Now()}
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.conns[c] = struct{}{}
