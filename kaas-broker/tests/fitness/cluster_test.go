@@ -101,14 +101,14 @@ func TestBrokerWithARecurringFaultIsLeft(t *testing.T) {
 		on, period, within time.Duration
 		problem            string
 	}{
-		"hang":                          {testcluster.Data, hang, false, 8, 14, 70, "BrokerSlow"},
-		"hang on the controller":        {testcluster.Data, hang, true, 8, 14, 70, "BrokerSlow"},
-		"hang of the cluster directory": {testcluster.ClusterDir, hang, true, 2, 5, 70, "BrokerSlow"},
-		"hang of another volume":        {"bulk", hang, false, 12, 20, 70, "BrokerSlow"},
-		"rare hang":                     {testcluster.Data, hang, false, 6, 45, 120, "BrokerSlow"},
-		"ENOTCONN on the controller":    {testcluster.Data, fail(syscall.ENOTCONN), true, 3, 14, 70, "WritesFailing"},
-		"EROFS":                         {testcluster.Data, fail(syscall.EROFS), false, 4, 20, 70, "WritesFailing"},
-		"EIO of another volume":         {"bulk", fail(syscall.EIO), false, 8, 30, 70, "WritesFailing"},
+		"hang":                          {testcluster.Data, hang, false, 8 * second, 14 * second, 70 * second, "BrokerSlow"},
+		"hang on the controller":        {testcluster.Data, hang, true, 8 * second, 14 * second, 70 * second, "BrokerSlow"},
+		"hang of the cluster directory": {testcluster.ClusterDir, hang, true, 2 * second, 5 * second, 70 * second, "BrokerSlow"},
+		"hang of another volume":        {"bulk", hang, false, 12 * second, 20 * second, 70 * second, "BrokerSlow"},
+		"rare hang":                     {testcluster.Data, hang, false, 6 * second, 45 * second, 120 * second, "BrokerSlow"},
+		"ENOTCONN on the controller":    {testcluster.Data, fail(syscall.ENOTCONN), true, 3 * second, 14 * second, 70 * second, "WritesFailing"},
+		"EROFS":                         {testcluster.Data, fail(syscall.EROFS), false, 4 * second, 20 * second, 70 * second, "WritesFailing"},
+		"EIO of another volume":         {"bulk", fail(syscall.EIO), false, 8 * second, 30 * second, 70 * second, "WritesFailing"},
 	} {
 		o := testcluster.Options{Seed: 1, Brokers: 3, SeparateClusterDir: tc.volume == testcluster.ClusterDir}
 		if tc.volume == "bulk" {
@@ -119,8 +119,8 @@ func TestBrokerWithARecurringFaultIsLeft(t *testing.T) {
 			if !tc.controller {
 				sick = sick%3 + 1
 			}
-			c.Cycle(tc.fault(c.Process(sick).Mount(tc.volume)), tc.period*second, tc.on*second)
-			time.Sleep(tc.within * second)
+			c.Cycle(tc.fault(c.Process(sick).Mount(tc.volume)), tc.period, tc.on)
+			time.Sleep(tc.within)
 			if slices.ContainsFunc(c.partitions(), func(p assignment.Partition) bool { return p.Leader == int32(sick) }) || c.Controller() == sick {
 				c.t.Fatalf("broker %d is still used: %s", sick, c.leaderships())
 			}

@@ -115,8 +115,8 @@ func TestRecurringFaultCountsByItsShareOfTheTime(t *testing.T) {
 		"hang": hang, "hang of syncs": onSyncs(hang), "ENOTCONN": fail(syscall.ENOTCONN), "EROFS": onSyncs(fail(syscall.EROFS)),
 	}
 	for name, f := range faults {
-		for i, c := range [][2]time.Duration{{8, 14}, {3, 5}, {3, 11}, {20, 24}, {7, 40}, {12, 90}} {
-			on, period, volume := c[0]*time.Second, c[1]*time.Second, []string{"default", "a"}[(i+len(name))%2]
+		for i, c := range [][2]int{{8, 14}, {3, 5}, {3, 11}, {20, 24}, {7, 40}, {12, 90}} {
+			on, period, volume := time.Duration(c[0])*time.Second, time.Duration(c[1])*time.Second, []string{"default", "a"}[(i+len(name))%2]
 			t.Run(fmt.Sprint(name, " for ", on, " of ", period, " on ", volume), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					state, cycle := monitored(t, volume)
