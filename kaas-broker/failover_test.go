@@ -39,8 +39,9 @@ func (l *longestWait) note(r *kgo.Record) {
 	l.Store(max(l.Load(), int64(time.Since(r.Timestamp))))
 }
 
-// The clients are franz-go with its default backoffs. The idle topic sorts first, and its takeovers
-// need two seconds of the budget.
+// The consumer has franz-go's defaults. The producer may ask for metadata again, because its first
+// request can come before the fence. The idle topic sorts first, and its takeovers need two seconds
+// of the budget.
 func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 	const idle, busy = 300, 6
 	synctest.Test(t, func(t *testing.T) {
@@ -54,7 +55,7 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 			}
 			return client
 		}
-		producer := connect(kgo.RecordPartitioner(kgo.ManualPartitioner()))
+		producer := connect(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(100*time.Millisecond))
 		defer producer.Close()
 		create := kmsg.NewPtrCreateTopicsRequest()
 		create.Topics = []kmsg.CreateTopicsRequestTopic{
@@ -94,14 +95,38 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 		for node := 1; node <= 3; node++ {
 			c.Inject(c.Process(node).Mount(testcluster.Data).Intercept(budget))
 		}
+		observer := connect()
+		defer observer.Close()
+		if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, observer); err != nil { // learns the brokers
+			t.Fatal(err)
+		}
 		c.Process(c.Controller()%3 + 1).Kill()
+		consuming.Go(func() { expectLeadersWithTheFence(t, observer.Broker(c.Controller()), "orders") })
 		produceFor(7 * time.Second)
 		time.Sleep(5 * time.Second)
 		stop()
 		consuming.Wait()
 		wrote, read := time.Duration(acknowledged.Load()), time.Duration(consumed.Load())
-		if t.Logf("acknowledged after %v, consumed after %v", wrote, read); wrote > time.Second || read > wrote+time.Second || unread.Load() != 0 {
+		if t.Logf("acknowledged after %v, consumed after %v", wrote, read); wrote > 1500*time.Millisecond || read > wrote+time.Second || unread.Load() != 0 {
 			t.Errorf("the clients have waited too long, or %d records are unread", unread.Load())
 		}
 	})
+}
+
+// expectLeadersWithTheFence checks the first Metadata response that lacks a broker.
+func expectLeadersWithTheFence(t *testing.T, asked kmsg.Requestor, topic string) {
+	for range 100 {
+		time.Sleep(7 * time.Millisecond)
+		response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), asked)
+		if err != nil || len(response.Brokers) == 3 {
+			continue
+		}
+		for _, p := range response.Topics[0].Partitions {
+			if p.Leader < 0 {
+				t.Errorf("partition %d has no leader", p.Partition)
+			}
+		}
+		return
+	}
+	t.Error("the broker was not fenced")
 }

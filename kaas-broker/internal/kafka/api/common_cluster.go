@@ -44,6 +44,7 @@ type Leadership struct {
 	Leader   int32 // node id; NoBroker while no broker leads
 	Epoch    int32 // the leader's, or the last one's: never above the true one; -1 if unknown
 	Assigned int32 // who shall lead; NoBroker while that is not decided
+	Busy     bool  // its leader has failed, and Assigned takes it over first
 }
 
 // endpoint is a broker as clients of a listener reach it; false if they do not. The rows of other

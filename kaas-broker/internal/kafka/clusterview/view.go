@@ -89,7 +89,7 @@ func (v *View) lives(a *assignment.Assignment, node int32) bool {
 // with each takeover, by any broker, so that the higher one is the newer. Only a partition that the
 // controller connects with this broker is looked for here: most are others'.
 func (v *View) leadership(a *assignment.Assignment, topic uuid.UUID, partition int32, row *assignment.Partition) api.Leadership {
-	led := api.Leadership{Leader: row.Leader, Epoch: row.Epoch, Assigned: row.Assigned}
+	led := api.Leadership{Leader: row.Leader, Epoch: row.Epoch, Assigned: row.Assigned, Busy: row.Load > 0}
 	if self := v.options.Node; row.Leader == self || row.Assigned == self {
 		epoch, leads := v.options.Own(topic, partition)
 		switch {
