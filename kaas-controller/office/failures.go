@@ -34,7 +34,7 @@ func hasOutages(reason assignment.Standby) bool {
 
 // add doubles the wait if the broker has lost partitions. Otherwise the wait only begins again, so
 // that it does not grow far beyond the time between two failures.
-func (f *failures) add(lostPartitions bool, now time.Time) {
+func (f *failures) add(lostPartitions bool) {
 	if lostPartitions || f.count < 2 {
 		f.count++
 	}
@@ -69,7 +69,7 @@ func (o *Office) countFailure(b *broker, next assignment.BrokerState, now time.T
 	case b.State == assignment.Draining || b.suspectUntil.IsZero(): // a planned stop
 		b.failures = failures{}
 	default:
-		b.failures.add(isNamed(o.options.Ledger.Current(), b.ID), now)
+		b.failures.add(isNamed(o.options.Ledger.Current(), b.ID))
 	}
 }
 
