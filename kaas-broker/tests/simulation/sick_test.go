@@ -56,8 +56,9 @@ func TestSickBrokerOfEachKind(t *testing.T) {
 	bubble.Play(t, uint64(len(intermittent)), func(t *testing.T, seed uint64) { playSickBroker(t, seed, 15*time.Minute) })
 }
 
-// In seed 4 a broker freezes for 4 s of every 9, and gets its partitions back again and again.
-func TestSickBrokerForAnHour(t *testing.T) { playSickBrokers(t, time.Hour, 4) }
+// In seed 17 the active controller freezes for 1.5 s of every 15. Even seeds need gigabytes for an
+// hour, because the file server keeps deleted files until it crashes.
+func TestSickBrokerForAnHour(t *testing.T) { playSickBrokers(t, time.Hour, 17) }
 
 // playSickBrokers plays chosen seeds in place of the first ones.
 func playSickBrokers(t *testing.T, length time.Duration, chosen ...uint64) {
