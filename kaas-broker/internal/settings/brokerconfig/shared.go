@@ -2,7 +2,7 @@ package brokerconfig
 
 import (
 	"crypto/sha256"
-	"fmt"
+	"encoding/hex"
 	"slices"
 	"strconv"
 	"strings"
@@ -55,7 +55,8 @@ func Shared(values config.Values) map[string]SharedValue {
 	for name, text := range texts {
 		switch text = canonical(name, text); {
 		case slices.Contains(privateKeys, name):
-			shared[name] = SharedValue{Effective: fmt.Sprintf("%x", sha256.Sum256([]byte(text)))}
+			digest := sha256.Sum256([]byte(text))
+			shared[name] = SharedValue{Effective: hex.EncodeToString(digest[:])}
 		default:
 			shared[name] = SharedValue{Effective: text, Given: given(values, name, text)}
 		}

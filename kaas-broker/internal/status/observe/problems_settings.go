@@ -7,6 +7,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -72,7 +73,7 @@ func differenceIn(name string, all map[int32]sharedSettings) string {
 			if brokers[value.Effective] == nil {
 				values = append(values, value)
 			}
-			brokers[value.Effective] = append(brokers[value.Effective], fmt.Sprint(id))
+			brokers[value.Effective] = append(brokers[value.Effective], strconv.Itoa(int(id)))
 		}
 	}
 	if len(values) < 2 {
