@@ -52,16 +52,7 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 	set.BoolVar(&f.backlog, "backlog", false, "measure cold reads on the model of a file server; needs root and bin/filer")
 	set.BoolVar(&f.tiering, "tiering", false, "measure tiered storage with SeaweedFS behind a slow link")
 	set.DurationVar(&f.duration, "duration", 0, "how long steady load is measured at least (default 10s; 2s with -quick)")
-	set.StringVar(&f.logs, "logs", "", "with -filer, folder for the logs of the brokers")
-	set.Func("set", "with -filer, a further setting of kaas as `KEY=VALUE`; may be repeated", func(setting string) error {
-		f.overrides = append(f.overrides, setting)
-		return nil
-	})
-	f.clients = canary.Libraries()
-	set.Func("clients", "with -filer, the `LIST` of clients in the crash workloads (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
-		f.clients, err = selected("-clients", list, canary.Libraries(), func(name string) string { return name })
-		return err
-	})
+	f.defineFilerFlags(set)
 	err := set.Parse(args)
 	if f.contestants == "" {
 		f.contestants = f.usualContestants()
@@ -94,6 +85,19 @@ func parse(args []string, stderr io.Writer) (flags, error) {
 		err = errors.New("-duration must be at least 1s")
 	}
 	return f, err
+}
+
+func (f *flags) defineFilerFlags(set *flag.FlagSet) {
+	set.StringVar(&f.logs, "logs", "", "with -filer, folder for the logs of the brokers")
+	set.Func("set", "with -filer, a further setting of kaas as `KEY=VALUE`; may be repeated", func(setting string) error {
+		f.overrides = append(f.overrides, setting)
+		return nil
+	})
+	f.clients = canary.Libraries()
+	set.Func("clients", "with -filer, the `LIST` of clients in the crash workloads (default "+strings.Join(f.clients, ",")+")", func(list string) (err error) {
+		f.clients, err = selected("-clients", list, canary.Libraries(), func(name string) string { return name })
+		return err
+	})
 }
 
 // complete fills in the defaults that follow from other flags.
