@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -47,6 +49,28 @@ func TestMirrorCopiesTopicsAndSettings(t *testing.T) {
 		_, err := kadm.NewClient(m.there).UpdatePartitions(m.t.Context(), 3, "new")
 		succeed(m.t, err)
 		m.await(func(s adminapi.MirrorStatus) bool { return s.Synced && m.topicHere("new").Partitions == 3 })
+	})
+}
+
+// The source is a restored backup, whose records are older than their retention.
+func TestMirrorKeepsThePauseOfCleanupUntilItIsDeletedHere(t *testing.T) {
+	playMirrored(t, 1, func(m *mirrored) {
+		m.createThere("restored", map[string]string{topicconfig.CleanupPaused: "true"})
+		m.create()
+		skipped := m.awaitTopic("restored", adminapi.StateMirroring, "").SkippedSettings
+		time.Sleep(time.Minute)
+		if got := m.topicHere("restored").Overrides; !topicconfig.IsCleanupPaused(got) || len(skipped) > 0 {
+			m.t.Fatalf("copied %v, skipped %v", got, skipped)
+		}
+		client := m.client(m.at)
+		defer client.Close()
+		_, err := kadm.NewClient(client).AlterTopicConfigs(m.t.Context(),
+			[]kadm.AlterConfig{{Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused}}, "restored")
+		succeed(m.t, err)
+		time.Sleep(time.Minute)
+		if got := m.topicHere("restored").Overrides; topicconfig.IsCleanupPaused(got) {
+			m.t.Errorf("after the deletion: %v", got)
+		}
 	})
 }
 

@@ -72,5 +72,5 @@ func TestBackupAndRestorePages(t *testing.T) {
 	if got := restore.shell("kaas consume -t orders -g billing --max-messages 2 -b " + live).Run(t); got != "two\nthree\n" {
 		t.Errorf("the group goes on with %q", got)
 	}
-	t.Log(restore.shell("kaas topics describe orders -b " + live).Run(t))
+	expect("kaas topics describe orders -b "+live, "kaas.cleanup.paused=true")
 }

@@ -44,7 +44,9 @@ func (t translator) translate(described kmsg.DescribeConfigsResponseResource) (o
 	wanted, tiered := map[string]string{}, t.tiers(described.Configs)
 	for _, c := range described.Configs {
 		local, known := t.defaults[c.Name]
-		copied := known && c.Value != nil && (metastore.IsCopied(c.Name) || tiered && isInitial(c.Name))
+		// A new topic starts with the source's pause, or its promotion would delete restored records.
+		initial := c.Name == topicconfig.CleanupPaused || tiered && isInitial(c.Name)
+		copied := known && c.Value != nil && (metastore.IsCopied(c.Name) || initial)
 		own := c.Source == kmsg.ConfigSourceDynamicTopicConfig
 		if copied && (own || *c.Value != local) {
 			wanted[c.Name] = *c.Value
@@ -83,7 +85,7 @@ func (t translator) tiers(settings []kmsg.DescribeConfigsResponseResourceConfig)
 	}) && t.broker.RemoteStorage().URL != ""
 }
 
-// isInitial reports whether a setting is copied only when the topic is created. That excludes
+// isInitial reports whether a tiering setting is copied when the topic is created. That excludes
 // remote.log.copy.disable, with which the source's whole history would stay on the volume.
 func isInitial(name string) bool {
 	return name == topicconfig.RemoteStorageEnable || name == topicconfig.LocalRetentionMs || name == topicconfig.LocalRetentionBytes
