@@ -265,7 +265,7 @@ func TestCloneRefusals(t *testing.T) {
 			"invalid topic name":        {Source: "orders", Target: "../copy"},
 			"there is no topic gone":    {Source: "gone", Target: "copy"},
 			"nightly has no topic":      {Source: "new_topic", Target: "copy", Snapshot: "nightly"},
-			"no such snapshot":          {Source: "orders", Target: "copy", Snapshot: "weekly"},
+			"no snapshot weekly":        {Source: "orders", Target: "copy", Snapshot: "weekly"},
 			"invalid snapshot name":     {Source: "orders", Target: "copy", Snapshot: "../nightly"},
 		} {
 			for _, request.DryRun = range []bool{true, false} {

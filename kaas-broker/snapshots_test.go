@@ -370,6 +370,12 @@ func TestSnapshotsAndAFullVolume(t *testing.T) {
 			free.Store(step.free)
 			time.Sleep(25 * time.Second)
 			s.expectRefusal("more", adminapi.CreateSnapshot{}, "volume default has", "enlarge the volume")
+			for _, snapshot := range []string{"", "nightly"} {
+				outcome := s.clone(adminapi.CloneTopic{Source: "orders", Target: "copy", Snapshot: snapshot, DryRun: true})[0]
+				if strings.Contains(outcome.Error, "storage is full") != (step.kind == declare.VolumeFull) {
+					s.t.Errorf("dry run of a clone with %d bytes free: %+v", step.free, outcome)
+				}
+			}
 			all, _ := s.at.ClusterProblems(s.t.Context())
 			if len(all) != 1 || all[0].Kind != step.kind || !strings.Contains(all[0].Message, "Snapshots keep deleted records on it: nightly.") {
 				s.t.Errorf("problems: %+v", all)
@@ -379,6 +385,28 @@ func TestSnapshotsAndAFullVolume(t *testing.T) {
 			s.t.Errorf("%+v", outcome)
 		}
 		s.expectStored()
+	})
+}
+
+func TestAnIncompleteSnapshotCountsAsNoBackup(t *testing.T) {
+	playSnapshots(t, 1, nil, func(s *snapshotting) {
+		s.mustCreate("nightly", adminapi.CreateSnapshot{})
+		dir, err := snapshots.OpenPath(s.root, snapshots.DirName+"/nightly")
+		succeed(s.t, err)
+		defer dir.Close()
+		entries, err := dir.List()
+		succeed(s.t, err)
+		part := entries[slices.IndexFunc(entries, func(e vfs.Entry) bool { return strings.HasPrefix(e.Name, "part.") })].Name
+		succeed(s.t, errors.Join(dir.Remove(part), dir.Sync()))
+		for _, dryRun := range []bool{true, false} {
+			change := adminapi.SnapshotChange{Name: "nightly", Delete: &adminapi.DeleteSnapshot{BackedUp: true}, DryRun: dryRun}
+			if outcome := s.admin.ChangeSnapshot(s.t.Context(), change, false); !strings.Contains(outcome.Error, "counts as no backup") {
+				s.t.Errorf("dry run %t: %+v", dryRun, outcome)
+			}
+		}
+		if outcome := s.delete("nightly", false); !outcome.Done {
+			s.t.Errorf("%+v", outcome)
+		}
 	})
 }
 

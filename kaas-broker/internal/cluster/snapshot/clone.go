@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -72,22 +73,33 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 		for i := range volumes {
 			volumes[i] = row.Partitions[i].Home().Volume
 		}
-		return int32(len(volumes)), m.Topics.CheckClone(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
+		return int32(len(volumes)), m.checkTarget(metastore.NewClone{Name: request.Target, Source: row, Volumes: volumes, Request: request.Request})
 	}
 	if err := snapshots.CheckName(request.Snapshot); err != nil {
 		return 0, adminapi.Refuse(kerr.InvalidRequest, "%v", err)
 	}
 	var planned metastore.NewClone
-	err := m.withRoots(ctx, m.cloneChecks, func(roots snapshots.Roots) error {
+	err := m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
 		return readPublished(roots, request, func(s *source) error {
 			planned = s.newClone(request)
-			return m.Topics.CheckClone(planned)
+			return m.checkTarget(planned)
 		})
 	})
 	if err != nil {
 		return 0, err
 	}
 	return int32(len(planned.Volumes)), nil
+}
+
+// checkTarget refuses a name, settings or volumes that the clone cannot get.
+func (m *Manager) checkTarget(planned metastore.NewClone) error {
+	err := m.Topics.CheckClone(planned)
+	for i, v := range m.volumes() {
+		if i == 0 || slices.Contains(planned.Volumes, v.ID()) { // the first has the coordinator partitions
+			err = cmp.Or(err, refuseIfFull(v.FullError()))
+		}
+	}
+	return err
 }
 
 // clone is an attempt to make a clone. The topic gets its row last, so clients see all of it or nothing.

@@ -81,7 +81,7 @@ func readPublished(roots snapshots.Roots, request adminapi.CloneTopic, work func
 		return work(s)
 	})
 	if errors.Is(err, snapshots.ErrNotFound) {
-		return errNotFound()
+		return adminapi.Refuse(kerr.ResourceNotFound, "there is no snapshot %s; kaas snapshots lists all", request.Snapshot)
 	}
 	if _, damaged := errors.AsType[*snapshots.MismatchError](err); damaged {
 		return adminapi.Refuse(kerr.InvalidRequest, "snapshot %s is incomplete or damaged, or was deleted meanwhile: %v", request.Snapshot, err)

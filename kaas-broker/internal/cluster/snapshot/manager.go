@@ -48,9 +48,9 @@ type Manager struct {
 	turn, changes chan struct{}
 	// reading needs only the first volume. checking needs all, and may hang on any of them.
 	reading, checking vfs.BoundedCall
-	// cloneChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
-	cloneChecks vfs.BoundedCall
-	cloning     chan struct{}
+	// requestChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
+	requestChecks vfs.BoundedCall
+	cloning       chan struct{}
 
 	started   chan *creation // to Run, which takes it at once
 	toMeasure chan *measurement
@@ -74,8 +74,8 @@ func New(o Options) *Manager {
 	return &Manager{
 		Options: o, turn: make(chan struct{}, 1), changes: make(chan struct{}, maxReads), reading: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)},
 		started: make(chan *creation, 1), toMeasure: make(chan *measurement, 1), sweepDue: make(chan struct{}, 1),
-		checking:    vfs.BoundedCall{Slots: make(chan struct{}, 1)},
-		cloneChecks: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, cloning: make(chan struct{}, 1),
+		checking:      vfs.BoundedCall{Slots: make(chan struct{}, 1)},
+		requestChecks: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, cloning: make(chan struct{}, 1),
 	}
 }
 

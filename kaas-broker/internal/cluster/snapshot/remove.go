@@ -26,7 +26,7 @@ func (m *Manager) delete(ctx context.Context, name string, backedUp bool) error 
 	canceled := !backedUp && m.cancelCreation(ctx, name)
 	err := m.change(ctx, func(roots snapshots.Roots) error {
 		if backedUp {
-			if err := m.recordBackup(ctx, name); err != nil {
+			if err := m.recordBackup(ctx, roots, name); err != nil {
 				return err
 			}
 		}
@@ -54,8 +54,10 @@ func (m *Manager) checkDeletion(ctx context.Context, name string, backedUp bool)
 		return err
 	}
 	if backedUp {
-		_, err = findBackedUp(list, name)
-		return err
+		return m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
+			_, err := findBackedUp(roots, list, name)
+			return err
+		})
 	}
 	isRunning := func(c adminapi.SnapshotCreation) bool { return c.Name == name && c.Activity != "" }
 	if _, found := find(list, name); !found && !slices.ContainsFunc(list.Creations, isRunning) {
@@ -64,23 +66,28 @@ func (m *Manager) checkDeletion(ctx context.Context, name string, backedUp bool)
 	return nil
 }
 
-func findBackedUp(list adminapi.SnapshotList, name string) (adminapi.Snapshot, error) {
-	switch s, found := find(list, name); {
-	case !found:
+// findBackedUp refuses only proven loss: a volume that is offline now may have been copied whole.
+func findBackedUp(roots snapshots.Roots, list adminapi.SnapshotList, name string) (adminapi.Snapshot, error) {
+	s, found := find(list, name)
+	if !found {
 		return s, adminapi.Refuse(kerr.ResourceNotFound, "it has expired or was deleted, so its backup may be incomplete")
-	case s.Error != "":
-		return s, adminapi.Refuse(kerr.InvalidRequest, "it cannot be restored, so it counts as no backup: %s", s.Error)
-	default:
-		return s, nil
 	}
+	err := roots.Read(name, func(*snapshots.Snapshot) error { return nil })
+	if mismatch, damaged := errors.AsType[*snapshots.MismatchError](err); damaged && s.Error == "" {
+		s.Error = mismatch.Error()
+	}
+	if s.Error != "" {
+		return s, adminapi.Refuse(kerr.InvalidRequest, "it cannot be restored, so it counts as no backup: %s", s.Error)
+	}
+	return s, nil
 }
 
-func (m *Manager) recordBackup(ctx context.Context, name string) error {
+func (m *Manager) recordBackup(ctx context.Context, roots snapshots.Roots, name string) error {
 	list, err := m.read(ctx)
 	if err != nil {
 		return err
 	}
-	s, err := findBackedUp(list, name)
+	s, err := findBackedUp(roots, list, name)
 	if err != nil {
 		return err
 	}

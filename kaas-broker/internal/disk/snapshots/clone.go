@@ -62,7 +62,9 @@ func (r Roots) readVolumes(name string, volumes []Volume, work func(*Snapshot) e
 			}
 			return err
 		})
-		if err != nil {
+		if isGone(err) {
+			return &MismatchError{"its directory on volume " + v.Name, reasonMissing}
+		} else if err != nil {
 			return err
 		}
 		defer dir.Close()

@@ -322,6 +322,16 @@ func TestOpenRefusesBadInput(t *testing.T) {
 	}
 }
 
+func TestReadFindsThatAVolumeLacksTheSnapshot(t *testing.T) {
+	roots := rootsOn(t, vfs.NewMem(0))
+	create(t, roots, "nightly")
+	must(t, roots[1:].Remove(t.Context(), "nightly"))
+	err := roots.Read("nightly", func(*snapshots.Snapshot) error { return nil })
+	if mismatch, is := errors.AsType[*snapshots.MismatchError](err); !is || !strings.Contains(mismatch.File, roots[1].Volume) {
+		t.Errorf("got %v", err)
+	}
+}
+
 func TestDamageReportsOutlastSnapshots(t *testing.T) {
 	roots := rootsOn(t, vfs.NewMem(0))
 	create(t, roots, "nightly")
