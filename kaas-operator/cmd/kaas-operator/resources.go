@@ -45,6 +45,10 @@ func (r exportRequest) run() error {
 	if namespace == "" {
 		return errNoNamespace
 	}
+	// A failed $(kubectl ...) leaves it empty, and a restore without the teams revokes their users.
+	if value, set := os.LookupEnv("KAAS_TEAMS"); set && value == "" {
+		return errors.New("KAAS_TEAMS is empty: set it to teams.json of the release's ConfigMap, or unset it to export no team")
+	}
 	all, err := readTeams(os.Getenv)
 	if err != nil {
 		return err
