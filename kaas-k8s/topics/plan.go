@@ -2,6 +2,7 @@ package topics
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/google/uuid"
 
@@ -144,8 +145,11 @@ func planDeclared(s *situation, o *v1alpha1.KafkaTopic) step {
 	switch {
 	case s.live != nil && s.live.Guard != wanted:
 		return step{do: guard, row: s.live, guard: wanted}
-	case !o.DeletionTimestamp.IsZero(), len(s.lost) > 0:
+	case !o.DeletionTimestamp.IsZero(), len(s.lost) > 0 && o.Status.ObservedGeneration == o.Generation:
 		return step{do: wait}
+	case len(s.lost) > 0: // the author's change has erased the lost fields, so a status does no harm
+		return refused(reasonFieldsLost, "an older CRD has dropped %.200s, so no change is applied: once the CRDs of this version are back, "+
+			"set that again, or to an empty value", strings.Join(s.lost, ", "))
 	case isSuspended(o):
 		return step{do: show}
 	}

@@ -32,6 +32,7 @@ const (
 	reasonRefused        reason = "Refused" // by the cluster
 	reasonTrouble        reason = "Trouble" // in the cluster; for an unknown time
 	reasonDataMissing    reason = "DataMissing"
+	reasonFieldsLost     reason = "FieldsLost"
 	reasonNoEffect       reason = "NoEffect"
 	reasonStartsEmpty    reason = "StartsEmpty"
 	reasonNoVolume       reason = "VolumeMissing"

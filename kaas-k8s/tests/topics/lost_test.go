@@ -40,13 +40,20 @@ func TestLostFieldRemovesNoSetting(t *testing.T) {
 		c.apply("orders", v1alpha1.KafkaTopicSpec{Config: v1alpha1.TopicConfig{"retention.ms": v1alpha1.TextValue("-1")}})
 		expect("applied", "-1", false)
 		written := api.Writes()
-		api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.Spec.Config, o.ManagedFields = nil, managing("config") })
+		api.Edit("orders", func(o *v1alpha1.KafkaTopic) {
+			o.Spec.Config, o.ManagedFields = nil, managing("config")
+			o.Status.ObservedGeneration++ // Edit starts a new generation, and pruning does not
+		})
 		expect("lost", "-1", true)
 		c.restart()
 		if expect("in the next term", "-1", true); api.Writes() != written {
 			c.t.Error("a write has erased the lost field")
 		}
+		api.Edit("orders", func(*v1alpha1.KafkaTopic) {})
+		expect("changed by its author", "-1", true)
+		c.expectReady("changed by its author", "orders", "False FieldsLost: an older CRD has dropped spec.config")
 		api.Edit("orders", func(o *v1alpha1.KafkaTopic) { o.ManagedFields = nil })
 		expect("removed by its author", "", false)
+		c.expectReady("removed by its author", "orders", "True Served")
 	})
 }
