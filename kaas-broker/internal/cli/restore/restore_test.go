@@ -183,7 +183,7 @@ func TestPartitionsThatWereOfflineStartEmpty(t *testing.T) {
 	attempt, err := snapshots.OpenAttempt(root, inventory.ID)
 	must(t, err)
 	inventory.Volumes[0].Parts[0], err = attempt.WritePart(0, kept)
-	must(t, errors.Join(err, snapshots.Roots{{Volume: inventory.Volume, Dir: root}}.Publish(t.Context(), inventory, false, func() error { return nil })))
+	must(t, errors.Join(err, snapshots.Roots{{Volume: inventory.Volume, Dir: root}}.Publish(inventory, false)))
 
 	must(t, run(t, source, target))
 	withBroker(t, target, func(sh *clitest.Shell) {
