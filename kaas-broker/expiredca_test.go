@@ -93,5 +93,15 @@ func TestExpiredIntermediateIsReportedWhileItsClientsAreRefused(t *testing.T) {
 		write("ca.pem", nil, root)
 		time.Sleep(time.Minute)
 		expect("without the intermediate", nil, false)
+
+		chain := func(leaf, ca *tls.Certificate) *tls.Certificate {
+			return &tls.Certificate{Certificate: [][]byte{leaf.Leaf.Raw, ca.Leaf.Raw}, PrivateKey: leaf.PrivateKey}
+		}
+		foreign := issueCertificate(t, "intermediate", -time.Hour, issueCertificate(t, "root", year, nil))
+		expect("an intermediate of another root", chain(issueCertificate(t, "client", year, foreign), foreign), false)
+		expect("a stranger who sends the intermediate", chain(issueCertificate(t, "client", year, namesake), intermediate), false)
+		expect("a client that sends its intermediate", chain(client, intermediate), true)
+		time.Sleep(11 * time.Minute)
+		expect("long after that client", nil, false)
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
-	"slices"
 	"sync"
 	"time"
 )
@@ -29,8 +28,8 @@ type ClientCAs struct {
 
 // refusal is the last handshake that has failed on an expired CA.
 type refusal struct {
-	at     time.Time
-	issued *x509.Certificate // by that CA
+	at    time.Time
+	chain []*x509.Certificate // as the client sent it
 }
 
 // NewClientCAs returns a ClientCAs that learns the trust stores from WatchExpiry.
@@ -51,8 +50,8 @@ func (c *ClientCAs) AuthenticationFailed(listener string, err error) {
 	c.mu.Lock()
 	trusted := c.trusted[listener]
 	c.mu.Unlock()
-	i := slices.IndexFunc(chain[:min(len(chain), maxChain)], func(issued *x509.Certificate) bool { return expiredIssuer(trusted, issued) != nil })
-	if i < 0 {
+	chain = chain[:min(len(chain), maxChain)]
+	if expiredCA(trusted, chain) == nil {
 		return
 	}
 	c.mu.Lock()
@@ -63,7 +62,7 @@ func (c *ClientCAs) AuthenticationFailed(listener string, err error) {
 		default:
 		}
 	}
-	c.refused[listener] = refusal{time.Now(), chain[i]}
+	c.refused[listener] = refusal{time.Now(), chain}
 }
 
 // update stores a listener's CAs, and returns the expiry that counts: that of a CA whose clients are
@@ -73,7 +72,7 @@ func (c *ClientCAs) update(listener string, trusted []*x509.Certificate) (expiry
 	defer c.mu.Unlock()
 	c.trusted[listener] = trusted
 	if r := c.refused[listener]; time.Since(r.at) < refusalMemory {
-		if ca := expiredIssuer(trusted, r.issued); ca != nil {
+		if ca := expiredCA(trusted, r.chain); ca != nil {
 			return ca.NotAfter
 		}
 	}
@@ -86,16 +85,37 @@ func (c *ClientCAs) update(listener string, trusted []*x509.Certificate) (expiry
 	return expiry
 }
 
-// expiredIssuer returns the trusted CA that has signed a certificate, if all such CAs have expired.
-func expiredIssuer(trusted []*x509.Certificate, issued *x509.Certificate) (expired *x509.Certificate) {
-	for _, ca := range trusted {
-		if !bytes.Equal(ca.RawSubject, issued.RawIssuer) || issued.CheckSignatureFrom(ca) != nil {
-			continue
+// expiredCA returns the expired CA between a client and the trust store, if there is one. It is in
+// the store, or it is an intermediate that the client has sent and that leads to the store.
+func expiredCA(trusted, chain []*x509.Certificate) *x509.Certificate {
+	var sent *x509.Certificate
+	for i, issued := range chain {
+		if i > 0 && !signed(issued, chain[i-1]) {
+			sent = nil
+		} else if i > 0 && time.Now().After(issued.NotAfter) {
+			sent = issued
 		}
-		if time.Now().Before(ca.NotAfter) {
-			return nil
+		switch ca := latestIssuer(trusted, issued); {
+		case ca == nil:
+		case time.Now().After(ca.NotAfter):
+			return ca
+		case sent != nil:
+			return sent
 		}
-		expired = ca
 	}
-	return expired
+	return nil
+}
+
+// latestIssuer returns the last to expire of the trusted CAs that have signed a certificate, or nil.
+func latestIssuer(trusted []*x509.Certificate, issued *x509.Certificate) (latest *x509.Certificate) {
+	for _, ca := range trusted {
+		if (latest == nil || ca.NotAfter.After(latest.NotAfter)) && signed(ca, issued) {
+			latest = ca
+		}
+	}
+	return latest
+}
+
+func signed(ca, issued *x509.Certificate) bool {
+	return bytes.Equal(ca.RawSubject, issued.RawIssuer) && issued.CheckSignatureFrom(ca) == nil
 }
