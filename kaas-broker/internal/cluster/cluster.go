@@ -130,6 +130,8 @@ type State interface {
 	Session() (Session, bool)
 	// BrokenLinks are the links to other brokers that keep failing.
 	BrokenLinks() []peerlink.Fault
+	// DropsOut reports whether this broker keeps losing contact with all brokers and clients.
+	DropsOut() bool
 	// Neighbors connects to the other live brokers, if there can be any.
 	Neighbors(context.Context) (Neighborhood, bool)
 	// Trials tests whether the volumes fence.

@@ -64,6 +64,9 @@ func (m *membership) livePeers() (peers []peerlink.Peer) {
 // BrokenLinks implements State.
 func (m *membership) BrokenLinks() []peerlink.Fault { return m.peers.links.Faults() }
 
+// DropsOut implements State.
+func (m *membership) DropsOut() bool { return m.peers.links.Unstable() }
+
 // Neighbors takes pingTimeout at most.
 func (m *membership) Neighbors(ctx context.Context) (Neighborhood, bool) {
 	var others []Neighbor

@@ -43,6 +43,7 @@ type Failure struct {
 	Reason    string
 	Key       assignment.Key
 	Err       error
+	Replaced  bool // another leader has fenced it, and no takeover has failed since
 }
 
 // Health looks at every partition.
@@ -104,7 +105,8 @@ func (c *Counts) add(e *entry) {
 	case errors.Is(e.failure, storage.ErrClosed): // on its way to another volume
 		c.Recovering++
 	case e.failure != nil:
-		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error(), Key: e.key, Err: e.failure})
+		replaced := errors.Is(e.failure, storage.ErrFenced) && e.attempts == 0
+		c.Failed = append(c.Failed, Failure{Partition: e.label, Reason: e.failure.Error(), Key: e.key, Err: e.failure, Replaced: replaced})
 	case e.partition == nil:
 		c.Recovering++
 	default:

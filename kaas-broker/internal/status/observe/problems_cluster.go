@@ -99,6 +99,9 @@ func (b *Broker) clusterProblems() (f findings) {
 		f.addf(declare.BrokerUnreachable, "the peer port of broker %d does not answer, or not always, %s: "+
 			"check the network and its --peer-listener", link.Node, consequence)
 	}
+	if b.Cluster.DropsOut() { // its peers do not time the outages of a fenced broker
+		f.addf(declare.BrokerUnreachable, "this broker keeps freezing or losing its network for seconds: check its machine's CPU, memory and network")
+	}
 	if age := b.Cluster.PolicyAge(); age >= StalePolicy {
 		f.addf(declare.ACLsStale, "ACLs and users have not been refreshed for %v, and may be out of date: "+
 			"this broker cannot read the cluster directory", age.Round(time.Second))

@@ -59,9 +59,12 @@ func (b *Broker) pathOf(volume string) string {
 	return ""
 }
 
-// failures leaves out the partitions that only wait for their volume to be opened.
+// failures leaves out the partitions that only wait for their volume to be opened, and those that
+// another broker has taken over before this one got the new assignment.
 func (b *Broker) failures(h *ownership.Health) []ownership.Failure {
-	return slices.DeleteFunc(slices.Concat(h.Failed, h.Slots.Failed), func(f ownership.Failure) bool { return b.Stores.Volumes.Opening(f.Err) })
+	return slices.DeleteFunc(slices.Concat(h.Failed, h.Slots.Failed), func(f ownership.Failure) bool {
+		return f.Replaced || b.Stores.Volumes.Opening(f.Err)
+	})
 }
 
 // partitionProblems lists this broker's damaged and failed partitions, each once.
