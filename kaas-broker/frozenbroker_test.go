@@ -44,7 +44,7 @@ func TestResumedBrokerDoesNotListThePartitionsThatOthersServe(t *testing.T) {
 		controller, others := f.roles()
 		resumed, led := others[0], others[0].partitions.Leading()
 		// It meets the new leaders' claims before it gets the new assignment.
-		f.block(15*time.Second, func(op vfs.Op) bool { return !strings.Contains(op.Path, "orders") }, resumed)
+		f.block(15*time.Second, func(op vfs.Op) bool { return strings.Contains(op.Path+"/", "__cluster/") }, resumed)
 		f.cutOff(resumed)
 		time.Sleep(10 * time.Second)
 		f.expectLed(controller, others[1])
