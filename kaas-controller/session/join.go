@@ -234,5 +234,8 @@ func (c *Client) hear(response *controllerv1.SessionResponse) {
 func (c *Client) leave() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if _, inside := c.calls.(here); inside {
+		c.heard = time.Now()
+	}
 	c.calls, c.roundTrip = nil, nil
 }
