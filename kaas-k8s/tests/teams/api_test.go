@@ -23,7 +23,7 @@ import (
 const statusDelay = 100 * time.Millisecond
 
 var (
-	errNoRole      = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(`User "kaas" cannot create resource`))
+	errNoRole      = apierrors.NewForbidden(schema.GroupResource{}, "", errors.New(`the User "kaas" cannot create resource`))
 	errUnreachable = errors.New("connection refused")
 )
 

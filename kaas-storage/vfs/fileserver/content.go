@@ -48,10 +48,12 @@ func (c content) bytes() []byte { return c.head(c.size) }
 
 // appliedTo returns a file's content after a write. A client's view, the server's content and the
 // durable one are mostly the same, so that one copy serves all three.
-func (w *change) appliedTo(c content) content {
-	is := func(other content) bool { return c.size > 0 && c.size == other.size && &c.pages[0] == &other.pages[0] }
-	if !is(w.before) && !is(w.after) {
-		w.before, w.after = c, c.written(w.data, w.Offset)
+func (c *change) appliedTo(old content) content {
+	is := func(other content) bool {
+		return old.size > 0 && old.size == other.size && &old.pages[0] == &other.pages[0]
 	}
-	return w.after
+	if !is(c.before) && !is(c.after) {
+		c.before, c.after = old, old.written(c.data, c.Offset)
+	}
+	return c.after
 }
