@@ -69,6 +69,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
 	m.tasks.start("links", infallible(m.peers.links.Run))
+	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))
 	// A new controller publishes its assignment before it has read the policy.

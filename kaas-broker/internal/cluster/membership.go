@@ -28,6 +28,7 @@ type membership struct {
 	address     string       // of listener, as the peers reach it
 
 	election   *election.Election
+	hint       *controllerHint
 	session    *session.Client // with the active controller
 	sessions   *session.Server // of all brokers, while this one is the controller
 	placement  *placement.Placement
@@ -50,6 +51,7 @@ type membership struct {
 func (m *membership) connect() {
 	o, node := m.options, m.options.Config.BrokerID
 	controllerChanged := make(chan struct{}, 1)
+	m.hint = &controllerHint{membership: m, changed: controllerChanged}
 	m.peers = &peerClient{dial: o.Dial}
 	m.reporter = &reporter{membership: m, changed: make(chan struct{}, 1)}
 	m.handover = &handover{membership: m, resign: make(chan error)}
@@ -113,7 +115,7 @@ func (m *membership) readMetadata() (*assignment.Assignment, error) {
 
 // activeController returns the elected broker, once this one is able to connect to it.
 func (m *membership) activeController() (session.Controller, bool) {
-	c, known := m.election.Controller()
+	c, known := m.hint.current()
 	return session.Controller{Node: c.Node, Address: c.Address, Epoch: int32(c.Epoch)}, known && m.peers.ready()
 }
 

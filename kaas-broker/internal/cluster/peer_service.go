@@ -31,6 +31,7 @@ func (m *Member) servePeers(ctx context.Context) error {
 	mux.Handle(onlyBrokers(peer.NewShareHandler(shareService{m.options})))
 	mux.Handle(onlyBrokers(peerlink.Path, m.peers.links))
 	mux.Handle(onlyBrokers(outagePath, peerjson.Serve(m.outages.answer)))
+	mux.Handle(onlyBrokers(hintPath, peerjson.Serve(m.hint.answer)))
 	mux.Handle(onlyBrokers(m.trials.Handler()))
 	mux.Handle(onlyBrokers(m.options.Format.Handler(m.options.DataPlane, service.awaitTopicClosed)))
 	mux.Handle(onlyBrokers(m.options.StatusService()))

@@ -25,7 +25,7 @@ func (r *reporter) report() office.Report {
 		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: fit.Volumes,
 		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Load: o.Load(),
 		// Controllers of every release move all partitions away from a draining broker.
-		Draining: r.draining.Load() || fit.Fault != nil,
+		Draining: r.draining.Load() || fit.Fault != nil || m.hint.inUse(),
 	}
 	if plane, err := o.DataPlane.Get(); err == nil {
 		health := plane.Partitions.Health()

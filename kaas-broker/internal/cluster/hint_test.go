@@ -1,0 +1,41 @@
+package cluster_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+)
+
+func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
+	play(t, testcluster.Options{Seed: 1, Brokers: 3}, func(s *scene) {
+		sick := s.controller
+		heal := s.Inject(s.Process(sick).Mount(testcluster.Data).Hang)
+		time.Sleep(12 * time.Second)
+		client := s.client()
+		defer client.Close()
+		s.must(client.Ping(s.within(time.Second)))
+		for range 60 {
+			metadata, err := kmsg.NewPtrMetadataRequest().RequestWith(s.within(5*time.Second), client.SeedBrokers()[(sick+s.Size()-s.seed)%s.Size()])
+			s.must(err)
+			if now := s.Controller(); now == sick || int(metadata.ControllerID) != now || s.leads(sick) {
+				s.t.Fatalf("broker %d names the controller %d, which is %d; the leaders are %v", sick, metadata.ControllerID, now, s.leaders())
+			}
+			for _, p := range metadata.Topics[0].Partitions {
+				if int(p.Leader) != s.leaders()[p.Partition] {
+					s.t.Fatalf("broker %d names %+v, and the leaders are %v", sick, p, s.leaders())
+				}
+			}
+			time.Sleep(500 * time.Millisecond)
+		}
+		if !testing.Short() {
+			heal()
+			time.Sleep(7 * time.Minute)
+			if !s.leads(sick) {
+				s.t.Errorf("after the fault, the leaders are %v", s.leaders())
+			}
+		}
+	})
+}
