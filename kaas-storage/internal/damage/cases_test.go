@@ -103,6 +103,7 @@ func TestSegmentsContinueAfterTheJournal(t *testing.T) {
 		b := newBroker(t, newDisk(), true)
 		p := b.create("p")
 		for i := range 120 {
+			synctest.Wait() // the journal is opened and trimmed in the background
 			b.produce(p, -1, 10+i/100*3000)
 		}
 		want, disk := mustConsume(t, p), b.stop(vfs.SurviveAll)
