@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/rs/zerolog"
-	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -168,7 +168,11 @@ func TestForwardedDrainIsAuthorizedAndAuditedOnce(t *testing.T) {
 		}
 		client := s.connect()
 		defer client.Close()
-		_, err := kadm.NewClient(client).CreateACLs(s.within(time.Minute), kadm.NewACLs().Clusters().Allow("User:ANONYMOUS").AllowHosts("10.9.9.9").Operations(kadm.OpAlter))
+		// kadm would ask any broker for metadata, also the hidden one.
+		_, err := client.SeedBrokers()[0].Request(s.within(time.Minute), &kmsg.CreateACLsRequest{Creations: []kmsg.CreateACLsRequestCreation{{
+			ResourceType: kmsg.ACLResourceTypeCluster, ResourceName: "kafka-cluster", ResourcePatternType: kmsg.ACLResourcePatternTypeLiteral,
+			Principal: "User:ANONYMOUS", Host: "10.9.9.9", Operation: kmsg.ACLOperationAlter, PermissionType: kmsg.ACLPermissionTypeAllow,
+		}}})
 		s.must(err)
 		o = s.setDrained(hidden, false)
 		if time.Sleep(10 * time.Second); !strings.Contains(o.Error, "CLUSTER_AUTHORIZATION_FAILED") || s.leads(hidden) || log.count("DENIED", "ALTER", by, address) != 1 {
