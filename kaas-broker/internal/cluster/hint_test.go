@@ -1,9 +1,11 @@
 package cluster_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -36,6 +38,23 @@ func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
 			if !s.leads(sick) {
 				s.t.Errorf("after the fault, the leaders are %v", s.leaders())
 			}
+		}
+	})
+}
+
+func TestProducerDoesNotWaitForAReplacedLeaderWhoseMountHangs(t *testing.T) {
+	play(t, testcluster.Options{Seed: 1, Brokers: 3}, func(s *scene) {
+		client := s.client(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProduceRequestTimeout(time.Minute), kgo.MetadataMinAge(time.Second))
+		defer client.Close()
+		partition := int32(slices.Index(s.leaders(), s.controller))
+		produce := func() {
+			s.must(client.ProduceSync(s.t.Context(), &kgo.Record{Topic: "orders", Partition: partition}).FirstErr())
+		}
+		produce()
+		s.Inject(s.Process(s.controller).Mount(testcluster.Data).Hang)
+		began := time.Now()
+		if produce(); time.Since(began) > 12*time.Second {
+			s.t.Errorf("the record has waited for %v", time.Since(began))
 		}
 	})
 }

@@ -36,6 +36,10 @@ type Plan interface {
 	AwaitLeader(ctx context.Context, k assignment.Key) error
 }
 
+// abandonAfter is how long a leadership that the controller has ended waits for its mount. Its
+// producers wait as long, and abandoning it is always safe.
+const abandonAfter = 4 * time.Second
+
 // ErrElsewhere means that another broker leads the partition, or shall lead it.
 var ErrElsewhere = errors.New("partition is led by another broker")
 
@@ -84,12 +88,17 @@ func (m *Manager) doubtLocked(e *entry) {
 	p := e.partition
 	e.doubted = p
 	m.work.Go(func() {
-		if p.Confirm(m.ctx, time.Now()) != nil { // a claim that is gone ends the leadership, see ended
-			return
-		}
+		ctx, cancel := context.WithTimeout(m.ctx, abandonAfter)
+		defer cancel()
+		err := p.Confirm(ctx, time.Now()) // a claim that is gone ends the leadership, see ended
+		hangs := errors.Is(err, context.DeadlineExceeded)
 		m.mu.Lock()
 		defer m.mu.Unlock()
-		e.doubted = nil
+		if hangs && !e.wanted && e.partition == p && m.entries[e.key] == e {
+			m.evictLocked(e)
+		} else if hangs || err == nil {
+			e.doubted = nil
+		}
 	})
 }
 
@@ -107,9 +116,9 @@ func (m *Manager) renewLocked(e *entry) {
 	take := m.beginTakeoverLocked(e, cancel, nil)
 	m.work.Go(func() {
 		m.tell()
-		if p.Handover(ctx) != nil {
-			p.Abandon()
-		}
+		handing, stop := context.WithTimeout(ctx, abandonAfter)
+		defer stop()
+		_ = p.Handover(handing) // an error abandons it
 		_, _ = take(ctx) // the entry has the outcome
 	})
 }
