@@ -11,8 +11,8 @@ package api
 // been replaced, or a fenced leader would return nothing forever. A partition whose check hangs for
 // 2 s gets NOT_LEADER_OR_FOLLOWER.
 //
-// A partition that this broker is taking over has no records and no error for up to 2 s. It holds
-// only a response without records.
+// A partition that this broker is taking over holds a response without records for up to 2 s. An
+// incremental response with records leaves it out, and a full one waits for it for up to 0.5 s.
 //
 // Records that must come from a file server are loaded for all partitions at once. The response waits
 // for them only briefly if it has other records; the rest are ready for the next request.
@@ -123,9 +123,20 @@ func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 	if c.poll.run(ctx, len(c.rows), c.pass, c.claims); ctx.Err() != nil {
 		return protocol.Reply{}, context.Cause(ctx)
 	}
+	c.failTakeovers()
 	c.announceFailover()
 	c.conclude(ctx)
 	return c.reply(), nil
+}
+
+// failTakeovers gives them their error, unless the response can leave their partitions out. Clients
+// would take a partition without either for one whose high watermark is -1.
+func (c *fetchCall) failTakeovers() {
+	for i := range c.rows {
+		if row := &c.rows[i]; row.takeover != nil && !c.session.Incremental() {
+			row.settle(row.takeover, nil)
+		}
+	}
 }
 
 // begin finds out what to read, within its session.

@@ -113,6 +113,7 @@ func (c *fetchCall) endSession() ([]fetchsession.Result, int32, error) {
 		results[i] = fetchsession.Result{
 			Records: row.size > 0, Notable: row.err != nil || row.diverging.found,
 			HighWatermark: row.bounds.HighWatermark, LogStart: row.bounds.LogStart,
+			Unknown: row.takeover != nil && row.err == nil,
 		}
 	}
 	id, err := c.session.End(results)

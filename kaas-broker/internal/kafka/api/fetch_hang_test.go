@@ -292,6 +292,9 @@ func (c *hangConsumer) poll() (got []string) {
 	request.MaxWaitMillis, request.MaxBytes, request.Topics[0].Partitions = c.maxWait, c.maxBytes, c.wanted
 	for _, topic := range c.exchange(request).(*kmsg.FetchResponse).Topics {
 		for i, p := range topic.Partitions {
+			if p.ErrorCode == 0 && p.HighWatermark < 0 {
+				c.t.Errorf("partition %d has neither an error nor a high watermark", i)
+			}
 			fetched := values(c.t, p.RecordBatches)
 			c.wanted[i].FetchOffset += int64(len(fetched))
 			got = append(got, fetched...)

@@ -185,15 +185,24 @@ func TestFetchWaitsWhileSlowClaimChecksEnd(t *testing.T) {
 	})
 }
 
-func TestTakeoverHoldsNoFetchThatHasRecords(t *testing.T) {
+func TestTakeoverBesideRecords(t *testing.T) {
 	duringTakeover(t, time.Second, func(b *bench, moving *catalog.Topic, began time.Time) {
 		b.write("open", 0, "a")
 		open, _ := b.catalog.Snapshot().ByName("open")
-		request := fetchRequest(12, moving, 0, -1)
-		request.Topics = append(request.Topics, fetchRequest(12, open, 0, 0).Topics...)
+		request := fetchRequest(12, open, 0, 0)
+		request.SessionEpoch = 0
+		session := b.fetch(request).SessionID
+		request.Topics = append(request.Topics, fetchRequest(12, moving, 0, -1).Topics...)
+		request.SessionID, request.SessionEpoch = session, 1
 		topics := b.fetch(request).Topics
-		if code, got := topics[0].Partitions[0].ErrorCode, values(t, topics[1].Partitions[0].RecordBatches); code != 0 || len(got) != 1 || time.Since(began) > 0 {
-			t.Errorf("error %d and records %q after %v", code, got, time.Since(began))
+		if len(topics) != 1 || len(values(t, topics[0].Partitions[0].RecordBatches)) != 1 || time.Since(began) > 0 {
+			t.Errorf("in a session: %+v after %v", topics, time.Since(began))
+		}
+		request.SessionID, request.SessionEpoch = 0, -1
+		topics = b.fetch(request).Topics
+		code, got := topics[1].Partitions[0].ErrorCode, values(t, topics[0].Partitions[0].RecordBatches)
+		if code != kerr.NotLeaderForPartition.Code || len(got) != 1 || time.Since(began) != 500*time.Millisecond {
+			t.Errorf("without a session: error %d and records %q after %v", code, got, time.Since(began))
 		}
 	})
 }

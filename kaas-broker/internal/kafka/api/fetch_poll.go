@@ -34,6 +34,8 @@ type passResult struct {
 	loading bool      // a partition's records are being loaded
 	held    time.Time // until when takeovers may hold it
 	claims  bool      // it needs claim checks even with records
+
+	heldRecords time.Time // until when takeovers may hold it although it has records
 }
 
 // passFunc tries each partition once.
@@ -119,8 +121,11 @@ func (p *longPoll) remaining(r passResult) (wait time.Duration) {
 	if !r.enough && !r.urgent {
 		wait = time.Until(p.deadline)
 	}
-	if r.records || r.urgent {
+	if r.urgent {
 		return wait
+	}
+	if r.records {
+		return max(wait, time.Until(r.heldRecords))
 	}
 	if r.loading {
 		wait = max(wait, p.handlers.values().RemoteStorage().FetchMaxWait-time.Since(p.began))

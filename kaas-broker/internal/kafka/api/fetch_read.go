@@ -29,8 +29,9 @@ type fetchRow struct {
 	bounds     storage.Offsets
 	diverging  divergence
 	aborted    []kmsg.FetchResponseTopicPartitionAbortedTransaction
-	wrongEpoch bool // err refuses the client's leader epoch, which only the current leader may do
-	stranger   bool // unknown to this broker from the start of the request on
+	takeover   error // of a partition that is still being taken over, and has no err yet
+	wrongEpoch bool  // err refuses the client's leader epoch, which only the current leader may do
+	stranger   bool  // unknown to this broker from the start of the request on
 }
 
 // divergence is where the client's log parts from this one (KIP-320).
@@ -58,7 +59,12 @@ func (r *fetchRow) release() {
 	r.section, r.size, r.full = nil, 0, false
 }
 
-const damageBackoff = 250 * time.Millisecond
+const (
+	damageBackoff = 250 * time.Millisecond
+	// briefHold is how long a takeover delays other records where its partition cannot be left out.
+	// The alternative is an error, after which clients back off.
+	briefHold = 500 * time.Millisecond
+)
 
 // pass is a passFunc. It reads in the order of the response, within its limit.
 func (c *fetchCall) pass(ctx context.Context) (result passResult) {
@@ -78,7 +84,7 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		err := c.readOne(ctx, i, snapshot, total)
 		if until, held := holdDeadline(err, c.asked.Received, maxHold); held && time.Now().Before(until) {
 			c.poll.watch(i, takeover{c.handlers, row.topic, c.session.Wanted()[i].Partition, until})
-			if until.After(result.held) {
+			if row.takeover = err; until.After(result.held) {
 				result.held = until
 			}
 		} else if err != nil {
@@ -93,6 +99,9 @@ func (c *fetchCall) pass(ctx context.Context) (result passResult) {
 		total += row.size
 		result.enough, result.urgent = result.enough || row.full, result.urgent || row.urgent()
 		result.claims = result.claims || row.wrongEpoch
+	}
+	if !c.session.Incremental() && !result.held.IsZero() {
+		result.heldRecords = result.held.Add(briefHold - maxHold)
 	}
 	c.snapshot, c.records = snapshot, total > 0
 	result.records, result.enough = c.records, result.enough || total >= c.minBytes || strangers == len(c.rows)

@@ -51,7 +51,7 @@ func (f *Fetch) endIncremental(results []Result) (int32, error) {
 		if e == nil {
 			continue
 		}
-		results[i].Skip = !e.recordSent(&results[i])
+		results[i].Skip = results[i].Unknown || !e.recordSent(&results[i])
 		e.moved = results[i].Records
 		moved = moved || e.moved
 	}
@@ -60,3 +60,6 @@ func (f *Fetch) endIncremental(results []Result) (int32, error) {
 	}
 	return s.id, nil
 }
+
+// Incremental reports whether the response may leave partitions out.
+func (f *Fetch) Incremental() bool { return f.session != nil }

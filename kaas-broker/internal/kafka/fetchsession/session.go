@@ -43,6 +43,8 @@ type Result struct {
 	Records, Notable bool
 	HighWatermark    int64
 	LogStart         int64
+	// Unknown says that nothing can be reported yet, so an incremental response skips the partition.
+	Unknown bool
 	// Skip is set by End: the client knows all this.
 	Skip bool
 }
