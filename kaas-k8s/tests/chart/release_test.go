@@ -81,6 +81,7 @@ func (c cluster) mustRefuse(t *testing.T, words, release, namespace string, valu
 
 func (c cluster) acceptsGoodValues(t *testing.T) {
 	c.namespace(t, "kafka")
+	c.namespace(t, "shop") // of a team
 	api := c.Client(t)
 	var seen sync.Map // most objects are the same for most values
 	eachFile(t, "good", func(t *testing.T, file string) {
