@@ -30,8 +30,8 @@ func TestBackupOnNFS(t *testing.T) {
 		t.Skip("the rig needs three clients")
 	}
 	cluster := rig.StartCluster(t, 2, defaultOptions())
-	rig.Install(t, "c3", harness.Find(t, "restic"))
-	rig.Install(t, "c3", harness.Binary(t))
+	rig.Install(t, "c3", "restic", harness.Find(t, "restic"))
+	rig.Install(t, "c3", "kaas", harness.Binary(t))
 	run := func(script string) {
 		t.Log(rig.Do(t, "exec", "c3", "--", "env", "RESTIC_REPOSITORY=/tmp/repository", "RESTIC_PASSWORD=test", "HOME=/tmp",
 			"DATA="+cluster.Brokers[0].Dir(), "sh", "-ec", "snapshot=$DATA/.kaas-snapshots/nightly; "+script))

@@ -166,9 +166,9 @@ func staticBinary(t testing.TB) string {
 }
 
 // Install copies a program of this machine into /bin of a virtual one, with its shared libraries.
-func (r *Rig) Install(t testing.TB, machine, program string) {
+func (r *Rig) Install(t testing.TB, machine, name, program string) {
 	t.Helper()
-	r.Do(t, "put", machine, program, "/bin/"+filepath.Base(program))
+	r.Do(t, "put", machine, program, "/bin/"+name)
 	for _, word := range strings.Fields(Command{Program: "ldd", Arguments: []string{program}}.Try(t).Output) {
 		if filepath.IsAbs(word) {
 			r.Do(t, "exec", machine, "--", "mkdir", "-p", filepath.Dir(word))
