@@ -119,7 +119,7 @@ func (m *Manager) renewLocked(e *entry) {
 		handing, stop := context.WithTimeout(ctx, abandonAfter)
 		defer stop()
 		_ = p.Handover(handing) // an error abandons it
-		_, _ = take(ctx) // the entry has the outcome
+		_, _ = take(ctx)        // the entry has the outcome
 	})
 }
 
