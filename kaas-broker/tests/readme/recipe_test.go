@@ -53,7 +53,8 @@ func openRecipe(t *testing.T, page string, addresses ...string) *recipe {
 	return r
 }
 
-// openPage writes the page's files. addresses are pairs: one on the page, and the test's own.
+// openPage writes the page's files. "page.md#One#Two" selects the sections with these headings of the
+// second level. addresses are pairs: one on the page, and the test's own.
 func openPage(t *testing.T, page string, addresses ...string) *recipe {
 	t.Helper()
 	root := harness.Root(t)
@@ -62,15 +63,7 @@ func openPage(t *testing.T, page string, addresses ...string) *recipe {
 		t.Fatal(err)
 	}
 	r := &recipe{t: t, page: page, dir: t.TempDir(), ran: map[string]bool{}, path: programs + ":" + os.Getenv("PATH")}
-	raw, err := os.ReadFile(filepath.Join(root, "docs", page))
-	if err != nil {
-		t.Fatal(err)
-	}
-	// kaas-k8s/tests/live follows the sections that need Kubernetes.
-	sections := slices.DeleteFunc(strings.SplitAfter(string(raw), "\n## "), func(section string) bool {
-		return strings.Contains(section, "\n$ kubectl ") || strings.Contains(section, "\n$ deploy/backup.sh ")
-	})
-	text := strings.NewReplacer(addresses...).Replace(strings.Join(sections, ""))
+	text := strings.NewReplacer(addresses...).Replace(readSections(t, root, page))
 	for _, block := range fileBlock.FindAllStringSubmatch(text, -1) {
 		r.write(block[2], block[1])
 	}
@@ -86,6 +79,28 @@ func openPage(t *testing.T, page string, addresses ...string) *recipe {
 		}
 	})
 	return r
+}
+
+// readSections returns the sections that page names, or else all that need no Kubernetes:
+// kaas-k8s/tests/live follows the others.
+func readSections(t *testing.T, root, page string) string {
+	t.Helper()
+	names := strings.Split(page, "#")
+	raw, err := os.ReadFile(filepath.Join(root, "docs", names[0]))
+	if err != nil {
+		t.Fatal(err)
+	}
+	headings := names[1:]
+	sections := slices.DeleteFunc(strings.SplitAfter(string(raw), "\n## "), func(section string) bool {
+		if heading, _, _ := strings.Cut(section, "\n"); len(headings) > 0 {
+			return !slices.Contains(headings, heading)
+		}
+		return strings.Contains(section, "\n$ kubectl ") || strings.Contains(section, "\n$ deploy/backup.sh ")
+	})
+	if len(sections) < len(headings) {
+		t.Fatalf("%s lacks one of the sections %q", names[0], headings)
+	}
+	return strings.Join(sections, "")
 }
 
 func (r *recipe) write(name, text string) {
