@@ -119,6 +119,6 @@ One broker, its clients and the file server share %d cores (%s). The load averag
     %s
 
 %s
-docs/performance-backlog.md describes the method. With -quick, the topics have a tenth of their size.
+kaas-broker/tests/bench/README.md describes the method. With -quick, the topics have a tenth of their size.
 `, kafkaVersion, m.Cores, m.Processor, m.LoadBefore, r.Command, r.table(true))
 }

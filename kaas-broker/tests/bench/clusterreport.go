@@ -115,7 +115,7 @@ which must have a record (`+"`min.insync.replicas=2`"+`), and a controller in ea
 - The wait at a restart is the median of three brokers (lowest to highest), from a record's first attempt to its acknowledgment; the client's own pauses between attempts are in it.
 - %s are produced in records of %d bytes, and read by one consumer. CPU is user and system time of all three brokers. kaas syncs what it acknowledges to the disk; Apache Kafka leaves it in the page
   caches, which on one machine are the same memory.
-- The lines that name a client library come from another cluster, and from clients with default settings. docs/performance-restarts.md describes them.
+- The lines that name a client library come from another cluster, and from clients with default settings. kaas-broker/tests/bench/README.md describes them.
 - A broker that is cut off is not measured here. [NFS](../operate/nfs.md) has a figure from emulated machines.
 - The raw numbers are in `+"`%s.json`"+`.
 `, kafkaVersion, m.Cores, m.Processor, m.MemoryGB, m.FileSystem, r.Command, quiet, strings.TrimSpace(t.String())+"\n",

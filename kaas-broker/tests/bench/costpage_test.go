@@ -3,28 +3,23 @@ package main
 import (
 	"fmt"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"testing"
 )
 
 func TestPerformancePageOfCosts(t *testing.T) {
 	checkTables(t, "operate/sizing.md", map[string]string{"../benchmarks/site.json": siteTable(t)})
-	checkTables(t, "performance-production.md", map[string]string{
+	checkResults(t, map[string]string{
 		"benchmarks/replicated.json": replicatedTable(t),
 		"benchmarks/wide.json":       wideTable(t),
 		"benchmarks/compressed.json": compressedTable(t),
 	})
 }
 
-// compressedTable has dashes until publish.sh has measured its data.
 func compressedTable(t *testing.T) string {
 	t.Helper()
 	var run report
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "compressed.json")); err == nil {
-		readRun(t, "compressed.json", &run)
-	}
+	readRun(t, "compressed.json", &run)
 	page := newTable("batches", "CPU s/GB: `auto`", "`all`", "Kafka", "MB/s: `auto`", "`all`", "Kafka")
 	for _, load := range eventLoads() {
 		var cpus, rates []string

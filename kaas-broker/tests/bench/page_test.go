@@ -2,9 +2,11 @@ package main
 
 import (
 	"encoding/json"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -12,23 +14,22 @@ import (
 // docsDir is relative to this package.
 const docsDir = "../../../docs"
 
-// The tables of docs/performance*.md and of the README are made from the runs in docs/benchmarks.
+// The tables of docs/performance.md and of the README are made from the runs in docs/benchmarks.
 // `make generate` writes them anew.
 func TestPerformancePage(t *testing.T) {
-	checkTables(t, "performance.md", map[string]string{
-		"benchmarks/local-disk.json": brokerTable(t, "local-disk.json").String(),
-		"benchmarks/filer.json":      fileServerTable(t, "filer.json"),
-	})
-	checkTables(t, "performance-glusterfs.md", map[string]string{"benchmarks/glusterfs.json": glusterTable(t)})
-	checkTables(t, "performance-features.md", map[string]string{
-		"benchmarks/kafka4.json":  protocolTable(t, "kafka4.json"),
-		"benchmarks/mirror.json":  mirrorTable(t, "mirror.json"),
-		"benchmarks/share.json":   shareTable(t),
-		"benchmarks/tiering.json": tieringTable(t),
-	})
 	var backlog backlogReport
 	readRun(t, "backlog.json", &backlog)
-	checkTables(t, "performance-backlog.md", map[string]string{"benchmarks/backlog.json": backlog.table(false)})
+	checkResults(t, map[string]string{
+		"benchmarks/local-disk.json":     brokerTable(t, "local-disk.json").String(),
+		"benchmarks/filer.json":          fileServerTable(t, "filer.json"),
+		"benchmarks/glusterfs.json":      brokerTable(t, "glusterfs.json").String(),
+		"benchmarks/glusterfs-tail.json": glusterTailTable(t),
+		"benchmarks/backlog.json":        backlog.table(false),
+		"benchmarks/kafka4.json":         protocolTable(t, "kafka4.json"),
+		"benchmarks/mirror.json":         mirrorTable(t, "mirror.json"),
+		"benchmarks/share.json":          shareTable(t),
+		"benchmarks/tiering.json":        tieringTable(t),
+	})
 	checkTables(t, "../README.md", map[string]string{"docs/benchmarks": readmeTable(t)})
 }
 
@@ -51,7 +52,36 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 			}
 		}
 	}
-	checkTables(t, "performance-failover.md", map[string]string{"benchmarks/failover.json": page.String()})
+	checkResults(t, map[string]string{"benchmarks/failover.json": page.String()})
+}
+
+// checkResults is checkTables for docs/performance.md, where a line below each table names its
+// processor and its data.
+func checkResults(t *testing.T, tables map[string]string) {
+	t.Helper()
+	for source := range tables {
+		file := filepath.Base(source)
+		tables[source] += fmt.Sprintf("\nMeasured on %s: [%s](%s).\n", processors(t, file), file, source)
+	}
+	checkTables(t, "performance.md", tables)
+}
+
+// processors names the processors on which the runs were measured.
+func processors(t *testing.T, files ...string) string {
+	t.Helper()
+	var names []string
+	for _, file := range files {
+		var run struct{ Machine machine }
+		readRun(t, file, &run)
+		name, _, _ := strings.Cut(strings.ReplaceAll(run.Machine.Processor, "(R)", ""), " Processor")
+		if !slices.Contains(names, name) {
+			names = append(names, name)
+		}
+	}
+	if len(names) > 1 {
+		return strings.Join(names, " or ") + ", with one processor for each row"
+	}
+	return names[0]
 }
 
 // checkTables compares the tables of a page, which are given by their source. With KAAS_RECORD=1 it
@@ -65,12 +95,12 @@ func checkTables(t *testing.T, name string, tables map[string]string) {
 	}
 	page := string(text)
 	for source, want := range tables {
-		marker := "<!-- generated from " + source + " -->\n\n"
-		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\|.*\n)*`)
+		marker := "<!-- generated from " + source + " -->\n"
+		place := regexp.MustCompile(regexp.QuoteMeta(marker) + `(\n(\|.*\n)+)?(\nMeasured on .*\n)?`)
 		if !place.MatchString(page) {
 			t.Fatalf("%s has no %q", name, marker)
 		}
-		page = place.ReplaceAllLiteralString(page, marker+want)
+		page = place.ReplaceAllLiteralString(page, marker+"\n"+want)
 	}
 	if os.Getenv("KAAS_RECORD") == "1" {
 		if err := os.WriteFile(path, []byte(page), 0o600); err != nil {
@@ -110,6 +140,11 @@ func newComparison() comparison {
 }
 
 func (c comparison) compare(title string, better direction, figure func(server string) (float64, bool)) {
+	c.compareIn("", title, better, figure)
+}
+
+// compareIn writes the unit after each figure.
+func (c comparison) compareIn(unit, title string, better direction, figure func(server string) (float64, bool)) {
 	cells := []string{title}
 	own, measured := figure(nameKaas)
 	for _, server := range []string{nameKaas, nameKafkaFsync, nameKafkaCache} {
@@ -117,9 +152,9 @@ func (c comparison) compare(title string, better direction, figure func(server s
 		case !ok:
 			cells = append(cells, absent)
 		case measured && (value-own)*float64(better) > min(value, own)/3:
-			cells = append(cells, "**"+number(value)+"**")
+			cells = append(cells, "**"+number(value)+unit+"**")
 		default:
-			cells = append(cells, number(value))
+			cells = append(cells, number(value)+unit)
 		}
 	}
 	c.add(cells...)
@@ -176,15 +211,15 @@ func brokerTable(t *testing.T, file string) comparison {
 	})
 }
 
-func glusterTable(t *testing.T) string {
+func glusterTailTable(t *testing.T) string {
 	t.Helper()
-	c := brokerTable(t, "glusterfs.json")
 	var run filerReport
 	readRun(t, "glusterfs-tail.json", &run)
-	c.compare("100 partitions, 2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
-	c.compare("the same, p99 ms", lower, onFileServer(run, workTail, p99))
-	c.compare("the same, end-to-end p50 ms", lower, onFileServer(run, workTail, consumerP50))
-	c.compare("the same, end-to-end p99 ms", lower, onFileServer(run, workTail, consumerP99))
+	c := newComparison()
+	c.compare("2,000 records/s, p50 ms", lower, onFileServer(run, workTail, p50))
+	c.compare("2,000 records/s, p99 ms", lower, onFileServer(run, workTail, p99))
+	c.compare("end-to-end, p50 ms", lower, onFileServer(run, workTail, consumerP50))
+	c.compare("end-to-end, p99 ms", lower, onFileServer(run, workTail, consumerP99))
 	return c.String()
 }
 
@@ -296,16 +331,13 @@ func readmeTable(t *testing.T) string {
 	readRun(t, "local-disk.json", &disk)
 	readRun(t, "glusterfs.json", &gluster)
 	c := newComparison()
-	c.compare("simulated file server, 1 partition, p50 ms", lower, onFileServer(filer, "one", p50))
-	c.compare("simulated file server, 300 partitions, p50 ms", lower, onFileServer(filer, "many", p50))
-	c.compare("the same, file calls/s", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
-	c.compareIfMeasured("simulated file server, backlog of 100 partitions, s/GB", lower, func(server string) (float64, bool) {
-		rate, measured := backlog.Results.median(server, backlogWide+backlogRate)
-		return 1000 / rate, measured
-	})
-	c.compare("GlusterFS, p99 ms", lower, medianOf(gluster, offeredP99))
-	c.compare("local disk, p99 ms", lower, medianOf(disk, offeredP99))
-	c.compare("local disk, restart after `kill -9`, s", lower, medianOf(disk, recovery))
-	c.compare("local disk, peak memory, MB", lower, medianOf(disk, peakMemory))
-	return c.String()
+	c.compareIn(" ms", "median produce latency, 1 partition, simulated file server", lower, onFileServer(filer, "one", p50))
+	c.compareIn(" ms", "median produce latency, 300 partitions, simulated file server", lower, onFileServer(filer, "many", p50))
+	c.compareIn(" calls/s", "load on the simulated file server, 300 partitions", lower, onFileServer(filer, "many", (*measurement).callsPerSecond))
+	c.compareIn(" MB/s", "reading a backlog, 100 partitions, simulated file server", higher, medianOf(backlog, backlogWide+backlogRate))
+	c.compareIn(" ms", "p99 produce latency, GlusterFS", lower, medianOf(gluster, offeredP99))
+	c.compareIn(" ms", "p99 produce latency, local disk", lower, medianOf(disk, offeredP99))
+	c.compareIn(" s", "restart after `kill -9`, local disk", lower, medianOf(disk, recovery))
+	c.compareIn(" MB", "peak memory of a broker, local disk", lower, medianOf(disk, peakMemory))
+	return c.String() + "\nMeasured on " + processors(t, "backlog.json", "filer.json", "local-disk.json", "glusterfs.json") + ".\n"
 }

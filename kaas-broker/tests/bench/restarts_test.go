@@ -25,7 +25,6 @@ func TestPerformancePageOfRestarts(t *testing.T) {
 	counts := newTable("in all changes", "kaas", "Kafka")
 	counts.add(append([]string{"errors"}, figures(plannedErrors)...)...)
 	counts.add(append([]string{"rebalances"}, figures(plannedRebalances)...)...)
-	checkTables(t, "performance-restarts.md", map[string]string{
-		"benchmarks/restarts.json": waits.String(), "benchmarks/restarts.json, counts": counts.String(),
-	})
+	checkResults(t, map[string]string{"benchmarks/restarts.json": waits.String()})
+	checkTables(t, "performance.md", map[string]string{"benchmarks/restarts.json, counts": counts.String()})
 }
