@@ -22,11 +22,13 @@ TIMED   := scripts/timed.sh
 
 # The modules that `make test`, `make lint` and `make fuzz` check, for example MODULES=kaas-storage; all unless set.
 MODULES ?=
-# FULL=1 runs all tests of a suite instead of a sample: see scripts/nightly-tests.txt.
-FULL ?=
+# The suite that `make test` runs; `make help` lists them.
+SUITE ?= $(if $(RACE),race,unit)
+# Which of its tests run: quick, change, nightly or soak. See CONTRIBUTING.md.
+TIER ?= $(OLD_TIER)
 # The branch or commit that `make precommit` compares with; origin/main unless set.
 BASE ?=
-# RACE=1 runs the tests with the race detector, which needs a C compiler.
+# RACE=1 is short for SUITE=race.
 RACE ?=
 # Arguments for the program that `make run` starts, for example ARGS='--data-dir /var/lib/kaas'.
 ARGS ?=
@@ -42,7 +44,7 @@ FUZZTIME ?= 200000x
 SEEDS ?= 50000
 # How long `make soak` kills, freezes and restarts the brokers of a cluster.
 CLUSTER_TIME ?= 1h
-# How many seeds of whole clusters `make test-simulation` plays in each of its two tests, or for how long.
+# How many seeds of whole clusters the simulation suite plays in each of its two tests, or for how long.
 SIMULATION ?= 90s
 # The same for `make soak`.
 SIMULATED ?= 50000
@@ -50,9 +52,9 @@ SIMULATED ?= 50000
 FEATURE_SEEDS ?= 1000
 # Flags of the benchmark in `make bench`, for example BENCH='-quick'.
 BENCH ?=
-# Further arguments of go test in `make test-clients`, for example CLIENTS='-run TestKcat -v'.
+# Further arguments of go test in the clients suite, for example CLIENTS='-run TestKcat -v'.
 CLIENTS ?=
-# Which tests `make test-apache` runs: classes, methods, sample or failed; all unless set.
+# Which tests the apache suite runs: classes, methods, sample or failed; all unless set.
 TESTS ?=
 # How many of them run at a time. They mostly wait, so there are more than cores.
 WORKERS ?= $(if $(value TESTS),4,10)
@@ -65,34 +67,35 @@ COMMAND_CONFIG ?=
 KAFKA_VERSION ?=
 KAFKA_VERSIONS := 3.7.2 4.3.1 4.4.0
 TOOL_VERSIONS  := $(or $(KAFKA_VERSION),$(KAFKA_VERSIONS))
-# The file systems of `make test-file-systems`. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
+# The file systems of the file-systems suite. One that cannot be installed is skipped; JuiceFS needs juicefs on the PATH.
 FILE_SYSTEMS ?= gluster juicefs moosefs ceph seaweedfs passthrough
 
-export FUZZTIME TOOLS MODULES FULL BASE
+export FUZZTIME TOOLS MODULES TIER BASE
 
-# $(call skip,SUITE,PATTERN) leaves out the suite's nightly tests, unless CLIENTS chooses the tests.
-skip = -skip "$$($(if $(CLIENTS),FULL=1 )$(ROOT)/scripts/skipped.sh $(1) $(2))"
+# Not empty in the tiers that run a suite whole, instead of a sample.
+WHOLE = $(filter nightly soak,$(TIER))
+
+# The variables that TIER has replaced are translated here, and nowhere else.
+FULL  ?=
+THIRD ?=
+OLD_UNIT = $(and $(filter test test-stress precommit,$(MAKECMDGOALS)),$(filter unit,$(SUITE)))
+OLD_TIER = $(or $(if $(KAAS_SOAK)$(KAAS_HOSTILE)$(KAAS_MUTATE),soak),$(if $(KAAS_LONG),$(if $(OLD_UNIT),nightly,soak)),$\
+	$(if $(FULL),$(if $(OLD_UNIT),change,nightly)),$(THIRD:%=change/%))
 
 # Tests and checks compile faster without cgo and debug information. .ci/run has set both already.
 ifeq ($(findstring -dwarf=false,$(GOFLAGS)),)
-test precommit: export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -gcflags=all=-dwarf=false
-test precommit: export CGO_ENABLED := 0
+suite-unit suite-race precommit: export GOFLAGS := $(shell go env GOFLAGS 2>/dev/null) -gcflags=all=-dwarf=false
+suite-unit suite-race precommit: export CGO_ENABLED := 0
 endif
 
 ##@ Every day
 
 .PHONY: precommit
-precommit: tools ## Prepares a change: generates, formats, lints and tests the packages that it affects
+precommit: check-tier tools ## Prepares a change: generates, formats, lints and tests the packages that it affects
 	@scripts/precommit.sh
 
 .PHONY: test
-test: dependencies ## Runs the unit tests; FULL=1 adds the modules for Kubernetes, MODULES=kaas-storage selects, RACE=1 finds races
-ifdef RACE
-	scripts/each-module.sh $(if $(FULL),units,portable) race
-else
-	scripts/each-module.sh $(if $(FULL)$(MODULES),units,core) test
-	$(if $(FULL)$(MODULES),,@echo "FULL=1 also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
-endif
+test: check-tier suite-$(SUITE) ## Runs the quick unit tests; TIER=change adds slower ones, SUITE=NAME runs a suite below
 
 .PHONY: build
 build: ## Builds bin/kaas and bin/kaas-log
@@ -106,7 +109,7 @@ run: build ## Starts kaas on 127.0.0.1:9092, in memory; ARGS adds flags
 
 .PHONY: generate
 generate: ## Runs every generator: Go code, CRDs, chart keys, reference pages, tables and API lists
-	$(MAKE) generate-protos generate-crds generate-chart generate-tables reference update-api
+	$(MAKE) generate-protos generate-crds generate-chart generate-testtier generate-tables reference update-api
 
 .PHONY: lint
 lint: lint-modules $(if $(MODULES),,lint-support) ## Checks formatting and runs the linters
@@ -136,129 +139,125 @@ clean: ## Removes what was built and installed here
 
 .PHONY: help
 help: ## Lists the targets
-	@awk -F ':.*## ' '/^##@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*## / {printf "  %-20s %s\n", $$1, $$2}' Makefile
+	@awk -F ':.*## ' '/^##@/ {printf "%s%s\n", gap, substr($$0, 5); gap = "\n"} /^[a-z-]+:.*## / {sub(/^suite-/, "", $$1); printf "  %-20s %s\n", $$1, $$2}' Makefile
 
-##@ Test with clients and clusters
+##@ Suites of `make test SUITE=NAME`
+
+SUITES := $(shell sed -n 's/^suite-\([a-z-]*\):.* \#\# .*/\1/p' Makefile)
+.PHONY: $(SUITES:%=suite-%) $(SUITES:%=test-%)
+
+suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
+	scripts/each-module.sh $(if $(filter-out quick,$(TIER))$(MODULES),units,core) test
+	$(if $(filter-out quick,$(TIER))$(MODULES),,@echo "TIER=change also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
+
+suite-race: dependencies ## The unit tests with the race detector, which needs a C compiler
+	@scripts/dependencies.sh gcc=build-essential
+	scripts/each-module.sh $(if $(WHOLE),units,portable) race
 
 # These tests often wait for timeouts, so more packages run than there are cores.
-.PHONY: test-clients
-test-clients: client-suites build ## Runs real Kafka clients against bin/kaas
-	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout 30m $(call skip,clients) $(CLIENTS) ./...
+suite-clients: client-suites build ## Real Kafka clients against bin/kaas
+	cd kaas-broker/tests && KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) clients go test -count 1 -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -timeout $(if $(WHOLE),4h,30m) $(CLIENTS) ./...
+
+suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
+	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
+	@$(TIMED) "Apache Kafka's tests" java @$(ADAPTER)/jvm.options -cp '$(APACHE)/classes:$(APACHE)/libraries/*' rs.kaas.apache.runner.Suite \
+		$(ADAPTER) $(ROOT)/$(APACHE) $(ROOT)/bin/kaas $(WORKERS) '$(value TESTS)'
+
+suite-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
+		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
+
+# In the workspace, this reuses what the race suite has compiled.
+suite-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
+	CGO_ENABLED=1 GOWORK=auto go build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
+		go test -count 1 -vet off -race -timeout 10m $(CLIENTS) ./cluster
+
+suite-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
+	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
+	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
+		go test -count 1 -timeout 2h -skip OnNFS -v $(CLIENTS) ./filesystems
+
+# Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
+suite-chart: ## Renders the Helm chart with valid and invalid values, and tests its alerts; needs Helm 3 or 4
+	@scripts/promtool.sh $(CACHE)/bin
+	cd kaas-k8s/tests && TIER=nightly PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
+
+suite-kubernetes: $(KAFKA)/.complete $(if $(WHOLE),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
+	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh
+
+suite-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers
+	@scripts/test-kubernetes.sh nodes
+
+suite-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
+	@scripts/test-kubernetes.sh upgrade
+
+suite-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
+	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist KAAS_SAMPLE_RELEASE=$(if $(WHOLE),,1) GOWORK=off \
+		../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
+
+suite-packaged-chart: ## Installs the chart and the image that the install suite has built on Kubernetes
+	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
+
+suite-image: ## Builds the Dockerfile and runs its programs; needs Docker
+	$(TIMED) Dockerfile scripts/test-image.sh
+
+suite-stress: dependencies ## Repeats the tests of `make test` beside busy loops, with GOMAXPROCS of 1, 2 and 8; RUNS=20
+	@scripts/stress.sh
+
+# Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
+suite-schedules: dependencies ## Every schedule, power cut and failure of the log engine and the coordinator
+	cd kaas-storage && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the log engine" \
+		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' . ./internal/interleaving/...
+	cd kaas-coordinator && TIER=nightly GOWORK=off ../$(TIMED) "schedules of the coordinator" \
+		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
+
+suite-damage: build ## Every cell of the matrices of damaged files and full volumes; some need root
+	cd kaas-broker/tests && TIER=nightly GOWORK=off ../../$(TIMED) "damaged and full volumes" \
+		go test -count 1 -p 1 -timeout 60m $(CLIENTS) ./damage ./fullvolume
+
+suite-mutations: dependencies ## Removes each safety rule of the log engine from the source, and requires a test to fail
+	cd kaas-storage && TIER=soak GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
+
+# The race detector makes a broker ten times as slow and large, so a test opts in with the comment
+# //testtier:race. Those that bound memory, or whose clients give up or mostly start, do not.
+suite-clients-race: client-suites suite-cluster-race ## A part of each client suite with the race detector
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=nightly KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
+		go test -count 1 -vet off -race -timeout 20m -run "^($$(sed -n '/^\/\/testtier:race$$/{n;s/^func \([[:alnum:]]*\).*/\1/p;}' */*_test.go | paste -sd '|' -))$$" \
+		$(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
+
+# With -short, the tests of the soak tier keep their usual number of rounds.
+suite-clients-long: client-suites build ## The long tests of mirrors, tiered storage, Streams, Connect and groups
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
+		go test -count 1 -short -timeout 90m -p 1 -parallel 4 -v $(CLIENTS) ./clients ./cluster ./commandline ./mirror ./tiering
+
+suite-recipes: build ## The pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
+	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven curl=curl python3=python3
+	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) recipes \
+		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
+
+suite-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 minutes
+	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
+
+suite-%:
+	@echo 'SUITE is "$*": want one of $(SUITES)' >&2; exit 2
+
+# Each suite once had a target of its own.
+$(SUITES:%=test-%): test-%: check-tier suite-% ;
+
+##@ Other tests
 
 .PHONY: kafka-tools
-kafka-tools: kafka-jars build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
+kafka-tools: check-tier kafka-jars build ## Runs Kafka's shell tools against bin/kaas or BOOTSTRAP=HOST:PORT; TOOL and KAFKA_VERSION select one
 	@status=0; for version in $(TOOL_VERSIONS); do \
 		KAFKA_HOME=$(ROOT)/$(KAFKAS)/$$version $(TIMED) "shell tools of Kafka $$version" scripts/kafka-tools.sh $(TOOL) || status=$$?; \
 		((status < 2)) || break; \
 	done; exit $$status
 
-.PHONY: test-apache
-test-apache: $(APACHE)/tests.txt build ## Runs Apache Kafka's integration tests against bin/kaas; TESTS=sample or TESTS=CLASS selects
-	@scripts/dependencies.sh ip=iproute2 unshare=util-linux mount=mount hostname=hostname
-	@$(TIMED) "Apache Kafka's tests" java @$(ADAPTER)/jvm.options -cp '$(APACHE)/classes:$(APACHE)/libraries/*' rs.kaas.apache.runner.Suite \
-		$(ADAPTER) $(ROOT)/$(APACHE) $(ROOT)/bin/kaas $(WORKERS) '$(value TESTS)'
-
-.PHONY: test-simulation
-test-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
-	cd kaas-broker/tests && KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
-		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
-
-# In the workspace, this reuses what `make test RACE=1` has compiled.
-.PHONY: test-cluster-race
-test-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
-	CGO_ENABLED=1 GOWORK=auto go build -race -o bin/kaas-race ./kaas-broker/cmd/kaas
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_FAULT='all brokers' CGO_ENABLED=1 GOWORK=auto ../../$(TIMED) "cluster race" \
-		go test -count 1 -vet off -race -timeout 10m $(call skip,cluster-race,ShellTools) $(CLIENTS) ./cluster
-
-.PHONY: test-file-systems
-test-file-systems: dependencies ## Kills and freezes brokers on each of FILE_SYSTEMS, as root; 2 to 5 minutes each
-	@scripts/dependencies.sh ip=iproute2 fusermount3=fuse3 restic=restic
-	cd kaas-broker/tests && KAAS_FILE_SYSTEMS='$(FILE_SYSTEMS)' GOWORK=off ../../$(TIMED) "shared file systems" \
-		go test -count 1 -timeout 2h $(call skip,file-systems,OnNFS) -v $(CLIENTS) ./filesystems
-
-# Go does not notice that a chart outside of the tests' module has changed: -count 1 runs them all the same.
-.PHONY: test-chart
-test-chart: ## Renders the Helm chart with valid and invalid values, and tests its alerts; needs Helm 3 or 4
-	@scripts/promtool.sh $(CACHE)/bin
-	cd kaas-k8s/tests && PATH="$(TOOLS):$$PATH" GOWORK=off ../../$(TIMED) "Helm chart" go test -count 1 ./chart
-
-.PHONY: test-kubernetes
-test-kubernetes: $(KAFKA)/.complete $(if $(FULL),$(JAVA)/.complete) ## Installs the chart on Kubernetes and injects failures; KUBECONFIG selects your own cluster
-	@KAFKA_HOME=$(ROOT)/$(KAFKA) scripts/test-kubernetes.sh -test.skip "$$(scripts/skipped.sh kubernetes)"
-
-.PHONY: test-kubernetes-nodes
-test-kubernetes-nodes: ## Cuts off, powers off and drains nodes of rigs/k8s-rig under three brokers
-	@scripts/test-kubernetes.sh nodes
-
-.PHONY: test-kubernetes-upgrade
-test-kubernetes-upgrade: ## Upgrades the last release on rigs/k8s-rig and rolls it back, under load
-	@scripts/test-kubernetes.sh upgrade
-
-.PHONY: test-install
-test-install: dependencies ## Tests go install, go get and make release on a temporary clone of HEAD
-	cd tools/release && KAAS_DIST=$(ROOT)/$(CACHE)/dist KAAS_SAMPLE_RELEASE=$(if $(FULL),,1) GOWORK=off \
-		../../$(TIMED) "install and release" go test -count 1 -timeout 80m ./...
-
-.PHONY: test-packaged-chart
-test-packaged-chart: ## Installs the chart and the image that test-install has built on Kubernetes
-	$(TIMED) "packaged chart" scripts/test-packaged-chart.sh $(CACHE)/dist
-
-.PHONY: test-image
-test-image: ## Builds the Dockerfile and runs its programs; needs Docker
-	$(TIMED) Dockerfile scripts/test-image.sh
-
 .PHONY: fuzz
-fuzz: ## Runs every fuzz target for FUZZTIME
+fuzz: check-tier ## Runs every fuzz target for FUZZTIME
 	scripts/each-module.sh libraries fuzz
-
-##@ Long tests
-
-.PHONY: test-stress
-test-stress: dependencies ## Repeats the tests of `make test` beside busy loops, with GOMAXPROCS of 1, 2 and 8; RUNS=20
-	@scripts/stress.sh
-
-# Without the tests on a real disk, no delay can fail this. `make soak` runs those at length.
-.PHONY: test-schedules
-test-schedules: dependencies ## Runs every schedule, power cut and failure of the log engine and the coordinator
-	cd kaas-storage && KAAS_LONG=1 GOWORK=off ../$(TIMED) "schedules of the log engine" \
-		go test -count 1 -timeout 80m -skip 'TwoProcesses|Conforms|Descriptors' . ./internal/interleaving/...
-	cd kaas-coordinator && KAAS_LONG=1 KAAS_SEEDS=200 GOWORK=off ../$(TIMED) "schedules of the coordinator" \
-		go test -count 1 -run 'CrashAtEveryCall|UnderChaos' .
-
-.PHONY: test-damage
-test-damage: build ## Runs every cell of the matrices of damaged files and full volumes; some need root
-	cd kaas-broker/tests && KAAS_LONG=1 GOWORK=off ../../$(TIMED) "damaged and full volumes" \
-		go test -count 1 -p 1 -timeout 60m $(CLIENTS) ./damage ./fullvolume
-
-.PHONY: test-mutations
-test-mutations: dependencies ## Removes each safety rule of the log engine from the source, and requires a test to fail
-	cd kaas-storage && KAAS_MUTATE=1 GOWORK=off go test -count 1 -timeout 60m -v ./internal/interleaving/mutations
-
-# What runs under the race detector, which makes a broker ten times as slow and large: no bounds of memory, and no client whose own start takes most of the time. Nor one that gives records up when a broker is away for long.
-RACED := TestKaas|TestExactlyOnce|Outlive|TestFrozen|GroupsUnderChurn|OddGroups|TestFranz|TestSaramaReads|TestSaramaIdem|TestSaramaAdmin|TestKafkaGo|TestRoundTrip|TestSecondProcess|TestDamagedRequests|TestDirectories|TestManyProcesses|TestProducersThat|TestHalfOpen|TestOneByte|TestThousandsOfPipelined|TestClientsThat|TestFileSystem|TestOddClient
-
-.PHONY: test-clients-race
-test-clients-race: client-suites test-cluster-race ## Runs a part of each client suite with the race detector
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_SEEDS=10 KAAS_REQUIRE_CLIENTS=1 CGO_ENABLED=1 GOWORK=off ../../$(TIMED) "clients race" \
-		go test -count 1 -vet off -race -timeout 20m -run '$(RACED)' -skip OutliveBrokersOfACluster $(CLIENTS) ./transcripts ./exactlyonce ./hostile ./clients
-
-.PHONY: test-clients-long
-test-clients-long: client-suites build ## Runs the long tests of mirrors, tiered storage, Streams, Connect and groups
-	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of clients" \
-		go test -count 1 -timeout 30m -run 'Mirror|Streams|Connect|Churn|ConsumerProtocol|ShellToolsOn|ShareGroup' -p 1 -v $(CLIENTS) ./clients ./cluster
-	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "long runs of mirrors and tiered storage" \
-		go test -count 1 -timeout 60m -p 1 -parallel 4 -v $(CLIENTS) ./mirror ./tiering
-
-.PHONY: test-recipes
-test-recipes: build ## Runs the pages of docs/migrate with Apache Kafka, MirrorMaker, Connect and a schema registry
-	@scripts/dependencies.sh javac=default-jdk-headless mvn=maven curl=curl python3=python3
-	@python3 -c 'import ensurepip' 2>/dev/null || scripts/dependencies.sh no-such-command=python3-venv
-	cd kaas-broker/tests && KAAS_LONG=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) recipes \
-		go test -count 1 -timeout 40m -run TestRecipe -v $(CLIENTS) ./readme
-
-.PHONY: test-hostile
-test-hostile: build ## Sends malformed and excessive requests to bin/kaas; 15 minutes
-	cd kaas-broker/tests && KAAS_HOSTILE=full GOWORK=off ../../$(TIMED) hostile go test -count 1 -timeout 60m $(CLIENTS) ./hostile
 
 .PHONY: nfs
 nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS server, in virtual machines; 30 minutes
@@ -266,25 +265,25 @@ nfs: dependencies ## Crashes, freezes and disconnects brokers and their NFS serv
 
 .PHONY: soak
 soak: client-suites build ## Repeats the failure tests many times; takes a night
-	cd kaas-storage && KAAS_LONG=1 KAAS_SOAK=1 KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
-		go test -count 1 -timeout 90m . ./internal/interleaving/...
+	cd kaas-storage && TIER=soak KAAS_SEEDS=$(SEEDS) KAAS_RUNS=$(SEEDS) GOWORK=off ../$(TIMED) "owners interleaved" \
+		go test -count 1 -timeout 90m . ./internal/interleaving ./internal/interleaving/journaled
 	cd kaas-broker/cmd/kaas && CGO_ENABLED=1 GOWORK=auto go build -race -o ../../../bin/kaas-race .
-	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
+	cd kaas-broker/tests && KAAS_BIN=$(ROOT)/bin/kaas-race TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "kills and frozen brokers" \
 		go test -count 1 -p 1 -timeout 90m -run 'Outlive|Frozen|Churn|ExactlyOnce' -v ./clients ./exactlyonce
-	cd kaas-broker/tests && KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEED=$${KAAS_SEED:-$$RANDOM} KAAS_CLUSTER_TIME=$(CLUSTER_TIME) KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "cluster whose brokers are killed" \
 		go test -count 1 -timeout 0 -skip ConsumerProtocol -v ./cluster
-	cd kaas-broker/tests && KAAS_SOAK=1 KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "consumer protocol through failures" \
+	cd kaas-broker/tests && TIER=soak KAAS_REQUIRE_CLIENTS=1 GOWORK=off ../../$(TIMED) "consumer protocol through failures" \
 		go test -count 1 -timeout 90m -run ConsumerProtocol -v ./cluster
-	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mirror through failures" \
+	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) "mirror through failures" \
 		go test -count 1 -timeout 30m -run Outlives -v ./mirror
-	cd kaas-broker/tests && KAAS_SOAK=1 KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=off ../../$(TIMED) "tiered storage, also with a mirror and share groups" \
+	cd kaas-broker/tests && TIER=soak KAAS_CLUSTER_TIME=$(CLUSTER_TIME) GOWORK=off ../../$(TIMED) "tiered storage, also with a mirror and share groups" \
 		go test -count 1 -timeout 0 -parallel 8 -v ./tiering
-	$(MAKE) test-hostile test-damage
-	cd kaas-broker/tests && KAAS_SOAK=1 GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
+	$(MAKE) suite-hostile suite-damage suite-mutations
+	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
 		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
-	cd kaas-broker/tests && KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
 		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror|Snapshots)$$' -v ./simulation
-	$(MAKE) test-simulation SIMULATION=$(SIMULATED)
+	$(MAKE) suite-simulation SIMULATION=$(SIMULATED)
 
 ##@ Benchmarks
 
@@ -343,7 +342,16 @@ check-embedding: ## Checks that brokertest and the plain kaas do not depend on K
 check-generated: ## Checks that no generated file is stale
 	$(TIMED) "generated Go files" scripts/generate-protos.sh check
 	$(TIMED) "generated resource definitions" scripts/generate-crds.sh check
+	scripts/generate-testtier.sh check
 	$(TIMED) "generated reference" scripts/generate-reference.sh check
+
+.PHONY: check-tier print-tier
+check-tier:
+	@[[ '$(TIER)' =~ ^(quick|change(/[012])?|nightly|soak)?$$ ]] || \
+		{ echo 'TIER is "$(TIER)": want quick, change, change/0, change/1, change/2, nightly or soak' >&2; exit 2; }
+
+print-tier: check-tier
+	@echo '$(TIER)'
 
 .PHONY: check-docs
 check-docs: ## Checks links, cited paths and commands of the manual, and the names in each DESIGN.md
@@ -362,7 +370,7 @@ check-workflows: tools ## Checks the GitHub workflows
 	$(TIMED) actionlint $(CACHE)/bin/actionlint
 
 .PHONY: cross
-cross: ## Compiles the libraries and their tests for macOS and Windows
+cross: check-tier ## Compiles the libraries and their tests for macOS and Windows
 	scripts/each-module.sh portable cross
 
 .PHONY: vulnerabilities
@@ -382,6 +390,10 @@ generate-crds: ## Writes the CRDs and deep copies for the types in kaas-k8s/api
 .PHONY: generate-chart
 generate-chart: ## Writes the Helm chart's list of broker settings
 	cd kaas-broker && GOWORK=off go test -vet off ./config -run TestChartKnowsEveryKey -update-chart
+
+.PHONY: generate-testtier
+generate-testtier: ## Copies the package testtier into the modules with slow tests
+	scripts/generate-testtier.sh
 
 .PHONY: generate-tables
 generate-tables: ## Writes the benchmark tables of the README and of docs/performance.md
@@ -438,12 +450,12 @@ tools: ## Builds the pinned tools into .cache/bin
 
 .PHONY: dependencies
 dependencies: ## Installs what the unit tests need, or names it
-	@scripts/dependencies.sh go=golang git=git $(if $(RACE),gcc=build-essential)
+	@scripts/dependencies.sh go=golang git=git
 	@scripts/go-version.sh
 
 .PHONY: client-suites
-client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that `make test-clients` runs
-	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
+client-suites: $(VENV)/.complete $(NODE)/.complete $(JAVA)/.complete $(WATCH) ## Installs the clients that the clients suite runs
+	@scripts/dependencies.sh go=golang git=git kcat=kcat restic=restic curl=curl jq=jq ss=iproute2 setpriv=util-linux chromium=chromium java=default-jre-headless mvn=maven
 
 .PHONY: kafka-jars
 kafka-jars: $(TOOL_VERSIONS:%=$(KAFKAS)/%/.complete) ## Installs the tools that `make kafka-tools` runs

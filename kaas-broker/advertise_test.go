@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -92,6 +93,7 @@ func TestRestartAtAnotherAddress(t *testing.T) {
 }
 
 func TestBrokerLeadsOnlyWithItsOutsideAddress(t *testing.T) {
+	testtier.Change(t)
 	outside := func(f *faulty) {
 		f.adjust = func(_ int, o *Options) { o.OutsideListeners = map[string]func() string{"plaintext": nil} }
 	}

@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -157,6 +158,7 @@ func (l authentications) OnBrokerWrite(_ kgo.BrokerMetadata, key int16, _ int, _
 
 // A client reauthenticates repeatedly on the connections it has, and loses no record.
 func TestReauthenticationWhileAClientWorks(t *testing.T) {
+	testtier.Change(t)
 	b, _ := guarded(t, newIssuer(t), "connections.max.reauth.ms=2200")
 	if err := b.CreateTopic(within(t), "orders", 1, nil); err != nil {
 		t.Fatal(err)

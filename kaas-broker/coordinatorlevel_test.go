@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -24,6 +25,7 @@ import (
 const leaveEpoch = -1
 
 func TestLevel3IsRaisedUsedAndLowered(t *testing.T) {
+	testtier.Change(t)
 	for _, level := range []int16{1, 2} {
 		t.Run(fmt.Sprint("from ", level), func(t *testing.T) {
 			inBothModes(t, startingAt(clusterdir.Level(level)), func(f *faulty) {
@@ -73,6 +75,7 @@ func (f *faulty) beginUnsafeDowngrade(at *node, level int16) {
 }
 
 func TestUnsafeDowngradeWaitsForMembersToExpire(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, asNew, func(f *faulty) {
 		f.beginUnsafeDowngrade(f.nodes[0], 1)
 		if response, err := f.ask(f.coordinatorOf(billing), heartbeatOf(0)); err == nil {
@@ -93,6 +96,7 @@ func TestUnsafeDowngradeCanBeCalledOff(t *testing.T) {
 }
 
 func TestNextControllerFinishesAnUnsafeDowngrade(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.consume(controller)
@@ -136,6 +140,7 @@ func TestLoweringBySettingWaitsUntilLevel3IsUnused(t *testing.T) {
 // The slot's leader freezes before it hears of the lowering, and wakes up after it, still at level
 // 4.
 func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		f.consume(f.nodes[0])
 		f.heartbeat(f.nodes[0], leaveEpoch)
@@ -162,6 +167,7 @@ func TestFrozenSlotLeaderCannotStoreAGroupAfterTheLowering(t *testing.T) {
 }
 
 func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		if leader := f.coordinatorOf(billing); leader.cluster.IsController() {
 			leader.stop() // it gets the slot back, and another broker stays the controller
@@ -188,6 +194,7 @@ func TestLoweringOutlastsASlotLeaderThatFreezesMeanwhile(t *testing.T) {
 }
 
 func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		f.disturb(func(op vfs.Op) error {
 			if strings.Contains(op.Path, stores.SlotPath(0)) {
@@ -208,6 +215,7 @@ func TestSafeDowngradeNeedsEverySlot(t *testing.T) {
 
 // A takeover was admitted at level 4, and freezes before it has fenced the slot's leader.
 func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		engine, err := storage.NewEngine(storage.Options{})
 		succeed(f.t, err)
@@ -232,6 +240,7 @@ func TestFrozenTakeoverOfASlotFailsAfterTheLowering(t *testing.T) {
 }
 
 func TestProtocolsAreFinalizedWhenEveryBrokerServesThem(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, startingAt(2), func(f *faulty) {
 		controller, others := f.roles()
 		f.hideLevelFrom(others[0])

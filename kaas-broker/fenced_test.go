@@ -10,6 +10,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -28,6 +29,7 @@ func inPair(t *testing.T, play func(c *testcluster.Cluster, brokers [2]*broker.B
 // A broker that does not reach the volume any more, while another one does, is not ready, and says
 // so while its file calls hang.
 func TestBrokerWithoutItsVolumeIsNotReady(t *testing.T) {
+	testtier.Change(t)
 	inPair(t, func(c *testcluster.Cluster, brokers [2]*broker.Broker) {
 		expectReady(t, brokers[0], "")
 		expectReady(t, brokers[1], "")

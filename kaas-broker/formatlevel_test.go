@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -63,6 +64,7 @@ func TestChangingTheLevelNeedsAlterOnTheCluster(t *testing.T) {
 }
 
 func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, atBaseLevel, func(f *faulty) {
 		controller, _ := f.roles()
 		f.kill(f.nodes[2])
@@ -79,6 +81,7 @@ func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 }
 
 func TestSettingChangesTheLevel(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, func(f *faulty) { f.overrides = []string{"kaas.format.level=1"} }, func(f *faulty) {
 		f.produce(f.nodes[0])
 		f.expectLowered()
@@ -102,6 +105,7 @@ func TestSettingChangesTheLevel(t *testing.T) {
 }
 
 func TestLoweringUnbindsWhatADeadBrokerHasLeft(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, asNew, func(f *faulty) {
 		controller := f.activeController()
 		f.produce(controller)
@@ -125,6 +129,7 @@ func TestLoweringUnbindsWhatADeadBrokerHasLeft(t *testing.T) {
 // A broker freezes just before it renames a manifest that names its journal. The topic is kept, so no
 // new leader overtakes it. It wakes up when the level has been lowered, and dies after the rename.
 func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, atBaseLevel, func(f *faulty) {
 		controller, frozen := f.nodes[0], f.nodes[2]
 		f.produce(controller)
@@ -166,6 +171,7 @@ func TestFrozenBrokerCannotBindAfterTheLevelIsLowered(t *testing.T) {
 
 // The controller cannot fence a broker that still writes its heartbeat, and must not overlook it.
 func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		controller, others := f.roles()
 		healthy := f.cutOff(others[0])
@@ -191,6 +197,7 @@ func TestLoweringWaitsForABrokerThatIsCutOff(t *testing.T) {
 }
 
 func TestNextControllerFinishesAChange(t *testing.T) {
+	testtier.Change(t)
 	for name, c := range map[string]struct {
 		prepare func(*faulty)
 		kind    int8
@@ -232,6 +239,7 @@ func TestNextControllerFinishesAChange(t *testing.T) {
 }
 
 func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
+	testtier.Change(t)
 	var offline atomic.Bool
 	var bulk vfs.FS
 	playFaulty(t, 2, func(f *faulty) {
@@ -270,6 +278,7 @@ func TestUnavailableVolumeDelaysOnlyLowering(t *testing.T) {
 // A broker that cannot read the lowered level still has its journal on. It must not bind a partition
 // that the controller has already found unbound.
 func TestBrokerTakesNothingOverUntilItHasAppliedTheLevel(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		late := others[0]
@@ -311,6 +320,7 @@ func (f *faulty) hideLevelFrom(late *node) {
 }
 
 func TestLoweringCanBeCalledOff(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.stallLowering(controller, others[0])

@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // A broker's own requests need no ACL on the controller, and a client's forwarded requests do.
@@ -27,6 +29,7 @@ func TestForwardedRequestsAreAuthorized(t *testing.T) {
 }
 
 func TestReplacedControllerForwardsAnAutomaticCreation(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		former, others := f.roles()
 		thaw := f.freeze(former)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -46,6 +47,7 @@ func (f *faulty) storedACLs(at *node) int {
 }
 
 func TestRevocationsWithoutFreeSpace(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, withACLs, func(f *faulty) {
 		controller, last := f.activeController(), f.nodes[len(f.nodes)-1]
 		f.produce(controller)
@@ -86,6 +88,7 @@ func TestRevocationsWithoutFreeSpace(t *testing.T) {
 }
 
 func TestRevocationInMemoryOutlivesTheController(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, withACLs, func(f *faulty) {
 		controller, others := f.roles()
 		f.declareReader("ada")

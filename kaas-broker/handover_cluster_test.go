@@ -6,6 +6,8 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // platform is an API server that each broker may lose, by node id.
@@ -44,6 +46,7 @@ func partitionEpochs(nodes []*node) (epochs [testPartitions][2]int32) {
 }
 
 func TestControllerMovesToTheBrokerThatReachesThePlatform(t *testing.T) {
+	testtier.Change(t)
 	var api platform
 	playFaulty(t, 3, api.connect(), func(f *faulty) {
 		before := partitionEpochs(f.nodes)
@@ -67,6 +70,7 @@ func TestControllerMovesToTheBrokerThatReachesThePlatform(t *testing.T) {
 }
 
 func TestControllerStaysWhenAllBrokersLoseThePlatform(t *testing.T) {
+	testtier.Change(t)
 	var api platform
 	playFaulty(t, 3, api.connect(), func(f *faulty) {
 		// The controller is the first to notice the outage, and the last to notice its end.
@@ -83,6 +87,7 @@ func TestControllerStaysWhenAllBrokersLoseThePlatform(t *testing.T) {
 }
 
 func TestControllerStaysWithoutACandidate(t *testing.T) {
+	testtier.Change(t)
 	for name, prepare := range map[string]func(*platform, *faulty){
 		"older releases": func(api *platform, f *faulty) { api.connect(1)(f) },
 		"a full volume": func(api *platform, f *faulty) {
@@ -103,6 +108,7 @@ func TestControllerStaysWithoutACandidate(t *testing.T) {
 
 // The other brokers still take the failed controller for a candidate.
 func TestLostPlatformDoesNotDelayAFailover(t *testing.T) {
+	testtier.Change(t)
 	failover := func(lost bool) (took time.Duration) {
 		var api platform
 		playFaulty(t, 3, api.connect(), func(f *faulty) {

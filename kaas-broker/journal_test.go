@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -42,6 +43,7 @@ func TestJournalCanBeSwitchedOff(t *testing.T) {
 }
 
 func TestPlannedChangesCloseNoJournal(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, asNew, func(f *faulty) {
 		controller := f.activeController()
 		f.produce(controller)
@@ -68,6 +70,7 @@ func TestPlannedChangesCloseNoJournal(t *testing.T) {
 }
 
 func TestSweeperRemovesTheJournalsOfADeadBroker(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.produce(controller)
@@ -100,6 +103,7 @@ func TestCrashLoopLeavesFewJournals(t *testing.T) {
 }
 
 func TestIdleClusterMakesFewFileCalls(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		succeed(f.t, f.nodes[0].CreateTopic(f.t.Context(), "idle", 100, nil))
 		time.Sleep(20 * time.Second)

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -112,6 +113,7 @@ func (r *ruled) send(to *node, request kmsg.Request, leaveAfter time.Duration) {
 
 // As in Kafka, a request that has arrived is executed whenever its client leaves.
 func TestClientLeavesDuringChange(t *testing.T) {
+	testtier.Change(t)
 	for name, test := range map[string]struct{ brokers, at int }{"a single broker": {1, 0}, "the controller": {2, 0}, "forwarded": {2, 1}} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -147,6 +149,7 @@ func TestClientLeavesDuringChange(t *testing.T) {
 
 // The first replica leads, however uneven that is, and the lists reach every broker.
 func TestManualAssignmentStays(t *testing.T) {
+	testtier.Change(t)
 	withThreeBrokers(t, func(t *testing.T, r *ruled) {
 		lists := [][]int32{{2, 1}, {2, 0}, {2, 1}, {2, 0}, {2, 1}, {2, 0}}
 		topic := kmsg.CreateTopicsRequestTopic{Topic: "t", NumPartitions: -1, ReplicationFactor: -1}

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // poll sends a broker a request in each interval, until stop is called.
@@ -50,6 +52,7 @@ func TestBrokerThatClientsReachKeepsItsPartitionsWithoutTheController(t *testing
 }
 
 func TestClientsThatComeAndGoMoveNothingFromABrokerWithoutTheController(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.cutOff(others[0])

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -46,6 +47,7 @@ func editing[R kmsg.Response](change func(R)) func(*mirrored) {
 }
 
 func TestMirrorCheck(t *testing.T) {
+	testtier.Change(t)
 	broker := func(change func(*kmsg.DescribeConfigsResponseResource)) func(*mirrored) {
 		return editing(func(r *kmsg.DescribeConfigsResponse) {
 			if r.Resources[0].ResourceType == kmsg.ConfigResourceTypeBroker {
@@ -114,6 +116,7 @@ func TestMirrorCheck(t *testing.T) {
 }
 
 func TestMirrorCheckSeesChangesBeforeTheMirrorDoes(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
 		succeed(m.t, m.change(adminapi.KeyPaused, "true")) // only the check lists the source now
@@ -178,6 +181,7 @@ func TestMirroredDefaultsOutlastAManifest(t *testing.T) {
 }
 
 func TestMirrorPromotionLeavesOutWhatCannotBeStopped(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {
 		m.create()
 		m.createThere("orders", nil) // blocked
@@ -215,6 +219,7 @@ func TestMirrorPromotionLeavesOutWhatCannotBeStopped(t *testing.T) {
 }
 
 func TestMirrorListsTheRecordsThatAResyncRemoves(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 2, func(m *mirrored) {
 		cases := map[string]struct {
 			shared, here, there int

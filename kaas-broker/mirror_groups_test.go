@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // send lets the client route a request, in its latest version.
@@ -63,6 +64,7 @@ func (m *mirrored) promoteAll(pairs ...string) adminapi.MirrorStatus {
 
 // The groups have different coordinators, so some calls cross the network.
 func TestMirrorCopiesShareGroups(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 2, func(m *mirrored) {
 		kept, deleted := []string{"a", "b", "c", "local"}, []string{"w", "x", "y", "z"}
 		for _, group := range slices.Concat(kept, deleted) {
@@ -87,6 +89,7 @@ func TestMirrorCopiesShareGroups(t *testing.T) {
 
 // Each change happens before a restart, so the controller knows the imports only from storage.
 func TestMirrorRemovesOnlyOffsetsThatAreGone(t *testing.T) {
+	testtier.Change(t)
 	unlist := func(code int16) func(m *mirrored) {
 		return func(m *mirrored) {
 			m.edit(func(r kmsg.Response) {

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
@@ -106,6 +107,7 @@ func TestMirrorCutover(t *testing.T) {
 }
 
 func TestMirrorPromotionWaits(t *testing.T) {
+	testtier.Change(t)
 	for note, obstruct := range map[string]func(m *mirrored) (remove func()){
 		"still being copied": func(m *mirrored) func() {
 			succeed(m.t, m.change(adminapi.KeyMaxBytesPerSecond, "1"))
@@ -158,6 +160,7 @@ func TestMirrorPromotionWaits(t *testing.T) {
 }
 
 func TestMirrorPromotionNamesGroups(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {
 		m.commit(m.source, 1)
 		m.create()
@@ -176,6 +179,7 @@ func TestMirrorPromotionNamesGroups(t *testing.T) {
 }
 
 func TestMirrorPromotionOutlivesTheController(t *testing.T) {
+	testtier.Change(t)
 	playMirrored(t, 3, func(m *mirrored) {
 		controller, others := m.roles()
 		m.at = others[0]
@@ -196,6 +200,7 @@ func TestMirrorPromotionOutlivesTheController(t *testing.T) {
 
 // Each case is what a controller has written when its term ends in the middle of a promotion.
 func TestMirrorFinishesAnInterruptedPromotion(t *testing.T) {
+	testtier.Change(t)
 	for writes, name := range []string{"the plan", "the promoted names", "the topics"} {
 		t.Run(name, func(t *testing.T) {
 			playMirrored(t, 1, func(m *mirrored) {

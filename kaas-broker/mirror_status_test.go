@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -32,6 +33,7 @@ func (m *mirrored) restart() {
 }
 
 func TestMirrorLagCoversTheSourceOrIsUnknown(t *testing.T) {
+	testtier.Change(t)
 	kindOfState := map[adminapi.MirrorState]declare.ProblemKind{
 		adminapi.StateBlocked: declare.MirrorStopped, adminapi.StateFailed: declare.MirrorStopped, adminapi.StateStalled: declare.MirrorStalled,
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/rs/zerolog"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -69,6 +70,7 @@ func freeAddress(t *testing.T) string {
 // Each file operation of a first start fails once; each time nothing is left behind, and the next
 // start succeeds.
 func TestOpenFailsAtEachFileOperation(t *testing.T) {
+	testtier.Change(t)
 	check := leakCheck(t)
 	for n := 1; ; n++ {
 		memory := vfs.NewMem(16 << 20)

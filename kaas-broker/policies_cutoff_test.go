@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -79,6 +80,7 @@ func (r *ruled) expectStale(want bool, of ...*node) {
 
 // At any time the answer to a change, or the broker's own health, shows that it lacks the change.
 func TestChangeWhileABrokerIsCutOff(t *testing.T) {
+	testtier.Change(t)
 	for name, test := range map[string]struct {
 		node   int
 		before time.Duration // between the cut and the change

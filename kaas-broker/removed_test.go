@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -99,6 +100,7 @@ func (f *faulty) slotKey(group string) assignment.Key {
 
 // This is what find -type d -empty -delete does.
 func TestBrokersRecoverFromTheRemovalOfEmptyDirectories(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, asNew, func(f *faulty) {
 		lastID := int64(-1)
 		for _, topic := range []string{"second", "third"} {
@@ -141,6 +143,7 @@ func TestSegmentRemovedByAnotherMachineIsDamage(t *testing.T) {
 }
 
 func TestRemovedPartitionDirectoriesAreRepaired(t *testing.T) {
+	testtier.Change(t)
 	inBothModes(t, asNew, func(f *faulty) {
 		f.produce(f.nodes[0])
 		f.commitOffset("billing", 1)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -77,6 +78,8 @@ func snapshots(t *testing.T) (early, late site) {
 
 // Each volume is restored from its early or from its late snapshot.
 func TestRepairVolumes(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	t.Parallel()
 	early, late := snapshots(t)
 	for mix := range 8 {

@@ -8,11 +8,13 @@ import (
 	"time"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // No upload follows the change, so neither the backup nor the store knows of it.
 func TestRepairSuspendsOutdatedRetention(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		b := d.start(volume, d.store)

@@ -14,6 +14,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
@@ -21,6 +22,7 @@ import (
 )
 
 func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		original := d.start(volume, d.store)
@@ -84,6 +86,7 @@ func TestCopyOfAVolumeLeavesTheStoreUnchanged(t *testing.T) {
 
 // The volume even becomes the owner of the wrong store, and uploads to it.
 func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		volume, wrong := vfs.NewCrash(0), remote.NewFS(vfs.NewMem(0))
 		b := d.start(volume, d.store)
@@ -109,6 +112,7 @@ func TestRepairWithAWrongURLLosesNothing(t *testing.T) {
 }
 
 func TestRepairRecoversALostVolume(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		source := d.start(vfs.NewMem(0), d.store, "--override", "kaas.cluster.id=c291cmNlLWNsdXN0ZXItMQ")
 		d.must(source.broker.CreateTopic(d.Context(), "mirrored", 1, nil))
@@ -213,6 +217,7 @@ func (d *drill) backedUp(later func(*drilled)) *vfs.Crash {
 }
 
 func TestRepairAdoptsWithoutDeletingLaterRecords(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(b *drilled) {
 			b.deleteRecords("t", 1)
@@ -231,6 +236,7 @@ func TestRepairAdoptsWithoutDeletingLaterRecords(t *testing.T) {
 }
 
 func TestRepairOfTheWrongSnapshotFirstDeletesNothing(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		volume := vfs.NewCrash(0)
 		b := d.start(volume, d.store)
@@ -261,6 +267,7 @@ func TestRepairOfTheWrongSnapshotFirstDeletesNothing(t *testing.T) {
 }
 
 func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(b *drilled) { b.write("t", 0, "more") })
 		written := backup.PowerCut(vfs.SurviveAll)
@@ -280,6 +287,7 @@ func TestRepairKeepsRecordsThatOnlyTheVolumeHas(t *testing.T) {
 }
 
 func TestRepairRecoversAfterAPowerCutAtAnyRename(t *testing.T) {
+	testtier.Change(t)
 	runDrill(t, func(d *drill) {
 		backup := d.backedUp(func(b *drilled) {
 			b.create("new", 1)

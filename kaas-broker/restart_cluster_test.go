@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -86,6 +87,7 @@ func (p *steadyProducer) finish() {
 }
 
 func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 3, nil, func(f *faulty) {
 		f.limitCalls(3000)
 		producer := f.newSteadyProducer("orders", testPartitions)
@@ -112,12 +114,13 @@ func TestRollingRestartKeepsAProducerWriting(t *testing.T) {
 }
 
 func TestShutdownOnASlowFileServerMovesFewPartitionsAtATime(t *testing.T) {
+	testtier.Change(t)
 	for name, test := range map[string]struct {
 		perBroker  int
 		controller bool
 	}{"200 partitions": {200, false}, "250 partitions and the controller role": {250, true}} {
 		t.Run(name, func(t *testing.T) {
-			if test.controller && testing.Short() {
+			if test.controller && testtier.Short() {
 				t.Skip("the other case is the sample")
 			}
 			playFaulty(t, 2, nil, func(f *faulty) {

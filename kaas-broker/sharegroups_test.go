@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
@@ -40,6 +41,7 @@ func (f *faulty) expectShareGroupsOffered(want bool) {
 }
 
 func TestLoweringLeavesNoRecordOfShareGroups(t *testing.T) {
+	testtier.Change(t)
 	for name, kind := range map[string]int8{"safe": downgrade, "unsafe": unsafeDowngrade} {
 		t.Run(name, func(t *testing.T) {
 			playFaulty(t, 2, nil, func(f *faulty) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -135,6 +136,7 @@ func (f *faulty) expectLed(nodes ...*node) {
 func anyCall(vfs.Op) bool { return true }
 
 func TestControllerOutlastsAStallOfTheFileServer(t *testing.T) {
+	testtier.Change(t)
 	for _, stall := range []time.Duration{5 * time.Second, 70 * time.Second} {
 		playFaulty(t, 3, nil, func(f *faulty) {
 			f.block(stall, anyCall, f.nodes...)
@@ -146,6 +148,8 @@ func TestControllerOutlastsAStallOfTheFileServer(t *testing.T) {
 // On CephFS, a frozen client's capabilities block the directories that it has used until the server
 // evicts it. Every broker uses the heartbeat directory and the cluster directory.
 func TestFrozenCephClientTakesNothingFromTheOthers(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	const eviction = 65 * time.Second
 	used := func(op vfs.Op) bool {
 		return op.Path == config.ClusterName || op.Path == config.ClusterName+"/signs"
@@ -213,6 +217,8 @@ func TestControllerWithoutItsVolumeIsReplaced(t *testing.T) {
 }
 
 func TestDeadMountFailsLivenessAndMovesPartitions(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for _, errno := range []error{syscall.ENOENT, syscall.ENOTCONN, syscall.ESTALE, syscall.EIO} {
 		for _, ofController := range []bool{false, true} {
 			playFaulty(t, 3, nil, func(f *faulty) {

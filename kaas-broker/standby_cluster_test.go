@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -38,6 +39,7 @@ func TestOnlyBrokersOfTheLeaderRacksLead(t *testing.T) {
 
 // No client writes here, so only the probe notices the errors.
 func TestIdleControllerWithWriteErrorsHandsOver(t *testing.T) {
+	testtier.Change(t)
 	for _, errno := range []syscall.Errno{syscall.EROFS, syscall.EIO, syscall.EACCES} {
 		playFaulty(t, 2, nil, func(f *faulty) {
 			controller, others := f.roles()
@@ -58,6 +60,7 @@ func TestIdleControllerWithWriteErrorsHandsOver(t *testing.T) {
 }
 
 func TestErrorsOfPartitionsCountWithoutTheProbe(t *testing.T) {
+	testtier.Change(t)
 	playFaulty(t, 2, nil, func(f *faulty) {
 		controller, others := f.roles()
 		f.disturb(func(op vfs.Op) error {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 )
 
@@ -21,6 +22,7 @@ func (r *ruled) newTerm() *Term {
 }
 
 func TestDeclaredUserWaitsForSlowBrokers(t *testing.T) {
+	testtier.Change(t)
 	ada := DeclaredUser{Name: "ada", UID: "1", Spec: json.RawMessage(`{}`)}
 	for name, storedBefore := range map[string]bool{"a new user": false, "stored by an earlier term": true} {
 		t.Run(name, func(t *testing.T) {
@@ -46,6 +48,7 @@ func TestDeclaredUserWaitsForSlowBrokers(t *testing.T) {
 }
 
 func TestLostBrokerDelaysDeclaredUsersOnce(t *testing.T) {
+	testtier.Change(t)
 	withThreeBrokers(t, func(t *testing.T, r *ruled) {
 		r.cutOff(r.nodes[2])
 		term, began := r.newTerm(), time.Now()

@@ -9,10 +9,12 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // Only the active controller knows which data is missing, so it also judges what others forward.
 func TestNoBrokerCreatesATopicWithMissingData(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	var known atomic.Bool
 	var brokers []*broker.Broker

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -147,6 +148,7 @@ func TestRemoteSearchDoesNotFailOtherLookups(t *testing.T) {
 }
 
 func TestTieringAndTheFormatLevel(t *testing.T) {
+	testtier.Change(t)
 	playTiered(t, 2, clusterdir.CoordinatorLevel, func(c tiered) {
 		at := c.activeController()
 		c.expectInvalid(enableTiering, "tiered topics need level 4")

@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -47,6 +48,7 @@ func (f *faulty) readCommitted() (values []string) {
 // franz-go keeps the second protocol after a lowering. It then takes a transaction for empty, sends
 // an abort in place of the commit, and returns the result of that abort.
 func TestConfirmedCommitIsCommittedAfterALowering(t *testing.T) {
+	testtier.Change(t)
 	for name, beforeCommit := range map[string]func(*faulty){
 		"at level 2":    func(*faulty) {},
 		"timed out":     func(*faulty) { time.Sleep(3 * time.Minute) },
@@ -71,6 +73,8 @@ func TestConfirmedCommitIsCommittedAfterALowering(t *testing.T) {
 }
 
 func TestSlowSyncsOnlyDelay(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for _, delay := range []time.Duration{2 * time.Second, 5 * time.Second} {
 		t.Run(fmt.Sprint(delay), func(t *testing.T) {
 			playFaulty(t, 3, nil, func(f *faulty) {

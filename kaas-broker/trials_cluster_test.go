@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -42,6 +43,7 @@ func (f *faulty) expectUnsafe(want string, nodes ...*node) {
 }
 
 func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
+	testtier.Change(t)
 	var mounts [3]*vfs.Stale
 	playFaulty(t, 3, staleMounts(&mounts), func(f *faulty) {
 		f.expectUnsafe("[]", f.nodes...)
@@ -77,6 +79,8 @@ func TestTrashSwitchedOnStopsAllBrokers(t *testing.T) {
 }
 
 func TestOneBadMountStopsOneBroker(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for _, ofController := range []bool{false, true} {
 		var mounts [3]*vfs.Stale
 		playFaulty(t, 3, staleMounts(&mounts), func(f *faulty) {
@@ -114,6 +118,7 @@ func TestTakeoverThatDoesNotFenceRefusesTheVolume(t *testing.T) {
 }
 
 func TestUnsafeVolumeLeavesTheOthersInService(t *testing.T) {
+	testtier.Change(t)
 	shared := fileserver.New(fileserver.Policy{})
 	var mounts [3]*vfs.Stale
 	for i := range mounts {
@@ -136,6 +141,7 @@ func TestUnsafeVolumeLeavesTheOthersInService(t *testing.T) {
 }
 
 func TestAllowUnsafeOnlyReports(t *testing.T) {
+	testtier.Change(t)
 	var mounts [3]*vfs.Stale
 	playFaulty(t, 2, func(f *faulty) {
 		staleMounts(&mounts)(f)

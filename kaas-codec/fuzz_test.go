@@ -6,11 +6,13 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // Whatever arrives in a frame: no panic, only the documented errors, no memory
 // beyond the bound, and what is accepted can be written and read again.
 func FuzzRequest(f *testing.F) {
+	testtier.Change(f)
 	for _, message := range goldenMessages(f) {
 		if message.request {
 			f.Add(message.frame)

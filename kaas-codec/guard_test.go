@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // Bodies written by hand: what the guard takes and what it refuses.
@@ -123,6 +124,7 @@ func allocated(run func()) uint64 {
 // A request of a few hundred bytes whose lengths and counts were replaced by
 // huge ones must not cost more than its size.
 func TestGuardHugeClaimsAllocateLittle(t *testing.T) {
+	testtier.Change(t)
 	claims := [][]byte{
 		{0x7f, 0xff, 0xff, 0xff},
 		{0x05, 0xf5, 0xe1, 0x00},
@@ -149,7 +151,7 @@ func TestGuardHugeClaimsAllocateLittle(t *testing.T) {
 // Counts that do fit, of the smallest elements, are what costs most for its size.
 // Versions in between have no field that none of these has.
 func TestGuardBoundsDensestRequests(t *testing.T) {
-	if testing.Short() {
+	if testtier.Short() {
 		t.Skip("measures memory, of which the race detector takes more")
 	}
 	const size = 128 << 10

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 const samplesPerVersion = 30
@@ -75,6 +76,7 @@ func TestDecodeRequestIgnoresBytesAfterTheMessage(t *testing.T) {
 
 // It is the guard that refuses: kmsg would only notice after it has allocated.
 func TestDecodeRequestRefusesEveryTruncation(t *testing.T) {
+	testtier.Change(t)
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		byKmsg := new(kmsg.ProduceRequest).ReadFrom(nil).Error()
 		for range 5 {
@@ -93,6 +95,7 @@ func TestDecodeRequestRefusesEveryTruncation(t *testing.T) {
 // A damaged request may still be valid. If so, it has to be what kmsg reads too,
 // and nothing may panic.
 func TestDecodeRequestSurvivesDamage(t *testing.T) {
+	testtier.Change(t)
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		for range samplesPerVersion {
 			body := sample(random, h)

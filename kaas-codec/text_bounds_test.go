@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 const longestText = 32767
@@ -17,6 +18,7 @@ const longestText = 32767
 // Each string of each flexible request has its bound, and bytes have none: a
 // schema that takes one for the other is noticed here.
 func TestGuardBoundsEveryText(t *testing.T) {
+	testtier.Change(t)
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		spec, _ := latest.Lookup(h.Key)
 		if h.Version != spec.MaxVersion || !spec.Flexible(h.Version) {

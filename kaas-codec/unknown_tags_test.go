@@ -9,11 +9,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-codec"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // Clients of later versions may put tagged fields of any number everywhere, and they are skipped
 // (KIP-482). The lowest numbers are the ones that kmsg may know from later versions.
 func TestDecodeRequestSkipsUnknownTags(t *testing.T) {
+	testtier.Change(t)
 	eachVersion(t, func(t *testing.T, h codec.RequestHeader, random *rand.Rand) {
 		if spec, _ := latest.Lookup(h.Key); !spec.Flexible(h.Version) {
 			return

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -180,6 +181,7 @@ func recordsOf(t testing.TB, id string) []slot.Record {
 // TestReplayOfManyGroups keeps the promise of BenchmarkReplay where benchmarks do not run: the
 // state is there, whatever the machine.
 func TestReplayOfManyGroups(t *testing.T) {
+	testtier.Change(t)
 	filesystem := vfs.NewMem(1 << 30)
 	prepare(t, filesystem)
 	ids := fillGroups(t, filesystem)

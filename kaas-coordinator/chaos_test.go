@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -47,19 +48,23 @@ type chaos struct {
 
 // TestTransactionsUnderChaos plays seeds. KAAS_SEEDS says how many, KAAS_SEED runs one.
 func TestTransactionsUnderChaos(t *testing.T) {
+	testtier.Change(t)
 	playSeeds(t, false)
 }
 
 // TestTransactionsOverSeveralUnderChaos is the same when no process leads all slots.
 func TestTransactionsOverSeveralUnderChaos(t *testing.T) {
+	testtier.Change(t)
 	playSeeds(t, true)
 }
 
 func playSeeds(t *testing.T, several bool) {
 	t.Parallel()
 	few := uint64(60)
-	if testing.Short() {
+	if testtier.Short() {
 		few = 15
+	} else if testtier.Long() {
+		few = 200
 	}
 	from, to := uint64(0), numberFrom(t, "KAAS_SEEDS", few)
 	if only := numberFrom(t, "KAAS_SEED", 0); only > 0 {

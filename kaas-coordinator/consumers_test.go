@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -231,7 +232,7 @@ func TestLargeConsumerGroupsShareTheBudget(t *testing.T) {
 
 // Each record repeats the group id, so removing these members is one batch larger than a segment.
 func TestEventLargerThanASegment(t *testing.T) {
-	if testing.Short() {
+	if testtier.Short() {
 		t.Skip("writes 40 MB")
 	}
 	synctest.Test(t, func(t *testing.T) {

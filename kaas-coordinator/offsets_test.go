@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -227,6 +228,8 @@ func TestStagedOffsetsOfTopicsThatAreGone(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)
 		ids := []string{"standalone", "left", "short", "live"}

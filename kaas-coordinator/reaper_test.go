@@ -11,6 +11,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -127,6 +128,8 @@ func TestDecisionsDoNotTimeOut(t *testing.T) {
 }
 
 func TestIDsExpire(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)
 		options, _ := transactional()
@@ -200,6 +203,7 @@ func marksIn(t *testing.T, filesystem vfs.FS, number int) int {
 // The last marker of a producer goes after a day, unless the producer has staged offsets meanwhile:
 // the marker that ends them must be distinguished from late ones.
 func TestMarkersExpire(t *testing.T) {
+	testtier.Change(t)
 	synctest.Test(t, func(t *testing.T) {
 		filesystem := prepared(t)
 		options, _ := transactional()

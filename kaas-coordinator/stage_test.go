@@ -11,6 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -208,6 +209,7 @@ func TestGroupDeletionWithStagedOffsets(t *testing.T) {
 // that a client could stage would take the memory of several of it. Wherever the power fails in
 // between, the outcome is whole in the end.
 func TestMarkerOfManyOffsets(t *testing.T) {
+	testtier.Change(t)
 	const size, count = 100 << 10, 40
 	for _, commit := range []bool{true, false} {
 		synctest.Test(t, func(t *testing.T) {

@@ -3,13 +3,13 @@ package coordinator_test
 import (
 	"context"
 	"errors"
-	"os"
 	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
@@ -153,8 +153,10 @@ func (done attempts) hold(t *testing.T, step int64, p *process, parts *participa
 
 // TestTransactionsCrashAtEveryCall ends the power at each call to the file system, through
 // registration, decision, delivery, completion and trimming, and looks at what a later coordinator
-// makes of it. Without KAAS_LONG it tries a sample of the calls.
+// makes of it. Without TIER=nightly it tries a sample of the calls.
 func TestTransactionsCrashAtEveryCall(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for name, survive := range map[string]func(crash *vfs.Crash, step int64) vfs.Choice{
 		"nothing survives":    func(*vfs.Crash, int64) vfs.Choice { return vfs.SurviveNone },
 		"everything survives": func(*vfs.Crash, int64) vfs.Choice { return vfs.SurviveAll },
@@ -170,9 +172,9 @@ func TestTransactionsCrashAtEveryCall(t *testing.T) {
 			prepare(t, prepared)
 			stride := int64(10)
 			switch {
-			case os.Getenv("KAAS_LONG") == "1":
+			case testtier.Long():
 				stride = 1
-			case testing.Short():
+			case testtier.Short():
 				stride = 34
 			}
 			for i, protocols := range []string{"11111", "22212"} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
@@ -244,6 +245,7 @@ func TestASuccessorFencesBeforeItIsRegistered(t *testing.T) {
 }
 
 func TestTransactionsV2RunOutOfEpochs(t *testing.T) {
+	testtier.Change(t)
 	synctest.Test(t, func(t *testing.T) {
 		s := newSeveralV2(t)
 		p := s.start("tx")

@@ -1,6 +1,10 @@
 package protocol
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-protocol/internal/testtier"
+)
 
 func TestFrameClasses(t *testing.T) {
 	last, seen := 0, map[int]int{}
@@ -24,6 +28,7 @@ func TestFrameClasses(t *testing.T) {
 }
 
 func TestFramePoolTakesWhatItGave(t *testing.T) {
+	testtier.Change(t)
 	pool := &framePool{}
 	for _, size := range []int{pooledFrom, 100_000, 1_000_123, 1<<20 - 200, pooledTo} {
 		if !reuses(pool, size) {

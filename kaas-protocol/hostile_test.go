@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-protocol/internal/testtier"
 )
 
 func TestAnnouncedBytesAreNotAllocated(t *testing.T) {
@@ -127,6 +128,7 @@ func TestStalledBodiesAreGivenUpForOthers(t *testing.T) {
 // Only Produce may be as large as the limit for all: other requests become many times larger in
 // memory.
 func TestLargeRequestsWithoutRecordsAreRefused(t *testing.T) {
+	testtier.Change(t)
 	server := serve(t, protocol.Config{APIs: []protocol.API{metadata(), produce(nil)}})
 	call[*kmsg.ProduceResponse](dial(t, server), produceRequest(-1, 17<<20))
 	topics := func(bytes int) *kmsg.MetadataRequest {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -34,8 +35,9 @@ func tableOf(t *testing.T, p *storage.Partition) map[string]string {
 // from the whole one, whatever was written, deleted, compacted and lost by power cuts, and however
 // small the memory for keys is.
 func TestCompactionKeepsTheTable(t *testing.T) {
+	testtier.Change(t)
 	seeds := 150
-	if !long() {
+	if !testtier.Long() {
 		seeds = 30
 	}
 	for seed := range seeds {

@@ -4,11 +4,14 @@ import (
 	"os"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 func TestConformsOnDisk(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	storagetest.Run(t, func(t *testing.T) vfs.FS {
 		disk, err := vfs.OS(t.TempDir())
 		must(t, err)

@@ -3,6 +3,7 @@ package storage_test
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -13,9 +14,13 @@ func TestConformsInMemory(t *testing.T) {
 }
 
 func TestConformsOnACrashableFileSystem(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	storagetest.Run(t, func(*testing.T) vfs.FS { return vfs.NewCrash(64 << 20) })
 }
 
 func TestConformsOnAFileServer(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	storagetest.Run(t, func(*testing.T) vfs.FS { return fileserver.New(fileserver.Policy{}).Client("one").Process("p") })
 }

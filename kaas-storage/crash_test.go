@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,7 +23,10 @@ type program struct {
 	// promises nothing about what is acknowledged: page-cache topics lose what was not synced.
 	pageCache bool
 	compacted bool
-	run       func(w *crashWorld)
+	// TestPowerCuts leaves a slow program to the change tier, and with the race detector both kinds
+	// to the nightly tier.
+	slow, slowWithRace bool
+	run                func(w *crashWorld)
 }
 
 // crashWorld runs a program over a file system and cuts its power.
@@ -44,16 +47,12 @@ type crashWorld struct {
 	images  int
 }
 
-// long reports whether every schedule, power cut and failure is to be tried, and not the sample
-// that each change has time for.
-func long() bool { return os.Getenv("KAAS_LONG") == "1" }
-
 // stride is the distance between the file calls at which a test injects a fault.
 func stride() int {
 	switch {
-	case long():
+	case testtier.Long():
 		return 1
-	case testing.Short():
+	case testtier.Short():
 		return 13
 	}
 	return 4
@@ -62,10 +61,16 @@ func stride() int {
 func TestPowerCuts(t *testing.T) {
 	for _, program := range slices.Concat(programs, compactions, moves) {
 		t.Run(program.name, func(t *testing.T) {
+			if program.slow {
+				testtier.Change(t)
+			}
+			if program.slow || program.slowWithRace {
+				testtier.NightlyWithRace(t)
+			}
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
 				w := &crashWorld{t: t, program: program, config: storage.DefaultConfig(), disk: vfs.NewCrash(64 << 20), ledger: newLedger(), seeds: 32}
-				if !long() {
+				if !testtier.Long() {
 					w.seeds = 4
 				}
 				if program.compacted {

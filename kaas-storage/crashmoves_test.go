@@ -13,11 +13,11 @@ var moves = []program{
 		w.move()
 		w.append("b", 1)
 	}},
-	{name: "move of an empty log", run: func(w *crashWorld) {
+	{name: "move of an empty log", slow: true, run: func(w *crashWorld) {
 		w.move()
 		w.append("a", 1)
 	}},
-	{name: "move over segments and owners", config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
+	{name: "move over segments and owners", slow: true, config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
 		for i := range 3 {
 			w.append(fmt.Sprint("r", i), 2)
 		}
@@ -33,7 +33,7 @@ var moves = []program{
 		w.take()
 		w.append("b", 1)
 	}},
-	{name: "move with transactions", config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 200 }, run: func(w *crashWorld) {
+	{name: "move with transactions", slow: true, config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 200 }, run: func(w *crashWorld) {
 		w.begin(1)
 		w.begin(2)
 		w.idle()
@@ -45,13 +45,13 @@ var moves = []program{
 		w.move()
 		w.append("a", 1)
 	}},
-	{name: "move of a log of which nothing is left", run: func(w *crashWorld) {
+	{name: "move of a log of which nothing is left", slow: true, run: func(w *crashWorld) {
 		w.append("a", 2)
 		w.deleteRecords(2)
 		w.move()
 		w.append("b", 1)
 	}},
-	{name: "move of a compacted log", compacted: true, run: func(w *crashWorld) {
+	{name: "move of a compacted log", slow: true, compacted: true, run: func(w *crashWorld) {
 		for i := range 5 {
 			w.put(fmt.Sprint("r", i), "k1", fmt.Sprint("k", i%3))
 		}
@@ -64,7 +64,7 @@ var moves = []program{
 		w.move()
 		w.put("d", "k2")
 	}},
-	{name: "move in a page-cache topic", pageCache: true, config: func(c *storage.Config) { c.FlushMessages, c.SegmentBytes = 1000, 150 }, run: func(w *crashWorld) {
+	{name: "move in a page-cache topic", slow: true, pageCache: true, config: func(c *storage.Config) { c.FlushMessages, c.SegmentBytes = 1000, 150 }, run: func(w *crashWorld) {
 		w.append("a", 2)
 		w.append("b", 2)
 		w.move()

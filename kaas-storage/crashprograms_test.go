@@ -42,7 +42,7 @@ var programs = []program{
 			w.idle()
 		}
 	}},
-	{name: "delete records", config: func(c *storage.Config) { c.SegmentBytes = 150 }, run: func(w *crashWorld) {
+	{name: "delete records", slowWithRace: true, config: func(c *storage.Config) { c.SegmentBytes = 150 }, run: func(w *crashWorld) {
 		w.append("a", 2)
 		w.append("b", 2)
 		w.append("c", 2)
@@ -51,7 +51,7 @@ var programs = []program{
 		w.deleteRecords(8)
 		w.append("e", 1)
 	}},
-	{name: "delete records beside slow readers", config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
+	{name: "delete records beside slow readers", slow: true, config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
 		w.begin(1)
 		w.begin(2)
 		w.end(1, false)
@@ -69,7 +69,7 @@ var programs = []program{
 		w.append("d", 2)
 	}},
 	{
-		name: "retention by size", config: func(c *storage.Config) { c.SegmentBytes, c.RetentionBytes, c.RetentionAge = 150, 200, -1 }, options: storage.Options{RetentionInterval: time.Minute},
+		name: "retention by size", slowWithRace: true, config: func(c *storage.Config) { c.SegmentBytes, c.RetentionBytes, c.RetentionAge = 150, 200, -1 }, options: storage.Options{RetentionInterval: time.Minute},
 		run: func(w *crashWorld) {
 			for i := range 5 {
 				w.append(fmt.Sprint("r", i), 2)
@@ -79,7 +79,7 @@ var programs = []program{
 		},
 	},
 	{
-		name: "retention by age takes the active segment", config: func(c *storage.Config) { c.RetentionAge = time.Hour }, options: storage.Options{RetentionInterval: time.Minute},
+		name: "retention by age takes the active segment", slowWithRace: true, config: func(c *storage.Config) { c.RetentionAge = time.Hour }, options: storage.Options{RetentionInterval: time.Minute},
 		run: func(w *crashWorld) {
 			w.append("a", 2)
 			w.retention(2)
@@ -163,7 +163,7 @@ var programs = []program{
 		w.end(3, false)
 		w.append("b", 1)
 	}},
-	{name: "transaction index made after the others", run: func(w *crashWorld) {
+	{name: "transaction index made after the others", slowWithRace: true, run: func(w *crashWorld) {
 		w.begin(1)
 		w.begin(2)
 		w.idle()
@@ -172,7 +172,7 @@ var programs = []program{
 		w.end(2, false)
 		w.idle()
 	}},
-	{name: "transactions over segments and owners", config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
+	{name: "transactions over segments and owners", slow: true, config: func(c *storage.Config) { c.IndexInterval, c.SegmentBytes = 1, 150 }, run: func(w *crashWorld) {
 		w.begin(1)
 		w.begin(2)
 		w.end(2, false)
@@ -186,7 +186,7 @@ var programs = []program{
 		w.append("b", 1)
 		w.take()
 	}},
-	{name: "transactions and deleted records", config: func(c *storage.Config) { c.SegmentBytes = 150 }, run: func(w *crashWorld) {
+	{name: "transactions and deleted records", slowWithRace: true, config: func(c *storage.Config) { c.SegmentBytes = 150 }, run: func(w *crashWorld) {
 		w.begin(1)
 		w.begin(2)
 		w.end(1, false)
@@ -223,7 +223,7 @@ var compactions = []program{
 		w.compact()
 		w.put("end", "k2")
 	}},
-	{name: "compaction of what is compacted", compacted: true, config: func(c *storage.Config) { c.IndexInterval = 1 }, run: func(w *crashWorld) {
+	{name: "compaction of what is compacted", slow: true, compacted: true, config: func(c *storage.Config) { c.IndexInterval = 1 }, run: func(w *crashWorld) {
 		for round := range 3 {
 			for i := range 3 {
 				w.put(fmt.Sprint("r", round, i), "k1", fmt.Sprint("k", i))
@@ -231,7 +231,7 @@ var compactions = []program{
 			w.compact()
 		}
 	}},
-	{name: "compaction, takeover, compaction", compacted: true, run: func(w *crashWorld) {
+	{name: "compaction, takeover, compaction", slow: true, compacted: true, run: func(w *crashWorld) {
 		for i := range 4 {
 			w.put(fmt.Sprint("r", i), "k1", fmt.Sprint("k", i))
 		}
@@ -246,7 +246,7 @@ var compactions = []program{
 		w.take()
 		w.compact()
 	}},
-	{name: "compaction, deleted records", compacted: true, run: func(w *crashWorld) {
+	{name: "compaction, deleted records", slow: true, compacted: true, run: func(w *crashWorld) {
 		for i := range 6 {
 			w.put(fmt.Sprint("r", i), "k1", fmt.Sprint("k", i))
 		}
@@ -261,7 +261,7 @@ var compactions = []program{
 		w.deleteRecords(w.p.Offsets().HighWatermark)
 		w.put("c", "k1")
 	}},
-	{name: "compaction and deleted records beside slow readers", compacted: true, run: func(w *crashWorld) {
+	{name: "compaction and deleted records beside slow readers", slow: true, compacted: true, run: func(w *crashWorld) {
 		w.begin(1)
 		w.put("a", "k1", "k2")
 		w.end(1, false)
@@ -282,7 +282,7 @@ var compactions = []program{
 		w.put("d", "k1", "k2")
 	}},
 	{
-		name: "compaction by the engine, retention by size", compacted: true, options: storage.Options{CompactionInterval: time.Minute, RetentionInterval: time.Hour},
+		name: "compaction by the engine, retention by size", slow: true, compacted: true, options: storage.Options{CompactionInterval: time.Minute, RetentionInterval: time.Hour},
 		config: func(c *storage.Config) { c.Delete, c.RetentionBytes, c.RetentionAge = true, 400, -1 },
 		run: func(w *crashWorld) {
 			for i := range 5 {
@@ -301,7 +301,7 @@ var compactions = []program{
 			synctest.Wait()
 		},
 	},
-	{name: "compaction of transactions", compacted: true, run: func(w *crashWorld) {
+	{name: "compaction of transactions", slow: true, compacted: true, run: func(w *crashWorld) {
 		w.begin(1)
 		w.put("a", "k1", "k2")
 		w.begin(2)
@@ -317,7 +317,7 @@ var compactions = []program{
 		w.compact()
 		w.put("d", "k3", "k4")
 	}},
-	{name: "compaction in a page-cache topic", compacted: true, pageCache: true, config: func(c *storage.Config) { c.FlushMessages = 1000 }, run: func(w *crashWorld) {
+	{name: "compaction in a page-cache topic", slow: true, compacted: true, pageCache: true, config: func(c *storage.Config) { c.FlushMessages = 1000 }, run: func(w *crashWorld) {
 		for i := range 5 {
 			w.put(fmt.Sprint("r", i), "k1", fmt.Sprint("k", i%3))
 		}

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -35,6 +36,7 @@ var failureModes = []struct {
 // A file call that fails, whichever it is, ends a leadership at most: the next one has every
 // promise, and works.
 func TestFailureAtEveryCall(t *testing.T) {
+	testtier.Change(t)
 	failAtEveryCall(t, newLedger, storage.DefaultConfig(), (*ledger).steps)
 }
 

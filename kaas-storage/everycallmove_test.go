@@ -7,12 +7,15 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // A file call of a move that fails ends the move at most, or the leadership: there is one log with
 // every promise, and the one who looks for it finds it.
 func TestFailureAtEveryCallOfAMove(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	config := storage.DefaultConfig()
 	config.SegmentBytes, config.IndexInterval, config.RetentionAge = 200, 1, -1
 	eachFailure(t, func(memory *vfs.Crash, filesystem vfs.FS, takes time.Duration) error {

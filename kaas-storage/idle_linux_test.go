@@ -10,12 +10,15 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // An idle partition costs one descriptor, and a start does not need more than that for longer than
 // a takeover takes.
 func TestIdlePartitionsHoldOneDescriptorEach(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	const partitions = 1000
 	synctest.Test(t, func(t *testing.T) {
 		disk, err := vfs.OS(t.TempDir())
@@ -70,6 +73,8 @@ func descriptors(t *testing.T) int {
 // A log may have any number of segments. Neither who writes, nor a recovery point, nor a question
 // for a time keeps the files of all of them open.
 func TestManySegmentsHoldFewDescriptors(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	t.Run("synced", func(t *testing.T) { holdFewDescriptors(t, 1, 20) })
 	t.Run("not synced", func(t *testing.T) { holdFewDescriptors(t, 1<<20, 120) })
 }
@@ -165,6 +170,8 @@ func holdFewDescriptors(t *testing.T, flushMessages int64, most int) {
 
 // A compaction neither keeps its inputs open, nor its outputs.
 func TestCompactionHoldsFewDescriptors(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	const segments, most = 100, 20
 	disk, err := vfs.OS(t.TempDir())
 	must(t, err)

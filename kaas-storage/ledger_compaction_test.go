@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 )
 
@@ -192,6 +193,8 @@ func (c *contest) readGapped(p *storage.Partition) {
 // A file call that fails during a compaction leaves the log as it was, or ends a leadership: what
 // is promised holds.
 func TestFailureAtEveryCallOfCompaction(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	config := storage.DefaultConfig()
 	config.Compact = true
 	failAtEveryCall(t, newCompactedLedger, config, (*ledger).compactionSteps)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -49,6 +50,7 @@ func TestIndexEndsWithTheLargestTimestampBelowTheRecoveryPoint(t *testing.T) {
 
 // A batch that takes more memory than a lookup may have is found as a whole.
 func TestLookupOfABatchThatIsTooLargeToLookInto(t *testing.T) {
+	testtier.Change(t)
 	p := newBench(t, newFaulty(16<<20), storage.Options{RetentionInterval: -1}).take()
 	appendDurable(t, p, stamped(t, 50, 60))
 	builder := batch.NewBuilder()

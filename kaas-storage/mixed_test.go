@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -22,14 +23,15 @@ import (
 // the midst of it, and compares what its clients see with a model: a list of records. KAAS_SEEDS
 // says how many.
 func TestMixed(t *testing.T) {
+	testtier.Change(t)
 	seeds := uint64(5)
-	if long() {
+	if testtier.Long() {
 		seeds = 20
 	}
 	if n, err := strconv.ParseUint(os.Getenv("KAAS_SEEDS"), 10, 32); err == nil {
 		seeds = n
 	}
-	if testing.Short() {
+	if testtier.Short() {
 		seeds = 5
 	}
 	list := []uint64{425, 491, 868} // which found that an inspection took dead segments, kept by slow readers, for alive

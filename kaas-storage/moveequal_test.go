@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -54,6 +55,7 @@ func view(t *testing.T, p *storage.Partition, newest storage.Epoch) []string {
 
 // Readers, ListOffsets and producers find in the copy what they found before, byte for byte.
 func TestMoveChangesNothing(t *testing.T) {
+	testtier.Change(t)
 	for seed := range uint64(20) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) { compareMoved(t, rand.New(rand.NewPCG(seed, 1))) })
@@ -144,6 +146,8 @@ func (b *bench) takeMoved() *storage.Partition {
 
 // Records without timestamps are as old as their file, and their copy is younger.
 func TestMovedRecordsExpireInTime(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	synctest.Test(t, func(t *testing.T) {
 		memory := vfs.NewMem(64 << 20)
 		b := newBench(t, memory, storage.Options{RetentionInterval: time.Hour})

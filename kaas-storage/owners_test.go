@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -209,13 +210,19 @@ func (c *contest) judge() {
 
 // Every order of the file calls of several owners keeps every promise. The owners append, roll,
 // delete records and hand over; the run ends at any call, with a crash of the server.
-func TestOwnersContend(t *testing.T) { contend(t, 1500, false) }
+func TestOwnersContend(t *testing.T) {
+	testtier.Change(t)
+	contend(t, 1500, false)
+}
 
 // The same of a log that is compacted: what is gone never comes back.
-func TestOwnersContendWhileCompacting(t *testing.T) { contend(t, 1500, true) }
+func TestOwnersContendWhileCompacting(t *testing.T) {
+	testtier.Change(t)
+	contend(t, 1500, true)
+}
 
 func contend(t *testing.T, seeds int, compacted bool) {
-	if !long() {
+	if !testtier.Long() {
 		seeds = 200
 	}
 	for seed := range seeds {

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -85,11 +86,8 @@ func (o *owner) read(n int) (end string) {
 }
 
 func TestTwoProcessesOnOneDirectory(t *testing.T) {
-	rounds := 300
-	if !long() {
-		rounds = 10
-	}
-	if os.Getenv("KAAS_SOAK") == "1" {
+	rounds := 10
+	if testtier.Soaking() {
 		rounds = 3000
 	}
 	root := t.TempDir()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -103,6 +104,7 @@ func fetchFrom(t *testing.T, p *storage.Partition, offset int64, o storage.ReadO
 }
 
 func TestConsumerAtTheTailMakesNoFileCall(t *testing.T) {
+	testtier.Change(t)
 	for name, o := range map[string]storage.Options{"direct": {}, "journaled": alwaysJournaled} {
 		t.Run(name, func(t *testing.T) {
 			withTailCache(t, o, func(t *testing.T, s tailScene) {
@@ -239,6 +241,7 @@ func TestSectionOutlivesItsEvictionAndItsSegment(t *testing.T) {
 
 // Two engines get the same appends, and one has a cache that is too small for them.
 func TestTailCacheAnswersAsTheFileDoes(t *testing.T) {
+	testtier.Change(t)
 	for seed := range uint64(10) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			withTailCache(t, storage.Options{TailCacheBytes: 16 << 10}, func(t *testing.T, cached tailScene) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 func TestIdleFilesAreClosed(t *testing.T) {
@@ -47,6 +48,7 @@ func TestIdleFilesAreClosed(t *testing.T) {
 
 // The bubble fails the test if a goroutine outlives it.
 func TestThousandPartitions(t *testing.T) {
+	testtier.Change(t)
 	synctest.Test(t, func(t *testing.T) {
 		f := newFaulty(64 << 20)
 		var open handleCount

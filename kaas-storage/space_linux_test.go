@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/loopfs"
 )
@@ -20,6 +21,7 @@ func openLoop(t *testing.T, disk *loopfs.Disk) vfs.FS {
 }
 
 func TestFillLevelsOnRealFileSystems(t *testing.T) {
+	testtier.Change(t)
 	const size = 24 << 20
 	for _, c := range []struct {
 		kind  string
@@ -49,6 +51,7 @@ func TestFillLevelsOnRealFileSystems(t *testing.T) {
 }
 
 func TestAnotherProgramFillsARealFileSystem(t *testing.T) {
+	testtier.Change(t)
 	for _, kind := range []string{"tmpfs", "ext4", "xfs"} {
 		t.Run(kind, func(t *testing.T) {
 			fs := openLoop(t, loopfs.New(t, kind, 16<<20, 0))

@@ -14,6 +14,7 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
@@ -53,6 +54,9 @@ func TestFillLevels(t *testing.T) {
 	for _, level := range []int64{50, 62, 75, 88, 100} {
 		for _, stop := range []string{"clean stop", "kill", "one killed", "power cut"} {
 			inBubble(t, fmt.Sprint(level, "/", stop), func(t *testing.T) {
+				if level < 100 {
+					testtier.Change(t)
+				}
 				disk := vfs.NewCrash(size)
 				fillAndStop(t, disk, size, level, stop, func(kill func()) vfs.FS {
 					defer kill()
@@ -179,6 +183,7 @@ func TestFailedTakeoverRemovesItsCopyUnlessItsManifestMayHaveLanded(t *testing.T
 }
 
 func TestQuotaIsAFullVolume(t *testing.T) {
+	testtier.Change(t)
 	const quota = 16 << 20
 	expectFull := func(f *fleet) {
 		f.t.Helper()

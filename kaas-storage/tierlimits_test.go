@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
@@ -78,6 +79,7 @@ func TestUploadRateIsLimited(t *testing.T) {
 
 // The consumer reads the first object, and the GETs for the records of the other four never end.
 func TestReadAheadKeeps16GetsInFlight(t *testing.T) {
+	testtier.Change(t)
 	synctest.Test(t, func(t *testing.T) {
 		const consumed = 18
 		f := newTiered(t)

@@ -2,8 +2,8 @@
 # module.sh STEP...: runs the steps in the module of the current folder, as a user of that module alone would: without the workspace.
 #   vet build test race tidy format lint cross fuzz
 # PACKAGES  at the root of the repository, the packages of the workspace for test, race, lint and cross
-# FULL      1 includes the tests of nightly-tests.txt, and makes test play more schedules
-# THIRD     0, 1 or 2 restricts race and fuzz to about a third of their tests, and cross to one system
+# TIER      which tests run: quick (the default, but change for race), change, nightly or soak
+#           change/0, change/1 and change/2 restrict race and fuzz to about a third, and cross to one system
 # FUZZTIME  how long each fuzz target runs: a count (20000x, the default) or a duration (30s)
 # TOOLS     the folder with golangci-lint and gofumpt (default .cache/bin at the root of the repository)
 set -euo pipefail
@@ -17,6 +17,11 @@ if [[ -e go.work ]]; then export GOWORK=$PWD/go.work; else export GOWORK=off; fi
 }
 # The compiler, the linker and the tests are faster with a larger heap.
 export GOGC=${GOGC:-400}
+turn='' whole='' timeout=20m
+case ${TIER:-} in
+  change/[012]) turn=${TIER#*/} ;;
+  nightly | soak) whole=1 timeout=3h ;;
+esac
 
 # list_packages sets the array packages. It downloads the module's dependencies.
 list_packages() {
@@ -30,7 +35,7 @@ list_packages() {
 path_of() { echo "${PWD#"$root"}${1#.}"; }
 
 # sampled PACKAGE: whether it is in the third that this run checks.
-sampled() { [[ -z ${THIRD:-} ]] || (($(path_of "$1" | cksum | cut -d' ' -f1) % 3 == THIRD)); }
+sampled() { [[ -z $turn ]] || (($(path_of "$1" | cksum | cut -d' ' -f1) % 3 == turn)); }
 
 # has_unit_tests PACKAGE: the others need real clients, Helm or Kubernetes.
 has_unit_tests() {
@@ -59,28 +64,26 @@ build() { go build -o /dev/null ./...; }
 # vet is a step of its own. Within go test it would first analyze every dependency. Many tests wait
 # for disks and timeouts, so more of them run than there are cores.
 test() {
-  local package tested=() short=true
-  [[ ${FULL:-} != 1 ]] || short=false
+  local package tested=()
   for package in "$@"; do
     if has_unit_tests "$package"; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
-  go test -vet off -p "$(($(getconf _NPROCESSORS_ONLN) + 3))" -parallel 6 -timeout 20m -short="$short" \
-    -skip "$("$root/scripts/skipped.sh" unit)" "${tested[@]}"
+  go test -vet off -p "$(($(getconf _NPROCESSORS_ONLN) + 3))" -parallel 6 -timeout "$timeout" "${tested[@]}"
 }
 
 # Races need few schedules, and the race detector makes each ten times as slow. It also multiplies
-# the size of the heap. The length of a test's name decides its third.
+# the size of the heap. The length of a test's name decides its turn.
 race() {
-  local package skipped tested=() third=.
-  [[ -z ${THIRD:-} ]] || third="^(...)*.{$THIRD}\$"
-  skipped=$("$root/scripts/skipped.sh" race-packages)
+  local package tested=() names=.
+  [[ -z $turn ]] || names="^(...)*.{$turn}\$"
   for package in "$@"; do
-    if has_unit_tests "$package" && [[ ! $(path_of "$package") =~ $skipped ]]; then tested+=("$package"); fi
+    # A comment, not a call in each test, so that such a package is not even linked.
+    if [[ -z $whole ]] && grep -qsx '//testtier:nightly-with-race' "$package"/*_test.go; then continue; fi
+    if has_unit_tests "$package"; then tested+=("$package"); fi
   done
   ((${#tested[@]} > 0)) || return 0
-  CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout 20m -race -short -run "$third" \
-    -skip "$("$root/scripts/skipped.sh" race '^TestEveryRuleIsNeeded$')" "${tested[@]}"
+  TIER=${TIER:-change} CGO_ENABLED=1 GOGC=200 go test -vet off -p 4 -parallel 4 -timeout "$timeout" -race -short -run "$names" "${tested[@]}"
 }
 
 # A program without replace directives can only be tidied at its pinned commits, by make pin.
@@ -102,10 +105,10 @@ format() {
 }
 
 # Tests for another system cannot run here, but they must compile there. vet checks their types.
-# Windows is the rarer sample, because make test-install builds its programs in each run.
+# Windows is the rarer sample, because the install suite builds its programs in each run.
 cross() {
-  local system systems='darwin windows' thirds=(darwin darwin windows)
-  [[ -z ${THIRD:-} ]] || systems=${thirds[THIRD]}
+  local system systems='darwin windows' turns=(darwin darwin windows)
+  [[ -z $turn ]] || systems=${turns[turn]}
   list_packages
   for system in $systems; do
     # vet refuses a package that has no files for the system.

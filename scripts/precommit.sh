@@ -25,6 +25,7 @@ fi
 if touches '\.proto$|^scripts/generate-protos'; then make generate-protos; fi
 if touches '^kaas-k8s/api/|^tools/controller-gen/|^scripts/generate-crds'; then make generate-crds; fi
 if touches '^docs/benchmarks/|^kaas-broker/tests/bench/'; then make generate-tables; fi
+if touches '/testtier/'; then make generate-testtier; fi
 if touches '^kaas-broker/config/'; then make generate-chart; fi
 # Settings, commands and APIs have their folders. Metrics, variables and routes can be anywhere.
 declaring='^(api|deploy|docs/reference|tools/(api|docs|inventory)|kaas-protocol)/|^releases\.txt|\.proto$|metric|/cmd/'
@@ -43,7 +44,7 @@ steps=(check-docs)
 if touches '^(scripts|rigs|tools|deploy)/.*\.(sh|py|go)$|^\.ci/|/statuspage/assets/'; then steps+=(lint-support); fi
 if touches '^\.(github|ci)/|^versions\.yaml'; then steps+=(check-workflows); fi
 # The list of settings is generated, and generate-chart has checked it.
-if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(test-chart); fi
+if changed | grep -v '/broker-keys\.yaml$' | grep '^deploy/helm/' >/dev/null; then steps+=(suite-chart); fi
 MODULES=$(changed | scripts/modules.sh affected | xargs)
 if [[ -n $MODULES ]] && touches '(^|/)go\.(mod|sum)$'; then steps+=(check-modules); fi
 packages=$(changed | scripts/packages.sh holding)

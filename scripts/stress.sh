@@ -10,8 +10,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 processors=$(getconf _NPROCESSORS_ONLN) runs=${RUNS:-20} out=$PWD/.cache/stress
-skipped=$(scripts/skipped.sh unit)
-export out skipped GOGC=${GOGC:-400}
+export out GOGC=${GOGC:-400}
 
 # run_once RUN PACKAGE
 run_once() {
@@ -19,7 +18,7 @@ run_once() {
   local log=$out/$name.$1.log
   export GOMAXPROCS=${choices[$1 % 3]}
   cd "$2" || return
-  if { time "$out/$name.test" -test.short -test.parallel 6 -test.timeout 20m -test.skip "$skipped" >"$log" 2>&1; } 2>>"$out/cpu.txt"; then
+  if { time "$out/$name.test" -test.parallel 6 -test.timeout 20m >"$log" 2>&1; } 2>>"$out/cpu.txt"; then
     rm "$log"
   else
     echo "FAIL $2 in run $1 with GOMAXPROCS=$GOMAXPROCS: $log"

@@ -6,8 +6,7 @@
 # both always on the rig. For the other tests, a machine without cgroup v1 uses kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
-# FULL                  1 adds the tests with Prometheus and Traefik
-# KAAS_LONG             1 adds the tests that take minutes, among them an upgrade
+# TIER                  nightly adds tests, also with Prometheus and Traefik; soak adds an upgrade and long outages
 # KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last release)
 set -euo pipefail
 # Relative paths are the caller's.
@@ -22,6 +21,8 @@ export KAAS_LIVE_CHART=${KAAS_LIVE_CHART:-$PWD/deploy/helm/kaas}
 export CGO_ENABLED=0
 # Helm, kubectl and Kubernetes itself spend a quarter of their processor time on garbage collection.
 export GOGC=${GOGC:-400}
+timeout=60m
+[[ ${TIER:-} != soak ]] || timeout=4h # its tests run one at a time
 
 has_cgroup_v1() { [[ -d /sys/fs/cgroup/memory ]]; }
 
@@ -30,7 +31,7 @@ install_rig() {
   local programs=$1
   scripts/dependencies.sh go=golang git=git openssl=openssl
   if [[ $programs == all ]]; then
-    scripts/dependencies.sh kcat=kcat containerd=containerd runc=runc iptables=iptables ip=iproute2 ps=procps nsenter=util-linux
+    scripts/dependencies.sh kcat=kcat curl=curl jq=jq containerd=containerd runc=runc iptables=iptables ip=iproute2 ps=procps nsenter=util-linux
     [[ -d /usr/lib/cni ]] || scripts/dependencies.sh no-such-command=containernetworking-plugins
   fi
   if command -v micromamba >/dev/null; then
@@ -71,9 +72,9 @@ load_restic() {
   export KAAS_LIVE_RESTIC=$restic
 }
 
-# With FULL=1, tests run Prometheus and Traefik. Only conda-forge has both.
+# From the nightly tier on, tests run Prometheus and Traefik. Only conda-forge has both.
 install_addons() {
-  [[ ${FULL:-} == 1 ]] || return 0
+  [[ ${TIER:-} == nightly || ${TIER:-} == soak ]] || return 0
   if ! command -v micromamba >/dev/null; then
     echo "test-kubernetes.sh: without micromamba, the tests with Prometheus and Traefik are skipped" >&2
     return
@@ -101,9 +102,9 @@ module_dir() { (cd tools/crds && go mod download "$1" && go list -m -f '{{.Dir}}
 test_manifests() {
   scripts/promtool.sh .cache/bin
   PATH=$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "manifests and values" \
-    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m -skip "$(scripts/skipped.sh helm4)" ./schema ./chart
+    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./schema ./chart
   PATH=$helm3:$home/bin:$PWD/.cache/bin:$PATH GOWORK=off KAAS_REQUIRE_KUBERNETES=1 scripts/timed.sh "chart with Helm 3" \
-    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m -skip "$(scripts/skipped.sh helm3)" ./chart
+    nice -n 19 go test -C kaas-k8s/tests -count 1 -timeout 20m ./chart
 }
 
 test_on_kind() {
@@ -138,13 +139,13 @@ start_rig() {
   load "$(awk '/^  repository:/ { print $2; exit }' deploy/helm/kaas/values.yaml):$(awk '/^appVersion:/ { print $2 }' deploy/helm/kaas/Chart.yaml)" "$made"
 }
 
-run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout 60m "${@:2}"; }
+run_on_rig() { scripts/timed.sh "$1" "$rig/in.sh" "$made/live.test" -test.v -test.timeout "$timeout" "${@:2}"; }
 
 test_on_rig() {
   local manifests status=0
   install_addons
   start_rig
-  [[ -z ${KAAS_LONG:-} ]] || load_previous
+  [[ ${TIER:-} != soak ]] || load_previous
   # These use the processor time that the live tests leave while they wait.
   test_manifests >"$made/manifests.log" 2>&1 &
   manifests=$!
@@ -185,7 +186,7 @@ test_on_cluster() {
   compile_tests
   unset KAAS_LIVE_APISERVER
   cd "$caller"
-  "$timed" "kaas on Kubernetes" "$made/live.test" -test.v -test.timeout 60m "$@"
+  "$timed" "kaas on Kubernetes" "$made/live.test" -test.v -test.timeout "$timeout" "$@"
 }
 
 if [[ ${1:-} == build ]]; then

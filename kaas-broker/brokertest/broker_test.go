@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -87,6 +88,7 @@ func TestNothingIsDecodedOnTheWay(t *testing.T) {
 }
 
 func TestFullDisk(t *testing.T) {
+	testtier.Change(t)
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
 	client := newClient(t, broker, byName(), kgo.DefaultProduceTopic("orders"))

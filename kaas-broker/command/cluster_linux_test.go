@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -29,6 +30,7 @@ func bannerOf(t *testing.T, p *process) bannerFields {
 
 // Who starts a second broker and reads that it is alone knows that the directory is not shared.
 func TestBrokersTellWhoElseIsThere(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first := start(t, "--data-dir", dir, "--node-id", "4")
@@ -52,6 +54,7 @@ func TestBrokersTellWhoElseIsThere(t *testing.T) {
 }
 
 func TestTwoProcessesWithOneNodeID(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first := start(t, "--data-dir", dir, "--node-id", "1")
@@ -67,6 +70,7 @@ func TestTwoProcessesWithOneNodeID(t *testing.T) {
 
 // A single broker would take everything from all others.
 func TestSingleBrokerKeepsOffACluster(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	member := start(t, "--data-dir", dir, "--node-id", "1")
@@ -79,6 +83,7 @@ func TestSingleBrokerKeepsOffACluster(t *testing.T) {
 }
 
 func TestClusterWithDataOfAnother(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir, cluster := t.TempDir(), t.TempDir()
 	start(t, "--data-dir", dir, "--node-id", "1").stop(t)
@@ -91,6 +96,7 @@ func TestClusterWithDataOfAnother(t *testing.T) {
 // A file system that is not mounted leaves an empty directory in its place. A broker that started
 // on it would be given partitions, and no broker could lead them.
 func TestDataDirectoryThatIsNotMounted(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir, cluster := t.TempDir(), t.TempDir()
 	first := start(t, "--data-dir", dir, "--cluster-dir", cluster, "--node-id", "1")
@@ -105,6 +111,7 @@ func TestDataDirectoryThatIsNotMounted(t *testing.T) {
 // Who upgrades a cluster goes on with the next broker when this one is ready. If it has not joined,
 // no broker would be left to lead anything.
 func TestReadyOnceInTheCluster(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	begin := func(node string, more ...string) *process {
@@ -129,6 +136,7 @@ func TestReadyOnceInTheCluster(t *testing.T) {
 // No client can connect to a broadcast address. Such a broker joins the others and serves clients,
 // and both sides say what is wrong.
 func TestPeersThatCannotBeReached(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	first := start(t, "--data-dir", dir, "--node-id", "1")

@@ -10,10 +10,13 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // An idempotent producer keeps sending through ten kills: each record is there once, in order.
 func TestIdempotentProducerThroughKills(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	const kills, between = 10, 200
 	dir := t.TempDir()

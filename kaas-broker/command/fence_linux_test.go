@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 const fencedMessage = "another process uses this directory"
@@ -34,6 +36,7 @@ func TestLaterProcessTakesOver(t *testing.T) {
 // The earlier process is frozen while the later one takes over, and thawed afterwards: it must not
 // acknowledge anything, whatever it believes.
 func TestThawedProcessAcknowledgesNothing(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	for name, later := range map[string]func(t *testing.T, p *process){
 		"while the later one serves":  func(*testing.T, *process) {},

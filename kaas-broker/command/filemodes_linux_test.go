@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 const (
@@ -42,6 +44,7 @@ func checkModes(t *testing.T, dir string, dirs, files, keys fs.FileMode) {
 }
 
 func TestGroupAccess(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	member := []string{"--data-dir", dir, "--node-id", "1", "--peer-listener", "127.0.0.1:0"}
@@ -58,6 +61,7 @@ func TestGroupAccess(t *testing.T) {
 }
 
 func TestAnotherUserOfTheGroup(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	if os.Geteuid() != 0 {
 		t.Skip("only root can start processes of other users")

@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -62,6 +63,7 @@ func TestKeyStores(t *testing.T) {
 }
 
 func TestReplacedKeyStore(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	store := tempFile(t, storeContent(t, "openssl.p12"))
 	p, address := startEncrypted(t, "listener.name.ssl.ssl.keystore.location="+store, "listener.name.ssl.ssl.keystore.password=storepass")

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -63,6 +64,7 @@ func refusedAsFull(t *testing.T, client *kgo.Client, topic string) {
 }
 
 func TestFullDisk(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	for name, end := range map[string]func(p *process, t *testing.T){"restart": (*process).stop, "kill -9": (*process).kill} {
 		t.Run(name, func(t *testing.T) {
@@ -100,6 +102,7 @@ func TestFullDisk(t *testing.T) {
 
 // The cluster directory on a volume of its own does not care that the data volume is full.
 func TestClusterDirectoryBesideAFullDisk(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir, cluster := smallVolume(t), t.TempDir()
 	arguments := append([]string{"--data-dir", dir, "--cluster-dir", cluster}, reserve...)
@@ -134,6 +137,7 @@ func TestClusterDirectoryBesideAFullDisk(t *testing.T) {
 // The coordinator's slots lie in the cluster directory. Where that is on a volume of its own, what
 // counts is the disk space on that one.
 func TestCoordinatorOnAVolumeOfItsOwn(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	t.Run("the data volume is full", func(t *testing.T) {
 		t.Parallel()

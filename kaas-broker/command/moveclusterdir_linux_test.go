@@ -7,11 +7,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
 // The cluster id is configured, so an empty cluster directory would match the data's stamp.
 func TestMoveClusterDir(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir, apart := t.TempDir(), t.TempDir()
 	inside := filepath.Join(dir, "__cluster")

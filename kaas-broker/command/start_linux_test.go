@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -179,6 +180,7 @@ func limited(t *testing.T, files int, arguments ...string) *process {
 }
 
 func TestTooFewFiles(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir := t.TempDir()
 	p := serving(t, launch(t, append(single(dir), "--health-addr", "127.0.0.1:0")...))

@@ -17,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 )
 
@@ -91,6 +92,7 @@ func TestEncryptedListener(t *testing.T) {
 
 // A replaced certificate is served without a restart.
 func TestReplacedCertificate(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	certificate, key, trusted := selfSigned(t)
 	dir := t.TempDir()

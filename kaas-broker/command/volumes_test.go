@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
 )
@@ -123,6 +124,7 @@ func TestDrainNamesSoftDeletedTopics(t *testing.T) {
 
 // The leaders take the request, and the controller writes it down, wherever it is.
 func TestMoveInACluster(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	dir, bulk := t.TempDir(), t.TempDir()
 	first := start(t, "--data-dir", dir, "--node-id", "1", "--log-dirs", "bulk="+bulk+":reserved", "--override", "num.partitions=4")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 const (
@@ -39,6 +40,7 @@ func sources(file, key, value string) map[string]config.Input {
 }
 
 func TestEveryPrefixTakesEffect(t *testing.T) {
+	testtier.Change(t)
 	for _, test := range []struct {
 		mechanism, key, value string
 		holds                 func(config.Listener) bool

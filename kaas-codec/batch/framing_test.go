@@ -16,6 +16,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // randomRecords are uncompressed records with values of zeros, text or noise, up to several blocks
@@ -95,6 +96,7 @@ func validateFramed(t *testing.T, codec batch.Compression, count int32, payload 
 }
 
 func TestFramingAcceptsWhatCompressorsWrite(t *testing.T) {
+	testtier.Change(t)
 	for name, e := range encodings(t) {
 		random := rand.New(rand.NewPCG(1, 1))
 		for range 200 {

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // prose is a value that stronger levels compress better.
@@ -68,6 +69,7 @@ func TestLevelsTakeEffect(t *testing.T) {
 }
 
 func TestEveryLevelIsReadable(t *testing.T) {
+	testtier.Change(t)
 	builder := batch.NewBuilder()
 	builder.Add(1, nil, prose()[:70<<10]) // two lz4 blocks
 	plain, err := builder.Build()

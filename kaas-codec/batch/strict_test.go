@@ -15,6 +15,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-codec/internal/testtier"
 )
 
 // withPayload returns a batch of count records whose record bytes, maybe compressed, are these.
@@ -170,6 +171,7 @@ func bombs(t testing.TB) map[string]batch.Batch {
 func second[T any](_ T, err error) error { return err }
 
 func TestBombsStopAtTheLimit(t *testing.T) {
+	testtier.Change(t)
 	const limit = 1 << 20
 	for name, b := range bombs(t) {
 		t.Run(name, func(t *testing.T) {

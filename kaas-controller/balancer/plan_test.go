@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-controller/balancer"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 )
 
 const all = 1 << 30 // no limit
@@ -86,6 +87,7 @@ func TestPlan(t *testing.T) {
 // TestRandomClusters lets brokers come, go and leave, and topics appear. After each of these, calls
 // of Plan with small limits must come to an end at which everything is even.
 func TestRandomClusters(t *testing.T) {
+	testtier.Change(t)
 	for seed := range uint64(500) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 0))

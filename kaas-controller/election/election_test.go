@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/election"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 )
 
 const (
@@ -15,6 +16,7 @@ const (
 )
 
 func TestOneControllerAtTheStart(t *testing.T) {
+	testtier.Change(t)
 	for _, brokers := range []int32{1, 2, 3, 7} {
 		for _, latency := range []time.Duration{fast, nfs, poor} {
 			play(t, brokers, latency, func(c *cluster) {
@@ -29,6 +31,7 @@ func TestOneControllerAtTheStart(t *testing.T) {
 // TestTroubles plays one trouble after the other, each in a cluster of its own, for a minute and a
 // half.
 func TestTroubles(t *testing.T) {
+	testtier.Change(t)
 	cases := map[string]struct {
 		brokers int32 // 3 if not set
 		latency time.Duration

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 )
 
 // seeds are those to play: the one of KAAS_SEED, or else as many as KAAS_SEEDS says, or the usual
@@ -27,7 +29,7 @@ func seeds(t *testing.T, usual uint64) []uint64 {
 		return []uint64{one}
 	}
 	count := number("KAAS_SEEDS", usual)
-	if testing.Short() {
+	if testtier.Short() {
 		count = min(count, max(1, usual/5))
 	}
 	var all []uint64

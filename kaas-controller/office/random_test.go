@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -17,7 +18,7 @@ import (
 // KAAS_SEED plays one schedule.
 func TestRandomSchedules(t *testing.T) {
 	from, to := uint64(0), uint64(30)
-	if testing.Short() {
+	if testtier.Short() {
 		to = 4
 	}
 	if seed, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64); err == nil {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
@@ -29,6 +30,7 @@ func (f *fleet) setWeight(weight int64, keys ...office.Key) {
 }
 
 func TestBusyPartitionsAreSpreadOnce(t *testing.T) {
+	testtier.Change(t)
 	for _, idle := range []time.Duration{0, 20 * time.Minute} {
 		playFleet(t, "aaa", func(t *testing.T, f *fleet) {
 			busy := f.createApplications()
@@ -128,6 +130,7 @@ func TestShedPartitionsOfABrokerAreBounded(t *testing.T) {
 // A plan takes time in proportion to the partitions, so the number of plans must not grow with them.
 // The new broker takes over 500 partitions a second, and reports each at once.
 func TestWorkForAJoiningBrokerIsLinear(t *testing.T) {
+	testtier.Change(t)
 	const brokers, small, large = 30, 5_000, 20_000
 	join := func(partitions int) (generations int64, allocated uint64) {
 		playFleet(t, strings.Repeat("a", brokers-1), func(t *testing.T, f *fleet) {

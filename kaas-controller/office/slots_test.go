@@ -10,12 +10,15 @@ import (
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 // While the brokers stay the same, no slot moves: not for new or deleted topics, reassignments or
 // a new controller.
 func TestSlotsStayWhileBrokersDo(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	play(t, 0, 3, func(t *testing.T, w *world) {
 		time.Sleep(10 * time.Second)
 		before := w.ledger.Current().Slots

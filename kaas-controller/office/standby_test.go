@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 )
 
 func TestOnlyTheMildestStandbysLead(t *testing.T) {
@@ -130,6 +131,7 @@ func TestFailingBrokerLosesAllPartitionsAtOnce(t *testing.T) {
 }
 
 func TestRollingRestartKeepsPartitionsInTheirRacks(t *testing.T) {
+	testtier.Change(t)
 	const racks = "abcabc"
 	for _, pause := range []time.Duration{time.Second, 20 * time.Second} {
 		playFleet(t, racks, func(t *testing.T, f *fleet) {

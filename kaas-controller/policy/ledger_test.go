@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -254,6 +255,7 @@ func TestHungWriteIsAnswered(t *testing.T) {
 
 // What cannot be read again must not be written: the next controller could not begin.
 func TestImpossibleValuesAreRefused(t *testing.T) {
+	testtier.Change(t)
 	l := open(t, vfs.NewMem(1<<20), policy.Options{Epoch: 1})
 	for name, edit := range map[string]func(next *policy.Policy){
 		"operation": func(next *policy.Policy) { next.Rules = []auth.Rule{{Resource: auth.Topic, Operation: 99}} },

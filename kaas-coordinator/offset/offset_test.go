@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -166,6 +167,8 @@ func TestRemoval(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	day := 24 * time.Hour
 	now := time.UnixMilli(100 * day.Milliseconds())
 	ago := func(d time.Duration) int64 { return now.Add(-d).UnixMilli() }

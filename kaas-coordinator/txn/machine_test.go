@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 )
 
@@ -322,6 +323,8 @@ func TestVerifyWithTopicIDs(t *testing.T) {
 }
 
 func TestExpiry(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for state, may := range map[txn.State]bool{
 		txn.Empty: true, txn.Ongoing: false, txn.PrepareCommit: false, txn.PrepareAbort: false, txn.CompleteCommit: true, txn.CompleteAbort: true,
 	} {

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -101,6 +102,7 @@ func TestMoveThereAndBack(t *testing.T) {
 
 // Each file call fails, before or after its effect. The process either goes on or dies there.
 func TestMoveSurvivesAFailureAtEachCall(t *testing.T) {
+	testtier.Change(t)
 	for name, dies := range map[string]bool{"error": false, "crash": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {

@@ -14,6 +14,7 @@ import (
 
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -135,7 +136,7 @@ func TestProducerBlocksOfKilledProcesses(t *testing.T) {
 		takeUntilKilled(t, root)
 		return
 	}
-	if testing.Short() {
+	if testtier.Short() {
 		t.Skip("starts processes")
 	}
 	seed := rand.Uint64()

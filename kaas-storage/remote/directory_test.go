@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/remote"
 	"github.com/kaas-rs/kaas/kaas-storage/remote/remotetest"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -34,6 +35,7 @@ func TestMemory(t *testing.T) {
 }
 
 func TestDirectory(t *testing.T) {
+	testtier.Change(t)
 	if runtime.GOOS != "linux" {
 		t.Skip("needs Linux")
 	}

@@ -16,6 +16,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -152,7 +153,7 @@ func TestSpeedWithoutSpace(t *testing.T) {
 }
 
 func TestSpeedOnDiskTouchesOnlyItsDirectory(t *testing.T) {
-	if runtime.GOOS != "linux" || testing.Short() {
+	if runtime.GOOS != "linux" || testtier.Short() {
 		t.Skip("needs Linux, and seconds of real time")
 	}
 	dir := t.TempDir()

@@ -3,6 +3,7 @@ package vfs_test
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/vfstest"
 )
@@ -20,6 +21,7 @@ func TestFaultConforms(t *testing.T) {
 }
 
 func TestStaleConforms(t *testing.T) {
+	testtier.Change(t)
 	for _, staleness := range []vfs.Staleness{vfs.Coherent, vfs.CachedAttributes, vfs.Trash, vfs.IgnoredSetattr} {
 		vfstest.Run(t, func(*testing.T) vfs.FS {
 			client := vfs.NewStale(vfs.NewMem(64<<20), vfs.CheckAuto)

@@ -48,10 +48,10 @@ func TestInstallWithoutTags(t *testing.T) {
 		servesRecords(t, s.dir)
 	})
 	r := open(t, clone)
-	third := os.Getenv("THIRD") // the sample of .ci/run
+	turn, sampled := strings.CutPrefix(os.Getenv("TIER"), "change/")
 	for i, dir := range strings.Fields(clone.run(t, "scripts/modules.sh libraries")) {
 		// The broker's example is in each sample: it shows that brokertest works in another module.
-		if third == "" || third == strconv.Itoa(i%3) || dir == "kaas-broker" {
+		if !sampled || turn == strconv.Itoa(i%3) || dir == "kaas-broker" {
 			t.Run(dir, func(t *testing.T) { runReadme(t, r, dir, "main", env) })
 		}
 	}

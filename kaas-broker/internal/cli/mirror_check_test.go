@@ -5,10 +5,12 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
 func TestMirrorCheckAndManifests(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	source := brokertest.Start(t, brokertest.Config("log.retention.hours", "720"),
 		brokertest.Config("authorizer.class.name", config.StandardAuthorizer), brokertest.Config("allow.everyone.if.no.acl.found", "true"))
@@ -38,6 +40,7 @@ func TestMirrorCheckAndManifests(t *testing.T) {
 }
 
 func TestMirrorCheckNamesRecordValidation(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	source := brokertest.Start(t, brokertest.Config("kaas.record.validation", "all"))
 	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
@@ -48,6 +51,7 @@ func TestMirrorCheckNamesRecordValidation(t *testing.T) {
 }
 
 func TestMirrorResyncAll(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	source := brokertest.Start(t)
 	old, sh := clitest.NewShell(t, source.Addr()), clitest.NewShell(t, brokertest.Start(t).Addr())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -103,6 +104,7 @@ func TestMirrorCopyACLs(t *testing.T) {
 }
 
 func TestMirrorPromotionNamesBlockedTopics(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	source, target := brokertest.Start(t), brokertest.Start(t)
 	source.CreateTopic("orders", 1, nil)

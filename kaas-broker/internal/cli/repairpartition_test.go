@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
@@ -29,6 +30,7 @@ const (
 func only(lost int64) func(int64) bool { return func(offset int64) bool { return offset == lost } }
 
 func TestRepairOneWrongBit(t *testing.T) {
+	testtier.Change(t)
 	for _, brokers := range []int{1, 2} {
 		t.Run(fmt.Sprint("offline on ", brokers), func(t *testing.T) {
 			s := newSite(t, brokers, noJournal)
@@ -97,6 +99,7 @@ func TestRepairATailThatIsCutShortUnderItsLeader(t *testing.T) {
 }
 
 func TestRepairDirectRecordsAfterJournaledOnes(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1, alwaysJournal)
 	s.produce(s.producer, 0, "journaled", 10, 0)
 	s.produce(s.producer, 0, "direct", 5, 40<<10)
@@ -107,6 +110,7 @@ func TestRepairDirectRecordsAfterJournaledOnes(t *testing.T) {
 }
 
 func TestRepairAfterAPowerCut(t *testing.T) {
+	testtier.Change(t)
 	for name, c := range map[string]struct {
 		damage  func(*site)
 		missing func(int64) bool
@@ -154,6 +158,7 @@ func (s *site) expectCommitted(partition int32, want ...string) {
 }
 
 func TestRepairFencesTheProducerOfAnAbortedTransaction(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1, noJournal)
 	s.begin(s.client(kgo.TransactionalID("payments"), kgo.TransactionTimeout(10*time.Minute)), "open")
 	s.produce(s.producer, 0, "plain", 3, 0)
@@ -190,6 +195,7 @@ func TestRepairACoordinatorPartition(t *testing.T) {
 }
 
 func TestRepairNamesATransactionThatNoCoordinatorKnows(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1)
 	number := slot.Of("payments", slot.DefaultCount)
 	s.begin(s.client(kgo.TransactionalID("payments")), "open")

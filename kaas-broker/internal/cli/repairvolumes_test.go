@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 func (s *site) repairVolumesLine() string {
@@ -20,6 +22,7 @@ func (s *site) remove(paths []string) {
 }
 
 func TestAdviceOnLostManifestsKeepsTheRecords(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1)
 	s.produce(s.producer, 0, "order", 5, 0)
 	s.produce(s.producer, 1, "order", 5, 0)
@@ -43,6 +46,7 @@ func TestAdviceOnLostManifestsKeepsTheRecords(t *testing.T) {
 }
 
 func TestAdviceOnALostClusterDirectory(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1)
 	s.produce(s.producer, 0, "order", 5, 0)
 	id := strings.Fields(s.Await("status", 0).Stdout)[1]
@@ -71,6 +75,7 @@ func TestAdviceOnALostClusterDirectory(t *testing.T) {
 }
 
 func TestRepairNamesAMissingFileOnce(t *testing.T) {
+	testtier.Change(t)
 	s := newSite(t, 1)
 	s.produce(s.producer, 0, "order", 5, 0)
 	s.stop()

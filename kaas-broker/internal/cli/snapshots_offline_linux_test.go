@@ -16,6 +16,7 @@ import (
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 )
 
@@ -294,6 +295,7 @@ func TestInterruptedVerification(t *testing.T) {
 }
 
 func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	sh, _ := newLayout(t, false).serve(t, nil)
 	fill(sh)
@@ -333,7 +335,7 @@ func TestRestoreOfATieredClusterNeedsAFlag(t *testing.T) {
 }
 
 func TestRestoreTakesRemoteStorageOver(t *testing.T) {
-	if testing.Short() {
+	if testtier.Short() {
 		t.Skip("the restore waits for the original's ownership to expire")
 	}
 	t.Parallel()
@@ -359,6 +361,7 @@ func TestRestoreTakesRemoteStorageOver(t *testing.T) {
 }
 
 func TestVerifyReportsDamageToTheCluster(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
 	live := newLayout(t, true)
 	sh, _ := live.serve(t, nil)

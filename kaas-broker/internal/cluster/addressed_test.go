@@ -15,6 +15,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/logdirs"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
@@ -41,6 +42,7 @@ func (s *scene) setDrained(node int, drained bool) admin.Outcome {
 }
 
 func TestCommandsReachABrokerThroughTheOthers(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	for _, ofController := range []bool{false, true} {
 		play(t, testcluster.Options{Brokers: 3, Volumes: []string{"bulk"}}, func(s *scene) {
 			hidden := s.others[0]

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -32,7 +33,7 @@ func TestBrokerWithAHangingMountFollowsTheNextController(t *testing.T) {
 			}
 			time.Sleep(500 * time.Millisecond)
 		}
-		if !testing.Short() {
+		if !testtier.Short() {
 			heal()
 			time.Sleep(7 * time.Minute)
 			if !s.leads(sick) {

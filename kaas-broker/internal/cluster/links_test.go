@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
@@ -78,6 +79,7 @@ func (s *scene) longestTransaction(d time.Duration, meanwhile func()) time.Durat
 }
 
 func TestTransactionsOutlastABrokenLink(t *testing.T) {
+	testtier.Change(t)
 	type fault = testcluster.Fault
 	for name, test := range map[string]struct {
 		brokers int
@@ -99,6 +101,9 @@ func TestTransactionsOutlastABrokenLink(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "to the controller" {
+				testtier.NightlyWithRace(t)
+			}
 			play(t, testcluster.Options{Brokers: test.brokers}, func(s *scene) {
 				before, heal := s.leaders(), func() {}
 				longest := s.longestTransaction(45*time.Second, func() {
@@ -123,6 +128,8 @@ func TestTransactionsOutlastABrokenLink(t *testing.T) {
 }
 
 func TestFlappingLinkIsAvoidedAndStaysListed(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	for _, cycle := range [][2]time.Duration{{14 * time.Second, 8 * time.Second}, {7 * time.Second, 3500 * time.Millisecond}} {
 		play(t, testcluster.Options{Brokers: 3}, func(s *scene) {
 			before := s.leaders()
@@ -148,6 +155,8 @@ func TestFlappingLinkIsAvoidedAndStaysListed(t *testing.T) {
 }
 
 func TestBrokerThatKeepsDroppingOutLosesItsPartitions(t *testing.T) {
+	testtier.Change(t)
+	testtier.NightlyWithRace(t)
 	freeze := func(s *scene, node int) testcluster.Fault { return s.Process(node).Freeze }
 	unplug := func(s *scene, node int) testcluster.Fault {
 		return testcluster.All(s.isolate(node), s.Cut(testcluster.Clients, node))

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -81,6 +82,7 @@ func (s *scene) hang(spared int) testcluster.Fault {
 }
 
 func TestStallCountsAgainstSessionsWhenTheCoordinatorMoves(t *testing.T) {
+	testtier.Change(t)
 	const stall = 50 * time.Second
 	killed := func(s *scene, node int) {
 		testcluster.During(stall, testcluster.All(s.hang(0), func(on bool) {
@@ -104,6 +106,9 @@ func TestStallCountsAgainstSessionsWhenTheCoordinatorMoves(t *testing.T) {
 		"no stall": {joinClassic, func(s *scene, node int) { s.Process(node).Kill() }, false},
 	} {
 		t.Run(name, func(t *testing.T) {
+			if name != "its mount stays stalled" {
+				testtier.NightlyWithRace(t)
+			}
 			play(t, testcluster.Options{Brokers: 3}, func(s *scene) {
 				group := s.coordinatedBy(s.others[0])
 				s.timeToJoin(test.join, group, "gone")

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/restic"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
@@ -118,6 +119,7 @@ func TestBackupToADirectory(t *testing.T) {
 
 // It is not parallel, because the rig sets this process's variables.
 func TestBackupToS3(t *testing.T) {
+	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	harness.Find(t, "restic")
 	server, err := s3rig.Start(harness.Root(t), "seaweedfs")

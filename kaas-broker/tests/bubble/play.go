@@ -17,6 +17,8 @@ import (
 	"testing/cryptotest"
 	"testing/synctest"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // seedTimeout is how long a seed may take in real time. What takes longer hangs.
@@ -74,9 +76,7 @@ func Finds(t *testing.T, seeds uint64, mistakes map[string]Change, play func(t *
 			t.Fatalf("the mistake %q no longer fits the code: %v", name, err)
 		}
 	}
-	if os.Getenv("KAAS_SOAK") != "1" {
-		t.Skip("each mistake takes minutes: set KAAS_SOAK=1")
-	}
+	testtier.Soak(t) // each mistake takes minutes
 	for _, name := range slices.Sorted(maps.Keys(mistakes)) {
 		t.Run(name, func(t *testing.T) {
 			program, err := build(t, mistakes[name])

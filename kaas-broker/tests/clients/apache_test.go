@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -60,6 +61,7 @@ func classArchive(t *testing.T, version string) string {
 }
 
 func (s tools) topics(t *testing.T) {
+	testtier.Nightly(t)
 	topic := uniqueName(t)
 	expect(t, s.run(t, "kafka-topics", "--create", "--topic", topic, "--partitions", "2", "--config", "segment.bytes=1048576"),
 		"Created topic "+topic)
@@ -82,6 +84,7 @@ func (s tools) topics(t *testing.T) {
 }
 
 func (s tools) configs(t *testing.T) {
+	testtier.Nightly(t)
 	topic := uniqueName(t)
 	createTopic(t, s.address, topic, 1)
 	entity := []string{"--entity-type", "topics", "--entity-name", topic}
@@ -103,6 +106,7 @@ func (s tools) configs(t *testing.T) {
 }
 
 func (s tools) deleteRecords(t *testing.T) {
+	testtier.Nightly(t)
 	topic := uniqueName(t)
 	createTopic(t, s.address, topic, 2)
 	franzProduce(t, s.address, topic, numbered("franz", 12))
@@ -127,6 +131,7 @@ func (s tools) perfTest(t *testing.T) {
 }
 
 func (s tools) verifiableProducer(t *testing.T) {
+	testtier.Nightly(t)
 	topic := uniqueName(t)
 	createTopic(t, s.address, topic, 1)
 	output := s.run(t, "kafka-verifiable-producer", "--topic", topic, "--max-messages", "500", "--acks", "-1")
@@ -157,6 +162,7 @@ func (s tools) verifiableProducer(t *testing.T) {
 }
 
 func (s tools) cluster(t *testing.T) {
+	testtier.Nightly(t)
 	output := s.run(t, "kafka-broker-api-versions")
 	expect(t, output, s.address+" (id: ", "Produce(0): 0 to ", "Metadata(3): 0 to ")
 	if strings.Contains(output, "Produce(0): UNSUPPORTED") {

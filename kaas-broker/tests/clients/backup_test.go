@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/restic"
 )
@@ -16,7 +17,7 @@ import (
 // A word count with exactly_once_v2 is backed up in the middle of its work, and loses all volumes. After
 // the restore, its output is what a recomputation from the restored input gives.
 func TestStreamsResumesAfterARestore(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	repository, data := restic.Init(t, t.TempDir()), t.TempDir()
 	cluster := harness.StartCluster(t, 3, harness.Options{Dir: data, Overrides: inTransactions, Decodes: []string{"compact-keys"}})
 	w := newWordCount(t, cluster, exactlyOnceV2()...)

@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -104,6 +105,7 @@ func compare(t *testing.T, got, want []record) {
 	}
 }
 
+//testtier:race
 func TestRoundTrip(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	for _, tested := range all() {
@@ -124,6 +126,9 @@ func TestCompressionAcrossClients(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	for _, compression := range compressions {
 		t.Run(compression, func(t *testing.T) {
+			if turn, ok := map[string]int{"none": 0, "snappy": 0, "lz4": 1, "zstd": 2}[compression]; ok {
+				testtier.Turn(t, turn)
+			}
 			topic := uniqueName(t)
 			createTopic(t, broker.Bootstrap(), topic, 1)
 			var want []record
@@ -132,6 +137,9 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("write "+writer.name, func(t *testing.T) {
+					if writer.name == "java-"+java37 {
+						testtier.Nightly(t)
+					}
 					records := numbered(writer.name, 50)
 					writer.produce(t, broker.Bootstrap(), topic, compression, records)
 					want = append(want, records...)
@@ -142,6 +150,9 @@ func TestCompressionAcrossClients(t *testing.T) {
 					continue
 				}
 				t.Run("read "+reader.name, func(t *testing.T) {
+					if reader.name == "java-"+java37 {
+						testtier.Nightly(t)
+					}
 					compare(t, reader.consume(t, broker.Bootstrap(), topic, len(want)), want)
 				})
 			}

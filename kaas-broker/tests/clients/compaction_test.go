@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -33,6 +34,7 @@ var compacted = []string{
 // of committed records delivers. Behind the first one both are killed, and the producers go on with
 // their sequences.
 func TestCompactionLeavesWhatApacheLeaves(t *testing.T) {
+	testtier.Nightly(t)
 	ours := harness.Start(t, harness.Options{Overrides: eager, Decodes: compacting})
 	theirs := harness.StartApache(t, harness.Options{Overrides: eager})
 	topic, base := uniqueName(t), time.Now().UnixMilli()

@@ -16,6 +16,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -182,7 +183,7 @@ func TestConnectCopiesAFile(t *testing.T) {
 
 // The same on a cluster, whose controller is killed.
 func TestConnectCopiesAFileOnACluster(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	connectCopies(t, harness.StartCluster(t, 3, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}}))
 }
 
@@ -233,13 +234,13 @@ func connectCopies(t *testing.T, broker mortal) {
 // A source with exactly-once support, whose worker and broker are killed: each line is in the topic
 // once.
 func TestConnectSourceExactlyOnce(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	connectExactlyOnce(t, harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
 }
 
 // The same on a cluster, whose controller is killed.
 func TestConnectSourceExactlyOnceOnACluster(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	connectExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
 }
 
@@ -284,7 +285,7 @@ func connectExactlyOnce(t *testing.T, broker mortal) {
 // Two workers share the connectors of their group. When one is killed the other one goes on with
 // all of them, and gives some back when it returns.
 func TestConnectWorkersShareConnectors(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
 	folder, topic := t.TempDir(), uniqueName(t)
 	workers := []*connectWorker{newConnectWorker(t, broker.Bootstrap()), newConnectWorker(t, broker.Bootstrap())}

@@ -13,6 +13,8 @@ import (
 // The broker dies again and again under the load of several clients: every acknowledged record
 // keeps its offset, those of idempotent producers are there once and in the order of sending, the
 // watermark never goes back, and no consumer sees two records at one offset.
+//
+//testtier:race
 func TestRecordsOutliveKills(t *testing.T) {
 	t.Parallel()
 	const partitions = 4
@@ -45,6 +47,7 @@ func TestRecordsOutliveKills(t *testing.T) {
 	load.check(len(idempotent))
 }
 
+//testtier:race
 func TestIdempotentLibrdkafkaOutlivesKills(t *testing.T) {
 	t.Parallel()
 	broker := harness.Start(t, harness.Options{})

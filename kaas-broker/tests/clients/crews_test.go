@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -36,7 +37,10 @@ func crews() []crewOf {
 }
 
 // The group members of the other clients, as TestJavaGroupUnderChurn has them.
+//
+//testtier:race
 func TestGroupsUnderChurn(t *testing.T) {
+	testtier.Nightly(t)
 	groupsUnderChurn(t, harness.Start(t, harness.Options{Overrides: inChurn}))
 }
 

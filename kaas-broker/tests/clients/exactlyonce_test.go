@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -29,7 +30,7 @@ func TestStreamsExactlyOnce(t *testing.T) {
 
 // The same on a cluster, whose controller is killed.
 func TestStreamsExactlyOnceOnACluster(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	streamsExactlyOnce(t, harness.StartCluster(t, 3, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}}))
 }
 
@@ -49,7 +50,7 @@ func streamsExactlyOnce(t *testing.T, broker mortal) {
 // One of two instances is frozen until the other one has its partitions, and thaws with a
 // transaction in its hands: nothing of it may count.
 func TestStreamsZombie(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	broker := harness.Start(t, harness.Options{Overrides: inTransactions, Decodes: []string{"compact-keys"}})
 	w := newWordCount(t, broker, exactlyOnceV2()...)
 	instances := []*streams{w.streams, w.twin()}

@@ -89,6 +89,7 @@ func franzRecords(t *testing.T, address, topic string, count int, options ...kgo
 	return records
 }
 
+//testtier:race
 func TestFranzKeepsEveryPartOfARecord(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
@@ -122,6 +123,7 @@ func TestFranzKeepsEveryPartOfARecord(t *testing.T) {
 // same tells null from empty.
 func same(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
+//testtier:race
 func TestFranzPinnedToOldVersions(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Decodes: []string{"up-convert", "down-convert"}})
 	for _, tested := range []struct {
@@ -147,6 +149,7 @@ func TestFranzPinnedToOldVersions(t *testing.T) {
 	}
 }
 
+//testtier:race
 func TestFranzAcknowledgements(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	for name, acks := range map[string]kgo.Acks{"none": kgo.NoAck(), "leader": kgo.LeaderAck(), "all": kgo.AllISRAcks()} {
@@ -160,6 +163,7 @@ func TestFranzAcknowledgements(t *testing.T) {
 	}
 }
 
+//testtier:race
 func TestFranzLongPollSeesWhatComesLater(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
@@ -183,6 +187,7 @@ func TestFranzLongPollSeesWhatComesLater(t *testing.T) {
 	}
 }
 
+//testtier:race
 func TestFranzTopicLifeCycle(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	client := newFranz(t, broker.Bootstrap())

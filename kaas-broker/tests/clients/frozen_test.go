@@ -16,6 +16,8 @@ import (
 // A broker freezes, another one takes its directory, and the first thaws with requests on its way:
 // with those that it had taken in, and those that arrived while it was frozen. Whatever it answers
 // then must be true: each broker's own clients remember it, and the log is judged by what they say.
+//
+//testtier:race
 func TestFrozenBrokersAcknowledgeNothing(t *testing.T) {
 	t.Parallel()
 	harness.NeedKaas(t)

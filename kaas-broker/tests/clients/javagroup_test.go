@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -21,6 +22,9 @@ func TestJavaGroupUnderChurn(t *testing.T) {
 	for _, version := range []string{java37, java43} {
 		for _, assignor := range []string{"range", "sticky", "cooperative-sticky"} {
 			t.Run(version+" "+assignor, func(t *testing.T) {
+				if (version == java37) != (assignor == "sticky") { // one version for each assignor
+					testtier.Nightly(t)
+				}
 				c := newChurn(t, broker)
 				members := newJavaCrewOf(t, version, broker.Bootstrap(), c.topic, c.group, assignor, c.witness)
 				c.crew = members
@@ -91,6 +95,7 @@ func (c *javaCrew) settle(members ...string) {
 
 // With range each member gets neighbors; when one leaves, the others share everything.
 func TestJavaRangeAssignor(t *testing.T) {
+	testtier.Turn(t, 0)
 	t.Parallel()
 	members, _ := javaGroup(t, "range")
 	for _, name := range []string{"a", "b", "c"} {
@@ -116,6 +121,7 @@ func TestJavaRangeAssignor(t *testing.T) {
 // What stays with a member when another one comes and goes: with sticky it is the most of it, with
 // cooperative-sticky it is not even revoked.
 func TestJavaStickyAssignors(t *testing.T) {
+	testtier.Turn(t, 0)
 	t.Parallel()
 	for _, assignor := range []string{"sticky", "cooperative-sticky"} {
 		t.Run(assignor, func(t *testing.T) {
@@ -154,9 +160,15 @@ func TestJavaStickyAssignors(t *testing.T) {
 // servers (KIP-899, what 4.0 does by default), and then asks for a rebalance because the topics
 // have changed: of that client this test takes the recovery of before.
 func TestJavaStaticMembersRestart(t *testing.T) {
+	testtier.Turn(t, 1)
 	t.Parallel()
 	for _, version := range []string{java37, java43} {
-		t.Run(version, func(t *testing.T) { restartStaticMembers(t, version) })
+		t.Run(version, func(t *testing.T) {
+			if version == java37 {
+				testtier.Nightly(t)
+			}
+			restartStaticMembers(t, version)
+		})
 	}
 }
 
@@ -206,6 +218,7 @@ func restartStaticMembers(t *testing.T, version string) {
 
 // A second member with the same instance id takes the place of the first, which is fenced and ends.
 func TestJavaStaticMemberIsFenced(t *testing.T) {
+	testtier.Turn(t, 1)
 	members, _ := javaGroup(t, "range", "session.timeout.ms=20000")
 	members.start("old", "group.instance.id=one")
 	members.settle("old")
@@ -224,6 +237,7 @@ func TestJavaStaticMemberIsFenced(t *testing.T) {
 // A member that takes too long over its records is out of the group; its commit is refused, and
 // what it has read is read again.
 func TestJavaMemberThatStalls(t *testing.T) {
+	testtier.Turn(t, 2)
 	t.Parallel()
 	members, broker := javaGroup(t, "range")
 	limits := []string{"max.poll.interval.ms=1500", "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)}
@@ -254,6 +268,7 @@ func TestJavaMemberThatStalls(t *testing.T) {
 // A member is frozen with records in its hands until another one has taken its place and read on.
 // Its commit comes late, from a member that the group does not know any more.
 func TestJavaMemberThatIsFrozen(t *testing.T) {
+	testtier.Turn(t, 2)
 	t.Parallel()
 	frozen, broker := javaGroup(t, "range")
 	session := "session.timeout.ms=" + strconv.FormatInt(churnSession.Milliseconds(), 10)

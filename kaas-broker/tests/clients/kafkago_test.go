@@ -52,6 +52,7 @@ func kafkaGoConsume(t *testing.T, address, topic string, count int) []record {
 	return records
 }
 
+//testtier:race
 func TestKafkaGoAdministersTopics(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 )
@@ -23,7 +24,7 @@ type migration struct {
 
 func newMigration(t *testing.T) migration {
 	t.Helper()
-	harness.Long(t)
+	testtier.Soak(t)
 	harness.NeedKaas(t)
 	return migration{
 		t:      t,
@@ -191,7 +192,7 @@ func TestMirrorCutoverOfRunningClients(t *testing.T) {
 // Producers that start during a promotion retry with several batches in flight. None of those may
 // overtake an earlier one when the topic becomes writable.
 func TestMirrorPromotionKeepsProducersInOrder(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	harness.NeedKaas(t)
 	source, target := harness.Start(t, harness.Options{}).Bootstrap(), harness.Start(t, harness.Options{}).Bootstrap()
 	apps := newApplications(t, source, target, "java-"+java37, "java-"+java43, "librdkafka", "franz-go")

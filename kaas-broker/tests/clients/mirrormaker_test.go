@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -108,7 +109,7 @@ func (m *mirrored) awaitOffsets(other *mirrored) {
 // MirrorMaker 2 carries topics, their settings and the offsets of groups from Apache Kafka to kaas
 // and from kaas to Apache Kafka, also when it and both brokers are killed.
 func TestMirrorMaker(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	apache := &mirrored{t: t, alias: "apache", broker: harness.StartApache(t, harness.Options{Overrides: inChurn})}
 	kaas := &mirrored{t: t, alias: "kaas", broker: harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})}
 	apache.fill()

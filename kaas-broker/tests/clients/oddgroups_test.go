@@ -21,6 +21,8 @@ var oddIDs = []string{
 }
 
 // Groups and transactions with odd ids keep what they have committed, each its own, over requests that are refused and over kill -9.
+//
+//testtier:race
 func TestOddGroupsLoseNothing(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Overrides: atOnce})
 	topic := uniqueName(t)

@@ -22,6 +22,8 @@ import (
 // producer then goes on where it was, or another instance takes its place. A consumer that reads
 // committed records all the time sees each committed transaction as a whole and nothing of any
 // other, and the group has exactly the offsets of those.
+//
+//testtier:race
 func TestTransactionsOutliveKillsInEachPhase(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)

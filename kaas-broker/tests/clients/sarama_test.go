@@ -109,6 +109,7 @@ func TestSaramaPinnedToOldVersions(t *testing.T) {
 	}
 }
 
+//testtier:race
 func TestSaramaReadsNewRecordsWithOldVersions(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Decodes: []string{"down-convert"}})
 	topic := uniqueName(t)
@@ -122,6 +123,7 @@ func TestSaramaReadsNewRecordsWithOldVersions(t *testing.T) {
 	}
 }
 
+//testtier:race
 func TestSaramaIdempotentProducer(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)
@@ -134,6 +136,7 @@ func TestSaramaIdempotentProducer(t *testing.T) {
 	compare(t, saramaConsume(t, broker.Bootstrap(), topic, len(records), config), records)
 }
 
+//testtier:race
 func TestSaramaAdmin(t *testing.T) {
 	broker := harness.Start(t, harness.Options{})
 	topic := uniqueName(t)

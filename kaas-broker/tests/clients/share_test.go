@@ -14,12 +14,15 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 )
 
 // Java, franz-go and librdkafka share a topic while brokers are killed and restarted. Each client
 // continues, no record is skipped, and none returns once the group has finished it.
+//
+//testtier:race
 func TestShareGroupOutlivesBrokers(t *testing.T) {
 	t.Parallel()
 	const partitions = 4
@@ -36,7 +39,7 @@ func TestShareGroupOutlivesBrokers(t *testing.T) {
 	stopProducer := q.produce(partitions)
 	q.awaitCommits(workers)
 	victims := []*harness.Broker{cluster.Controller(t)}
-	if harness.IsLong() {
+	if testtier.Soaking() {
 		victims = slices.Repeat(cluster.Brokers, harness.Rounds(1, 10))
 	}
 	for _, victim := range victims {
@@ -125,7 +128,7 @@ func TestShareGroupSkipsGaps(t *testing.T) {
 	want := l.visible()
 	shareEach(t, source.Bootstrap(), l.topic, nil, want)
 	t.Run("mirrored", func(t *testing.T) {
-		harness.Long(t)
+		testtier.Soak(t)
 		target := harness.Start(t, harness.Options{Decodes: compacting}).Bootstrap()
 		mirrorcli.Create(t, source.Bootstrap(), target).AwaitTopic(l.topic, "mirroring")
 		franzCommitted(t, target, l.topic, len(want))
@@ -134,7 +137,7 @@ func TestShareGroupSkipsGaps(t *testing.T) {
 }
 
 func TestShareGroupReadsRemoteStorage(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	broker := harness.Start(t, harness.Options{
 		Flags: []string{"--remote-storage", "file://" + t.TempDir()}, Decodes: compacting,
 		Overrides: map[string]string{"remote.log.manager.task.interval.ms": "100", "log.retention.check.interval.ms": "100"},
@@ -163,7 +166,7 @@ func TestShareGroupReadsRemoteStorage(t *testing.T) {
 // Read on the group and the topic is enough. With a delivery limit of 2, a throttled fetch that used
 // up an attempt would drop records.
 func TestShareGroupWithTLSACLsAndQuota(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	const topic, principal = "jobs", "User:" + user
 	broker := startGuarded(t, map[string]string{
 		"authorizer.class.name": "org.apache.kafka.metadata.authorizer.StandardAuthorizer", "super.users": "User:ANONYMOUS",

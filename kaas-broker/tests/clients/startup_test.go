@@ -132,6 +132,8 @@ func TestDataDirectoryOfAFutureVersionIsRefused(t *testing.T) {
 
 // Two processes on one directory: the second one takes over, the first one leaves and says so, and
 // nothing is lost.
+//
+//testtier:race
 func TestSecondProcessTakesTheDirectoryOver(t *testing.T) {
 	harness.NeedKaas(t)
 	first := harness.Start(t, harness.Options{})

@@ -13,6 +13,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -164,6 +165,7 @@ func (w *wordCount) judge() {
 // A word count that is stopped and started again, while the broker is killed: with at_least_once,
 // the default, nothing is lost or repeated as long as the application itself is not killed.
 func TestStreamsCountsWords(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
 	w := newWordCount(t, broker, steady...)
 	w.start()
@@ -182,7 +184,7 @@ func TestStreamsCountsWords(t *testing.T) {
 // A killed application may have counted what it had not committed: with at_least_once it counts
 // that again, and forgets nothing.
 func TestStreamsKilledCountsAtLeastOnce(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
 	w := newWordCount(t, broker, killable...)
 	w.start()
@@ -297,6 +299,7 @@ func (w *windowedJoin) judge() {
 
 // A join of two topics over windows of time, with the same blows as the word count.
 func TestStreamsJoinsWindows(t *testing.T) {
+	testtier.Nightly(t)
 	broker := harness.Start(t, harness.Options{Overrides: inChurn, Decodes: []string{"compact-keys"}})
 	w := newWindowedJoin(t, broker, steady...)
 	w.start()

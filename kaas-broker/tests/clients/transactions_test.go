@@ -228,6 +228,8 @@ func saramaTransactions(t *testing.T, address, topic string, count int) {
 
 // A broker that dies again and again neither loses a committed transaction nor shows a part of one
 // that is not.
+//
+//testtier:race
 func TestTransactionsOutliveKills(t *testing.T) {
 	broker := harness.Start(t, harness.Options{Overrides: map[string]string{"log.segment.bytes": "100000"}})
 	topic := uniqueName(t)

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -19,6 +20,9 @@ import (
 // One member of each library, and a transactional Java application in a second group, work through
 // failures of brokers and of members.
 func TestConsumerProtocolOutlivesBrokers(t *testing.T) {
+	if !testtier.Race() { // the cluster-race suite runs it for each change
+		testtier.Nightly(t)
+	}
 	t.Parallel()
 	g := newMixedGroup(t, "orders")
 	defer g.stopProducers()
@@ -62,7 +66,7 @@ func (g *mixedGroup) faults(copier *javaCopier) []fault {
 		{name: "kill -9 of the coordinator during rebalances", happen: g.killDuringRebalances},
 		{name: "the librdkafka member is frozen", happen: func() { g.freezeMember(string(librdkafka)) }},
 	}
-	if !harness.IsLong() {
+	if !testtier.Soaking() {
 		return faults
 	}
 	return append(faults,
@@ -181,6 +185,7 @@ func (g *mixedGroup) coordinator(keyType int8, key string) *harness.Broker {
 // The broker resolves each library's regular expression, also for a topic that a new coordinator
 // sees first.
 func TestConsumerProtocolRegex(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	g := newMixedGroup(t, "^orders-.*")
 	defer g.stopProducers()
@@ -197,6 +202,7 @@ func TestConsumerProtocolRegex(t *testing.T) {
 // A static member of each library restarts and gets its partitions back. The others notice nothing,
 // although the coordinator is killed while one is down.
 func TestConsumerProtocolStaticMembers(t *testing.T) {
+	testtier.Nightly(t)
 	t.Parallel()
 	g := newMixedGroup(t, "orders")
 	defer g.stopProducers()
@@ -229,6 +235,7 @@ func TestConsumerProtocolStaticMembers(t *testing.T) {
 // A rolling deployment takes a classic group to the consumer protocol and back. The coordinator is
 // killed while the group has members of both.
 func TestConsumerProtocolMigration(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	t.Parallel()
 	g := newMixedGroup(t, "orders")
 	defer g.stopProducers()

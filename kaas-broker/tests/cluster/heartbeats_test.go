@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -31,6 +32,7 @@ type stateChange struct {
 // The case of docs/operate/heartbeats.md: a broker is frozen and thawed, and another one says why
 // it was fenced.
 func TestWhyAFrozenBrokerWasFenced(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	page, err := os.ReadFile(filepath.Join(harness.Root(t), "docs", "operate", "heartbeats.md"))
 	if err != nil {
 		t.Fatal(err)

@@ -9,10 +9,12 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 func TestClassicGroupReadsInTheLeadersRacks(t *testing.T) {
+	testtier.Nightly(t)
 	racks, c, dir := []string{"a", "b", "c"}, &harness.Cluster{}, t.TempDir()
 	for _, rack := range racks {
 		c.Add(t, harness.Options{Dir: dir, Overrides: map[string]string{"broker.rack": rack, "kaas.replicas.same.rack": "true"}})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
@@ -18,6 +19,7 @@ import (
 // coordinators, and all but the scale-up stop the active controller. The waits depend on the machine,
 // so they are only logged; make bench-cluster judges them.
 func TestClientsDoNotNoticePlannedChanges(t *testing.T) {
+	testtier.Nightly(t)
 	harness.NeedKaas(t)
 	harness.Find(t, "java")
 	harness.Suite(t, "python/bin/python")

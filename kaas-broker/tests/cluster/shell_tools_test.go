@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -22,6 +23,9 @@ func shellTools(t *testing.T, tools []string, env ...string) harness.Command {
 }
 
 func TestShellToolsOnAWrongAddress(t *testing.T) {
+	if testtier.Race() {
+		t.Skip("spends its time in the JVM")
+	}
 	t.Parallel()
 	unreachable := "BOOTSTRAP=" + harness.FreeAddress(t)
 	for _, c := range []struct {
@@ -48,6 +52,9 @@ var placement = regexp.MustCompile(`"(coordinator|leader|leaderEpoch)": *\d+|"(r
 // With BOOTSTRAP, the tools leave a cluster as they found it. The short form runs the scripts that
 // have cluster-wide steps to skip.
 func TestShellToolsOnAnExistingCluster(t *testing.T) {
+	if testtier.Race() {
+		t.Skip("spends its time in the JVM")
+	}
 	t.Parallel()
 	c := harness.StartCluster(t, 3, harness.Options{Overrides: map[string]string{
 		"group.initial.rebalance.delay.ms": "0", "auto.create.topics.enable": "false", "num.partitions": "3",
@@ -84,7 +91,7 @@ func TestShellToolsOnAnExistingCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	tools := []string{"kafka-acls", "kafka-features", "kafka-producer-perf-test", "kafka-reassign-partitions", "kafka-verifiable-consumer"}
-	if harness.IsLong() {
+	if testtier.Soaking() {
 		tools = nil
 	}
 	output := shellTools(t, tools, "BOOTSTRAP="+c.Bootstrap(), "COMMAND_CONFIG="+properties).Run(t)

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -22,6 +23,7 @@ import (
 // rollback has the same order as the upgrade, so each version serves as controller of brokers of the
 // other. A release that supports level 3 or 4 goes back at that level, with journals in use.
 func TestRollingUpgradeAndRollback(t *testing.T) {
+	testtier.NightlyWithRace(t)
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
 		if release == harness.FirstRelease {

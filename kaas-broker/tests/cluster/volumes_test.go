@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -112,6 +113,9 @@ func (m *mover) look(ctx context.Context, topic string) {
 
 // TestMovesUnderLoad is a run in which every partition goes from volume to volume all the time.
 func TestMovesUnderLoad(t *testing.T) {
+	if !testtier.Race() { // the cluster-race suite runs it for each change
+		testtier.Nightly(t)
+	}
 	random := seeded(t)
 	dir := t.TempDir()
 	disks := makeStorage(t, dir)

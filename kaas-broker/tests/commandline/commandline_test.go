@@ -8,13 +8,14 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 func TestApacheKafka(t *testing.T) {
 	if !harness.Apache() {
-		harness.Long(t)
+		testtier.Soak(t)
 	}
 	address := harness.StartApache(t, harness.Options{Overrides: clitest.BrokerSettings()}).Bootstrap()
 	clitest.RunScenarios(t, address)
@@ -23,7 +24,7 @@ func TestApacheKafka(t *testing.T) {
 
 func TestConsumerGroupOfApacheKafka4(t *testing.T) {
 	if !harness.Apache() {
-		harness.Long(t)
+		testtier.Soak(t)
 	}
 	t.Setenv("KAFKA_VERSION", "4.3.1")
 	clitest.RunConsumerGroup(t, harness.StartApache(t, harness.Options{}).Bootstrap())
@@ -31,7 +32,7 @@ func TestConsumerGroupOfApacheKafka4(t *testing.T) {
 
 func TestStatusOfAClusterThatLosesABroker(t *testing.T) {
 	harness.NeedKaas(t)
-	harness.Long(t)
+	testtier.Soak(t)
 	cluster := harness.StartCluster(t, 3, harness.Options{})
 	follower := cluster.Follower(t)
 	sh := clitest.NewShell(t, cluster.Bootstrap())

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
@@ -67,7 +68,7 @@ func compare(t *testing.T, tool string, prepare func(*trial), outcome func(*tria
 			})
 		})
 		t.Run(c.name+"/kafka", func(t *testing.T) {
-			harness.Long(t)
+			testtier.Soak(t)
 			if c.kafkaDiffers != "" {
 				c.want = c.kafkaDiffers
 			}

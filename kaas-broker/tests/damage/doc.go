@@ -9,6 +9,6 @@
 // kinds_test.go has it. Brokers run in memory and in virtual time.
 //
 //	go test ./damage                  a sample that has each kind
-//	KAAS_LONG=1 go test ./damage      every cell
+//	TIER=nightly go test ./damage     every cell
 //	KAAS_SEED=2 go test ./damage      another sample, other files of each kind, other positions
 package damage

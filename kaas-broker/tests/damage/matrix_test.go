@@ -7,7 +7,6 @@ import (
 	"hash/fnv"
 	"maps"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -15,6 +14,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -70,7 +70,7 @@ func newMatrix(t *testing.T) *matrix {
 	return m
 }
 
-// cells returns every cell with KAAS_LONG=1, and otherwise two of each kind.
+// cells returns every cell with TIER=nightly, and otherwise two of each kind.
 func (m *matrix) cells(t *testing.T) (all []cell) {
 	found := map[string]map[string][]string{}
 	for _, stop := range stops {
@@ -89,7 +89,7 @@ func (m *matrix) cells(t *testing.T) (all []cell) {
 		if len(cells) == 0 && !k.transient {
 			t.Errorf("the workload leaves no %s", k.name)
 		}
-		if os.Getenv("KAAS_LONG") != "1" {
+		if !testtier.Long() {
 			m.random(k.name).Shuffle(len(cells), func(i, j int) { cells[i], cells[j] = cells[j], cells[i] })
 			cells = cells[:min(2, len(cells))]
 		}

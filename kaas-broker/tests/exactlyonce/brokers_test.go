@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/simulation"
 )
@@ -24,7 +25,12 @@ const clusterSize = 3
 
 // TestExactlyOnceOverBrokers is TestExactlyOnce with several brokers, of which each leads some
 // partitions, groups and transactional ids. Package bubble says which seeds it plays.
-func TestExactlyOnceOverBrokers(t *testing.T) { bubble.Play(t, 10, playOverBrokers) }
+//
+//testtier:race
+func TestExactlyOnceOverBrokers(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, 10, playOverBrokers)
+}
 
 func playOverBrokers(t *testing.T, seed uint64) {
 	began := time.Now()
@@ -91,6 +97,8 @@ func (w failingPower) disturb(random *rand.Rand) string {
 }
 
 // Records, markers and the coordinator's state of open transactions come back from journals.
+//
+//testtier:race
 func TestExactlyOnceThroughTheJournal(t *testing.T) { bubble.Play(t, 1, playWithFailingPower) }
 
 func playWithFailingPower(t *testing.T, seed uint64) {

@@ -53,6 +53,8 @@ func (*cluster) heal() {}
 
 // TestExactlyOnceOnACluster has slots and partitions of one transaction led by different brokers,
 // which are killed, frozen and restarted.
+//
+//testtier:race
 func TestExactlyOnceOnACluster(t *testing.T) {
 	playProcesses(t, 3, func(t *testing.T, _ uint64) world {
 		return &cluster{harness.StartCluster(t, 3, harness.Options{Overrides: brokerOptions}), t}

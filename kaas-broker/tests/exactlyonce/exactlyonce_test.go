@@ -9,10 +9,14 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // TestExactlyOnce plays seeds in memory, in virtual time. KAAS_SEEDS says how many, KAAS_SEED plays
 // one.
+//
+//testtier:race
 func TestExactlyOnce(t *testing.T) {
 	if !fitsInBubble {
 		t.Parallel()
@@ -34,9 +38,9 @@ func TestExactlyOnce(t *testing.T) {
 // seeds are 200 in the nightly stage, and 2000 in a soak.
 func seeds() uint64 {
 	switch {
-	case os.Getenv("KAAS_SOAK") == "1":
+	case testtier.Soaking():
 		return 2000
-	case os.Getenv("FULL") == "1":
+	case testtier.Long():
 		return 200
 	case testing.Short():
 		return 5
@@ -47,7 +51,7 @@ func seeds() uint64 {
 // runInBubble runs this test with the build tag that it needs.
 func runInBubble(t *testing.T) {
 	timeout := "15m"
-	if os.Getenv("KAAS_SOAK") == "1" {
+	if testtier.Soaking() {
 		timeout = "80m"
 	}
 	arguments := []string{"test", "-vet", "off", "-tags", "synctests", "-count", "1", "-run", "^" + t.Name() + "$", "-timeout", timeout}

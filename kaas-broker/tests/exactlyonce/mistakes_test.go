@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -190,6 +191,7 @@ func (*suspicious) Log(...any) {}
 
 // The checker finds what is done wrong, within a few seeds.
 func TestMistakesAreFound(t *testing.T) {
+	testtier.Nightly(t)
 	if !fitsInBubble {
 		t.Parallel()
 		runInBubble(t)

@@ -87,9 +87,11 @@ func (p *processes) disturb(random *rand.Rand) string {
 func (*processes) heal() {}
 
 // TestExactlyOnceOutlivesKills is TestExactlyOnce with kill -9 and frozen processes: ten times
-// where the clients' tests run for each change, more with KAAS_SOAK=1, fewer with the race detector
+// where the clients' tests run for each change, more with TIER=soak, fewer with the race detector
 // or without a request for the full suite. KAAS_SEED plays one seed; which request a kill meets is
 // not in the seed's power.
+//
+//testtier:race
 func TestExactlyOnceOutlivesKills(t *testing.T) {
 	playProcesses(t, 10, func(t *testing.T, seed uint64) world { return newProcesses(t, seed) })
 }

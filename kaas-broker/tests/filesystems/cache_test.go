@@ -8,11 +8,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -27,21 +29,30 @@ func TestStaleCache(t *testing.T) {
 		env              []string
 		// Without fallocate, the kernel reads at most one request past the size that it keeps.
 		refused bool
+		nightly []string // subtests
 	}{
-		{"passthrough", "write-back", []string{"MOUNT_OPTIONS=-o writeback"}, true},
-		{"passthrough", "write-back with fallocate", []string{"MOUNT_OPTIONS=-o writeback", "VOLUME_OPTIONS=-DHAVE_FALLOCATE"}, false},
-		{"gluster", "defaults", nil, false},
-		{"gluster", "write-back", []string{"MOUNT_OPTIONS=--kernel-writeback-cache=on"}, false},
-		{"moosefs", "defaults", nil, false},
-		{"ceph", "defaults", nil, false},
+		{"passthrough", "write-back", []string{"MOUNT_OPTIONS=-o writeback"}, true, nil},
+		{"passthrough", "write-back with fallocate", []string{"MOUNT_OPTIONS=-o writeback", "VOLUME_OPTIONS=-DHAVE_FALLOCATE"}, false, []string{"long tail", "check-storage"}},
+		{"gluster", "defaults", nil, false, []string{"short tail", "long tail"}},
+		{"gluster", "write-back", []string{"MOUNT_OPTIONS=--kernel-writeback-cache=on"}, false, []string{"short tail", "long tail", "check-storage"}},
+		{"moosefs", "defaults", nil, false, nil},
+		{"ceph", "defaults", nil, false, nil},
 	} {
 		t.Run(m.fileSystem+" "+m.name, func(t *testing.T) {
 			chosen(t, m.fileSystem)
 			f := startFileSystem(t, m.fileSystem, 2, m.env...)
-			t.Run("files", func(t *testing.T) { readGrownFiles(t, f, m.refused) })
-			t.Run("short tail", func(t *testing.T) { restartOnStaleMount(t, f, 100, false) })
-			t.Run("long tail", func(t *testing.T) { restartOnStaleMount(t, f, 200_000, m.refused) })
-			t.Run("check-storage", func(t *testing.T) {
+			run := func(name string, test func(t *testing.T)) {
+				t.Run(name, func(t *testing.T) {
+					if slices.Contains(m.nightly, name) {
+						testtier.Nightly(t)
+					}
+					test(t)
+				})
+			}
+			run("files", func(t *testing.T) { readGrownFiles(t, f, m.refused) })
+			run("short tail", func(t *testing.T) { restartOnStaleMount(t, f, 100, false) })
+			run("long tail", func(t *testing.T) { restartOnStaleMount(t, f, 200_000, m.refused) })
+			run("check-storage", func(t *testing.T) {
 				result := harness.Command{Program: harness.Binary(t), Arguments: []string{
 					"check-storage", f.root(1), "--second-mount", f.root(2), "--freeze", "4s",
 				}}.Try(t)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -59,24 +60,28 @@ func TestNoAcknowledgedRecordIsLost(t *testing.T) {
 			})
 			if name != "ceph" { // there statx is enough
 				t.Run("control with statx", func(t *testing.T) {
-					harness.Long(t) // most attempts lose nothing
+					testtier.Soak(t) // most attempts lose nothing
 					loseInLiveTakeover(t, f, withCheck("statx"))
 				})
 				t.Run("control with statx without the journal", func(t *testing.T) { loseInLiveTakeover(t, f, withoutJournal(withCheck("statx"))) })
 			}
 			for _, test := range []struct {
-				name   string
-				fault  fault
-				victim func(*harness.Cluster, testing.TB) *harness.Broker
+				name    string
+				fault   fault
+				victim  func(*harness.Cluster, testing.TB) *harness.Broker
+				nightly bool // for each change, a fault strikes either a follower or the controller
 			}{
-				{"killed broker", kill, follower},
-				{"killed controller", kill, controller},
-				{"frozen broker", freeze, follower},
-				{"frozen controller", freeze, controller},
-				{"frozen node of a broker", freezeNode, follower},
-				{"frozen node of the controller", freezeNode, controller},
+				{"killed broker", kill, follower, true},
+				{"killed controller", kill, controller, false},
+				{"frozen broker", freeze, follower, false},
+				{"frozen controller", freeze, controller, true},
+				{"frozen node of a broker", freezeNode, follower, true},
+				{"frozen node of the controller", freezeNode, controller, false},
 			} {
 				t.Run(test.name, func(t *testing.T) {
+					if test.nightly {
+						testtier.Nightly(t)
+					}
 					c := harness.StartClusterOnMounts(t, f.newDirectory(3), defaultOptions())
 					l := startLoad(t, partitions, c.Brokers...)
 					awaitJournaled(t, partitions, c.Brokers...)

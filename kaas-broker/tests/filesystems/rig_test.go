@@ -34,7 +34,7 @@ func chosen(t *testing.T, names ...string) []string {
 	}
 	found := slices.DeleteFunc(slices.Clone(names), func(name string) bool { return !slices.Contains(listed, name) })
 	if len(found) == 0 {
-		t.Skipf("run make test-file-systems with one of %v in FILE_SYSTEMS", names)
+		t.Skipf("run make test SUITE=file-systems with one of %v in FILE_SYSTEMS", names)
 	}
 	return found
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
@@ -27,8 +28,11 @@ type cluster struct {
 	client *kgo.Client
 }
 
-func play(t *testing.T, name string, o testcluster.Options, test func(c cluster)) {
+func play(t *testing.T, name string, nightly bool, o testcluster.Options, test func(c cluster)) {
 	t.Run(name, func(t *testing.T) {
+		if nightly {
+			testtier.Nightly(t)
+		}
 		synctest.Test(t, func(t *testing.T) {
 			c := cluster{Cluster: testcluster.Start(t, o), t: t}
 			defer c.End()
@@ -114,7 +118,7 @@ func TestBrokerWithARecurringFaultIsLeft(t *testing.T) {
 		if tc.volume == "bulk" {
 			o.Volumes = []string{"bulk"}
 		}
-		play(t, name, o, func(c cluster) {
+		play(t, name, name != "hang" && name != "ENOTCONN on the controller", o, func(c cluster) {
 			sick := c.Controller()
 			if !tc.controller {
 				sick = sick%3 + 1
@@ -139,7 +143,7 @@ func TestBrokerWithARecurringFaultIsLeft(t *testing.T) {
 func TestControllerWithADeadMountIsReplaced(t *testing.T) {
 	for _, tc := range []struct {
 		volume string
-		err    error
+		err    syscall.Errno
 	}{
 		{testcluster.Data, syscall.EACCES},
 		{testcluster.Data, syscall.ENOTCONN},
@@ -148,7 +152,7 @@ func TestControllerWithADeadMountIsReplaced(t *testing.T) {
 		{"bulk", syscall.ESTALE},
 	} {
 		o := testcluster.Options{Seed: 2, Brokers: 3, SeparateClusterDir: true, Volumes: []string{"bulk"}}
-		play(t, fmt.Sprint(tc.volume, " ", tc.err), o, func(c cluster) {
+		play(t, fmt.Sprint(tc.volume, " ", tc.err), tc.err != syscall.EACCES && tc.err != syscall.ESTALE, o, func(c cluster) {
 			sick := c.Controller()
 			c.Inject(c.Process(sick).Mount(tc.volume).Fail(tc.err))
 			time.Sleep(30 * second)
@@ -189,7 +193,7 @@ func TestFaultOfAllBrokersMovesNothing(t *testing.T) {
 		"200 ms a call, single broker": {testcluster.Options{Brokers: 1, Single: true}, slow, []string{"CommitsSlow"}},
 		"hangs":                        {testcluster.Options{Brokers: 3}, hanging, []string{"CommitsSlow", "RequestsSlow"}},
 	} {
-		play(t, name, tc.options, func(c cluster) {
+		play(t, name, name == "hangs" || tc.options.SeparateClusterDir, tc.options, func(c cluster) {
 			leaderships := c.leaderships
 			if tc.options.Single {
 				leaderships = func() string { return "" }

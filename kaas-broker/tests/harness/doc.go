@@ -5,8 +5,7 @@
 //
 //	KAAS_TEST_BROKER     kaas (default) or apache, which starts Apache Kafka 3.7.2
 //	KAAS_TEST_BOOTSTRAP  host:port of a broker that runs already; tests that must start, configure or kill their broker are skipped
-//	KAAS_SOAK            1 repeats kills and the like hundreds of times
-//	KAAS_LONG            1 runs the tests that are too long for every change, too
+//	TIER                 which tests run, see package testtier; soak repeats kills and the like hundreds of times
 //	KAAS_RECORD          1 writes what Apache Kafka's tools print of it, to compare with, instead of comparing
 //	KAAS_REQUIRE_CLIENTS 1 makes a missing client suite an error instead of a skipped test
 package harness

@@ -5,6 +5,8 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // Seed returns and logs the seed of a test's random choices: KAAS_SEED if that is set, a new one in
@@ -17,7 +19,7 @@ func Seed(t testing.TB) uint64 {
 		if seed, err = strconv.ParseUint(text, 10, 64); err != nil {
 			t.Fatalf("KAAS_SEED: %v", err)
 		}
-	} else if os.Getenv("KAAS_SOAK") == "1" {
+	} else if testtier.Soaking() {
 		seed = rand.Uint64()
 	}
 	t.Logf("KAAS_SEED=%d", seed)

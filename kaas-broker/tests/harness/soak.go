@@ -1,26 +1,25 @@
 package harness
 
 import (
-	"os"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
-// Rounds is how often a test does what it repeats: a few times as part of every run, many times
-// with KAAS_SOAK=1.
+// Rounds is how often a test does what it repeats: a few times usually, and many times in the soak
+// tier, unless -short is given.
 func Rounds(usually, soak int) int {
-	if os.Getenv("KAAS_SOAK") == "1" {
+	if testtier.Soaking() && !testing.Short() {
 		return soak
 	}
 	return usually
 }
 
-// IsLong reports whether the long forms of tests run: KAAS_LONG=1 or KAAS_SOAK=1.
-func IsLong() bool { return os.Getenv("KAAS_LONG") == "1" || os.Getenv("KAAS_SOAK") == "1" }
+// IsLong is the earlier name of testtier.Soaking.
+func IsLong() bool { return testtier.Soaking() }
 
-// Long skips a test that takes too long for every change: it runs with KAAS_LONG=1 or KAAS_SOAK=1.
+// Long is the earlier name of testtier.Soak.
 func Long(t testing.TB) {
 	t.Helper()
-	if !IsLong() {
-		t.Skip("is long: make test-clients-long")
-	}
+	testtier.Soak(t)
 }

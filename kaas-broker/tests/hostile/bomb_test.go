@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -110,6 +111,7 @@ const bombBound = 1536 * mib
 // A bomb is stored as it came, since the broker does not decompress it. Old clients need it
 // converted, a question for a time looks into it.
 func TestStoredCompressionBombs(t *testing.T) {
+	testtier.Nightly(t)
 	clients := pick(12, 100)
 	broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"down-convert", "timestamp-lookup"}})
 	createTopic(t, broker.Bootstrap(), "bombed", 1, "max.message.bytes", "10000000")

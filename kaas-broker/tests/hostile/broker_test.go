@@ -2,21 +2,18 @@ package hostile
 
 import (
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 const mib = 1 << 20
 
-// full says that the long form of the tests was asked for.
-func full() bool { return os.Getenv("KAAS_HOSTILE") == "full" }
-
 // pick is the short test's number, or the long one's.
 func pick(short, long int) int {
-	if full() {
+	if testtier.Soaking() {
 		return long
 	}
 	return short

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 )
@@ -18,6 +19,7 @@ import (
 // later compaction meets bombs of any size. It begins with those that can be read, whose keys it
 // replaces, and goes on over those that are above its limit.
 func TestCompactedBombs(t *testing.T) {
+	testtier.Turn(t, 0)
 	const size, rounds = bombBytes, 3
 	for _, codec := range []batch.Compression{batch.Gzip, batch.Zstd} {
 		t.Run(codec.String(), func(t *testing.T) {

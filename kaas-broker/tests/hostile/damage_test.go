@@ -26,6 +26,8 @@ const damageBound = 300 * mib
 
 // Every truncation and many mutations of valid requests, of every key and version that the broker
 // has: each is answered, or its connection closed.
+//
+//testtier:race
 func TestDamagedRequests(t *testing.T) {
 	broker := start(t, harness.Options{
 		Mode: harness.Dev, Overrides: map[string]string{"log.message.timestamp.after.max.ms": "3600000"}, Decodes: harness.ForcedSites(),

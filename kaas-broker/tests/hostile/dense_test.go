@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -17,6 +18,7 @@ const denseBound = 2000 * mib
 // Requests of many tiny elements, which become many times larger when they are decoded and
 // answered.
 func TestDenseRequests(t *testing.T) {
+	testtier.Turn(t, 2)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, denseBound)
 	runBeside(t, broker.Bootstrap())

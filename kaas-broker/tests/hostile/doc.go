@@ -4,6 +4,6 @@
 // broker's memory against a stated bound, and counts its goroutines and descriptors before and
 // after.
 //
-//	KAAS_HOSTILE  full runs the long form of every test: more seeds, more clients, longer; the short one is for every change
-//	KAAS_SEED     the seed of what is random, as a failed test has printed it
+//	TIER       soak runs the long form of every test: more seeds, more clients, longer; the short one is for every change
+//	KAAS_SEED  the seed of what is random, as a failed test has printed it
 package hostile

@@ -15,6 +15,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -140,7 +141,7 @@ func TestDamagedFiles(t *testing.T) {
 				if killed && damage.part == "index" {
 					t.Skip("indexes of the last segment are written at the end")
 				}
-				if !full() && (killed == (damage.part != ".log")) {
+				if !testtier.Soaking() && (killed == (damage.part != ".log")) {
 					t.Skip("in the long form")
 				}
 				broker := start(t, harness.Options{})
@@ -190,6 +191,8 @@ func TestDamagedFiles(t *testing.T) {
 
 // A file system that becomes read-only and writable again: appends are refused meanwhile, reads go
 // on, nothing has to be restarted.
+//
+//testtier:race
 func TestFileSystemTurnsReadOnly(t *testing.T) {
 	volume := harness.Volume(t, 200*mib, false)
 	broker := start(t, harness.Options{Dir: filepath.Join(volume, "data")})
@@ -227,7 +230,7 @@ func TestFileSystemTurnsReadOnly(t *testing.T) {
 	}
 	// Idle files of the leadership that has ended are opened for writing, also to read them: only
 	// the long form insists.
-	if got := fetched(t, broker.Bootstrap(), "topic"); full() && (got.HighWatermark != 30 || len(got.RecordBatches) == 0) {
+	if got := fetched(t, broker.Bootstrap(), "topic"); testtier.Soaking() && (got.HighWatermark != 30 || len(got.RecordBatches) == 0) {
 		t.Errorf("fetch: error %d, watermark %d, %d bytes", got.ErrorCode, got.HighWatermark, len(got.RecordBatches))
 	}
 	if err := remount(0); err != nil {
@@ -246,6 +249,8 @@ func TestFileSystemTurnsReadOnly(t *testing.T) {
 
 // Directories that are removed under a running broker: nothing is acknowledged that cannot be
 // found, and nothing takes their place.
+//
+//testtier:race
 func TestDirectoriesRemovedUnderTheBroker(t *testing.T) {
 	for name, what := range map[string]string{"a partition": "hurt/*/0", "a topic": "hurt", "everything": "*"} {
 		t.Run(name, func(t *testing.T) {
@@ -286,6 +291,8 @@ func TestDirectoriesRemovedUnderTheBroker(t *testing.T) {
 
 // Processes that are started on one directory at the same time, again and again: one is left, and
 // it has everything that any of them acknowledged.
+//
+//testtier:race
 func TestManyProcessesOnOneDirectory(t *testing.T) {
 	first := startExpectingExit(t, harness.Options{})
 	createTopic(t, first.Bootstrap(), "shared", 1)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -31,7 +32,10 @@ const pipelinedBound = 48 * mib * 5 / 4 * 3 / 2
 
 // Producers that send more and more without waiting for an answer, far more of them than what the
 // broker holds, are read as fast as the disk takes their records.
+//
+//testtier:race
 func TestProducersThatNeverPause(t *testing.T) {
+	testtier.Turn(t, 0)
 	broker := start(t, harness.Options{Mode: harness.Single})
 	createTopic(t, broker.Bootstrap(), "flooded", 1)
 	made := bomb(t, 0, 1000_000, 1)

@@ -6,6 +6,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -48,6 +49,7 @@ func TestManyOfTheLargestRequests(t *testing.T) {
 
 // Many clients ask for the largest answers at the same time, and read them late or never.
 func TestManyOfTheLargestAnswers(t *testing.T) {
+	testtier.Nightly(t)
 	broker := start(t, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "0"}})
 	createTopic(t, broker.Bootstrap(), "committed", 100)
 	fillGroups(t, broker.Bootstrap())

@@ -13,6 +13,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -67,6 +68,7 @@ func crowd(address string, size int) error {
 const connectionBound = 30 << 10
 
 func TestThousandsOfConnections(t *testing.T) {
+	testtier.Turn(t, 1)
 	const size = 10_000
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	w := watch(t, broker, size*2*connectionBound+100*mib)

@@ -10,6 +10,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -30,6 +31,7 @@ const memberBound = 60 << 10
 // gives to each of them, live on, and when a part of them leaves the others share anew. Small
 // groups beside it do not notice.
 func TestGroupOfAThousandMembers(t *testing.T) {
+	testtier.Nightly(t)
 	size := pick(1000, 3000)
 	broker := start(t, harness.Options{Overrides: map[string]string{"group.initial.rebalance.delay.ms": "500"}})
 	watch(t, broker, int64(size)*memberBound+90*mib)

@@ -14,10 +14,13 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // Producers and consumers with extreme settings.
+//
+//testtier:race
 func TestOddClientSettings(t *testing.T) {
 	broker := start(t, harness.Options{Mode: harness.Dev, Decodes: []string{"up-convert", "down-convert"}})
 	watch(t, broker, 300*mib)
@@ -90,6 +93,7 @@ func produceAndConsume(t *testing.T, address, topic string, produce, consume []k
 // Metadata, configuration and deletion of thousands of topics in one request, most of which do not
 // exist.
 func TestThousandsOfNamesInOneRequest(t *testing.T) {
+	testtier.Turn(t, 0)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 500*mib)
 	runBeside(t, broker.Bootstrap())
@@ -145,6 +149,7 @@ func TestThousandsOfNamesInOneRequest(t *testing.T) {
 
 // A topic of 10,000 partitions is made, described, read and deleted.
 func TestTenThousandPartitions(t *testing.T) {
+	testtier.Turn(t, 2)
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 500*mib)
 	runBeside(t, broker.Bootstrap())

@@ -8,10 +8,13 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // Bytes of other protocols, and what is left of connections that were never finished, hold nothing.
+//
+//testtier:race
 func TestHalfOpenAndForeignClients(t *testing.T) {
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 150*mib)
@@ -56,6 +59,8 @@ func metadataRequest(topics ...string) *kmsg.MetadataRequest {
 
 // One byte now and then is a client like any other, however many there are, and is served in the
 // end.
+//
+//testtier:race
 func TestOneByteNowAndThen(t *testing.T) {
 	broker := start(t, harness.Options{Mode: harness.Dev})
 	watch(t, broker, 150*mib)
@@ -83,7 +88,10 @@ func TestOneByteNowAndThen(t *testing.T) {
 
 // Clients that ask for much and never read hold what fits their sockets; they are closed when they
 // have read nothing for a minute at most.
+//
+//testtier:race
 func TestClientsThatNeverRead(t *testing.T) {
+	testtier.Turn(t, 2)
 	broker := start(t, harness.Options{Mode: harness.Dev, Overrides: map[string]string{"kaas.memory.max.bytes": "200000000"}})
 	createTopic(t, broker.Bootstrap(), "much", 1)
 	createTopic(t, broker.Bootstrap(), "wide", 2000)
@@ -109,7 +117,7 @@ func TestClientsThatNeverRead(t *testing.T) {
 	if held := broker.Usage(t).Descriptors - w.before.Descriptors; int64(held) < clients {
 		t.Errorf("%d descriptors more for %d clients: they are not what this test is about", held, clients)
 	}
-	if !full() {
+	if !testtier.Soaking() {
 		return
 	}
 	time.Sleep(60 * time.Second)
@@ -136,6 +144,8 @@ func fillTopic(t *testing.T, address, topic string, megabytes int) {
 }
 
 // A client that pipelines thousands of requests gets thousands of answers, in order.
+//
+//testtier:race
 func TestThousandsOfPipelinedRequests(t *testing.T) {
 	broker := start(t, harness.Options{}) // on disk: its records are no memory
 	createTopic(t, broker.Bootstrap(), "pipelined", 1)
@@ -177,6 +187,8 @@ func TestThousandsOfPipelinedRequests(t *testing.T) {
 }
 
 // Clients that leave in the middle of everything.
+//
+//testtier:race
 func TestClientsThatVanish(t *testing.T) {
 	broker := start(t, harness.Options{}) // on disk: its records are no memory
 	createTopic(t, broker.Bootstrap(), "vanished", 4)

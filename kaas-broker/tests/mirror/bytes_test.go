@@ -8,6 +8,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
@@ -20,13 +21,13 @@ func TestMirrorOfKafka4(t *testing.T) {
 }
 
 func TestMirrorOfKafka3(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	migrate(t, startKafka(t, harness.Java37, nil))
 }
 
 func TestMirrorOfKaas(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	migrate(t, connect(t, harness.StartCluster(t, 3, sourceOptions()).Bootstrap()))
 }
@@ -110,7 +111,7 @@ func (s *site) wantSetting(topic, key, value string) {
 // The oldest records are only in the source's remote storage. At its remote read quota, Kafka sends
 // empty responses, which are no gaps.
 func TestMirrorOfTieredKafka(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	settings := harness.KafkaTiering(t)
 	settings["remote.log.manager.fetch.max.bytes.per.second"] = "20000"

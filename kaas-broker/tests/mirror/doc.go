@@ -1,6 +1,6 @@
 // Package mirror tests `kaas mirror` end to end, with processes of kaas and Apache Kafka. The
 // tests with other client libraries, Streams and Connect are in ../clients.
 //
-// KAAS_LONG=1 adds more sources and the slow scenarios. KAAS_SOAK=1 also raises the number of kills
+// TIER=soak adds more sources and the slow scenarios. Without -short, it also raises the number of kills
 // and freezes of the target to 200. KAAS_SEED repeats their order.
 package mirror

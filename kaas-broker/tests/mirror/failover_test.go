@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
@@ -143,7 +144,7 @@ func TestMirrorFailoverAndFailback(t *testing.T) {
 
 // A group moves before the promotion. Its commits on the target win over later ones on the source.
 func TestMirrorKeepsLocalCommits(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	source, _ := startKaas(t, sourceOptions())
 	target, targetBroker := startKaas(t, targetOptions())

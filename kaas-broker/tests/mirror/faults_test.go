@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 )
@@ -113,7 +114,7 @@ func TestMirrorOutlivesKillsAndFreezes(t *testing.T) {
 // A fault at a random moment of a forced promotion: the open transaction is aborted exactly once,
 // and what the source appends afterwards never arrives.
 func TestMirrorPromotionOutlivesKillsAndFreezes(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	source, _ := startKaas(t, sourceOptions())
 	target := startFaultyCluster(t)

@@ -8,8 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
-	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/mirrorcli"
 )
 
@@ -60,7 +60,7 @@ func TestMirrorStopsWhereTheSourceHasChanged(t *testing.T) {
 
 // Without the tombstone that the source has dropped, a deleted key would stay on the target.
 func TestMirrorStopsAfterMissingATombstone(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	source, _ := startKaas(t, sourceOptions())
 	target, targetBroker := startKaas(t, targetOptions())

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -87,19 +88,25 @@ func TestTutorialPage(t *testing.T) {
 	person.followPage(t, harness.Root(t))
 }
 
-func TestSingleBrokerPage(t *testing.T) { read(t, "docs/operate/single-broker.md") }
+func TestSingleBrokerPage(t *testing.T) {
+	testtier.Turn(t, 2)
+	read(t, "docs/operate/single-broker.md")
+}
 
 func TestClusterPage(t *testing.T) {
+	testtier.Turn(t, 0)
 	harness.Find(t, "curl")
 	read(t, "docs/operate/cluster.md")
 }
 
 func TestAuthenticationPage(t *testing.T) {
+	testtier.Turn(t, 1)
 	harness.Find(t, "openssl")
 	read(t, "docs/security/authentication.md")
 }
 
 func TestVolumesPage(t *testing.T) {
+	testtier.Turn(t, 2)
 	harness.Find(t, "curl")
 	read(t, "docs/operate/volumes.md")
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -38,7 +39,7 @@ var (
 // needJVMs skips a recipe unless long tests are wanted, and makes JVMs start faster.
 func needJVMs(t *testing.T) {
 	t.Helper()
-	harness.Long(t)
+	testtier.Soak(t)
 	harness.NeedKaas(t)
 	harness.Find(t, "java")
 	t.Setenv("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -Xmx384m")

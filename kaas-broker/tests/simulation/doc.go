@@ -69,7 +69,7 @@
 //	KAAS_SEEDS=1000 KAAS_FIRST_SEED=5000 go test -run TestCluster # many; KAAS_SEEDS=3m plays for three minutes
 //
 // The judge can fail. These rules were taken out, one at a time, and so many seeds were played
-// until one failed; the tests whose names end in Found do it again, with KAAS_SOAK=1:
+// until one failed; the tests whose names end in Found do it again, with TIER=soak:
 //
 //   - the check of the claim behind a write: 61 seeds
 //   - the check of the claim after a change of topics, or of users: 1 seed of

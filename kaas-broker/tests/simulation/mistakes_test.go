@@ -3,12 +3,14 @@ package simulation
 import (
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
 // Each of these rules of the cluster is needed: without it some seed fails. doc.go says how many it
 // took.
 func TestMistakesAreFound(t *testing.T) {
+	testtier.Nightly(t)
 	bubble.Finds(t, 1000, map[string]bubble.Change{
 		"no check of the claim behind a write": {
 			File: "../../../kaas-storage/commit.go",

@@ -10,6 +10,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -53,12 +54,16 @@ const clientsCut = "clients do not reach it"
 func TestSickBroker(t *testing.T) { playSickBrokers(t, 5*time.Minute, 14, 2) }
 
 func TestSickBrokerOfEachKind(t *testing.T) {
+	testtier.Nightly(t)
 	bubble.Play(t, uint64(len(intermittent)), func(t *testing.T, seed uint64) { playSickBroker(t, seed, 15*time.Minute) })
 }
 
 // In seed 17 the active controller freezes for 1.5 s of every 15. Even seeds need gigabytes for an
 // hour, because the file server keeps deleted files until it crashes.
-func TestSickBrokerForAnHour(t *testing.T) { playSickBrokers(t, time.Hour, 17) }
+func TestSickBrokerForAnHour(t *testing.T) {
+	testtier.Nightly(t)
+	playSickBrokers(t, time.Hour, 17)
+}
 
 // playSickBrokers plays chosen seeds in place of the first ones.
 func playSickBrokers(t *testing.T, length time.Duration, chosen ...uint64) {

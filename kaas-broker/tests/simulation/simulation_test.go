@@ -4,11 +4,15 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
 )
 
 // TestCluster plays seeds (package bubble says how many).
-func TestCluster(t *testing.T) { bubble.Play(t, 20, playSeed) }
+func TestCluster(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, 20, playSeed)
+}
 
 func playSeed(t *testing.T, seed uint64) {
 	brokers := 3 + int(seed%3)*2

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
@@ -33,6 +34,7 @@ var standbyCases = []struct {
 
 // Each case meets the active controller, and then another broker.
 func TestStandbyLeadsNothingAndReturns(t *testing.T) {
+	testtier.Nightly(t)
 	bubble.Play(t, 2*uint64(len(standbyCases)), playStandby)
 }
 
@@ -86,7 +88,10 @@ func playSlowJournal(t *testing.T, seed uint64) {
 	r.judge(r.records)
 }
 
-func TestTroubleOfAllMountsMovesNothing(t *testing.T) { bubble.Play(t, 4, playCommonTrouble) }
+func TestTroubleOfAllMountsMovesNothing(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, 4, playCommonTrouble)
+}
 
 func playCommonTrouble(t *testing.T, seed uint64) {
 	kind := []Kind{ReadOnly, FailWrites, CrawlFiles, FullVolume}[seed%4]
@@ -108,7 +113,10 @@ func playCommonTrouble(t *testing.T, seed uint64) {
 }
 
 // Thirty applications create three topics each, so one broker gets all their first topics.
-func TestSkewedLoadIsSpread(t *testing.T) { bubble.Play(t, 1, playSkewedLoad) }
+func TestSkewedLoadIsSpread(t *testing.T) {
+	testtier.Nightly(t)
+	bubble.Play(t, 1, playSkewedLoad)
+}
 
 func playSkewedLoad(t *testing.T, seed uint64) {
 	const applications, busy = 30, 6

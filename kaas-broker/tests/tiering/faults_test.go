@@ -9,6 +9,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kadm"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/s3rig"
 )
@@ -20,7 +21,7 @@ func TestBrokerFailures(t *testing.T) {
 	c := startCluster(t, 3, "--log-dirs", fmt.Sprintf("a=%s,b=%s", volumes[0], volumes[1]))
 	l := c.startLoad()
 	rounds := 1
-	if harness.IsLong() {
+	if testtier.Soaking() {
 		rounds = harness.Rounds(4, 30)
 	}
 	var readers []*reader
@@ -170,7 +171,7 @@ func TestStoreOutage(t *testing.T) {
 	for _, fault := range []s3rig.Fault{s3rig.Hang, s3rig.Refuse, s3rig.Corrupt} {
 		t.Run(string(fault), func(t *testing.T) {
 			if fault != s3rig.Hang {
-				harness.Long(t)
+				testtier.Soak(t)
 			}
 			t.Parallel()
 			c := startCluster(t, 3)
@@ -178,7 +179,7 @@ func TestStoreOutage(t *testing.T) {
 			c.awaitOffload()
 			c.inject(fault)
 			tailStart := c.offsets(logEnd)
-			if harness.IsLong() { // beyond every timeout of a request, and of the ownership
+			if testtier.Soaking() { // beyond every timeout of a request, and of the ownership
 				time.Sleep(time.Duration(harness.Rounds(130, 600)) * time.Second)
 			}
 			cold := c.startReader(offsets{})

@@ -8,11 +8,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 func TestCopyOfTheVolumeDeletesNothing(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	original := startCluster(t, 1)
 	all := original.startLoad().finish()
@@ -42,7 +43,7 @@ func TestCopyOfTheVolumeDeletesNothing(t *testing.T) {
 }
 
 func TestLostVolumeIsRecovered(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	lost := startCluster(t, 1, "--override", "kaas.cluster.id=MkU3OEVBNTcwNTJENDM2Qg")
 	lost.createTopic(topic + "-dlq") // SeaweedFS and S3 list the two topics in different orders

@@ -14,13 +14,14 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
 // A cluster mirrors a topic into its remote store while a share group consumes it, and its leaders
 // are killed and frozen for KAAS_CLUSTER_TIME. A second group then reads only from the store.
 func TestMirrorTieringAndShareGroups(t *testing.T) {
-	harness.Long(t)
+	testtier.Soak(t)
 	t.Parallel()
 	length, err := time.ParseDuration(cmp.Or(os.Getenv("KAAS_CLUSTER_TIME"), "30s"))
 	must(t, err)

@@ -28,6 +28,8 @@ func tieringSettings(t *testing.T) map[string]string {
 }
 
 // TestKaas sends every script to kaas and compares with the recordings.
+//
+//testtier:race
 func TestKaas(t *testing.T) {
 	harness.NeedKaas(t)
 	deviations, err := readAllDeviations(filepath.Join("testdata", "deviations"))

@@ -3,7 +3,6 @@ package upgrade
 import (
 	"errors"
 	"fmt"
-	"os"
 	"strings"
 	"time"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kversion"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -82,7 +82,7 @@ func (f *fixture) continueTiering(c *client) {
 		want = append(want, record)
 	}
 	// After a restart, uploads wait up to two minutes for the ownership of the remote store.
-	if os.Getenv("KAAS_LONG") == "1" {
+	if testtier.Soaking() {
 		c.awaitOffset(tiered, earliestLocal, end)
 	}
 	must(c.t, difference("tiered records", c.committed(tiered), want))

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
@@ -28,7 +29,7 @@ func TestDataOfEachReleaseOpens(t *testing.T) {
 func TestCopyWithoutEmptyDirectoriesOpens(t *testing.T) {
 	harness.NeedKaas(t)
 	releases := harness.Releases(t)
-	if os.Getenv("KAAS_LONG") != "1" {
+	if !testtier.Soaking() {
 		releases = releases[len(releases)-1:]
 	}
 	for _, release := range releases {

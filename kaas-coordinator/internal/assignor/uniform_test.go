@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 )
 
 // score ranks assignments: the lower sum of squared loads wins, then the higher number kept.
@@ -58,6 +60,7 @@ func (g group) bestScore() score {
 }
 
 func TestUniformMatchesExhaustiveSearch(t *testing.T) {
+	testtier.Change(t)
 	forSeeds(t, 2000, func(random *rand.Rand) {
 		g := randomGroup(random, 6, 6, 3, random.IntN(8) > 0)
 		if got, want := g.score(g.assign(t, Uniform)), g.bestScore(); got != want {

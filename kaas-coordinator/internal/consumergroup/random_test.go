@@ -15,6 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/pattern"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/testtier"
 )
 
 // client is a consumer that keeps to the protocol. It consumes owned, and drops what its last
@@ -42,8 +43,9 @@ type run struct {
 
 // TestRandomRuns plays seeds. KAAS_SEED runs one.
 func TestRandomRuns(t *testing.T) {
+	testtier.Change(t)
 	from, to := uint64(0), uint64(30)
-	if testing.Short() {
+	if testtier.Short() {
 		to = 8
 	}
 	if seed, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64); err == nil {

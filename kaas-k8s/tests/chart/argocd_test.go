@@ -56,6 +56,7 @@ func toLua(state *lua.LState, value any) lua.LValue {
 }
 
 func TestArgoCDHealth(t *testing.T) {
+	nightlyWithHelm3(t)
 	ready := func(status, reason string) string {
 		return `conditions: [{type: Ready, status: "` + status + `", reason: ` + reason + `, message: why, observedGeneration: 2},
 			{type: Warning, status: "True", reason: Other, observedGeneration: 2}]`

@@ -13,10 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/pod-security-admission/api"
 	"k8s.io/pod-security-admission/policy"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 func TestGoodValues(t *testing.T) {
-	eachFile(t, "good", func(t *testing.T, file string) {
+	eachSampledFile(t, "good", func(t *testing.T, file string) {
 		found := parse(t, rendered(t, file))
 		for _, comment := range comments(t, file, "expect") {
 			found.check(t, comment)
@@ -27,7 +29,8 @@ func TestGoodValues(t *testing.T) {
 
 // Argo CD renders the chart repeatedly, and takes each difference for a change.
 func TestRenderingIsRepeatable(t *testing.T) {
-	eachFile(t, "good", func(t *testing.T, file string) {
+	eachSampledFile(t, "good", func(t *testing.T, file string) {
+		testtier.Turn(t, len(file)%3)
 		if again, _, _ := template(t, file); again != rendered(t, file) {
 			t.Error("two renderings of the same values differ")
 		}

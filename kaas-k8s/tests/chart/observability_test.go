@@ -37,6 +37,7 @@ func findPromtool(t *testing.T) string {
 
 // Each alert fires when it should, and none in a healthy cluster.
 func TestAlertRules(t *testing.T) {
+	nightlyWithHelm3(t)
 	t.Parallel()
 	promtool := findPromtool(t)
 	for _, arguments := range [][]string{{"check", "rules", rulesFile}, {"test", "rules", "testdata/rules/alerts.yaml", "testdata/rules/days.yaml"}} {
@@ -48,6 +49,7 @@ func TestAlertRules(t *testing.T) {
 
 // The runbook has a section for each alert, and none for an alert that does not exist.
 func TestRunbook(t *testing.T) {
+	nightlyWithHelm3(t)
 	var rules struct {
 		Groups []struct {
 			Rules []struct {
@@ -84,6 +86,7 @@ func TestRunbook(t *testing.T) {
 
 // Rules and dashboard ask for metrics that there are, by the names in docs/reference/metrics.md.
 func TestQueriesNameMetrics(t *testing.T) {
+	nightlyWithHelm3(t)
 	known := map[string]bool{}
 	for _, name := range regexp.MustCompile("`(kaas_[a-z_]+)`").FindAllStringSubmatch(read(t, "../../../docs/reference/metrics.md"), -1) {
 		known[name[1]] = true

@@ -139,6 +139,7 @@ tests:
 `
 
 func TestReleasesAlertOnlyForThemselves(t *testing.T) {
+	nightlyWithHelm3(t)
 	t.Parallel()
 	promtool, dir := findPromtool(t), t.TempDir()
 	files, dashboards := map[string][]byte{"test.yaml": []byte(neighbors)}, map[string]bool{}

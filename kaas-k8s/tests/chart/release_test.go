@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/apiserver"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // cluster is an API server without nodes: releases are installed there, and no pod ever runs.
@@ -30,6 +31,7 @@ func startCluster(t *testing.T) cluster {
 
 // TestOnCluster does what the chart answers differently when it can ask a cluster.
 func TestOnCluster(t *testing.T) {
+	nightlyWithHelm3(t)
 	c := startCluster(t)
 	t.Run("good values in a restricted namespace", c.acceptsGoodValues)
 	t.Run("the claim outlives its release", c.keepsClaim)
@@ -100,6 +102,7 @@ func (c cluster) acceptsGoodValues(t *testing.T) {
 }
 
 func (c cluster) keepsClaim(t *testing.T) {
+	testtier.Turn(t, 1)
 	const namespace = "kept"
 	c.namespace(t, namespace)
 	claim := func() string {
@@ -117,6 +120,7 @@ func (c cluster) keepsClaim(t *testing.T) {
 }
 
 func (c cluster) refusesOtherClaim(t *testing.T) {
+	testtier.Turn(t, 2)
 	const namespace = "other-claim"
 	c.namespace(t, namespace)
 	c.mustInstall(t, "kaas", namespace)
@@ -128,6 +132,7 @@ func (c cluster) refusesOtherClaim(t *testing.T) {
 }
 
 func (c cluster) refusesNeighbor(t *testing.T) {
+	testtier.Turn(t, 2)
 	const namespace = "one"
 	c.namespace(t, namespace)
 	c.mustInstall(t, "kaas", namespace)
@@ -137,6 +142,7 @@ func (c cluster) refusesNeighbor(t *testing.T) {
 
 // YAML reads such a name as a number unless it is quoted.
 func (c cluster) acceptsNumberAsNamespace(t *testing.T) {
+	testtier.Turn(t, 2)
 	c.namespace(t, "2024")
 	c.mustInstall(t, "kaas", "2024")
 }

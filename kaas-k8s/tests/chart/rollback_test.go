@@ -3,6 +3,8 @@ package chart
 import (
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const (
@@ -15,6 +17,7 @@ const (
 // TestRollbacks covers the templates that use lookup. Their result depends on the cluster, so a
 // revision can differ from the one before it although the values are the same.
 func TestRollbacks(t *testing.T) {
+	testtier.Nightly(t)
 	c := startCluster(t)
 	c.MustKubectl(t, defaultClass, "create", "-f", "-")
 	for namespace, steps := range map[string][]string{

@@ -1,10 +1,15 @@
 package chart
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
+)
 
 // TestScaledReleases follows the StatefulSet's replicas through upgrades and rollbacks. No operator
 // runs here; TestScaleWithOutsideListener has the steps for which Helm 4 needs one.
 func TestScaledReleases(t *testing.T) {
+	testtier.Nightly(t)
 	c := startCluster(t)
 	const (
 		two   = "current storage.className=nfs broker.replicaCount=2"

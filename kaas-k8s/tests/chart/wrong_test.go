@@ -7,7 +7,7 @@ import (
 
 // Wrong values are refused before anything is installed, with a sentence that says what to change.
 func TestWrongValues(t *testing.T) {
-	eachFile(t, "wrong", func(t *testing.T, file string) {
+	eachSampledFile(t, "wrong", func(t *testing.T, file string) {
 		_, message, ok := template(t, file)
 		if ok {
 			t.Fatal("accepted")

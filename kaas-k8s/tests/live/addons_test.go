@@ -12,7 +12,7 @@ func needAddon(t *testing.T, name string) string {
 	t.Helper()
 	needRig(t, "runs "+name+" in the cluster's network")
 	if os.Getenv("KAAS_LIVE_ADDONS") == "" {
-		t.Skip("needs " + name + ": `FULL=1 make test-kubernetes` installs it with micromamba, as does the nightly stage")
+		t.Skip("needs " + name + ": `make test SUITE=kubernetes TIER=nightly` installs it with micromamba, as does the nightly stage")
 	}
 	return filepath.Join(os.Getenv("KAAS_LIVE_ADDONS"), name)
 }

@@ -5,12 +5,15 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestAuthentication installs a kaas where every listener requires a different authentication type.
 // Its broker becomes ready, `helm test` authenticates with a certificate, and port-forward is no
 // way around.
 func TestAuthentication(t *testing.T) {
+	testtier.Nightly(t)
 	inParallel(t)
 	n := newNamespace(t, "logins")
 	certificate, key := n.certify()

@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const outsideValues = `
@@ -38,6 +39,7 @@ autoscaling:
 // TestAutoscaling lets Kubernetes' HorizontalPodAutoscaler go from 2 to 4 brokers and back, under a
 // producer that can reach only the load balancers.
 func TestAutoscaling(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "connects to Services, and serves the cluster's metrics API")
 	n := newNamespace(t, "autoscaling")
 	millicores := n.serveMetricsAPI()
@@ -68,6 +70,7 @@ func TestAutoscaling(t *testing.T) {
 
 // TestScaleWithOutsideListener mixes kubectl scale with upgrades and a rollback, none of them forced.
 func TestScaleWithOutsideListener(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "connects to Services")
 	n := newNamespace(t, "scale")
 	n.installValues(outsideValues)

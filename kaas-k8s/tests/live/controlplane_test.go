@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestControlPlaneMove moves the cluster directory to a volume of its own, as docs/kubernetes/storage.md
-// says. With KAAS_LONG it moves back, too.
+// says. With TIER=soak it moves back, too.
 func TestControlPlaneMove(t *testing.T) {
+	testtier.Nightly(t)
 	inParallel(t)
 	n := newNamespace(t, "control-plane")
 	values := func(more ...string) []string {
@@ -26,7 +29,7 @@ func TestControlPlaneMove(t *testing.T) {
 	n.kubectl("exec", "kaas-0", "--", "/kaas", "users", "add", "ada")
 
 	changes := []string{"storage.controlPlane.enabled=true"}
-	if os.Getenv("KAAS_LONG") != "" {
+	if testtier.Soaking() {
 		changes = append(changes, "storage.controlPlane.enabled=false")
 	}
 	for i, change := range changes {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 func topicManifest(name, annotations, spec string) string {
@@ -22,6 +24,7 @@ const syncOptions = `{.metadata.annotations.argocd\.argoproj\.io/sync-options}`
 // TestDayTwo runs one broker with the default values for topics and users, stops it, and starts it
 // with the strict values and without one of its volumes.
 func TestDayTwo(t *testing.T) {
+	testtier.Turn(t, 2)
 	needRig(t, "connects to the addresses of pods")
 	inParallel(t)
 	n := newNamespace(t, "day-two")
@@ -68,7 +71,7 @@ func TestDayTwo(t *testing.T) {
 	t.Run("strict topics", func(t *testing.T) { n.in(t).checkStrictTopics() })
 	t.Run("teams", func(t *testing.T) { n.in(t).checkTeams(admin) })
 	t.Run("a deleted CRD revokes nothing", func(t *testing.T) {
-		onlyLong(t)
+		testtier.Soak(t)
 		n := n.in(t)
 		n.kubectl("delete", "crd/kafkausers.kaas.rs")
 		n.kubectl("delete", "pod/kaas-0")
@@ -82,7 +85,7 @@ func TestDayTwo(t *testing.T) {
 		}
 	})
 	t.Run("protection does not hold up the namespace", func(t *testing.T) {
-		onlyLong(t)
+		testtier.Soak(t)
 		n.in(t).kubectl("delete", "namespace", n.name, "--timeout", waitTimeout.String())
 	})
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestDeletions goes through the ways in which a KafkaTopic vanishes from a living namespace. Only
@@ -67,6 +69,7 @@ func TestDeletions(t *testing.T) {
 	})
 
 	t.Run("another volume is mounted under old resources", func(t *testing.T) {
+		testtier.Nightly(t)
 		needRig(t, "replaces the folder of a volume")
 		n := n.in(t)
 		n.kubectl("scale", "statefulset/kaas", "--replicas=0")
@@ -110,6 +113,7 @@ func TestDeletions(t *testing.T) {
 
 // TestDeletedCRD deletes the kind KafkaTopic, and with it the resources of all namespaces.
 func TestDeletedCRD(t *testing.T) {
+	testtier.Nightly(t)
 	n := newNamespace(t, "deleted-crd")
 	n.install()
 	n.apply(orders)
@@ -127,6 +131,7 @@ func TestDeletedCRD(t *testing.T) {
 // A namespace is deleted under a running broker. Its volume and its manifests come back in another
 // one, as after a restore: every resource has a new UID.
 func TestRestoreOfADeletedNamespace(t *testing.T) {
+	testtier.Nightly(t)
 	inParallel(t)
 	lost := newNamespace(t, "lost")
 	lost.install()

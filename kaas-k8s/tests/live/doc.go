@@ -1,7 +1,7 @@
 // Package live installs the chart on a real Kubernetes cluster and does to it what people and
 // machines do.
 //
-// `make test-kubernetes` runs these tests in the network of rigs/k8s-rig, or against the cluster
+// `make test SUITE=kubernetes` runs these tests in the network of rigs/k8s-rig, or against the cluster
 // that KUBECONFIG names. kubectl and Helm 4 must be on the PATH. The environment says:
 //
 //	KUBECONFIG               the cluster
@@ -11,7 +11,7 @@
 //	KAAS_LIVE_APISERVER      process id of the rig's API server; set only in the rig's network
 //	KAAS_LIVE_NODE_SCRIPT    the rig's node.sh; without it the test of node failures is skipped
 //	KAAS_KEEP_KUBERNETES     1 leaves the tests' namespaces and CRDs in the cluster
-//	KAAS_LONG                1: outages last as long as in real life, and tests run that take minutes
+//	TIER                     soak: outages last as long as in real life, and tests run that take minutes
 //
 // KAAS_LIVE_PREVIOUS_IMAGE and KAAS_LIVE_PREVIOUS_CHART name the version that upgrades start from.
 // KAAS_LIVE_CERT_MANAGER, KAAS_LIVE_GATEWAY_API and KAAS_LIVE_OPENSHIFT_API are the folders of those

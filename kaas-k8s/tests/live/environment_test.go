@@ -12,7 +12,7 @@ func onRig() bool { return os.Getenv("KAAS_LIVE_APISERVER") != "" }
 func needCluster(t *testing.T) {
 	t.Helper()
 	if os.Getenv("KAAS_LIVE_IMAGE") == "" {
-		t.Skip("KAAS_LIVE_IMAGE is not set: `make test-kubernetes` starts a cluster and runs this test in it")
+		t.Skip("KAAS_LIVE_IMAGE is not set: `make test SUITE=kubernetes` starts a cluster and runs this test in it")
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl/scram"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const gatewayValues = `
@@ -53,6 +54,7 @@ spec:
 // TestGateway sends records through Traefik, which passes TLS through for one listener and
 // terminates it for another.
 func TestGateway(t *testing.T) {
+	testtier.Nightly(t)
 	traefik := needAddon(t, "traefik")
 	n := newNamespace(t, "gateway")
 	n.installValues(gatewayValues)

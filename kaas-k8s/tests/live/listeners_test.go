@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const listenerValues = `
@@ -36,6 +37,7 @@ listeners:
 // TestListeners has a listener of each type that needs no proxy. Its clients know only the status of
 // the KafkaCluster.
 func TestListeners(t *testing.T) {
+	testtier.Turn(t, 0)
 	needRig(t, "connects to nodes and Services, and replaces the CRD of cert-manager")
 	inParallelAtOnce(t)
 	n := newNamespace(t, "listeners")

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"strconv"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestMeddling does to resources what people and other controllers do to them, while clients use
 // the topics.
 func TestMeddling(t *testing.T) {
-	onlyLong(t)
+	testtier.Soak(t)
 	n := newNamespace(t, "meddling")
 	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")
 

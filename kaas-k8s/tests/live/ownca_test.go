@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestOwnCAsAndSecretCopies is a move from Strimzi: the administrator brings CAs, some clients keep
 // their certificates, and the applications run in another namespace.
 func TestOwnCAsAndSecretCopies(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "connects to the addresses of pods")
 	inParallel(t)
 	n, shop := newNamespace(t, "own-ca"), newNamespace(t, "own-ca-shop")

@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // tour lists the pages that work on one release, each going on where the previous one ended.
@@ -27,7 +29,10 @@ var (
 
 func TestPage(t *testing.T) { followPages(t, tour...) }
 
-func TestPageOnUsers(t *testing.T) { followPages(t, "users.md") }
+func TestPageOnUsers(t *testing.T) {
+	testtier.Turn(t, 1)
+	followPages(t, "users.md")
+}
 
 // commandsOfPages returns the commands of pages in docs/kubernetes, in their order.
 func commandsOfPages(t *testing.T, root string, pages ...string) []command {

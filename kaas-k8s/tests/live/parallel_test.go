@@ -2,9 +2,10 @@ package live
 
 import (
 	"flag"
-	"os"
 	"sync"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 var (
@@ -18,10 +19,10 @@ var (
 	defaultNamespace sync.Mutex
 )
 
-// runsInParallel is false on other clusters, whose size is unknown, and with KAAS_LONG, which adds
+// runsInParallel is false on other clusters, whose size is unknown, and with TIER=soak, which adds
 // steps that delete CRDs.
 func runsInParallel() bool {
-	return onRig() && os.Getenv("KAAS_LONG") == "" && flag.Lookup("test.parallel").Value.String() != "1"
+	return onRig() && !testtier.Soaking() && flag.Lookup("test.parallel").Value.String() != "1"
 }
 
 // inParallel lets a test run beside others, because most of its time is spent waiting. Such a test

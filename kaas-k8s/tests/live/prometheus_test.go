@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"sigs.k8s.io/yaml"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 const prometheusAddress = "127.0.0.1:9090"
@@ -33,6 +35,7 @@ scrape_configs:
 // TestPrometheus gives one Prometheus the rules of two releases with the same name. One has
 // PodMonitors, and the other only annotations.
 func TestPrometheus(t *testing.T) {
+	testtier.Nightly(t)
 	prometheus := needAddon(t, "prometheus")
 	a, b := newNamespace(t, "monitored"), newNamespace(t, "annotated")
 	ofA, ofB := a.installMonitored("observability.podMonitor.enabled=true"), b.installMonitored()

@@ -5,10 +5,13 @@ import (
 	"os"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestReplacedCRDs drops fields from the CRDs, as the installation of an older chart does.
 func TestReplacedCRDs(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "replaces the CRDs")
 	n, shop := newNamespace(t, "replaced"), newNamespace(t, "replaced-shop")
 	restore := func() {

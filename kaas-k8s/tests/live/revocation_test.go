@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // deadWebhook refuses each creation and change of a KafkaUser in one namespace, and of its status.
@@ -30,6 +32,7 @@ webhooks:
 // TestRevocations revokes users while an admission webhook has no pod, and while the active
 // controller alone is cut off from the API server.
 func TestRevocations(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "changes the routes of a pod, and connects to the addresses of pods")
 	n := newNamespace(t, "revocations")
 	n.installWithAuthentication()

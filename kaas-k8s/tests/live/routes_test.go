@@ -11,12 +11,14 @@ import (
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestRoutes runs the listeners and the Ingress of the manual's page on routes. The Routes are
 // validated by OpenShift's own CRD, and Traefik passes connections on as they say. It reads the
 // Ingress itself.
 func TestRoutes(t *testing.T) {
+	testtier.Nightly(t)
 	traefik := needAddon(t, "traefik")
 	page := read(t, filepath.Join(checkout(t), "docs", "kubernetes", "routes.md"))
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(strings.ReplaceAll(page, "example.com", "gateway.test"), -1)

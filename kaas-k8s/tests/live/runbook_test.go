@@ -5,20 +5,15 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-)
 
-func needLongRig(t *testing.T, reason string) {
-	t.Helper()
-	needRig(t, reason)
-	if os.Getenv("KAAS_LONG") == "" {
-		t.Skip("KAAS_LONG is not set")
-	}
-}
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
+)
 
 // TestPodThatStaysTerminating follows the runbook for a lost node. With one node, a frozen process
 // and a long grace period stand in for it.
 func TestPodThatStaysTerminating(t *testing.T) {
-	needLongRig(t, "freezes a broker's process")
+	testtier.Soak(t)
+	needRig(t, "freezes a broker's process")
 	n := newNamespace(t, "lost-node")
 	t.Cleanup(func() { _, _ = n.tryKubectl("delete", "namespace", n.name, "--wait=false") })
 	n.install(sharedStorage(), "broker.replicaCount=2", "broker.minReadySeconds=1")
@@ -49,7 +44,8 @@ func TestPodThatStaysTerminating(t *testing.T) {
 
 // TestBesideStrimzi installs kinds with Strimzi's names, and follows docs/kubernetes/strimzi.md.
 func TestBesideStrimzi(t *testing.T) {
-	needLongRig(t, "installs and deletes CRDs with Strimzi's names")
+	testtier.Soak(t)
+	needRig(t, "installs and deletes CRDs with Strimzi's names")
 	n := newNamespace(t, "strimzi")
 	t.Cleanup(func() { _, _ = n.tryKubectl("delete", "namespace", n.name, "--wait=false") })
 	n.kubectl("apply", "--server-side", "--force-conflicts", "-f", os.Getenv("KAAS_LIVE_CHART")+"/crds")

@@ -3,11 +3,13 @@ package live
 import (
 	"os"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestScaling removes brokers and brings them back while an application writes.
 func TestScaling(t *testing.T) {
-	onlyLong(t)
+	testtier.Soak(t)
 	n := newNamespace(t, "scaling")
 	values := []string{sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1"}
 	n.install(values...)
@@ -41,12 +43,4 @@ func TestScaling(t *testing.T) {
 	n.allReady(3)
 	l.goesOn()
 	l.end()
-}
-
-// onlyLong skips what takes minutes and is for those who change what it tests.
-func onlyLong(t *testing.T) {
-	t.Helper()
-	if os.Getenv("KAAS_LONG") == "" {
-		t.Skip("KAAS_LONG is not set: this takes minutes")
-	}
 }

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestScheduledBackup follows the manual for two brokers with three volumes. Between
@@ -166,6 +168,7 @@ func (p *resticPage) enter(text string) {
 
 // TestBackupWithCertificatesAndTiering backs up a cluster whose only listener wants certificates.
 func TestBackupWithCertificatesAndTiering(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "keeps restic's repository in a folder of the node")
 	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
 		t.Skip("the rig has no image of restic")

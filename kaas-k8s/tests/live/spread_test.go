@@ -5,11 +5,14 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestSpread shows where the scheduler puts three brokers. Its nodes have no kubelet, and those of
 // the first zone are much larger, so they would get every pod that nothing keeps away.
 func TestSpread(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "adds nodes")
 	const zoneOnly = "[{topologyKey: topology.kubernetes.io/zone, maxSkew: 1, whenUnsatisfiable: %s}]"
 	for name, test := range map[string]struct {

@@ -14,7 +14,7 @@ import (
 func (n *namespace) installCRD(variable, file string) {
 	n.t.Helper()
 	if os.Getenv(variable) == "" {
-		n.t.Fatalf("%s is not set: `make test-kubernetes` sets it", variable)
+		n.t.Fatalf("%s is not set: `make test SUITE=kubernetes` sets it", variable)
 	}
 	file = filepath.Join(os.Getenv(variable), file)
 	n.kubectl("apply", "--server-side", "-f", file)

@@ -10,6 +10,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // clusterShows waits until the row of `kubectl get kafkacluster` matches, from the column READY on.
@@ -35,6 +37,7 @@ func (n *namespace) crashLoopIsNotReady() {
 // TestLongestNames installs a release with the longest names and with seldom used values. It then
 // deletes a topic, upgrades the release, and stops it.
 func TestLongestNames(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "needs a node with a zone, and a namespace whose name has no prefix")
 	inParallel(t)
 	const pace = 8 * time.Second
@@ -117,7 +120,7 @@ broker:
 // TestReadyWithoutAWriter freezes first the only broker and then the operator. Each reports the
 // other.
 func TestReadyWithoutAWriter(t *testing.T) {
-	onlyLong(t)
+	testtier.Soak(t)
 	needRig(t, "signals the processes of pods")
 	n := newNamespace(t, "frozen")
 	n.install()

@@ -9,6 +9,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // writer is a user with a password that may write to the topics with a prefix.
@@ -35,8 +37,8 @@ func (n *namespace) upgradeWithTeams(chart, image string, teams ...string) {
 func TestTeamsInRollbackAndOutage(t *testing.T) {
 	previousChart, previousImage := os.Getenv("KAAS_LIVE_PREVIOUS_CHART"), os.Getenv("KAAS_LIVE_PREVIOUS_IMAGE")
 	server, err := strconv.Atoi(os.Getenv("KAAS_LIVE_APISERVER"))
-	if previousChart == "" || err != nil || os.Getenv("KAAS_LONG") != "" {
-		t.Skip("runs last in `make test-kubernetes-upgrade`, because it freezes the API server")
+	if previousChart == "" || err != nil || testtier.Soaking() {
+		t.Skip("runs last in `make test SUITE=kubernetes-upgrade`, because it freezes the API server")
 	}
 	n, owner, reader := newNamespace(t, "rollback"), newNamespace(t, "owner"), newNamespace(t, "reader")
 	chart, image := os.Getenv("KAAS_LIVE_CHART"), os.Getenv("KAAS_LIVE_IMAGE")
@@ -93,6 +95,7 @@ func TestTeamsInRollbackAndOutage(t *testing.T) {
 
 // TestManyTeams has the size that docs/reference/limits.md states.
 func TestManyTeams(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "creates 200 namespaces")
 	const count, flood = 200, 1000
 	n := newNamespace(t, "many-teams")

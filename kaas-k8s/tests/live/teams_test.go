@@ -14,6 +14,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // teamValues let the test look at everything through an anonymous super user.
@@ -27,6 +29,7 @@ listeners:
 // TestTeams follows docs/kubernetes/teams.md. While the topic is shared, billing runs Kafka Streams on
 // it, and shop tries to get what is billing's. Then shop is deleted and created again.
 func TestTeams(t *testing.T) {
+	testtier.Nightly(t)
 	needRig(t, "uses the namespaces of the page, and the chart's default image")
 	inParallelAtOnce(t)
 	n, shop, billing := newNamespace(t, "teams"), &namespace{t, "shop"}, &namespace{t, "billing"}

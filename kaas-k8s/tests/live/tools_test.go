@@ -11,7 +11,7 @@ import (
 // user beside those of the operator.
 func (n *namespace) useKafkaTools() {
 	if os.Getenv("KAFKA_HOME") == "" {
-		n.t.Skip("KAFKA_HOME is not set: `make test-kubernetes` installs Apache Kafka's tools")
+		n.t.Skip("KAFKA_HOME is not set: `make test SUITE=kubernetes` installs Apache Kafka's tools")
 	}
 	bob, cy := n.credentialsOf("bob"), n.credentialsOf("cy")
 	stores := fmt.Appendf(nil, "security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=%s\n"+

@@ -2,11 +2,12 @@ package live
 
 import (
 	"fmt"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // userManifest declares a user that may write to the topic of its own name.
@@ -67,7 +68,10 @@ func TestUsers(t *testing.T) {
 			t.Errorf("%s writes to another topic: %v", user, err)
 		}
 	}
-	t.Run("Kafka's tools", func(t *testing.T) { (&namespace{t: t, name: n.name}).useKafkaTools() })
+	t.Run("Kafka's tools", func(t *testing.T) {
+		testtier.Nightly(t)
+		(&namespace{t: t, name: n.name}).useKafkaTools()
+	})
 
 	n.apply(orders)
 	n.ready("orders")
@@ -134,7 +138,7 @@ func (n *namespace) rotateWhileTheOperatorIsDown(l *authLoop) {
 		n.eventually("new rights count", func() bool { return n.credentialsOf("cy").produce("meanwhile") == nil })
 		n.kubectl("delete", "pod", n.controller())
 		n.allReady(3)
-		if os.Getenv("KAAS_LONG") != "" {
+		if testtier.Soaking() {
 			time.Sleep(3 * time.Minute)
 		}
 		l.goOn()
@@ -146,9 +150,7 @@ func (n *namespace) rotateWhileTheOperatorIsDown(l *authLoop) {
 // TestManyUsers logs how long 1,000 users take, and checks that nothing is written afterwards. Then
 // it stops the brokers, which the operator has to show on the topics.
 func TestManyUsers(t *testing.T) {
-	if os.Getenv("KAAS_LONG") == "" {
-		t.Skip("KAAS_LONG is not set: this takes minutes")
-	}
+	testtier.Soak(t)
 	needRig(t, "connects to the addresses of pods")
 	const count = 1000
 	n := newNamespace(t, "many-users")

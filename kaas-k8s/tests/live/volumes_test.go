@@ -3,6 +3,8 @@ package live
 import (
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // logs is bound to one volume of the pool.
@@ -24,6 +26,7 @@ spec: {storage: {volumes: [fats]}}
 // TestVolumes moves a topic from one volume of the pool to another while an application writes.
 // Then `helm test` checks each volume, under a ResourceQuota.
 func TestVolumes(t *testing.T) {
+	testtier.Nightly(t)
 	inParallel(t)
 	n := newNamespace(t, "volumes")
 	n.limitRequests()

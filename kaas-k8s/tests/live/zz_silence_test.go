@@ -7,6 +7,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
 // TestAPIServerIsUnavailable freezes the API server. Clients must not notice, also when the
@@ -19,7 +21,7 @@ func TestAPIServerIsUnavailable(t *testing.T) {
 		t.Fatalf("KAAS_LIVE_APISERVER names no process: %v", err)
 	}
 	outage := 45 * time.Second
-	if os.Getenv("KAAS_LONG") != "" {
+	if testtier.Soaking() {
 		outage = 10 * time.Minute
 	}
 	if runsInParallel() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage/internal/compaction"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // modelRecord is a record as it was appended, with its fate.
@@ -282,7 +283,7 @@ func TestModel(t *testing.T) {
 	if n, err := strconv.ParseUint(os.Getenv("KAAS_SEEDS"), 10, 32); err == nil {
 		seeds = n
 	}
-	if testing.Short() {
+	if testtier.Short() {
 		seeds = min(seeds, 10)
 	}
 	for seed := range seeds {

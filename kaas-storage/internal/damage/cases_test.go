@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -22,7 +23,7 @@ func inBubble(t *testing.T, name string, test func(*testing.T)) {
 
 // stride thins out the places that a test tries.
 func stride() int {
-	if testing.Short() {
+	if testtier.Short() {
 		return 13
 	}
 	return 1

@@ -15,6 +15,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -94,7 +95,7 @@ func TestMatrix(t *testing.T) {
 			image = b.stop(survives)
 		})
 		for number, name := range walk(t, image, ".") {
-			if testing.Short() && (number+len(stop))%8 != 0 {
+			if testtier.Short() && (number+len(stop))%8 != 0 {
 				continue
 			}
 			if strings.HasPrefix(name, ".kaas") || slices.Contains(partitions, strings.TrimSuffix(name, "/")) {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -86,17 +87,18 @@ func shortPrograms() []bounded {
 	}
 }
 
-// Schedules of short programs, within bounds: every one with KAAS_LONG=1, else a sample of those
+// Schedules of short programs, within bounds: every one with TIER=nightly, else a sample of those
 // that leave an owner once at most. KAAS_SWITCHES widens the bounds, KAAS_RUNS is the most runs of
 // one program.
 func TestShortPrograms(t *testing.T) {
+	testtier.Change(t)
 	for _, c := range shortPrograms() {
 		t.Run(c.plan.Name, func(t *testing.T) {
 			t.Parallel()
 			switches, most := c.switches, uint64(math.MaxInt32)
-			if !long() {
+			if !testtier.Long() {
 				switches, most = 1, 100
-				if testing.Short() {
+				if testtier.Short() {
 					most = 15
 				}
 				if c.switches == 0 {

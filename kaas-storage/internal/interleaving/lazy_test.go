@@ -4,6 +4,8 @@ import (
 	"math/rand/v2"
 	"testing"
 	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // lazily has an old leader whose last record is below its recovery point, a lazy successor, and a
@@ -35,13 +37,13 @@ func lazyPrograms() []Plan {
 	}
 }
 
-// Each program under random schedules, and with KAAS_LONG=1 under all that leave an owner once.
+// Each program under random schedules, and with TIER=nightly under all that leave an owner once.
 func TestLazyTakeovers(t *testing.T) {
 	for _, plan := range lazyPrograms() {
 		t.Run(plan.Name, func(t *testing.T) {
 			t.Parallel()
 			seeds := uint64(15)
-			if long() {
+			if testtier.Long() {
 				seeds = 1500
 				if found, _, _ := explore(t, plan, 1, int(number(t, "KAAS_RUNS", 10_000))); found != nil {
 					t.Fatal(found)

@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // sourceStart lies inside of a batch of mirrorSource.
@@ -35,7 +36,7 @@ func mirrorSource(t *testing.T) (log []batch.Batch) {
 	return log
 }
 
-// Each program runs under a sample of seeded schedules. KAAS_LONG=1 adds more of them, and every
+// Each program runs under a sample of seeded schedules. TIER=nightly adds more of them, and every
 // schedule with one switch, or KAAS_SWITCHES more.
 func TestMirror(t *testing.T) {
 	for name, c := range map[string]struct{ prelude, old, successor []Step }{
@@ -48,10 +49,10 @@ func TestMirror(t *testing.T) {
 			plan := withCrash(twoOwners())
 			plan.Source, plan.Prelude, plan.Owners[0].Steps, plan.Owners[1].Steps = mirrorSource(t), c.prelude, c.old, c.successor
 			seeds := uint64(40)
-			if testing.Short() {
+			if testtier.Short() {
 				seeds = 8
 			}
-			if long() {
+			if testtier.Long() {
 				seeds = 200
 				if found, _, _ := explore(t, plan, 1+int(number(t, "KAAS_SWITCHES", 0)), math.MaxInt32); found != nil {
 					t.Fatal(found)

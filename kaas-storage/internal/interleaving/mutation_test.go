@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -20,8 +21,12 @@ var rare = []string{
 }
 
 // Every rule of the safety argument is needed: with one taken out, the judge finds a schedule that
-// breaks a promise. KAAS_LONG=1 looks for the rare ones, too.
+// breaks a promise. TIER=nightly looks for the rare ones, too.
 func TestEveryRuleIsNeeded(t *testing.T) {
+	testtier.Change(t)
+	if testtier.Race() {
+		t.Skip("runs one goroutine at a time")
+	}
 	for _, c := range []struct {
 		name string
 		lie  func(o *Owner) *liar
@@ -54,8 +59,8 @@ func TestEveryRuleIsNeeded(t *testing.T) {
 		{"sync of a moved copy", copyNotSynced, withCrash(movingOn()), ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			if !long() && slices.Contains(rare, c.name) {
-				t.Skip("set KAAS_LONG=1 to look for a rare schedule")
+			if !testtier.Long() && slices.Contains(rare, c.name) {
+				t.Skip("set TIER=nightly to look for a rare schedule")
 			}
 			t.Parallel()
 			total := 0

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // number reads an environment variable.
@@ -24,9 +26,6 @@ func number(t *testing.T, name string, otherwise uint64) uint64 {
 	return n
 }
 
-// long reports whether everything is to be run, and not the sample that each change has time for.
-func long() bool { return os.Getenv("KAAS_LONG") == "1" }
-
 // Long programs under random schedules. KAAS_SEEDS says how many, KAAS_SEED runs one and prints it.
 func TestRandomSchedules(t *testing.T) {
 	if seed := number(t, "KAAS_SEED", 0); seed > 0 {
@@ -40,9 +39,9 @@ func TestRandomSchedules(t *testing.T) {
 	const workers = 2
 	usual := uint64(500)
 	switch {
-	case long():
+	case testtier.Long():
 		usual = 6000
-	case testing.Short():
+	case testtier.Short():
 		usual = 60
 	}
 	seeds := number(t, "KAAS_SEEDS", usual)

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"testing"
 	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // snapshotting has three batches in two segments, the last of which is large enough to be sealed.
@@ -41,10 +43,10 @@ func TestSnapshotPrograms(t *testing.T) {
 		t.Run(plan.Name, func(t *testing.T) {
 			t.Parallel()
 			most := uint64(100)
-			if testing.Short() {
+			if testtier.Short() {
 				most = 15
 			}
-			if long() {
+			if testtier.Long() {
 				most = 10_000
 			}
 			found, runs, complete := explore(t, plan, 1+int(number(t, "KAAS_SWITCHES", 0)), int(number(t, "KAAS_RUNS", most)))
@@ -59,10 +61,10 @@ func TestSnapshotPrograms(t *testing.T) {
 // The programs of TestRandomSchedules with snapshots at random steps, and the short ones above.
 func TestSnapshotSchedules(t *testing.T) {
 	seeds, restored, first := uint64(200), 0, number(t, "KAAS_SEED", 1)
-	if testing.Short() {
+	if testtier.Short() {
 		seeds = 60
 	}
-	if long() {
+	if testtier.Long() {
 		seeds = 3000
 	}
 	seeds = number(t, "KAAS_SEEDS", seeds)

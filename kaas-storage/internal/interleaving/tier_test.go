@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 func TestTiering(t *testing.T) {
@@ -20,10 +21,10 @@ func TestTiering(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			seeds := uint64(20)
-			if testing.Short() {
+			if testtier.Short() {
 				seeds = 6
 			}
-			if long() {
+			if testtier.Long() {
 				seeds = 200
 			}
 			for seed := range number(t, "KAAS_SEEDS", seeds) {

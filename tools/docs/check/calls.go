@@ -109,6 +109,7 @@ func (c command) knows(flag string) bool {
 	return known
 }
 
+// checkMake also accepts test-NAME, which is an alias of a suite.
 func (c *checker) checkMake(at place, args []string) {
 	for _, arg := range args {
 		variable, value, assigns := strings.Cut(arg, "=")
@@ -117,9 +118,11 @@ func (c *checker) checkMake(at place, args []string) {
 			return
 		case variable == "ARGS":
 			_ = c.checkShell(snippet{place: at, text: "kaas " + value}) // make would report bad quoting
+		case variable == "SUITE" && commandWord.MatchString(value) && !c.product.makeTargets["suite-"+value]:
+			c.reportf(at, "the Makefile has no suite %s", value)
 		case assigns && !c.product.makeVariables[variable] && !c.product.ownNames[variable]:
 			c.reportf(at, "the Makefile has no variable %s", variable)
-		case commandWord.MatchString(arg) && !c.product.makeTargets[arg]:
+		case commandWord.MatchString(arg) && !c.product.makeTargets[strings.Replace(arg, "test-", "suite-", 1)]:
 			c.reportf(at, "the Makefile has no target %s", arg)
 		}
 	}

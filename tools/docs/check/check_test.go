@@ -90,6 +90,7 @@ func TestMistakes(t *testing.T) {
 		{page, fenced("sh", "x=$(kubectl exec kaas-0 -- /kaas --dir=d | cat)"), "kaas has no flag --dir"},
 		{page, fenced("sh", "docker run -p 1:1 example.com/kaas:1 --dir d"), "kaas has no flag --dir"},
 		{page, fenced("sh", "make walk"), "no target walk"},
+		{page, fenced("sh", "make run SUITE=walk"), "no suite walk"},
 		{page, fenced("sh", "make run FLAGS=1"), "no variable FLAGS"},
 		{page, fenced("sh", "make run ARGS='--override retention.ms=1'"), "no broker setting retention.ms"},
 		{page, fenced("sh", "kafka-topics.sh --topic a --config num.partitions=1"), "no topic setting num.partitions"},

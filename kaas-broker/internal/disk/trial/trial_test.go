@@ -11,6 +11,7 @@ import (
 	"time"
 
 	peerv1 "github.com/kaas-rs/kaas/kaas-broker/internal/base/proto/kaas/peer/v1"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -59,6 +60,7 @@ func TestUnsafeFileSystemIsRefusedByAll(t *testing.T) {
 }
 
 func TestOneUnsafeMountIsRefusedByItsBroker(t *testing.T) {
+	testtier.Change(t)
 	for lie, reason := range reasons {
 		for bad := range 3 {
 			play(t, func(c *cluster) {
@@ -145,6 +147,7 @@ func TestLocalProbeIsRepeated(t *testing.T) {
 
 // Each kind of call fails or hangs, before or after its effect, in every trial.
 func TestFailedCallsAreNoVerdict(t *testing.T) {
+	testtier.Change(t)
 	faults := []error{syscall.ENOENT, syscall.ESTALE, syscall.EIO, syscall.ENOSPC, syscall.EEXIST, nil}
 	for kind := vfs.OpOpenDir; kind <= vfs.OpCloseFile; kind++ {
 		for _, fault := range faults {
@@ -173,6 +176,7 @@ func TestFailedCallsAreNoVerdict(t *testing.T) {
 // At one step of every trial the request or its answer is lost, the caller freezes until the trial
 // has expired, or the file server crashes.
 func TestInterruptedTrialsAreNoVerdict(t *testing.T) {
+	testtier.Change(t)
 	for name, interrupt := range map[string]func(c *cluster) error{
 		"lost":   func(*cluster) error { return errors.New("connection reset") },
 		"frozen": func(*cluster) error { time.Sleep(90 * time.Second); return nil },

@@ -11,6 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -201,6 +202,7 @@ func TestCreateTopicsOneFaultIsNoOthers(t *testing.T) {
 }
 
 func TestCreateTopicsLimits(t *testing.T) {
+	testtier.Change(t)
 	b := newBench(t)
 	for _, partitions := range []int32{10_001, 1<<31 - 1} {
 		got := b.create(createRequest(7, wantTopic("huge", partitions, 1), wantTopic("small", 1, 1), wantTopic("..", 1, 1)))

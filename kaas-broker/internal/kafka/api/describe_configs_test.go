@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
 // Short names of the resource types.
@@ -173,7 +175,7 @@ func TestDescribeConfigsJudges(t *testing.T) {
 }
 
 func TestDescribeConfigsRepeated(t *testing.T) {
-	if testing.Short() {
+	if testtier.Short() {
 		t.Skip("takes most of a minute with the race detector")
 	}
 	b := newBench(t)

@@ -18,6 +18,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -52,7 +53,7 @@ func TestHealthyPartitionsAreServedWhateverHangs(t *testing.T) {
 	first, count := uint64(0), uint64(12)
 	if seed, err := strconv.ParseUint(os.Getenv("KAAS_SEED"), 10, 64); err == nil {
 		first, count = seed, 1
-	} else if os.Getenv("KAAS_LONG") != "" {
+	} else if testtier.Long() {
 		count = 300
 	}
 	for _, key := range []kmsg.Key{kmsg.Fetch, kmsg.ShareFetch} {

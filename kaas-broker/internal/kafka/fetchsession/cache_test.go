@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/fetchsession"
 )
 
@@ -224,6 +225,7 @@ func TestNoSlots(t *testing.T) {
 }
 
 func TestPartitionsAreBounded(t *testing.T) {
+	testtier.Change(t)
 	c := fetchsession.New(10)
 	r := fetchsession.Request{Wanted: make([]fetchsession.Wanted, 1<<20+1)}
 	for i := range r.Wanted {

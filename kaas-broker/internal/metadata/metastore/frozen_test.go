@@ -4,6 +4,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -44,6 +45,7 @@ func (f *frost) freezeBefore(operation int) {
 // A process that was frozen within a change wakes up after its successor has changed the same
 // topic. Whatever it then does, a third process finds what the successor has acknowledged.
 func TestFrozenProcessUndoesNothing(t *testing.T) {
+	testtier.Change(t)
 	changes := map[string]func(p *process) error{
 		"delete":    func(p *process) error { return p.remove("t") },
 		"grow":      func(p *process) error { return p.grow("t", 8) },

@@ -9,6 +9,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
@@ -86,6 +87,7 @@ func TestAppendStartsFromTheBrokersDefault(t *testing.T) {
 
 // A list may grow by each change, up to what a text on the wire may have.
 func TestAppendHasAnEnd(t *testing.T) {
+	testtier.Change(t)
 	const name = "leader.replication.throttled.replicas"
 	pairs := func(from, to int) string {
 		var text strings.Builder

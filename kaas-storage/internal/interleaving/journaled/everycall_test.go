@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
@@ -112,14 +113,15 @@ var faults = map[string]func(w *world, c *call) error{
 	},
 }
 
-// Each fault strikes before each file call of each scenario. Without KAAS_LONG=1 it strikes before
+// Each fault strikes before each file call of each scenario. Without TIER=nightly it strikes before
 // a sample of the calls.
 func TestFaultAtEveryCall(t *testing.T) {
+	testtier.Change(t)
 	stride := 13
 	switch {
-	case long():
+	case testtier.Long():
 		stride = 1
-	case testing.Short():
+	case testtier.Short():
 		stride = 101
 	}
 	for _, scenario := range slices.Sorted(maps.Keys(scenarios)) {

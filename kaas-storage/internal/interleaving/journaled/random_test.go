@@ -10,11 +10,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
-
-func long() bool { return os.Getenv("KAAS_LONG") == "1" }
 
 func environment(t *testing.T, name string, otherwise int) int {
 	t.Helper()
@@ -34,9 +33,9 @@ func TestRandomSchedules(t *testing.T) {
 	t.Parallel()
 	seeds := 200
 	switch {
-	case long():
+	case testtier.Long():
 		seeds = 1000
-	case testing.Short():
+	case testtier.Short():
 		seeds = 30
 	}
 	first := environment(t, "KAAS_FIRST_SEED", 1)

@@ -11,6 +11,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/testtier"
 )
 
 // repository is the root that all paths in the table are relative to.
@@ -83,16 +85,14 @@ func TestMutationsApply(t *testing.T) {
 }
 
 func TestMutationsAreFound(t *testing.T) {
-	if os.Getenv("KAAS_MUTATE") != "1" {
-		t.Skip("compiles the engine once for each mutation: set KAAS_MUTATE=1")
-	}
+	testtier.Soak(t) // compiles the engine once for each mutation
 	needRepository(t)
 	for _, m := range table {
 		t.Run(m.name, func(t *testing.T) {
 			pattern := "^" + strings.ReplaceAll(m.test, "/", "$/^") + "$"
 			command := exec.CommandContext(t.Context(), "go", "test", "-count", "1", "-vet", "off", "-timeout", "5m",
 				"-overlay", writeOverlay(t, m), "-run", pattern, ".")
-			command.Dir, command.Env = m.testDir(), append(os.Environ(), "GOWORK=off")
+			command.Dir, command.Env = m.testDir(), append(os.Environ(), "GOWORK=off", "TIER=change")
 			output, _ := command.CombinedOutput()
 			// A build error, a timeout or a panic does not count.
 			failure := regexp.MustCompile(`--- FAIL: ` + regexp.QuoteMeta(m.test) + ` \(.*\n(?: *--- FAIL.*\n)*(.*)`).FindSubmatch(output)

@@ -8,12 +8,13 @@ import (
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 )
 
 func TestSequences(t *testing.T) {
 	count := 300
-	if testing.Short() {
+	if testtier.Short() {
 		count = 30
 	}
 	if n, err := strconv.Atoi(os.Getenv("KAAS_SEEDS")); err == nil {

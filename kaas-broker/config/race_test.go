@@ -1,0 +1,5 @@
+package config_test
+
+// These tests run one goroutine at a time, so the race detector sees them only in the nightly tier.
+//
+//testtier:nightly-with-race

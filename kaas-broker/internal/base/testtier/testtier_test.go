@@ -1,0 +1,92 @@
+package testtier_test
+
+import (
+	"flag"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+)
+
+type skipRecorder struct {
+	testing.TB
+	skipped bool
+}
+
+func (r *skipRecorder) Skip(...any) { r.skipped = true }
+
+func setFlag(t *testing.T, name, value string) {
+	f := flag.Lookup(name).Value
+	before := f.String()
+	f.Set(value)
+	t.Cleanup(func() { f.Set(before) })
+}
+
+func TestSelection(t *testing.T) {
+	gates := []struct {
+		name string
+		call func(testing.TB)
+	}{
+		{"change", testtier.Change},
+		{"turn", func(t testing.TB) { testtier.Turn(t, 1) }},
+		{"nightly", testtier.Nightly},
+		{"soak", testtier.Soak},
+	}
+	for _, c := range []struct{ tier, run, short, want string }{
+		{"", "", "false", "turn short"},
+		{"", "TestOne", "false", "change turn nightly"},
+		{"quick", "TestOne", "false", "turn short"},
+		{"change", "", "false", "change turn"},
+		{"change/0", "TestOne", "true", "change short"},
+		{"change/1", "", "false", "change turn"},
+		{"nightly", "", "false", "change turn nightly long"},
+		{"nightly", "", "true", "change turn nightly short"},
+		{"soak", "", "false", "change turn nightly soak long"},
+	} {
+		t.Run(c.tier+" "+c.run+" "+c.short, func(t *testing.T) {
+			t.Setenv("TIER", c.tier)
+			for _, old := range []string{"KAAS_LONG", "KAAS_SOAK", "KAAS_HOSTILE", "KAAS_MUTATE"} {
+				t.Setenv(old, "")
+			}
+			setFlag(t, "test.run", c.run)
+			setFlag(t, "test.short", c.short)
+			var got []string
+			for _, gate := range gates {
+				r := &skipRecorder{TB: t}
+				if gate.call(r); !r.skipped {
+					got = append(got, gate.name)
+				}
+			}
+			if testtier.Short() {
+				got = append(got, "short")
+			}
+			if testtier.Long() {
+				got = append(got, "long")
+			}
+			if strings.Join(got, " ") != c.want {
+				t.Errorf("got %v, want %s", got, c.want)
+			}
+		})
+	}
+}
+
+func TestWrongVariableIsAnError(t *testing.T) {
+	const child = "TESTTIER_CHILD"
+	if os.Getenv(child) != "" {
+		testtier.Change(t)
+		return
+	}
+	for variable, want := range map[string]string{
+		"TIER=nighly":   `TIER is "nighly"`,
+		"TIER=change/3": `TIER is "change/3"`,
+		"KAAS_LONG=1":   "set TIER=nightly",
+	} {
+		command := exec.Command(os.Args[0], "-test.run", "^"+t.Name()+"$")
+		command.Env = append(os.Environ(), child+"=1", "TIER=", variable)
+		if output, err := command.CombinedOutput(); err == nil || !strings.Contains(string(output), want) {
+			t.Errorf("%s: %v\n%s", variable, err, output)
+		}
+	}
+}
