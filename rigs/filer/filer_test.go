@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"testing"
+	"testing/synctest"
+	"time"
 )
 
 // Passthrough hides writes from the filer, and must still give the same counts.
@@ -101,4 +104,17 @@ func mountForTest(t *testing.T, s *server, store string, passthrough bool) strin
 		}
 	})
 	return point
+}
+
+func TestTransfersShareTheBandwidth(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s, began := &server{profile: profile{speed: 100}, calls: map[string]int64{}}, time.Now()
+		var transfers sync.WaitGroup
+		for _, total := range []string{"bytes", "read_bytes"} {
+			transfers.Go(func() { s.transfer(total, 50_000_000) })
+		}
+		if transfers.Wait(); time.Since(began) != time.Second {
+			t.Errorf("100 MB took %v", time.Since(began))
+		}
+	})
 }
