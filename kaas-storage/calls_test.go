@@ -8,12 +8,14 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/uuid"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 // tally lists the calls that action makes and that can reach a file server, background work
@@ -135,5 +137,19 @@ func TestCallsOfATakeoverFromAKilledLeader(t *testing.T) {
 		if got := readAll(t, p, 0); len(got) != 20 {
 			t.Errorf("%d records, want 20", len(got))
 		}
+	})
+}
+
+// The takeover has measured the segment, so its first reader only opens it and drops its pages.
+func TestCallsOfTheFirstReadAfterATakeover(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		server := fileserver.New(fileserver.Policy{OldPage: func() bool { return false }}) // has a vfs.Cache
+		idleLeader(t, server)
+		b := newJournalBroker(t, server, "next", alwaysJournaled)
+		p := b.take("p0")
+		advance(time.Minute)
+		first := b.tally(func() { expectRecords(t, p, "[a-0 a-1]") })
+		advance(time.Minute) // closes the file
+		expectCalls(t, "first read", first, b.tally(func() { expectRecords(t, p, "[a-0 a-1]") }))
 	})
 }

@@ -27,7 +27,9 @@ type File struct {
 	Name logdir.SegmentName
 	mode atomic.Uint32 // a FileMode; changed when the file is made
 
-	cacheDropped bool // of an inherited file; only OpenHandle uses it
+	// Of an inherited file. Only OpenHandle uses them once the file is shared.
+	counted      int64 // the bytes that belong to the log, if the takeover has measured them
+	cacheDropped bool
 }
 
 // Acquire returns the open file; Release must follow.
@@ -64,6 +66,10 @@ func (h *File) openInherited(name string) (vfs.File, error) {
 	}
 	cache := vfs.CacheOf(file)
 	if cache == nil || h.cacheDropped {
+		return file, nil
+	}
+	// Measuring the file again would cost the first fetch of each partition a call.
+	if h.cacheDropped = h.counted > 0 && cache.Drop(h.counted); h.cacheDropped {
 		return file, nil
 	}
 	direct := vfs.Direct(file)

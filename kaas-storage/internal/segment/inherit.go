@@ -24,6 +24,7 @@ func (s *Segment) Inherit(dir vfs.Dir, lastBase int64, last IndexState, end int6
 		return &logdir.CorruptionError{Dir: dir.Path(), File: s.Log.Name.String(), Offset: stat.Size, Cause: "file is shorter than what was durable"}
 	}
 	s.Size = min(counts.ValidBytes, stat.Size)
+	s.Log.counted = s.Size
 	s.Reaching.Store(end)
 	s.Committed.Store(s.Size)
 	s.End.Store(end)
