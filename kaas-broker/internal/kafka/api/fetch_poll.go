@@ -189,8 +189,9 @@ func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc
 		})
 		return running
 	}
-	progress := time.Now()
-	for running := check(immediate, nil); running > 0; running = check(immediate, nil) {
+	// A check may also end during a pass, so progress is judged against the previous round.
+	progress, previous := time.Now(), check(immediate, nil)
+	for running := previous; running > 0; running = check(immediate, nil) {
 		limited, cancel := context.WithTimeout(ctx, maxLoadWait)
 		resume := worktime.Pause(ctx)
 		left := check(limited, nil)
@@ -199,9 +200,10 @@ func (p *longPoll) confirm(ctx context.Context, result passResult, pass passFunc
 		if left == 0 {
 			return
 		}
-		if left < running {
+		if left < max(running, previous) {
 			progress = time.Now()
 		}
+		previous = left
 		if result.records || ctx.Err() != nil || time.Since(progress) >= maxConfirmWait {
 			check(immediate, kerr.NotLeaderForPartition)
 			return
