@@ -221,7 +221,10 @@ func crashTargets() []filerTarget {
 		for _, client := range canary.Libraries() {
 			lag := func(m *measurement) float64 { return consumerWait(client)(m) - producerWait(client)(m) }
 			targets = append(targets,
-				filerTarget{workload: work, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client), limit: 1},
+				filerTarget{
+					workload: work, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client),
+					limit: 1.5, refWorkload: workCrash, refServer: nameKaas, atLeast: 1,
+				},
 				filerTarget{workload: work, server: nameKaas, client: client, what: client + ", consumer after producer, s", figure: lag, limit: 1})
 		}
 	}
