@@ -39,8 +39,7 @@ func (l *longestWait) note(r *kgo.Record) {
 	l.Store(max(l.Load(), int64(time.Since(r.Timestamp))))
 }
 
-// The consumer has franz-go's defaults. The producer may ask for metadata again, because its first
-// request can come before the fence. The idle topic sorts first, and its takeovers need two seconds
+// The clients have franz-go's defaults. The idle topic sorts first, and its takeovers need two seconds
 // of the budget.
 func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 	const idle, busy = 300, 6
@@ -55,7 +54,7 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 			}
 			return client
 		}
-		producer := connect(kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.MetadataMinAge(100*time.Millisecond))
+		producer := connect(kgo.RecordPartitioner(kgo.ManualPartitioner()))
 		defer producer.Close()
 		create := kmsg.NewPtrCreateTopicsRequest()
 		create.Topics = []kmsg.CreateTopicsRequestTopic{
@@ -100,8 +99,9 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 		if _, err := kmsg.NewPtrMetadataRequest().RequestWith(ctx, observer); err != nil { // learns the brokers
 			t.Fatal(err)
 		}
-		c.Process(c.Controller()%3 + 1).Kill()
-		consuming.Go(func() { expectLeadersWithTheFence(t, observer.Broker(c.Controller()), "orders") })
+		victim := c.Controller()%3 + 1
+		c.Process(victim).Kill()
+		consuming.Go(func() { expectNewLeaders(t, observer.Broker(c.Controller()), "orders", int32(victim)) })
 		produceFor(7 * time.Second)
 		time.Sleep(5 * time.Second)
 		stop()
@@ -113,20 +113,16 @@ func TestBusyPartitionsDoNotWaitForIdleOnesInAFailover(t *testing.T) {
 	})
 }
 
-// expectLeadersWithTheFence checks the first Metadata response that lacks a broker.
-func expectLeadersWithTheFence(t *testing.T, asked kmsg.Requestor, topic string) {
-	for range 100 {
-		time.Sleep(7 * time.Millisecond)
-		response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), asked)
-		if err != nil || len(response.Brokers) == 3 {
-			continue
-		}
-		for _, p := range response.Topics[0].Partitions {
-			if p.Leader < 0 {
-				t.Errorf("partition %d has no leader", p.Partition)
-			}
-		}
+// expectNewLeaders checks the response to a Metadata request that arrives before the fence.
+func expectNewLeaders(t *testing.T, asked kmsg.Requestor, topic string, victim int32) {
+	response, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{{Topic: &topic}}}).RequestWith(t.Context(), asked)
+	if err != nil {
+		t.Error(err)
 		return
 	}
-	t.Error("the broker was not fenced")
+	for _, p := range response.Topics[0].Partitions {
+		if p.Leader < 0 || p.Leader == victim {
+			t.Errorf("partition %d has the leader %d", p.Partition, p.Leader)
+		}
+	}
 }

@@ -65,6 +65,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Policies: b.cluster.Policies(),
 		Office:   b.cluster.Office(),
 		Standbys: b.cluster,
+		Silent:   b.cluster.Silent,
 		Mirrors:  b.cluster.Mirrors(),
 
 		Snapshots: b.cluster.Snapshots(),

@@ -130,6 +130,8 @@ type State interface {
 	Session() (Session, bool)
 	// BrokenLinks are the links to other brokers that keep failing.
 	BrokenLinks() []peerlink.Fault
+	// Silent probes brokers, and returns those that have just stopped answering.
+	Silent(ctx context.Context, nodes []int32) []int32
 	// DropsOut reports whether this broker keeps losing contact with all brokers and clients.
 	DropsOut() bool
 	// Neighbors connects to the other live brokers, if there can be any.

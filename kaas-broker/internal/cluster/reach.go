@@ -64,6 +64,11 @@ func (m *membership) livePeers() (peers []peerlink.Peer) {
 // BrokenLinks implements State.
 func (m *membership) BrokenLinks() []peerlink.Fault { return m.peers.links.Faults() }
 
+// Silent implements State.
+func (m *membership) Silent(ctx context.Context, nodes []int32) []int32 {
+	return m.peers.links.Silent(ctx, nodes)
+}
+
 // DropsOut implements State.
 func (m *membership) DropsOut() bool { return m.peers.links.Unstable() }
 

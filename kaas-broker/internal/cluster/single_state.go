@@ -68,6 +68,8 @@ func (*singleState) Session() (Session, bool) { return Session{}, false }
 
 func (*singleState) BrokenLinks() []peerlink.Fault { return nil }
 
+func (*singleState) Silent(context.Context, []int32) []int32 { return nil }
+
 func (*singleState) DropsOut() bool { return false }
 
 func (*singleState) Neighbors(context.Context) (Neighborhood, bool) { return Neighborhood{}, false }

@@ -3,7 +3,7 @@ package api
 // franz-go asks for metadata as soon as a fetch connection breaks, which is before any broker knows
 // the new leaders, and then not again for 5 s (MetadataMinAge). Only a partition's error in a Fetch
 // response cuts that wait short, and the dead broker sends none. So a surviving broker does.
-// Nothing cuts it short for a producer, so Metadata waits for takeovers that are about to end.
+// Nothing cuts it short for a producer, so Metadata waits for a failover that is about to end.
 
 import (
 	"context"
@@ -16,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -57,32 +58,58 @@ func (c *fetchCall) announceFailover() {
 	}
 }
 
-const (
-	maxMetadataHold     = time.Second
-	metadataHoldRecheck = 10 * time.Millisecond
-)
+const metadataHoldRecheck = 10 * time.Millisecond
 
-// awaitBusyLeaders holds a Metadata request of franz-go while a busy partition of its topics fails
-// over. The library asks on a connection that carries no records.
-func (h *Handlers) awaitBusyLeaders(ctx context.Context, conn *protocol.Conn, topics []kmsg.MetadataRequestTopic) {
-	if software, _ := conn.ClientSoftware(); software != franzGo || !slices.ContainsFunc(h.Cluster.Brokers(), func(b Broker) bool { return b.Fenced }) {
+// awaitLeaders holds a Metadata request of franz-go while a leader of its topics is about to be
+// fenced, or a busy partition of them fails over. The library asks on a connection that carries no
+// records.
+func (h *Handlers) awaitLeaders(ctx context.Context, conn *protocol.Conn, wanted []kmsg.MetadataRequestTopic) {
+	if software, _ := conn.ClientSoftware(); software != franzGo || len(wanted) == 0 || len(h.Cluster.Brokers()) < 2 {
 		return
 	}
 	defer worktime.Pause(ctx)()
-	ctx, cancel := context.WithTimeout(ctx, maxMetadataHold)
+	ctx, cancel := context.WithTimeout(ctx, maxHold)
 	defer cancel()
-	snapshot := h.Catalog.Snapshot()
-	for i := 0; i < len(topics) && ctx.Err() == nil; i++ {
-		topic, known := snapshot.ByID(topics[i].TopicID)
-		if !known {
-			topic, known = snapshot.ByName(textOf(topics[i].Topic))
-		}
-		for partition := int32(0); known && partition < topic.Partitions; {
-			if led := h.Cluster.Leader(topic, partition); led.Leader != NoBroker || !led.Busy {
+	topics := h.knownTopics(wanted)
+	silent := h.silentLeaders(ctx, topics)
+	for _, topic := range topics {
+		for partition := int32(0); partition < topic.Partitions; {
+			led := h.Cluster.Leader(topic, partition)
+			if failsOver := led.Leader == NoBroker && led.Busy; !failsOver && !slices.Contains(silent, led.Leader) {
 				partition++
 			} else if retry.Sleep(ctx, metadataHoldRecheck) != nil {
 				return
 			}
 		}
 	}
+}
+
+// knownTopics returns each topic once, however often a request names it.
+func (h *Handlers) knownTopics(wanted []kmsg.MetadataRequestTopic) (topics []*catalog.Topic) {
+	snapshot, seen := h.Catalog.Snapshot(), map[*catalog.Topic]bool{}
+	for i := range wanted {
+		topic, known := snapshot.ByID(wanted[i].TopicID)
+		if !known {
+			topic, known = snapshot.ByName(textOf(wanted[i].Topic))
+		}
+		if known && !seen[topic] {
+			seen[topic], topics = true, append(topics, topic)
+		}
+	}
+	return topics
+}
+
+func (h *Handlers) silentLeaders(ctx context.Context, topics []*catalog.Topic) []int32 {
+	if h.Silent == nil {
+		return nil
+	}
+	var leaders []int32
+	for _, topic := range topics {
+		for partition := range topic.Partitions {
+			if leader := h.Cluster.Leader(topic, partition).Leader; !slices.Contains(leaders, leader) {
+				leaders = append(leaders, leader)
+			}
+		}
+	}
+	return h.Silent(ctx, leaders)
 }

@@ -148,6 +148,8 @@ type Deps struct {
 	// Leaderless is called with a topic that a client has asked about by name or id, and of which a
 	// partition has no leader. It must not block. May be nil.
 	Leaderless func(*catalog.Topic)
+	// Silent probes brokers, and returns those that have just stopped answering. May be nil.
+	Silent func(ctx context.Context, nodes []int32) []int32
 	// Now is the wall clock for record timestamps; nil is time.Now.
 	Now func() time.Time
 	// ExpiryClock is the clock by which producers expire; nil is time.Now.

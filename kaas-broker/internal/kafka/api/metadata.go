@@ -13,8 +13,8 @@ package api
 //     UNKNOWN_TOPIC_OR_PARTITION at first).
 //   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
 //     for a colliding name).
-//   - In a failover, franz-go is answered once the busy partitions of its topics have leaders, or
-//     after a second (Kafka: at once). It would not ask again for 5 s.
+//   - If a leader has just failed, franz-go is answered once the busy partitions of its topics have
+//     new leaders, or after 2 s (Kafka: at once). It would not ask again for 5 s.
 //   - Replicas and ISR are the leader and brokers that can take over. They hold no copies.
 //   - v0 lists an offline replica, as later versions do (Kafka: REPLICA_NOT_AVAILABLE).
 //   - A topic with neither name nor id gets INVALID_REQUEST (Kafka: UNKNOWN_SERVER_ERROR).
@@ -60,7 +60,7 @@ func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *k
 	if err := countAnswer(ctx, r, h.metadataBytes(request)); err != nil {
 		return nil, err
 	}
-	h.awaitBusyLeaders(ctx, r.Conn, request.Topics)
+	h.awaitLeaders(ctx, r.Conn, request.Topics)
 	call := metadataCall{h, r.Conn, request, h.viewFor(r.Conn.Listener(), request.Version >= metadataKnowsListeners)}
 	cluster := h.Broker.ClusterID
 	response.ClusterID, response.ControllerID, response.Brokers = &cluster, call.brokers.controller(), call.brokers.endpoints

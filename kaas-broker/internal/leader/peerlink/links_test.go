@@ -189,3 +189,21 @@ func TestOutagesCountByTheirShare(t *testing.T) {
 		})
 	}
 }
+
+func TestSilentNamesOnlyABrokerThatHasJustStoppedAnswering(t *testing.T) {
+	playMesh(t, -1, func(t *testing.T, m *mesh) {
+		expect := func(when string, want ...int32) {
+			t.Helper()
+			if got := m.links.Silent(t.Context(), []int32{caller, target, relay}); !slices.Equal(got, want) {
+				t.Errorf("%s: %v, want %v", when, got, want)
+			}
+		}
+		time.Sleep(10 * time.Second)
+		expect("healthy")
+		m.cut(true)
+		defer m.cut(false)
+		expect("just cut", target)
+		time.Sleep(10 * time.Second)
+		expect("cut for long")
+	})
+}
