@@ -2,7 +2,7 @@
 # cluster.sh [FLAG...]: starts three brokers on one directory, each with these flags of kaas, and labels what they write. Ctrl-C ends them all.
 # The process id of broker N is in bin/broker-N.pid.
 # DIR   the directory that they share (default cluster)
-# PORT  where broker 1 accepts clients (default 9092). Brokers 2 and 3 do so 100 and 200 ports above; each reaches the others 2 ports above its own.
+# PORT  where broker 1 accepts clients (default 9092). Brokers 2 and 3 do so 100 and 200 ports above. The next port of each has its status page, and the one after that is its peer port.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 DIR=${DIR:-cluster} PORT=${PORT:-9092}
@@ -16,7 +16,7 @@ port() { echo $((10#$PORT + 100 * ($1 - 1))); }
 in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
 
 for node in 1 2 3; do
-  for port in "$(port $node)" $(($(port $node) + 2)); do
+  for port in "$(port $node)" $(($(port $node) + 1)) $(($(port $node) + 2)); do
     in_use "$port" || continue
     echo "cluster.sh: port $port, which broker $node needs, is in use. End the program that listens there, or choose other ports with make cluster PORT=NUMBER" >&2
     exit 1
@@ -28,7 +28,7 @@ set -m
 brokers=() ending='' status=0
 for node in 1 2 3; do
   start=(bin/kaas --data-dir "$DIR" --node-id "$node" --listeners "PLAINTEXT://127.0.0.1:$(port $node)"
-    --peer-listener "127.0.0.1:$(($(port $node) + 2))" --health-addr 127.0.0.1:0 "$@")
+    --peer-listener "127.0.0.1:$(($(port $node) + 2))" --health-addr "127.0.0.1:$(($(port $node) + 1))" "$@")
   "${start[@]}" --log-format text > >(trap '' INT TERM HUP && exec sed -u "s/^/broker $node | /") 2>&1 &
   brokers[node]=$!
   echo $! >"bin/broker-$node.pid"

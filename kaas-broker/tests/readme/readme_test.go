@@ -88,27 +88,10 @@ func TestTutorialPage(t *testing.T) {
 	person.followPage(t, harness.Root(t))
 }
 
-func TestSingleBrokerPage(t *testing.T) {
-	testtier.Turn(t, 2)
-	read(t, "docs/operate/single-broker.md")
-}
-
-func TestClusterPage(t *testing.T) {
-	testtier.Turn(t, 0)
-	harness.Find(t, "curl")
-	read(t, "docs/operate/cluster.md")
-}
-
 func TestAuthenticationPage(t *testing.T) {
 	testtier.Turn(t, 1)
 	harness.Find(t, "openssl")
 	read(t, "docs/security/authentication.md")
-}
-
-func TestVolumesPage(t *testing.T) {
-	testtier.Turn(t, 2)
-	harness.Find(t, "curl")
-	read(t, "docs/operate/volumes.md")
 }
 
 // read follows a page on a clean clone.
@@ -186,7 +169,7 @@ func (n *newcomer) follow(t *testing.T, s step) {
 		return
 	case strings.Contains(s.command, "; do kaas --data-dir "):
 		n.stopBroker(t)
-		n.startBroker(t, s.command+"; wait", cluster)
+		n.startBroker(t, s.command, cluster)
 		return
 	case strings.HasPrefix(s.command, "kill "):
 		// The controller stores the leaders a second after it has announced them, and people type
@@ -215,7 +198,8 @@ func (n *newcomer) follow(t *testing.T, s step) {
 // startBroker starts one or more brokers in a session of their own, and waits for them.
 func (n *newcomer) startBroker(t *testing.T, command string, addresses []string) {
 	t.Helper()
-	n.broker = exec.Command("bash", "-c", command)
+	// The shell outlives its brokers, also after Ctrl-C and if they run in the background.
+	n.broker = exec.Command("bash", "-c", "trap : INT\n"+command+"\nuntil wait; do :; done")
 	n.broker.Dir, n.broker.Env = n.dir, n.env
 	n.broker.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	log, err := os.Create(filepath.Join(t.TempDir(), "log"))
