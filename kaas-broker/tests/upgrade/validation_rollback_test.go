@@ -7,7 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 )
 
-// This follows "Before a rollback" in docs/operate/record-validation.md, but leaves the topic's key.
+// This follows the changelog's steps for a rollback to v0.0.5, but leaves the topic's key.
 func TestReleaseServesATopicWithRecordValidation(t *testing.T) {
 	harness.NeedKaas(t)
 	for _, release := range harness.Releases(t) {
