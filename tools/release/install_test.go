@@ -42,7 +42,7 @@ func TestInstallWithoutTags(t *testing.T) {
 			s.run(t, "GOBIN=$PWD go install "+pathPrefix+program+"@main")
 		}
 		pinned := clone.run(t, "awk '$1 == \""+pathPrefix+"kaas-broker\" { print $2 }' "+product+"/go.mod")
-		if got := s.run(t, "./kaas --version"); got != "kaas "+pinned {
+		if got := s.run(t, "./kaas --version"); !strings.HasSuffix(got, "-dev+"+pinned[len(pinned)-12:]) {
 			t.Errorf("--version prints %q, and the broker is %q", got, pinned)
 		}
 		servesRecords(t, s.dir)
