@@ -15,8 +15,8 @@ var repository = map[string]string{
 	"README.md": "# kaas\n",
 	"Makefile":  "ARGS ?=\nrun: build\n",
 	summary:     "- [Page](page.md)\n- [Index](adr/README.md)\n- Reference\n    - [Commands](reference/commands.md)\n    - [Settings](reference/settings.md)\n",
-	commandsPage: generatedMark + " -->\n## kaas\n| ~--data-dir DIR~ | |\n| ~--override KEY=VALUE~ | |\n" +
-		"### kaas users\n| ~-o, --output FORMAT~ | |\n#### kaas users add\n| ~--dry-run~ | |\n" +
+	commandsPage: generatedMark + " -->\n## Common flags\n| ~-o, --output FORMAT~ | |\n## kaas\n| ~--data-dir DIR~ | |\n| ~--override KEY=VALUE~ | |\n" +
+		"### kaas users\n[Common flags](#common-flags): ~--output~.\n#### kaas users add\n| ~--dry-run~ | |\n" +
 		"### kaas config\n| ~-t, --topic TOPIC~ | |\n#### kaas config set\n",
 	settingsPage: generatedMark + " -->\n## Broker settings\n| ~num.partitions~ | |\n| ~kaas.data.dir~ | ~KAAS_DATA_DIR~ |\n" +
 		"## Topic settings\n| ~retention.ms~ | |\n## Ignored\n- ~zookeeper.*~\n",

@@ -98,6 +98,8 @@ func matches(pattern *regexp.Regexp, text string) set {
 func readCommands(page string) map[string]command {
 	commands := map[string]command{}
 	flags := map[string]bool{}
+	common := map[string][]string{} // the rows before the first command, by long name
+	add := func(row []string) { flags[row[1]], flags[row[2]] = row[3] != "", row[3] != "" }
 	for line := range strings.SplitSeq(page, "\n") {
 		if match := commandHeading.FindStringSubmatch(line); match != nil {
 			name := match[1]
@@ -114,8 +116,15 @@ func readCommands(page string) map[string]command {
 				}
 			}
 		}
-		if match := flagRow.FindStringSubmatch(line); match != nil {
-			flags[match[1]], flags[match[2]] = match[3] != "", match[3] != ""
+		if row := flagRow.FindStringSubmatch(line); row != nil && len(commands) == 0 {
+			common[row[2]] = row
+		} else if row != nil {
+			add(row)
+		}
+		for name, row := range common {
+			if strings.HasPrefix(line, "[Common flags]") && strings.Contains(line, "`"+name+"`") {
+				add(row)
+			}
 		}
 	}
 	return commands

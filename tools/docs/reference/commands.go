@@ -74,16 +74,45 @@ func writeCommands(p *page, kaas, logTool command) {
 		rows = append(rows, []string{c.link(), prose(c.Short)})
 	}
 	p.table(rows, "Command", "Purpose")
-	for _, program := range []command{kaas, logTool, describeOperator(p)} {
-		writeCommand(p, program)
+	common := commonFlags(kaas)
+	p.paragraph("## Common flags")
+	p.paragraph("Each command names those of these flags that it takes.")
+	rows = nil
+	for _, f := range common {
+		rows = append(rows, f.row(p, kaas.Name))
 	}
+	p.table(rows, "Flag", "Meaning", "Default")
+	for _, program := range []command{kaas, logTool, describeOperator(p)} {
+		writeCommand(p, program, common...)
+	}
+}
+
+// commonUses is how many commands must define the same flag for it to be described only once.
+const commonUses = 10
+
+func commonFlags(program command) (common []commandFlag) {
+	uses := map[commandFlag]int{}
+	var visit func(command)
+	visit = func(c command) {
+		for _, f := range c.Flags {
+			if uses[f]++; uses[f] == commonUses {
+				common = append(common, f)
+			}
+		}
+		for _, verb := range c.Commands {
+			visit(verb)
+		}
+	}
+	visit(program)
+	slices.SortFunc(common, func(a, b commandFlag) int { return strings.Compare(a.Name, b.Name) })
+	return common
 }
 
 func (c command) link() string {
 	return "[" + code(c.Name) + "](#" + strings.ReplaceAll(c.Name, " ", "-") + ")"
 }
 
-func writeCommand(p *page, c command) {
+func writeCommand(p *page, c command, common ...commandFlag) {
 	depth := strings.Count(c.Name, " ")
 	p.paragraph(strings.Repeat("#", 2+depth) + " " + c.Name)
 	summary, notes, _ := strings.Cut(c.Long, "\n\n")
@@ -104,8 +133,16 @@ func writeCommand(p *page, c command) {
 		p.paragraph("It also takes the flags of " + command{Name: c.Name[:strings.LastIndex(c.Name, " ")]}.link() + ".")
 	}
 	var rows [][]string
+	var shared []string
 	for _, f := range c.Flags {
-		rows = append(rows, f.row(p, c.Name))
+		if slices.Contains(common, f) {
+			shared = append(shared, "--"+f.Name)
+		} else {
+			rows = append(rows, f.row(p, c.Name))
+		}
+	}
+	if len(shared) > 0 {
+		p.paragraph("[Common flags](#common-flags): " + codes(shared, ", ") + ".")
 	}
 	p.table(rows, "Flag", "Meaning", "Default")
 	if c.Example != "" {
@@ -114,7 +151,7 @@ func writeCommand(p *page, c command) {
 	p.paragraphs(notes)
 	for _, verb := range c.Commands {
 		verb.Long = strings.TrimSuffix(verb.Long, "\n\n"+notes) // the group has said it
-		writeCommand(p, verb)
+		writeCommand(p, verb, common...)
 	}
 }
 

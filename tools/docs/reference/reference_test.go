@@ -124,3 +124,18 @@ func TestCheckFindsAStalePageAndChangesNothing(t *testing.T) {
 		t.Errorf("the check left %q, %v", got, err)
 	}
 }
+
+func TestCommonFlagsAreDescribedOnce(t *testing.T) {
+	kaas := command{Name: "kaas", Short: "Runs"}
+	for range commonUses {
+		kaas.Commands = append(kaas.Commands, command{Name: "kaas a", Short: "Acts", Flags: []commandFlag{{Name: "wait", Usage: "the usual"}}})
+	}
+	kaas.Commands = append(kaas.Commands, command{Name: "kaas b", Short: "Acts", Flags: []commandFlag{{Name: "wait", Usage: "its own"}}})
+	p := pageOn(nil)
+	writeCommands(p, kaas, command{Name: "kaas-log", help: "help"})
+	for text, want := range map[string]int{"the usual": 1, "its own": 1, "(#common-flags): `--wait`.": commonUses} {
+		if got := strings.Count(p.String(), text); got != want {
+			t.Errorf("%q stands %d times, want %d", text, got, want)
+		}
+	}
+}
