@@ -22,7 +22,7 @@ func TestLevelIsRaisedAndLowered(t *testing.T) {
 	inBothModes(t, atBaseLevel, func(f *faulty) {
 		at := f.nodes[len(f.nodes)-1] // in a cluster it forwards
 		f.produce(at)
-		if r := at.Report(); r.FormatLevel != 1 || r.Status != "ok" || !strings.Contains(r.FormatLevelNote, "upgrade --feature kaas.format.level=4") {
+		if r := at.Report(); r.FormatLevel != 1 || r.Status != "ok" || !strings.Contains(r.FormatLevelNote, "kaas format-level set 4") {
 			f.t.Errorf("status %s at level %d: %q", r.Status, r.FormatLevel, r.FormatLevelNote)
 		}
 		f.expectError(f.updateLevel(at, upgrade, 5, false), kerr.InvalidUpdateVersion, "supports levels 1 to 4")
@@ -70,7 +70,7 @@ func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 		f.kill(f.nodes[2])
 		time.Sleep(20 * time.Second)
 		for _, dryRun := range []bool{true, false} {
-			f.expectError(f.updateLevel(controller, upgrade, 2, dryRun), kerr.InvalidUpdateVersion, "unregister --id 2")
+			f.expectError(f.updateLevel(controller, upgrade, 2, dryRun), kerr.InvalidUpdateVersion, "kaas brokers unregister 2")
 		}
 		f.expectLowered()
 		_, err := f.ask(controller, &kmsg.UnregisterBrokerRequest{BrokerID: 2})

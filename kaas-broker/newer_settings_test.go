@@ -38,7 +38,7 @@ func TestNewerSettingsNeedFormatLevel3(t *testing.T) {
 	const (
 		group, topic  = kmsg.ConfigResourceTypeGroupConfig, kmsg.ConfigResourceTypeTopic
 		session, zstd = "consumer.session.timeout.ms", "compression.zstd.level"
-		advice        = "kafka-features.sh upgrade --feature kaas.format.level=3"
+		advice        = "kaas format-level set 3"
 	)
 	inBothModes(t, atBaseLevel, func(f *faulty) {
 		create := func(name string, config map[string]string) error {

@@ -41,11 +41,11 @@ func TestCannotStart(t *testing.T) {
 	for name, arguments := range map[string]func(t *testing.T) (arguments, blamed []string){
 		"port in use": func(t *testing.T) ([]string, []string) {
 			address := occupied(t)
-			return []string{"--listeners", "PLAINTEXT://" + address, "--health-addr", "off"}, []string{address, "in use", "PLAINTEXT"}
+			return []string{"--listeners", "PLAINTEXT://" + address, "--health-addr", "off"}, []string{address, "in use", "PLAINTEXT", "--listeners"}
 		},
 		"health port in use and a data directory": func(t *testing.T) ([]string, []string) {
 			address := occupied(t)
-			return []string{"--data-dir", t.TempDir(), "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", address}, []string{address, "in use", "health"}
+			return []string{"--data-dir", t.TempDir(), "--listeners", "PLAINTEXT://127.0.0.1:0", "--health-addr", address}, []string{address, "in use", "--health-addr"}
 		},
 		"data directory below a file": func(t *testing.T) ([]string, []string) {
 			file := filepath.Join(t.TempDir(), "file")

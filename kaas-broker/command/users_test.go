@@ -46,7 +46,7 @@ func TestUsers(t *testing.T) {
 		t.Errorf("said %q, want %q", said, want)
 	}
 	_, said = call(t, server, exitFailed, "x", "users", "add", "ada", "--password-file", "-")
-	mention(t, "standard error", said, []string{"there is a user ada", "kaas users password ada", "kafka-acls.sh"})
+	mention(t, "standard error", said, []string{"there is a user ada", "kaas users password ada", "kaas acls"})
 	_, said = call(t, server, exitFailed, "x", "users", "password", "eve", "--password-file", "-")
 	mention(t, "standard error", said, []string{"there is no user eve", "kaas users add eve"})
 

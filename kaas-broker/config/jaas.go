@@ -132,8 +132,7 @@ func (j *jaasSettings) add(mechanism, option string, options map[string]string) 
 	user, isUser := strings.CutPrefix(option, "user_")
 	switch {
 	case isUser && mechanism != MechanismPlain:
-		return fmt.Errorf("%w: users for %s. Make them with kafka-configs.sh --alter --entity-type users --entity-name %s "+
-			"--add-config 'SCRAM-SHA-512=[password=…]', and remove the user_ options", ErrNotServed, mechanism, user)
+		return fmt.Errorf("%w: users for %s. Create them with kaas users add %s, and remove the user_ options", ErrNotServed, mechanism, user)
 	case isUser && options[option] == "":
 		return fmt.Errorf("user %q has an empty password", user)
 	case isUser:

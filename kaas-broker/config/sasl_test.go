@@ -95,7 +95,7 @@ func TestBadSASL(t *testing.T) {
 		{
 			"SCRAM users in the JAAS configuration", sealed + "listener.name.sasl_ssl.scram-sha-512.sasl.jaas.config=" +
 				`org.apache.kafka.common.security.scram.ScramLoginModule required username="admin" password="secret" user_ada="secret";`,
-			"--entity-name ada",
+			"kaas users add ada",
 		},
 		{"tokens of nobody", sealed + "sasl.enabled.mechanisms=OAUTHBEARER", "set sasl.oauthbearer.expected.issuer to who signs the tokens and sasl.oauthbearer.jwks.endpoint.url"},
 		{

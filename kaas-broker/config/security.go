@@ -48,7 +48,7 @@ func everyProtocol(Protocol) bool { return true }
 var restrictions = []restriction{
 	{"alter.config.policy.class.name", everyProtocol, nil, noPlugins + "; restrict AlterConfigs with ACLs"},
 	{"create.topic.policy.class.name", everyProtocol, nil, noPlugins + "; restrict Create with ACLs"},
-	{"client.quota.callback.class", everyProtocol, nil, noPlugins + "; set quotas with kafka-configs.sh"},
+	{"client.quota.callback.class", everyProtocol, nil, noPlugins + "; set quotas with kaas quotas"},
 	{
 		keyPrincipals, func(p Protocol) bool { return p != ProtocolPlaintext },
 		[]string{defaultPrincipals},

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/properties"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
 )
 
 // setting is one key with the text it was given and the place where.
@@ -157,7 +158,11 @@ func (s *settings) parse() map[string]configdef.Value {
 	for _, name := range s.names() {
 		winner := s.winners[name]
 		key, _ := lookup(name)
-		value, err := key.Parse(winner.raw)
+		var value configdef.Value
+		text, err := units.Expand(key.Definition, winner.raw)
+		if err == nil {
+			value, err = key.Parse(text)
+		}
 		switch {
 		case err == nil:
 			given[name] = value

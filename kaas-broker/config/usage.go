@@ -19,8 +19,8 @@ Usage: kaas [flags]
        kaas produce --topic NAME [VALUE...]    write records
        kaas consume --topic NAME               print records
        kaas status                             show brokers, controller, volumes and problems
-       kaas brokers                            list, drain and undrain brokers
-       kaas topics                             list, describe, create, alter, delete and restore topics
+       kaas brokers                            list, drain, undrain and unregister brokers
+       kaas topics                             list, describe, create, alter, delete and restore topics; delete records
        kaas groups                             list consumer groups, show their lag, reset offsets, delete them
        kaas transactions                       list, describe and abort transactions
        kaas config                             show and change settings of brokers and topics
@@ -31,6 +31,7 @@ Usage: kaas [flags]
        kaas apply -f FILE                      make topics and users what manifests say
        kaas volumes                            show volumes, and move topics between them
        kaas snapshots                          create, list, verify, restore and delete snapshots for backups
+       kaas format-level                       show, raise and lower the format level
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-partition TOPIC PARTITION   repair a damaged partition
        kaas repair-volumes --data-dir DIR      make restored volumes agree
@@ -72,6 +73,7 @@ KAAS_DATA_DIR, KAAS_LOG_DIRS, KAAS_CLUSTER_DIR, KAAS_CLUSTER_NODE_ID (for --node
 KAAS_ADVERTISED_LISTENERS, KAAS_PEER_LISTENER, KAAS_HEALTH_ADDR, KAAS_LOG_LEVEL, KAAS_LOG_FORMAT,
 KAAS_REMOTE_STORAGE_URL and KAAS_CONFIG stand for the flags.
 The container image also follows KAFKA_* and KAFKA_CFG_*, as the images of Kafka do.
+Durations and sizes take units: log.retention.ms=7d, log.segment.bytes=256MiB.
 Flags win over variables, variables over the file.
 Properties that mean nothing here are ignored with a warning; a name that Kafka does not know is an error.
 `

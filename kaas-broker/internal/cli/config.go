@@ -17,11 +17,12 @@ func configCommand(p *Process) *cobra.Command {
 		Long: `kaas config shows and changes the settings of running brokers, topics and groups.
 
 Without --topic, --group or --broker, describe shows the broker with the lowest id, and set and unset change all brokers.
-The source of a value is topic, group, broker, cluster (set for all brokers), static (set at the start) or default.`,
+The source of a value is topic, group, broker, cluster (set for all brokers), static (set at the start) or default.
+Durations and sizes take units, such as 7d and 256MiB, and are stored and shown as plain numbers.`,
 		Example: `Show what differs from the defaults, change a topic, and change all brokers:
   kaas config describe -t orders
-  kaas config set -t orders retention.ms=86400000 --dry-run
-  kaas config set message.max.bytes=2097152`,
+  kaas config set -t orders retention.ms=1d --dry-run
+  kaas config set message.max.bytes=2MiB`,
 	}
 	c := newConnection(cmd, p)
 	cmd.PersistentFlags().StringP("topic", "t", "", "the settings are those of `TOPIC`")
@@ -33,12 +34,14 @@ The source of a value is topic, group, broker, cluster (set for all brokers), st
 	defaultVerb(cmd, describeConfig(c))
 	cmd.AddCommand(
 		editConfig(c, &cobra.Command{Use: "set KEY=VALUE...", Aliases: []string{"alter"}, Short: "Override settings; the others stay"},
-			func(args []string) (admin.ConfigEdit, error) {
-				pairs, err := parsePairs(args)
+			func(r admin.Resource, args []string) (admin.ConfigEdit, error) {
+				pairs, err := parseSettings(args, r.Definition)
 				return admin.ConfigEdit{Set: pairs}, err
 			}),
 		editConfig(c, &cobra.Command{Use: "unset KEY...", Short: "Remove overrides", SuggestFor: []string{"delete", "remove"}},
-			func(keys []string) (admin.ConfigEdit, error) { return admin.ConfigEdit{Unset: keys}, nil }),
+			func(_ admin.Resource, keys []string) (admin.ConfigEdit, error) {
+				return admin.ConfigEdit{Unset: keys}, nil
+			}),
 	)
 	return cmd
 }
@@ -115,7 +118,7 @@ func writeConfig(p *page, config admin.Config) {
 	p.table("KEY SOURCE VALUE", rows)
 }
 
-func editConfig(c *connection, cmd *cobra.Command, parse func(args []string) (admin.ConfigEdit, error)) *cobra.Command {
+func editConfig(c *connection, cmd *cobra.Command, parse func(r admin.Resource, args []string) (admin.ConfigEdit, error)) *cobra.Command {
 	var dryRun bool
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.Args, cmd.ValidArgsFunction = someNames("setting"), cobra.NoFileCompletions
@@ -124,7 +127,7 @@ func editConfig(c *connection, cmd *cobra.Command, parse func(args []string) (ad
 		if err != nil {
 			return err
 		}
-		edit, err := parse(args)
+		edit, err := parse(resource, args)
 		if err != nil {
 			return err
 		}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
@@ -21,8 +22,8 @@ func quotasCommand(p *Process) *cobra.Command {
 Keys: producer_byte_rate, consumer_byte_rate, request_percentage and controller_mutation_rate for users and
 client ids; connection_creation_rate for IP addresses.`,
 		Example: `Limit one user, and every user without a quota of their own:
-  kaas quotas set --user ada producer_byte_rate=1048576
-  kaas quotas set --default user consumer_byte_rate=10485760`,
+  kaas quotas set --user ada producer_byte_rate=1MiB
+  kaas quotas set --default user consumer_byte_rate=10MiB`,
 	}
 	c := newConnection(cmd, p)
 	flags := cmd.PersistentFlags()
@@ -105,7 +106,9 @@ func setQuota(c *connection) *cobra.Command {
 }
 
 func parseLimits(args []string) (map[string]float64, error) {
-	pairs, err := parsePairs(args)
+	pairs, err := parseSettings(args, func(key string) configdef.Definition {
+		return configdef.Definition{Name: key, Type: configdef.TypeDouble}
+	})
 	if err != nil {
 		return nil, err
 	}

@@ -78,7 +78,7 @@ func writeRepairs(p *page, all admin.Repairs) {
 		}
 		p.linef("%s-%d: no coordinator lists the open transaction of %s", t.Topic, t.Partition, describeTransaction(t))
 		p.failed("a transaction may block read_committed consumers", fmt.Sprintf("if kaas status shows no problem and you may describe "+
-			"all transactional ids, run kafka-transactions.sh --bootstrap-server HOST:PORT abort --topic %s --partition %d --start-offset %d", t.Topic, t.Partition, t.FirstOffset))
+			"all transactional ids, run kaas transactions abort --topic %s --partition %d --start-offset %d", t.Topic, t.Partition, t.FirstOffset))
 	}
 	p.failures = append(p.failures, all.Errors...)
 }

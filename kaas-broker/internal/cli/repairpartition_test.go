@@ -202,7 +202,14 @@ func TestRepairNamesATransactionThatNoCoordinatorKnows(t *testing.T) {
 	s.stop()
 	s.must(os.Remove(s.files(fmt.Sprintf("__cluster/__coordinator/%d/*.log", number))[0]))
 	s.start()
-	s.Expect(fmt.Sprint("repair-partition __coordinator ", number), 1, "repaired", "abort --topic orders --partition 1 --start-offset 0")
+	s.Expect(fmt.Sprint("repair-partition __coordinator ", number), 1, "repaired", "kaas transactions abort --topic orders --partition 1 --start-offset 0")
+	s.produce(s.producer, 1, "later", 1, 0)
+	const abort = "transactions abort --topic orders --partition 1 --start-offset "
+	s.Expect(abort+"1", 1, "no open transaction begins there")
+	s.Expect(abort+"0 --dry-run", 0, "would be aborted")
+	s.Expect(abort+"0", 0, "transaction at offset 0 of orders-1: aborted")
+	s.Expect(abort+"0", 1, "no open transaction begins there")
+	s.expectCommitted(1, "later-0.")
 }
 
 func TestRepairRefusals(t *testing.T) {

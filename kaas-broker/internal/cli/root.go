@@ -60,12 +60,13 @@ func newRoot(p *Process) *cobra.Command {
 	root.AddCommand(
 		produceCommand(p), consumeCommand(p), applyCommand(p), usersCommand(p), volumesCommand(p),
 		explainFullVolume(p, statusCommand(p)), brokersCommand(p), topicsCommand(p), groupsCommand(p), transactionsCommand(p),
-		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p),
+		aclsCommand(p), quotasCommand(p), configCommand(p), mirrorCommand(p), snapshotsCommand(p), formatLevelCommand(p),
 		moveClusterDirCommand(p), repairVolumesCommand(p), repairPartitionCommand(p), freeSpaceCommand(p), checkStorageCommand(p),
 		versionCommand(p), completionCommand(p),
 	)
 	root.SetFlagErrorFunc(flagError)
 	addHelp(root)
+	acceptUnits(root)
 	return root
 }
 

@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"path/filepath"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,6 +15,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
@@ -89,7 +88,7 @@ func (f *verifyFlags) parse(cmd *cobra.Command) (share float64, meter *snapshots
 		share = 1
 	}
 	if cmd.Flags().Changed("rate") {
-		if share, meter.BytesPerSecond = 1, parseBytes(f.rate); meter.BytesPerSecond < 1 {
+		if share, meter.BytesPerSecond = 1, parseRate(f.rate); meter.BytesPerSecond < 1 {
 			return 0, nil, usagef("--rate %s: want bytes a second, such as 50MB or 64MiB", f.rate)
 		}
 	}
@@ -105,21 +104,9 @@ func (f *verifyFlags) parse(cmd *cobra.Command) (share float64, meter *snapshots
 	return share, meter, nil
 }
 
-var bytesPattern = regexp.MustCompile(`^(?i)([0-9]+(?:\.[0-9]+)?) ?(?:([kmgt])(i?))?b?(?:/s)?$`)
-
-// parseBytes reads a size with an optional decimal or binary unit. It returns 0 for anything else.
-func parseBytes(text string) int64 {
-	match := bytesPattern.FindStringSubmatch(text)
-	if match == nil {
-		return 0
-	}
-	bytes, _ := strconv.ParseFloat(match[1], 64)
-	if base := 1000.0; match[2] != "" {
-		if match[3] != "" {
-			base = 1024
-		}
-		bytes *= math.Pow(base, float64(1+strings.Index("kmgt", strings.ToLower(match[2]))))
-	}
+// parseRate reads a size whose "B" may be omitted, and "/s" added. It returns 0 for anything else.
+func parseRate(text string) int64 {
+	bytes, _ := units.Bytes(strings.TrimSuffix(strings.TrimSuffix(strings.ToLower(text), "/s"), "b") + "b")
 	return int64(min(bytes, 1<<62))
 }
 

@@ -15,15 +15,15 @@ import (
 
 func topicsCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
-		Use: "topics", Aliases: []string{"topic"}, Short: "List, describe, create, alter, delete, restore and clone topics",
+		Use: "topics", Aliases: []string{"topic"}, Short: "List, describe, create, alter, delete, restore and clone topics, and delete records",
 		Example: `Create a topic, look at it, and keep its records for a day:
   kaas topics create orders --partitions 6
   kaas topics describe orders
-  kaas topics alter orders --config retention.ms=86400000`,
+  kaas topics alter orders --config retention.ms=1d`,
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listTopics(c))
-	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), restoreTopic(c), cloneTopic(c, p))
+	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), deleteRecords(c), restoreTopic(c), cloneTopic(c, p))
 	return cmd
 }
 

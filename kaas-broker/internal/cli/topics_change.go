@@ -19,12 +19,12 @@ func createTopics(c *connection) *cobra.Command {
 	cmd := &cobra.Command{Use: "create TOPIC...", Short: "Create topics", SuggestFor: []string{"add", "new"}}
 	flags := cmd.Flags()
 	flags.Int32VarP(&spec.Partitions, "partitions", "p", -1, "create `N` partitions; -1 is the broker's num.partitions")
-	flags.Int16VarP(&spec.Replicas, "replication-factor", "r", -1, "ask for `N` replicas; -1 is the broker's default")
-	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic; may be repeated")
+	flags.Int16VarP(&spec.Replicas, "replication-factor", "r", -1, "ask for `N` replicas, which adds no copies in kaas; -1 is the broker's default")
+	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic, such as retention.ms=7d; may be repeated")
 	flags.BoolVar(&spec.IfNotExists, "if-not-exists", false, "succeed if a topic exists, and leave it as it is")
 	addDryRun(flags, &dryRun)
 	return topicVerb(cmd, cobra.NoFileCompletions, func(names []string) (err error) {
-		if spec.Config, err = parsePairs(config); err != nil {
+		if spec.Config, err = parseSettings(config, admin.TopicResource("").Definition); err != nil {
 			return err
 		}
 		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
@@ -42,11 +42,11 @@ func alterTopics(c *connection) *cobra.Command {
 	cmd := &cobra.Command{Use: "alter TOPIC...", Short: "Add partitions, or change settings", SuggestFor: []string{"update", "edit", "set"}}
 	flags := cmd.Flags()
 	flags.IntVarP(&edit.Partitions, "partitions", "p", 0, "grow to `N` partitions, which changes where keys go and cannot be undone")
-	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic; may be repeated")
+	flags.StringArrayVarP(&config, "config", "c", nil, "set `KEY=VALUE` on the topic, such as retention.ms=7d; may be repeated")
 	flags.StringArrayVar(&edit.Unset, "delete-config", nil, "return `KEY` to the broker's default; may be repeated")
 	addDryRun(flags, &dryRun)
 	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) (err error) {
-		switch edit.Set, err = parsePairs(config); {
+		switch edit.Set, err = parseSettings(config, admin.TopicResource("").Definition); {
 		case err != nil:
 			return err
 		case flags.Changed("partitions") && (edit.Partitions < 1 || edit.Partitions > math.MaxInt32):

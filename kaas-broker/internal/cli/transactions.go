@@ -78,16 +78,39 @@ func writeTransactions(p *page, transactions []admin.Transaction) {
 }
 
 func abortTransactions(c *connection) *cobra.Command {
-	var dryRun bool
+	var (
+		hanging admin.OpenTransaction
+		dryRun  bool
+	)
 	cmd := &cobra.Command{
 		Use: "abort ID...", Short: "Abort ongoing transactions, and fence their producers",
-		Args: someNames("transactional id"), ValidArgsFunction: c.complete((*admin.Client).TransactionalIDs),
-		RunE: func(cmd *cobra.Command, ids []string) error {
-			return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-				return client.AbortTransactions(ctx, ids, dryRun), nil
-			})
-		},
+		Long: `kaas transactions abort aborts the ongoing transactions of transactional ids, and fences their producers.
+
+With --topic, --partition and --start-offset instead of an id, it aborts a hanging transaction, which no
+coordinator knows, in that partition. That needs Read on the topic and ClusterAction on the cluster.`,
+		ValidArgsFunction: c.complete((*admin.Client).TransactionalIDs),
 	}
-	addDryRun(cmd.Flags(), &dryRun)
+	flags := cmd.Flags()
+	flags.StringVarP(&hanging.Topic, "topic", "t", "", "the hanging transaction is in `TOPIC`")
+	flags.Int32Var(&hanging.Partition, "partition", 0, "the hanging transaction is in partition `N`")
+	flags.Int64Var(&hanging.StartOffset, "start-offset", 0, "the hanging transaction begins at `OFFSET`")
+	addDryRun(flags, &dryRun)
+	completeFlag(cmd, "topic", c.complete((*admin.Client).TopicNames))
+	cmd.RunE = func(cmd *cobra.Command, ids []string) error {
+		given := []bool{flags.Changed("topic"), flags.Changed("partition"), flags.Changed("start-offset")}
+		byOffset := slices.Contains(given, true)
+		if byOffset && (len(ids) > 0 || slices.Contains(given, false) || hanging.StartOffset < 0) {
+			return usagef("write either transactional ids, or all of --topic, --partition and a --start-offset from 0 on")
+		}
+		if err := someNames("transactional id")(cmd, ids); err != nil && !byOffset {
+			return err
+		}
+		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
+			if byOffset {
+				return []admin.Outcome{client.AbortHanging(ctx, hanging, dryRun)}, nil
+			}
+			return client.AbortTransactions(ctx, ids, dryRun), nil
+		})
+	}
 	return cmd
 }

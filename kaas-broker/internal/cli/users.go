@@ -105,7 +105,7 @@ func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (use
 	case err != nil:
 		return usersResult{}, err
 	case exists && f.verb == verbAdd:
-		return usersResult{}, fmt.Errorf("there is a user %s, and nothing was changed; kaas users password %s sets a new password, kaas acls, kaas apply and kafka-acls.sh change ACLs", f.user, users.ShellWord(f.user))
+		return usersResult{}, fmt.Errorf("there is a user %s, and nothing was changed; kaas users password %s sets a new password, kaas acls and kaas apply change ACLs", f.user, users.ShellWord(f.user))
 	case !exists && f.verb == verbPassword:
 		return usersResult{}, fmt.Errorf("there is no user %s; kaas users add %s makes one", f.user, users.ShellWord(f.user))
 	}

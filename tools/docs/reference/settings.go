@@ -72,7 +72,7 @@ func writeTopicSettings(p *page, f facts) {
 
 func writeGroupSettings(p *page, f facts) {
 	p.paragraph("## Group settings")
-	p.paragraph("Set these with `kafka-configs.sh --entity-type groups`. They need format level 3, and they stay when the group is deleted. " +
+	p.paragraph("Set these with `kaas config set --group`. They need format level 3, and they stay when the group is deleted. " +
 		"A group without its own value follows the broker setting.")
 	var rows [][]string
 	for _, s := range f.GroupKeys {

@@ -22,9 +22,10 @@ WARNING: the namespace {{ . }} of teams does not exist or is being deleted, so k
 {{ end -}}
 {{- end -}}
 
-{{/* bytes is the number that a Kubernetes quantity stands for, such as 1.5Gi, 500M or 1e9. */}}
+{{/* bytes is the number that a Kubernetes quantity stands for, such as 1.5Gi, 500M or 1e9, or a broker's size, such as 64MiB. */}}
 {{- define "kaas.bytes" -}}
 {{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
-{{- $unit := regexFind "([KMGT]i|[mkMGT])$" (toString .) -}}
-{{- mulf (toString . | trimSuffix $unit) (dig $unit 1 $units) | int64 -}}
+{{- $text := toString . | trimSuffix "B" -}}
+{{- $unit := regexFind "([KMGT]i|[mkMGT])$" $text -}}
+{{- mulf (trimSuffix $unit $text) (dig $unit 1 $units) | int64 -}}
 {{- end -}}

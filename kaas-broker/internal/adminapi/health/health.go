@@ -65,7 +65,7 @@ func Listen(ctx context.Context, o Options) (*Server, error) {
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("health listener on %s: %w", o.Address, err)
+		return nil, fmt.Errorf("health listener on %s: %w; choose another address with --health-addr", o.Address, err)
 	}
 	s := &Server{listener: listener, moved: moved}
 	s.http = http.Server{

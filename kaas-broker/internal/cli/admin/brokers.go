@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -42,6 +43,42 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 	}
 	o.finish(false, err)
 	return o
+}
+
+// Unregister removes a fenced broker. It refuses a live one, which Kafka would remove until it
+// registers again.
+func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome {
+	o := Outcome{Name: fmt.Sprint("broker ", id), Action: Unregistered}
+	status, err := c.Status(ctx)
+	i := slices.IndexFunc(status.Brokers, func(b BrokerStatus) bool { return b.ID == id })
+	switch {
+	case err != nil:
+	case i >= 0 && status.Brokers[i].State != brokerFenced:
+		err = errors.New("it is not fenced; stop it, and wait until kaas brokers shows it as fenced")
+	case i < 0 && dryRun:
+		err = withMessage(kerr.BrokerIDNotRegistered, "kaas brokers does not list it")
+	case !dryRun:
+		request := kmsg.NewPtrUnregisterBrokerRequest()
+		request.BrokerID = id
+		err = retry(ctx, func() error {
+			response, err := request.RequestWith(ctx, c.raw)
+			if err != nil {
+				return err
+			}
+			return errorOf(response.ErrorCode, response.ErrorMessage)
+		})
+	}
+	o.finish(dryRun, err)
+	return o
+}
+
+// BrokerIDs lists the live and the fenced brokers.
+func (c *Client) BrokerIDs(ctx context.Context) (ids []string, err error) {
+	status, err := c.Status(ctx)
+	for _, b := range status.Brokers {
+		ids = append(ids, strconv.Itoa(int(b.ID)))
+	}
+	return ids, err
 }
 
 func (c *Client) checkRunning(ctx context.Context, id int32) error {

@@ -33,19 +33,23 @@ type Action string
 
 // The actions.
 const (
-	Created   Action = "created"
-	Altered   Action = "altered"
-	Deleted   Action = "deleted"
-	Restored  Action = "restored"
-	Aborted   Action = "aborted"
-	Paused    Action = "paused"
-	Resumed   Action = "resumed"
-	Promoted  Action = "promoted"
-	Canceled  Action = "canceled"
-	Resynced  Action = "resynced"
-	Drained   Action = "drained"
-	Undrained Action = "undrained"
-	Unchanged Action = "unchanged"
+	Created      Action = "created"
+	Altered      Action = "altered"
+	Deleted      Action = "deleted"
+	Restored     Action = "restored"
+	Aborted      Action = "aborted"
+	Paused       Action = "paused"
+	Resumed      Action = "resumed"
+	Promoted     Action = "promoted"
+	Canceled     Action = "canceled"
+	Resynced     Action = "resynced"
+	Drained      Action = "drained"
+	Undrained    Action = "undrained"
+	Unregistered Action = "unregistered"
+	Trimmed      Action = "trimmed"
+	Raised       Action = "raised"
+	Lowered      Action = "lowered"
+	Unchanged    Action = "unchanged"
 )
 
 // Outcome is the result of changing one thing, such as a topic.

@@ -13,7 +13,10 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/groupconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
@@ -56,6 +59,21 @@ func (r Resource) String() string {
 		return "all brokers"
 	default:
 		return "broker " + r.name
+	}
+}
+
+// Definition returns what this release knows of a key of such a resource; the zero value if nothing.
+func (r Resource) Definition(name string) configdef.Definition {
+	switch r.kind {
+	case kmsg.ConfigResourceTypeTopic:
+		key, _ := topicconfig.Lookup(name)
+		return key.Definition
+	case kmsg.ConfigResourceTypeGroupConfig:
+		key, _ := groupconfig.Lookup(name)
+		return key.Definition
+	default:
+		key, _ := config.FindRunning(name)
+		return key.Definition
 	}
 }
 

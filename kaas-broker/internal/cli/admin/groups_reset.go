@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
 )
 
 // Position is where a group's offsets are reset to. Exactly one pointer is set.
@@ -40,7 +42,7 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	if at, err := time.Parse(time.DateOnly, text); err == nil {
 		return Position{time: &at}, nil
 	}
-	if ago, err := parseAge(text); err == nil && !signed {
+	if ago, err := units.Duration(text); err == nil {
 		return Position{time: new(now.Add(-ago))}, nil
 	}
 	switch text {
@@ -63,19 +65,6 @@ func unixTime(number int64, now time.Time) time.Time {
 	default:
 		return time.Time{}
 	}
-}
-
-// parseAge is time.ParseDuration with leading days of 24 hours, as in 1d12h.
-func parseAge(text string) (time.Duration, error) {
-	number, rest, hasDays := strings.Cut(text, "d")
-	if !hasDays {
-		return time.ParseDuration(text)
-	}
-	days, err := strconv.ParseFloat(number, 64)
-	if err != nil {
-		return 0, err
-	}
-	return time.ParseDuration(strconv.FormatFloat(24*days, 'f', -1, 64) + "h" + rest)
 }
 
 // Selection maps topics to some of their partitions, or to nil for all.

@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -121,10 +120,6 @@ func (c *Client) abortIfRetired(ctx context.Context, id string, p kadm.Described
 	if err != nil || t.ProducerID != p.ProducerID || t.ProducerEpoch != math.MaxInt16 || !strings.HasSuffix(t.State, "Abort") {
 		return false, err
 	}
-	written, err := c.adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
-		ProducerID: p.ProducerID, ProducerEpoch: math.MaxInt16, CoordinatorEpoch: math.MaxInt32,
-		Topics: kadm.TopicsSet{p.Topic: {p.Partition: {}}},
-	})
-	written.EachPartition(func(r kadm.TxnMarkersPartitionResponse) { err = cmp.Or(err, r.Err) })
-	return err == nil, shardError(err)
+	err = c.writeAbortMarker(ctx, p, math.MaxInt16, math.MaxInt32)
+	return err == nil, err
 }

@@ -210,15 +210,22 @@ func describeQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.Des
 }
 
 func servesAPI(ctx context.Context, broker kmsg.Requestor, key int16) (bool, error) {
+	response, err := apiVersions(ctx, broker)
+	if err != nil {
+		return false, err
+	}
+	return slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == key }), nil
+}
+
+func apiVersions(ctx context.Context, broker kmsg.Requestor) (*kmsg.ApiVersionsResponse, error) {
 	request := kmsg.NewPtrApiVersionsRequest()
 	// Brokers require these fields, and kgo does not fill them in for a request to a chosen broker.
 	request.ClientSoftwareName, request.ClientSoftwareVersion = "kaas", "1"
 	response, err := request.RequestWith(ctx, broker)
 	if err != nil {
-		return false, err
+		return nil, err
 	}
-	served := slices.ContainsFunc(response.ApiKeys, func(api kmsg.ApiVersionsResponseApiKey) bool { return api.ApiKey == key })
-	return served, kerr.ErrorForCode(response.ErrorCode)
+	return response, kerr.ErrorForCode(response.ErrorCode)
 }
 
 func (s *Status) addController(quorum *kmsg.DescribeQuorumResponseTopicPartition, err error) {

@@ -52,6 +52,11 @@ func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic
 		o.finish(dryRun, err)
 		outcomes[i] = o
 	}
+	if i := slices.IndexFunc(outcomes, func(o Outcome) bool { return o.Action == Created && o.Error == "" }); i >= 0 && spec.Replicas > 1 {
+		if _, err := c.FormatLevel(ctx); err == nil { // it is not Apache Kafka
+			outcomes[i].Warnings = []string{"the replication factor adds no copies: kaas stores each partition once, and relies on the volume for durability"}
+		}
+	}
 	return outcomes, nil
 }
 

@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -124,4 +125,54 @@ func (c *Client) fence(ctx context.Context, t *Transaction) error {
 		}
 		return kerr.ErrorForCode(response.ErrorCode)
 	})
+}
+
+// OpenTransaction names a transaction by its first record in one partition.
+type OpenTransaction struct {
+	Topic       string
+	Partition   int32
+	StartOffset int64
+}
+
+// AbortHanging writes an abort marker for a transaction that no coordinator will end (KIP-664).
+func (c *Client) AbortHanging(ctx context.Context, t OpenTransaction, dryRun bool) Outcome {
+	o := Outcome{Name: fmt.Sprintf("transaction at offset %d of %s-%d", t.StartOffset, t.Topic, t.Partition), Action: Aborted}
+	p, err := c.hangingProducer(ctx, t)
+	if err == nil && !dryRun {
+		err = c.writeAbortMarker(ctx, p, p.ProducerEpoch, max(p.CoordinatorEpoch, 0))
+	}
+	o.finish(dryRun, err)
+	return o
+}
+
+// hangingProducer refuses a transaction that a coordinator could still commit in other partitions.
+func (c *Client) hangingProducer(ctx context.Context, t OpenTransaction) (p kadm.DescribedProducer, err error) {
+	if _, err := c.topicWith(ctx, t.Topic, []int32{t.Partition}); err != nil {
+		return p, err
+	}
+	var producers []kadm.DescribedProducer
+	err = retry(ctx, func() error {
+		described, err := c.adm.DescribeProducers(ctx, kadm.TopicsSet{t.Topic: {t.Partition: {}}})
+		producers = described.SortedProducers()
+		return cmp.Or(shardError(err), described[t.Topic].Partitions[t.Partition].Err)
+	})
+	i := slices.IndexFunc(producers, func(p kadm.DescribedProducer) bool { return p.CurrentTxnStartOffset == t.StartOffset })
+	if err != nil || i < 0 {
+		return p, cmp.Or(err, errors.New("no open transaction begins there"))
+	}
+	p = producers[i]
+	open, err := c.ListTransactions(ctx, true)
+	if i := slices.IndexFunc(open, func(t TransactionSummary) bool { return t.ProducerID == p.ProducerID }); i >= 0 {
+		err = fmt.Errorf("its producer has an open transaction under the transactional id %q; abort that id instead", open[i].ID)
+	}
+	return p, err
+}
+
+func (c *Client) writeAbortMarker(ctx context.Context, p kadm.DescribedProducer, producerEpoch int16, coordinatorEpoch int32) error {
+	written, err := c.adm.WriteTxnMarkers(ctx, kadm.TxnMarkers{
+		ProducerID: p.ProducerID, ProducerEpoch: producerEpoch, CoordinatorEpoch: coordinatorEpoch,
+		Topics: kadm.TopicsSet{p.Topic: {p.Partition: {}}},
+	})
+	written.EachPartition(func(r kadm.TxnMarkersPartitionResponse) { err = cmp.Or(err, r.Err) })
+	return shardError(err)
 }

@@ -112,3 +112,16 @@ func TestRunWithoutCluster(t *testing.T) {
 		t.Errorf("told:\n%s", output)
 	}
 }
+
+func TestUnits(t *testing.T) {
+	broker := brokertest.Start(t)
+	if output, ok := run(t, broker, topic("orders", "config: {retentionMs: 1GiB}"), false); ok || !strings.Contains(output, "such as 7d") {
+		t.Errorf("a size as a duration:\n%s", output)
+	}
+	if output, ok := run(t, broker, topic("orders", "config: {retention.ms: 1d}"), false); !ok || !strings.Contains(output, "86400000") {
+		t.Errorf("a day:\n%s", output)
+	}
+	if output, ok := run(t, broker, topic("orders", "config: {retention.ms: 24h}"), false); !ok || !strings.Contains(output, "unchanged") {
+		t.Errorf("the same duration:\n%s", output)
+	}
+}

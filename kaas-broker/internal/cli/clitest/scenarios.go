@@ -127,6 +127,7 @@ func transactions(t *testing.T, address string) {
 	if err := producer.ProduceSync(t.Context(), kgo.StringRecord("open")).FirstErr(); err != nil {
 		t.Fatal(err)
 	}
+	sh.Expect("transactions abort -t payments --partition 0 --start-offset 0", 1, `"pay-1"; abort that id instead`)
 	sh.Expect("transactions abort pay-1 --dry-run", 0, "would be aborted")
 	sh.Expect("transactions list --open", 0, "pay-1 Ongoing")
 	sh.Expect("transactions describe pay-1 pay-2", 1, "Timeout: 10m0s", "Partitions: payments:0", "pay-2: TRANSACTIONAL_ID_NOT_FOUND")

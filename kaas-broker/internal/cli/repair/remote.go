@@ -150,7 +150,7 @@ func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
 	}
 	if n := len(plan.Missing); n > 0 {
 		r.requiref("partition %s: restore the missing objects and run this command again, or start the brokers and "+
-			"delete the records before offset %d with kafka-delete-records.sh", label, plan.Missing[n-1][1])
+			"delete the records before offset %d with kaas topics delete-records", label, plan.Missing[n-1][1])
 	}
 }
 

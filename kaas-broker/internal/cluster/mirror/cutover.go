@@ -185,7 +185,7 @@ func (c *cutover) recordsObstacle(row *assignment.Topic) string {
 		case p.HighWatermark > end:
 			return fmt.Sprintf("partition %d has records beyond the source's end; if this persists, keep them with --force", key.Partition)
 		case p.LastStable < end:
-			return fmt.Sprintf("partition %d has an open transaction at offset %d; let it time out, or abort it on the source with kafka-transactions.sh",
+			return fmt.Sprintf("partition %d has an open transaction at offset %d; let it time out, or abort it on the source with kaas transactions abort",
 				key.Partition, p.LastStable)
 		case p.LogStart < start:
 			return fmt.Sprintf("partition %d is deleting the records that the source has deleted", key.Partition)

@@ -35,7 +35,7 @@ func (h *Handlers) unregister(conn *protocol.Conn, node int32) error {
 	}
 	err := h.Office.Remove(node)
 	if errors.Is(err, office.ErrNeeded) {
-		return refuse(kerr.InvalidRequest, "broker %d lives, or still has partitions: end it first", node)
+		return refuse(kerr.InvalidRequest, "broker %d is running or still leads partitions: stop it first", node)
 	}
 	return err
 }

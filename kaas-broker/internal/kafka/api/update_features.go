@@ -178,10 +178,10 @@ func judgeFeature(update featureUpdate, present []protocol.Feature, validateOnly
 // followsFormatLevel tells how to change a feature that follows the format level.
 func followsFormatLevel(feature protocol.Feature) string {
 	from := enablingLevel(feature.Name)
-	command, level := "upgrade", from
+	level := from
 	if feature.Level > 0 {
-		command, level = "downgrade", from-1
+		level--
 	}
-	return fmt.Sprintf("It is %d while %s is %d, and 0 below. To change it, run kafka-features.sh %s --feature %[2]s=%[5]d.",
-		feature.Highest, formatlevel.Feature, from, command, level)
+	return fmt.Sprintf("It is %d while %s is %d, and 0 below. To change it, run kaas format-level set %d.",
+		feature.Highest, formatlevel.Feature, from, level)
 }

@@ -43,11 +43,11 @@ func TestUpdateFeaturesV2(t *testing.T) {
 		"already disabled":   {level: 2, updates: updates{update("group.version", 0, safe)}},
 		"enabled on its own": {
 			level: 2, updates: updates{update("group.version", 1, upgrade)},
-			refusal: "kafka-features.sh upgrade --feature kaas.format.level=3",
+			refusal: "kaas format-level set 3",
 		},
 		"lowered on its own": {
 			level: 3, updates: updates{update("transaction.version", 1, safe)},
-			refusal: "kafka-features.sh downgrade --feature kaas.format.level=2",
+			refusal: "kaas format-level set 2",
 		},
 		"enabled with the format level": {
 			level: 2, updates: updates{update("group.version", 1, upgrade), update(formatlevel.Feature, 3, upgrade)},
@@ -59,7 +59,7 @@ func TestUpdateFeaturesV2(t *testing.T) {
 		},
 		"one error fails all": {
 			level: 2, updates: updates{update(formatlevel.Feature, 3, upgrade), update("share.version", 1, upgrade)},
-			refusal: "kafka-features.sh upgrade --feature kaas.format.level=4",
+			refusal: "kaas format-level set 4",
 		},
 		"a release version": {
 			level: 2, updates: updates{update("kraft.version", 1, upgrade), update("metadata.version", 30, upgrade)},

@@ -31,7 +31,7 @@ func Bind(ctx context.Context, listeners []config.Listener, listen ListenFunc) (
 	for _, l := range listeners {
 		socket, err := listen.Listen(ctx, l.Address())
 		if err != nil {
-			return nil, errors.Join(fmt.Errorf("listener %s: %w", l.Name, err), bound.Close())
+			return nil, errors.Join(fmt.Errorf("listener %s: %w; choose another address with --listeners", l.Name, err), bound.Close())
 		}
 		bound[l.Name] = socket
 	}

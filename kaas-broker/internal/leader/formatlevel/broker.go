@@ -279,7 +279,7 @@ func raiseAdvice(level clusterdir.Level) string {
 		disabled = "the journal, " + disabled
 	}
 	return fmt.Sprintf("format level %d disables %s; when all brokers are upgraded and no rollback is planned, raise it with "+
-		"kafka-features.sh upgrade --feature %[3]s=%[4]d or with the setting %[3]s=%[4]d", level, disabled, Feature, clusterdir.MaxLevel())
+		"kaas format-level set %[4]d or with the setting %[3]s=%[4]d", level, disabled, Feature, clusterdir.MaxLevel())
 }
 
 func signal(wake chan<- struct{}) {

@@ -25,8 +25,8 @@ func (b *Broker) checkMirrorLevel(what string) error {
 	if err != nil || format.Level >= clusterdir.MirrorLevel {
 		return err
 	}
-	return fmt.Errorf("%w: %[5]s need level %[2]d, and the cluster has level %[3]d; when all brokers run this release, "+
-		"raise it with kafka-features.sh upgrade --feature %[4]s=%[2]d", ErrTooLow, clusterdir.MirrorLevel, format.Level, Feature, what)
+	return fmt.Errorf("%w: %[4]s need level %[2]d, and the cluster has level %[3]d; when all brokers run this release, "+
+		"raise it with kaas format-level set %[2]d", ErrTooLow, clusterdir.MirrorLevel, format.Level, what)
 }
 
 // disablesMirrors reports whether a change to a level disables mirrors.

@@ -108,7 +108,7 @@ func TestLoweringAndANewMirrorExcludeEachOther(t *testing.T) {
 		c := controllerAtMirrorLevel(t)
 		must(t, c.accept(t.Context(), lower).err)
 		_, err := c.term.Policies.Change(t.Context(), c.broker.GuardPolicy(addMirror))
-		if !errors.Is(err, ErrTooLow) || !strings.Contains(err.Error(), "upgrade --feature kaas.format.level=4") {
+		if !errors.Is(err, ErrTooLow) || !strings.Contains(err.Error(), "kaas format-level set 4") {
 			t.Errorf("the mirror: %v", err)
 		}
 	})

@@ -66,7 +66,7 @@ func checkNoGroupSettings(p *policy.Policy) error {
 	if len(p.Groups) == 0 {
 		return nil
 	}
-	return fmt.Errorf("groups have settings (%s): delete them with kafka-configs.sh --entity-type groups",
+	return fmt.Errorf("groups have settings (%s): delete them with kaas config unset --group",
 		listNames(slices.Sorted(maps.Keys(p.Groups))))
 }
 

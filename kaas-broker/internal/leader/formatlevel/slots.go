@@ -63,7 +63,7 @@ func (c *controller) checkUnused(ctx context.Context, level clusterdir.Level) er
 	if len(uses) == 0 {
 		return unanswered
 	}
-	return fmt.Errorf("%s; or run kafka-features.sh downgrade --unsafe", strings.Join(uses, "; "))
+	return fmt.Errorf("%s; or run kaas format-level set with --unsafe", strings.Join(uses, "; "))
 }
 
 // groupLists names the groups that need a format level.
@@ -115,7 +115,7 @@ func (c *controller) retireSlots(ctx context.Context, brokers survey) error {
 	}
 	switch inUse, _ := c.groupsInUse(ctx); {
 	case inUse.share.count > 0 && !c.format.Unsafe:
-		return fmt.Errorf("share groups were created meanwhile (%s): raise the level again, or delete them with kafka-features.sh downgrade --unsafe", inUse.share)
+		return fmt.Errorf("share groups were created meanwhile (%s): raise the level again, or delete them with kaas format-level set --unsafe", inUse.share)
 	case inUse.consumer.count > 0 && c.format.Target < clusterdir.CoordinatorLevel:
 		return fmt.Errorf("waiting for the sessions of members that use the consumer group protocol to expire (%s)", inUse.consumer)
 	}

@@ -51,7 +51,7 @@ func (c *controller) survey(ctx context.Context) survey {
 func (s survey) support(level clusterdir.Level) error {
 	for _, a := range s {
 		if a.err != nil {
-			return fmt.Errorf("broker %d does not answer; start it, or if it is gone for good, run kafka-cluster.sh unregister --id %[1]d: %w",
+			return fmt.Errorf("broker %d does not answer; start it, or if it is gone for good, run kaas brokers unregister %[1]d: %w",
 				a.node, a.err)
 		}
 		if highest := a.status.GetHighestLevel(); highest < int32(level) {

@@ -45,7 +45,7 @@ func Apply(broker config.Values, current map[string]string, changes []topicconfi
 
 // parse reads a value and checks it against the broker's bounds.
 func parse(broker config.Values, name, text string) (configdef.Value, error) {
-	key, err := lookup(name)
+	key, err := Lookup(name)
 	if err != nil {
 		return configdef.Value{}, err
 	}
@@ -67,8 +67,8 @@ func parse(broker config.Values, name, text string) (configdef.Value, error) {
 
 // checkHeartbeat refuses settings with which members would time out between two heartbeats.
 func checkHeartbeat(broker config.Values, own map[string]string, protocol string) error {
-	sessionKey, _ := lookup(protocol + ".session.timeout.ms")
-	heartbeatKey, _ := lookup(protocol + ".heartbeat.interval.ms")
+	sessionKey, _ := Lookup(protocol + ".session.timeout.ms")
+	heartbeatKey, _ := Lookup(protocol + ".heartbeat.interval.ms")
 	if own[sessionKey.Name] == "" && own[heartbeatKey.Name] == "" {
 		return nil
 	}

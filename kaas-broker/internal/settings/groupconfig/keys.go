@@ -85,8 +85,8 @@ func isNewer(name string) bool {
 // Keys returns the group keys in alphabetical order, a fresh copy.
 func Keys() []Key { return slices.Clone(allKeys) }
 
-// lookup fails with a *configdef.UnknownKeyError.
-func lookup(name string) (Key, error) {
+// Lookup fails with a *configdef.UnknownKeyError.
+func Lookup(name string) (Key, error) {
 	names := make([]string, 0, len(allKeys))
 	for _, key := range allKeys {
 		if key.Name == name {

@@ -5,6 +5,9 @@ import (
 	"strconv"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // configFields are keys that a manifest may also spell as Kubernetes spells fields.
@@ -44,7 +47,11 @@ func (r *reader) config(node *yaml.Node) map[string]string {
 			r.reportf(value, field, "want one value and not %s; write a text, a number, true or false (several are one text: \"compact,delete\")", kindOf(value))
 		case r.ambiguous(field, value):
 		case value.ShortTag() != "!!null":
-			config[name] = configText(value)
+			known, _ := topicconfig.Lookup(name) // the broker refuses an unknown key
+			var err error
+			if config[name], err = units.Expand(known.Definition, configText(value)); err != nil {
+				r.reportf(value, field, "%.400v", err)
+			}
 		case isPiece(name):
 			r.reportf(key, "spec.config", "%.200q has no value and looks like the rest of a value with commas; remove it and correct that value", name)
 		}

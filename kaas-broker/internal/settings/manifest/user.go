@@ -45,7 +45,7 @@ func (r *reader) user(object *yaml.Node, fields map[string]*yaml.Node) User {
 	u.Rules = r.rules(u.Principal, spec["authorization"])
 	u.Quotas = r.quotas(spec["quotas"])
 	if len(u.Quotas) > 0 && (!strings.HasPrefix(u.Principal, userPrincipal) || u.Principal == auth.Everybody) {
-		r.reportf(spec["quotas"], "spec.quotas", "%s has none: quotas are for one user; kaas quotas or kafka-configs.sh sets the default quotas", u.Principal)
+		r.reportf(spec["quotas"], "spec.quotas", "%s has none: quotas are for one user; kaas quotas sets the default quotas", u.Principal)
 	}
 	return u
 }

@@ -79,7 +79,7 @@ func NewerKeysOf(overrides map[string]string) (keys []string) {
 // it.
 func LevelAdvice(level clusterdir.Level) string {
 	return fmt.Sprintf("format level %[1]d, and the cluster has level %[2]d; when all brokers run this release, "+
-		"raise it with kafka-features.sh upgrade --feature kaas.format.level=%[1]d", clusterdir.CoordinatorLevel, level)
+		"raise it with kaas format-level set %[1]d", clusterdir.CoordinatorLevel, level)
 }
 
 func (r resolver) segmentBytes() int64 {

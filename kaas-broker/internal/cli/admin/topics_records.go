@@ -1,0 +1,88 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+)
+
+// EndOffset stands for the present end of each partition.
+const EndOffset int64 = -1
+
+// DeleteRecords deletes the records before an offset in these partitions, or in all.
+func (c *Client) DeleteRecords(ctx context.Context, topic string, partitions []int32, before int64, dryRun bool) ([]Outcome, error) {
+	t, err := c.topicWith(ctx, topic, partitions)
+	if err != nil {
+		return nil, err
+	}
+	if len(partitions) == 0 && len(t.Partitions) > 1 && before != EndOffset {
+		return nil, fmt.Errorf("%s has %d partitions, each with its own offsets: choose one with --partition", topic, len(t.Partitions))
+	}
+	c.addOffsets(ctx, &t)
+	var outcomes []Outcome
+	for _, p := range t.Partitions {
+		// The end is sent as a number, so that a retry does not delete newer records.
+		start := before
+		if before == EndOffset {
+			start = p.EndOffset
+		}
+		o := Outcome{Name: fmt.Sprint(topic, "-", p.Partition), Action: Unchanged}
+		if start > p.StartOffset {
+			o.Action, o.Changes = Trimmed, []Change{{Key: "start offset", From: text(p.StartOffset), To: text(start)}}
+		}
+		switch {
+		case p.Error != "":
+			err = errors.New(p.Error)
+		case start > p.EndOffset:
+			err = withMessage(kerr.OffsetOutOfRange, fmt.Sprint("the partition ends at offset ", p.EndOffset))
+		case dryRun: // Kafka cannot validate a deletion, but checks one before offset 0 like any other
+			err = c.deleteBefore(ctx, topic, p.Partition, 0)
+		default:
+			err = c.deleteBefore(ctx, topic, p.Partition, start)
+		}
+		o.finish(dryRun, err)
+		outcomes = append(outcomes, o)
+	}
+	return outcomes, nil
+}
+
+// topicWith returns a topic with only these partitions, which must exist, or with all.
+func (c *Client) topicWith(ctx context.Context, name string, partitions []int32) (Topic, error) {
+	found, err := c.lookUp(ctx, []string{name})
+	if err != nil || len(found) != 1 {
+		return Topic{}, cmp.Or(err, errNoAnswer)
+	}
+	t := found[0]
+	if t.err != nil {
+		return Topic{}, fmt.Errorf("%s: %w", name, t.err)
+	}
+	for _, p := range partitions {
+		if p < 0 || int(p) >= len(t.Partitions) {
+			return Topic{}, fmt.Errorf("%s has no partition %d; its last is %d", name, p, len(t.Partitions)-1)
+		}
+	}
+	if len(partitions) > 0 {
+		t.Partitions = slices.DeleteFunc(t.Partitions, func(p Partition) bool { return !slices.Contains(partitions, p.Partition) })
+	}
+	return t.Topic, nil
+}
+
+func (c *Client) deleteBefore(ctx context.Context, topic string, partition int32, offset int64) error {
+	err := retry(ctx, func() error {
+		responses, err := c.adm.DeleteRecords(ctx, kadm.Offsets{topic: {partition: {At: offset}}})
+		if err != nil {
+			return shardError(err)
+		}
+		response, err := responses.On(topic, partition, nil)
+		return cmp.Or(err, response.Err)
+	})
+	if errors.Is(err, kerr.PolicyViolation) {
+		return withMessage(err, "the topic's cleanup.policy lacks delete, or the topic follows a mirror")
+	}
+	return err
+}
