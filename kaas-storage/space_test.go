@@ -53,14 +53,16 @@ func TestFillLevels(t *testing.T) {
 	const size = 24 << 20
 	for _, level := range []int64{50, 62, 75, 88, 100} {
 		for _, stop := range []string{"clean stop", "kill", "one killed", "power cut"} {
-			inBubble(t, fmt.Sprint(level, "/", stop), func(t *testing.T) {
+			t.Run(fmt.Sprint(level, "/", stop), func(t *testing.T) {
 				if level < 100 {
 					testtier.Change(t)
 				}
-				disk := vfs.NewCrash(size)
-				fillAndStop(t, disk, size, level, stop, func(kill func()) vfs.FS {
-					defer kill()
-					return disk.PowerCut(vfs.SurviveSeeded(uint64(level)))
+				synctest.Test(t, func(t *testing.T) {
+					disk := vfs.NewCrash(size)
+					fillAndStop(t, disk, size, level, stop, func(kill func()) vfs.FS {
+						defer kill()
+						return disk.PowerCut(vfs.SurviveSeeded(uint64(level)))
+					})
 				})
 			})
 		}
