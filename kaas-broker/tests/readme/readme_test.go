@@ -42,6 +42,8 @@ func TestStepsOfATranscript(t *testing.T) {
 // A newcomer clones the repository and types what README.md says, in its order, and sees what it
 // says.
 func TestReadme(t *testing.T) {
+	harness.Find(t, "curl")
+	harness.Find(t, "jq")
 	programs := t.TempDir()
 	script := filepath.Join(pinnedClone(t), "scripts", "local-origin.sh")
 	origin := harness.Command{Program: script, Arguments: []string{t.TempDir()}}.Run(t)
@@ -158,6 +160,9 @@ func (n *newcomer) followPage(t *testing.T, root string) {
 
 func (n *newcomer) follow(t *testing.T, s step) {
 	t.Helper()
+	if strings.HasPrefix(s.command, "helm ") || strings.HasPrefix(s.command, "kubectl ") {
+		return // kaas-k8s/tests/live runs these
+	}
 	switch {
 	case strings.HasPrefix(s.command, "make run"), s.command == "kaas", strings.HasPrefix(s.command, "kaas --data-dir "):
 		n.stopBroker(t)

@@ -81,6 +81,9 @@ func followPages(t *testing.T, pages ...string) {
 		_, _ = n.tryKubectl("delete", "kafkatopics,kafkausers", "--all")
 		_, _ = n.tryKubectl("delete", "pvc,lease,networkpolicy,secret", "--all")
 	})
+	if pages[0] == tour[0] {
+		commands = followReadme(t, root, dir, commands)
+	}
 	for _, c := range commands {
 		t.Logf("$ %s", c.text)
 		c.follow(t, dir)

@@ -1,0 +1,70 @@
+package readme
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
+)
+
+// examplesFile is what a reader adds to the Go blocks of the README. It takes the output that a
+// comment there promises, and the blocks.
+const examplesFile = `package shop
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func Example() {
+	disk, err := vfs.OS(".")
+	if err == nil {
+		err = sell(context.Background(), disk)
+	}
+	if err != nil {
+		fmt.Println(err)
+	}
+	// Output: %s
+}
+
+%s`
+
+func TestGoExamplesOfReadme(t *testing.T) {
+	t.Parallel()
+	harness.NeedKaas(t)
+	text, err := os.ReadFile(filepath.Join(harness.Root(t), "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var code string
+	for _, block := range regexp.MustCompile("(?s)```go\n(.*?)```").FindAllSubmatch(text, -1) {
+		code += string(block[1])
+	}
+	promised := regexp.MustCompile(`// prints "(.*)"`).FindStringSubmatch(code)
+	if promised == nil {
+		t.Fatal("no example says what it prints")
+	}
+	file := filepath.Join(t.TempDir(), "shop_test.go")
+	if err := os.WriteFile(file, fmt.Appendf(nil, examplesFile, promised[1], code), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	// The file is compiled with this module's dependencies, and runs in its own folder.
+	output := harness.Command{Program: "go", Arguments: []string{"test", "-v", file}, Timeout: 15 * time.Minute}.Run(t)
+	for _, name := range []string{"Example", "TestOrders"} {
+		if !strings.Contains(output, "--- PASS: "+name) {
+			t.Errorf("%s has not passed:\n%s", name, output)
+		}
+	}
+}
