@@ -119,6 +119,9 @@ type Topic struct {
 	// outlast the mirror, and are not sent to brokers. The map is replaced, never modified. Earlier
 	// releases drop it.
 	Inherited map[string]string `json:"inherited,omitempty"`
+	// EpochFloor is above the leader epochs of a mirror's source. New partitions of this topic start
+	// above both it and the cluster's floor. It is not sent to brokers, and earlier releases drop it.
+	EpochFloor int32 `json:"epochFloor,omitzero"`
 }
 
 // Guard limits what happens to a declared topic. The zero value limits nothing.

@@ -21,6 +21,8 @@ type Growth struct {
 	New []int32
 	// Following makes the new partitions mirrors; see storage.InitFollowingPartition.
 	Following bool
+	// Floor is an epoch floor for these partitions alone. The higher of it and CreateAll's counts.
+	Floor storage.Epoch
 }
 
 // From returns the Growth that creates a topic's partitions from this number on.
@@ -159,7 +161,7 @@ func (c creator) fill(ctx context.Context, topic vfs.Dir, g Growth) (names, mani
 		c.writers <- struct{}{}
 		writing.Go(func() {
 			defer func() { <-c.writers }()
-			failed[i] = inDirectory(topic, name, func(dir vfs.Dir) error { return prepare(dir, c.floor) })
+			failed[i] = inDirectory(topic, name, func(dir vfs.Dir) error { return prepare(dir, max(c.floor, g.Floor)) })
 		})
 	}
 	if err == nil {

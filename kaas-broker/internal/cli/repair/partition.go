@@ -39,7 +39,7 @@ func (r *repair) take(ctx context.Context, t *topic, index int32) (*storage.Part
 	if err != nil {
 		return nil, err
 	}
-	highest := max(r.Floor, storage.Epoch(row.Epoch), storage.Epoch(row.Copy), r.loadedBy[partitionID{t.row.ID, index}])
+	highest := max(r.Floor, storage.Epoch(max(t.row.EpochFloor, row.Epoch, row.Copy)), r.loadedBy[partitionID{t.row.ID, index}])
 	for _, d := range t.dirs[index] {
 		highest = max(highest, d.Highest)
 	}

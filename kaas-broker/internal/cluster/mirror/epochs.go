@@ -7,14 +7,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// A mirror raises the epoch floor of its cluster to a margin above the epochs of the source. Two
-// clusters that mirror each other's new topics in turn therefore use up two margins in each round.
+// A mirrored topic starts a margin above the epochs of its source, and its deletion raises the epoch
+// floor of its cluster to there. Two clusters that mirror each other's new topics, and delete the
+// copies in turn, therefore use up two margins in each round.
 const (
 	epochsPerRound = 2 * metastore.SourceEpochMargin
 	// warningEpoch leaves three quarters of the rounds for a reaction.
 	warningEpoch = storage.MaxMirroredEpoch / 4
 
-	epochAdvice = "create new topics in batches or on one cluster only, or mirror in one direction"
+	epochAdvice = "delete or resync mirrored topics in batches or on one cluster only, or mirror in one direction"
 )
 
 func (l listing) highestEpoch() (highest int32) {
@@ -25,7 +26,7 @@ func (l listing) highestEpoch() (highest int32) {
 }
 
 func epochsLeft(highest int32) string {
-	return fmt.Sprintf("the source has reached leader epoch %d of %d, so two clusters that mirror each other can take about %d more turns at creating topics",
+	return fmt.Sprintf("the source has reached leader epoch %d of %d, so two clusters that mirror each other can take about %d more turns at deleting mirrored topics",
 		highest, storage.MaxMirroredEpoch, max(storage.MaxMirroredEpoch-highest, 0)/epochsPerRound)
 }
 

@@ -118,7 +118,7 @@ func (s *Store) makeGrown(ctx context.Context, growths []Growth, rows []*assignm
 		if all[i].Err == nil {
 			dirs := dirsOf(rows[i])
 			dirs.Partitions = g.Total
-			buildings, at = append(buildings, building{dirs, volumes[i], rows[i].Mirror.Follows()}), append(at, i)
+			buildings, at = append(buildings, building{dirs, volumes[i], rows[i].Mirror.Follows(), rows[i].EpochFloor}), append(at, i)
 		}
 	}
 	if len(buildings) == 0 {

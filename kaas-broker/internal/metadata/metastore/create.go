@@ -173,7 +173,7 @@ func (s *Store) makeDirectories(ctx context.Context, rows []*assignment.Topic) m
 	failed := map[uuid.UUID]error{}
 	all := make([]building, len(rows))
 	for i, row := range rows {
-		all[i] = building{Topic: dirsOf(row), volumes: make([]string, len(row.Partitions)), following: row.Mirror.Follows()}
+		all[i] = building{Topic: dirsOf(row), volumes: make([]string, len(row.Partitions)), following: row.Mirror.Follows(), floor: row.EpochFloor}
 		for n := range row.Partitions {
 			all[i].volumes[n] = row.Partitions[n].Home().Volume
 		}

@@ -20,6 +20,7 @@ type building struct {
 	topicdir.Topic
 	volumes   []string // one for each of them
 	following bool     // they copy the source of a mirror
+	floor     int32    // the topic's own floor of leader epochs
 }
 
 // build makes directories on their volumes, above the epochs of deleted topics of the same names.
@@ -36,7 +37,8 @@ func (s *Store) build(ctx context.Context, all []building) []error {
 	for i, b := range all {
 		for n, volume := range b.volumes {
 			if last := at[volume]; len(last) == 0 || last[len(last)-1] != i {
-				growths[volume], at[volume] = append(growths[volume], topicdir.Growth{Topic: b.Topic, Following: b.following}), append(last, i)
+				g := topicdir.Growth{Topic: b.Topic, Following: b.following, Floor: storage.Epoch(b.floor)}
+				growths[volume], at[volume] = append(growths[volume], g), append(last, i)
 			}
 			g := &growths[volume][len(growths[volume])-1]
 			g.New = append(g.New, b.Partitions-int32(len(b.volumes)-n))
@@ -155,7 +157,7 @@ func (s *Store) raiseFloorAbove(ctx context.Context, t *assignment.Topic) error 
 	})
 	for i, err := range errs {
 		if errors.Is(err, volumes.ErrOffline) || errors.Is(err, volumes.ErrUnknown) {
-			err = s.guessFloor(names[i])
+			err = cmp.Or(s.guessFloor(names[i]), s.guessFloorAbove(t))
 		}
 		if err != nil {
 			return err
@@ -182,6 +184,15 @@ func (s *Store) guessFloor(volume string) error {
 		s.guessed.Store(volume, true)
 	}
 	return err
+}
+
+// guessFloorAbove covers a topic that is far above the cluster's floor, such as a mirrored one.
+func (s *Store) guessFloorAbove(t *assignment.Topic) error {
+	known := t.EpochFloor
+	for _, p := range t.Partitions {
+		known = max(known, p.Epoch)
+	}
+	return s.options.Floor.RaiseEpochFloor(storage.Epoch(min(known, math.MaxInt32-unseenEpochs) + unseenEpochs))
 }
 
 func dirsOf(t *assignment.Topic) topicdir.Topic {

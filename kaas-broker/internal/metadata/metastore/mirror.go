@@ -118,7 +118,7 @@ func (c *checks) putMirrored(mirror string, m MirrorTopic) (_ *assignment.Topic,
 		return nil, err
 	}
 	row.Mirror = assignment.Mirror{Name: mirror, State: assignment.Following, SourceID: m.SourceID}
-	row.Inherited = m.Inherited
+	row.Inherited, row.EpochFloor = m.Inherited, m.epochFloor()
 	if resync {
 		row.Declared, row.Guard, row.ReplicationFactor = replaced.Declared, replaced.Guard, replaced.ReplicationFactor
 		c.draft.Put(softDeleted(replaced, resyncRetention))
@@ -127,7 +127,17 @@ func (c *checks) putMirrored(mirror string, m MirrorTopic) (_ *assignment.Topic,
 	return row, nil
 }
 
-// raiseFloorAboveSource returns one error for each topic.
+// epochFloor is the floor for the topic's partitions here; 0 if the source's epoch is refused.
+func (m MirrorTopic) epochFloor() int32 {
+	if m.SourceEpoch > storage.MaxMirroredEpoch {
+		return 0
+	}
+	return m.SourceEpoch + SourceEpochMargin
+}
+
+// raiseFloorAboveSource returns one error for each topic. The cluster's floor follows the source only
+// up to two margins, and the topic's own floor covers the rest. Otherwise each new local topic would
+// start above the mirrored ones, and two clusters that mirror each other would run out of epochs.
 func (s *Store) raiseFloorAboveSource(topics []MirrorTopic) []error {
 	errs := make([]error, len(topics))
 	var highest int32
@@ -138,7 +148,7 @@ func (s *Store) raiseFloorAboveSource(topics []MirrorTopic) []error {
 		}
 		highest = max(highest, m.SourceEpoch)
 	}
-	if err := s.options.Floor.RaiseEpochFloor(storage.Epoch(highest + SourceEpochMargin)); err != nil {
+	if err := s.options.Floor.RaiseEpochFloor(storage.Epoch(min(highest, SourceEpochMargin) + SourceEpochMargin)); err != nil {
 		return slices.Repeat([]error{err}, len(topics))
 	}
 	return errs
@@ -168,6 +178,12 @@ func (s *Store) UpdateMirrored(ctx context.Context, mirror string, topics []Mirr
 			errs[i] = s.copySettings(draft, row, m)
 			if int(m.Partitions) > len(row.Partitions) {
 				growing, at = append(growing, m), append(at, i)
+				if m.epochFloor() > row.EpochFloor {
+					row, _ = draft.Named(m.Name) // with the copied settings
+					row = row.Clone()
+					row.EpochFloor = m.epochFloor()
+					draft.Put(row)
+				}
 			}
 		}
 		return nil

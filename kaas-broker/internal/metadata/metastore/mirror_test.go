@@ -2,6 +2,7 @@ package metastore_test
 
 import (
 	"errors"
+	"fmt"
 	"maps"
 	"strings"
 	"sync/atomic"
@@ -88,6 +89,48 @@ func TestMirrorTopicFollowsItsSource(t *testing.T) {
 	expectRefusal(t, p.CreateMirrored(t.Context(), "gone", []metastore.MirrorTopic{sourceTopic("bills")})[0].Err, metastore.ErrNotMirrored, "gone")
 	if p.ledger.Current() != before {
 		t.Error("a repeat or a refusal changed the assignment")
+	}
+}
+
+func TestMutualMirrorsDoNotUseUpLeaderEpochs(t *testing.T) {
+	from, to := start(t, vfs.NewMem(0), withMirror), start(t, vfs.NewMem(0), withMirror)
+	for turn := range 8 {
+		source := sourceTopic(fmt.Sprint("t", turn))
+		local, err := from.create(source.Name, 1, nil)
+		must(t, err)
+		if source.SourceEpoch = int32(from.lead(t, local, 0)); source.SourceEpoch >= 3*metastore.SourceEpochMargin {
+			t.Fatalf("turn %d: a new local topic has leader epoch %d", turn, source.SourceEpoch)
+		}
+		expectAbove := func(partition int32) {
+			if epoch := int32(to.lead(t, to.topic(t, source.Name), partition)); epoch <= source.SourceEpoch+metastore.SourceEpochMargin {
+				t.Errorf("turn %d: partition %d has leader epoch %d, and its source %d", turn, partition, epoch, source.SourceEpoch)
+			}
+		}
+		must(t, to.follow(t, source))
+		expectAbove(0)
+		source.Partitions, source.SourceEpoch = 2, source.SourceEpoch+100
+		must(t, to.update(t, source))
+		expectAbove(1)
+		from, to = to, from
+	}
+}
+
+func TestNamesakeOfAMirroredTopicStartsAboveIt(t *testing.T) {
+	for _, offline := range []bool{false, true} {
+		synctest.Test(t, func(t *testing.T) {
+			p, source := startPooled(t, withMirror), sourceTopic("orders")
+			source.SourceEpoch, source.Config = 9*metastore.SourceEpochMargin, map[string]string{"kaas.volumes": "bulk"}
+			must(t, p.follow(t, source))
+			if offline {
+				p.setOffline("bulk")
+			}
+			must(t, p.remove("orders"))
+			again, err := p.create("orders", 1, map[string]string{"kaas.volumes": "default"})
+			must(t, err)
+			if epoch := p.lead(t, again, 0); epoch <= 10*metastore.SourceEpochMargin {
+				t.Errorf("offline %v: leader epoch %d is not above that of the deleted topic", offline, epoch)
+			}
+		})
 	}
 }
 
