@@ -42,7 +42,7 @@ const (
 
 // RepairTieredVolumes is RepairVolumes for a cluster that may have used tiered storage.
 func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) error {
-	return repairVolumes(ctx, o, mode, false, report)
+	return repairVolumes(ctx, o, mode, repair.Choices{}, report)
 }
 
 // RebuildAssignment is RepairTieredVolumes for a cluster whose assignment.*.json is damaged or missing.
@@ -50,10 +50,17 @@ func RepairTieredVolumes(ctx context.Context, o Options, mode RemoteRepair, repo
 // kaas.cleanup.paused=true, because the settings in its directory may be outdated. mode is empty
 // without tiered storage.
 func RebuildAssignment(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) error {
-	return repairVolumes(ctx, o, mode, true, report)
+	return repairVolumes(ctx, o, mode, repair.Choices{RebuildAssignment: true}, report)
 }
 
-func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, rebuild bool, report func(line string)) (err error) {
+// RebuildClusterDir is RebuildAssignment for a cluster directory that has lost other files too, or is
+// lost as a whole. It keeps what is readable. The cluster id comes from the data directory, with the
+// highest format level. Lost users, ACLs and coordinator partitions are replaced with empty ones.
+func RebuildClusterDir(ctx context.Context, o Options, mode RemoteRepair, report func(line string)) error {
+	return repairVolumes(ctx, o, mode, repair.Choices{RebuildAssignment: true, RebuildClusterDir: true}, report)
+}
+
+func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, choices repair.Choices, report func(line string)) (err error) {
 	remote := repair.Remote{Mode: repair.RemoteMode(mode)}
 	if mode == AdoptRemote || mode == RecoverRemote {
 		if remote.Store, err = o.openRemoteStore(ctx); err != nil {
@@ -62,7 +69,8 @@ func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, rebuild bo
 	}
 	opened := remote.Store
 	remote.Store = withRetries(opened)
-	return errors.Join(repair.Volumes(ctx, o.stores(), repair.Choices{Remote: remote, RebuildAssignment: rebuild}, report), closeRemoteStore(opened))
+	choices.Remote = remote
+	return errors.Join(repair.Volumes(ctx, o.stores(), choices, report), closeRemoteStore(opened))
 }
 
 func (o *Options) stores() stores.Options {

@@ -52,9 +52,9 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 		return nil, fmt.Errorf("%s/%s: %w", dir.Path(), name, err)
 	case err != nil:
 		return nil, fmt.Errorf("%w; stop all brokers, overwrite it with users.*.json from a backup, and run kaas repair-volumes; "+
-			`without a backup, write {"version":1} into it instead, which has no users or ACLs`,
+			withoutBackup,
 			&storage.CorruptionError{Dir: dir.Path(), File: name, Offset: -1, Cause: err.Error()})
-	case name < files.Name(known.Epoch) && p.Generation > 0: // 0: written by hand, as ErrMissing advises
+	case name < files.Name(known.Epoch) && p.Generation > 0: // 0: an empty one in place of a lost one
 		return nil, fmt.Errorf("%s is outdated, and is used only if it is renamed to %s: %w", name, files.Name(known.Epoch), ErrMissing)
 	}
 	return p, nil

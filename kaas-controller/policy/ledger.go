@@ -21,8 +21,9 @@ import (
 // ErrMissing says that the assignment names a policy and that there is no file. To go on without it
 // would let in whom a rule keeps out.
 var ErrMissing = errors.New(`the file users.*.json, which has the users and ACLs, is missing: ` +
-	`stop all brokers, restore it from a backup, and run kaas repair-volumes; ` +
-	`without a backup, write {"version":1} into users.00000001.json instead, which has no users or ACLs`)
+	`stop all brokers, restore it from a backup, and run kaas repair-volumes; ` + withoutBackup)
+
+const withoutBackup = "without a backup, add --rebuild-cluster-dir, which leaves no users or ACLs"
 
 // ErrNotWritten says that a change could not be written, for lack of disk space or another reason.
 // Nothing was changed, and the ledger goes on.

@@ -307,7 +307,7 @@ func TestMissingFile(t *testing.T) {
 	if _, err := policy.Read(dir); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("%v", err)
 	}
-	must(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(`{"version":1}`))) // as the message advises
+	must(t, vfs.WriteFileAtomic(dir, "users.00000001.json", []byte(`{"version":1}`))) // as a rebuild does
 	l, err := policy.Open(dir, known)
 	must(t, err)
 	defer l.Close()

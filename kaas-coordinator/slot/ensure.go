@@ -107,7 +107,7 @@ func checkSlots(dir vfs.Dir, count int) error {
 	for i := range count {
 		if !found[DirName(i)] {
 			return fmt.Errorf("coordinator partition %d of %s: %w; stop all brokers, restore it from a backup, and run kaas repair-volumes; "+
-				"to accept the loss of its offsets and transactions, create it as an empty directory and remove %s instead", i, dir.Path(), ErrIncomplete, stampName)
+				"to accept the loss of its offsets and transactions, add --rebuild-cluster-dir instead", i, dir.Path(), ErrIncomplete)
 		}
 	}
 	// A stamp of an earlier release has no checksum. With too few slots, groups would lose their offsets.

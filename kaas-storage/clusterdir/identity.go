@@ -49,9 +49,7 @@ const (
 	identityBackoff = 50 * time.Millisecond
 )
 
-const identityAdvice = `restore it from a backup, or write the line ` +
-	`{"version":3,"clusterId":"ID","format":{"level":4,"target":4,"ceiling":4}} into it, ` +
-	"with the ID that .kaas-volume.json in the data directory has; that sets the format level to 4"
+const identityAdvice = "restore it from a backup, or stop all brokers and run kaas repair-volumes --rebuild-cluster-dir"
 
 // identity is the content of cluster.json.
 type identity struct {
@@ -152,7 +150,7 @@ func loadIdentity(root vfs.Dir) (identity, error) {
 	if err != nil {
 		return identity{}, fmt.Errorf("read %s: %w", IdentityName, err)
 	}
-	// An operator may have written it, following identityAdvice.
+	// An operator may have written it, as earlier releases advised.
 	data = bytes.TrimPrefix(data, []byte("\ufeff"))
 	if !bytes.HasSuffix(data, []byte("\n")) && !json.Valid(data) {
 		return identity{}, errUnfinished
@@ -247,6 +245,24 @@ func replaceIdentity(root vfs.Dir, o Options) (string, error) {
 		return "", fmt.Errorf("replace unfinished %s: %w", IdentityName, err)
 	}
 	return readIdentity(root)
+}
+
+// RebuildIdentity writes a missing or damaged cluster.json again, for a cluster whose brokers are
+// stopped, and reports whether it did. The format level is the highest, because the volumes may need
+// it. Unlike in a new directory, lost counters resume above their earlier values.
+//
+// Atomic? Yes, a rename. Idempotent? Yes, a readable file is kept. One writer? Any number, which write
+// the same bytes. Name as identity? The id is the one that the volumes have.
+func RebuildIdentity(root vfs.Dir, clusterID string) (rebuilt bool, err error) {
+	_, err = loadIdentity(root)
+	if !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, errUnfinished) && !errors.Is(err, ErrFormat) {
+		return false, err
+	}
+	if clusterID == "" { // replaceIdentity would choose a random one
+		return false, fmt.Errorf("%w: the cluster id is empty", ErrFormat)
+	}
+	_, err = replaceIdentity(root, Options{ClusterID: clusterID, Level: MaxLevel()})
+	return err == nil, err
 }
 
 func refuseIdentity(vfs.Dir, Options) (string, error) { return "", ErrMissing }

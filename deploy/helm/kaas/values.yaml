@@ -40,8 +40,10 @@ storage:
   # Set this for the first install on restored volumes. No broker starts, and a Job makes the volumes agree.
   # Then set it to false again. docs/operate/restore.md has the commands.
   repair: false
-  # With repair: rebuild a damaged or missing list of topics. See docs/operate/cluster-files.md.
+  # With repair: rebuild a damaged or missing list of topics. See docs/operate/damage.md.
   rebuildAssignment: false
+  # With repair: also replace other lost files of the cluster directory, without their users, ACLs and committed offsets.
+  rebuildClusterDir: false
   # A separate volume for the cluster directory, so that a full data volume cannot stop the active
   # controller.
   controlPlane:

@@ -27,7 +27,10 @@ Where a topic's settings may be outdated, it turns retention and compaction off 
 A cluster with tiered storage needs one of the three remote flags. To adopt or recover, add
 --remote-storage; the command then waits 90 seconds to see that the original has stopped.`
 
-const rebuildFlag = "--rebuild-assignment"
+const (
+	rebuildAssignmentFlag = "--rebuild-assignment"
+	rebuildClusterDirFlag = "--rebuild-cluster-dir"
+)
 
 func repairVolumesCommand(p *Process) *cobra.Command {
 	cmd := &cobra.Command{
@@ -36,9 +39,12 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 		DisableFlagParsing: true, // they are the broker's
 		RunE: func(cmd *cobra.Command, args []string) error {
 			repair := broker.RepairTieredVolumes
-			if slices.Contains(args, rebuildFlag) {
-				repair, args = broker.RebuildAssignment, slices.DeleteFunc(args, func(arg string) bool { return arg == rebuildFlag })
+			if slices.Contains(args, rebuildClusterDirFlag) {
+				repair = broker.RebuildClusterDir
+			} else if slices.Contains(args, rebuildAssignmentFlag) {
+				repair = broker.RebuildAssignment
 			}
+			args = slices.DeleteFunc(args, func(arg string) bool { return arg == rebuildAssignmentFlag || arg == rebuildClusterDirFlag })
 			mode, args, err := cutRemoteRepair(args)
 			if err != nil {
 				return usageError{err}
@@ -69,6 +75,8 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 	}
 	// For help and completion only: RunE parses them.
 	cmd.Flags().Bool("rebuild-assignment", false, "list the topics by their directories, because assignment.*.json is damaged or missing")
+	cmd.Flags().Bool("rebuild-cluster-dir", false, "as --rebuild-assignment, and replace other lost files of the cluster directory, "+
+		"accepting the loss of their users, ACLs and committed offsets; check --cluster-dir and its mount first")
 	describeRemoteRepair(cmd)
 	return cmd
 }

@@ -1,7 +1,6 @@
 package cli_test
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -51,23 +50,11 @@ func TestAdviceOnALostClusterDirectory(t *testing.T) {
 	s.produce(s.producer, 0, "order", 5, 0)
 	id := strings.Fields(s.Await("status", 0).Stdout)[1]
 	s.stop()
-	dir := filepath.Join(s.dir, "__cluster")
-	s.must(os.RemoveAll(dir))
-	write := func(name, content string) {
-		s.must(os.WriteFile(filepath.Join(dir, name), []byte(content+"\n"), 0o600))
-	}
+	s.must(os.RemoveAll(filepath.Join(s.dir, "__cluster")))
 
-	s.Expect(s.repairVolumesLine(), 1, "see docs/operate/cluster-files.md")
-	s.must(os.MkdirAll(dir, 0o700))
-	write("cluster.json", `{"version":3,"clusterId":"`+id+`","format":{"level":4,"target":4,"ceiling":4}}`)
-	rebuild := s.repairVolumesLine() + " --rebuild-assignment"
-	s.Expect(rebuild, 1, `write {"version":1} into users.00000001.json`)
-	write("users.00000001.json", `{"version":1}`)
-	s.Expect(rebuild, 1, "create the missing ones of its directories 0 to 3")
-	for number := range 4 {
-		s.must(os.MkdirAll(filepath.Join(dir, "__coordinator", fmt.Sprint(number)), 0o700))
-	}
-	s.Expect(rebuild, 0, "topic orders: retention and compaction are OFF")
+	s.Expect(s.repairVolumesLine()+" --rebuild-assignment", 1, "run kaas repair-volumes --rebuild-cluster-dir")
+	s.Expect(s.repairVolumesLine()+" --rebuild-cluster-dir", 0, "cluster id "+id, "users and ACLs: are LOST",
+		"coordinator partitions [0 1 2 3]", "topic orders: retention and compaction are OFF")
 	s.start()
 	if values := s.read(0); len(values) != len(s.acknowledged[0]) {
 		t.Errorf("the partition has %v", values)

@@ -7,7 +7,6 @@ import (
 	"path"
 	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"syscall"
@@ -153,8 +152,11 @@ func (o *operator) run(work func(*running)) string {
 func (o *operator) repair(message string, arguments ...string) (report string, err error) {
 	o.Helper()
 	command := broker.RepairTieredVolumes
-	if o.advice(message, `run kaas repair-volumes( --rebuild-assignment)?`)[1] != "" {
+	switch o.advice(message, `run kaas repair-volumes( --rebuild-[a-z-]+)?`)[1] {
+	case " --rebuild-assignment":
 		command = broker.RebuildAssignment
+	case " --rebuild-cluster-dir":
+		command = broker.RebuildClusterDir
 	}
 	settings, err := config.Load(config.Input{Args: append(arguments, "--data-dir", "/data", "--override", "kaas.storage.reserve.bytes=8192")})
 	must(o.T, err)
@@ -173,6 +175,19 @@ func (o *operator) mustRepair(message string) string {
 	report, err := o.repair(message, bothVolumes)
 	must(o.T, err)
 	return report
+}
+
+// rebuild uses the flag that a message names. The repair must replace only the lost parts, and
+// nothing when it is repeated.
+func (o *operator) rebuild(message string, lost ...string) {
+	o.Helper()
+	command := "run kaas repair-volumes " + o.advice(message, `--rebuild-cluster-dir`)[0]
+	report, repeated := o.mustRepair(command), o.mustRepair(command)
+	for _, part := range []string{"cluster.json", "users and ACLs", "coordinator partitions"} {
+		if strings.Contains(report, part) != slices.Contains(lost, part) || strings.Contains(repeated, part) {
+			o.Errorf("%q is lost, and the repair says:\n%sand when repeated:\n%s", lost, report, repeated)
+		}
+	}
 }
 
 func (o *operator) expectRecords(r *running, want map[string]int) {
@@ -284,16 +299,19 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 			o.mustRepair(said)
 		},
 		"users, damaged": func(o *operator) {
-			name, said := o.flipBit(usersFile), o.run(nil)
-			o.now[name] = []byte(o.advice(said, `write (\S+) into it`)[1])
-			o.mustRepair(said)
+			name := o.flipBit(usersFile)
+			damaged := o.now[name]
+			o.rebuild(o.run(nil), "users and ACLs")
+			if !bytes.Equal(o.now[name+".saved"], damaged) {
+				o.Error("the damaged file is not saved")
+			}
 		},
-		"users, missing": func(o *operator) {
-			o.remove(usersFile)
-			said := o.run(nil)
-			write := o.advice(said, `write (\S+) into (\S+)`)
-			o.now[cluster+write[2]] = []byte(write[1])
-			o.mustRepair(said)
+		"users, missing":      func(o *operator) { o.remove(usersFile); o.rebuild(o.run(nil), "users and ACLs") },
+		"cluster id, damaged": func(o *operator) { o.flipBit(cluster + `cluster\.json`); o.rebuild(o.run(nil), "cluster.json") },
+		"cluster id, missing": func(o *operator) { o.remove(cluster + `cluster\.json`); o.rebuild(o.run(nil), "cluster.json") },
+		"whole cluster directory": func(o *operator) {
+			o.remove(`data/__cluster`)
+			o.rebuild(o.run(nil), "cluster.json", "users and ACLs", "coordinator partitions")
 		},
 		"peer key": func(o *operator) {
 			o.flipBit(cluster + `peer.*`)
@@ -306,21 +324,13 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 			o.mustRepair("run kaas repair-volumes")
 		},
 		"coordinator partitions": func(o *operator) {
-			lost := path.Dir(o.now.matching(slots + `/.*\.log`)[0])
-			o.remove(lost)
-			said := o.run(nil)
-			o.now[lost] = nil
-			o.remove(slots + "/" + o.advice(said, `create it as an empty directory and remove (\S+)`)[1])
-			o.mustRepair(said)
+			o.remove(path.Dir(o.now.matching(slots + `/.*\.log`)[0]))
+			o.rebuild(o.run(nil), "coordinator partitions")
 		},
 		"coordinator directory": func(o *operator) {
 			o.remove(slots)
 			_, said := o.repair("run kaas repair-volumes", bothVolumes)
-			last, _ := strconv.Atoi(o.advice(said, `directories 0 to (\d+)`)[1])
-			for number := range last + 1 {
-				o.now[fmt.Sprint(slots, "/", number)] = nil
-			}
-			o.mustRepair(said.Error())
+			o.rebuild(fmt.Sprint(said), "coordinator partitions")
 		},
 		"damaged manifest": func(o *operator) {
 			o.flipBit(`data/orders/.*/manifest\.\w+`)

@@ -49,8 +49,8 @@ func TestDamage(t *testing.T) {
 		t.Run("copy without empty directories/"+stop, func(t *testing.T) { m.expectWhole(t, stop, m.images[stop].withoutEmpty(false)) })
 		t.Run("copy without empty files/"+stop, func(t *testing.T) { m.expectWhole(t, stop, m.images[stop].withoutEmpty(true)) })
 	}
-	t.Run("remedy/cluster id", m.restoreClusterID)
-	t.Run("remedy/coordinator directory", m.acceptLostCoordinator)
+	t.Run("remedy/cluster id", m.rebuildAfter("cluster.json"))
+	t.Run("remedy/coordinator directory", m.rebuildAfter("__coordinator"))
 }
 
 func newMatrix(t *testing.T) *matrix {

@@ -1,6 +1,7 @@
 package damage
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"slices"
@@ -35,7 +36,7 @@ func TestCopyWithoutThePointerOfAMove(t *testing.T) {
 		if got, err := read(copied); err == nil || !strings.Contains(err.Error(), "kaas repair-volumes") {
 			t.Errorf("the copy has %q of %q; error: %v", got, want, err)
 		}
-		for name, i := range map[string]image{"original": killed, "repaired copy": repairVolumes(t, copied)} {
+		for name, i := range map[string]image{"original": killed, "repaired copy": repairVolumes(t, copied, broker.RepairTieredVolumes)} {
 			if got, err := read(i); err != nil || !slices.Equal(got, want) {
 				t.Errorf("the %s has %q of %q; error: %v", name, got, want, err)
 			}
@@ -73,7 +74,7 @@ func killDuringAMove(t *testing.T) (killed image, acknowledged []string) {
 	return survivors(t, disks, vfs.SurviveAll), acknowledged
 }
 
-func repairVolumes(t *testing.T, i image) image {
+func repairVolumes(t *testing.T, i image, repair func(context.Context, broker.Options, broker.RemoteRepair, func(string)) error) image {
 	root, disk := t.TempDir(), volumes{}
 	for _, name := range []string{dataVolume, bulkVolume} {
 		must(t, os.Mkdir(filepath.Join(root, name), 0o700))
@@ -88,6 +89,6 @@ func repairVolumes(t *testing.T, i image) image {
 		"--override", "kaas.storage.reserve.bytes=0",
 	}})
 	must(t, err)
-	must(t, broker.RepairVolumes(t.Context(), broker.Options{Config: settings}, func(string) {}))
+	must(t, repair(t.Context(), broker.Options{Config: settings}, "", func(string) {}))
 	return capture(t, disk)
 }

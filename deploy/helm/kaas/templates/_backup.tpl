@@ -95,8 +95,8 @@ backup: its pods need the path of the volume {{ .name }}, {{ .path }}. Choose an
 {{- end -}}
 {{- end -}}
 {{- if $backup.restore -}}
-{{- if or .Values.storage.repair .Values.storage.rebuildAssignment .Values.storage.controlPlane.move }}
-backup.restore excludes storage.repair, storage.rebuildAssignment and storage.controlPlane.move. A restore ends with the repair.
+{{- if or .Values.storage.repair .Values.storage.rebuildAssignment .Values.storage.rebuildClusterDir .Values.storage.controlPlane.move }}
+backup.restore excludes storage.repair, storage.rebuildAssignment, storage.rebuildClusterDir and storage.controlPlane.move. A restore ends with the repair.
 {{ end -}}
 {{- range (include "kaas.installedBrokers" . | fromYaml).sets -}}
 {{- if .spec.replicas }}

@@ -26,6 +26,7 @@
 {{- if $storage.controlPlane.enabled }}{{ $args = concat $args (list "--cluster-dir" $storage.controlPlane.mountPath) }}{{ end }}
 {{- with include "kaas.logDirs" . }}{{ $args = concat $args (list "--log-dirs" .) }}{{ end }}
 {{- if $storage.rebuildAssignment }}{{ $args = append $args "--rebuild-assignment" }}{{ end }}
+{{- if $storage.rebuildClusterDir }}{{ $args = append $args "--rebuild-cluster-dir" }}{{ end }}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml }}
 {{- with $remote.url }}{{ $args = concat $args (list "--remote-storage" .) }}{{ end }}
 {{- with $remote.onRepair }}{{ $args = append $args (printf "--%s-remote" .) }}{{ end }}

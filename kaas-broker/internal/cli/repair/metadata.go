@@ -89,6 +89,30 @@ func (m *metadata) readPolicy(root vfs.Dir) error {
 	return nil
 }
 
+// replaceLostPolicy writes an empty policy if the present one is missing, outdated or damaged.
+//
+// Atomic? Each file appears by a rename. Repeatable? Yes, a readable policy is kept. Other writers? The
+// claim fences them. Names again? The policy has the claim's epoch.
+func (r *repair) replaceLostPolicy(ctx context.Context, s *stores.Stores) error {
+	if _, err := readMetadata(ctx, s, true); !errors.Is(err, policy.ErrMissing) && !isDamage(err) {
+		return err
+	}
+	root, files := s.Cluster.Root(), epochfile.Kind("users")
+	name, data, err := files.ReadNewest(root, policy.MaxSize)
+	if err == nil {
+		err = vfs.WriteFileAtomic(root, name+".saved", data)
+		r.reportf("users and ACLs: the unusable file is saved as %s.saved", name)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return fmt.Errorf("save the file of users and ACLs: %w", err)
+	}
+	if data, err = policy.New().Encode(); err != nil {
+		return err
+	}
+	r.reportf("users and ACLs: are LOST, with the quotas, dynamic settings and mirrors; create them again before clients connect")
+	return vfs.WriteFileAtomic(root, files.Name(int32(s.Claim.Epoch())), data)
+}
+
 // openLedger replaces the assignment with one that already has the volumes' topics and the paused
 // cleanups. The new file no longer shows that the old one was outdated, so an interrupted repair
 // could not add them later.

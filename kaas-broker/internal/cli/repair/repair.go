@@ -5,6 +5,7 @@
 //	a volume has a topic or partition that is        it joins the assignment
 //	not in the assignment
 //	the assignment is damaged or missing             it is rebuilt from the directories, on request
+//	other files of the cluster directory are lost    they are replaced with empty ones, on request
 //	a topic's settings may be outdated               its retention and compaction are paused
 //	a partition is not in its recorded directory     its newest directory counts, or an empty one
 //	a transaction is open in a partition             it ends as the coordinator had decided, or aborts

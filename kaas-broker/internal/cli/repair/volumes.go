@@ -25,6 +25,9 @@ type Choices struct {
 	// RebuildAssignment lists the topics by their directories, also if the assignment is damaged or
 	// missing.
 	RebuildAssignment bool
+	// RebuildClusterDir also replaces a lost cluster id, and lost users and coordinator partitions
+	// with empty ones. It needs RebuildAssignment.
+	RebuildClusterDir bool
 	// Restore is set if the repair is the last step of a snapshot's restore.
 	Restore *Restore
 }
@@ -41,6 +44,9 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 	c := *o.Config
 	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
 	o.Repair, o.Restore = true, choices.Restore != nil
+	if choices.RebuildClusterDir {
+		o.Rebuild = report
+	}
 	s, err := stores.Open(ctx, o)
 	if err != nil {
 		return err
@@ -60,7 +66,7 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 	if r.restore = choices.Restore; r.restore != nil {
 		err = r.fill(ctx, s)
 	} else {
-		err = r.claim(ctx, s, choices.RebuildAssignment)
+		err = r.claim(ctx, s, choices)
 	}
 	if err != nil {
 		return err
@@ -89,12 +95,12 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 
 // claim takes the cluster directory, opens the volumes and reads the metadata. An offline volume is
 // refused before the claim, and a new one gets its identity file after it.
-func (r *repair) claim(ctx context.Context, s *stores.Stores, rebuild bool) error {
+func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) error {
 	if err := s.Cluster.CheckIdle(ctx); err != nil {
 		return s.ClusterDirError(err)
 	}
 	_, unstamped, err := s.Volumes.OpenAll(ctx)
-	if err == nil && rebuild {
+	if err == nil && choices.RebuildAssignment {
 		err = requireAllVolumes(s, unstamped)
 	}
 	if err != nil {
@@ -103,7 +109,12 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, rebuild bool) erro
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
 	}
-	if r.before, err = readMetadata(ctx, s, rebuild); err != nil {
+	if choices.RebuildClusterDir {
+		if err := r.replaceLostPolicy(ctx, s); err != nil {
+			return err
+		}
+	}
+	if r.before, err = readMetadata(ctx, s, choices.RebuildAssignment); err != nil {
 		return err
 	}
 	for _, name := range unstamped {

@@ -89,6 +89,11 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 	if err != nil {
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
+	if o.Rebuild != nil {
+		if err := rebuildIdentity(data, cluster, path, o.Rebuild); err != nil {
+			return nil, fmt.Errorf("rebuild cluster directory %s: %w", c.ClusterDir, err)
+		}
+	}
 	dir, err := clusterdir.Open(ctx, cluster, clusterdir.Options{
 		Path: path, ClusterID: c.ClusterID, MustExist: stamped, Restore: o.Restore, AllowUnsafe: c.Storage.AllowUnsafe, Logger: o.Logger,
 		Level: cmp.Or(clusterdir.Level(c.Storage.FormatLevel), clusterdir.MaxLevel()),
@@ -114,7 +119,7 @@ const clusterDirAdvice = "set --cluster-dir (in the chart: storage.controlPlane.
 
 func otherClusterDir(c *config.Config, err error) error {
 	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s; if it is lost for good, "+
-		"the topics can be kept: see docs/operate/cluster-files.md",
+		"stop all brokers and run kaas repair-volumes --rebuild-cluster-dir, which keeps the topics",
 		c.DataDir, c.ClusterDir, err, clusterDirAdvice)
 }
 

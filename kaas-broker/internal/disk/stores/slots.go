@@ -35,7 +35,8 @@ type Slots struct {
 
 	cluster *clusterdir.Dir
 	dir     vfs.Dir
-	count   atomic.Int32 // a controller's term may read it before Open
+	rebuild func(loss string) // see Options.Rebuild
+	count   atomic.Int32      // a controller's term may read it before Open
 }
 
 // Create creates the slots unless they exist, and returns their number: a directory keeps the
@@ -53,20 +54,28 @@ func (s *Slots) Create(count int) (int, error) {
 		return 0, fmt.Errorf("open directory %s: %w", slotsName, err)
 	}
 	defer func() { _ = dir.Close() }()
-	if count, err = existingSlots(root, dir, count); err != nil {
+	if count, err = s.existing(root, dir, count); err != nil {
 		return 0, err
 	}
 	floor, err := s.cluster.EpochFloor()
 	if err != nil {
 		return 0, fmt.Errorf("epoch floor: %w", err)
 	}
-	return slot.EnsureSlots(dir, count, floor)
+	created, err := slot.EnsureSlots(dir, count, floor)
+	if s.rebuild != nil && errors.Is(err, slot.ErrIncomplete) {
+		// Only without the layout file are lost slots created again.
+		if err := dir.Remove(layoutName); err != nil {
+			return 0, fmt.Errorf("remove %s: %w", layoutName, err)
+		}
+		return s.Create(count)
+	}
+	return created, err
 }
 
-// existingSlots returns the number of slots in a used directory that has lost its layout file, and
+// existing returns the number of slots in a used directory that has lost its layout file, and
 // otherwise count. Another number would move groups to slots without their offsets. It also keeps
 // empty slots from replacing lost ones, as slot.EnsureSlots does while the file is there.
-func existingSlots(root, dir vfs.Dir, count int) (int, error) {
+func (s *Slots) existing(root, dir vfs.Dir, count int) (int, error) {
 	epoch, err := epochfile.Kind("assignment").NewestEpoch(root)
 	if err != nil || epoch < 0 {
 		return count, err
@@ -91,12 +100,18 @@ func existingSlots(root, dir vfs.Dir, count int) (int, error) {
 			count = number + 1
 		}
 	}
+	var lost []int
 	for number := range count {
 		if !has(slot.DirName(number)) {
-			return 0, fmt.Errorf("%s is missing: %w; stop all brokers, restore %s from a backup, and run kaas repair-volumes; to accept the "+
-				"loss of committed offsets and transactions, create the missing ones of its directories 0 to %d instead",
-				SlotPath(number), slot.ErrIncomplete, slotsName, count-1)
+			lost = append(lost, number)
 		}
+	}
+	if len(lost) > 0 {
+		if s.rebuild == nil {
+			return 0, fmt.Errorf("%s is missing: %w; stop all brokers, restore %s from a backup, and run kaas repair-volumes; to accept the "+
+				"loss of committed offsets and transactions, add --rebuild-cluster-dir instead", SlotPath(lost[0]), slot.ErrIncomplete, slotsName)
+		}
+		s.rebuild(fmt.Sprintf("coordinator partitions %v: are missing, and start EMPTY; their groups have no committed offsets", lost))
 	}
 	return count, nil
 }

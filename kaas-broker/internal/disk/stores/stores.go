@@ -30,6 +30,9 @@ type Options struct {
 	Repair bool
 	// Restore opens the target of a restore that has not finished.
 	Restore bool
+	// Rebuild, if set, lets Open and EnsureSlots replace what the cluster directory has lost. It is
+	// called with a description of each loss.
+	Rebuild func(loss string)
 }
 
 // Stores are the open directories of one broker.
@@ -85,7 +88,7 @@ func (s *Stores) open(ctx context.Context) error {
 	pool := volumes.Options{
 		Members: c.AllVolumes(), Default: s.Data, Volume: options, Cluster: s.Cluster, Logger: o.Logger, Open: s.fileSystems.openVolume,
 	}
-	s.Slots = &Slots{Volume: s.Data, cluster: s.Cluster}
+	s.Slots = &Slots{Volume: s.Data, cluster: s.Cluster, rebuild: o.Rebuild}
 	var nested bool
 	if s.Slots.JournalRoot, nested = s.nestedPath(data, path); !nested {
 		options.ID, options.MinFree, options.MinFreePercent = volumes.ClusterDir, 0, 0
