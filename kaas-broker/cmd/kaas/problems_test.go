@@ -152,12 +152,13 @@ func (s shownProblem) inMetric(t *testing.T) {
 }
 
 func (s shownProblem) inManual(t *testing.T) {
-	for page, want := range map[string]string{
-		"docs/runbook.md":          "## " + s.Alert + "\n",
-		"docs/operate/problems.md": fmt.Sprintf("[`%s`](../runbook.md#%s) | %s |", s.Kind, strings.ToLower(s.Alert), s.Severity),
-	} {
-		if text, err := os.ReadFile(inRepository(t, page)); !strings.Contains(string(text), want) {
-			t.Errorf("%s lacks %q: %v", page, want, err)
+	text, err := os.ReadFile(inRepository(t, "docs/runbook.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, want := range []string{"## " + s.Alert + "\n", fmt.Sprintf("[`%s`](#%s) | %s |", s.Kind, strings.ToLower(s.Alert), s.Severity)} {
+		if !strings.Contains(string(text), want) {
+			t.Errorf("the runbook lacks %q", want)
 		}
 	}
 }

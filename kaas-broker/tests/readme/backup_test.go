@@ -25,7 +25,8 @@ func TestBackupAndRestorePages(t *testing.T) {
 		r.env = append(strings.Fields(r.find("export ").command)[1:], "RESTIC_CACHE_DIR="+filepath.Join(root, "cache"))
 		return r
 	}
-	backup, restore := open("operate/backup.md"), open("operate/restore.md")
+	backup := open("operate/backup.md")
+	restore := open("operate/restore.md#Without Kubernetes#After a restore#Get back a single topic#Get back a topic from a backup")
 	expect := func(command, want string) {
 		t.Helper()
 		harness.Eventually(t, recipeTimeout, func() error {

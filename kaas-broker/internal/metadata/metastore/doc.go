@@ -14,8 +14,8 @@
 //   - The floor of leader epochs is raised above those of a deleted topic before a namesake is
 //     made.
 //   - A mirror topic gets its partition count and most settings from its source, and leader epochs
-//     far above the source's. Its row names the mirror for as long as one of its manifests may
-//     follow, so the rows show whether the format level can be lowered.
+//     far above the source's, from a floor in its own row. Its row names the mirror for as long as
+//     one of its manifests may follow, so the rows show whether the format level can be lowered.
 //
 // A change that has begun is finished, also when its caller stops waiting.
 //
