@@ -45,9 +45,10 @@ func TestRecipeMigration(t *testing.T) {
 	goBack(t, kaas, moved, old.address)
 }
 
-// moveIn follows from-kafka.md.
+// moveIn follows the migration with a mirror.
 func moveIn(t *testing.T, kaas securedKaas, old, moved *client) {
-	r := openPage(t, "migrate/from-kafka.md", "localhost:19092", old.address)
+	const sections = "#Create the mirror#Copy ACLs and users#Cut over#Move one application at a time"
+	r := openPage(t, "migrate/from-kafka.md"+sections, "localhost:19092", old.address)
 	r.env = append(r.env, "KAAS_BOOTSTRAP_SERVER="+kaas.sasl, "KAAS_COMMAND_CONFIG=admin.properties")
 	r.write("admin.properties", kaas.admin)
 	r.write("shop.password", "as-before\n")
@@ -73,15 +74,15 @@ func moveIn(t *testing.T, kaas securedKaas, old, moved *client) {
 	}
 }
 
-// goBack follows mirrormaker.md.
+// goBack follows the way back with MirrorMaker 2.
 func goBack(t *testing.T, kaas securedKaas, moved *client, kafka string) {
-	r := openRecipe(t, "mirrormaker.md", "localhost:19092", kafka)
+	r := openRecipe(t, "from-kafka.md#With MirrorMaker 2", "localhost:19092", kafka)
 	r.write("old.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
 	r.write("new.properties", "bootstrap.servers="+kafka+"\n")
 	// A position from before MirrorMaker's start may have no translation.
 	moved.consume(laggingGroup, "orders", len(moved.unread(laggingGroup, "orders")))
 	r.shell("kaas acls delete shop --all -b " + kafka + " && kaas quotas delete --user shop -b " + kafka).Run(t)
-	r.run("--delete")
+	r.run("topics delete")
 	mirror := startMirrorMaker(r)
 	r.repeat("Cutover.java check")
 

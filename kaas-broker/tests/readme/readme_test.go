@@ -93,7 +93,7 @@ func TestTutorialPage(t *testing.T) {
 func TestAuthenticationPage(t *testing.T) {
 	testtier.Turn(t, 1)
 	harness.Find(t, "openssl")
-	read(t, "docs/security/authentication.md")
+	installed(t, "docs/security/authentication.md").followPage(t, harness.Root(t))
 }
 
 // read follows a page on a clean clone.

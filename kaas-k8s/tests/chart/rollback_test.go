@@ -53,7 +53,7 @@ func (c cluster) play(t *testing.T, namespace string, steps ...string) {
 			message, ok = c.install(t, "kaas", namespace, words[1:]...)
 		case "v0.0.4":
 			message, ok = c.installChart(t, releasedChart(t, v004), "kaas", namespace, words[1:]...)
-		case "annotate": // docs/kubernetes/upgrade.md asks for this with Helm 3
+		case "annotate": // the changelog asks for this with Helm 3
 			if isHelm3(t) {
 				c.MustKubectl(t, "", "annotate", "--namespace", namespace, "pvc", "kaas-data", "kaas.rs/class-omitted=true")
 			}
@@ -128,7 +128,7 @@ func (c cluster) grantsSecretNamespaces(t *testing.T) {
 	c.MustKubectl(t, `{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "late"}}`,
 		"replace", "--raw", "/api/v1/namespaces/late/finalize", "-f", "-")
 	c.play(t, namespace, upgrade, "rollback 2")
-	c.namespace(t, "late") // docs/kubernetes/secret-copies.md asks for this
+	c.namespace(t, "late") // docs/kubernetes/users.md asks for this
 	c.play(t, namespace, "rollback 3")
 	expectRoles("late shop")
 

@@ -16,9 +16,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
-// tour lists the pages that work on one release, each going on where the previous one ended.
+// tour lists the pages and sections that work on one release, each going on where the previous
+// one ended.
 var tour = []string{
-	"install.md", "topics.md", "settings.md", "security.md", "upgrade.md", "troubleshooting.md", "uninstall.md",
+	"install.md#First record", "install.md#Three brokers", "topics.md", "install.md#Chart settings",
+	"security.md", "upgrade.md", "troubleshooting.md", "install.md#Uninstall",
 }
 
 // These name the sections of pages that are about Kubernetes.
@@ -39,19 +41,25 @@ func commandsOfPages(t *testing.T, root string, pages ...string) []command {
 	t.Helper()
 	var all []command
 	for _, page := range pages {
-		file, heading, isSection := strings.Cut(page, "#")
-		text := read(t, filepath.Join(root, "docs", "kubernetes", file))
-		if isSection {
-			_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
-			text, _, _ = strings.Cut(text, "\n## ")
-		}
-		commands := commandsOf(text)
+		commands := commandsOf(readPage(t, root, page))
 		if len(commands) == 0 {
 			t.Fatalf("%s has no console block", page)
 		}
 		all = append(all, commands...)
 	}
 	return all
+}
+
+// readPage returns a page in docs/kubernetes, or with "page.md#Heading" one of its sections.
+func readPage(t *testing.T, root, page string) string {
+	t.Helper()
+	file, heading, isSection := strings.Cut(page, "#")
+	text := read(t, filepath.Join(root, "docs", "kubernetes", file))
+	if isSection {
+		_, text, _ = strings.Cut(text, "\n## "+heading+"\n")
+		text, _, _ = strings.Cut(text, "\n## ")
+	}
+	return text
 }
 
 // followPages types the commands of pages in docs/kubernetes, and checks what they print.

@@ -62,15 +62,20 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 }
 
 func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
-	pages, err := filepath.Glob(filepath.Join(checkout(t), "docs", "kubernetes", "*.md"))
+	root := checkout(t)
+	pages, err := filepath.Glob(filepath.Join(root, "docs", "kubernetes", "*.md"))
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("found the pages %q: %v", pages, err)
 	}
-	followed := append([]string{"users.md", "teams.md"}, tour...)
+	followed := map[string]int{}
+	for _, page := range append([]string{"users.md", "teams.md"}, tour...) {
+		file, _, _ := strings.Cut(page, "#")
+		followed[file] += len(commandsOfPages(t, root, page))
+	}
 	for _, page := range pages {
 		name := filepath.Base(page)
-		if strings.Contains(read(t, page), "```console") && !slices.Contains(followed, name) {
-			t.Errorf("%s has a console block that no test runs: add the page to tour", name)
+		if all := len(commandsOf(read(t, page))); all != followed[name] {
+			t.Errorf("tests run %d of the %d commands of %s: add the page or section to tour", followed[name], all, name)
 		}
 	}
 }

@@ -14,16 +14,16 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
 )
 
-// TestRoutes runs the listeners and the Ingress of the manual's page on routes. The Routes are
+// TestRoutes runs the listeners and the Ingress of the manual's section on proxies. The Routes are
 // validated by OpenShift's own CRD, and Traefik passes connections on as they say. It reads the
 // Ingress itself.
 func TestRoutes(t *testing.T) {
 	testtier.Nightly(t)
 	traefik := needAddon(t, "traefik")
-	page := read(t, filepath.Join(checkout(t), "docs", "kubernetes", "routes.md"))
+	page := readPage(t, checkout(t), "listeners.md#Through a proxy")
 	blocks := regexp.MustCompile("(?s)```yaml\n(.*?)```").FindAllStringSubmatch(strings.ReplaceAll(page, "example.com", "gateway.test"), -1)
 	if len(blocks) != 4 {
-		t.Fatalf("the page has %d YAML blocks, want those of a Gateway, a route, a listener and its Ingress", len(blocks))
+		t.Fatalf("the section has %d YAML blocks, want those of a Gateway, a route, a listener and its Ingress", len(blocks))
 	}
 	values := "storage: {accessMode: ReadWriteOnce}\nbroker: {replicaCount: 2}\nauth: {enabled: false}\n" +
 		"internalServices: {ipFamilyPolicy: PreferDualStack}\nlisteners:\n" + blocks[1][1] + blocks[2][1] +

@@ -1,7 +1,6 @@
 package main
 
 import (
-	"path"
 	"regexp"
 	"strings"
 )
@@ -14,8 +13,7 @@ const (
 	introductions = "tools/docs/reference/pages/"
 )
 
-// checkSummary requires every page of the book in the table of contents, or in the index of a
-// folder that is there, as the decision records are.
+// checkSummary requires every page of the book in the table of contents.
 func (c *checker) checkSummary() {
 	contents := c.pages[summary]
 	if contents == nil {
@@ -26,12 +24,6 @@ func (c *checker) checkSummary() {
 	for _, link := range contents.links {
 		file, _, _ := c.resolve(link)
 		listed[file] = true
-		if index := c.pages[file]; index != nil && path.Base(file) == "README.md" && file != "docs/README.md" {
-			for _, link := range index.links {
-				entry, _, _ := c.resolve(link)
-				listed[entry] = listed[entry] || strings.HasPrefix(entry, path.Dir(file)+"/")
-			}
-		}
 	}
 	for name := range c.pages {
 		if strings.HasPrefix(name, "docs/") && !listed[name] {

@@ -14,7 +14,7 @@ import (
 var repository = map[string]string{
 	"README.md": "# kaas\n",
 	"Makefile":  "ARGS ?=\nrun: build\n",
-	summary:     "- [Page](page.md)\n- [Index](adr/README.md)\n- Reference\n    - [Commands](reference/commands.md)\n    - [Settings](reference/settings.md)\n",
+	summary:     "- [Page](page.md)\n- Reference\n    - [Commands](reference/commands.md)\n    - [Settings](reference/settings.md)\n",
 	commandsPage: generatedMark + " -->\n## Common flags\n| ~-o, --output FORMAT~ | |\n## kaas\n| ~--data-dir DIR~ | |\n| ~--override KEY=VALUE~ | |\n" +
 		"### kaas users\n[Common flags](#common-flags): ~--output~.\n#### kaas users add\n| ~--dry-run~ | |\n" +
 		"### kaas config\n| ~-t, --topic TOPIC~ | |\n#### kaas config set\n",
@@ -24,8 +24,6 @@ var repository = map[string]string{
 		"broker": {"additionalProperties": false, "properties": {"replicaCount": {}, "replicas": true, "config": {}}},
 		"other": {"$ref": "#/properties/broker"},
 		"listeners": {"items": {"additionalProperties": false, "properties": {"port": {}}}}}}`,
-	"docs/adr/README.md":  "[1](1.md)",
-	"docs/adr/1.md":       "",
 	"docs/page.md":        "# Page\n",
 	"kaas-storage/log.go": "package storage\n",
 }
@@ -82,7 +80,6 @@ func TestMistakes(t *testing.T) {
 		{"alerts.yaml", "url: https://github.com/kaas-rs/kaas/blob/main/docs/page.md#gone", "has no heading #gone"},
 		{"kaas-storage/DESIGN.md", fenced("go", "~Gone~") + "~Log.Gone~", "kaas-storage/DESIGN.md:4: Log.Gone does not exist"},
 		{"docs/new.md", "# New", "docs/new.md:1: the page is not in docs/SUMMARY.md"},
-		{"docs/adr/2.md", "", "is not in docs/SUMMARY.md"},
 		{page, "1. a\n   - b", "docs/page.md:2: indent nested lists"},
 		{page, "~kaas user add~", "kaas has no command user"},
 		{page, fenced("sh", "true\nkaas users remove ada"), "docs/page.md:3: kaas users has no command remove"},
