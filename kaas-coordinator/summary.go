@@ -6,6 +6,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
+	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
 )
 
 // GroupSummary describes a group for monitoring.
@@ -17,12 +18,16 @@ type GroupSummary struct {
 	Offsets []GroupOffset
 	// Consumer is nil for a classic group, and for one whose members did not fit.
 	Consumer *consumer.Description
+	// ClassicMembers are the members of a classic group, if they fit. They have only their IDs, client
+	// host and assignment. The assignment is what the group's leader sent, and is empty during a
+	// rebalance or if the members are not consumers.
+	ClassicMembers []consumer.MemberDescription
 }
 
 // Summaries describes the groups of the slots that are served here. Unlike List and Describe it
 // does not wait for storage, so it may show changes that are not durable yet. It returns at most
 // maxGroups groups with maxOffsets offsets in all, and the number of groups that did not fit.
-// It stops describing the members of consumer groups when their number and that of their assigned
+// It stops describing the members of groups when their number and that of their assigned
 // partitions add up to maxOffsets.
 func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummary, omitted int) {
 	budget := maxOffsets // for members and their partitions
@@ -41,9 +46,17 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 				omitted++
 				continue
 			}
-			if summary.Type != group.Classic && summary.Members <= budget {
+			switch {
+			case summary.Members > budget:
+			case summary.Type != group.Classic:
 				summary.Consumer = new(led.describeMembers(id))
-				budget -= descriptionSize(summary.Consumer)
+				budget -= descriptionSize(summary.Consumer.Members)
+			default:
+				// A client chooses the size of these assignments, so one group must not exceed the limit.
+				members := consumergroup.DescribeClassic(e.describe())
+				if size := descriptionSize(members); size <= budget {
+					summary.ClassicMembers, budget = members, budget-size
+				}
 			}
 			groups, maxOffsets = append(groups, summary), maxOffsets-len(summary.Offsets)
 		}
@@ -61,11 +74,11 @@ func (l *leadership) describeMembers(id string) consumer.Description {
 	return l.consumerGroup(id).machine.Describe(topics)
 }
 
-func descriptionSize(d *consumer.Description) int {
-	size := len(d.Members)
-	for i := range d.Members {
-		for _, topic := range d.Members[i].Assignment {
-			size += len(topic.Partitions)
+func descriptionSize(members []consumer.MemberDescription) int {
+	size := len(members)
+	for i := range members {
+		for _, topic := range members[i].Assignment {
+			size += max(len(topic.Partitions), 1)
 		}
 	}
 	return size

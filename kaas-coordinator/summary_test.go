@@ -1,6 +1,7 @@
 package coordinator_test
 
 import (
+	"fmt"
 	"testing"
 	"testing/synctest"
 
@@ -27,6 +28,44 @@ func TestSummariesAreBounded(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestSummariesDescribeClassicGroups(t *testing.T) {
+	twoPartitions := []byte{0, 0, 0, 0, 0, 1, 0, 1, 't', 0, 0, 0, 2, 0, 0, 0, 4, 0, 0, 0, 7, 255, 255, 255, 255}
+	for name, test := range map[string]struct {
+		protocolType string
+		assignment   []byte
+		limit        int
+		want         string
+	}{
+		"consumers":            {"consumer", twoPartitions, 3, "client t[4 7]"},
+		"over the limit":       {"consumer", twoPartitions, 2, ""},
+		"malformed assignment": {"consumer", twoPartitions[:18], 3, "client"},
+		"workers of Connect":   {"connect", twoPartitions, 3, "client"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			p, join := start(t, prepared(t), coordinator.Options{Slots: 1}, "a"), joining("")
+			join.ProtocolType = test.protocolType
+			joined, err := p.Join(t.Context(), "g", join)
+			must(t, err)
+			_, err = p.Sync(t.Context(), "g", group.SyncRequest{
+				Identity:    group.Identity{MemberID: joined.MemberID, Generation: joined.Generation},
+				Assignments: []group.Assignment{{MemberID: joined.MemberID, Data: test.assignment}},
+			})
+			must(t, err)
+			groups, _ := p.Summaries(1, test.limit)
+			got := ""
+			for _, m := range groups[0].ClassicMembers {
+				got += m.ClientID
+				for _, topic := range m.Assignment {
+					got += fmt.Sprint(" ", topic.Topic, topic.Partitions)
+				}
+			}
+			if got != test.want {
+				t.Errorf("%s: got %q, want %q", name, got, test.want)
+			}
+		})
+	}
 }
 
 func TestSummariesDescribeConsumerGroups(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
 // The embedded consumer protocol is what classic consumers put into JoinGroup and SyncGroup. Each
@@ -56,6 +57,21 @@ func parseAssignment(data []byte) (assigned []consumer.TopicPartitions, userData
 	version := r.int16()
 	assigned, userData = r.partitions(), r.userData()
 	return assigned, userData, version >= 0 && !r.failed
+}
+
+// DescribeClassic describes the members of a classic group, with those assignments that are valid
+// in the embedded consumer protocol.
+func DescribeClassic(d group.Description) (members []consumer.MemberDescription) {
+	for _, m := range d.Members {
+		member := consumer.MemberDescription{
+			MemberID: m.MemberID, InstanceID: m.InstanceID, ClientID: m.ClientID, ClientHost: m.ClientHost, Classic: true,
+		}
+		if assigned, _, valid := parseAssignment(m.Assignment); valid && d.ProtocolType == ProtocolType {
+			member.Assignment = assigned
+		}
+		members = append(members, member)
+	}
+	return members
 }
 
 // encodeAssignment writes a ConsumerProtocolAssignment in the version of a member's subscription.
