@@ -22,7 +22,8 @@ func (b *Broker) runStatusPage(ctx context.Context) error {
 	work.Go(func() { b.observed.Sample(ctx) })
 	work.Go(func() { b.observed.CompareSettings(ctx, b.settings.Values) })
 	if !b.statusPage.Off {
-		work.Go(func() { b.statusPage.Run(ctx, statuspage.Broker{Broker: b.observed}, b.cluster.PeerClient) })
+		source := statuspage.Broker{Broker: b.observed, Settings: b.settings.Values}
+		work.Go(func() { b.statusPage.Run(ctx, source, b.cluster.PeerClient) })
 	}
 	b.observed.Problems.Log(ctx, b.log)
 	work.Wait()

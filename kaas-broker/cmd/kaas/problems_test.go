@@ -140,7 +140,7 @@ func (s shownProblem) inHealth(t *testing.T) {
 }
 
 func (s shownProblem) onPage(t *testing.T) {
-	expectParts(t, s.get(t, "/status/overview"), problemText, s.Runbook(), fmt.Sprint(`"critical":`, s.Severity == declare.SeverityCritical))
+	expectParts(t, s.get(t, "/status/overview"), problemText, s.Runbook(), fmt.Sprintf(`"severity":%q`, s.Severity))
 }
 
 func (s shownProblem) inMetric(t *testing.T) {

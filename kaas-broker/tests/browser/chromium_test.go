@@ -162,6 +162,13 @@ func (b *tab) click(selector string) {
 	b.await(element(selector)+".click()", "undefined")
 }
 
+// press presses a key, given by its name and its virtual key code.
+func (b *tab) press(key string, code int) {
+	for _, event := range []string{"keyDown", "keyUp"} {
+		b.call("Input.dispatchKeyEvent", object{"type": event, "key": key, "windowsVirtualKeyCode": code})
+	}
+}
+
 func (b *tab) enter(selector, text string) {
 	b.t.Helper()
 	b.await(element(selector)+".focus()", "undefined")

@@ -36,6 +36,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b := openTab(t)
 	cluster := harness.StartCluster(t, 3, harness.Options{Overrides: map[string]string{
 		"num.partitions": "6", "auto.create.topics.enable": "true", "group.initial.rebalance.delay.ms": "0",
+		"log.retention.hours": "1",
 	}})
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
@@ -60,12 +61,17 @@ func TestStatusPageOfACluster(t *testing.T) {
 	b.see("#brokers tbody", `controller`)
 	b.await(element("#mirrors")+".offsetHeight", `^0$`)
 	b.await(`[...document.querySelectorAll("#brokers td:nth-child(4)")].map((leads) => leads.innerText)`, `^2,2,2$`)
+	b.see("#brokers .note", `^Load is .* 64 KiB`)
 	b.see("#volumes tbody", `default 6 partitions.* \d+% .* free of`)
 	b.see("#topics tbody", `^orders 6 [1-9][\d.,]* k?B `)
 	b.see("#groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
 	b.click("#groups .link")
 	b.see("#details", regexp.QuoteMeta(markup)+`.* orders-0 3 10 7 .* orders-5 3 10 7$`)
+	b.see("#details-members tbody", `^The group has no members\.$`)
 	b.await(`document.querySelectorAll("main img, dialog img, .link b, h2 b").length`, `^0$`)
+	b.click("#details-table .link")
+	b.see("#details-groups tbody", `^`+regexp.QuoteMeta(markup)+` classic Empty 0 42$`)
+	b.see("#details-settings tbody", `^retention.ms 3600000 broker cleanup.policy delete default `)
 	b.click("#details form button")
 	for _, path := range []string{"overview", "topics", "groups", "partitions?topic=orders"} {
 		if _, body := get(t, url+"status/"+path); strings.Contains(body, secret) {
@@ -74,6 +80,15 @@ func TestStatusPageOfACluster(t *testing.T) {
 	}
 	expectPartIsForBrokersOnly(t, controller)
 	expectSameAsCommandLine(t, b, cluster.Bootstrap(), markup)
+
+	classic, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup), kgo.MaxVersions(kversion.V3_7_0()),
+		kgo.ConsumerGroup(markup), kgo.ConsumeTopics("orders"), kgo.DisableAutoCommit())
+	must(t, err)
+	t.Cleanup(classic.Close)
+	b.click("#groups .link")
+	b.see("#details-members tbody", regexp.QuoteMeta(markup)+` Stable – 6 orders:0-5 42$`)
+	b.click("#details form button")
+	classic.Close()
 
 	// The group takes up the consumer protocol.
 	consumer, err := kgo.NewClient(kgo.SeedBrokers(controller.Bootstrap()), kgo.ClientID(markup),
@@ -112,7 +127,7 @@ func TestStatusPageOfACluster(t *testing.T) {
 		}
 	})
 	others[1].Kill(t)
-	b.see("#problems", `Broker \d is fenced`)
+	b.see("#problems", `Error Broker \d is fenced: (it closed|its heartbeats have|it was the controller)`)
 	b.await(`[...document.querySelectorAll("#problems a")].map((a) => a.href)`, `/docs/runbook\.md#kaasbrokergone`)
 	b.see("#moves tbody", `broker \d is fenced: `)
 	b.see("#volumes tbody td:nth-child(3)", `[1-9]`) // calls a second
@@ -192,10 +207,12 @@ func TestStatusPageCanBeTurnedOff(t *testing.T) {
 	}
 }
 
-// largeCluster is a source with 2,000 topics of 4 partitions, and one topic of 2,000.
+// largeCluster is a source with 2,000 topics of 4 partitions, one topic of 2,000, and oddNames.
 type largeCluster struct{}
 
 func (largeCluster) Counters() statuspage.Counters { return statuspage.Counters{} }
+
+func (largeCluster) Brokers() (int32, []assignment.Broker) { return 0, nil }
 
 func (largeCluster) Metadata() statuspage.Metadata {
 	m := statuspage.Metadata{Brokers: []assignment.Broker{{State: assignment.Alive}}}
@@ -208,6 +225,9 @@ func (largeCluster) Metadata() statuspage.Metadata {
 
 func (c largeCluster) Part() *statuspage.Part {
 	part := &statuspage.Part{Controller: true, Logs: map[string][]statuspage.Log{}}
+	for _, name := range oddNames {
+		part.Groups = append(part.Groups, statuspage.Group{Name: name, Members: 1})
+	}
 	for i, topic := range c.Metadata().Topics {
 		for p := range topic.Partitions {
 			part.Logs[topic.Name] = append(part.Logs[topic.Name], statuspage.Log{Partition: int32(p), Bytes: int64(i)})
@@ -258,4 +278,6 @@ func TestStatusPageWithTenThousandPartitions(t *testing.T) {
 	b.await(`performance.clearResourceTimings()`, "undefined")
 	b.await(`performance.getEntriesByType("resource").length > 4`, `^true$`)
 	b.await(`document.activeElement.innerText`, `^topic-1230$`)
+
+	expectLinks(b, server.URL+"/behind/a/proxy/")
 }

@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 // Bounds on one broker's part.
@@ -18,19 +20,17 @@ const (
 )
 
 // Broker is the Source of an opened broker.
-type Broker struct{ *observe.Broker }
+type Broker struct {
+	*observe.Broker
+	Settings func() config.Values
+}
 
 var _ Source = Broker{}
 
 // Counters implements Source.
 func (b Broker) Counters() Counters {
-	topics := b.Catalog.Snapshot()
-	exists := func(name string) bool {
-		_, known := topics.ByName(name)
-		return known
-	}
 	c := Counters{Topics: map[string]Traffic{}, Volumes: map[string]Syncs{}, Calls: b.FileCalls()}
-	for topic, counts := range b.Traffic.All(exists) {
+	for topic, counts := range b.Traffic.All(b.topicExists) {
 		records, in, out := counts.Read()
 		c.Topics[topic] = Traffic{records, in, out}
 	}
@@ -41,16 +41,26 @@ func (b Broker) Counters() Counters {
 	return c
 }
 
+func (b Broker) topicExists(name string) bool {
+	_, known := b.Catalog.Snapshot().ByName(name)
+	return known
+}
+
+// Brokers implements Source.
+func (b Broker) Brokers() (self int32, all []assignment.Broker) {
+	return b.Config.BrokerID, b.Cluster.Assignment().Brokers
+}
+
 // Metadata implements Source.
 func (b Broker) Metadata() Metadata {
 	a := b.Cluster.Assignment()
-	m := Metadata{ClusterID: b.Stores.Cluster.ClusterID(), Controller: a.Controller, Brokers: a.Brokers}
+	m := Metadata{ClusterID: b.Stores.Cluster.ClusterID(), Controller: a.Controller, Brokers: a.Brokers, Defaults: b.Settings()}
 	for _, topic := range b.Catalog.Snapshot().Topics() {
 		partitions := make([]Partition, topic.Partitions)
 		for i := range topic.Partitions {
 			partitions[i] = Partition{Leader: b.Cluster.Leader(topic, i), Volume: topic.Home(i).Volume}
 		}
-		m.Topics = append(m.Topics, Topic{Name: topic.Name, Partitions: partitions})
+		m.Topics = append(m.Topics, Topic{Name: topic.Name, Partitions: partitions, Overrides: topic.Overrides})
 	}
 	return m
 }
@@ -80,14 +90,14 @@ func (b Broker) Part() *Part {
 		}
 		p.Groups = append(p.Groups, Group{
 			Name: displayName(g.ID), State: g.State.String(), Members: g.Members, Offsets: offsets,
-			Type: g.Type.String(), Consumers: consumersOf(g.Consumer),
+			Type: g.Type.String(), Consumers: append(consumersOf(g.Consumer), classicConsumersOf(&g, b.topicExists)...),
 		})
 	}
 	if p.Controller {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)
 		p.MirrorTopics = mirrorTopics(b.Cluster.Mirrors().Statuses())
 		known, _ := b.Cluster.Snapshots().Known()
-		p.Backups = backupsOf(known)
+		p.Backups, p.Fencings = backupsOf(known), b.Cluster.Fencings()
 	}
 	return p
 }

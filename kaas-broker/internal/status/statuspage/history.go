@@ -1,9 +1,7 @@
 package statuspage
 
 import (
-	"math"
 	"slices"
-	"sync"
 	"time"
 )
 
@@ -39,7 +37,7 @@ func (s Series) last() float64 {
 	return s[len(s)-1]
 }
 
-// History is a broker's recent activity. Traffic is per second.
+// History is the recent activity of one broker, or of several. Traffic is per second.
 type History struct {
 	Records  Series                 `json:"records"`
 	BytesIn  Series                 `json:"bytes_in"`
@@ -47,6 +45,8 @@ type History struct {
 	Topics   map[string]TopicRates  `json:"topics"` // without idle topics
 	Volumes  map[string]SyncHistory `json:"volumes"`
 	Calls    map[string]float64     `json:"calls"` // by volume, in the last sample
+
+	brokers map[int32]TopicRates // each broker's total
 }
 
 // TopicRates has a series for only one rate, which keeps the parts of busy brokers small.
@@ -75,96 +75,4 @@ func (h SyncHistory) meanMs() Series {
 		}
 	}
 	return mean
-}
-
-// sample is the growth of the counters in one interval.
-type sample struct {
-	Counters
-	elapsed time.Duration
-}
-
-func (s sample) rate(count int64) float64 {
-	return math.Round(100*float64(count)/s.elapsed.Seconds()) / 100
-}
-
-// sampler keeps the recent samples. It is safe for concurrent use.
-type sampler struct {
-	mu       sync.Mutex
-	previous Counters
-	takenAt  time.Time
-	samples  []sample
-}
-
-// record takes a sample. The first call only sets the baseline.
-func (s *sampler) record(now time.Time, c Counters) {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if !s.takenAt.IsZero() && now.After(s.takenAt) {
-		if len(s.samples) == samplesKept {
-			s.samples = slices.Delete(s.samples, 0, 1)
-		}
-		s.samples = append(s.samples, sample{growth(s.previous, c), now.Sub(s.takenAt)})
-	}
-	s.previous, s.takenAt = c, now
-}
-
-// growth leaves out counters that have not changed. One that has shrunk has restarted from zero.
-func growth(before, after Counters) Counters {
-	grown := Counters{Topics: map[string]Traffic{}, Volumes: map[string]Syncs{}, Calls: map[string]int64{}}
-	for name, calls := range after.Calls { // these never restart
-		grown.Calls[name] = calls - before.Calls[name]
-	}
-	for name, t := range after.Topics {
-		if b := before.Topics[name]; t.Records >= b.Records && t.BytesIn >= b.BytesIn && t.BytesOut >= b.BytesOut {
-			t = Traffic{t.Records - b.Records, t.BytesIn - b.BytesIn, t.BytesOut - b.BytesOut}
-		}
-		if t != (Traffic{}) {
-			grown.Topics[name] = t
-		}
-	}
-	for name, v := range after.Volumes {
-		if b := before.Volumes[name]; v.Count >= b.Count && v.Took >= b.Took {
-			v = Syncs{v.Count - b.Count, v.Took - b.Took}
-		}
-		if v != (Syncs{}) {
-			grown.Volumes[name] = v
-		}
-	}
-	return grown
-}
-
-func (s *sampler) history() History {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	series := func() Series { return make(Series, len(s.samples)) }
-	h := History{
-		Records: series(), BytesIn: series(), BytesOut: series(),
-		Topics: map[string]TopicRates{}, Volumes: map[string]SyncHistory{}, Calls: map[string]float64{},
-	}
-	for i, one := range s.samples {
-		var total Traffic
-		for name, t := range one.Topics {
-			total = Traffic{total.Records + t.Records, total.BytesIn + t.BytesIn, total.BytesOut + t.BytesOut}
-			rates, known := h.Topics[name]
-			if !known {
-				rates.BytesIn = series()
-			}
-			rates.BytesIn[i] = one.rate(t.BytesIn)
-			if i == len(s.samples)-1 {
-				rates.Records, rates.BytesOut = one.rate(t.Records), one.rate(t.BytesOut)
-			}
-			h.Topics[name] = rates
-		}
-		h.Records[i], h.BytesIn[i], h.BytesOut[i] = one.rate(total.Records), one.rate(total.BytesIn), one.rate(total.BytesOut)
-		for name, calls := range one.Calls {
-			h.Calls[name] = one.rate(calls)
-		}
-		for name, v := range one.Volumes {
-			if _, known := h.Volumes[name]; !known {
-				h.Volumes[name] = SyncHistory{series(), series()}
-			}
-			h.Volumes[name].Count[i], h.Volumes[name].Ms[i] = float64(v.Count), float64(v.Took)/float64(time.Millisecond)
-		}
-	}
-	return h
 }

@@ -5,7 +5,9 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
 // consumersOf lists the members of a consumer or share group for a Part. d may be nil.
@@ -16,14 +18,41 @@ func consumersOf(d *consumer.Description) []Consumer {
 	consumers := make([]Consumer, len(d.Members))
 	for i := range d.Members {
 		m := &d.Members[i]
-		c := Consumer{ID: displayName(m.MemberID), Client: displayName(m.ClientID), Epoch: m.Epoch, Assignment: partitionsByTopic(m.Assignment)}
+		c := consumerOf(m)
+		c.Assignment = partitionsByTopic(m.Assignment)
 		c.Reconciling = m.Epoch != d.AssignmentEpoch || !maps.EqualFunc(c.Assignment, partitionsByTopic(m.Target), slices.Equal)
-		if m.InstanceID != nil {
-			c.Instance = displayName(*m.InstanceID)
+		consumers[i] = c
+	}
+	return consumers
+}
+
+// classicConsumersOf lists the members of a classic group. Its leader writes the assignments, which
+// may name any topic, in any order and more than once.
+func classicConsumersOf(g *coordinator.GroupSummary, topicExists func(string) bool) []Consumer {
+	consumers := make([]Consumer, len(g.ClassicMembers))
+	for i := range g.ClassicMembers {
+		c := consumerOf(&g.ClassicMembers[i])
+		c.Assignment, c.Reconciling = map[string][]int32{}, g.State != group.Stable
+		for _, t := range g.ClassicMembers[i].Assignment {
+			if topicExists(t.Topic) {
+				c.Assignment[t.Topic] = append(c.Assignment[t.Topic], t.Partitions...)
+			}
+		}
+		for topic, partitions := range c.Assignment {
+			slices.Sort(partitions)
+			c.Assignment[topic] = slices.Compact(partitions)
 		}
 		consumers[i] = c
 	}
 	return consumers
+}
+
+func consumerOf(m *consumer.MemberDescription) Consumer {
+	c := Consumer{ID: displayName(m.MemberID), Client: displayName(m.ClientID), Epoch: m.Epoch}
+	if m.InstanceID != nil {
+		c.Instance = displayName(*m.InstanceID)
+	}
+	return c
 }
 
 func partitionsByTopic(topics []consumer.TopicPartitions) map[string][]int32 {
@@ -46,15 +75,15 @@ type memberRow struct {
 	Partial     bool   `json:"partial"` // the lag of some partitions is unknown
 }
 
-// memberRows divides a consumer group's lag among its members. As for the group, a partition
+// memberRows divides a group's lag among its members. As for the group, a partition
 // without a committed offset does not count. A shared partition counts for each of its members.
-func (s *snapshot) memberRows(group string) []memberRow {
+func (s *snapshot) memberRows(g Group) []memberRow {
 	type topicPartition struct {
 		topic     string
 		partition int32
 	}
-	rows, owners := make([]memberRow, len(s.consumers[group])), map[topicPartition][]*memberRow{}
-	for i, c := range s.consumers[group] {
+	rows, owners := make([]memberRow, len(g.Consumers)), map[topicPartition][]*memberRow{}
+	for i, c := range g.Consumers {
 		rows[i] = memberRow{
 			ID: c.ID, Instance: c.Instance, Client: c.Client, Epoch: c.Epoch, Reconciling: c.Reconciling,
 			Assignment: displayName(display.PartitionSet(c.Assignment).String()),
@@ -67,7 +96,7 @@ func (s *snapshot) memberRows(group string) []memberRow {
 			}
 		}
 	}
-	for _, o := range s.offsetRows(s.offsets[group]) {
+	for _, o := range s.offsetRows(g.Offsets) {
 		for _, owner := range owners[topicPartition{o.Topic, o.Partition}] {
 			owner.Lag += o.Lag
 			owner.Partial = owner.Partial || !o.Reported

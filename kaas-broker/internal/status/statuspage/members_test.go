@@ -1,10 +1,14 @@
 package statuspage
 
 import (
+	"net/url"
+	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
+	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 )
 
 func TestWhichMembersAreReconciling(t *testing.T) {
@@ -20,6 +24,52 @@ func TestWhichMembersAreReconciling(t *testing.T) {
 		{ID: "behind", Epoch: 4, Reconciling: true, Assignment: map[string][]int32{}},
 		{ID: "waiting", Epoch: 5, Reconciling: true, Assignment: map[string][]int32{"orders": {0}}},
 		{ID: `stable\n`, Instance: "pod-1", Client: "web", Epoch: 5, Assignment: map[string][]int32{"orders": {2}}},
+	})
+}
+
+func TestClassicAssignmentsAreNormalized(t *testing.T) {
+	g := &coordinator.GroupSummary{State: group.Stable, ClassicMembers: []consumer.MemberDescription{{
+		MemberID: "a", ClientID: "web\n", Assignment: []consumer.TopicPartitions{
+			{Topic: "orders", Partitions: []int32{2, 0}}, {Topic: "unknown", Partitions: []int32{0}}, {Topic: "orders", Partitions: []int32{1, 2}},
+		},
+	}}}
+	exists := func(topic string) bool { return topic == "orders" }
+	equal(t, "members", classicConsumersOf(g, exists), []Consumer{{ID: "a", Client: `web\n`, Assignment: map[string][]int32{"orders": {0, 1, 2}}}})
+	g.State = group.PreparingRebalance
+	equal(t, "reconciling", classicConsumersOf(g, exists)[0].Reconciling, true)
+}
+
+func TestGroupsThatReadATopic(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := ordersCluster()
+		c.brokers[1].part.Groups[0].Offsets["other"] = []Offset{{0, 1}}
+		c.brokers[2].part.Groups = []Group{
+			{Name: "assigned", Type: "share", Consumers: []Consumer{{Assignment: map[string][]int32{"orders": {0}}}}},
+			{Name: "elsewhere", Offsets: map[string][]Offset{"other": {{0, 1}}, "orders": {{0, -1}}}},
+		}
+		c.start(t)
+		equal(t, "groups", get[tablePage[groupRow]](t, c.brokers[0], "readers?topic=orders").Rows, []groupRow{
+			{Name: "assigned", Type: "share", Coordinator: 2},
+			{Name: "billing", Type: "classic", State: "Stable", Members: 2, Coordinator: 1, Partitions: 3, Lag: 40},
+		})
+	})
+}
+
+func TestGroupIsFoundByItsIDAndByItsDisplayName(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, ids := ordersCluster(), []string{"", "a&b=c#d/../%2F +", "two\nlines", strings.Repeat("ä", 1000)}
+		for i, id := range ids {
+			c.brokers[2].part.Groups = append(c.brokers[2].part.Groups, Group{Name: displayName(id), Members: i})
+		}
+		c.start(t)
+		for i, id := range ids {
+			for _, name := range []string{id, displayName(id)} {
+				equal(t, name, get[*groupRow](t, c.brokers[0], "group?group="+url.QueryEscape(name)),
+					&groupRow{Name: displayName(id), Type: "classic", Members: i, Coordinator: 2})
+			}
+		}
+		equal(t, "missing group", get[*groupRow](t, c.brokers[0], "group?group=bill"), nil)
+		equal(t, "missing topic", get[*topicRow](t, c.brokers[0], "topic?topic=order"), nil)
 	})
 }
 

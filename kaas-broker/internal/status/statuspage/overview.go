@@ -53,10 +53,10 @@ type brokerRow struct {
 	Address    string  `json:"address"`
 	Rack       string  `json:"rack"`
 	Leads      int     `json:"leads"`
+	BytesIn    Series  `json:"bytes_in"`
 	Reported   bool    `json:"reported"` // false: the fields below are unknown
 	Version    string  `json:"version"`
 	UptimeMs   int64   `json:"uptime_ms"`
-	BytesIn    Series  `json:"bytes_in"`
 	BytesOut   float64 `json:"bytes_out"`
 	Load       *int64  `json:"load"`
 }
@@ -76,6 +76,20 @@ type cluster struct {
 	self    int32
 	parts   map[int32]*Part // that of self included
 	missing map[int32]error
+	// histories add up to the history of the cluster.
+	histories []History
+}
+
+// addHistories completes the sampled history with those of v0.0.5 and earlier, whose counters cannot
+// be sampled.
+func (c *cluster) addHistories(sampled History) {
+	c.histories = []History{sampled}
+	for _, p := range c.orderedParts() {
+		if h := p.History; !p.Sampled {
+			h.brokers = map[int32]TopicRates{p.Node: {BytesIn: h.BytesIn, BytesOut: h.BytesOut.last()}}
+			c.histories = append(c.histories, h)
+		}
+	}
 }
 
 // orderedParts makes merging deterministic.
@@ -116,8 +130,7 @@ func (c *cluster) overview() *overview {
 	}
 	o.Leaderless = leads[assignment.NoBroker]
 	var syncs SyncHistory
-	for _, p := range c.orderedParts() {
-		h := p.History
+	for _, h := range c.histories {
 		o.Records, o.BytesIn, o.BytesOut = o.Records.plus(h.Records), o.BytesIn.plus(h.BytesIn), o.BytesOut.plus(h.BytesOut)
 		for _, volume := range h.Volumes {
 			syncs = syncs.plus(volume)
@@ -141,7 +154,9 @@ func (c *cluster) brokers(leads map[int32]int) []brokerRow {
 		}
 		if p := c.parts[b.ID]; p != nil {
 			row.Reported, row.Version, row.UptimeMs, row.Load = true, p.Version, p.UptimeMs, p.Load
-			row.BytesIn, row.BytesOut = p.History.BytesIn, p.History.BytesOut.last()
+		}
+		for _, h := range c.histories {
+			row.BytesIn, row.BytesOut = row.BytesIn.plus(h.brokers[b.ID].BytesIn), row.BytesOut+h.brokers[b.ID].BytesOut
 		}
 		rows[i] = row
 	}
@@ -150,7 +165,7 @@ func (c *cluster) brokers(leads map[int32]int) []brokerRow {
 
 // volumes merges the brokers' views of each shared volume. It is offline if no broker can use it.
 func (c *cluster) volumes(partitions map[string]int) []volumeRow {
-	merged, syncs, calls := map[string]Volume{}, map[string]SyncHistory{}, map[string]float64{}
+	merged := map[string]Volume{}
 	for _, p := range c.orderedParts() {
 		for _, v := range p.Volumes {
 			known, seen := merged[v.Name]
@@ -158,15 +173,17 @@ func (c *cluster) volumes(partitions map[string]int) []volumeRow {
 				known = v
 			}
 			known.Full = known.Full || v.Full
-			merged[v.Name], syncs[v.Name] = known, syncs[v.Name].plus(p.History.Volumes[v.Name])
-			calls[v.Name] += p.History.Calls[v.Name]
+			merged[v.Name] = known
 		}
 	}
 	var rows []volumeRow
 	for _, name := range slices.Sorted(maps.Keys(merged)) {
-		v := merged[name]
+		v, syncs, calls := merged[name], SyncHistory{}, 0.0
+		for _, h := range c.histories {
+			syncs, calls = syncs.plus(h.Volumes[name]), calls+h.Calls[name]
+		}
 		rows = append(rows, volumeRow{
-			Volume: v, Partitions: partitions[name], SyncMs: syncs[name].meanMs(), Calls: calls[name],
+			Volume: v, Partitions: partitions[name], SyncMs: syncs.meanMs(), Calls: calls,
 			UsedPercent: display.UsedPercent(v.FreeBytes, v.TotalBytes), AlmostFull: display.AlmostFull(v.FreeBytes, v.TotalBytes),
 		})
 	}

@@ -3,7 +3,6 @@ package statuspage
 import (
 	"context"
 	"embed"
-	"encoding/json"
 	"errors"
 	"net/http"
 	"net/url"
@@ -45,6 +44,7 @@ type Page struct {
 }
 
 type caches struct {
+	recorder *recorder
 	part     *cache[*Part]
 	snapshot *cache[*snapshot]
 	// querying admits one table query at a time, so that viewers cannot occupy every processor.
@@ -54,11 +54,10 @@ type caches struct {
 // Run samples the source and serves its data until ctx ends. peers returns the HTTP client that
 // authenticates this broker to the others. It may return nil in a cluster of one.
 func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client) {
-	var samples sampler
-	samples.record(time.Now(), source.Counters())
+	samples := &recorder{source: source, peers: peers, started: time.Now()}
 	local := newCache(func() *Part {
 		part := source.Part()
-		part.History = samples.history()
+		part.History, part.Sampled = samples.own.history(), true
 		return part
 	})
 	// A snapshot is shared, so the request that happens to build it must not cancel it.
@@ -67,19 +66,20 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 		c := &cluster{Metadata: source.Metadata(), self: own.Node}
 		c.parts, c.missing = gather(ctx, peers(), c.self, c.Brokers)
 		c.parts[c.self] = own
+		c.addHistories(samples.cluster.history())
 		return newSnapshot(c)
 	})
-	p.running.Store(&caches{part: local, snapshot: merged, querying: make(chan struct{}, 1)})
+	p.running.Store(&caches{recorder: samples, part: local, snapshot: merged, querying: make(chan struct{}, 1)})
 	defer p.running.Store(nil)
 
 	tick := time.NewTicker(sampleInterval)
 	defer tick.Stop()
 	for {
+		samples.sample(ctx)
 		select {
 		case <-ctx.Done():
 			return
 		case <-tick.C:
-			samples.record(time.Now(), source.Counters())
 		}
 	}
 }
@@ -116,21 +116,29 @@ func serveAsset(w http.ResponseWriter, r *http.Request, name string) {
 
 type query func(*snapshot, url.Values) (any, error)
 
-// queries are the page's data. A topic or group that does not exist has an empty table.
+// queries are the page's data. A topic or group that does not exist is null, and has empty tables.
 var queries = map[string]query{
 	"overview": func(s *snapshot, _ url.Values) (any, error) { return s.overview, nil },
 	"topics":   func(s *snapshot, q url.Values) (any, error) { return s.topics.query(q) },
 	"groups":   func(s *snapshot, q url.Values) (any, error) { return s.groups.query(q) },
 	"moves":    func(s *snapshot, q url.Values) (any, error) { return s.moves.query(q) },
 	"mirrors":  func(s *snapshot, q url.Values) (any, error) { return s.mirrors.query(q) },
+	"topic":    func(s *snapshot, q url.Values) (any, error) { return s.topics.find(q.Get("topic")), nil },
+	"group":    func(s *snapshot, q url.Values) (any, error) { return s.groups.find(s.group(q).Name), nil },
+	"settings": func(s *snapshot, q url.Values) (any, error) {
+		return newTable(settingColumns, s.settingRows(q.Get("topic"))).query(q)
+	},
+	"readers": func(s *snapshot, q url.Values) (any, error) {
+		return newTable(groupColumns, s.readerRows(q.Get("topic"))).query(q)
+	},
 	"partitions": func(s *snapshot, q url.Values) (any, error) {
 		return newTable(partitionColumns, s.partitions[q.Get("topic")]).query(q)
 	},
 	"members": func(s *snapshot, q url.Values) (any, error) {
-		return newTable(memberColumns, s.memberRows(q.Get("group"))).query(q)
+		return newTable(memberColumns, s.memberRows(s.group(q))).query(q)
 	},
 	"offsets": func(s *snapshot, q url.Values) (any, error) {
-		return newTable(offsetColumns, s.offsetRows(s.offsets[q.Get("group")])).query(q)
+		return newTable(offsetColumns, s.offsetRows(s.group(q).Offsets)).query(q)
 	},
 }
 
@@ -143,7 +151,7 @@ func (p *Page) serveQuery(w http.ResponseWriter, r *http.Request, run query) {
 	answer, err := running.answer(r.Context(), run, r.URL.Query())
 	switch {
 	case err == nil:
-		writeJSON(w, answer)
+		peerjson.Write(w, answer)
 	case !errors.Is(err, context.Canceled):
 		http.Error(w, err.Error(), http.StatusBadRequest)
 	}
@@ -161,9 +169,4 @@ func (c *caches) answer(ctx context.Context, run query, q url.Values) (any, erro
 	case <-ctx.Done():
 		return nil, context.Cause(ctx)
 	}
-}
-
-func writeJSON(w http.ResponseWriter, value any) {
-	w.Header().Set("Content-Type", "application/json")
-	_ = json.NewEncoder(w).Encode(value) // the client has gone
 }

@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
@@ -114,13 +115,31 @@ func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
 		c.start(t)
 		var got []string
 		for _, p := range get[overview](t, c.brokers[1], "overview").Problems {
-			got = append(got, fmt.Sprint(p.Critical, p.Problem))
+			got = append(got, fmt.Sprint(p.Severity, " ", p.Problem))
 		}
 		equal(t, "problems", got, []string{
-			"true {KaasStorageStalled Broker 2: stalled}", "true {KaasVolumeFull Full at /mnt/0}",
-			"false {KaasProblem Broker 2: old}", "false {KaasProblem Broker 0: odd}",
+			"critical {KaasStorageStalled Broker 2: stalled}", "critical {KaasVolumeFull Full at /mnt/0}",
+			"error {KaasProblem Broker 2: old}", "error {KaasProblem Broker 0: odd}",
 		})
 	})
+}
+
+func TestFencingHasTheControllersReason(t *testing.T) {
+	listed := []declare.Problem{problems.Fenced(2), problems.Fenced(3), {Kind: declare.SettingsDiffer, Message: "differ"}}
+	c := &cluster{parts: map[int32]*Part{
+		0: {Controller: true, ProblemList: listed, Fencings: map[int32]string{2: "it has stopped"}},
+		1: {Node: 1, ProblemList: listed},
+	}}
+	var got []string
+	for _, p := range c.problems() {
+		got = append(got, fmt.Sprint(p.Severity, " ", p.Text))
+	}
+	equal(t, "problems", got, []string{
+		"error Broker 2 is fenced: it has stopped",
+		"error Broker 3 is fenced: it has stopped, or its heartbeats do not reach the controller",
+		"warning Differ",
+	})
+	equal(t, "the part, which is shared", listed[0], problems.Fenced(2))
 }
 
 func TestProblemsAreBounded(t *testing.T) {
@@ -179,7 +198,7 @@ func TestTenThousandPartitionsArePaged(t *testing.T) {
 			equal(t, query, fmt.Sprint(page.Matched, page.Offset, names), want)
 		}
 		equal(t, "last partition", get[tablePage[partitionRow]](t, b, "partitions?topic=wide&sort=-partition").Rows[0].Partition, 9999)
-		for _, query := range []string{"overview", "topics?limit=100", "partitions?topic=wide&limit=100", "partitions?topic=gone", "offsets?group=gone", "members?group=gone"} {
+		for _, query := range []string{"overview", "topics?limit=100", "partitions?topic=wide&limit=100", "partitions?topic=gone", "offsets?group=gone", "members?group=gone", "settings?topic=wide&limit=100", "settings?topic=gone", "readers?topic=gone"} {
 			if w := request(b, "/status/"+query); w.Code != http.StatusOK || w.Body.Len() > 20<<10 {
 				t.Errorf("%s: status %d, %d bytes", query, w.Code, w.Body.Len())
 			}

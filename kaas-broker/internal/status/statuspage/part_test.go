@@ -18,7 +18,7 @@ func TestSamplerSurvivesRestartedCounters(t *testing.T) {
 	now := time.Unix(0, 0)
 	record := func(after time.Duration, bytes int64) {
 		now = now.Add(after)
-		s.record(now, Counters{Topics: map[string]Traffic{"t": {BytesIn: bytes}, "idle": {BytesIn: 7}}})
+		s.record(now, reading{Uptime: time.Hour, Counters: Counters{Topics: map[string]Traffic{"t": {BytesIn: bytes}, "idle": {BytesIn: 7}}}})
 	}
 	record(0, 1000)
 	record(5*time.Second, 1500)
@@ -34,7 +34,7 @@ func TestSamplerSurvivesRestartedCounters(t *testing.T) {
 func TestCallsAreThoseOfTheLastSample(t *testing.T) {
 	var s sampler
 	for i, calls := range []int64{1000, 1500, 1550} {
-		s.record(time.Unix(int64(5*i), 0), Counters{Calls: map[string]int64{"busy": calls, "idle": min(calls, 1500)}})
+		s.record(time.Unix(int64(5*i), 0), reading{Uptime: time.Hour, Counters: Counters{Calls: map[string]int64{"busy": calls, "idle": min(calls, 1500)}}})
 	}
 	equal(t, "calls a second", s.history().Calls, map[string]float64{"busy": 10, "idle": 0})
 }

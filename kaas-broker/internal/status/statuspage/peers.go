@@ -13,19 +13,23 @@ import (
 )
 
 const (
-	servicePath = "/kaas.status.v1/"
-	partPath    = servicePath + "part"
+	servicePath  = "/kaas.status.v1/"
+	partPath     = servicePath + "part"
+	countersPath = servicePath + "counters"
+	samplesPath  = servicePath + "samples"
 )
 
 // errNoPage follows "Broker N" on the page, as the errors of peerjson do.
 var errNoPage = errors.New("runs an older release, or has its status page turned off")
 
-// PeerHandler serves this broker's part and problems to other brokers, which the caller must
-// authenticate. A page that is off answers 404 for its part, as a release without a status page does.
+// PeerHandler serves this broker's figures and problems to other brokers, which the caller must
+// authenticate. A page that is off answers 404 for its figures, as a release without a page does.
 func (p *Page) PeerHandler() (path string, handler http.Handler) {
 	mux := http.NewServeMux()
 	if !p.Off {
-		mux.HandleFunc(partPath, p.servePart)
+		mux.Handle(partPath, p.servePeer(func(ctx context.Context, c *caches) (any, error) { return c.part.get(ctx) }))
+		mux.Handle(countersPath, p.servePeer(func(_ context.Context, c *caches) (any, error) { return c.recorder.reading(), nil }))
+		mux.Handle(samplesPath, p.servePeer(func(_ context.Context, c *caches) (any, error) { return &c.recorder.cluster, nil }))
 	}
 	if p.Problems != nil {
 		mux.Handle(problems.Path, p.Problems)
@@ -36,14 +40,13 @@ func (p *Page) PeerHandler() (path string, handler http.Handler) {
 	return servicePath, mux
 }
 
-func (p *Page) servePart(w http.ResponseWriter, r *http.Request) {
-	running := p.running.Load()
-	if running == nil {
-		http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
-		return
-	}
-	if part, err := running.part.get(r.Context()); err == nil {
-		writeJSON(w, part)
+func (p *Page) servePeer(document func(context.Context, *caches) (any, error)) http.HandlerFunc {
+	return func(w http.ResponseWriter, r *http.Request) {
+		if running := p.running.Load(); running == nil {
+			http.Error(w, "this broker "+peerjson.ErrStarting.Error(), http.StatusServiceUnavailable)
+		} else if answer, err := document(r.Context(), running); err == nil {
+			peerjson.Write(w, answer)
+		}
 	}
 }
 

@@ -1,6 +1,8 @@
 package statuspage
 
 import (
+	"cmp"
+	"fmt"
 	"unicode"
 	"unicode/utf8"
 
@@ -9,7 +11,7 @@ import (
 )
 
 const (
-	// maxProblems bounds the list on the page. Critical problems come first.
+	// maxProblems bounds the list on the page. The most severe problems come first.
 	maxProblems = 50
 	// problemsPerKind keeps one cause from filling that list.
 	problemsPerKind = 5
@@ -23,14 +25,15 @@ type Problem struct {
 
 type problemRow struct {
 	Problem
-	Critical bool   `json:"critical"`
-	Runbook  string `json:"runbook"`
+	Severity declare.Severity `json:"severity"`
+	Critical bool             `json:"critical"`
+	Runbook  string           `json:"runbook"`
 }
 
 func rowOf(class declare.ProblemClass, text string) problemRow {
 	first, size := utf8.DecodeRuneInString(text)
 	text = string(unicode.ToUpper(first)) + text[size:]
-	return problemRow{Problem{class.Alert, text}, class.Severity == declare.SeverityCritical, class.Runbook()}
+	return problemRow{Problem{class.Alert, text}, class.Severity, class.Severity == declare.SeverityCritical, class.Runbook()}
 }
 
 // problems merges the brokers' lists.
@@ -44,18 +47,31 @@ func (c *cluster) problems() []problemRow {
 			}
 		}
 	}
+	c.explainFencings(listed)
 	for _, p := range problems.Abridge(problems.Merge(listed), problemsPerKind) {
 		all = append(all, rowOf(p.Kind.Class(), p.Line()))
 	}
 	var rows []problemRow
-	for _, critical := range []bool{true, false} {
+	for _, severity := range []declare.Severity{declare.SeverityCritical, declare.SeverityError, declare.SeverityWarning} {
 		for _, row := range all {
-			if row.Critical == critical && len(rows) < maxProblems {
+			if row.Severity == severity && len(rows) < maxProblems {
 				rows = append(rows, row)
 			}
 		}
 	}
 	return rows
+}
+
+// explainFencings replaces the message that every broker has for a fenced broker with the reason that
+// only the active controller knows.
+func (c *cluster) explainFencings(listed []declare.Problem) {
+	explained := map[string]string{}
+	for node, reason := range cmp.Or(c.parts[c.controller()], &Part{}).Fencings {
+		explained[problems.Fenced(node).Message] = fmt.Sprintf("broker %d is fenced: %s", node, reason)
+	}
+	for i, p := range listed {
+		listed[i].Message = cmp.Or(explained[p.Message], p.Message)
+	}
 }
 
 func classOfAlert(alert string) declare.ProblemClass {

@@ -3,6 +3,7 @@ package statuspage
 import (
 	"cmp"
 	"maps"
+	"net/url"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -17,8 +18,8 @@ type snapshot struct {
 	mirrors  *table[MirrorTopic]
 
 	partitions map[string][]partitionRow // by topic and index
-	offsets    map[string]map[string][]Offset
-	consumers  map[string][]Consumer // by group
+	byGroup    map[string]Group
+	metadata   Metadata
 }
 
 type topicRow struct {
@@ -65,20 +66,19 @@ type offsetRow struct {
 }
 
 func newSnapshot(c *cluster) *snapshot {
-	s := &snapshot{overview: c.overview(), partitions: c.partitions(), offsets: map[string]map[string][]Offset{}, consumers: map[string][]Consumer{}}
-	parts := c.orderedParts()
+	s := &snapshot{overview: c.overview(), partitions: c.partitions(), byGroup: map[string]Group{}, metadata: c.Metadata}
 	topics := make([]topicRow, len(c.Topics))
 	for i, t := range c.Topics {
-		topics[i] = s.topicRow(t.Name, parts)
+		topics[i] = s.topicRow(t.Name, c.histories)
 		s.overview.Bytes += topics[i].Bytes
 		s.overview.add(topics[i].Remote)
 	}
 	var groups []groupRow
-	for _, p := range parts {
+	for _, p := range c.orderedParts() {
 		for _, g := range p.Groups {
 			// While a slot moves, two brokers may report its groups.
-			if _, seen := s.offsets[g.Name]; !seen {
-				s.offsets[g.Name], s.consumers[g.Name] = g.Offsets, g.Consumers
+			if _, seen := s.byGroup[g.Name]; !seen {
+				s.byGroup[g.Name] = g
 				groups = append(groups, s.groupRow(g, p.Node))
 			}
 		}
@@ -123,7 +123,7 @@ func partitionAt(rows []partitionRow, index int32) *partitionRow {
 	return &rows[index]
 }
 
-func (s *snapshot) topicRow(name string, parts []*Part) topicRow {
+func (s *snapshot) topicRow(name string, histories []History) topicRow {
 	row := topicRow{Name: name, Partitions: len(s.partitions[name])}
 	for _, p := range s.partitions[name] {
 		row.Bytes += p.Bytes
@@ -133,8 +133,8 @@ func (s *snapshot) topicRow(name string, parts []*Part) topicRow {
 			row.Leaderless++
 		}
 	}
-	for _, p := range parts {
-		rates := p.History.Topics[name]
+	for _, h := range histories {
+		rates := h.Topics[name]
 		row.Records += rates.Records
 		row.BytesOut += rates.BytesOut
 		row.BytesIn = row.BytesIn.plus(rates.BytesIn)
@@ -150,6 +150,33 @@ func (s *snapshot) groupRow(g Group, coordinator int32) groupRow {
 		row.Partial = row.Partial || !o.Reported
 	}
 	return row
+}
+
+// group finds the group of a query by its id, or by the name that the page shows for it. One that
+// does not exist has only a name.
+func (s *snapshot) group(q url.Values) Group {
+	name := q.Get("group")
+	for _, candidate := range []string{name, displayName(name)} {
+		if g, found := s.byGroup[candidate]; found {
+			return g
+		}
+	}
+	return Group{Name: name}
+}
+
+// readerRows lists the groups that have offsets or assigned partitions in a topic, with their lag
+// in that topic.
+func (s *snapshot) readerRows(topic string) []groupRow {
+	var rows []groupRow
+	for _, whole := range s.groups.rows {
+		g := s.byGroup[whole.Name]
+		g.Offsets = map[string][]Offset{topic: g.Offsets[topic]}
+		assigned := slices.ContainsFunc(g.Consumers, func(c Consumer) bool { return len(c.Assignment[topic]) > 0 })
+		if row := s.groupRow(g, whole.Coordinator); assigned || row.Partitions > 0 {
+			rows = append(rows, row)
+		}
+	}
+	return rows
 }
 
 // offsetRows computes lag as Kafka's tools do: the high watermark minus the committed offset. The

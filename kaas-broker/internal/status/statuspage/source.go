@@ -3,14 +3,16 @@ package statuspage
 import (
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // Source is the local broker. Its methods never wait for storage or for the network.
 type Source interface {
-	// Counters is called for every sample, with or without viewers, and must be cheap.
+	// Counters and Brokers are called for every sample, with or without viewers, and must be cheap.
 	Counters() Counters
+	Brokers() (self int32, all []assignment.Broker)
 	// Part describes this broker, except for the fields that are computed from Counters.
 	Part() *Part
 	// Metadata describes the cluster as this broker knows it.
@@ -27,6 +29,10 @@ type Counters struct {
 // Traffic counts what clients have produced and fetched.
 type Traffic struct{ Records, BytesIn, BytesOut int64 }
 
+func (t Traffic) plus(other Traffic) Traffic {
+	return Traffic{t.Records + other.Records, t.BytesIn + other.BytesIn, t.BytesOut + other.BytesOut}
+}
+
 // Syncs counts the syncs of a volume and their total duration.
 type Syncs struct {
 	Count int64
@@ -39,12 +45,14 @@ type Metadata struct {
 	Controller int32
 	Brokers    []assignment.Broker // in order of their ids
 	Topics     []Topic
+	Defaults   config.Values // this broker's settings, which topics inherit
 }
 
 // Topic is a topic with its partitions, by index.
 type Topic struct {
 	Name       string
 	Partitions []Partition
+	Overrides  map[string]string // the settings of the topic itself
 }
 
 // Partition is where a partition is led and stored.
@@ -74,8 +82,12 @@ type Part struct {
 	MirrorTopics  []MirrorTopic    `json:"mirror_topics,omitempty"` // only from the active controller
 
 	Backups Backups `json:"backups,omitzero"` // only from the active controller
+	// Fencings are the active controller's reasons for fencing brokers, by node id.
+	Fencings map[int32]string `json:"fencings,omitempty"`
 
 	History History `json:"history"`
+	// Sampled says that other brokers sample its counters, and so do not need History.
+	Sampled bool `json:"sampled"`
 }
 
 // Volume is a volume as one broker sees it.
@@ -117,16 +129,16 @@ type Group struct {
 	Offsets map[string][]Offset `json:"offsets"` // by topic
 	// Type is the group protocol. Releases that have only classic groups leave it empty.
 	Type string `json:"type,omitempty"`
-	// Consumers are the members of a group of the type "consumer" or "share".
+	// Consumers are the members, if they fit into the part. v0.0.5 omits those of a classic group.
 	Consumers []Consumer `json:"consumers,omitempty"`
 }
 
-// Consumer is a member of a group that uses the consumer protocol (KIP-848), or of a share group.
+// Consumer is a member of a group of any type.
 type Consumer struct {
 	ID          string             `json:"id"`
 	Instance    string             `json:"instance,omitempty"`
 	Client      string             `json:"client"`
-	Epoch       int32              `json:"epoch"`
+	Epoch       int32              `json:"epoch"`                 // 0 in a classic group
 	Reconciling bool               `json:"reconciling,omitempty"` // it has not reached its target assignment
 	Assignment  map[string][]int32 `json:"assignment"`            // by topic, ascending
 }

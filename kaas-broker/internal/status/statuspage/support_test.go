@@ -21,11 +21,22 @@ type fakeBroker struct {
 	cluster *fakeCluster
 	part    Part
 	parts   atomic.Int32 // calls of Part
-	asked   atomic.Int32 // requests from other brokers
+	asked   atomic.Int32 // requests for its part
 	peer    http.Handler // replaces the page on the peer port
 
 	mu       sync.Mutex
 	counters Counters
+	stop     context.CancelFunc
+}
+
+func (b *fakeBroker) Brokers() (int32, []assignment.Broker) { return b.part.Node, b.cluster.Brokers }
+
+// start must be called in a synctest bubble.
+func (b *fakeBroker) start(t *testing.T) {
+	var ctx context.Context
+	ctx, b.stop = context.WithCancel(t.Context())
+	go b.Run(ctx, b, func() *http.Client { return &http.Client{Transport: b.cluster} })
+	synctest.Wait()
 }
 
 func (b *fakeBroker) Metadata() Metadata { return b.cluster.Metadata }
@@ -65,9 +76,8 @@ func newCluster(brokers int, topics ...Topic) *fakeCluster {
 // start must be called in a synctest bubble.
 func (c *fakeCluster) start(t *testing.T) {
 	for _, b := range c.brokers {
-		go b.Run(t.Context(), b, func() *http.Client { return &http.Client{Transport: c} })
+		b.start(t)
 	}
-	synctest.Wait()
 }
 
 func (c *fakeCluster) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -76,7 +86,9 @@ func (c *fakeCluster) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, errors.New("connection refused")
 	}
 	b := c.brokers[id]
-	b.asked.Add(1)
+	if r.URL.Path == partPath {
+		b.asked.Add(1)
+	}
 	_, handler := b.PeerHandler()
 	if b.peer != nil {
 		handler = b.peer

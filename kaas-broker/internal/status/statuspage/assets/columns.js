@@ -4,7 +4,7 @@ import { bar, latest, sparkline } from "./charts.js";
 import { html } from "./dom.js";
 import { byteRate, bytes, count, counted, decimal, duration, latency, UNKNOWN } from "./format.js";
 
-/** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Snapshot, Topic, Volume } from "./types.js" */
+/** @import { Broker, Column, Group, Member, MirrorTopic, Move, Offset, Partition, Remote, Setting, Snapshot, Topic, Volume } from "./types.js" */
 
 /**
  * What the cells need beside their own row.
@@ -43,13 +43,9 @@ const detail = (...parts) => {
   return html("small", { title: text }, text);
 };
 
-/** @param {"topic" | "group"} kind @param {string} name @param {string} type A group's type. */
-const opener = (kind, name, type = "") =>
-  html(
-    "button",
-    { type: "button", class: "link", title: name, [`data-${kind}`]: name, "data-type": type },
-    name || '""',
-  );
+/** @param {"topic" | "group"} kind @param {string} name */
+const link = (kind, name) =>
+  html("a", { class: "link", title: name, href: `#${kind}=${encodeURIComponent(name)}` }, name || '""');
 
 /** @param {boolean} partial @param {string} text */
 const atLeast = (partial, text) =>
@@ -79,7 +75,12 @@ export const brokerColumns = (context) => [
   { title: "State", cell: (b) => (b.standby ? [tag("standby", "warning"), detail(b.standby)] : state(b.state)) },
   { title: "Uptime", style: "number optional", cell: (b) => (b.reported ? duration(b.uptime_ms) : UNKNOWN) },
   { title: "Leads", style: "number", cell: (b) => count(b.leads) },
-  { title: "Load", style: "number optional", cell: (b) => (b.load === null ? UNKNOWN : quietZero(b.load, byteRate)) },
+  {
+    title: "Load",
+    style: "number optional",
+    note: "is what the controller balances: In plus Out, plus 64 KiB for the CPU cost of each append and fetch.",
+    cell: (b) => (b.load === null ? UNKNOWN : quietZero(b.load, byteRate)),
+  },
   { title: "Out", style: "number optional", cell: (b) => (b.reported ? quietZero(b.bytes_out, byteRate) : UNKNOWN) },
   { title: "In", style: "number", cell: (b) => (b.reported ? quietZero(latest(b.bytes_in), byteRate) : UNKNOWN) },
   { title: "Trend", style: "chart optional", cell: (b) => sparkline(b.bytes_in, byteRate, context.samples) },
@@ -109,7 +110,7 @@ export const volumeColumns = (context) => [
     ],
   },
   { title: "Used", cell: fillLevel },
-  { title: "Calls/s", style: "number", cell: (v) => quietZero(v.calls, decimal) },
+  { title: "Calls/s", style: "number optional", cell: (v) => quietZero(v.calls, decimal) },
   { title: "Sync", style: "number", cell: (v) => latency(latest(v.sync_ms)) },
   { title: "Trend", style: "chart optional", cell: (v) => sparkline(v.sync_ms, latency, context.samples) },
 ];
@@ -121,7 +122,7 @@ export const topicColumns = (context) => [
     sort: "name",
     style: "name",
     cell: (t) => [
-      opener("topic", t.name),
+      link("topic", t.name),
       t.leaderless > 0 ? tag(`${count(t.leaderless)} without a leader`, "critical") : "",
     ],
   },
@@ -133,9 +134,9 @@ export const topicColumns = (context) => [
   { title: "Trend", style: "chart optional", cell: (t) => sparkline(t.bytes_in, byteRate, context.samples) },
 ];
 
-/** @param {Context} context @returns {Column<Group>[]} */
-export const groupColumns = (context) => [
-  { title: "Group", sort: "name", style: "name", cell: (g) => opener("group", g.name, g.type) },
+/** @type {Column<Group>[]} */
+export const readerColumns = [
+  { title: "Group", sort: "name", style: "name", cell: (g) => link("group", g.name) },
   { title: "Group type", sort: "type", style: "optional", cell: (g) => g.type },
   { title: "State", sort: "state", cell: (g) => state(g.state) },
   { title: "Members", sort: "members", style: "number optional", cell: (g) => quietZero(g.members, count) },
@@ -145,6 +146,11 @@ export const groupColumns = (context) => [
     style: "number",
     cell: (g) => (g.partitions > 0 ? atLeast(g.partial, count(g.lag)) : UNKNOWN),
   },
+];
+
+/** @param {Context} context @returns {Column<Group>[]} */
+export const groupColumns = (context) => [
+  ...readerColumns,
   { title: "Trend", style: "chart optional", cell: (g) => sparkline(context.lags.get(g.name) ?? null, count, 0) },
 ];
 
@@ -222,6 +228,17 @@ export const partitionColumns = [
   { title: "Size", sort: "bytes", style: "number", cell: (p) => (p.reported ? sizes(bytes(p.bytes), p) : UNKNOWN) },
 ];
 
+/** @type {Column<Setting>[]} */
+export const settingColumns = [
+  { title: "Setting", sort: "name", style: "text", cell: (s) => html("span", { title: s.doc }, s.name) },
+  { title: "Value", style: "text", cell: (s) => s.value ?? UNKNOWN },
+  {
+    title: "Source",
+    sort: "source",
+    cell: (s) => (s.source === "default" ? html("span", { class: "muted" }, s.source) : tag(s.source, "accent")),
+  },
+];
+
 /** @type {Column<Member>[]} */
 export const memberColumns = [
   {
@@ -231,19 +248,19 @@ export const memberColumns = [
     cell: (m) => [html("span", { title: m.id }, m.id), detail(m.instance, m.client)],
   },
   { title: "State", style: "optional", cell: (m) => state(m.reconciling ? "Reconciling" : "Stable") },
-  { title: "Epoch", sort: "epoch", style: "number", cell: (m) => String(m.epoch) },
+  { title: "Epoch", sort: "epoch", style: "number optional", cell: (m) => (m.epoch === 0 ? UNKNOWN : String(m.epoch)) },
   {
     title: "Assignment",
     sort: "partitions",
-    style: "name optional examples",
-    cell: (m) => [count(m.partitions), detail(m.assignment)],
+    style: "name assignment",
+    cell: (m) => [count(m.partitions), ...m.assignment.split(";").map((topic) => detail(topic))],
   },
   { title: "Lag", sort: "lag", style: "number", cell: (m) => atLeast(m.partial, count(m.lag)) },
 ];
 
 /** @type {Column<Offset>[]} */
 export const offsetColumns = [
-  { title: "Partition", sort: "partition", style: "text", cell: (o) => `${o.topic}-${o.partition}` },
+  { title: "Partition", sort: "partition", style: "text", cell: (o) => [link("topic", o.topic), `-${o.partition}`] },
   { title: "Committed", sort: "committed", style: "number", cell: (o) => count(o.committed) },
   { title: "End", sort: "end", style: "number optional", cell: (o) => (o.reported ? count(o.end) : UNKNOWN) },
   { title: "Lag", sort: "lag", style: "number", cell: (o) => (o.reported ? count(o.lag) : UNKNOWN) },

@@ -2,16 +2,14 @@ import { tile } from "./charts.js";
 import {
   brokerColumns,
   groupColumns,
-  memberColumns,
   mirrorColumns,
   moveColumns,
-  offsetColumns,
-  partitionColumns,
   remoteSizes,
   snapshotColumns,
   topicColumns,
   volumeColumns,
 } from "./columns.js";
+import { followLinks } from "./details.js";
 import { byId, html, update } from "./dom.js";
 import { byteRate, bytes, counted, decimal, duration, latency } from "./format.js";
 import { load, PagedTable, Table } from "./table.js";
@@ -21,6 +19,7 @@ import { load, PagedTable, Table } from "./table.js";
 
 const REFRESH_MS = 2500;
 const LAG_SAMPLES = 120;
+const SEVERITIES = { critical: "Critical", error: "Error", warning: "Warning" };
 
 /** @type {Context} */
 const context = { samples: 0, now: 0, lags: new Map() };
@@ -70,9 +69,8 @@ const mirrors = new PagedTable(byId("mirrors"), {
   onError: showFailure,
 });
 
-const dialog = /** @type {HTMLDialogElement} */ (byId("details"));
-/** @type {{ refresh(): Promise<void> }[]} The tables of the open dialog. */
-let details = [];
+/** @type {{ title: string, refresh(): Promise<void> } | undefined} The open view of a topic or group. */
+let view;
 
 /**
  * Brokers compute lag only while the page is viewed, so its history is kept here.
@@ -91,7 +89,11 @@ function sampleLags(groups) {
 function showHealth(text, tone) {
   update(byId("health"), text);
   byId("health").className = `pill ${tone}`;
-  document.title = `${text} · kaas`;
+  showTitle();
+}
+
+function showTitle() {
+  document.title = [view?.title, byId("health").textContent, "kaas"].filter(Boolean).join(" · ");
 }
 
 /** @param {unknown} error */
@@ -106,7 +108,7 @@ function showProblems(o) {
   const problems = o.problems ?? [];
   const gaps = o.gaps ?? [];
   if (problems.length > 0) {
-    showHealth(counted(problems.length, "problem"), problems.some((p) => p.critical) ? "critical" : "warning");
+    showHealth(counted(problems.length, "problem"), problems[0]?.severity ?? "");
   } else if (o.brokers.some((b) => !b.reported)) {
     showHealth("Incomplete", "warning");
   } else {
@@ -117,8 +119,8 @@ function showProblems(o) {
     ...problems.map((p) =>
       html(
         "li",
-        { class: `notice ${p.critical ? "critical" : "warning"}` },
-        html("b", {}, p.critical ? "Critical" : "Warning"),
+        { class: `notice ${p.severity}` },
+        html("b", {}, SEVERITIES[p.severity]),
         html("span", {}, p.text),
         html(
           "a",
@@ -162,9 +164,10 @@ function showOverview(o) {
 
 async function refresh() {
   try {
-    showOverview(/** @type {Overview} */ (await load("overview")));
+    const [overview] = await Promise.all([load("overview"), view?.refresh()]);
+    showOverview(/** @type {Overview} */ (overview));
     const optional = byId("mirrors").hidden ? [] : [mirrors];
-    await Promise.all([...tables, ...optional, ...details].map((table) => table.refresh()));
+    await Promise.all([...tables, ...optional].map((table) => table.refresh()));
     byId("health").title = "";
     document.body.classList.remove("stale");
   } catch (error) {
@@ -172,62 +175,10 @@ async function refresh() {
   }
 }
 
-/** @param {DOMStringMap} of The data attributes of the name that was clicked. */
-function openDetails({ topic, group, type }) {
-  const section = byId("details-table");
-  const members = byId("details-members");
-  const common = { limit: 15, onError: showFailure };
-  let table;
-  if (topic !== undefined) {
-    table = new PagedTable(section, {
-      ...common,
-      title: topic,
-      name: "partitions",
-      parameters: { topic },
-      columns: partitionColumns,
-      sort: "partition",
-      empty: "The topic has been deleted.",
-    });
-  } else if (group !== undefined) {
-    table = new PagedTable(section, {
-      ...common,
-      title: group,
-      name: "offsets",
-      parameters: { group },
-      columns: offsetColumns,
-      sort: "-lag",
-      empty: "The group has no committed offsets.",
-    });
-  } else {
-    return;
-  }
-  details = [table];
-  members.replaceChildren();
-  if (group !== undefined && (type === "consumer" || type === "share")) {
-    details.push(
-      new PagedTable(members, {
-        ...common,
-        title: "Members",
-        name: "members",
-        parameters: { group },
-        columns: memberColumns,
-        sort: "-lag",
-        empty: "No members are listed.",
-      }),
-    );
-  }
-  for (const opened of details) opened.refresh().catch(showFailure);
-  dialog.showModal();
-}
-
-document.addEventListener("click", ({ target }) => {
-  if (target === dialog)
-    dialog.close(); // the backdrop
-  else if (target instanceof HTMLElement) openDetails(target.dataset);
-});
-dialog.addEventListener("close", () => {
-  if (!dialog.open) details = [];
-});
+followLinks((opened) => {
+  view = opened;
+  showTitle();
+}, showFailure);
 byId("pause").addEventListener("click", () => {
   paused = !paused;
   update(byId("pause"), paused ? "Resume" : "Pause");

@@ -40,7 +40,10 @@ export class Table {
       html("thead", {}, html("tr", {}, ...this.headings)),
       this.body,
     );
-    section.replaceChildren(this.header, html("div", { class: "scroll" }, table));
+    const notes = columns
+      .filter((column) => column.note)
+      .map((column) => html("p", { class: `note ${column.style}` }, html("b", {}, column.title), ` ${column.note}`));
+    section.replaceChildren(this.header, html("div", { class: "scroll" }, table), ...notes);
   }
 
   /**

@@ -1,5 +1,4 @@
-// The broker's answers, as overview.go, snapshot.go, moves.go, mirrors.go, backups.go and table.go
-// encode them. Go encodes an empty list as null.
+// The broker's answers, as the Go files of this package encode them. Go encodes an empty list as null.
 
 /** One value for each sample, the newest last. */
 export type Series = number[] | null;
@@ -67,7 +66,7 @@ export interface Volume {
 export interface Problem {
   alert: string;
   text: string;
-  critical: boolean;
+  severity: "critical" | "error" | "warning";
   runbook: string;
 }
 
@@ -90,6 +89,13 @@ export interface Partition extends Remote {
   start: number;
   end: number;
   bytes: number;
+}
+
+export interface Setting {
+  name: string;
+  value: string | null;
+  source: string;
+  doc: string;
 }
 
 export interface Group {
@@ -169,4 +175,6 @@ export interface Column<Row> {
   sort?: string;
   /** Classes of style.css: number, name, chart, text, optional. */
   style?: string;
+  /** Explains the column below the table, in a sentence that follows the title. */
+  note?: string;
 }

@@ -1,0 +1,35 @@
+package statuspage
+
+import (
+	"strings"
+	"testing"
+	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
+)
+
+func TestSettingsOfATopicNameTheirSource(t *testing.T) {
+	loaded, err := config.Load(config.Input{Args: []string{"--data-dir", t.TempDir(), "--override", "log.retention.hours=1", "--override", "message.max.bytes=2000"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		c, long := ordersCluster(), strings.Repeat("0:1,", 5000)+"0:1"
+		c.Defaults = loaded.Values
+		c.Topics[0].Overrides = map[string]string{"cleanup.policy": "delete", "leader.replication.throttled.replicas": long, "unknown.password": "secret"}
+		c.start(t)
+		var got []string
+		for _, row := range get[tablePage[settingRow]](t, c.brokers[0], "settings?topic=orders&sort=source&limit=5").Rows {
+			got = append(got, row.Source+" "+row.Name+"="+*row.Value)
+		}
+		equal(t, "settings", got, []string{
+			"topic cleanup.policy=delete", "topic leader.replication.throttled.replicas=" + displayName(long),
+			"broker max.message.bytes=2000", "broker retention.ms=3600000", "default compression.type=producer",
+		})
+	})
+}
+
+func TestSensitiveValueIsNotShown(t *testing.T) {
+	equal(t, "value", settingRowOf(configdef.Entry{Name: "password", Value: new("secret"), Sensitive: true}).Value, nil)
+}
