@@ -80,7 +80,7 @@ var ownKeys = append([]Key{
 	served(keyHealthAddr, configdef.TypeString, "127.0.0.1:8080", static, nil,
 		"Address of /healthz, /readyz, /metrics and the status page, as HOST:PORT or PORT. The value off disables them."),
 	served(keyStatusPage, configdef.TypeBoolean, "true", static, nil,
-		"Serves a read-only status page at / on the health address. Like /metrics, it shows the names of topics and groups without authentication."),
+		"Serves a read-only status page at / on the health address. Without authentication, it shows the names of topics and groups, the settings of topics and the members of groups."),
 	served(keyDebugProfiles, configdef.TypeBoolean, "false", static, nil,
 		"Serves CPU and memory profiles under /debug/pprof/ on the health address."),
 	served(keyLogLevel, configdef.TypeString, "info", static, configdef.OneOf("trace", "debug", "info", "warn", "error"),
