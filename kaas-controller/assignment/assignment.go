@@ -9,10 +9,10 @@ import (
 	"github.com/google/uuid"
 )
 
-// NoBroker stands where a partition has no leader, or no assigned broker.
+// NoBroker marks a partition that has no leader, or no assigned broker.
 const NoBroker int32 = -1
 
-// Version orders assignments: a higher controller epoch counts more than any generation.
+// Version orders assignments, first by controller epoch and then by generation.
 type Version struct {
 	Epoch      int32 `json:"epoch"`      // of the controller
 	Generation int64 `json:"generation"` // grows with each change under that epoch
@@ -23,17 +23,17 @@ func (v Version) Compare(other Version) int {
 	return cmp.Or(cmp.Compare(v.Epoch, other.Epoch), cmp.Compare(v.Generation, other.Generation))
 }
 
-// Assignment is everything that the controller has decided, at one version. It never changes, and
-// neither does what it points to: assignments share topics that are the same in both.
+// Assignment is everything that the controller has decided, at one version. It is deeply immutable,
+// because assignments share their unchanged topics.
 type Assignment struct {
 	Version
-	Controller int32       // the node id of its author
-	Policy     Version     // of the newest policy (package policy): who applies this has applied that
+	Controller int32       // the node id of the controller that wrote it
+	Policy     Version     // of the newest policy; a broker applies that policy first
 	Brokers    []Broker    // in order of their ids
-	Slots      []Partition // the coordinator's, by number
+	Slots      []Partition // the coordinator partitions, by number
 
 	topics map[uuid.UUID]*Topic
-	named  map[string]*Topic // by name: those that hold their name
+	named  map[string]*Topic // by name; only topics for which HoldsName is true
 	sorted []*Topic          // by name, then id
 }
 
@@ -43,23 +43,23 @@ type BrokerState string
 // The states of a broker.
 const (
 	Alive    BrokerState = "alive"
-	Draining BrokerState = "draining" // it is about to end, and leads what no broker has taken yet
-	Fenced   BrokerState = "fenced"   // it is dead, or cut off; its partitions are taken from it
+	Draining BrokerState = "draining" // it is shutting down, and still hands over partitions
+	Fenced   BrokerState = "fenced"   // it is dead or cut off; its partitions are reassigned
 )
 
 // Broker is one process that serves the cluster.
 type Broker struct {
 	ID          int32       `json:"id"`
-	Incarnation int64       `json:"incarnation"` // tells two processes with one id apart: the higher counts
+	Incarnation int64       `json:"incarnation"` // of two processes with one id, the higher wins
 	State       BrokerState `json:"state"`
 	Rack        string      `json:"rack,omitempty"`
 	Listeners   []Endpoint  `json:"listeners,omitempty"` // where clients reach it
-	Peer        string      `json:"peer,omitempty"`      // where other brokers do, as host:port
+	Peer        string      `json:"peer,omitempty"`      // host:port for other brokers
 	// Standby is not a state, because older releases compare State with Alive. They drop this field.
 	Standby Standby `json:"standby,omitempty"`
-	// Failures counts the recent losses of its partitions, and Quarantines those of its process for
-	// bad storage. Each doubles a wait, which the next controller continues. They are not sent to
-	// brokers, and older releases drop them.
+	// Failures counts how often the broker has recently lost its partitions, and Quarantines how
+	// often its process was quarantined for bad storage. Each count doubles a backoff, which the
+	// next controller continues. They are not sent to brokers, and older releases drop them.
 	Failures    int `json:"failures,omitempty"`
 	Quarantines int `json:"quarantines,omitempty"`
 }
@@ -71,7 +71,7 @@ type Endpoint struct {
 	Port int32  `json:"port"`
 }
 
-// TopicState is where a topic is in its life.
+// TopicState is the stage of a topic's life cycle.
 type TopicState string
 
 // The states of a topic. Only Deleting is final.
@@ -79,7 +79,7 @@ const (
 	Making   TopicState = "making"   // its directories are not durable yet; clients do not see it
 	Live     TopicState = "live"     // it is served
 	Kept     TopicState = "kept"     // it is out of service, and its data stays
-	Deleting TopicState = "deleting" // its data goes, or is gone
+	Deleting TopicState = "deleting" // its data is being deleted, or is gone
 )
 
 // Topic is one incarnation of a topic. It must not be changed once it is part of an assignment:
@@ -88,25 +88,25 @@ type Topic struct {
 	Name       string            `json:"name"`
 	ID         uuid.UUID         `json:"id"`
 	State      TopicState        `json:"state"`
-	Config     map[string]string `json:"config,omitempty"` // what is set on the topic, by Kafka's names
+	Config     map[string]string `json:"config,omitempty"` // the topic's overrides, by Kafka's names
 	Partitions []Partition       `json:"partitions"`
 	// ReplicationFactor is how many replicas clients are shown. It adds no copies. 0: the brokers'
 	// default.
 	ReplicationFactor int32 `json:"replicationFactor,omitzero"`
 	// Replicas are the lists of brokers that administrators gave for partitions, by partition. They
-	// are only shown: Partition.Assigned says who shall lead. The lists must not be modified.
+	// are only shown: Partition.Assigned decides the leader. The lists must not be modified.
 	Replicas map[int32][]int32 `json:"replicas,omitempty"`
-	// Request names the client's request that made the topic, and later the one that deleted it, so
-	// that a repeat of it is recognized. Empty when the request cannot be retried.
+	// Request identifies the client request that created the topic, and later the one that deleted
+	// it, so that a retry is recognized. It is empty if the request cannot be retried.
 	Request string `json:"request,omitempty"`
-	// Maker is the request that made a topic which another one has deleted: a repeat must not bring
-	// it back. Only the controller needs it, and it is not sent to brokers.
+	// Maker is the request that created a topic which another request has since deleted. A retry of
+	// the first must not recreate the topic. It is not sent to brokers.
 	Maker string `json:"maker,omitempty"`
-	// Cleared is when everything of a deleted topic was gone; zero before. The row stays for an
-	// hour after it, for repeats and for brokers that were down.
+	// Cleared is when the last data of a deleted topic was removed, and zero until then. The entry
+	// stays for another hour, for retried requests and for brokers that were down.
 	Cleared time.Time `json:"cleared,omitzero"`
-	// Declared is the declaration that the topic followed last. nil: it was never declared. Only
-	// the controller needs it, and it is not sent to brokers.
+	// Declared is the declaration that was last applied, or nil if the topic was never declared.
+	// Only the controller needs it, and it is not sent to brokers.
 	Declared *Declaration `json:"declared,omitempty"`
 	// KeepFor is how much longer a controller keeps the data of a topic that is out of service.
 	KeepFor time.Duration `json:"keepFor,omitzero"` // in nanoseconds
@@ -146,25 +146,25 @@ type Declaration struct {
 	UID        string            `json:"uid,omitempty"`        // tells objects of one name apart
 	Partitions int32             `json:"partitions,omitempty"` // 0: the cluster's default
 	Config     map[string]string `json:"config,omitempty"`     // by Kafka's names
-	// ReplicationFactor is that of Topic; 0 leaves it as it is.
+	// ReplicationFactor sets Topic.ReplicationFactor; 0 leaves that unchanged.
 	ReplicationFactor int32 `json:"replicationFactor,omitzero"`
 }
 
-// Partition is a partition of a topic, or a slot of the coordinator. A cluster of one broker keeps
-// the zero value: it leads everything, and knows the epochs itself.
+// Partition is a partition of a topic, or a coordinator partition (slot). A cluster of one broker
+// keeps the zero value: that broker leads everything, and knows the epochs itself.
 type Partition struct {
-	Volume string `json:"volume,omitempty"` // that it lies on; empty: the default one
-	// Copy tells the directory of the partition from those that it had before: the epoch of the
-	// leader that moved it there. 0: it has never moved.
+	Volume string `json:"volume,omitempty"` // empty: the default volume
+	// Copy distinguishes the partition's directory from its earlier ones. It is the epoch of the
+	// leader that moved the partition there, or 0 if it has never moved.
 	Copy int32 `json:"copy,omitzero"`
-	// Target is the volume that it shall move to. Empty: it stays.
+	// Target is the volume that the partition should move to; empty if it stays.
 	Target   string `json:"target,omitempty"`
-	Assigned int32  `json:"assigned,omitzero"` // who shall lead it
-	Leader   int32  `json:"leader,omitzero"`   // who does, as far as is known
+	Assigned int32  `json:"assigned,omitzero"` // the broker that should lead it
+	Leader   int32  `json:"leader,omitzero"`   // its actual leader, as last reported
 	Epoch    int32  `json:"epoch,omitzero"`    // of the leader, or of the last one
-	Moved    *Move  `json:"moved,omitempty"`   // why Assigned leads and not another; nil: it had no earlier leader
-	// Pinned says that people have chosen Assigned. The partition leaves it only when that broker
-	// stops, dies, is drained or has unhealthy storage. It is not sent to brokers.
+	Moved    *Move  `json:"moved,omitempty"`   // the last move; nil: it had no earlier leader
+	// Pinned says that an administrator has chosen Assigned. The partition leaves it only when that
+	// broker stops, dies, is drained or has unhealthy storage. It is not sent to brokers.
 	Pinned bool `json:"pinned,omitempty"`
 	// Load is the partition's last reported load during a failover, in weighted bytes a second, and
 	// otherwise 0. Assigned takes the busiest partitions over first. Older releases drop it.
@@ -183,8 +183,8 @@ type Home struct {
 // Home returns where the directory of the partition is.
 func (p *Partition) Home() Home { return Home{cmp.Or(p.Volume, DefaultVolume), p.Copy} }
 
-// Move is the last decision that another broker shall lead a partition. It must not be modified. It
-// stays in the file, and is not sent to brokers.
+// Move is the last reassignment of a partition to another broker. It must not be modified. It is
+// stored in the file, but not sent to brokers.
 type Move struct {
 	Time   time.Time `json:"time"`
 	From   int32     `json:"from"`
@@ -202,7 +202,7 @@ func (t *Topic) Clone() *Topic {
 	return &clone
 }
 
-// HoldsName reports whether no other topic of this name can be made.
+// HoldsName reports whether the topic prevents the creation of another one with its name.
 func (t *Topic) HoldsName() bool { return t.State == Making || t.State == Live }
 
 // Empty is the assignment of a new cluster.
@@ -232,7 +232,7 @@ func (a *Assignment) Broker(id int32) (Broker, bool) {
 	return a.Brokers[i], true
 }
 
-// With returns an assignment of this version and these brokers and slots that has the given topics.
+// With returns an assignment that has the given topics, and all other fields from head.
 func With(head Assignment, topics []*Topic) *Assignment {
 	byID := make(map[uuid.UUID]*Topic, len(topics))
 	for _, t := range topics {

@@ -7,7 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 )
 
-// startLocked has what waits written. There is a goroutine only while there is something to write.
+// startLocked starts the goroutine that writes pending changes. It runs only while there are any.
 func (l *Ledger) startLocked() {
 	if !l.busy {
 		l.busy = true
@@ -15,7 +15,7 @@ func (l *Ledger) startLocked() {
 	}
 }
 
-// commit writes until nothing waits.
+// commit writes until no change is pending.
 func (l *Ledger) commit() {
 	for {
 		l.mu.Lock()
@@ -43,8 +43,8 @@ func (l *Ledger) commit() {
 	}
 }
 
-// postpone follows a write that found the volume full. The epoch goes on, because no successor could
-// write either, and brokers need a controller for sessions and revocations.
+// postpone handles a write that found the volume full. The epoch continues, because no successor
+// could write either, and brokers need a controller for sessions and revocations.
 func (l *Ledger) postpone(unsaved bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -53,7 +53,7 @@ func (l *Ledger) postpone(unsaved bool) {
 	}
 }
 
-// edited applies a batch of changes. One that refuses leaves no trace.
+// edited applies a batch of changes. An edit that returns an error has no effect.
 func edited(base *Assignment, batch []*change) *Assignment {
 	draft := base.draft()
 	for _, c := range batch {
@@ -65,8 +65,8 @@ func edited(base *Assignment, batch []*change) *Assignment {
 	return draft.finish()
 }
 
-// settle makes an assignment durable, and then asks whether this is still the controller: also when
-// nothing was changed, since a refusal tells what topics there are.
+// settle makes an assignment durable, and then checks the claim. It checks even if nothing has
+// changed, because the refusal of a change also tells a client which topics exist.
 func (l *Ledger) settle(next *Assignment, write bool) error {
 	if write {
 		return l.write(next)

@@ -10,8 +10,8 @@ import (
 // Draft is an assignment that is being changed. It belongs to one edit and must not outlive it.
 type Draft struct {
 	base    *Assignment
-	topics  map[uuid.UUID]*Topic // what differs from base; nil for removed
-	names   map[string]*Topic    // who holds a name, where that differs from base; nil if the name is free
+	topics  map[uuid.UUID]*Topic // changes against base; nil for a removed topic
+	names   map[string]*Topic    // changes against base, by name; nil for a freed name
 	brokers []Broker             // nil: those of base
 	slots   []Partition          // nil: those of base
 	policy  Version              // that of base, or a later one
@@ -21,7 +21,7 @@ func (a *Assignment) draft() *Draft {
 	return &Draft{base: a, topics: map[uuid.UUID]*Topic{}, names: map[string]*Topic{}, policy: a.Policy}
 }
 
-// branch returns a draft that has all of d's changes. What is done to it does not reach d.
+// branch returns a copy of the draft that can be changed without affecting d.
 func (d *Draft) branch() *Draft {
 	branch := *d
 	branch.topics, branch.names = maps.Clone(d.topics), maps.Clone(d.names)
@@ -58,7 +58,7 @@ func (d *Draft) Put(t *Topic) {
 	}
 }
 
-// Remove forgets a topic for good.
+// Remove drops a topic's entry permanently.
 func (d *Draft) Remove(id uuid.UUID) {
 	d.releaseName(id)
 	d.topics[id] = nil
@@ -118,8 +118,7 @@ func (d *Draft) merged() map[uuid.UUID]*Topic {
 	return all
 }
 
-// finish returns the changed assignment as the next generation; the same one if nothing was
-// changed.
+// finish returns the changed assignment as the next generation, or base if nothing was changed.
 func (d *Draft) finish() *Assignment {
 	if !d.changed() {
 		return d.base

@@ -1,7 +1,7 @@
 package assignment
 
-// Edit returns the next generation, with what edit changes; a itself if that is nothing. edit must
-// not keep the draft.
+// Edit returns the next generation with the changes of edit, or a itself if edit changes nothing.
+// edit must not keep the draft.
 func (a *Assignment) Edit(edit func(*Draft)) *Assignment {
 	d := a.draft()
 	edit(d)

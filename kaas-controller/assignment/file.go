@@ -28,7 +28,7 @@ const (
 	rebuildAdvice = "the records are still there: stop all brokers, and run kaas repair-volumes --rebuild-assignment"
 )
 
-// head is everything of a file but the topics.
+// head is the content of a file without the topics.
 type head struct {
 	Format int `json:"version"`
 	Version
@@ -101,8 +101,8 @@ func parse(path, name string, data []byte) (*Assignment, error) {
 // Encode returns the content of the assignment's file.
 func (a *Assignment) Encode() ([]byte, error) { return new(encoder).encode(a) }
 
-// encoder writes assignments with one topic a line, for people who read the file. It remembers the
-// lines of topics, since most of them are the same in the next assignment.
+// encoder writes assignments with one topic per line, to keep the file readable. It caches those
+// lines, since most topics are unchanged in the next assignment.
 type encoder struct{ lines map[*Topic][]byte }
 
 func (e *encoder) encode(a *Assignment) ([]byte, error) {

@@ -17,31 +17,31 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// What a caller of a Ledger branches on.
+// Errors of a Ledger.
 var (
-	// ErrNotBegun: the caller's context ended before the change's turn. Nothing was changed.
+	// ErrNotBegun: the caller's context ended while the change was queued. Nothing was changed.
 	ErrNotBegun = errors.New("the change's turn did not come in time")
-	// ErrUncertain: the caller's context ended while the change was being written. It may be made.
+	// ErrUncertain: the caller's context ended while the change was being written. It may still
+	// take effect.
 	ErrUncertain = errors.New("the change is still being written")
 	// ErrEnded: a write or a check of the claim failed, or Close was called. It is unknown whether
-	// the last changes are in the file. Open a ledger of a later epoch, which reads what is there.
+	// the last changes are in the file. Open a ledger of a later epoch, which reads the file again.
 	ErrEnded = errors.New("the controller's epoch has ended")
 	// ErrNotWritten: the volume is full, and the file is as it was. Nothing was changed, and the
-	// ledger goes on.
+	// ledger stays usable.
 	ErrNotWritten = errors.New("the list of topics cannot be written; nothing was changed")
 )
 
-// tellDelay is how long an announced change may be missing in the file.
+// tellDelay is how long a change from Tell may stay unwritten.
 const tellDelay = time.Second
 
 // Options describe a ledger.
 type Options struct {
 	Epoch      int32 // of the controller: the number of its claim on the cluster directory
 	Controller int32 // its node id
-	// Check asks whether the controller's claim stands. nil: no other process can write.
+	// Check fails if the controller has lost its claim. nil: no other process can write.
 	Check func() error
-	// Import is asked for the topics of a directory that has no assignment yet; nil: there are
-	// none.
+	// Import returns the topics of a directory that has no assignment yet. nil: there are none.
 	Import func() ([]*Topic, error)
 	// Known is as for ReadAtLeast.
 	Known Version
@@ -53,12 +53,12 @@ type Options struct {
 	Logger  zerolog.Logger
 }
 
-// Ledger is the assignment as its one writer has it. It is safe for concurrent use.
+// Ledger is the single writer of the assignment. It is safe for concurrent use.
 //
-// The order of each change is: written and synced, the claim checked, published, answered. Every
-// other order loses topics with acknowledged records when a controller is replaced: one that
-// answers before it writes reports topics that its successor does not know, and one that does not
-// check reports what it has written into a file that is no longer read.
+// Each change is written and synced, then the claim is checked, then the change is published, and
+// then the caller is answered. Any other order can lose topics with acknowledged records in a
+// controller failover. An answer before the write reports topics that the successor does not know.
+// An answer without the check reports changes in a file that is no longer read.
 type Ledger struct {
 	options Options
 	dir     vfs.Dir
@@ -70,11 +70,11 @@ type Ledger struct {
 
 	mu        sync.Mutex
 	waiting   []*change
-	busy      bool           // commit runs
-	announced []func(*Draft) // since the write under way began
-	unsaved   bool           // the file lacks something that was announced
-	due       bool           // and it is time to write that
-	timer     *time.Timer    // that makes it due
+	busy      bool           // commit is running
+	announced []func(*Draft) // edits from Tell since the current write began
+	unsaved   bool           // the file lacks an edit from Tell
+	due       bool           // it is time to write that edit
+	timer     *time.Timer    // sets due
 	ended     error
 	done      chan struct{} // closed when ended is set
 	watchers  map[*chan<- struct{}]chan<- struct{}
@@ -83,18 +83,18 @@ type Ledger struct {
 // change is one call of Change.
 type change struct {
 	edit func(*Draft) error
-	done chan struct{} // closed when result and err are set
+	done chan struct{} // closed when made and err are set
 	made *Assignment
 	err  error
 }
 
 // Open reads the newest assignment in the cluster directory, writes it again under its own epoch,
-// and publishes it. dir stays the caller's to close.
+// and publishes it. The caller still owns dir.
 //
-// Atomic? Yes: the file is renamed into its place. Repeatable? Yes: the next controller reads what
-// is there. One writer? The name carries the epoch of the claim, and only its holder writes it; a
-// controller that was replaced writes a file that is no longer the newest. Names again? Claims take
-// ever higher epochs.
+// Atomic? Yes: the file is renamed into its place. Repeatable? Yes: the next controller reads the
+// newest file. One writer? The name carries the epoch of the claim, and only its holder writes it;
+// a controller that was replaced writes a file that is no longer the newest. Name reused? No: each
+// claim has a higher epoch.
 func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	l := &Ledger{
 		options: o, dir: dir, done: make(chan struct{}), watchers: map[*chan<- struct{}]chan<- struct{}{},
@@ -113,8 +113,8 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	}
 	l.stored.Store(new(next.Version))
 	l.publish(&next)
-	// A file server may have lent these files to a machine that is frozen, and then waits for it
-	// before it removes them. That must not delay the new controller.
+	// A file server may have delegated these files to a frozen client, and then blocks their
+	// removal. That must not delay the new controller.
 	l.work.Go(func() {
 		if err := files.RemoveOlder(dir, o.Epoch); err != nil {
 			o.Logger.Debug().Err(err).Msg("earlier assignments could not be removed")
@@ -123,7 +123,7 @@ func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	return l, nil
 }
 
-// inherit returns what earlier controllers have left.
+// inherit returns the assignment that the new epoch starts from.
 func (l *Ledger) inherit() (*Assignment, error) {
 	if a := l.options.Replacement; a != nil {
 		return a, nil
@@ -145,12 +145,12 @@ func (l *Ledger) inherit() (*Assignment, error) {
 // Current is the newest assignment that has been published. It never blocks.
 func (l *Ledger) Current() *Assignment { return l.current.Load() }
 
-// Size is that of the file in bytes, as of the last attempt to write it. It never blocks.
+// Size is the file's size in bytes, as of the last attempt to write it. It never blocks.
 func (l *Ledger) Size() int64 { return l.size.Load() }
 
-// Change runs edit on the newest assignment and returns the assignment that has it. Waiting changes
-// share one write. An error of edit is returned as it is, after a check of the claim, and changes
-// nothing; edit must not keep the draft.
+// Change runs edit on the newest assignment and returns the resulting assignment. Concurrent
+// changes share one write. An error of edit is returned as it is, after a check of the claim, and
+// changes nothing; edit must not keep the draft.
 //
 // Errors of the ledger: ErrNotBegun, ErrUncertain, ErrNotWritten, ErrEnded.
 func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignment, error) {
@@ -180,9 +180,9 @@ func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignme
 	return nil, fmt.Errorf("%w: %w", ErrUncertain, context.Cause(ctx))
 }
 
-// Tell publishes a change of brokers, slots, leaders or the policy's version at once, and writes it
-// within about a second, on a full volume when there is space. It must not make, grow, configure or
-// delete topics, unless another file makes that durable: these need Change. edit may run more than
+// Tell publishes a change of brokers, slots, leaders or the policy's version at once. It writes the
+// change within about a second or, on a full volume, when space is free. Use Change to create,
+// grow, configure or delete topics, unless another file makes that durable. edit may run more than
 // once.
 func (l *Ledger) Tell(edit func(*Draft)) *Assignment {
 	l.mu.Lock()
@@ -195,7 +195,7 @@ func (l *Ledger) Tell(edit func(*Draft)) *Assignment {
 		return next
 	}
 	if l.busy {
-		l.announced = append(l.announced, edit) // what is being written lacks it
+		l.announced = append(l.announced, edit) // the current write lacks it
 	}
 	l.saveLaterLocked()
 	l.publishLocked(next)
@@ -223,8 +223,8 @@ func (l *Ledger) saveLocked() {
 	}
 }
 
-// Watch sends to ch after each publication without ever waiting for it: give it a buffer of one,
-// and read Current after each receipt. stop ends it; ch is never closed.
+// Watch sends to ch after each publication, without blocking. Give ch a buffer of one, and call
+// Current after each receive. stop cancels the watch; ch is never closed.
 func (l *Ledger) Watch(ch chan<- struct{}) (stop func()) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -236,7 +236,7 @@ func (l *Ledger) Watch(ch chan<- struct{}) (stop func()) {
 	}
 }
 
-// Close ends the ledger and waits for the write under way. What was announced is written first.
+// Close writes the pending changes from Tell, waits for the current write, and ends the ledger.
 func (l *Ledger) Close() {
 	l.mu.Lock()
 	if l.timer != nil {
@@ -251,7 +251,7 @@ func (l *Ledger) Close() {
 	l.endLocked(ErrEnded)
 }
 
-// Done is closed when the ledger has ended: it takes no further change.
+// Done is closed when the ledger has ended and accepts no more changes.
 func (l *Ledger) Done() <-chan struct{} { return l.done }
 
 // Err is why the ledger has ended, nil before.

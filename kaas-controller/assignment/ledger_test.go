@@ -78,7 +78,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 		t.Errorf("the next controller has %+v", got)
 	}
 	later.Close() // when it has removed the older files
-	// The first one does not know yet, and writes on.
+	// The first controller has not noticed yet, and keeps writing.
 	_, err = l.Change(t.Context(), add(topic("late", 1)))
 	must(t, err)
 	if read, err = assignment.Read(root(t, files)); err != nil || names(read) != "a " {
@@ -86,7 +86,7 @@ func TestChangesAreOnDiskWhenTheyAreAnnounced(t *testing.T) {
 	}
 }
 
-// NFS says ESTALE of a file that this machine has read before and another one has removed.
+// NFS returns ESTALE for a file that this machine has read before and another one has removed.
 func TestReadWhileTheNextControllerBegins(t *testing.T) {
 	for _, gone := range []error{fs.ErrNotExist, syscall.ESTALE} {
 		files := vfs.NewMem(1 << 20)
@@ -131,9 +131,9 @@ func TestLeftoversOfEarlierControllersAreRemoved(t *testing.T) {
 	}
 }
 
-// A file server waits for a frozen machine before it removes a file that this has read.
+// A file server waits for a frozen machine before it removes a file that the machine has read.
 func TestNextControllerWaitsForNoRemoval(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // so that waiting for ever fails at once
+	synctest.Test(t, func(t *testing.T) { // so that waiting forever fails at once
 		gate := make(chan struct{})
 		files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
 			if op.Kind == vfs.OpRemove && !op.After {
@@ -370,8 +370,8 @@ func BenchmarkChangeOfOneTopicAmongMany(b *testing.B) {
 	}
 }
 
-// A full volume refuses changes and ends nothing. What was announced is written when there is
-// space.
+// A full volume refuses changes, but the ledger stays usable. Changes from Tell are written when
+// there is space.
 func TestFullVolume(t *testing.T) {
 	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT} {
 		synctest.Test(t, func(t *testing.T) {

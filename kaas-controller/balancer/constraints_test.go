@@ -134,7 +134,7 @@ func constrainedCluster(r *rand.Rand) balancer.Cluster {
 	return c
 }
 
-// record does with a move what a controller does.
+// record applies a move as a controller does.
 func record(c *balancer.Cluster, m balancer.Move) {
 	p := &c.Partitions[m.Topic][m.Partition]
 	if m.Reason != balancer.Overloaded {

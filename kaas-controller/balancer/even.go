@@ -20,9 +20,9 @@ func (l *layout) evenBrokersFreely() {
 	}
 }
 
-// lighter is the broker with the fewest partitions of those that should have a partition of the
-// topic rather than from has: the cluster becomes more even by that move, and the topic not less.
-// It is from if there is none.
+// lighter returns the broker with the fewest partitions among those that can take a partition of
+// topic t from broker from, making the cluster more even and the topic no less even. It returns
+// from if there is none.
 func (l *layout) lighter(t, from int) int {
 	best := from
 	for b := range l.brokers {
@@ -34,9 +34,9 @@ func (l *layout) lighter(t, from int) int {
 }
 
 // evenBrokers moves partitions from the broker that has the most to the one that has the fewest,
-// until they differ by one. It reports whether it came to that end.
+// until they differ by one. It reports whether it got that far within the limit of moves.
 func (l *layout) evenBrokers() bool {
-	least := 2 // how uneven a topic has to be; first those that gain by it, too
+	least := 2 // a topic's minimum imbalance; topics that also become more even go first
 	for {
 		from := slices.Index(l.total, slices.Max(l.total))
 		to := l.receiver(from)
@@ -50,15 +50,15 @@ func (l *layout) evenBrokers() bool {
 		case found:
 			l.move(t, from, to)
 		case least == 1:
-			return false // cannot be: who has more at all has more of some topic
+			return false // unreachable: a broker with a higher total has more of some topic
 		default:
 			least = 1
 		}
 	}
 }
 
-// evenTopics evens out each topic. Brokers stay as even as they are: the broker that gives a
-// partition away either has one more than the other at all, or gets one of another topic for it.
+// evenTopics evens out each topic without making the brokers less even. The broker that gives up a
+// partition either has the higher total, or gets a partition of another topic in exchange.
 func (l *layout) evenTopics() {
 	for t := range l.owners {
 		for {
@@ -80,15 +80,16 @@ func (l *layout) evenTopics() {
 	}
 }
 
-// partner finds a topic that becomes no less even when it gives a partition back. There is one:
-// from has more of topic t than to, and not more at all. But it may cost more than is allowed.
+// partner finds a topic that becomes no less even when one of its partitions moves back. Such a
+// topic exists, because from has more of topic t than to but no higher total. The search fails only
+// if the move would exceed the limit.
 func (l *layout) partner(t, from, to int) (int, bool) {
 	allowed := l.even - l.cost(t, from)
 	return l.search(func(s int) bool { return l.count[s][to] > l.count[s][from] && l.cost(s, to) <= allowed })
 }
 
-// search finds a topic. It begins where the last search ended, so that many searches are not slower
-// than a few.
+// search finds a topic that fits. It resumes where the last search ended, so that repeated searches
+// do not scan the same topics again.
 func (l *layout) search(fits func(t int) bool) (int, bool) {
 	for range l.owners {
 		if fits(l.next) {

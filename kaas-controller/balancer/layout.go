@@ -5,15 +5,15 @@ import (
 	"slices"
 )
 
-// What stands in layout.owners instead of a broker.
+// Values of layout.owners that are not brokers.
 const (
 	unassigned = -1 // to be placed
-	held       = -2 // stays where it is, with none of layout.brokers
-	leaving    = -3 // one or the other, as Cluster.Drain allows
+	held       = -2 // stays with its broker, which is not in layout.brokers
+	leaving    = -3 // becomes unassigned or held, as Cluster.Drain allows
 )
 
-// layout is who has what, while it is being decided. Brokers are numbers from 0 in order of their
-// ids.
+// layout maps partitions to brokers while a plan is made. Brokers are numbered from 0 in order of
+// their ids.
 type layout struct {
 	brokers []int32
 	racks   racks
@@ -24,7 +24,7 @@ type layout struct {
 	// them costs nothing. moving marks them.
 	free   [][]int
 	moving [][]bool
-	even   int // how many others may still begin to move
+	even   int // how many other partitions may still move
 	next   int // where the last search for a topic ended
 }
 
@@ -65,7 +65,7 @@ func newLayout(brokers []int32, c Cluster) *layout {
 	return l
 }
 
-// numbers is what stands in layout.owners for each broker that still has its partitions.
+// numbers returns the value in layout.owners for each broker that still has its partitions.
 func numbers(brokers []int32, c Cluster) map[int32]int {
 	number := make(map[int32]int, len(brokers)+len(c.Leaving)+len(c.Away))
 	for _, id := range c.Away {
@@ -89,8 +89,8 @@ func table(rows, columns int) [][]int {
 	return all
 }
 
-// place gives each unassigned partition to the broker that has the fewest partitions of the topic,
-// and of those to the one that has the fewest at all.
+// place gives each unassigned partition to the broker that has the fewest partitions of the topic.
+// The lower total breaks a tie.
 func (l *layout) place(c Cluster) {
 	for t, owners := range l.owners {
 		for p, owner := range owners {
@@ -135,7 +135,7 @@ func (l *layout) compare(t, a, b int) int {
 	return cmp.Or(l.count[t][a]-l.count[t][b], l.total[a]-l.total[b])
 }
 
-// cost is 1 if a partition of that topic and broker can only be moved at the expense of even.
+// cost is 1 if moving a partition of that topic and broker counts against the limit l.even.
 func (l *layout) cost(t, from int) int {
 	if l.free[t][from] > 0 {
 		return 0

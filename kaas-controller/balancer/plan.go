@@ -6,15 +6,15 @@ import (
 	"slices"
 )
 
-// Cluster is what there is to decide on. Plan does not change it.
+// Cluster is the input of Plan, which does not change it.
 type Cluster struct {
-	Brokers []int32 // who may lead, in any order
-	Leaving []int32 // keeps its partitions until another broker takes them over
-	Away    []int32 // keeps its partitions and gets no new ones: it is unreachable
-	// Topics tell who shall lead each partition of each topic: a broker's id, or any other number
-	// for no broker.
+	Brokers []int32 // the brokers that may lead, in any order
+	Leaving []int32 // brokers that keep their partitions until others take them over
+	Away    []int32 // unreachable brokers, which keep their partitions and get no new ones
+	// Topics has the assigned broker's id for each partition of each topic. Any number that is not
+	// a broker's id means unassigned.
 	Topics [][]int32
-	// Drain is how many partitions may leave those that are leaving.
+	// Drain is how many partitions may move away from the brokers in Leaving.
 	Drain int
 	// Even is how many partitions may leave one of Brokers, only to make the cluster more even.
 	Even int
@@ -57,7 +57,7 @@ type Reason string
 
 // The reasons of a move.
 const (
-	Placed  Reason = "placed"  // no broker had it, or one that is gone or not eligible
+	Placed  Reason = "placed"  // it was unassigned, or its broker is gone or not eligible
 	Drained Reason = "drained" // its broker is leaving
 	Evened  Reason = "evened"  // its broker had more than others
 	// DrainedInRack is Drained, with the new broker chosen for its rack.
@@ -77,8 +77,8 @@ type Move struct {
 	Reason           Reason
 }
 
-// Plan returns what shall move, in order of topics and partitions, and each partition at most once.
-// It is empty if nothing has to move, and if there is no broker to move to.
+// Plan returns the moves to make, in order of topics and partitions, with each partition at most
+// once. The result is empty if nothing has to move, or if no broker can take partitions.
 func Plan(c Cluster) []Move {
 	c.Brokers = slices.Sorted(slices.Values(c.Brokers))
 	p := planner{Cluster: c, moves: map[position]Move{}}

@@ -85,7 +85,7 @@ func TestPlan(t *testing.T) {
 }
 
 // TestRandomClusters lets brokers come, go and leave, and topics appear. After each of these, calls
-// of Plan with small limits must come to an end at which everything is even.
+// of Plan with small limits must converge on an even cluster.
 func TestRandomClusters(t *testing.T) {
 	testtier.Change(t)
 	for seed := range uint64(500) {
@@ -144,7 +144,7 @@ func settle(t *testing.T, r *rand.Rand, c *balancer.Cluster) {
 	t.Fatalf("no end after %d steps", 2*total+10)
 }
 
-// apply checks what each single plan must hold to.
+// apply applies a plan, and checks the invariants of each single plan.
 func apply(t *testing.T, c *balancer.Cluster, moves []balancer.Move) {
 	t.Helper()
 	drained, evened := 0, 0
@@ -222,7 +222,7 @@ func TestFewMoves(t *testing.T) {
 	}
 }
 
-// fewestMoves counts what brokers have too much, and what they lack. Each move mends one of both.
+// fewestMoves counts the brokers' surplus and missing partitions. Each move fixes one of each.
 func fewestMoves(c balancer.Cluster) int {
 	total := map[int32]int{}
 	for _, owners := range c.Topics {

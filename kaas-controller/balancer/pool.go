@@ -7,8 +7,8 @@ type pool struct {
 	separate bool
 	eligible []int32 // sorted
 
-	brokers []int32 // get partitions; sorted
-	away    []int32 // only keep theirs
+	brokers []int32 // the brokers that may get partitions; sorted
+	away    []int32 // the brokers that only keep their partitions
 	suspect bool    // all eligible brokers are suspects
 
 	members []position // in order

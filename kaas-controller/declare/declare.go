@@ -42,8 +42,8 @@ type DeclaredUser struct {
 	RevokePassword bool
 }
 
-// TopicLimit is what holds for the topics whose names begin with a prefix, whoever creates or changes
-// them. They cannot name or select a further reserved volume. Limits only refuse growth.
+// TopicLimit applies to all topics whose names begin with a prefix, however they are created or
+// changed. They cannot name or select a further reserved volume. Limits only refuse growth.
 type TopicLimit struct {
 	// Prefix is empty for a topic without limits.
 	Prefix string

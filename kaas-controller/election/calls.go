@@ -7,12 +7,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// maxCalls bounds the file calls that are under way, so that calls that hang do not pile up.
+// maxCalls bounds the file calls in flight, so that calls that hang do not pile up.
 const maxCalls = 16
 
-// calls makes file calls, each of which may hang for ever, without waiting for them for ever.
+// calls runs file calls, which may hang forever, under deadlines.
 type calls struct {
-	permits chan struct{} // one is taken for as long as a call is under way
+	permits chan struct{} // each call in flight holds one
 }
 
 func newCalls() *calls { return &calls{permits: make(chan struct{}, maxCalls)} }
@@ -31,8 +31,8 @@ const lostAfter = time.Minute
 
 func (c *calls) newLane() *lane { return &lane{calls: c} }
 
-// run returns the call's error, or errHung after the deadline, or why the context ended. In the
-// latter cases the call goes on, and its result is dropped.
+// run returns the call's error, errHung after the deadline, or the context's cause. In the last two
+// cases the call continues, and its result is dropped.
 func (l *lane) run(ctx context.Context, deadline time.Duration, call func() error) error {
 	if l.abandoned != nil && time.Since(l.began) < lostAfter {
 		select {
@@ -66,8 +66,7 @@ func limit[T any](ctx context.Context, l *lane, deadline time.Duration, call fun
 	return value, nil
 }
 
-// drain waits until no call is under way, and reports whether that came in time. No call may begin
-// after it.
+// drain waits until no call is in flight, and returns false on timeout. No call may begin after it.
 func (c *calls) drain(timeout time.Duration) bool {
 	timer := time.NewTimer(timeout)
 	defer timer.Stop()

@@ -46,7 +46,7 @@ type cluster struct {
 	started time.Time
 	terms   []*term
 
-	headless    time.Duration // how long there is no controller that works now
+	headless    time.Duration // how long there has been no working controller
 	longest     time.Duration // the longest of such times since the last call of settle
 	judge       vfs.Dir
 	judged      sync.WaitGroup
@@ -98,8 +98,8 @@ func playSeed(t *testing.T, seed uint64, brokers int32, latency time.Duration, t
 	})
 }
 
-// watch judges ten times a second: no two claims stand, and for how long there is no controller
-// that works.
+// watch checks ten times a second that at most one claim is valid, and measures the time without a
+// working controller.
 func (c *cluster) watch() {
 	const step = 100 * time.Millisecond
 	for {
@@ -185,8 +185,8 @@ func (c *cluster) lastTerm() (by *process, epoch storage.Epoch) {
 	return last.by, last.epoch
 }
 
-// expect fails unless there was no controller for at most limit since the last call, and there were
-// so many terms.
+// expect fails unless, since the last call, the cluster lacked a controller for at most limit, and
+// had that many new terms.
 func (c *cluster) expect(limit time.Duration, terms int) {
 	c.Helper()
 	c.mu.Lock()
@@ -256,7 +256,7 @@ type process struct {
 	claims  chan struct{} // the making of a claim waits until this is closed
 	full    bool
 	slow    time.Duration
-	heard   time.Time // when the controller's last beat came
+	heard   time.Time // when the controller's last heartbeat arrived
 	serving bool
 	unable  bool      // to do the controller's work
 	barred  bool      // from becoming controller
@@ -400,7 +400,7 @@ func (p *process) kill() {
 	}
 }
 
-// others are the processes that the network leads to.
+// others are the processes that p can reach.
 func (c *cluster) others(p *process) []*process {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -449,7 +449,7 @@ func (p *process) ask(ctx context.Context, address string) error {
 	return errTimeout
 }
 
-// serve is an office that does nothing but to hold sessions.
+// serve is a controller that only holds sessions.
 func (p *process) serve(ctx context.Context, given election.Term) error {
 	claim, err := p.c.judge.Hold(fmt.Sprintf("leader.%08x", given.Epoch))
 	if err != nil {
@@ -485,8 +485,8 @@ func (p *process) serve(ctx context.Context, given election.Term) error {
 	return err
 }
 
-// hold sends heartbeats to the brokers that have found this controller, and gives up when most
-// brokers that live do not answer.
+// hold sends heartbeats to the brokers that have found this controller, and resigns when most live
+// brokers do not answer.
 func (p *process) hold(ctx context.Context, given election.Term) error {
 	heard := map[int32]time.Time{}
 	begun := time.Now()

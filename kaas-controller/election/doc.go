@@ -1,19 +1,19 @@
-// Package election chooses the controller among the brokers that share a cluster directory, and
-// tells which of them are alive. It needs no list of brokers and no clock: they meet in the
-// directory.
+// Package election elects the active controller among the brokers that share a cluster directory,
+// and tracks which of them are alive. It needs no list of brokers and no common clock, because
+// brokers find each other in the directory.
 //
 //	signs/broker.<node>.<incarnation>.<count>.<reached or alone>/
 //	signs/controller.<epoch>.<node>.<incarnation>.<count>.<address>/
 //
-// A heartbeat is the name of an empty directory, which its broker renames every second, and the
-// controller twice a second. So a renewal is one call that is atomic and takes no space, and one
-// listing shows all brokers. Files would do worse just when it matters: a file server may make who
-// opens a dead broker's file wait until that broker's lease has ended.
+// A heartbeat is the name of an empty directory. A broker renames its heartbeat every second, and
+// the controller twice a second. A renewal is thus one atomic call that needs no space, and one
+// listing shows all brokers. Files would fail just when an election is needed: a file server may
+// block the opening of a dead broker's file until that broker's lease has expired.
 //
-// Who holds the claim on the cluster directory (clusterdir.Dir.Claim) is controller, and the
-// claim's epoch is the controller's. Heartbeats only tell when to claim: a wrong guess costs a
-// change of controller and nothing else.
+// The broker that holds the claim on the cluster directory (clusterdir.Dir.Claim) is the active
+// controller, and the claim's epoch is the controller epoch. Heartbeats only decide when a broker
+// claims, so a false suspicion costs a controller failover and nothing else.
 //
-// An Election is one broker's part. Run it for as long as the broker lives; it calls Options.Serve
-// whenever the broker becomes controller.
+// Each broker runs one Election for its whole lifetime. It calls Options.Serve whenever the broker
+// becomes the active controller.
 package election

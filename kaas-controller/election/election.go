@@ -14,8 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// Options are what an election needs to know. Without a comment that says otherwise, all must be
-// set.
+// Options configure an Election. Each field is required unless its comment says otherwise.
 type Options struct {
 	// Dir is the cluster directory, opened by this process for itself. It is required.
 	Dir *clusterdir.Dir
@@ -31,12 +30,12 @@ type Options struct {
 	// nil: no.
 	InSession func() bool
 	// Ask asks the broker at an address whether it is the controller, and returns nil if it says
-	// so. ErrNotController and a refused connection mean that it is not, any other error that this
-	// is not known. nil: it is never known.
+	// so. ErrNotController and a refused connection mean that it is not, and any other error is
+	// inconclusive. nil: every answer is inconclusive.
 	Ask func(ctx context.Context, address string) error
 	// Serve does the controller's work for one term. Its context ends when the term does; Serve
-	// must then return soon, whatever hangs. When it returns earlier, the office is given up, and
-	// others may take it. nil: this broker never becomes controller.
+	// must then return soon, even if a file call hangs. By returning earlier, the controller
+	// resigns. nil: this broker never becomes controller.
 	Serve func(ctx context.Context, term Term) error
 	// PeerHeartbeat returns the latest time at which another broker is known to have written to the
 	// cluster directory (see Election.HeartbeatAge), or the zero time. A controller that cannot
@@ -52,11 +51,11 @@ type Options struct {
 	// Unsafe is called when a claim has shown that the cluster directory does not fence, with an
 	// error that matches storage.ErrNotFencing. It must not block. May be nil.
 	Unsafe func(error)
-	// Logger hears who is controller and why that changes. The zero value is silent.
+	// Logger receives the changes of controller and their reasons. The zero value is silent.
 	Logger zerolog.Logger
 }
 
-// Controller is a broker that shows itself as controller.
+// Controller is a broker that has written a controller heartbeat.
 type Controller struct {
 	Epoch       storage.Epoch
 	Node        int32
@@ -64,23 +63,23 @@ type Controller struct {
 	Address     string // where other brokers reach it, as host:port
 }
 
-// Election is one broker's part in the election of a controller. It is safe for concurrent use.
+// Election is one broker's participation in the controller election. It is safe for concurrent use.
 type Election struct {
 	options    Options
 	calls      *calls
 	self       heartbeat // of this broker
 	heartbeats *clusterdir.Subdir
-	vain       int // terms in a row that were given up soon; only attempt uses it
+	vain       int // consecutive short terms that ended in resignation; only attempt uses it
 
 	mu         sync.Mutex
 	controller Controller
-	shown      bool // there is a controller
+	shown      bool // there is a controller heartbeat
 	refused    storage.Epoch
-	office     *storage.Epoch // of this broker, nil when it is not controller
-	able       time.Time      // when the last quick renewal of this broker's heartbeat was done
-	streak     int            // quick renewals in a row
-	steady     time.Time      // able, when streak was last at least steadyStreak
-	readAt     time.Time      // when the last successful reading of the directory began
+	office     *storage.Epoch // this broker's controller epoch; nil if it is not the controller
+	able       time.Time      // when this broker last finished a fast heartbeat
+	streak     int            // consecutive fast heartbeats
+	steady     time.Time      // the value of able when streak was last at least steadyStreak
+	readAt     time.Time      // when the last successful listing began
 	lives      lives
 	watchers   map[*watcher]struct{}
 }
@@ -90,7 +89,7 @@ type watcher struct{ notify chan<- struct{} }
 // none is the epoch of no controller.
 const none storage.Epoch = -1
 
-// New prepares a broker's part. Run takes it.
+// New returns an Election, which does nothing until Run is called.
 func New(o Options) *Election {
 	no := func() bool { return false }
 	if o.Reached == nil {
@@ -111,12 +110,12 @@ func New(o Options) *Election {
 	}
 }
 
-// Run renews this broker's heartbeat, and is controller when it is this broker's turn, until the
-// context ends or a later process of this broker's node id has started: then it returns
-// ErrReplaced. It gives up the office, if it has it, before it returns. Call it once.
+// Run writes this broker's heartbeat, and serves as the active controller whenever it is elected.
+// It returns when the context ends, or with ErrReplaced when a later process with this node id has
+// started. An active controller resigns before Run returns. Call it once.
 //
-// File calls that hang are left behind after three seconds; they have no effect that others could
-// take for a heartbeat.
+// File calls that hang are abandoned after three seconds. Other brokers cannot mistake their late
+// effects for a heartbeat.
 func (e *Election) Run(ctx context.Context) error {
 	if e.options.Dir == nil {
 		return errors.New("take part in the election of a controller: Options.Dir is nil")
@@ -128,7 +127,7 @@ func (e *Election) Run(ctx context.Context) error {
 		return fmt.Errorf("take part in the election of a controller: %w", err)
 	}
 	own := &heartbeater{calls: e.calls.newLane(), dir: e.heartbeats, heartbeat: e.self}
-	e.renew(ctx, own) // before the first look, so that brokers that start together see each other
+	e.renew(ctx, own) // before the first listing, so that brokers starting together see each other
 	running, stop := context.WithCancel(ctx)
 	defer stop()
 	var work sync.WaitGroup
@@ -153,23 +152,23 @@ func (e *Election) open(ctx context.Context) error {
 	return err
 }
 
-// Controller returns the broker that shows itself as controller, and false when none does. It may
-// have died lately.
+// Controller returns the broker with the newest controller heartbeat, and false if there is none.
+// That broker may have died recently.
 func (e *Election) Controller() (Controller, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.controller, e.shown
 }
 
-// LastRead returns when Controller was last known to be up to date; zero before the first reading.
+// LastRead returns when Controller was last known to be up to date; zero before the first listing.
 func (e *Election) LastRead() time.Time {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.readAt
 }
 
-// InOffice returns the epoch at which this broker is controller, as far as it knows. This is what a
-// broker answers who is asked by Options.Ask.
+// InOffice returns the epoch at which this broker believes itself to be the active controller. It
+// is the answer to another broker's Options.Ask.
 func (e *Election) InOffice() (storage.Epoch, bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -179,16 +178,16 @@ func (e *Election) InOffice() (storage.Epoch, bool) {
 	return *e.office, true
 }
 
-// Lives returns all brokers' heartbeats, as they were read within the last second or so, in order
-// of their nodes. A broker that has ended in order has none.
+// Lives returns all brokers' heartbeats as of the last listing, about a second ago at most, in
+// order of node ids. A broker that has shut down cleanly has none.
 func (e *Election) Lives() []Life {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return e.lives.list()
 }
 
-// Watch sends to ch whenever Controller changes, without ever waiting for it: give it a buffer of
-// one, and call Controller after each receipt and once after Watch. stop ends it; ch is never
+// Watch sends to ch whenever Controller changes, without blocking. Give ch a buffer of one, and
+// call Controller once after Watch and after each receive. stop cancels the watch; ch is never
 // closed.
 func (e *Election) Watch(ch chan<- struct{}) (stop func()) {
 	w := &watcher{notify: ch}
@@ -202,7 +201,7 @@ func (e *Election) Watch(ch chan<- struct{}) (stop func()) {
 	}
 }
 
-// publish tells who watches of what was read.
+// publish stores a listing, and notifies the watchers if the controller has changed.
 func (e *Election) publish(v view) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -28,8 +28,7 @@ func TestOneControllerAtTheStart(t *testing.T) {
 	}
 }
 
-// TestTroubles plays one trouble after the other, each in a cluster of its own, for a minute and a
-// half.
+// TestTroubles plays each fault in a cluster of its own, for a minute and a half.
 func TestTroubles(t *testing.T) {
 	testtier.Change(t)
 	cases := map[string]struct {
@@ -301,9 +300,8 @@ func TestTroubles(t *testing.T) {
 	}
 }
 
-// TestBrokersClaimInTurn: the living broker of the lowest id claims, and no other does. Where no
-// broker can do the work, as with a damaged assignment, they do not hand the office round for ever
-// at full speed.
+// When no broker can do the controller's work, as with a damaged assignment, the backoff slows the
+// failovers down.
 func TestTermsInVainBecomeRare(t *testing.T) {
 	play(t, 3, fast, func(c *cluster) {
 		c.each(func(p *process) { p.disable(true) })
@@ -318,6 +316,7 @@ func TestTermsInVainBecomeRare(t *testing.T) {
 	})
 }
 
+// The live broker with the lowest id claims, and no other does.
 func TestBrokersClaimInTurn(t *testing.T) {
 	for _, seed := range seeds(t, 10) {
 		playSeed(t, seed, 7, fast, func(c *cluster) {

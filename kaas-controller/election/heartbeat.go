@@ -16,7 +16,7 @@ const (
 	controllerPrefix = "controller."
 )
 
-// What a broker's heartbeat says of its clients.
+// The words in a broker's heartbeat that say whether clients reach it.
 const (
 	reachedWord = "reached"
 	aloneWord   = "alone"
@@ -39,7 +39,7 @@ type heartbeat struct {
 	node        int32
 	incarnation int64
 	count       uint32
-	detail      string // of a broker whether clients reach it, of a controller its address
+	detail      string // for a broker, whether clients reach it; for a controller, its address
 }
 
 // owner is the part of the name that stays for as long as the heartbeat is renewed.

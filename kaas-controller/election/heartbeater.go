@@ -16,20 +16,20 @@ type heartbeater struct {
 	calls     *lane
 	dir       *clusterdir.Subdir
 	heartbeat heartbeat
-	// known reports that the directory's name matches heartbeat. Not so before the first beat, and
-	// after one of unknown fate.
+	// known is set while the directory's name matches heartbeat. It is false before the first beat,
+	// and after a beat whose outcome is unknown.
 	known bool
 }
 
 // beat increments the heartbeat, in one rename. That takes no space, so that a full volume stops no
 // heartbeat.
 //
-// Atomic? Yes, the rename is. Idempotent? After a failure the next beat looks for the name that is
-// there. One writer? Yes: node and incarnation are in the name, and no process has those of another
-// one. Name as identity? A name comes again only after 2^32 beats of one process.
+// Atomic? Yes, the rename is. Idempotent? After a failure the next beat looks up the current name.
+// One writer? Yes: node and incarnation are in the name, and no process has those of another one.
+// Name as identity? A name repeats only after 2^32 beats of one process.
 func (p *heartbeater) beat(ctx context.Context, detail string) error {
-	// A beat that was begun is waited for when the context ends: nothing of it shall come after the
-	// heartbeat's removal.
+	// A beat is not canceled with the context, so that it cannot take effect after the heartbeat's
+	// removal.
 	ctx = context.WithoutCancel(ctx)
 	from, known := p.heartbeat.name(), p.known
 	p.heartbeat.count++
@@ -50,8 +50,8 @@ func (p *heartbeater) beat(ctx context.Context, detail string) error {
 	return nil
 }
 
-// remove deletes the heartbeat. What is left of it because the volume hangs is ignored by others
-// after a while.
+// remove deletes the heartbeat. If the volume hangs, the entry stays, and other brokers ignore it
+// after a timeout.
 func (p *heartbeater) remove(ctx context.Context) error {
 	owner := p.heartbeat.owner()
 	err := p.call(context.WithoutCancel(ctx), func(dir vfs.Dir) error {

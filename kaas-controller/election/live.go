@@ -11,10 +11,10 @@ import (
 
 const (
 	brokerHeartbeatInterval = time.Second             // between two renewals of a broker's heartbeat
-	quick                   = time.Second             // a renewal that takes longer does not count for isAble
-	recent                  = 2500 * time.Millisecond // for how long it shows that
-	probeInterval           = 500 * time.Millisecond  // between two questions to the controller's former place
-	askLimit                = time.Second             // for how long an answer is waited for
+	quick                   = time.Second             // a slower renewal does not count for isAble
+	recent                  = 2500 * time.Millisecond // how long a fast renewal counts for isAble
+	probeInterval           = 500 * time.Millisecond  // between two calls of Options.Ask
+	askLimit                = time.Second             // the timeout of Options.Ask
 )
 
 // live renews this broker's heartbeat every second.
@@ -47,16 +47,15 @@ func (e *Election) renew(ctx context.Context, own *heartbeater) {
 	}
 }
 
-// isAble reports whether this broker has written quickly to the cluster directory lately. Who
-// cannot could not hold the office either.
+// isAble reports whether this broker has recently written a fast heartbeat. A broker that cannot
+// write to the cluster directory quickly could not serve as controller either.
 func (e *Election) isAble() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	return !e.able.IsZero() && time.Since(e.able) <= recent
 }
 
-// ask asks the broker that showed itself as controller whether it still is, while this one has no
-// session with any.
+// ask polls whether the last known controller is still active, while this broker has no session.
 func (e *Election) ask(ctx context.Context) {
 	for retry.Sleep(ctx, probeInterval) == nil {
 		controller, shown := e.Controller()
@@ -76,8 +75,8 @@ func (e *Election) ask(ctx context.Context) {
 	}
 }
 
-// isRefused reports whether the controller of that epoch is not controller any more, by the last
-// answer from its place.
+// isRefused reports whether the last answer from the controller's address showed that it is no
+// longer active.
 func (e *Election) isRefused(controller heartbeat) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

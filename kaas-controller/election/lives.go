@@ -14,10 +14,9 @@ const beatsBehind = 3
 type Life struct {
 	Node        int32
 	Incarnation int64
-	// Reached: clients have reached that broker lately, by its own account.
+	// Reached: that broker reports that clients have reached it recently.
 	Reached bool
-	// Changed is when the heartbeat was last seen to change; when it was first seen, if it never
-	// did.
+	// Changed is when the heartbeat was last seen to change, or else when it was first seen.
 	Changed time.Time
 	// Still: the heartbeat of some other broker has changed three times since this one did. On a
 	// volume that hangs or is slow for all brokers no heartbeat counts as stalled.
@@ -36,8 +35,7 @@ type life struct {
 	missed    map[int32]int // how often each other heartbeat has changed since this one did
 }
 
-// note takes in what was read. Heartbeats that are gone are forgotten: their brokers have ended in
-// order.
+// note records a listing. It drops heartbeats that are gone: their brokers have shut down cleanly.
 func (l *lives) note(v view) {
 	if l.known == nil {
 		l.known = map[int32]*life{}

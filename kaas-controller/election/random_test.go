@@ -39,8 +39,8 @@ func seeds(t *testing.T, usual uint64) []uint64 {
 	return all
 }
 
-// TestAnyTroubles plays random troubles, several at a time, for five minutes. Half a minute after
-// the last one there is one controller, for good, that every broker finds.
+// TestAnyTroubles plays random faults, several at a time, for five minutes. Half a minute after the
+// last one there is one stable controller, which every broker finds.
 func TestAnyTroubles(t *testing.T) {
 	for _, seed := range seeds(t, 20) {
 		t.Run("KAAS_SEED="+strconv.FormatUint(seed, 10), func(t *testing.T) {
@@ -57,7 +57,7 @@ func TestAnyTroubles(t *testing.T) {
 	}
 }
 
-// trouble begins something that is over after at most half a minute.
+// trouble injects a fault that ends after at most half a minute.
 func (c *cluster) trouble(random *rand.Rand) {
 	node := random.Int32N(c.brokers)
 	other := (node + 1 + random.Int32N(c.brokers-1)) % c.brokers
@@ -105,7 +105,7 @@ func (c *cluster) restart(ended *process) {
 	}
 }
 
-// settle waits until the troubles are over, and half a minute more. For a minute after that nothing
+// settle waits until the faults are over, and half a minute more. For a minute after that nothing
 // may change.
 func (c *cluster) settle() {
 	c.Helper()

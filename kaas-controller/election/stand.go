@@ -13,26 +13,26 @@ import (
 )
 
 const (
-	pollInterval = 500 * time.Millisecond // between two readings of the directory
-	lookLimit    = 5 * time.Second        // for how long one is waited for
-	startTimeout = 30 * time.Second       // for how long the first file call is waited for
-	claimTimeout = 30 * time.Second       // for how long a claim is waited for
-	standBack    = 3 * time.Second        // after giving up the office, or a vain claim; longer behind several short terms
-	longTerm     = 10 * time.Second       // a shorter one that is given up was in vain, as with a damaged assignment
+	pollInterval = 500 * time.Millisecond // between two listings of the directory
+	lookLimit    = 5 * time.Second        // the timeout of a listing
+	startTimeout = 30 * time.Second       // the timeout of the first file call
+	claimTimeout = 30 * time.Second       // the timeout of a claim
+	standBack    = 3 * time.Second        // the initial backoff after resigning or a failed claim
+	longTerm     = 10 * time.Second       // resigning from a shorter term increases the backoff
 )
 
-// candidate is what a broker remembers from one reading of the directory to the next.
+// candidate is the state that a broker keeps between two listings of the directory.
 type candidate struct {
 	office    vacancy
-	notBefore time.Time // until then it leaves the office to others
+	notBefore time.Time // the end of its backoff
 
 	attempts sync.WaitGroup // one at most
 	over     chan time.Duration
 	giveWay  context.CancelCauseFunc // ends a claim under way; nil without an attempt
 }
 
-// stand reads the directory twice a second, and has an attempt at the office when that is vacant
-// and it is this broker's turn.
+// stand lists the directory twice a second. It tries to become the active controller when there is
+// none and it is this broker's turn.
 func (e *Election) stand(ctx context.Context) error {
 	c := &candidate{over: make(chan time.Duration, 1)}
 	defer c.attempts.Wait()
@@ -90,8 +90,8 @@ func (e *Election) consider(ctx context.Context, c *candidate, v view) time.Dura
 }
 
 // clean removes heartbeats that newer ones replace: of earlier processes of this broker, and of
-// earlier controllers if this one is active. They are harmless. One may come back when a call that
-// hung has its effect after all.
+// earlier controllers if this one is active. They are harmless. One may come back if a call that
+// hung takes effect late.
 func (e *Election) clean(ctx context.Context, removals *lane, v view) {
 	_, holds := e.InOffice()
 	for _, s := range v.former {
@@ -107,8 +107,8 @@ func (e *Election) clean(ctx context.Context, removals *lane, v view) {
 	}
 }
 
-// attempt claims the office, and holds it for as long as it can. It returns for how long to leave
-// the office to others after that.
+// attempt claims the cluster directory, and serves as controller for as long as it can. It returns
+// the backoff before this broker's next attempt.
 func (e *Election) attempt(ctx, claiming context.Context, before view) time.Duration {
 	logger := e.options.Logger
 	epoch, err := limit(ctx, e.calls.newLane(), claimTimeout, func() (storage.Epoch, error) { return e.options.Dir.Claim(claiming) })

@@ -17,18 +17,19 @@ const (
 	controllerHeartbeatInterval = 500 * time.Millisecond // between two renewals of the controller's heartbeat
 	claimCheckInterval          = time.Second            // between two checks of the claim
 	settling                    = 10 * time.Second       // from the claim until Term.Settled
-	resettling                  = time.Minute            // the same, where the office had been given up
+	resettling                  = time.Minute            // the same, if no controller was seen
 )
 
 // Term is one broker's time as controller, under one epoch. No epoch has two terms.
 type Term struct {
 	Epoch storage.Epoch
-	// Replaced is the node id of the controller that was taken for dead, NoNode if there was none.
-	// It need not be waited for.
+	// Replaced is the node id of the controller that was presumed dead, or NoNode. The new
+	// controller need not wait for its report.
 	Replaced int32
-	// Settled is when a controller that reaches less than half of the others may give up its office
-	// for that: after ten seconds, after a minute where the office was vacant. So brokers that do
-	// not reach each other do not hand it round for ever.
+	// Settled is the earliest time at which the controller may resign for reaching fewer than half
+	// of the other brokers. It is ten seconds after the claim, or a minute if there was no
+	// controller heartbeat. This prevents constant failovers among brokers that cannot reach each
+	// other.
 	Settled time.Time
 }
 
@@ -42,9 +43,9 @@ func newTerm(epoch storage.Epoch, before view) Term {
 	return Term{Epoch: epoch, Replaced: before.controller.node, Settled: time.Now().Add(settling)}
 }
 
-// hold does one term, and returns why it ended. Its heartbeat is removed last. If other brokers
-// could no longer see it change, it stays: the controller looks dead to them, and must not appear
-// to have shut down cleanly.
+// hold runs one term, and returns why it ended. It removes the controller heartbeat last, unless
+// the term ended because that could not be renewed. Other brokers must then see a failure, and not
+// a clean shutdown.
 func (e *Election) hold(ctx context.Context, term Term) error {
 	e.setOffice(&term.Epoch)
 	defer e.setOffice(nil)

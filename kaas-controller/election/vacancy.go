@@ -8,20 +8,20 @@ import (
 
 // How long the controller must appear absent before a broker claims its role.
 const (
-	silence = 3 * time.Second         // there is no controller heartbeat
-	refusal = 1500 * time.Millisecond // and no broker answers as controller where the last one was
-	turn    = 500 * time.Millisecond  // more for each broker of a lower node id
+	silence = 3 * time.Second         // its heartbeat has stopped
+	refusal = 1500 * time.Millisecond // and its address refuses, or denies being the controller
+	turn    = 500 * time.Millisecond  // added for each broker with a lower node id
 )
 
 const (
-	// maxGap is what the time between two readings counts for at most: one that hung says nothing
-	// of the time it took.
+	// maxGap caps the time that counts between two listings. A listing that hung is no evidence
+	// against the controller.
 	maxGap = time.Second
-	// claimReads is how many readings a claim takes at most until others can see it, from the last
-	// look of who makes it.
+	// claimReads bounds, in listings, the time from a candidate's last listing until other brokers
+	// can see its claim.
 	claimReads = 3
-	// slowReads is for how many readings of the directory a new claim is given time. Between a
-	// claim and the first heartbeat there are about as many calls.
+	// slowReads is the time, in listings, that a new claim gets for its first heartbeat. A
+	// candidate makes about that many file calls in between.
 	slowReads = 6
 	// maxOvertaken limits the backoff for claims to 48 s, which is more than a claim may take.
 	maxOvertaken = 4
@@ -32,22 +32,22 @@ const (
 type vacancy struct {
 	seen  bool
 	last  view
-	quiet time.Duration // for how long neither the controller's heartbeat nor the claims have changed
-	again bool          // the last reading has found what the one before it had
+	quiet time.Duration // how long the controller's heartbeat and the claims have been unchanged
+	again bool          // the last listing has confirmed the one before it
 	known storage.Epoch // the highest claim whose holder is not about to write its first heartbeat
 	// overtaken counts the claims in a row that were replaced before their first heartbeat. Each
 	// doubles the time that the next one is given: a claim syncs twice, and where that takes longer
-	// than silence, two brokers would replace each other's claims for ever.
+	// than silence, two brokers would replace each other's claims forever.
 	overtaken int
 }
 
-// note takes in what was read. It reports whether a controller has renewed its heartbeat since the
-// last reading.
+// note records a listing. It reports whether a controller has renewed its heartbeat since the
+// previous one.
 func (v *vacancy) note(now view) (alive bool) {
 	before := v.last
 	switch {
 	case !v.seen:
-		v.known = now.claimed // without any heartbeat this is the claim of a controller that ended
+		v.known = now.claimed // without a heartbeat, the claim is a former controller's
 		if now.shown {
 			v.known = now.controller.epoch
 		}
@@ -67,9 +67,9 @@ func (v *vacancy) note(now view) (alive bool) {
 	return alive
 }
 
-// remaining is for how long the office must look vacant still; 0 or less: it may be claimed, if
-// again is set. The controller's former place refuses connections, or says that it is not
-// controller, when refused is set. lastInLine is Options.LastInLine.
+// remaining is the time left of the election timeout. At 0 or less the broker may claim, provided
+// that again is set. refused means that the controller's address refuses connections, or denies
+// being the controller. lastInLine is Options.LastInLine.
 func (v *vacancy) remaining(self heartbeat, refused, lastInLine bool, brokers []Life) time.Duration {
 	last := v.last
 	timeout, place := silence, placeOf(self.node, last, brokers)
@@ -86,8 +86,8 @@ func (v *vacancy) remaining(self heartbeat, refused, lastInLine bool, brokers []
 			timeout = refusal
 		}
 	case last.controller.incarnation == self.incarnation, len(last.brokers) == 1:
-		// This very process was controller and could not show it, or an earlier one of the only
-		// broker was.
+		// The last controller was this process, which failed to renew its heartbeat, or an earlier
+		// process of the only broker.
 		timeout, place = 0, 0
 	default:
 		timeout = refusal
@@ -95,8 +95,8 @@ func (v *vacancy) remaining(self heartbeat, refused, lastInLine bool, brokers []
 	return timeout + time.Duration(place)*max(turn, claimReads*last.took) - v.quiet
 }
 
-// placeOf counts the brokers whose turn is earlier: of a lower node id, alive as far as is known,
-// and not the last controller.
+// placeOf counts the brokers that may claim before this one: those with a lower node id that seem
+// alive, except the last controller.
 func placeOf(node int32, last view, brokers []Life) int {
 	place := 0
 	for _, other := range brokers {

@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// view is what one reading of the directory has found.
+// view is the result of one listing of the directory.
 type view struct {
 	began      time.Time
 	took       time.Duration
@@ -17,11 +17,11 @@ type view struct {
 	shown      bool      // there is such a heartbeat
 	claimed    storage.Epoch
 	brokers    map[int32]heartbeat // by node, of the highest incarnation
-	former     []heartbeat         // those that newer ones replace
+	former     []heartbeat         // heartbeats that newer ones have replaced
 }
 
 // read lists the heartbeats and the claims: two calls, however many brokers there are. The claims
-// come last, because a new claim is what must not be overlooked.
+// come last, so that a new claim is not missed.
 func read(cluster *clusterdir.Dir, heartbeats *clusterdir.Subdir) (view, error) {
 	v := view{began: time.Now(), brokers: map[int32]heartbeat{}}
 	var entries []vfs.Entry

@@ -1,8 +1,8 @@
-// Package epochfile names the files in which a cluster's controller keeps what it has decided:
+// Package epochfile names the files in which a cluster's controller stores its decisions:
 //
 //	<kind>.<controller epoch>.json
 //
-// The highest epoch counts. Only the controller of that epoch writes that file, so that a
-// controller that was replaced, and does not know it yet, writes into one that is no longer read.
-// Epochs never come twice, and neither do the names.
+// The file with the highest epoch is current. Only the controller of that epoch writes it, so a
+// replaced controller that has not noticed yet writes to a file that is no longer read. Epochs are
+// never reused, and so neither are the names.
 package epochfile

@@ -11,14 +11,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Kind is what the names of all files of one kind begin with, such as "assignment".
+// Kind is the prefix of the names of all files of one kind, such as "assignment".
 type Kind string
 
-// Name is that of the file which the controller of an epoch writes.
+// Name returns the name of the file that the controller of an epoch writes.
 func (k Kind) Name(epoch int32) string { return fmt.Sprintf("%s.%08x.json", string(k), epoch) }
 
 // readAttempts bounds how often a file may vanish between the listing and the read. A mount that
-// lists from a cache and cannot open anything would be asked for ever.
+// lists from a cache and cannot open anything would otherwise be retried forever.
 const readAttempts = 100
 
 // ReadNewest returns the newest file in a cluster directory, of limit bytes at most. The error
@@ -77,8 +77,8 @@ func notAbsence(err error) error {
 	return err
 }
 
-// RemoveOlder removes the files of earlier controllers, also those that they had no time to finish.
-// A late one may write its own again, which is never read.
+// RemoveOlder removes the files of earlier controllers, including unfinished ones. A replaced
+// controller may write its file again, but that file is never read.
 func (k Kind) RemoveOlder(dir vfs.Dir, epoch int32) error {
 	entries, err := dir.List()
 	for _, entry := range entries {
@@ -92,8 +92,8 @@ func (k Kind) RemoveOlder(dir vfs.Dir, epoch int32) error {
 	return err
 }
 
-// parse returns whose file it is. Those that are not complete are the temporary ones of package
-// vfs: ".<name>.<random>.tmp".
+// parse returns the epoch in a file's name. Incomplete files are the temporary ones of package vfs:
+// ".<name>.<random>.tmp".
 func (k Kind) parse(name string) (epoch int32, complete, is bool) {
 	rest, is := strings.CutPrefix(strings.TrimPrefix(name, "."), string(k)+".")
 	if !is {

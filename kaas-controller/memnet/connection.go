@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// connection is one end of a connection. Writes never wait, so that their deadline means nothing.
+// connection is one end of a connection. Writes never block, so the write deadline is ignored.
 type connection struct {
 	network       *Network
 	in, out       *wire
@@ -37,15 +37,15 @@ func (c *connection) SetDeadline(at time.Time) error     { return c.SetReadDeadl
 func (c *connection) SetReadDeadline(at time.Time) error { c.in.readUntil(at); return nil }
 func (*connection) SetWriteDeadline(time.Time) error     { return nil }
 
-// wire is one direction of a connection. What is written waits in it until it is read, as in the
-// buffers of a kernel.
+// wire is one direction of a connection. It buffers written bytes until they are read, as a kernel
+// does.
 type wire struct {
 	mu       sync.Mutex
 	changed  sync.Cond
 	buffer   []byte
-	ended    bool // by its writer: the reader sees it behind the last byte
-	left     bool // by its reader
-	held     bool // nothing arrives
+	ended    bool // closed by the writer: the reader gets EOF after the last byte
+	left     bool // closed by the reader
+	held     bool // the link is cut, so nothing arrives
 	deadline time.Time
 	alarm    *time.Timer
 }

@@ -35,7 +35,7 @@ func New() *Network {
 // Host returns the host at an IP address, which must be valid.
 func (n *Network) Host(ip string) *Host { return &Host{network: n, ip: netip.MustParseAddr(ip)} }
 
-// Cut lets nothing pass between two hosts. What is written meanwhile arrives after Mend.
+// Cut stops all traffic between two hosts. Bytes written meanwhile arrive after Mend.
 func (n *Network) Cut(a, b *Host) { n.set(true, link{a.ip, b.ip}, link{b.ip, a.ip}) }
 
 // Mend ends a Cut, and a Block of either direction.
@@ -164,8 +164,8 @@ func (n *Network) connect(from netip.AddrPort, host netip.Addr, to netip.AddrPor
 	return near, nil
 }
 
-// Kill closes all connections and listeners of the host, as the end of its process does. Others are
-// refused from then on, until something listens again.
+// Kill closes all connections and listeners of the host, as the end of its process does. Dials are
+// then refused until the host listens again.
 func (h *Host) Kill() {
 	n := h.network
 	n.mu.Lock()

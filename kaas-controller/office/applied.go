@@ -6,8 +6,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Applied waits until all living brokers work by that version of the assignment, or a newer one. It
-// does not wait for brokers that are fenced or without a session. Errors: ErrEnded, or that of ctx.
+// Applied waits until all live brokers have applied that version of the assignment, or a newer one.
+// It does not wait for brokers that are fenced or have no session. Errors: ErrEnded, or that of
+// ctx.
 func (o *Office) Applied(ctx context.Context, version assignment.Version) error {
 	for {
 		o.mu.Lock()
@@ -35,7 +36,7 @@ func (o *Office) misses(version assignment.Version) bool {
 	return false
 }
 
-// advance wakes up those who wait in Applied.
+// advance wakes the callers that wait in Applied.
 func (o *Office) advance() {
 	close(o.progress)
 	o.progress = make(chan struct{})

@@ -9,14 +9,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// arrivalsEvery is how often the office says that partitions lie elsewhere than the assignment has
-// it.
+// arrivalsEvery is the interval between two calls of Options.Arrived.
 const arrivalsEvery = time.Second
 
-// arrivals returns partitions that have been moved to another volume since the assignment was
-// written. A report is the proof: no broker can lead a partition in a home that it has not been
-// moved to. That with the highest copy number is the newest, whatever became of its leader; a lower
-// one comes from a broker that has not yet noticed that it was replaced.
+// arrivals returns partitions that have moved to another volume since the assignment was written. A
+// report proves the move, because a broker can lead a partition only in a home that it has moved
+// to. The home with the highest copy number is the newest, even if its leader has failed. A lower
+// number comes from a replaced leader that has not noticed yet.
 func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	if now.Before(o.desk.arrivalsAt) {
 		return nil
@@ -36,8 +35,8 @@ func (o *Office) arrivals(a *assignment.Assignment, now time.Time) []Led {
 	return slices.SortedFunc(maps.Values(newest), compareLed)
 }
 
-// recordedCopy is that of a partition's home in the assignment, and above all others for what the
-// assignment does not have.
+// recordedCopy returns a partition's copy number in the assignment, or the maximum for a partition
+// that is unknown or being deleted.
 func recordedCopy(a *assignment.Assignment, key Key) int32 {
 	t, found := a.Topic(key.Topic)
 	if !found || t.State == assignment.Deleting || key.Partition < 0 || int(key.Partition) >= len(t.Partitions) {

@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// arrivals are what an office tells of homes that the assignment does not have.
+// arrivals collects the calls of Options.Arrived.
 type arrivals struct {
 	mu       sync.Mutex
 	reported [][]office.Led
@@ -88,8 +88,8 @@ func TestArrivals(t *testing.T) {
 	})
 }
 
-// TestHomesStay: who leads a partition changes, and where it lies does not, though the office has
-// looked at an older assignment.
+// TestHomesStay: a change of leader leaves a partition's home alone, even if the controller planned
+// it on an older assignment.
 func TestHomesStay(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		topic := w.ledger.Current().Topics()[0]
@@ -168,7 +168,7 @@ func begin(t *testing.T, dir vfs.Dir, epoch int32, newest *atomic.Int32) *term {
 	return w
 }
 
-// report has a broker say once what it leads.
+// report sends one report of a broker's leadership.
 func (w *term) report(led office.Led) {
 	w.t.Helper()
 	m, err := w.office.Join(office.Hello{Node: 1, Incarnation: 1})
@@ -179,10 +179,10 @@ func (w *term) report(led office.Led) {
 	time.Sleep(100 * time.Millisecond)
 }
 
-// TestNextControllerKeepsHomes: what a controller has written down its successor knows, and a
-// broker that still reports the old home does not undo it. A controller that was replaced announces
-// no home: its successor does not know it yet, and the old directory may be destroyed as soon as
-// the leader learns of it.
+// TestNextControllerKeepsHomes: a successor knows the homes that a controller has stored, and a
+// broker that still reports the old home does not undo them. A controller that was replaced
+// announces no home: its successor does not know it yet, and the old directory may be destroyed as
+// soon as the leader learns of it.
 func TestNextControllerKeepsHomes(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir, err := vfs.NewMem(1 << 20).OpenDir(".")

@@ -8,27 +8,27 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// broker is what the office knows of one node id. Office.mu guards it.
+// broker is the controller's state for one node id. Office.mu guards it.
 type broker struct {
-	assignment.Broker // its row, as it shall be
+	assignment.Broker // its desired entry in the assignment
 
-	session *session  // the newest; nil before the broker has joined this office
+	session *session  // the newest; nil until the broker has joined this controller
 	left    bool      // that session has ended
-	ask     bool      // by a reset: its port has to be asked
-	heard   time.Time // when it last said something; before that, when the office began
+	ask     bool      // it ended by a reset, so the broker's port must be probed
+	heard   time.Time // its last message, or else the start of this term
 
-	reported bool   // said is what its process says; before that, the assignment is believed
+	reported bool   // said is valid; until then, the assignment is trusted
 	said     Report // the last report
 
 	gone string // why its process is known to be dead; empty if it is not
-	why  string // of State
+	why  string // the reason for State
 
-	silent bool // it was not heard for some time
-	cut    bool // and yet it lives
+	silent bool // its session has timed out
+	cut    bool // it is silent, but its directory heartbeat continues
 	// alikeAt is when clients last reached both it and the controller, or neither.
 	alikeAt time.Time
 
-	fencedIn assignment.Version // the first that shows it fenced; zero until there is one
+	fencedIn assignment.Version // the first version that shows it fenced, or zero
 
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 
@@ -45,7 +45,7 @@ type broker struct {
 
 func (b *broker) inSession() bool { return b.session != nil && !b.left }
 
-// end ends the session, if there is one, with an error for its other side.
+// end ends the session, if there is one, and passes err to the broker.
 func (b *broker) end(err error) {
 	if b.session != nil {
 		b.session.err = err
@@ -58,15 +58,15 @@ func (b *broker) end(err error) {
 func (b *broker) leads() bool { return b != nil && b.State != assignment.Fenced }
 
 const (
-	// dialTimeout bounds the question whether a port refuses connections.
+	// dialTimeout bounds the probe of whether a port refuses connections.
 	dialTimeout = time.Second
 	// initialDialBackoff is the time between the first two attempts; it doubles from one to the
 	// next.
 	initialDialBackoff = 5 * time.Millisecond
 )
 
-// dial asks the ports of brokers whose connection was reset. That of a killed process refuses soon:
-// a system closes what the process had open in an order of its own, the port perhaps last.
+// dial probes the ports of brokers whose connection was reset. It retries, because the kernel
+// closes the sockets of a killed process in any order, and may close the listener last.
 func (o *Office) dial(ctx context.Context) {
 	for _, b := range o.brokers {
 		if !b.ask {
@@ -104,7 +104,7 @@ func (o *Office) listenAnew(now time.Time) {
 	}
 }
 
-// lookAtBrokers decides who lives.
+// lookAtBrokers decides which brokers are alive.
 func (o *Office) lookAtBrokers(now time.Time) {
 	for _, b := range o.brokers {
 		silent := now.Sub(b.heard) >= silence
@@ -132,7 +132,7 @@ func (o *Office) lookAtBrokers(now time.Time) {
 	}
 }
 
-// judge returns the state of a broker, and why it is that.
+// judge returns the state of a broker, and the reason for it.
 func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 	switch {
 	case b.gone != "":
@@ -179,8 +179,9 @@ func (o *Office) finishedShutdown(b *broker) bool {
 	return b.left && b.said.Draining
 }
 
-// judgeSilent decides about a broker that has no word for the controller. Its directory heartbeat
-// shows whether it is alive: a controller whose network fails would otherwise take every partition.
+// judgeSilent decides about a broker that has stopped reporting on its session. Its directory
+// heartbeat shows whether it is alive: a controller whose network fails would otherwise take every
+// partition.
 func (o *Office) judgeSilent(b *broker) (assignment.BrokerState, string) {
 	dirHeartbeat, liveness := o.desk.dirHeartbeats.of[b.ID], o.desk.dirHeartbeats.liveness(b.ID)
 	switch {
@@ -208,12 +209,13 @@ func (o *Office) reached() bool {
 	return b != nil && b.said.Reached
 }
 
-// reachDiffers reports whether clients reach only one of a broker and the controller. The two say so
-// by different ways, so a difference counts only when it has outlasted the delay of a heartbeat.
+// reachDiffers reports whether clients reach only one of a broker and the controller. The two
+// values arrive by different paths, so a difference counts only when it has outlasted the delay of
+// a heartbeat.
 func (o *Office) reachDiffers(b *broker) bool { return o.desk.looked.Sub(b.alikeAt) >= beatTime }
 
-// cutOff reports whether another broker should be controller. Of two that do not reach each other,
-// the other would be no better, unless clients reach only that one.
+// cutOff reports whether this controller should resign. If two brokers cannot reach each other, the
+// other would be no better as controller, unless clients reach only that one.
 func (o *Office) cutOff(now time.Time) bool {
 	if now.Before(o.options.Settled) {
 		return false

@@ -56,7 +56,8 @@ func TestFrozen(t *testing.T) {
 	})
 }
 
-// TestCutOff: a broker without a session whose file changes keeps what it leads.
+// TestCutOff: a broker without a session keeps its partitions while its directory heartbeat
+// continues.
 func TestCutOff(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		before, _ := w.leaders()
@@ -93,7 +94,7 @@ func TestHangingFileCall(t *testing.T) {
 	})
 }
 
-// TestVolumeHangs: if no file changes, no broker is dead.
+// TestVolumeHangs: if all directory heartbeats stop, no broker is fenced.
 func TestVolumeHangs(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		before := w.ledger.Current()

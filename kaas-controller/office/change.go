@@ -9,14 +9,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// change is what an assignment lacks. It can be applied to a later one, too, and more than once: it
-// says what shall be there, and leaves alone what others write.
+// change holds the decisions that an assignment lacks. It can be applied repeatedly, and to a later
+// assignment, because it sets absolute values and leaves other writers' fields alone.
 type change struct {
 	brokers []assignment.Broker // all of them; nil: no change
 	rows    map[uuid.UUID][]row
 }
 
-// row is the part of a partition's row that the office decides.
+// row holds the fields of an assignment.Partition that Office decides.
 type row struct {
 	partition               int
 	assigned, leader, epoch int32
@@ -27,7 +27,7 @@ type row struct {
 
 func (c change) empty() bool { return c.brokers == nil && len(c.rows) == 0 }
 
-// difference returns what an assignment lacks of what was decided.
+// difference returns the decisions that an assignment lacks.
 func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	c := change{rows: map[uuid.UUID][]row{}}
 	for _, t := range all {

@@ -5,17 +5,17 @@ import (
 	"maps"
 )
 
-// choice is one request of people about who shall lead what.
+// choice is an administrator's request to give partitions to certain brokers.
 type choice struct {
 	leaders   map[Key]int32
-	published chan struct{} // closed when the assignment says so
+	published chan struct{} // closed when the assignment includes the choice
 }
 
-// Assign gives partitions to the brokers that people have chosen for them. They stay there until
-// that broker stops, dies, is drained or has unhealthy storage. It returns when all living brokers
-// work by it; the partitions may still be on their way.
-// A broker that cannot lead the partition, and a partition that is gone, are passed over.
-// Errors: ErrEnded, or that of ctx, after which the partitions may move all the same.
+// Assign gives partitions to the brokers that an administrator has chosen. They stay there until
+// that broker stops, dies, is drained or has unhealthy storage. It returns when all live brokers
+// have applied the new assignment; the moves may still be running. It skips a partition that is
+// gone, or that the chosen broker cannot lead. Errors: ErrEnded, or that of ctx, after which the
+// partitions may still move.
 func (o *Office) Assign(ctx context.Context, leaders map[Key]int32) error {
 	c := &choice{leaders: leaders, published: make(chan struct{})}
 	o.mu.Lock()
@@ -44,7 +44,7 @@ func (o *Office) takeChoices() map[Key]int32 {
 	return chosen
 }
 
-// answer tells those whose choices are in the assignment.
+// answer wakes the callers of Assign whose choices are now in the assignment.
 func (d *desk) answer() {
 	for _, c := range d.followed {
 		close(c.published)

@@ -12,8 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// TestAssign: a partition stays where people want it, though that makes the cluster uneven, until
-// that broker dies.
+// TestAssign: a partition stays where an administrator has put it, though that makes the cluster
+// uneven, until that broker dies.
 func TestAssign(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		id := uuid.NewSHA1(uuid.NameSpaceDNS, []byte("topic-0"))

@@ -9,9 +9,9 @@ import (
 )
 
 // Confirm returns a version of the assignment that was the cluster's newest at some time after the
-// call: the claim of the controller still stood when it was checked after that. A broker that is
-// about to take a partition waits until it has applied that version, and goes on only if the
-// partition is still assigned to it.
+// call, as a later check of the controller's claim has proved. Before a broker takes over a
+// partition, it waits until it has applied that version, and continues only if the partition is
+// still assigned to it.
 //
 // Errors: ErrNotJoined, ErrReplaced, ErrEnded, or that of ctx.
 func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (assignment.Version, error) {
@@ -29,7 +29,7 @@ func (o *Office) Confirm(ctx context.Context, node int32, incarnation int64) (as
 	}
 }
 
-// expect says whether a process has a session.
+// expect returns an error unless that process has a session.
 func (o *Office) expect(node int32, incarnation int64) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -45,7 +45,7 @@ func (o *Office) expect(node int32, incarnation int64) error {
 	return nil
 }
 
-// checks lets all who wait for a check of the claim share the next one.
+// checks lets all waiting callers share the next check of the claim.
 type checks struct {
 	asked chan struct{} // has one element when next is set
 
@@ -78,7 +78,7 @@ func (c *checks) begin() *round {
 	return r
 }
 
-// check serves Confirm until ctx ends, or until a check fails, which ends the office.
+// check serves Confirm until ctx ends, or until a check fails, which ends the term.
 func (o *Office) check(ctx context.Context) error {
 	for {
 		select {

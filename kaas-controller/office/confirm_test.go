@@ -56,7 +56,7 @@ func TestConfirm(t *testing.T) {
 		asking.Go(ask)
 		synctest.Wait()
 		for range 8 {
-			asking.Go(ask) // while a check is under way, that does not count for them
+			asking.Go(ask) // the running check began too early to count for them
 		}
 		asking.Wait()
 		if checks := began.Load() - before; checks != 2 {
@@ -83,7 +83,7 @@ func TestConfirm(t *testing.T) {
 	})
 }
 
-// TestApplied waits for brokers that live, and not for others.
+// TestApplied: Applied waits only for live brokers.
 func TestApplied(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		wait := func(want error) {

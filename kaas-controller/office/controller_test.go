@@ -9,8 +9,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// TestReplacedController: the next one believes what brokers lead, and moves only what was the dead
-// one's.
+// TestReplacedController: the successor trusts the brokers' reports, and moves only the dead
+// controller's partitions.
 func TestReplacedController(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		before := w.ledger.Current()
@@ -27,7 +27,8 @@ func TestReplacedController(t *testing.T) {
 	})
 }
 
-// TestNewControllerHearsAll before it shares out what a dead broker had.
+// TestNewControllerHearsAll: it waits for all reports before it reassigns a dead broker's
+// partitions.
 func TestNewControllerHearsAll(t *testing.T) {
 	play(t, 4, 3, func(t *testing.T, w *world) {
 		w.broker(1).kill()
@@ -154,7 +155,7 @@ func TestControllerStoodStill(t *testing.T) {
 		w.ledger.hang = 20 * time.Second
 		w.ledger.mu.Unlock()
 		if _, err := w.present().Join(office.Hello{Node: 2, Incarnation: 1, Rack: "b"}); err != nil {
-			t.Fatal(err) // the new rack is what the ledger hangs with
+			t.Fatal(err) // the ledger hangs while it publishes the new rack
 		}
 		time.Sleep(19 * time.Second)
 		time.Sleep(2 * time.Second)
@@ -168,7 +169,8 @@ func TestControllerStoodStill(t *testing.T) {
 	})
 }
 
-// A pause of the controller is no heartbeat: a fenced broker stays fenced and gets no partitions.
+// A stall of the controller counts as no heartbeat: a fenced broker stays fenced and gets no
+// partitions.
 func TestFencedWhileTheControllerStandsStill(t *testing.T) {
 	for name, fail := range map[string]func(*process){
 		"frozen":  func(p *process) { p.set(frozen, true) },

@@ -9,13 +9,13 @@ import (
 )
 
 const (
-	calm      = 5 * time.Second // the brokers are the same for so long before partitions move only for evenness
-	evenEvery = time.Second     // and then in steps, this long apart at least
-	evenStep  = 32              // of so many partitions at least
-	evenPart  = 100             // or of a hundredth of all
-	drainStep = 16              // so many at least are on their way at once from brokers that are about to end
-	drainPart = 100             // and so much of what they still have: a hundredth
-	moveTime  = 5 * time.Second // a partition that no broker has taken by then holds up no others
+	calm      = 5 * time.Second // how long the brokers must be stable before rebalancing
+	evenEvery = time.Second     // the minimum time between two steps of rebalancing
+	evenStep  = 32              // a step may move this many partitions
+	evenPart  = 100             // or 1 % of all, if that is more
+	drainStep = 16              // concurrent moves from brokers that are leaving
+	drainPart = 100             // or 1 % of their partitions, if that is more
+	moveTime  = 5 * time.Second // after this, an unfinished move no longer delays others
 	// restartTime is how long a drained broker's partitions wait for it in its rack.
 	restartTime = 2 * time.Minute
 
@@ -23,21 +23,21 @@ const (
 	batchDelayPerPartition = 2500 * time.Nanosecond
 )
 
-// desk is what Run keeps from one look to the next.
+// desk is the state that Run keeps between iterations.
 type desk struct {
-	looked        time.Time              // at the brokers
+	looked        time.Time              // when the brokers were last checked
 	dirHeartbeats dirHeartbeats          // as they were then
-	seen          *assignment.Assignment // the partitions were looked at in this one
-	started       bool                   // who was alive has reported, or had the time to
-	moving        map[Key]time.Time      // what was given to a broker that does not lead it yet, and when
-	evenAt        time.Time              // when partitions may move only for evenness
-	again         time.Time              // when to look at the partitions though nothing has changed; zero: never
+	seen          *assignment.Assignment // the assignment of the last plan
+	started       bool                   // all previously live brokers have reported or timed out
+	moving        map[Key]time.Time      // unfinished moves, with their start times
+	evenAt        time.Time              // when rebalancing may continue
+	again         time.Time              // when to plan again without a change; zero: never
 	// arrivalsAt is when to look for partitions that have been moved; zero: when something changes.
 	arrivalsAt time.Time
-	// followed are choices of people that the assignment does not say yet.
+	// followed are the administrators' choices that are not in the assignment yet.
 	followed []*choice
 
-	partitions           int       // and slots, in the last plan
+	partitions           int       // in the last plan, including slots
 	stableSince          time.Time // when a broker's state or standby reason last changed
 	slowBegan, slowEnded time.Time // when a slow broker's quarantine last began, and ended
 
@@ -65,9 +65,9 @@ func (d *desk) due(now time.Time) bool {
 	return !d.started || d.overloaded || passed(d.again) || passed(d.arrivalsAt)
 }
 
-// limits says how many partitions may move from brokers that are leaving and still have so many,
-// and how many only for evenness. Those that move at once share processors and disk, and each has
-// no leader until its move is done: few at a time keep that short.
+// limits returns how many partitions may move off leaving brokers, given how many those still have,
+// and how many may move for rebalancing. Concurrent moves share CPU and disk, and a partition has
+// no leader during its move, so small steps keep each outage short.
 func (d *desk) limits(now time.Time, leaving int) (drain, even int) {
 	for key, since := range d.moving {
 		if now.Sub(since) >= moveTime {
@@ -92,9 +92,9 @@ func (d *desk) schedule(now time.Time) {
 	}
 }
 
-// start reports whether partitions may move. A new controller first hears who was alive before, and
-// believes what they lead; otherwise it would move partitions from brokers that are only about to
-// join.
+// start reports whether partitions may move. A new controller first waits for the reports of the
+// brokers that were alive, and accepts what they lead. Otherwise it would move partitions away from
+// brokers that are about to join.
 func (o *Office) start(now time.Time) bool {
 	if !o.desk.started {
 		o.desk.started = now.Sub(o.began) >= silence || !o.awaited()

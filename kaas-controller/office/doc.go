@@ -1,10 +1,10 @@
 // Package office implements the active controller of a cluster. Brokers join it and report what
-// they lead; it decides which of them live, and who shall lead what.
+// they lead; it decides which of them are alive, and which broker should lead each partition.
 //
-// What it decides is guidance. The claims in the partitions' directories say who may write, so that
-// a wrong decision costs availability for a moment, never a record. Therefore it believes what
-// brokers report to lead, and takes partitions only from those that are surely dead, that clients
-// cannot reach, or that are about to end.
+// Its decisions are advisory. The claim in a partition's directory decides which broker may write,
+// so a wrong decision costs a moment of availability, but never a record. The controller therefore
+// trusts the leaderships that brokers report. It takes partitions only from brokers that are
+// certainly dead, unreachable for clients, or shutting down.
 //
-// Which topics there are is not decided here: the office never makes, changes or removes one.
+// This package never creates, changes or deletes a topic.
 package office

@@ -7,18 +7,18 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// forgetFailures is how long a broker must lead without a failure to begin at the shortest wait.
+// forgetFailures is how long a broker must lead without a failure before its backoff is reset.
 const forgetFailures = 30 * time.Minute
 
 // failures is the backoff of a node id that is fenced again and again. Unlike a quarantine it
 // outlasts the process, because a crash loop is one of its causes.
 type failures struct {
 	count    int
-	unstable bool      // it is a standby until its wait is over
-	since    time.Time // when it last came back, or its wait ended
+	unstable bool      // it is a standby until its backoff ends
+	since    time.Time // when it last came back, or its backoff ended
 }
 
-// inheritFailures continues the count of an earlier controller, and its wait if there was one.
+// inheritFailures continues the count of an earlier controller, and its backoff if there was one.
 func inheritFailures(row assignment.Broker, now time.Time) failures {
 	f := failures{count: row.Failures, since: now}
 	if row.Standby == assignment.Unstable && f.count == 0 { // an older release has dropped the count
@@ -32,8 +32,8 @@ func hasOutages(reason assignment.Standby) bool {
 	return reason == assignment.Unstable || reason == assignment.Unreachable
 }
 
-// add doubles the wait if the broker has lost partitions. Otherwise the wait only begins again, so
-// that it does not grow far beyond the time between two failures.
+// add doubles the backoff if the broker has lost partitions. Otherwise the backoff only restarts,
+// so that it does not grow far beyond the time between two failures.
 func (f *failures) add(lostPartitions bool) {
 	if lostPartitions || f.count < 2 {
 		f.count++
@@ -41,9 +41,9 @@ func (f *failures) add(lostPartitions bool) {
 	f.unstable = f.count > 1
 }
 
-// observe follows an available broker, and reports whether the count has changed. Outages that the
-// broker reports itself are a failure too, whose wait begins when they have ended. The last part of
-// each wait, and all of the first, is the calm before any balancing.
+// observe updates the backoff of an available broker, and reports whether the count has changed.
+// Outages that the broker reports itself count as a failure too, whose backoff starts when they
+// end. Each backoff includes the delay before any rebalancing (calm), and the first is only that.
 func (f *failures) observe(reported assignment.Standby, now time.Time) (changed bool) {
 	before := f.count
 	switch {

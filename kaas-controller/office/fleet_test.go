@@ -29,7 +29,7 @@ type fleet struct {
 	nodes   map[int32]*node
 	weights map[office.Key]int64
 	leaders map[office.Key]leadership
-	// A broker takes over at most so many partitions in each step.
+	// A broker takes over at most this many partitions in each step.
 	step      time.Duration
 	takeovers int
 

@@ -10,11 +10,11 @@ import (
 // movesKept is how many moves of a partition are remembered.
 const movesKept = 8
 
-// Move is one decision that another broker shall lead a partition.
+// Move is one reassignment of a partition to another broker.
 type Move struct {
 	Time     time.Time
 	From, To int32  // node ids; From is assignment.NoBroker or an unknown id if no broker had it
-	Reason   string // a sentence without its period, for people
+	Reason   string // a sentence for operators, without a final period
 }
 
 // Moves returns the last moves of a partition or slot, the latest last: those under this
@@ -32,7 +32,7 @@ func (o *Office) Moves(key Key) []Move {
 	return earlier(rows[key.Partition])
 }
 
-// earlier is the move that an assignment tells of.
+// earlier returns the move that is recorded in the assignment.
 func earlier(row assignment.Partition) []Move {
 	if row.Moved == nil {
 		return nil
@@ -40,7 +40,7 @@ func earlier(row assignment.Partition) []Move {
 	return []Move{{Time: row.Moved.Time, From: row.Moved.From, To: row.Assigned, Reason: row.Moved.Reason}}
 }
 
-// remember adds a move of a partition, whose row was another one until now.
+// remember adds a move to a partition's history. before is its entry prior to the move.
 func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 	moves := o.history[key]
 	if len(moves) == 0 {
@@ -49,7 +49,7 @@ func (o *Office) remember(key Key, before assignment.Partition, m Move) {
 	o.history[key] = appendBounded(moves, movesKept, m)
 }
 
-// forgetMoves forgets those of partitions that are gone.
+// forgetMoves drops the history of partitions that are gone.
 func (o *Office) forgetMoves(all []table) {
 	if len(o.history) <= o.desk.partitions {
 		return

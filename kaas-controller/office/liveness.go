@@ -10,10 +10,10 @@ const beatTime = 2500 * time.Millisecond
 type liveness int
 
 const (
-	unclear liveness = iota // too little was read lately
-	beating                 // the process lives, and reaches the volume
+	unclear liveness = iota // the recent listings are inconclusive
+	beating                 // the process is alive, and reaches the volume
 	still                   // the process is dead, frozen, or does not reach the volume, but others do
-	gone                    // the process has ended in order
+	gone                    // the process has shut down cleanly
 )
 
 // dirHeartbeats are all directory heartbeats at one moment.

@@ -9,13 +9,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// ErrCutOff means that this controller should not be it: it has no session with more than half of
-// the other brokers though they live, or clients reach one of those and not this one.
+// ErrCutOff means that this controller should resign. Either more than half of the other brokers
+// are alive but have no session with it, or clients reach such a broker but not the controller.
 var ErrCutOff = errors.New("the controller is cut off from other brokers")
 
 const (
-	silence        = 3 * time.Second        // after it, a broker without a word may be dead
-	lookEvery      = 250 * time.Millisecond // how often that is asked
+	silence        = 3 * time.Second        // without a report for this long, a broker may be dead
+	lookEvery      = 250 * time.Millisecond // how often timeouts are checked
 	stallThreshold = time.Second            // a loop that slept for longer has missed heartbeats
 )
 
@@ -26,12 +26,12 @@ type Office struct {
 	wake    chan struct{} // has one element when Run has something to do
 	ended   chan struct{} // closed when Run has ended
 	checks  checks
-	work    sync.WaitGroup // what Run has begun, and waits for
+	work    sync.WaitGroup // the goroutines that Run has started
 	desk    desk           // only Run uses it
 
 	mu      sync.Mutex
 	brokers map[int32]*broker
-	changed bool // a broker has said something new
+	changed bool // a broker's report or state has changed
 	history map[Key][]Move
 	choices []*choice // from administrators; not applied yet
 	// peerWrote is what PeerHeartbeat returns.
@@ -41,7 +41,7 @@ type Office struct {
 	progress chan struct{}
 }
 
-// New returns an office that goes on from the ledger's assignment. Brokers may join before Run.
+// New returns an Office that starts from the ledger's assignment. Brokers may join before Run.
 func New(o Options) *Office {
 	if o.Refuses == nil {
 		o.Refuses = Refuses
@@ -81,8 +81,8 @@ func New(o Options) *Office {
 	return office
 }
 
-// Run decides until ctx ends, and then returns nil. ErrCutOff tells to let another broker be
-// controller; other errors are those of Options.Check. All sessions have ended when it returns.
+// Run decides until ctx ends, and then returns nil. ErrCutOff means that the controller should
+// resign; other errors are those of Options.Check. All sessions have ended when it returns.
 func (o *Office) Run(ctx context.Context) error {
 	if o.options.Ledger == nil {
 		return errors.New("run controller: Options.Ledger is nil")
@@ -135,7 +135,7 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 	}
 	o.changed = false
 	change, arrived := o.plan(present, now), o.arrivals(present, now)
-	o.mu.Unlock() // the ledger tells others, who may ask this office
+	o.mu.Unlock() // the ledger notifies subscribers, which may call this Office
 	if !change.empty() {
 		o.options.Ledger.Tell(change.apply)
 	}
@@ -143,7 +143,7 @@ func (o *Office) decide(ctx context.Context, now time.Time) error {
 		o.options.Arrived(arrived)
 	}
 	o.desk.answer()
-	o.desk.seen = present // what others have changed meanwhile is still to be looked at
+	o.desk.seen = present // so that concurrent changes trigger another plan
 	return nil
 }
 

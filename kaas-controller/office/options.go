@@ -12,30 +12,31 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Options describe an office. Without a comment that says otherwise, each is needed.
+// Options configure an Office. Each field is required unless its comment says otherwise.
 type Options struct {
 	Node   int32  // the broker that is controller
 	Ledger Ledger // required
-	// Check asks whether the controller's claim stands. An error, also one of an unknown fate, ends
-	// the office. It must return within some seconds. nil: no other process can be controller.
+	// Check fails if the controller has lost its claim. Any error ends the term, even an
+	// inconclusive one. It must return within a few seconds. nil: no other process can be
+	// controller.
 	Check func() error
 	// Signs returns the directory heartbeats of all brokers as they were read lately; none if
 	// nothing was read yet. It must not block. nil: none.
 	Signs func() []Sign
-	// Refuses asks once whether an address refuses connections: then no process serves it. nil:
-	// Refuses of this package.
+	// Refuses reports whether an address refuses a connection, which means that no process listens
+	// there. nil: the function Refuses of this package.
 	Refuses func(ctx context.Context, address string) bool
 	// Arrived is called with partitions that brokers lead in a home with a higher copy number than
 	// the assignment has: they have been moved to another volume, and the callee must record that.
 	// It must not block. It is called again each second as long as that is so. nil: partitions are
 	// never moved.
 	Arrived func([]Led)
-	// Dead are brokers that are known to be dead, unless they join: the controller that this one
-	// replaces, if its file stood still or its port refused connections. One that removed its file
-	// is not dead.
+	// Dead lists brokers that count as dead until they join: the replaced controller, if its
+	// heartbeat had stopped or its port refused connections. A controller that removed its
+	// heartbeat is not dead.
 	Dead []int32
-	// Settled is from when on Run may return ErrCutOff. Without it, brokers that do not reach each
-	// other would hand the office round. Zero: from the start.
+	// Settled is the earliest time at which Run may return ErrCutOff. Without it, brokers that
+	// cannot reach each other would cause constant failovers. Zero: from the start.
 	Settled time.Time
 	// MinLoad is the load above which a broker may shed partitions; see Load. With 0 or less,
 	// partitions never move for load.
@@ -43,13 +44,13 @@ type Options struct {
 	Logger  zerolog.Logger
 }
 
-// Ledger keeps the assignment. *assignment.Ledger does it for a cluster directory. When it ends,
-// the context of Run has to end.
+// Ledger stores the assignment. *assignment.Ledger implements it for a cluster directory. When the
+// ledger ends, the caller must cancel the context of Run.
 type Ledger interface {
 	Current() *assignment.Assignment
 	// Tell publishes a change of brokers, slots or leaders. edit may run more than once.
 	Tell(edit func(*assignment.Draft)) *assignment.Assignment
-	// Watch sends to ch after each publication, without waiting for it.
+	// Watch sends to ch after each publication, without blocking.
 	Watch(ch chan<- struct{}) (stop func())
 }
 

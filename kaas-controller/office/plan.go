@@ -22,7 +22,8 @@ type table struct {
 
 func (t *table) key(p int) Key { return Key{Topic: t.topic, Partition: int32(p)} }
 
-// tables returns what has leaders, the slots first. Topics that are out of service have none.
+// tables returns the slots, and then the topics that have leaders. Topics that are out of service
+// have none.
 func tables(a *assignment.Assignment) []table {
 	all := append(make([]table, 0, 1+len(a.Topics())), table{now: a.Slots, next: slices.Clone(a.Slots)})
 	for _, t := range a.Topics() {
@@ -33,7 +34,7 @@ func tables(a *assignment.Assignment) []table {
 	return all
 }
 
-// plan decides who leads what, and who shall.
+// plan decides the actual and the assigned leader of each partition.
 func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 	all := tables(a)
 	o.desk.partitions = 0
@@ -49,8 +50,9 @@ func (o *Office) plan(a *assignment.Assignment, now time.Time) change {
 	return o.difference(a, all)
 }
 
-// findLeaders writes down who does lead. Of two that say so the higher epoch counts, and none that
-// is below the last known one: who says that has not yet noticed that it was replaced.
+// findLeaders records the actual leaders. If two brokers report one partition, the higher epoch
+// wins. An epoch below the last known one is ignored: it comes from a replaced leader that has not
+// noticed yet.
 func (o *Office) findLeaders(all []table) {
 	type leader struct{ node, epoch int32 }
 	leaders := make(map[Key]leader, o.desk.partitions)
@@ -77,7 +79,7 @@ func (o *Office) findLeaders(all []table) {
 	}
 }
 
-// assign asks the balancer who shall lead, and records its moves.
+// assign asks the balancer for moves, and records them.
 func (o *Office) assign(all []table, now time.Time) {
 	for _, m := range balancer.Plan(o.cluster(all, now)) {
 		t := all[m.Topic]

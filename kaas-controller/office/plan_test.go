@@ -96,7 +96,7 @@ func TestLastBrokerDrains(t *testing.T) {
 func TestContradiction(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		for _, p := range w.all() {
-			p.set(cut, true) // the test speaks for them
+			p.set(cut, true) // the test sends their reports
 		}
 		slot := office.Slot(0)
 		say := func(node, epoch int32) {
@@ -128,7 +128,8 @@ func TestContradiction(t *testing.T) {
 	})
 }
 
-// TestTopicMadeMeanwhile gets leaders, though the office was just telling something else.
+// TestTopicMadeMeanwhile: a topic gets leaders even if it is created while the controller publishes
+// another change.
 func TestTopicMadeMeanwhile(t *testing.T) {
 	play(t, 1, 3, func(t *testing.T, w *world) {
 		w.start(7, 1)
@@ -143,7 +144,8 @@ func TestTopicMadeMeanwhile(t *testing.T) {
 	})
 }
 
-// TestNewBrokers get partitions, but not before the cluster was calm for some seconds.
+// TestNewBrokers: new brokers get partitions, but only after the cluster has been stable for a few
+// seconds.
 func TestNewBrokers(t *testing.T) {
 	play(t, 8, 2, func(t *testing.T, w *world) {
 		w.start(7, 1)

@@ -23,7 +23,7 @@ const (
 	unreached // by clients
 	draining
 	idle     // it takes nothing over
-	finished // its file is gone
+	finished // its directory heartbeat is gone
 )
 
 // process is one process of a broker.
@@ -34,7 +34,7 @@ type process struct {
 	// world.mu guards these.
 	flags   map[flag]bool
 	volumes []string  // that it can use
-	stood   time.Time // since when its file stands still; zero: it changes
+	stood   time.Time // when its directory heartbeat stopped; zero: it continues
 	session office.Member
 	ended   error // why its last session ended
 }
@@ -74,7 +74,7 @@ func (p *process) set(f flag, on bool) {
 // kill ends the process, and with it its connections.
 func (p *process) kill() { p.end(true) }
 
-// finish ends it in order.
+// finish shuts it down cleanly.
 func (p *process) finish() {
 	p.set(finished, true)
 	p.end(false)
@@ -91,7 +91,7 @@ func (p *process) end(reset bool) {
 	}
 }
 
-// run is a broker: it follows the assignment, takes what it shall lead, and says what it leads.
+// run plays a broker: it applies the assignment, takes over its partitions, and reports them.
 func (p *process) run() {
 	applied := assignment.Empty()
 	for !p.is(dead) {

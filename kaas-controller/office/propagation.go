@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// ErrUnconfirmed means that a broker may still work by an older version. Its text reaches clients,
+// ErrUnconfirmed means that a broker may still use an older version. Its text reaches clients,
 // whose tools recognize it.
 var ErrUnconfirmed = errors.New("the change is stored, but not every broker has confirmed it")
 
@@ -73,7 +73,8 @@ func (o *Office) unconfirmed(version assignment.Version) []broker {
 	return late
 }
 
-// suspect notes, before a broker's state changes, how long it may run on unseen.
+// suspect records, before a broker's state changes, how long it may still serve clients once it is
+// fenced.
 func (o *Office) suspect(b *broker, now time.Time) {
 	b.suspectUntil = now.Add(suspectFor)
 	// It has shut down if it closed its session while draining, or has removed its heartbeat.

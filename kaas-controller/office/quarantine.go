@@ -22,7 +22,8 @@ const (
 	// cascadeWindow is how long the partitions of a slow broker are suspected of slowing others.
 	cascadeWindow = 5 * time.Minute
 
-	// A broker must be healthy for so long to leave its quarantine. Each relapse doubles the time.
+	// A broker must be healthy for this long to leave its quarantine. Each relapse doubles the
+	// time.
 	failingBackoff       = 30 * time.Second
 	slowBackoff          = 5 * time.Minute
 	maxQuarantineBackoff = time.Hour

@@ -8,22 +8,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Quorum is the controller with the brokers that follow it, as Kafka's tools ask about the quorum
-// of its controllers.
+// Quorum describes the controller and the brokers that follow it, for Kafka's tools that ask about
+// the controller quorum.
 type Quorum struct {
 	Leader    int32              // the controller's node id
 	Decided   assignment.Version // the newest assignment
-	Followers []Follower         // the living brokers in order of their ids, the controller too
+	Followers []Follower         // the live brokers by id, including the controller
 }
 
-// Follower is a living broker.
+// Follower is a live broker.
 type Follower struct {
 	Node    int32
-	Applied assignment.Version // the assignment that it works by
-	Heard   time.Time          // when it last said something
+	Applied assignment.Version // the assignment that it has applied
+	Heard   time.Time          // when its last message arrived
 }
 
-// Quorum tells how far each living broker follows the controller.
+// Quorum returns the version of the assignment that each live broker has applied.
 func (o *Office) Quorum() Quorum {
 	q := Quorum{Leader: o.options.Node, Decided: o.options.Ledger.Current().Version}
 	o.mu.Lock()

@@ -14,8 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// TestRandomSchedules spoils brokers and replaces controllers at random, and then mends everything.
-// KAAS_SEED plays one schedule.
+// TestRandomSchedules injects broker faults and replaces controllers at random, and then ends all
+// faults. KAAS_SEED plays one schedule.
 func TestRandomSchedules(t *testing.T) {
 	from, to := uint64(0), uint64(30)
 	if testtier.Short() {
@@ -80,7 +80,7 @@ func (s *schedule) event(number int) {
 	}
 }
 
-// replaceController lets a broker without faults follow.
+// replaceController makes a broker without faults the next controller.
 func (s *schedule) replaceController(o office.Options) {
 	next := s.broker((s.controller + 1 + s.Int32N(3)) % 4)
 	for f := range idle {

@@ -7,11 +7,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// ErrNeeded means that a broker lives, or that something is still assigned to it.
+// ErrNeeded means that a broker is alive, or that a partition is still assigned to it.
 var ErrNeeded = errors.New("the broker is still needed")
 
 // Remove forgets a fenced broker that is not expected back, so that it is no longer listed. One
-// that does come back joins like a new one. Unknown ones are no error. The error is ErrNeeded.
+// that does come back joins like a new one. Removing an unknown broker succeeds. The only error is
+// ErrNeeded.
 func (o *Office) Remove(node int32) error {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -28,7 +29,7 @@ func (o *Office) Remove(node int32) error {
 	return nil
 }
 
-// isNamed reports whether a broker leads something, or shall.
+// isNamed reports whether a broker is the actual or the assigned leader of any partition.
 func isNamed(a *assignment.Assignment, node int32) bool {
 	return slices.ContainsFunc(tables(a), func(t table) bool {
 		return slices.ContainsFunc(t.now, func(row assignment.Partition) bool { return row.Leader == node || row.Assigned == node })

@@ -21,7 +21,7 @@ type ledger struct {
 	mu       sync.Mutex
 	current  *assignment.Assignment
 	watchers map[*chan<- struct{}]chan<- struct{}
-	hang     time.Duration // the next Tell takes so long
+	hang     time.Duration // how long the next Tell blocks
 }
 
 func (l *ledger) Current() *assignment.Assignment {
@@ -82,7 +82,7 @@ type world struct {
 
 	mu      sync.Mutex
 	office  *office.Office
-	resign  func() // ends the office
+	resign  func() // ends the term
 	result  error  // of its Run, when it has ended
 	options office.Options
 	claims  map[assignment.Key]claim
@@ -129,7 +129,7 @@ func (w *world) addTopic(name string, partitions int) uuid.UUID {
 	return id
 }
 
-// takeOffice begins a new controller epoch. The office before it ends.
+// takeOffice ends the current term, and begins a new controller epoch.
 func (w *world) takeOffice(o office.Options) {
 	w.endOffice()
 	w.ledger.mu.Lock()
@@ -204,8 +204,8 @@ func (w *world) outcome() error {
 	return w.result
 }
 
-// dying is how long the port of a killed process still takes connections after its others have
-// ended: a system closes them one after the other.
+// dying is how long the port of a killed process still accepts connections after its sessions have
+// ended: the kernel closes its sockets one after the other.
 const dying = 30 * time.Millisecond
 
 func (w *world) refuses(_ context.Context, address string) bool {
@@ -219,7 +219,7 @@ func (w *world) refuses(_ context.Context, address string) bool {
 	return true
 }
 
-// dirHeartbeats does what the election does with files that it reads again and again.
+// dirHeartbeats simulates the election's listings of the directory heartbeats.
 func (w *world) dirHeartbeats() []office.Sign {
 	all, now := w.all(), time.Now()
 	var dirHeartbeats []office.Sign
@@ -238,7 +238,7 @@ func (w *world) dirHeartbeats() []office.Sign {
 	return dirHeartbeats
 }
 
-// leaders counts what is truly led, and reports whether the assignment says the same.
+// leaders counts the actual leaderships, and reports whether the assignment agrees.
 func (w *world) leaders() (count map[int32]int, agrees bool) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -273,7 +273,7 @@ func eachRow(a *assignment.Assignment, visit func(assignment.Key, assignment.Par
 	}
 }
 
-// settle waits until everything is led by who shall lead it, and returns how long that took.
+// settle waits until each partition is led by its assigned broker, and returns how long that took.
 func (w *world) settle(within time.Duration) time.Duration {
 	w.t.Helper()
 	began := time.Now()

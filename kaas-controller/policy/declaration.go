@@ -14,26 +14,26 @@ import (
 // ErrDeclaredTwice refuses a declaration for a principal that another object declares.
 var ErrDeclaredTwice = errors.New("two objects declare one principal")
 
-// Declaration is what an object outside of the cluster, such as a KafkaUser of Kubernetes, said of a
-// principal when it was followed last. The policy itself may differ since: administrators change it
-// through Kafka, too.
+// Declaration is the last applied state of an object outside of the cluster that declares a
+// principal, such as a KafkaUser of Kubernetes. The policy may differ from it, because
+// administrators also change the policy through Kafka's API.
 type Declaration struct {
-	// UID tells the object from earlier and later ones of its name.
+	// UID distinguishes the object from earlier and later ones of the same name.
 	UID       string      `json:"uid"`
 	Principal string      `json:"principal"` // such as User:ada
 	Rules     []auth.Rule `json:"rules,omitempty"`
 	// Limits are the quotas of the user that Principal names.
 	Limits map[string]float64 `json:"limits,omitempty"`
-	// Spec is what the object's author wrote. The object can be written again with it.
+	// Spec is the object's original spec, from which the object can be recreated.
 	Spec json.RawMessage `json:"spec,omitempty"`
 	// PasswordRevision names the credential that the object gave last. Empty: it has given none.
 	PasswordRevision string `json:"passwordRevision,omitempty"`
 }
 
-// Declare applies the declaration of the named object. The first time, the principal's rules and
-// quotas become what it says; from then on only what differs from the declaration before is
-// changed. The password stays as it is, unless the principal changes. The error is
-// ErrDeclaredTwice; nothing is changed then.
+// Declare applies the declaration of the named object. The first declaration replaces the
+// principal's rules and quotas. A later one applies only its differences from the previous one. The
+// password stays, unless the principal changes. The only error is ErrDeclaredTwice, which changes
+// nothing.
 func (p *Policy) Declare(name string, d Declaration) error {
 	for other, its := range p.Declared {
 		if other != name && its.Principal == d.Principal {
@@ -57,8 +57,8 @@ func (p *Policy) Declare(name string, d Declaration) error {
 	return nil
 }
 
-// Undeclare takes away what the object of this name has given. Rules and quotas that
-// administrators gave besides stay.
+// Undeclare removes what the named object has declared. Rules and quotas that administrators have
+// added stay.
 func (p *Policy) Undeclare(name string) {
 	former, known := p.Declared[name]
 	if !known {
@@ -69,7 +69,7 @@ func (p *Policy) Undeclare(name string) {
 	delete(p.Declared, name)
 }
 
-// present is what a principal has, as if it were declared so.
+// present returns a principal's current rules and quotas in the form of a declaration.
 func (p *Policy) present(principal string) Declaration {
 	d := Declaration{Principal: principal}
 	for _, rule := range p.Rules {
@@ -83,7 +83,7 @@ func (p *Policy) present(principal string) Declaration {
 	return d
 }
 
-// exchange changes what differs between two declarations for one principal.
+// exchange applies the differences between two declarations for one principal.
 func (p *Policy) exchange(former, next Declaration) {
 	before, after := setOf(former.Rules), setOf(next.Rules)
 	p.Rules = slices.DeleteFunc(p.Rules, func(r auth.Rule) bool { return before[r] && !after[r] })
@@ -114,7 +114,7 @@ func (p *Policy) exchangeLimits(principal string, former, next map[string]float6
 		at = len(p.Quotas)
 		p.Quotas = append(p.Quotas, auth.Quota{Entity: userOf(principal)})
 	}
-	limits := make(map[string]float64) // others read the old ones
+	limits := make(map[string]float64) // a copy, because earlier versions share the old map
 	maps.Copy(limits, p.Quotas[at].Limits)
 	for key := range former {
 		if _, stays := next[key]; !stays {

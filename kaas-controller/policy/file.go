@@ -60,8 +60,8 @@ func ReadAtLeast(dir vfs.Dir, known assignment.Version) (*Policy, error) {
 	return p, nil
 }
 
-// Encode writes a policy as it is in the file and on its way to brokers. The error is ErrTooLarge,
-// or that a value has no place in JSON.
+// Encode returns the policy as it is stored and sent to brokers. It fails with ErrTooLarge, or if
+// JSON cannot represent a value.
 func (p *Policy) Encode() ([]byte, error) {
 	version := firstVersion
 	switch {
@@ -80,8 +80,8 @@ func (p *Policy) Encode() ([]byte, error) {
 	return append(data, '\n'), nil
 }
 
-// Decode reads what Encode has written. The error wraps storage.ErrFutureVersion when that was a
-// newer software.
+// Decode reads what Encode has written. The error wraps storage.ErrFutureVersion for the format of
+// a newer release.
 func Decode(data []byte) (*Policy, error) {
 	if err := jsonsum.Check(data); err != nil {
 		return nil, fmt.Errorf("decode the file of users and ACLs: %w, which an edit by hand must remove", err)

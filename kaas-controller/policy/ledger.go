@@ -18,15 +18,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// ErrMissing says that the assignment names a policy and that there is no file. To go on without it
-// would let in whom a rule keeps out.
+// ErrMissing says that the assignment names a policy whose file does not exist. Continuing without
+// it would admit clients that an ACL denies.
 var ErrMissing = errors.New(`the file users.*.json, which has the users and ACLs, is missing: ` +
 	`stop all brokers, restore it from a backup, and run kaas repair-volumes; ` + withoutBackup)
 
 const withoutBackup = "without a backup, add --rebuild-cluster-dir, which leaves no users or ACLs"
 
 // ErrNotWritten says that a change could not be written, for lack of disk space or another reason.
-// Nothing was changed, and the ledger goes on.
+// Nothing was changed, and the ledger stays usable.
 var ErrNotWritten = errors.New("users, ACLs, quotas and settings cannot be written; nothing was changed")
 
 // ErrNotStored says that a revocation was published although the volume is full. The next change
@@ -40,7 +40,7 @@ type Options struct {
 	Epoch int32 // of the controller: the number of its claim on the cluster directory
 	// Known is the version that the newest assignment names; zero: there need not be a policy yet.
 	Known assignment.Version
-	// Check asks whether the controller's claim stands. nil: no other process can write.
+	// Check fails if the controller has lost its claim. nil: no other process can write.
 	Check func() error
 	// Publish is called with each new policy, in order, before any response depends on it. It must
 	// not call the ledger. May be nil.
@@ -48,7 +48,7 @@ type Options struct {
 	Logger  zerolog.Logger
 }
 
-// Ledger is the policy as its one writer has it. It is safe for concurrent use.
+// Ledger is the single writer of the policy. It is safe for concurrent use.
 //
 // The order of each change is that of assignment.Ledger, for the same reasons: written and synced,
 // the claim checked, published, answered. Changes are rare, so each has a write of its own.
@@ -66,12 +66,12 @@ type Ledger struct {
 }
 
 // Open reads the newest policy in the cluster directory, writes it again under its own epoch, and
-// publishes it. dir stays the caller's to close.
+// publishes it. The caller still owns dir.
 //
-// Atomic? Yes: the file is renamed into its place. Repeatable? Yes: the next controller reads what
-// is there. One writer? The name carries the epoch of the claim, and only its holder writes it; a
-// controller that was replaced writes a file that is no longer the newest. Names again? Claims take
-// ever higher epochs.
+// Atomic? Yes: the file is renamed into its place. Repeatable? Yes: the next controller reads the
+// newest file. One writer? The name carries the epoch of the claim, and only its holder writes it;
+// a controller that was replaced writes a file that is no longer the newest. Name reused? No: each
+// claim has a higher epoch.
 func Open(dir vfs.Dir, o Options) (*Ledger, error) {
 	l := &Ledger{options: o, dir: dir, turn: make(chan struct{}, 1), done: make(chan struct{})}
 	p, err := ReadAtLeast(dir, o.Known)
@@ -120,8 +120,8 @@ func (l *Ledger) Rewrite(ctx context.Context) error {
 	return err
 }
 
-// Change runs edit on a copy of the newest policy and returns the policy that has it; without a
-// write when nothing differs. An error of edit is returned as it is, after a check of the claim,
+// Change runs edit on a copy of the newest policy and returns the resulting policy. It writes
+// nothing if nothing differs. An error of edit is returned as it is, after a check of the claim,
 // and changes nothing; edit must not keep the copy.
 //
 // Errors of the ledger: assignment.ErrNotBegun, assignment.ErrUncertain, assignment.ErrEnded,
@@ -177,12 +177,13 @@ func (l *Ledger) begin(ctx context.Context) error {
 
 func (l *Ledger) end() { <-l.turn }
 
-// settle writes a policy, if there is data. Without any it only asks whether this is still the
-// controller: a refusal tells what there is, too.
+// settle writes a policy if there is data. Otherwise it only checks the claim, because the refusal
+// of a change also tells a client what the policy contains.
 //
 // A failure before the file was touched does not end the epoch: a full volume must not cost the
-// cluster its controller. Any other failure does, since the file's content is unknown. Nor may a
-// full volume keep access open, so a change that revokes any is published without the write.
+// cluster its controller. Any other failure does, since the file's content is unknown. A full
+// volume must not block a revocation either, so a change that revokes access is published without
+// the write.
 func (l *Ledger) settle(next *Policy, data []byte) error {
 	var err error
 	if data == nil {
@@ -206,7 +207,7 @@ func (l *Ledger) settle(next *Policy, data []byte) error {
 	return nil
 }
 
-// edited returns the next policy and how it is written; base and no data if edit changes nothing.
+// edited returns the next policy and its encoding, or base and no data if edit changes nothing.
 func edited(base *Policy, edit func(next *Policy) error) (*Policy, []byte, error) {
 	next := base.Clone()
 	if err := edit(next); err != nil {
@@ -220,8 +221,8 @@ func edited(base *Policy, edit func(next *Policy) error) (*Policy, []byte, error
 	return written(next)
 }
 
-// written encodes a policy and returns it as other brokers will read it. What could be written and
-// not read again would leave the cluster without a controller.
+// written encodes a policy and returns it as other brokers will read it. A policy that can be
+// written but not decoded would leave the cluster without a controller.
 func written(p *Policy) (*Policy, []byte, error) {
 	data, err := p.Encode()
 	if err != nil {
@@ -234,7 +235,7 @@ func written(p *Policy) (*Policy, []byte, error) {
 	return read, data, nil
 }
 
-// save makes a policy durable, asks whether this is still the controller, and publishes it.
+// save makes a policy durable, checks the claim, and publishes the policy.
 func (l *Ledger) save(p *Policy, data []byte) error {
 	if err := claimed.Write(l.dir, files.Name(p.Epoch), data, l.check); err != nil {
 		return err
@@ -265,7 +266,7 @@ func (l *Ledger) Close() {
 	_ = l.close(assignment.ErrEnded)
 }
 
-// Done is closed when the ledger has ended: it takes no further change.
+// Done is closed when the ledger has ended and accepts no more changes.
 func (l *Ledger) Done() <-chan struct{} { return l.done }
 
 // Err is why the ledger has ended, nil before.

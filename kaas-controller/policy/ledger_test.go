@@ -170,7 +170,7 @@ func TestPowerCuts(t *testing.T) {
 	}
 }
 
-// A full volume refuses changes, and ends nothing.
+// A full volume refuses changes, but the ledger stays usable.
 func TestFullVolume(t *testing.T) {
 	full := false
 	files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
@@ -197,7 +197,7 @@ func TestFullVolume(t *testing.T) {
 	}
 }
 
-// After a write that failed later than that the file's content is unknown.
+// After a write that failed once the file was touched, its content is unknown.
 func TestFailureEndsTheEpoch(t *testing.T) {
 	broken, failing := errors.New("broken"), false
 	files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {
@@ -253,7 +253,7 @@ func TestHungWriteIsAnswered(t *testing.T) {
 	})
 }
 
-// What cannot be read again must not be written: the next controller could not begin.
+// A policy that cannot be decoded must not be written: the next controller could not start.
 func TestImpossibleValuesAreRefused(t *testing.T) {
 	testtier.Change(t)
 	l := open(t, vfs.NewMem(1<<20), policy.Options{Epoch: 1})

@@ -9,39 +9,38 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// AllBrokers is the key of settings that hold for every broker without one of its own.
+// AllBrokers is the key of the settings that apply to every broker without its own value.
 const AllBrokers = ""
 
-// Policy is everything that administrators have decided, at one version. It never changes, and
-// neither does what it points to: change a Clone.
+// Policy is everything that administrators have decided, at one version. It is deeply immutable:
+// change a Clone.
 type Policy struct {
 	assignment.Version
-	// Salt is a secret from which the salts of users are made that do not exist.
+	// Salt is the secret from which the salts of unknown users are derived.
 	Salt []byte `json:"salt"`
-	// Users have what passwords are checked against, by the user's name and then by the
-	// mechanism's.
+	// Users holds the password verifiers, by user name and then by mechanism.
 	Users  map[string]map[string]auth.Verifier `json:"users,omitempty"`
 	Rules  []auth.Rule                         `json:"rules,omitempty"`
 	Quotas []auth.Quota                        `json:"quotas,omitempty"`
-	// Settings are those of brokers that can change while they run, by node id or AllBrokers, and
-	// then by Kafka's names.
+	// Settings are the dynamic broker settings, by node id or AllBrokers, and then by Kafka's
+	// names.
 	Settings map[string]map[string]string `json:"settings,omitempty"`
-	// Subscriptions are those to metrics of clients, by name (KIP-714).
+	// Subscriptions are the client metrics subscriptions, by name (KIP-714).
 	Subscriptions map[string]map[string]string `json:"subscriptions,omitempty"`
 	// Groups are the settings of consumer groups, by group id and then by Kafka's names (KIP-848).
 	// They need clusterdir.CoordinatorLevel. A group without settings has no entry.
 	Groups map[string]map[string]string `json:"groups,omitempty"`
 	// Mirrors are the mirrors of other clusters, by name. They need clusterdir.MirrorLevel.
 	Mirrors map[string]Mirror `json:"mirrors,omitempty"`
-	// Declared are the declarations that users, groups and the wildcard principal have followed
-	// last, by the name of the object that made each.
+	// Declared are the last applied declarations of users, groups and the wildcard principal, by
+	// the name of the declaring object.
 	Declared map[string]Declaration `json:"declared,omitempty"`
 	// FormatEpoch is the epoch of the format level in cluster.json (clusterdir.Format). A broker reads
 	// that file again when the value changes.
 	FormatEpoch int64 `json:"formatEpoch,omitzero"`
 }
 
-// saltSize is that of Policy.Salt, in bytes.
+// saltSize is the length of Policy.Salt, in bytes.
 const saltSize = 32
 
 // New is the policy of a new cluster. It is older than all others.

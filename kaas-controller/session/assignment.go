@@ -38,8 +38,8 @@ func decodeAssignment(m *controllerv1.Assignment) (*assignment.Assignment, error
 	}, topics), nil
 }
 
-// encodeChange writes what leads from one assignment to a later one. Topics that both share are
-// equal without a look into them.
+// encodeChange encodes the difference between an assignment and a later one. Topics are immutable,
+// so they are compared by pointer.
 func encodeChange(from, to *assignment.Assignment) *controllerv1.Change {
 	change := &controllerv1.Change{Version: encodeVersion(to.Version), Controller: to.Controller, Policy: encodeVersion(to.Policy)}
 	if !slices.EqualFunc(from.Brokers, to.Brokers, sameBroker) {

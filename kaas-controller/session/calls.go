@@ -10,13 +10,13 @@ import (
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
-// calls are what a broker asks its controller beside the session.
+// calls are the requests that a broker sends to the controller outside the session's stream.
 type calls interface {
 	confirm(ctx context.Context) (assignment.Version, error)
 	topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, bool, error)
 }
 
-// remote asks another process.
+// remote calls a controller in another process.
 type remote struct {
 	service    controllerv1.ControllerServiceClient
 	heartbeats controllerv1.HeartbeatServiceClient
@@ -42,7 +42,7 @@ func (r remote) topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, boo
 	return t, err == nil, err
 }
 
-// here asks the office of this process.
+// here calls the controller in this process.
 type here struct {
 	desk  *desk
 	hello office.Hello

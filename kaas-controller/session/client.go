@@ -18,37 +18,37 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// Waits between two attempts to join: from shortest, doubling up to longest.
+// The backoff between attempts to join doubles from shortestWait up to longestWait.
 const (
 	shortestWait = 20 * time.Millisecond
 	longestWait  = 500 * time.Millisecond
 )
 
-// ClientOptions describe a broker to its controller. Without a comment that says otherwise, each is
-// needed.
+// ClientOptions describe a broker to its controller. Each field is required unless its comment says
+// otherwise.
 type ClientOptions struct {
 	Hello office.Hello
 	// Controller returns the active controller, or false if none is known. ControllerChanged
 	// receives after that has changed.
 	Controller        func() (Controller, bool)
 	ControllerChanged <-chan struct{}
-	// Server is that of this broker. While its office is open, the session needs no network. nil:
-	// every controller is another process.
+	// Server is this broker's own. While this broker is the active controller, the session needs no
+	// network. nil: the controller is always another process.
 	Server *Server
 	// Apply is called with each assignment that is newer than the last, one call at a time. While
-	// it runs, newer ones replace each other. It must pass over one that is older than what this
-	// broker has read from the cluster directory meanwhile.
+	// it runs, newer ones replace each other. It must ignore one that is older than an assignment
+	// that this broker has read from the cluster directory meanwhile.
 	Apply func(*assignment.Assignment)
-	// Decide is called with each new policy, before Apply is with the assignment that names it, and
-	// must pass over older ones, too. It is not called while the controller is in this process.
-	// It may be nil.
+	// Decide is called with each new policy, before Apply gets the assignment that names it. It
+	// must ignore outdated ones too. It is not called while the controller is in this process. It
+	// may be nil.
 	Decide func(*policy.Policy)
 	// Report returns this broker's state; its slice must not be modified afterwards. ReportChanged
 	// receives when that should be reported at once.
 	Report        func() office.Report
 	ReportChanged <-chan struct{}
-	// TLS is what a node must prove, as trust.Trust.ClientTLS says. nil: connections are not
-	// encrypted.
+	// TLS returns the configuration that authenticates a node, as trust.Trust.ClientTLS does. nil:
+	// connections are not encrypted.
 	TLS    func(node int32) *tls.Config
 	Dial   Dial // nil: TCP
 	Logger zerolog.Logger
@@ -63,14 +63,14 @@ type Client struct {
 	mu      sync.Mutex
 	hello   office.Hello            // with the newest listeners
 	rejoin  context.CancelCauseFunc // ends the present attempt; nil before the first
-	joining Controller              // whom the present attempt is for
+	joining Controller              // the target of the present attempt
 	calls   calls                   // nil without a session
 	newest  *assignment.Assignment  // nil before the first session
-	decided *policy.Policy          // that is still to be applied, before newest; nil: none
+	decided *policy.Policy          // to be applied before newest; may be nil
 	applied assignment.Version
 	changed chan struct{} // closed and replaced when applied changes
-	heard   time.Time     // when the controller said something last; zero before the first session
-	renewed time.Time     // when newest came
+	heard   time.Time     // the controller's last message; zero before the first session
+	renewed time.Time     // when newest arrived
 
 	roundTrip *time.Duration // guarded by mu; nil until this session has measured one
 }
@@ -84,7 +84,7 @@ func NewClient(o ClientOptions) *Client {
 }
 
 // Run keeps a session with the controller until ctx ends, and then returns nil. It returns
-// office.ErrReplaced when a newer process serves this node id: this one must end.
+// office.ErrReplaced when a newer process serves this node id: this one must exit.
 func (c *Client) Run(ctx context.Context) error {
 	if o := &c.options; o.Controller == nil || o.Apply == nil || o.Report == nil {
 		return errors.New("join the controller: ClientOptions needs Controller, Apply and Report")
@@ -122,13 +122,13 @@ func (c *Client) Run(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-c.options.ControllerChanged:
 			backoff.Reset()
-		case <-time.After(wait/2 + rand.N(wait)): // so that not all brokers come at once
+		case <-time.After(wait/2 + rand.N(wait)): // jitter, to spread the brokers' retries
 		}
 	}
 	return nil
 }
 
-// apply hands on the newest assignment until ctx ends.
+// apply passes the newest assignment to ClientOptions.Apply until ctx ends.
 func (c *Client) apply(ctx context.Context) {
 	for {
 		select {
@@ -175,8 +175,9 @@ func (c *Client) InSession() bool {
 	return err == nil
 }
 
-// Heard returns when the controller said something last, and when the newest assignment came. Both
-// are zero before the first session. A controller in this process is heard all the time.
+// Heard returns when the controller's last message arrived, and when the newest assignment did.
+// Both are zero before the first session. For a controller in this process, the first is always
+// now.
 func (c *Client) Heard() (anything, assignment time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -195,9 +196,9 @@ func (c *Client) present() (calls, error) {
 	return c.calls, nil
 }
 
-// Confirm asks whether the controller still is it, with a check that begins after the call, and
-// waits until Apply has returned for the assignment that was the newest then. A broker that is
-// about to take partitions goes on only with those that are still assigned to it afterwards.
+// Confirm has the controller check its claim after the call has begun, and waits until Apply has
+// returned for the assignment that was the newest then. A broker that is about to take over
+// partitions continues only with those that are still assigned to it afterwards.
 func (c *Client) Confirm(ctx context.Context) error {
 	controller, err := c.present()
 	if err != nil {

@@ -17,7 +17,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
-// Three brokers, one of them with a true office. One dies, and the others take its partitions.
+// Three brokers, one of them with a real office.Office. One dies, and the others take its
+// partitions.
 func TestClusterLosesABroker(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const partitions = 30
@@ -28,7 +29,7 @@ func TestClusterLosesABroker(t *testing.T) {
 		orders.Partitions = slices.Repeat([]assignment.Partition{unled}, partitions)
 		kept.current = assignment.With(assignment.Assignment{
 			Version: assignment.Version{Epoch: 1, Generation: 1}, Controller: 1, Slots: []assignment.Partition{unled, unled},
-			// The office waits for those that were alive, before it shares out partitions.
+			// The controller waits for the previously live brokers before it assigns partitions.
 			Brokers: []assignment.Broker{{ID: 1, State: assignment.Alive}, {ID: 2, State: assignment.Alive}, {ID: 3, State: assignment.Alive}},
 		}, []*assignment.Topic{orders})
 		c := deskOf(kept.current)
@@ -60,7 +61,7 @@ func TestClusterLosesABroker(t *testing.T) {
 	})
 }
 
-// newLeader is a broker that leads what it shall, at once.
+// newLeader is a broker that takes over its assigned partitions at once.
 func newLeader(node int32, host *memnet.Host, c *controller) *session.Client {
 	var mu sync.Mutex
 	leads, changed := map[assignment.Key]int32{}, make(chan struct{}, 1)

@@ -9,9 +9,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-// What a broker may find beside the errors of package office.
+// Errors of a broker's session, in addition to those of package office.
 var (
-	// ErrNoSession means that a question needs a session with the controller, and there is none.
+	// ErrNoSession means that a call needs a session with the controller, and there is none.
 	ErrNoSession = errors.New("no session with a controller")
 
 	errSilent      = errors.New("the other side has been silent")
@@ -31,8 +31,8 @@ func Unanswered(err error) bool {
 	return errors.Is(err, errSilent) || errors.As(err, &timeout) && timeout.Timeout()
 }
 
-// meanings are the errors of the office that travel, and the codes that they travel as. None of
-// these codes is given by connect itself.
+// meanings maps Connect codes to the errors of package office that they stand for on the wire.
+// Connect itself returns none of these codes.
 func meanings() map[connect.Code]error {
 	return map[connect.Code]error{
 		connect.CodeAlreadyExists:      office.ErrReplaced,

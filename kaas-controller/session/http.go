@@ -17,13 +17,14 @@ import (
 const (
 	headerTimeout = 5 * time.Second
 	idleTimeout   = time.Minute
-	// A connection that says nothing for pingAfter is asked, and closed pingTimeout later.
+	// A connection that is idle for pingAfter is pinged, and closed if no reply comes in
+	// pingTimeout.
 	pingAfter   = 2 * time.Second
 	pingTimeout = 2 * time.Second
 )
 
-// Serve answers on a listener until ctx ends, and returns when all handlers have. It closes the
-// listener. It speaks HTTP/1.1 and HTTP/2; without a TLS configuration both unencrypted.
+// Serve answers on a listener until ctx ends, and returns when all handlers have returned. It
+// closes the listener. It speaks HTTP/1.1 and HTTP/2, unencrypted if trust is nil.
 func Serve(ctx context.Context, listener net.Listener, handler http.Handler, trust *tls.Config, logger zerolog.Logger) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -87,9 +88,9 @@ func (c *countedHandler) end() {
 // Dial connects to host:port, as net.Dialer.DialContext does.
 type Dial func(ctx context.Context, network, address string) (net.Conn, error)
 
-// NewHTTPClient returns a client for one broker: trust is what that one must prove, as
-// trust.Trust.ClientTLS says. It speaks HTTP/2 only, unencrypted without trust. A nil dial is TCP.
-// Call CloseIdleConnections when it is not needed any more.
+// NewHTTPClient returns a client for one broker, which trust authenticates; see
+// trust.Trust.ClientTLS. It speaks HTTP/2 only, unencrypted without trust. A nil dial is TCP. Call
+// CloseIdleConnections when it is not needed any more.
 func NewHTTPClient(trust *tls.Config, dial Dial) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext:         dial,
@@ -116,7 +117,7 @@ func protocols(encrypted bool) *http.Protocols {
 	return p
 }
 
-// debugLog takes what net/http has to say, mostly about callers that broke off.
+// debugLog receives the error log of net/http, which is mostly about callers that disconnected.
 type debugLog struct{ logger zerolog.Logger }
 
 func (l debugLog) Write(line []byte) (int, error) {

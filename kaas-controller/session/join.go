@@ -39,7 +39,7 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 	if controller.Node == hello.Node && c.options.Server != nil {
 		d, err := c.options.Server.present()
 		if err != nil {
-			return false, err // it is about to open
+			return false, err // Server.Open is about to be called
 		}
 		return c.joinHere(ctx, &work, d, hello)
 	}
@@ -52,9 +52,9 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 	url := baseURL(controller.Address, trust != nil)
 	service := controllerv1.NewControllerServiceClient(client, url,
 		connect.WithReadMaxBytes(maxResponse),
-		connect.WithAcceptCompression("gzip", nil, nil)) // takes longer than the network between brokers
+		connect.WithAcceptCompression("gzip", nil, nil)) // slower than the brokers' network
 	heartbeats := controllerv1.NewHeartbeatServiceClient(client, url, connect.WithReadMaxBytes(maxResponse))
-	// It begins before the call: that may be silent, too.
+	// The timeout starts before the call, which may hang too.
 	silent := time.AfterFunc(silence, func() { cancel(errSilent) })
 	defer silent.Stop()
 	stream, err := service.Session(ctx)
@@ -65,8 +65,7 @@ func (c *Client) join(ctx context.Context, controller Controller) (joined bool, 
 	return c.receive(ctx, stream, silent, remote{service, heartbeats, hello})
 }
 
-// awaitOther returns true when another broker is controller, or the same one anew; false when ctx
-// ends.
+// awaitOther returns true when the controller or its epoch changes, and false when ctx ends.
 func (c *Client) awaitOther(ctx context.Context, controller Controller) bool {
 	for {
 		select {
@@ -80,7 +79,7 @@ func (c *Client) awaitOther(ctx context.Context, controller Controller) bool {
 	}
 }
 
-// joinHere is a session with the office of this process.
+// joinHere runs a session with the controller in this process.
 func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *desk, hello office.Hello) (joined bool, err error) {
 	member, err := d.office.Join(hello)
 	if err != nil {
@@ -106,7 +105,7 @@ func (c *Client) joinHere(ctx context.Context, work *sync.WaitGroup, d *desk, he
 	}
 }
 
-// receive takes what the controller sends until the session ends.
+// receive handles the controller's messages until the session ends.
 func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time.Timer, controller calls) (joined bool, err error) {
 	var last *assignment.Assignment
 	for {
@@ -135,9 +134,9 @@ func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time
 	}
 }
 
-// send says hello, and then reports. An error of the stream shows in what is received.
+// send sends the hello, and then reports. Errors of the stream surface in receive.
 func (c *Client) send(ctx context.Context, stream *clientStream, hello office.Hello) {
-	defer func() { _ = stream.CloseRequest() }() // frees what waits for more
+	defer func() { _ = stream.CloseRequest() }() // unblocks the reader of the request stream
 	err := stream.Send(&controllerv1.SessionRequest{
 		Content: &controllerv1.SessionRequest_Hello{Hello: encodeHello(hello)},
 		Clock:   c.clock(),
@@ -160,7 +159,7 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 	})
 }
 
-// report says how this broker is: at once when that changes, else each second.
+// report sends this broker's state after each change, and otherwise each second.
 func (c *Client) report(ctx context.Context, say func(office.Report) error) error {
 	ticker := time.NewTicker(beat)
 	defer ticker.Stop()
@@ -177,7 +176,7 @@ func (c *Client) report(ctx context.Context, say func(office.Report) error) erro
 	}
 }
 
-// decodeResponse returns the assignment that a message leads to; last if it is a beat.
+// decodeResponse returns the assignment that results from a message, or last for a heartbeat.
 func decodeResponse(last *assignment.Assignment, response *controllerv1.SessionResponse) (*assignment.Assignment, error) {
 	switch {
 	case response.GetAssignment() != nil:
@@ -191,7 +190,7 @@ func decodeResponse(last *assignment.Assignment, response *controllerv1.SessionR
 	}
 }
 
-// decide keeps a policy until the assignment has come that names it.
+// decide keeps a policy until the assignment that names it arrives.
 func (c *Client) decide(data []byte) error {
 	decided, err := policy.Decode(data)
 	if err != nil {
@@ -203,7 +202,7 @@ func (c *Client) decide(data []byte) error {
 	return nil
 }
 
-// accept takes an assignment for the newest, unless a newer controller has been heard already.
+// accept stores an assignment as the newest, unless a newer controller has already sent one.
 func (c *Client) accept(controller calls, next *assignment.Assignment) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

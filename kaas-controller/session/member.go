@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	beat    = time.Second     // each side sends something at least as often
-	silence = 3 * time.Second // ends a session, and so does a message that waits as long to be sent
+	beat    = time.Second     // each side sends a message at least this often
+	silence = 3 * time.Second // the timeout for receiving or sending a message
 )
 
 type stream = connect.BidiStream[controllerv1.SessionRequest, controllerv1.SessionResponse]
@@ -53,7 +53,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 		heard <- err
 	}()
 	sendErr := tell(ctx, stream, c, member, &clock, d.policy)
-	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it has not
+	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it still runs
 	err = <-heard
 	silent := errors.Is(err, os.ErrDeadlineExceeded)
 	member.Leave(!silent)
@@ -62,7 +62,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 	return encodeError(sendErr)
 }
 
-// listen hands on reports until the stream ends or is silent: os.ErrDeadlineExceeded.
+// listen passes on reports until the stream ends, or times out with os.ErrDeadlineExceeded.
 func listen(stream *stream, c caller, member office.Member, clock *echo) error {
 	said := reports{known: led{}}
 	for {
@@ -100,7 +100,7 @@ func tell(ctx context.Context, stream *stream, c caller, member office.Member, c
 		}
 		response := &controllerv1.SessionResponse{}
 		switch {
-		case next == nil: // a beat
+		case next == nil: // a heartbeat
 		case sent == nil:
 			response.Content = &controllerv1.SessionResponse_Assignment{Assignment: encodeAssignment(next)}
 		default:
@@ -125,7 +125,7 @@ func tell(ctx context.Context, stream *stream, c caller, member office.Member, c
 	}
 }
 
-// await returns what is newer than sent, or nil when it is time for a beat.
+// await returns an assignment newer than sent, or nil when a heartbeat is due.
 func await(ctx context.Context, member office.Member, sent *assignment.Assignment) (*assignment.Assignment, error) {
 	var after assignment.Version
 	if sent != nil {

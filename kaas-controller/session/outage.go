@@ -7,14 +7,14 @@ import (
 	"github.com/rs/zerolog"
 )
 
-// An outage is worth a warning after lateAfter, and then once in each lateAgain.
+// An outage is logged as a warning after lateAfter, and then every lateAgain.
 const (
 	lateAfter = 10 * time.Second
 	lateAgain = time.Minute
 )
 
-// outage tells the log about the time without a session: once when it begins, once when it ends,
-// and now and then if it lasts. There are several attempts each second.
+// outage logs the time without a session: when it begins, when it ends, and periodically in
+// between. Logging each attempt would write several lines a second.
 type outage struct {
 	logger zerolog.Logger
 	warnAt time.Time
@@ -24,14 +24,14 @@ func newOutage(logger zerolog.Logger) *outage {
 	return &outage{logger: logger, warnAt: time.Now().Add(lateAfter)}
 }
 
-// ended says that there was a session until now.
+// ended logs the end of a session.
 func (o *outage) ended(controller Controller, err error) {
 	o.warnAt = time.Now().Add(lateAfter)
 	o.logger.Info().Err(err).Int32("controller", controller.Node).Str("address", controller.Address).
 		Msg("the session with the controller has ended; this broker looks for the controller")
 }
 
-// lasts says that there still is none. The controller's address is empty if no controller is known.
+// lasts notes that there is still no session. The address is empty if no controller is known.
 func (o *outage) lasts(controller Controller, err error) {
 	now := time.Now()
 	if now.Before(o.warnAt) {

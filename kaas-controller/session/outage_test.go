@@ -43,8 +43,8 @@ func TestAnOutageIsReportedOnce(t *testing.T) {
 	})
 }
 
-// On machines of their own, brokers that were started without an address to advertise each look for
-// the others at home.
+// Brokers on separate machines that have no advertised address each look for the others on
+// localhost.
 func TestControllerThatGivesALoopbackAddress(t *testing.T) {
 	for address, want := range map[string]string{
 		"127.0.0.1:9094": "--advertised-listeners", "[::1]:9094": "--advertised-listeners", "localhost:9094": "--advertised-listeners",

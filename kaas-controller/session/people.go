@@ -17,7 +17,8 @@ import (
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
-// newest is the assignment to answer people from, and the desk if this broker is the controller.
+// newest returns the assignment for answers to operators, and the desk if this broker is the
+// controller.
 func (s *Server) newest() (*assignment.Assignment, *desk) {
 	if d, err := s.present(); err == nil {
 		return d.current(), d
@@ -91,8 +92,8 @@ func (s service) GetPartition(ctx context.Context, r *controllerv1.GetPartitionR
 	return &controllerv1.GetPartitionResponse{Partition: encodePartition(rows[key.Partition])}, nil
 }
 
-// forwardTimeout is how long the controller has to answer for another broker, which else says what
-// it knows.
+// forwardTimeout bounds a call that is forwarded to the controller. After it, the forwarding broker
+// answers with what it knows.
 const forwardTimeout = 2 * time.Second
 
 // forwardTo returns the active controller, for a call that only it can answer in full. A call is
@@ -116,7 +117,7 @@ func encodeMove(m office.Move) *controllerv1.Move {
 	return &controllerv1.Move{Time: timestamppb.New(m.Time), From: m.From, To: m.To, Reason: m.Reason}
 }
 
-// jsonCodec writes for people: indented, and with fields that are zero, since there is a node 0.
+// jsonCodec writes readable JSON: indented, and with zero values, since 0 is a node id.
 type jsonCodec struct{ name string }
 
 func (c jsonCodec) Name() string { return c.name }
@@ -143,5 +144,5 @@ func (jsonCodec) Unmarshal(data []byte, message any) error {
 	if !ok {
 		return fmt.Errorf("%w: %T", errMessage, message)
 	}
-	return protojson.Unmarshal(data, m) // only people send JSON, so an unknown field is a typo
+	return protojson.Unmarshal(data, m) // JSON is typed by hand, so an unknown field is a typo
 }

@@ -85,7 +85,7 @@ func TestPeopleAskWithJSON(t *testing.T) {
 	}
 }
 
-// A broker that is not the controller answers what it knows, and who to ask for the rest.
+// A broker that is not the controller answers what it knows, and which broker to ask for the rest.
 func TestOthersNameTheController(t *testing.T) {
 	c := deskOf(assignment.Empty())
 	c.server = session.NewServer(session.ServerOptions{
@@ -116,8 +116,8 @@ func TestOthersNameTheController(t *testing.T) {
 	}
 }
 
-// Only the controller remembers why a partition has moved, but people ask the broker on their own
-// machine.
+// Only the controller remembers why a partition has moved, but operators ask the broker on their
+// own machine.
 func TestOthersAskTheControllerForMoves(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()
@@ -192,7 +192,7 @@ func deskOf(a *assignment.Assignment) *controller {
 	return c
 }
 
-// cluster makes a key, and returns what the brokers of that cluster prove themselves by.
+// cluster creates a key, and returns the credentials of that cluster's brokers.
 func cluster(t *testing.T) (brokers func(node int32) *trust.Trust) {
 	t.Helper()
 	root, err := vfs.NewMem(0).OpenDir(".")

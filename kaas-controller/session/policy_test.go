@@ -11,8 +11,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
 
-// Who says that it has applied an assignment has applied the policy which that names: answers to
-// administrators wait for it.
+// A broker that reports an assignment as applied has also applied the policy that it names.
+// Responses to administrators rely on that.
 func TestPolicyComesBeforeItsAssignment(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()

@@ -14,7 +14,7 @@ import (
 	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
 )
 
-// led is what a broker leads: what the other side knows of it already.
+// led holds a broker's leaderships as both sides of the session know them.
 type led map[assignment.Key]leadership
 
 type leadership struct {
@@ -22,8 +22,8 @@ type leadership struct {
 	home  assignment.Home // see unmoved
 }
 
-// unmoved is the home that is not sent: where partitions lie unless they were placed elsewhere, or
-// moved. Slots have none.
+// unmoved is the default home, which reports omit. A partition is there unless it was placed
+// elsewhere or has moved. Slots have no home.
 func unmoved(key assignment.Key) assignment.Home {
 	if key.IsSlot() {
 		return assignment.Home{}
@@ -82,10 +82,10 @@ func appendLed(rows []*controllerv1.Led, key assignment.Key) []*controllerv1.Led
 	return rows
 }
 
-// reports puts together what a broker says in pieces.
+// reports assembles full reports from the differences that a broker sends.
 type reports struct {
 	known led
-	all   []office.Led // the same
+	all   []office.Led // known, as a list
 	load  *office.Load
 }
 
@@ -133,7 +133,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 		Volumes: m.GetVolumes(), HeartbeatAge: time.Duration(m.GetHeartbeatAgeMs()) * time.Millisecond,
 		RoundTrip: time.Duration(m.GetRoundTripNs()),
 		Standby:   assignment.Standby(m.GetStandby()), Probes: mapAll(m.GetProbes(), decodeProbe), Load: r.load,
-		Led: slices.Clone(r.all), // the office keeps it
+		Led: slices.Clone(r.all), // the controller keeps the slice
 	}, nil
 }
 

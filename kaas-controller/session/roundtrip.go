@@ -11,7 +11,7 @@ import (
 // carries it back. It is behind the broker's own clock by the time of both ways, so a round trip
 // needs no further message and no common clock. RTCP measures it alike (RFC 3550, section 6.4.1).
 type echo struct {
-	zero atomic.Pointer[time.Time] // when the copy showed 0; nil while the broker has sent no clock
+	zero atomic.Pointer[time.Time] // when the broker's clock was 0; nil until it sends one
 }
 
 // set takes the clock of a request that has just arrived. Older brokers send none.

@@ -17,7 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
 
-// Requests are no larger. A report of 500,000 partitions takes a third of it.
+// maxRequest bounds a request. A report of 500,000 partitions takes a third of it.
 const maxRequest = 16 << 20
 
 // Office is the active controller, as *office.Office.
@@ -27,20 +27,20 @@ type Office interface {
 	Moves(key assignment.Key) []office.Move
 }
 
-// Controller is who is controller, as far as a broker knows.
+// Controller identifies the active controller, as far as a broker knows.
 type Controller struct {
 	Node    int32
 	Address string // of its port for peers, as host:port
 	Epoch   int32
 }
 
-// ServerOptions say what a server answers from. All are needed but Session and Logger.
+// ServerOptions supply the data for a server's answers. All are required except Session and Logger.
 type ServerOptions struct {
 	ClusterID  string
 	Current    func() *assignment.Assignment // the newest that this broker knows, never nil
 	Controller func() (Controller, bool)     // false: none is known
 	InOffice   func() bool                   // this broker is the controller, perhaps before Open
-	Session    func() *Client                // to ask the controller what only that knows
+	Session    func() *Client                // for forwarding calls to the controller
 	Logger     zerolog.Logger
 }
 
@@ -52,7 +52,7 @@ type Server struct {
 	desk *desk // nil while this broker is not the controller
 }
 
-// desk is what an office and its answers need.
+// desk is the state that the server needs while this broker is the active controller.
 type desk struct {
 	office  Office
 	current func() *assignment.Assignment
@@ -73,9 +73,9 @@ func NewServer(o ServerOptions) *Server {
 	return &Server{options: o}
 }
 
-// Open lets brokers join an office. Current is the newest assignment of its ledger, and decided the
-// newest policy: a policy is sent before the assignment that names it. Call closed when the office
-// has ended, which ends its sessions, too.
+// Open lets brokers join the controller o. current returns the newest assignment, and decided the
+// newest policy, which is sent before the assignment that names it. Call closed when the term has
+// ended, which also ends its sessions.
 func (s *Server) Open(o Office, current func() *assignment.Assignment, decided func() *policy.Policy) (closed func()) {
 	opened := &desk{office: o, current: current, policy: decided}
 	s.mu.Lock()
@@ -100,11 +100,11 @@ func (s *Server) Handler() (path string, handler http.Handler) {
 	})
 }
 
-// caller is who has sent a request.
+// caller is the sender of a request.
 type caller struct {
 	stream   *http.ResponseController
-	believed bool // there is no TLS: it is who it says
-	proved   bool // it has a certificate, of node
+	believed bool // there is no TLS, so its node id is not verified
+	proved   bool // it has a certificate for node
 	node     int32
 }
 
@@ -115,7 +115,7 @@ func callerOf(ctx context.Context) caller {
 	return c
 }
 
-// mustBe refuses those who are not the broker that they say.
+// mustBe returns an error unless the caller is the broker with that node id.
 func (c caller) mustBe(node int32) error {
 	switch {
 	case c.believed || c.proved && c.node == node:
@@ -127,10 +127,10 @@ func (c caller) mustBe(node int32) error {
 	}
 }
 
-// service has the methods of the service, apart from those of Server.
+// service keeps the RPC methods out of the exported methods of Server.
 type service struct{ *Server }
 
-// present returns the desk of the controller, or ErrEnded and who is controller instead.
+// present returns the desk of the controller, or ErrEnded with the address of the active one.
 func (s *Server) present() (*desk, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -173,7 +173,7 @@ func (s service) GetTopic(ctx context.Context, r *controllerv1.GetTopicRequest) 
 	return &controllerv1.GetTopicResponse{Topic: encodeTopic(t)}, nil
 }
 
-// topic looks for a topic. The check of the claim begins after that: what was seen then was true.
+// topic looks up a topic, and then checks the claim, which proves that the result was current.
 func (d *desk) topic(ctx context.Context, id uuid.UUID, node int32, incarnation int64) (*assignment.Topic, bool, error) {
 	t, found := d.current().Topic(id)
 	if _, err := d.office.Confirm(ctx, node, incarnation); err != nil {

@@ -161,7 +161,7 @@ func TestKilledControllerIsJoinedAgain(t *testing.T) {
 	})
 }
 
-// The two are cut from each other: both notice after three seconds, and find together later.
+// The link is cut: both sides notice after three seconds, and reconnect later.
 func TestSilenceEndsASession(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		network := memnet.New()
@@ -216,7 +216,7 @@ func TestControllerIsReplaced(t *testing.T) {
 		if seen := b.seen(); len(seen) != 2 || seen[1].Controller != 2 || !b.InSession() {
 			t.Fatalf("in session: %v, applied %+v", b.InSession(), seen)
 		}
-		// The old one has not noticed yet, and decides on.
+		// The old controller has not noticed yet, and keeps making changes.
 		old.edit(func(d *assignment.Draft) { d.Put(topic("orders", 1)) })
 		b.follow(old)
 		time.Sleep(10 * time.Second)

@@ -19,7 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/session"
 )
 
-// controller is an office that does nothing by itself.
+// controller is a fake Office that does nothing by itself.
 type controller struct {
 	node   int32
 	host   *memnet.Host

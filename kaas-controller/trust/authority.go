@@ -17,9 +17,9 @@ import (
 	"time"
 )
 
-// Certificates are valid for a month before and after they are made, and made anew each day. A
-// holder of the key can always make one, so their expiry protects little, and a wrong clock must
-// not part a broker from the others.
+// Certificates are valid for a month before and after they are issued, and are renewed each day.
+// Any holder of the key can issue one, so expiry protects little, and a wrong clock must not cut a
+// broker off from the others.
 const (
 	validity     = 30 * 24 * time.Hour
 	renewalAfter = 24 * time.Hour
@@ -38,7 +38,7 @@ func nodeName(node int32) string {
 	return strconv.Itoa(int(node)) + nameSuffix
 }
 
-// authority signs certificates. All who know its key and the cluster's id have the same one.
+// authority signs certificates. Every broker derives the same one from a key and the cluster id.
 type authority struct {
 	certificate *x509.Certificate
 	private     ed25519.PrivateKey
@@ -52,8 +52,7 @@ func newAuthority(k key, clusterID string) (authority, error) {
 	private := ed25519.NewKeyFromSeed(seed)
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(int64(k.epoch) + 1),
-		// The number tells authorities apart for a reader of logs, and for who looks one up by
-		// name.
+		// The number distinguishes authorities in logs, and in lookups by subject name.
 		Subject:               pkix.Name{Organization: []string{"kaas " + clusterID}, CommonName: "peers " + strconv.Itoa(int(k.epoch))},
 		NotBefore:             time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC),
 		NotAfter:              time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC), // RFC 5280, 4.1.2.5: no end

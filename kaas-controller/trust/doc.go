@@ -1,11 +1,10 @@
-// Package trust lets the brokers of a cluster prove themselves to each other, with nothing to
-// configure.
+// Package trust lets the brokers of a cluster authenticate each other, without configuration.
 //
 //	peer.<controller epoch>.key    32 random bytes, made by the controller of that epoch
 //
 // Read access to the cluster directory proves membership of the cluster. Each broker derives the
-// same Ed25519 authority from a key in it and from the cluster's id (HKDF, RFC 5869), and signs
-// itself a certificate that names its node id. The key never travels.
+// same Ed25519 authority from a key in it and from the cluster's id (HKDF, RFC 5869), and issues
+// itself a certificate that names its node id. The key is never sent between brokers.
 //
 // The first controller calls MakeKey; every broker calls Open, which waits for that, and runs Run
 // beside whatever uses ServerTLS and ClientTLS.

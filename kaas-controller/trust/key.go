@@ -30,15 +30,15 @@ type key struct {
 	epoch storage.Epoch
 }
 
-// MakeKey makes a key in the cluster directory unless there is one. Only the controller may call
-// it, with the epoch of its claim. After an error it must claim anew, because that epoch's name is
-// used up.
+// MakeKey creates a key in the cluster directory unless there is one. Only the controller may call
+// it, with the epoch of its claim. After an error it must claim again, because that epoch's file
+// name is used up.
 //
-// Atomic? No: the file is created, then filled, and readers pass over it until its last byte is
-// there. Can it be repeated? By the next controller, under a name of its own; what a crash has left
-// is never filled and never read. Who else may write? No other process: the name carries the epoch.
-// A controller that was replaced and does not know it adds one more key at worst, and all keys are
-// trusted. May the name be used again? No, as epochs are not.
+// Atomic? No: the file is created, then filled, and readers skip it until it is complete. Can it be
+// repeated? By the next controller, under a name of its own; a file left by a crash is never filled
+// and never read. Who else may write? No other process: the name carries the epoch. A controller
+// that was replaced and does not know it adds one more key at worst, and all keys are trusted. May
+// the name be used again? No, because epochs are never reused.
 func MakeKey(root vfs.Dir, epoch storage.Epoch) error {
 	keys, err := readKeys(root, nil)
 	if err != nil || len(keys) > 0 {
@@ -73,7 +73,7 @@ func writeNew(root vfs.Dir, name string, data []byte) error {
 }
 
 // readKeys returns the keys in the directory, the oldest first. It does not open files of known
-// keys: they never change, and a file server may let that wait for a client that has died.
+// keys: they never change, and a file server may block the open while it waits for a dead client.
 func readKeys(root vfs.Dir, known []key) ([]key, error) {
 	entries, err := root.List()
 	if err != nil {
@@ -96,7 +96,7 @@ func readKeys(root vfs.Dir, known []key) ([]key, error) {
 			return nil, fmt.Errorf("read a peer key: %w", err)
 		}
 		if !bytes.HasSuffix(data, []byte("\n")) {
-			continue // its maker is at work, or has died
+			continue // still being written, or its writer has died
 		}
 		k, err := parseKey(data)
 		if errors.Is(err, ErrKey) {

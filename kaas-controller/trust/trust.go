@@ -25,30 +25,30 @@ var (
 	errNoKey = errors.New("the cluster directory has no peer key")
 )
 
-// How often the directory is read: while a broker waits for the first key, and then. Controllers
-// that follow each other when a cluster is new may each make a key, and no broker joins one that
-// has read only its own until it reads again.
+// The intervals between listings of the directory: before the first key exists, and afterwards. In
+// a new cluster, successive controllers may each create a key. A controller that knows only its own
+// key cannot be joined until it lists the directory again.
 const (
 	waitInterval = 100 * time.Millisecond
 	readInterval = time.Second
-	tellAgain    = time.Minute // of an error that stays the same
+	tellAgain    = time.Minute // between log lines for an unchanged error
 
-	// After that phase a new key is rare, and each reading costs calls to the file server.
+	// After startPhase a new key is rare, and each listing costs calls to the file server.
 	startPhase       = 15 * time.Second
 	lateReadInterval = 10 * time.Second
 )
 
-// Options say who a broker is.
+// Options identify a broker and its cluster.
 type Options struct {
 	Root      vfs.Dir // the cluster directory
 	ClusterID string
 	Node      int32
 	Now       func() time.Time // nil: time.Now
-	Logger    zerolog.Logger   // hears of keys that cannot be read
+	Logger    zerolog.Logger   // warns of keys that cannot be read
 }
 
-// Trust is what a broker proves itself by, and how it knows the others. It is safe for concurrent
-// use.
+// Trust holds a broker's certificate, and the authorities that verify its peers. It is safe for
+// concurrent use.
 type Trust struct {
 	options Options
 	present atomic.Pointer[credentials]
@@ -82,8 +82,8 @@ func Open(ctx context.Context, o Options) (*Trust, error) {
 	}
 }
 
-// Run keeps up with the keys and renews the certificate until ctx ends. It waits for a file call
-// that is under way.
+// Run reloads the keys and renews the certificate until ctx ends. Before it returns, it waits for a
+// file call in flight.
 func (t *Trust) Run(ctx context.Context) {
 	ticker := time.NewTicker(readInterval)
 	defer ticker.Stop()
@@ -97,7 +97,7 @@ func (t *Trust) Run(ctx context.Context) {
 			return
 		case <-ticker.C:
 		}
-		// What was read last stays in use: it is the best that is known.
+		// After an error, the last keys stay in use.
 		err := t.refresh()
 		if err == nil || err.Error() == logged && time.Since(loggedAt) < tellAgain {
 			continue
@@ -141,8 +141,8 @@ func (t *Trust) refresh() error {
 	return nil
 }
 
-// ServerTLS is for the port of the peers. A caller must prove to be a broker of this cluster; one
-// from this machine need not, since people ask there. Peer tells who has.
+// ServerTLS configures the peer port. A caller needs a broker certificate of this cluster, except
+// on loopback, where operators call. Peer returns the node id that a caller has proved.
 func (t *Trust) ServerTLS() *tls.Config {
 	outer := t.config()
 	// net/http adds these to outer only, after they were copied.
@@ -161,11 +161,11 @@ func (t *Trust) ServerTLS() *tls.Config {
 	return outer
 }
 
-// Anyone stands for whichever broker of the cluster answers.
+// Anyone makes ClientTLS accept any broker of the cluster.
 const Anyone int32 = -1
 
-// ClientTLS is for calls to a broker: the other end must prove to be that node of this cluster, or
-// Anyone. Ask for it anew for each connection, so that it has the newest keys.
+// ClientTLS configures calls to a broker, which must present this cluster's certificate for that
+// node, or for any node with Anyone. Call it again for each connection, to get the newest keys.
 func (t *Trust) ClientTLS(node int32) *tls.Config {
 	present := t.present.Load()
 	c := t.config()
@@ -177,7 +177,7 @@ func (t *Trust) config() *tls.Config {
 	return &tls.Config{
 		MinVersion: tls.VersionTLS13,
 		Time:       t.options.Now,
-		// A resumed session would outlive the key that it was trusted by.
+		// A resumed session would outlive the key that authenticated it.
 		SessionTicketsDisabled: true,
 	}
 }

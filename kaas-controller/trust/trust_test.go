@@ -120,7 +120,7 @@ func TestBrokersWaitForTheKey(t *testing.T) {
 			_, err := trust.Open(t.Context(), trust.Options{Root: root, ClusterID: cluster})
 			opened <- err
 		}()
-		// What a crash has left of an earlier controller's key.
+		// The leftover of an earlier controller's key, after a crash.
 		if _, err := root.Create("peer.00000001.key"); err != nil {
 			t.Fatal(err)
 		}

@@ -61,23 +61,24 @@ const (
 type ControllerServiceClient interface {
 	// Session lasts as long as the broker serves under this controller. The first request is hello, all
 	// others are reports, at least one each second. The first responses are the policy and the whole
-	// assignment, then there are changes; one without content each second shows that the controller
-	// lives. Either side ends it after 3 seconds of silence.
+	// assignment, followed by changes. An empty response each second is the controller's heartbeat.
+	// Either side ends the session after 3 seconds without a message.
 	Session(context.Context) (*connect.BidiStreamForClientSimple[SessionRequest, SessionResponse], error)
-	// Confirm checks that the controller still is it, with a check that begins after the call. The answer
-	// is a version of the assignment that was the newest then.
+	// Confirm has the controller check its claim after the call has begun. The answer is a
+	// version of the assignment that was the newest then.
 	Confirm(context.Context, *ConfirmRequest) (*ConfirmResponse, error)
 	// GetTopic says whether a topic exists. It is answered after a check like that of Confirm, so that
 	// "no such topic" is final.
 	GetTopic(context.Context, *GetTopicRequest) (*GetTopicResponse, error)
-	// DescribeCluster says who is controller, and how much there is.
+	// DescribeCluster names the active controller, and counts brokers, topics and partitions.
 	DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error)
 	// ListBrokers returns the brokers, also dead ones that are remembered. Other brokers ask the controller for
 	// the heartbeats.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
 	// GetAssignment returns the newest assignment that the asked broker knows.
 	GetAssignment(context.Context, *GetAssignmentRequest) (*GetAssignmentResponse, error)
-	// GetPartition tells who leads a partition, and why. Other brokers ask the controller for the last moves.
+	// GetPartition returns a partition's leader and last moves. Other brokers ask the controller
+	// for the moves.
 	GetPartition(context.Context, *GetPartitionRequest) (*GetPartitionResponse, error)
 }
 
@@ -212,23 +213,24 @@ func (c *controllerServiceClient) GetPartition(ctx context.Context, req *GetPart
 type ControllerServiceHandler interface {
 	// Session lasts as long as the broker serves under this controller. The first request is hello, all
 	// others are reports, at least one each second. The first responses are the policy and the whole
-	// assignment, then there are changes; one without content each second shows that the controller
-	// lives. Either side ends it after 3 seconds of silence.
+	// assignment, followed by changes. An empty response each second is the controller's heartbeat.
+	// Either side ends the session after 3 seconds without a message.
 	Session(context.Context, *connect.BidiStream[SessionRequest, SessionResponse]) error
-	// Confirm checks that the controller still is it, with a check that begins after the call. The answer
-	// is a version of the assignment that was the newest then.
+	// Confirm has the controller check its claim after the call has begun. The answer is a
+	// version of the assignment that was the newest then.
 	Confirm(context.Context, *ConfirmRequest) (*ConfirmResponse, error)
 	// GetTopic says whether a topic exists. It is answered after a check like that of Confirm, so that
 	// "no such topic" is final.
 	GetTopic(context.Context, *GetTopicRequest) (*GetTopicResponse, error)
-	// DescribeCluster says who is controller, and how much there is.
+	// DescribeCluster names the active controller, and counts brokers, topics and partitions.
 	DescribeCluster(context.Context, *DescribeClusterRequest) (*DescribeClusterResponse, error)
 	// ListBrokers returns the brokers, also dead ones that are remembered. Other brokers ask the controller for
 	// the heartbeats.
 	ListBrokers(context.Context, *ListBrokersRequest) (*ListBrokersResponse, error)
 	// GetAssignment returns the newest assignment that the asked broker knows.
 	GetAssignment(context.Context, *GetAssignmentRequest) (*GetAssignmentResponse, error)
-	// GetPartition tells who leads a partition, and why. Other brokers ask the controller for the last moves.
+	// GetPartition returns a partition's leader and last moves. Other brokers ask the controller
+	// for the moves.
 	GetPartition(context.Context, *GetPartitionRequest) (*GetPartitionResponse, error)
 }
 

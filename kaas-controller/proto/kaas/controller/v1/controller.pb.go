@@ -212,9 +212,8 @@ type SessionResponse_Change struct {
 }
 
 type SessionResponse_Policy struct {
-	// Policy is what administrators have decided about users and brokers, as it is in the file
-	// users.<epoch>.json, all of it each time. The assignment that names it comes next. It is
-	// 64 MiB at most, and holds secrets.
+	// Policy is the whole content of users.<epoch>.json: users, ACLs, quotas and settings. It is
+	// 64 MiB at most, and holds secrets. The assignment that names it comes next.
 	Policy []byte `protobuf:"bytes,3,opt,name=policy,proto3,oneof"`
 }
 
@@ -224,7 +223,7 @@ func (*SessionResponse_Change) isSessionResponse_Content() {}
 
 func (*SessionResponse_Policy) isSessionResponse_Content() {}
 
-// Hello is who a broker is.
+// Hello identifies a broker.
 type Hello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -301,15 +300,15 @@ func (x *Hello) GetPeer() string {
 	return ""
 }
 
-// Report is how a broker is. The first one names all that it leads, later ones the differences.
+// Report is a broker's state. The first lists all its leaderships, and later ones the differences.
 type Report struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
-	Applied        *Version               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`                                        // the assignment that it works by
+	Applied        *Version               `protobuf:"bytes,1,opt,name=applied,proto3" json:"applied,omitempty"`                                        // the assignment that it has applied
 	Reached        bool                   `protobuf:"varint,2,opt,name=reached,proto3" json:"reached,omitempty"`                                       // clients have reached it lately
-	Stalled        bool                   `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"`                                       // a file call of it hangs
-	Draining       bool                   `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`                                     // it is about to end
-	Led            []*Led                 `protobuf:"bytes,5,rep,name=led,proto3" json:"led,omitempty"`                                                // what it leads, where that is new or has another epoch or home
-	Lost           []*Led                 `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`                                              // what it leads no more; without epochs and homes
+	Stalled        bool                   `protobuf:"varint,3,opt,name=stalled,proto3" json:"stalled,omitempty"`                                       // one of its file calls hangs
+	Draining       bool                   `protobuf:"varint,4,opt,name=draining,proto3" json:"draining,omitempty"`                                     // it is shutting down
+	Led            []*Led                 `protobuf:"bytes,5,rep,name=led,proto3" json:"led,omitempty"`                                                // leaderships that are new, or have a new epoch or home
+	Lost           []*Led                 `protobuf:"bytes,6,rep,name=lost,proto3" json:"lost,omitempty"`                                              // leaderships that have ended; without epochs and homes
 	Volumes        []string               `protobuf:"bytes,7,rep,name=volumes,proto3" json:"volumes,omitempty"`                                        // that it can use, all but the default one
 	HeartbeatAgeMs uint32                 `protobuf:"varint,8,opt,name=heartbeat_age_ms,json=heartbeatAgeMs,proto3" json:"heartbeat_age_ms,omitempty"` // since it last wrote to the cluster directory without delay
 	RoundTripNs    int64                  `protobuf:"varint,9,opt,name=round_trip_ns,json=roundTripNs,proto3" json:"round_trip_ns,omitempty"`          // to the controller and back, as last measured; 0: not measured
@@ -622,7 +621,7 @@ type Led struct {
 	Topic         []byte                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"` // the 16 bytes of its id; empty for slots
 	Partitions    []int32                `protobuf:"varint,2,rep,packed,name=partitions,proto3" json:"partitions,omitempty"`
 	Epochs        []int32                `protobuf:"varint,3,rep,packed,name=epochs,proto3" json:"epochs,omitempty"` // the leader epoch of each partition
-	Homes         []*Home                `protobuf:"bytes,4,rep,name=homes,proto3" json:"homes,omitempty"`           // of those that lie elsewhere than on the default volume, or have moved
+	Homes         []*Home                `protobuf:"bytes,4,rep,name=homes,proto3" json:"homes,omitempty"`           // of those that are not on the default volume, or have moved
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -685,7 +684,7 @@ func (x *Led) GetHomes() []*Home {
 	return nil
 }
 
-// Home is where a partition lies.
+// Home is where a partition is stored.
 type Home struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Partition     int32                  `protobuf:"varint,1,opt,name=partition,proto3" json:"partition,omitempty"`
@@ -884,7 +883,7 @@ func (x *Assignment) GetPolicy() *Version {
 	return nil
 }
 
-// Change leads from the assignment that was sent before to a newer one.
+// Change is the difference between the assignment that was sent before and a newer one.
 type Change struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Version       *Version               `protobuf:"bytes,1,opt,name=version,proto3" json:"version,omitempty"`
@@ -1262,10 +1261,10 @@ type Topic struct {
 	Name              string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Id                string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`                                                                                   // as Kafka writes it: 22 characters, URL-safe base64
 	State             string                 `protobuf:"bytes,3,opt,name=state,proto3" json:"state,omitempty"`                                                                             // making, live, kept or deleting
-	Config            map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // what is set on the topic
+	Config            map[string]string      `protobuf:"bytes,4,rep,name=config,proto3" json:"config,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the topic's overrides
 	Partitions        []*Partition           `protobuf:"bytes,5,rep,name=partitions,proto3" json:"partitions,omitempty"`
 	Request           string                 `protobuf:"bytes,6,opt,name=request,proto3" json:"request,omitempty"`                                                                              // the client's request that made it, or deletes it
-	Cleared           *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=cleared,proto3" json:"cleared,omitempty"`                                                                              // when the last of a deleted topic was gone
+	Cleared           *timestamppb.Timestamp `protobuf:"bytes,7,opt,name=cleared,proto3" json:"cleared,omitempty"`                                                                              // when the last data of a deleted topic was removed
 	ReplicationFactor int32                  `protobuf:"varint,8,opt,name=replication_factor,json=replicationFactor,proto3" json:"replication_factor,omitempty"`                                // how many replicas clients are shown; 0: the brokers' default
 	Replicas          map[int32]*Replicas    `protobuf:"bytes,9,rep,name=replicas,proto3" json:"replicas,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // the lists that administrators gave, by partition
 	Mirror            *Mirror                `protobuf:"bytes,10,opt,name=mirror,proto3" json:"mirror,omitempty"`                                                                               // missing: an ordinary topic
@@ -1480,12 +1479,12 @@ func (x *Replicas) GetNodes() []int32 {
 
 type Partition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Volume        string                 `protobuf:"bytes,1,opt,name=volume,proto3" json:"volume,omitempty"`      // that it lies on; empty: the default one
+	Volume        string                 `protobuf:"bytes,1,opt,name=volume,proto3" json:"volume,omitempty"`      // empty: the default volume
 	Assigned      int32                  `protobuf:"varint,2,opt,name=assigned,proto3" json:"assigned,omitempty"` // node id of the assigned broker; -1: no broker
 	Leader        int32                  `protobuf:"varint,3,opt,name=leader,proto3" json:"leader,omitempty"`     // node id of the current leader; -1: no broker
 	Epoch         int32                  `protobuf:"varint,4,opt,name=epoch,proto3" json:"epoch,omitempty"`       // of the leader, or of the last one
 	Copy          int32                  `protobuf:"varint,5,opt,name=copy,proto3" json:"copy,omitempty"`         // the epoch of the leader that moved it to this volume; 0: it has never moved
-	Target        string                 `protobuf:"bytes,6,opt,name=target,proto3" json:"target,omitempty"`      // the volume that it shall move to; empty: it stays
+	Target        string                 `protobuf:"bytes,6,opt,name=target,proto3" json:"target,omitempty"`      // the volume that it should move to; empty: it stays
 	Load          *int64                 `protobuf:"varint,7,opt,name=load,proto3,oneof" json:"load,omitempty"`   // only during a failover: the last reported load
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1572,7 +1571,7 @@ func (x *Partition) GetLoad() int64 {
 
 type ConfirmRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"` // who asks
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"` // the calling broker
 	Incarnation   int64                  `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1668,7 +1667,7 @@ func (x *ConfirmResponse) GetVersion() *Version {
 
 type GetTopicRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"` // who asks
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"` // the calling broker
 	Incarnation   int64                  `protobuf:"varint,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"`
 	Id            string                 `protobuf:"bytes,3,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2211,7 +2210,7 @@ func (x *GetPartitionResponse) GetAnsweredByController() bool {
 	return false
 }
 
-// Move is one decision that another broker shall lead.
+// Move is one reassignment of a partition to another broker.
 type Move struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Time          *timestamppb.Timestamp `protobuf:"bytes,1,opt,name=time,proto3" json:"time,omitempty"`
