@@ -68,3 +68,25 @@ func TestGoExamplesOfReadme(t *testing.T) {
 		}
 	}
 }
+
+// The tests of tools/release run only the first example of a library's README.
+func TestSASLServerOfAuthReadme(t *testing.T) {
+	t.Parallel()
+	harness.NeedKaas(t)
+	text, err := os.ReadFile(filepath.Join(harness.Root(t), "kaas-auth", "README.md"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	example := regexp.MustCompile("(?s)## Authentication\n.*?```go\n(.*?)```\n\n```text\n(.*?)```").FindSubmatch(text)
+	if example == nil {
+		t.Fatal("the section Authentication has no example with its output")
+	}
+	file := filepath.Join(t.TempDir(), "main.go")
+	if err := os.WriteFile(file, example[1], 0o600); err != nil {
+		t.Fatal(err)
+	}
+	output := harness.Command{Program: "go", Arguments: []string{"run", file}, Timeout: 15 * time.Minute}.Run(t)
+	if !strings.Contains(output, string(example[2])) {
+		t.Errorf("the example printed\n%s\nand the README says\n%s", output, example[2])
+	}
+}
