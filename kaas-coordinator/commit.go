@@ -15,8 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
-// CommitRequest is what a group commits at once. The offsets that can be taken are taken together
-// or not at all.
+// CommitRequest is one commit of a group. Its valid offsets are stored atomically.
 type CommitRequest struct {
 	group.Identity // generation -1 without a member id: a standalone consumer
 	Offsets        []CommitOffset
@@ -30,7 +29,7 @@ type CommitRequest struct {
 	RequireGroup bool
 }
 
-// CommitOffset is the offset of one partition. Negative offsets are taken, as in Kafka.
+// CommitOffset is the offset of one partition. Negative offsets are accepted, as in Kafka.
 type CommitOffset struct {
 	offset.Partition
 	TopicID     uuid.UUID // of the topic as it is now; uuid.Nil when not known
@@ -53,10 +52,10 @@ func StandaloneCommit(offsets map[offset.Partition]int64) CommitRequest {
 	return r
 }
 
-// Commit is an OffsetCommit request. It returns when the offsets are durable. The results are one
-// error for each offset: nil, ErrMetadataTooLarge, which does not hold the others up, or
-// ErrCommitTooLarge, which all the others get. With an error nothing was committed,
-// ErrNotCoordinator, group.ErrNotAvailable and ctx's excepted, where it is not known.
+// Commit is an OffsetCommit request. It returns when the offsets are durable, with one result for
+// each offset: nil, ErrMetadataTooLarge, which affects only that offset, or ErrCommitTooLarge,
+// which all the others get. After an error nothing was committed, except that the outcome is
+// unknown after ErrNotCoordinator, group.ErrNotAvailable and the error of ctx.
 //
 // Errors: ErrLoading, ErrNotCoordinator, those of packages group and consumer for commits, and
 // ctx's.
@@ -78,7 +77,7 @@ func (c *Coordinator) Commit(ctx context.Context, id string, r CommitRequest) ([
 // committed is the answer to a commit.
 type committed struct {
 	results  []error
-	refusal  error // the group's word on who asks
+	refusal  error // why the group refuses the committer
 	rests    slot.Pending
 	appended bool
 }
@@ -99,7 +98,7 @@ func (a committed) settle(ctx context.Context, led *leadership, arrived time.Tim
 	return a.results, a.refusal
 }
 
-// commit appends what can be taken. The caller holds the lock.
+// commit appends the valid offsets. The caller holds the lock.
 func (c *Coordinator) commit(led *leadership, id string, r CommitRequest, now time.Time) (committed, error) {
 	if refusal := led.checkCommitter(id, r); refusal != nil {
 		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
@@ -127,7 +126,7 @@ func (l *leadership) checkCommitter(id string, r CommitRequest) error {
 	return nil
 }
 
-// judge says whether the member of the group may commit, and which of its offsets are taken. The
+// judge says whether the member of the group may commit, and which of its offsets are accepted. The
 // caller holds the lock.
 func (c *Coordinator) judge(led *leadership, id string, who group.Identity, transactional bool, offsets []CommitOffset) (committed, []CommitOffset) {
 	results, accepted := c.checkOffsets(id, offsets)
@@ -137,12 +136,13 @@ func (c *Coordinator) judge(led *leadership, id string, who group.Identity, tran
 	return committed{results: results, rests: led.Barrier()}, accepted
 }
 
-// maxCommitBytes bounds what one request stores. The group's id, of 32 KiB at most, goes with each
-// of its offsets, so that a request of 200 KB could become gigabytes. Kafka has the largest message
-// of __consumer_offsets for it, 1 MiB; records are longer here, and this takes what fits there.
+// maxCommitBytes bounds what one request stores. The group's id, of 32 KiB at most, is stored with
+// each of its offsets, so that a request of 200 KB could become gigabytes. Kafka's limit is the
+// largest message of __consumer_offsets, 1 MiB. Records are longer here, so this limit is higher,
+// to accept every commit that Kafka accepts.
 const maxCommitBytes = 8 << 20
 
-// checkOffsets returns one result for each offset, and those that are taken.
+// checkOffsets returns one result for each offset, and the accepted offsets.
 func (c *Coordinator) checkOffsets(id string, offsets []CommitOffset) ([]error, []CommitOffset) {
 	results := make([]error, len(offsets))
 	accepted := make([]CommitOffset, 0, len(offsets))
@@ -181,12 +181,12 @@ func quotedBytes(text string) int {
 func lettersOf(text string) int {
 	letters := 0
 	for _, letter := range text {
-		letters += max(utf16.RuneLen(letter), 1) // what is no letter has been one replacement
+		letters += max(utf16.RuneLen(letter), 1) // an invalid byte counts as one character
 	}
 	return letters
 }
 
-// append writes offsets and then shows them. The caller holds the lock.
+// append writes offsets, and then makes them visible. The caller holds the lock.
 func (l *leadership) append(id string, e *entry, offsets []CommitOffset, retention time.Duration, now time.Time) (slot.Pending, error) {
 	values, records := l.encode(offsets, retention, now, func(at offset.Partition) slot.Key {
 		return slot.OffsetKey(id, at.Topic, at.Partition)

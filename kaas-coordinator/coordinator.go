@@ -23,11 +23,11 @@ type Coordinator struct {
 	past      []atomic.Pointer[pastLeadership] // likewise; nil before the first has ended
 	consumers *consumers
 	reaping   trouble // of reap
-	// transactions are the options about them that hold now, but for the intervals.
+	// transactions are the current transaction options. Their intervals are not used.
 	transactions atomic.Pointer[TransactionOptions]
 }
 
-// seat is what is known of a slot. nil: it is not led here.
+// seat is the local state of a slot. nil: it is not led here.
 type seat struct {
 	led     *leadership // nil while it is being replayed
 	failure error       // why it could not be opened the last time
@@ -96,7 +96,7 @@ const (
 	maxBackoff     = 30 * time.Second
 )
 
-// keep serves one slot again and again.
+// keep acquires and serves one slot in a loop, until ctx ends.
 func (c *Coordinator) keep(ctx context.Context, number int) {
 	backoff := retry.Backoff{Initial: initialBackoff, Max: maxBackoff}
 	for ctx.Err() == nil {

@@ -35,10 +35,10 @@ type Topics interface {
 type Options struct {
 	Source Source
 	Slots  int    // of the cluster, see slot.EnsureSlots; 0 means slot.DefaultCount
-	Topics Topics // tells incarnations of a topic apart when offsets are read; nil: they are not
+	Topics Topics // distinguishes incarnations of a topic when offsets are read; may be nil
 	// TopicGone asks whether a topic that Topics does not show is deleted for good: this process
-	// may only be behind. An error means that the answer is unknown. nil: what Topics does not show
-	// is gone.
+	// may only be behind. An error means that the answer is unknown. nil: every such topic counts
+	// as deleted.
 	TopicGone func(ctx context.Context, id uuid.UUID) (bool, error)
 	Groups    group.Config
 	Consumers consumer.Config // for groups of the consumer protocol, see Features
@@ -46,9 +46,9 @@ type Options struct {
 	Offsets   OffsetConfig
 	Logger    zerolog.Logger
 	Tripwires *batch.Tripwires
-	Clock     *clock.Clock // by which offsets, ids and markers are old; nil: one of its own
-	// Stamp is the time of day that they are stored with. Too late a time keeps them for longer,
-	// too early a one makes them old for the slot's next leader. nil: Clock.Wall.
+	Clock     *clock.Clock // measures the age of offsets, ids and markers; nil: a new clock
+	// Stamp returns the timestamp that is stored with them. A late one keeps them longer, and an
+	// early one makes the slot's next leader expire them sooner. nil: Clock.Wall.
 	Stamp func() time.Time
 
 	// Features returns the optional protocols that may be used now. It is called under a slot's
@@ -108,8 +108,8 @@ type OffsetConfig struct {
 	CommitTimeout time.Duration
 }
 
-// largeMembers is how many bytes all members may take that take more than usual, unless Options say
-// otherwise. Kafka bounds each group by its record, 1 MB by default, but not all together.
+// largeMembers is the default budget, in bytes, for all unusually large members together. Kafka
+// bounds each group by the size of its record, 1 MB by default, but has no total limit.
 const largeMembers = 128 << 20
 
 func (o Options) withDefaults() Options {

@@ -157,7 +157,7 @@ func metricsOptions(o Options) metrics.Options {
 }
 
 // cachesSynced passes on a replica that is not the leader, too. Otherwise a rolling upgrade would
-// wait for ever.
+// wait forever.
 func cachesSynced(m manager.Manager) healthz.Checker {
 	return func(r *http.Request) error {
 		ctx, cancel := context.WithTimeout(r.Context(), time.Second)

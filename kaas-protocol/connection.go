@@ -30,7 +30,7 @@ var (
 	errPanic        = errors.New("handler panicked")
 )
 
-// lingerTime is how long a connection that is closed in good order still swallows what the client
+// lingerTime is how long a connection that is closed gracefully still discards what the client
 // sends. A socket closed with unread bytes answers with a reset, which can make the client lose the
 // last response.
 const lingerTime = time.Second
@@ -51,7 +51,7 @@ type connection struct {
 	answered    chan struct{}   // closed by the writer when it has finished the last request
 	saslSession *saslSession    // nil without SASL
 
-	// Of the reader:
+	// Only the reader uses these:
 	used     bool          // a request has come that needs authentication on a SASL listener
 	settling bool          // the last request was a SASL request
 	begun    [2]uint64     // bit n: a request of key n has come
@@ -109,16 +109,16 @@ func (c *connection) serve(ctx context.Context) {
 	c.logEnd()
 }
 
-// answersFirst reports whether earlier requests are still answered after reading has ended this
-// way, and the client has a right to the last response. In Kafka, which takes one request at a
-// time, they would have been answered before the client's mistake was read.
+// answersFirst reports whether earlier requests are still answered after reading has ended with
+// err, so that the client gets the last response. Kafka takes one request at a time, and would have
+// answered them before it read the client's mistake.
 func answersFirst(err error) bool {
 	var refusal *refusedError
 	return errors.Is(err, errDraining) || errors.Is(err, errIdle) || errors.Is(err, errSaidClose) || errors.As(err, &refusal)
 }
 
-// open does what precedes the first request: the TLS handshake, and finding out who the client is
-// where that needs no SASL exchange.
+// open does what precedes the first request: the TLS handshake, and the client's authentication if
+// that needs no SASL exchange.
 func (c *connection) open(ctx context.Context) error {
 	if encrypted, is := c.stream.(*tls.Conn); is {
 		limited, cancel := context.WithTimeout(ctx, c.server.limits.HandshakeTimeout)
@@ -143,7 +143,7 @@ func (c *connection) open(ctx context.Context) error {
 	return nil
 }
 
-// principal is who the client is on a listener without SASL.
+// principal returns the client's principal on a listener without SASL.
 func (c *connection) principal() (string, error) {
 	state, name := c.public.TLS(), c.listener.config.Principal
 	if state == nil || len(state.PeerCertificates) == 0 || name == nil {
@@ -181,7 +181,7 @@ func (c *connection) awaitWriter(ctx context.Context) {
 	<-c.answered
 }
 
-// linger sends FIN and swallows what the client still sends, until it closes too or lingerTime has
+// linger sends FIN and discards what the client still sends, until it closes too or lingerTime has
 // passed.
 func (c *connection) linger() {
 	if encrypted, is := c.stream.(*tls.Conn); is {

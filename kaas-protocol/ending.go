@@ -43,8 +43,8 @@ func endLabel(reason error) string {
 	}
 }
 
-// logEnd says why the connection ended: what an operator should look at as a warning, but not as
-// often as a client can cause it, and the rest only for debugging.
+// logEnd logs why the connection ended. Reasons that an operator should look at are warnings, with
+// a rate limit because clients can cause them. All others are logged at debug level.
 func (c *connection) logEnd() {
 	level, skipped := zerolog.DebugLevel, 0
 	switch endLabel(c.reason) {
@@ -60,8 +60,7 @@ func (c *connection) logEnd() {
 		Msg("connection ended")
 }
 
-// hint guesses what a client speaks whose first bytes are not what the listener's protocol begins
-// with.
+// hint guesses the protocol of a client whose first bytes do not fit the listener's.
 func hint(reason error) string {
 	if plaintext := (tls.RecordHeaderError{}); errors.As(reason, &plaintext) {
 		return "a client without TLS on a TLS listener?"

@@ -15,7 +15,7 @@ const sendFileBytes = 1 << 20
 
 // sendFile sends size bytes of a file from an offset with sendfile. The file's own position is not
 // used, so that any number of connections can send from one handle. errors.ErrUnsupported, with
-// nothing sent, means that this file or transport cannot.
+// nothing sent, means that this file or transport does not support sendfile.
 func (s *socket) sendFile(w *watchdog, file *os.File, offset, size int64) (int64, error) {
 	if s.raw == nil {
 		return 0, errors.ErrUnsupported
@@ -66,8 +66,8 @@ func (s *socket) step(call func(descriptor int) (int, error)) (n int, err error)
 	return max(n, 0), err
 }
 
-// peerState asks the kernel what became of the other end: reset (or both directions closed), or
-// finished sending; drained says that nothing is left to read.
+// peerState asks the kernel for the state of the other end: reset (or both directions closed), or
+// finished sending. drained means that nothing is left to read.
 func (s *socket) peerState() (reset, finished, drained bool) {
 	if s.raw == nil {
 		return false, false, false

@@ -180,8 +180,8 @@ func (s *stage) copied(records Section, size int64) error {
 	return nil
 }
 
-// flush sends the buffer. Telling the kernel that more follows (MSG_MORE) saved a packet in front
-// of a sendfile and cost more than it saved.
+// flush sends the buffer. MSG_MORE would save a packet before a sendfile, but cost more than that
+// when it was measured.
 func (s *stage) flush() error {
 	if len(s.buffer) == 0 {
 		return nil

@@ -25,7 +25,7 @@ type Server struct {
 	gate      *gate
 	meters    *meters
 	tracer    trace.Tracer // nil: no traces
-	records   *budget      // of Produce requests, and of the first 64 KiB of all others while they arrive
+	records   *budget      // for Produce requests, and the first 64 KiB of all others while they arrive
 	plain     *budget      // of all others
 	admission *admission
 	frames    framePool
@@ -43,12 +43,12 @@ type Server struct {
 	mutex       sync.Mutex
 	phase       phase
 	connections map[*connection]struct{}
-	shed        map[*connection]bool // those of connections that Shed has closed
+	shed        map[*connection]bool // the connections that Shed has closed
 	ended       chan struct{}        // holds one token when a connection has ended
 	goroutines  sync.WaitGroup
 }
 
-// phase is how far a server has come.
+// phase is the stage of a server's life cycle.
 type phase int
 
 const (

@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// socket is the transport of a connection. Its writes go on for as long as the peer takes bytes,
-// however slowly, and fail when it has taken none for sendTimeout; those of an answer that holds
-// memory that others wait for have to keep its pace. TLS runs on top of it, so that the deadline
-// never cuts a TLS record.
+// socket is the transport of a connection. A write continues for as long as the peer accepts bytes,
+// however slowly, and fails after sendTimeout without progress. A response that holds memory which
+// other requests wait for must also keep a minimum rate (pace). TLS runs on top of the socket, so
+// that the deadline never cuts a TLS record.
 type socket struct {
 	net.Conn
 	sendTimeout time.Duration
@@ -82,14 +82,14 @@ func (s *socket) closeWrite() error {
 	return errors.ErrUnsupported
 }
 
-// resetOnClose has the client read an error, and not the end of the stream. Franz-go takes an end
-// before the first answer for wrong settings of TLS or SASL, and fails the request that it has just
-// sent instead of going to another broker.
+// resetOnClose makes the client read an error instead of EOF. Franz-go mistakes an EOF before the
+// first response for wrong TLS or SASL settings, and fails the request that it has just sent
+// instead of trying another broker.
 //
 // It also fails the next write on an idle connection. Franz-go then reconnects at once, whereas a
 // request that it could write costs a backoff of up to a second.
 func (s *socket) resetOnClose() {
 	if transport, is := s.Conn.(interface{ SetLinger(seconds int) error }); is {
-		_ = transport.SetLinger(0) // else the end is a clean one
+		_ = transport.SetLinger(0) // on failure, the client reads EOF
 	}
 }

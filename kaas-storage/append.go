@@ -87,7 +87,8 @@ type AppendOptions struct {
 //
 // Errors: ErrOutOfOrderSequence and ErrProducerEpoch for idempotent producers,
 // ErrInvalidTransaction for a transactional batch that is not verified and for one outside of its
-// producer's open transaction, ErrFollowing, ErrStorageFull, or why the leadership ended.
+// producer's open transaction, ErrFollowing, ErrStorageFull, or the reason why the leadership
+// ended.
 func (p *Partition) Append(b batch.Batch, o AppendOptions) (Ticket, error) {
 	config := p.config.Load()
 	now := time.Now()
@@ -157,8 +158,8 @@ func (p *Partition) duplicateLocked(m producers.BatchMark) Ticket {
 	}}
 }
 
-// assignOffsetsLocked writes what the leader decides into the batch's header, all of it outside the
-// checksum unless the log uses LogAppendTime.
+// assignOffsetsLocked sets the leader's fields in the batch's header. They are outside the
+// checksum, unless the log uses LogAppendTime.
 func (p *Partition) assignOffsetsLocked(b batch.Batch, config *Config, now time.Time) AppendResult {
 	b.SetBaseOffset(p.logEnd.Load())
 	b.SetLeaderEpoch(int32(p.claim.Epoch))
@@ -170,7 +171,7 @@ func (p *Partition) assignOffsetsLocked(b batch.Batch, config *Config, now time.
 	return result
 }
 
-// rollLocked begins a new segment where the active one is full or old.
+// rollLocked begins a new segment if the active one is full or too old.
 func (p *Partition) rollLocked(b batch.Batch, config *Config, now time.Time) {
 	s, limit := p.active, config.SegmentBytes
 	if p.essential && p.volume.Full() {
@@ -205,7 +206,7 @@ func (p *Partition) addSegmentLocked(now time.Time) {
 	s := segment.New(p.dir, p.logEnd.Load(), p.claim.Epoch, segment.FileMissing)
 	s.Created = now
 	p.checkpointer.countSegmentLocked()
-	segments := append(*p.segments.Load(), s) // in place: who has the list does not see beyond its end
+	segments := append(*p.segments.Load(), s) // in place: readers do not look beyond their length
 	p.segments.Store(&segments)
 	p.active = s
 }

@@ -32,7 +32,7 @@ type checkpointer struct {
 type dirtyBytes struct {
 	bytes        int64
 	limit        int64
-	segments     int64     // that were begun
+	segments     int64     // new segments
 	last         time.Time // of the last append
 	verified     time.Time // see checkActiveIfDueLocked
 	retryAt      time.Time // of a checkpoint that has found no space
@@ -40,7 +40,7 @@ type dirtyBytes struct {
 }
 
 // maintain runs f, which may write the manifest, with the maintenance lock. When ctx or the
-// leadership ends first, f is not begun or goes on by itself.
+// leadership ends first, f either does not start or continues in the background.
 func (c *checkpointer) maintain(ctx context.Context, f func() error) error {
 	if err := c.lock(ctx); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (c *checkpointer) freeze() frozen {
 	maps.DeleteFunc(c.p.unverified, func(_ int64, u unverified) bool { return time.Since(u.at) >= age })
 	for _, s := range *c.p.segments.Load() {
 		if c.grows(s) {
-			s.Index.Mark() // here, where nothing is appended: an append above the log end may be newer and hide what is below
+			s.Index.Mark() // under the lock: a later append could hide the largest timestamp so far
 		}
 	}
 	return frozen{
@@ -99,8 +99,8 @@ func (c *checkpointer) freeze() frozen {
 	}
 }
 
-// grows: the files may lack index entries below the log end. Those of closed segments and of
-// compaction do not. The caller holds maintenance.
+// grows reports whether a segment's files may lack index entries below the log end. Those of closed
+// and of compacted segments do not. The caller holds maintenance.
 func (c *checkpointer) grows(s *segment.Segment) bool {
 	return s.Epoch == c.p.claim.Epoch && s.Base >= c.manifest.RecoverySegment && !s.Compacted()
 }
@@ -144,15 +144,15 @@ func (c *checkpointer) startLocked() {
 //
 //  1. freeze the state at the log end;
 //  2. wait until everything below it is synced and checked: a recovery point beyond that would hide
-//     a torn tail from the scan; then see that its files still exist;
+//     a torn tail from the scan; then check that its files still exist;
 //  3. write and sync the index entries below it: a new leader does not look at the log below the
 //     point again;
-//  4. write the manifest under one's own epoch, synced with its name;
+//  4. write the manifest under this leader's epoch, and sync it and its name;
 //  5. check the claim: only then may the caller rely on the change, remove files, or answer.
 //
-// The caller holds maintenance. The end of ctx ends the wait of step 2 and nothing else: an error
-// after it means that the change may or may not be on disk, and ends the epoch; but see
-// persistOrFail.
+// The caller holds maintenance. ctx only cancels the wait of step 2. An error after that step
+// leaves it unknown whether the change is on disk, and ends the epoch; persistOrFail has the one
+// exception.
 func (c *checkpointer) checkpoint(ctx context.Context, change func(*manifest.Manifest)) error {
 	state := c.freeze()
 	if err := c.p.committer.syncTo(ctx, state.end); err != nil {
@@ -263,7 +263,7 @@ func (c *checkpointer) checkpointed(m *manifest.Manifest, state frozen, size int
 }
 
 // shortenTail moves the recovery point if the free space has become too small for the tail. On a
-// full volume no tail is left, except where appends go on.
+// full volume it leaves no tail, except in essential partitions, which still append.
 func (c *checkpointer) shortenTail() {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
@@ -279,8 +279,8 @@ func (c *checkpointer) behindRecoveryPoint() bool {
 	return c.manifest.RecoveryPoint < c.p.logEnd.Load() || c.lacksDamage()
 }
 
-// persistOrFail is persist, with the volume's reserve where it finds no space. An error ends the
-// leadership, unless it was for lack of space and the manifest is as it was.
+// persistOrFail calls persist, and retries with the volume's reserve if there is no space. An error
+// ends the leadership, unless it was for lack of space and the manifest is unchanged.
 func (c *checkpointer) persistOrFail(state frozen, change func(*manifest.Manifest)) error {
 	var fatal error
 	err := c.p.volume.RetryWhenFull(func() error {
@@ -334,7 +334,7 @@ func (c *checkpointer) countSegmentLocked() {
 	c.p.volume.Space.Made.Add(1)
 }
 
-// indexedLocked says that the indexes of so many new segments are made, or never will be.
+// indexedLocked records that the indexes of that many new segments exist, or never will.
 func (c *checkpointer) indexedLocked(segments int64) {
 	segments = min(segments, c.dirty.segments)
 	c.dirty.segments -= segments

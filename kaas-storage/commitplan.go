@@ -64,8 +64,8 @@ func (c *committer) syncDueLocked(g *commitGroup) bool {
 	return u.due || len(c.syncWaits) > 0 || u.records >= max(flush, 1) || u.bytes >= maxUnsynced || len(u.segments) >= maxUnsyncedSegments
 }
 
-// noteSyncLocked tells pace.Burst what waits at the end of a sync. With Config.FlushMessages above 1
-// producers do not wait for syncs.
+// noteSyncLocked tells pace.Burst how much is queued at the end of a sync. With
+// Config.FlushMessages above 1, producers do not wait for syncs.
 func (c *committer) noteSyncLocked(took time.Duration) {
 	batches, bytes := 0, int64(0)
 	if c.p.config.Load().FlushMessages <= 1 {

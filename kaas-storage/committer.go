@@ -13,8 +13,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
 )
 
-// maxGroup bounds the bytes of one vectored write, so that the first waiter of a group is not kept
-// by an endless queue.
+// maxGroup bounds the bytes of one vectored write, so that the first waiter of a group is not
+// delayed by a queue that keeps growing.
 const maxGroup = 4 << 20
 
 // committer takes the commit groups of one partition to the disk. A commit has two stages:
@@ -35,7 +35,7 @@ type committer struct {
 	inFlight  []*commit      // of the first groups, or one without a group
 	writing   bool           // there is a writer
 	unsynced  unsynced
-	synced    int64 // behind the last record that is synced and checked
+	synced    int64 // the offset after the last synced and checked record
 	syncWaits []syncWait
 
 	// Only the writer uses these.
@@ -45,12 +45,12 @@ type committer struct {
 	burst       pace.Burst
 }
 
-// unsynced is what was written and not synced. Journaled commits stay so until the journal is
-// trimmed, others for a second at most.
+// unsynced tracks writes that are not synced yet. Journaled commits stay unsynced until the journal
+// is trimmed, and others for a second at most.
 type unsynced struct {
 	segments  []*segment.Segment // oldest first
 	directory bool               // a new segment's name
-	bytes     int64              // that are not in a journal either
+	bytes     int64              // only those that are not in a journal
 	records   int64              // likewise
 	due       bool               // the longest delay has passed
 	timer     *time.Timer

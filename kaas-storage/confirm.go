@@ -37,8 +37,8 @@ func (g *checkGate) since(notBefore time.Time) bool {
 	return !g.last.Before(notBefore)
 }
 
-// join returns nil when a check that began at notBefore or later has succeeded; else the run to
-// wait for, and whether the caller is to start it.
+// join returns nil if a check that began at notBefore or later has succeeded. Otherwise it returns
+// the run to wait for, and whether the caller must start it.
 func (g *checkGate) join(notBefore time.Time) (run *checkRun, start bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

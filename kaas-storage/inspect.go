@@ -84,8 +84,8 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	if err := i.describeSegments(); err != nil {
 		return i, err
 	}
-	// What ranks below the newest epoch and is named by nothing; what its own writer has not named
-	// yet counts as part of the log.
+	// Garbage is the unreferenced files of older epochs. Files of the newest epoch count as part of
+	// the log even if the manifest does not name them yet.
 	i.Garbage = i.log.Manifest.Garbage(names, i.log.Segments)
 	return i, nil
 }

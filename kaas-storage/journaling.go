@@ -112,7 +112,7 @@ func (j *ownJournal) reference(partition string) *manifest.JournalReference {
 }
 
 // closeJournal is called when the leadership has ended. If the partition is still bound, its
-// entries must stay for its next leader, who will fence the journal anyway.
+// entries must stay for its next leader, which will fence the journal anyway.
 func (j *journaling) closeJournal(cause error) {
 	b := j.binding.Load()
 	if b == nil {

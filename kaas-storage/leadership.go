@@ -29,7 +29,7 @@ func (p *Partition) Err() error {
 	return p.err
 }
 
-// leading fails once a handover has begun: behind it there may be no claim any more.
+// leading fails once a handover has begun, because the claim may be gone from then on.
 func (p *Partition) leading() error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -39,8 +39,8 @@ func (p *Partition) leading() error {
 	return p.err
 }
 
-// fail ends the leadership: every waiter gets err, and nothing more is appended or
-// acknowledged at this epoch. Nothing is retried: after a failed sync a second one may lie.
+// fail ends the leadership: every waiter gets err, and nothing more is appended or acknowledged at
+// this epoch. Nothing is retried: after a failed sync, a second one may falsely succeed.
 func (p *Partition) fail(err error) {
 	err = logdir.AsFull(err)
 	p.mu.Lock()
@@ -62,7 +62,7 @@ func (p *Partition) fail(err error) {
 		p.engine.metrics.ended.Add(p.engine.ctx, 1)
 		level := zerolog.ErrorLevel
 		if errors.Is(err, ErrFenced) {
-			level = zerolog.WarnLevel // another leader has it, as it should after a freeze
+			level = zerolog.WarnLevel // expected after a freeze: there is a new leader
 		}
 		p.logger().WithLevel(level).Err(err).Msg("leadership of partition ended")
 	}
@@ -216,7 +216,7 @@ func (p *Partition) resume() {
 // it serves reads until there is some.
 type suspension struct {
 	err    error // nil while the partition is not suspended
-	urgent bool  // a write waits that a full volume allows
+	urgent bool  // a write is waiting that is allowed on a full volume
 }
 
 // suspend fails the appends that are queued. It reports false if the leadership must end instead:

@@ -128,7 +128,7 @@ func (l *Log) Follow(ctx context.Context, from int64) iter.Seq2[Record, error] {
 	}
 }
 
-// errStopped: the loop over a range has ended it.
+// errStopped means that the caller has left its range loop.
 var errStopped = errors.New("range stopped")
 
 // readSize is how much of a file is read at a time.

@@ -28,11 +28,11 @@ type MoveOptions struct {
 }
 
 const (
-	// fewBytes is how much may be left to copy when the pause begins.
+	// fewBytes is how much may be left to copy when the move starts to refuse appends.
 	fewBytes = 1 << 20
 	// mostPaused is how much may be left if the copying does not catch up any further.
 	mostPaused = 16 << 20
-	// maxPause ends a move whose last step takes too long; the partition is then served on.
+	// maxPause ends a move whose last step takes too long; the partition then stays in service.
 	maxPause = 5 * time.Second
 	// maxBehind is how many rounds in a row may fail to catch up.
 	maxBehind = 10
@@ -41,7 +41,7 @@ const (
 // errTooFast ends a move that would never end.
 var errTooFast = errors.New("producers append faster than the target volume takes the copy")
 
-// errLongPause ends a move for which producers would have to wait too long.
+// errLongPause ends a move that would block producers for too long.
 var errLongPause = fmt.Errorf("the last step of the move took more than %v: %w", maxPause, ErrStalled)
 
 // Move copies the partition to another volume while it is served. For the last part it refuses
@@ -96,7 +96,7 @@ type mover struct {
 	copied int64       // bytes of all files
 	total  int64       // as far as it is known
 	credit pace.Bucket // of bytes, for MoveOptions.BytesPerSecond
-	hurry  bool        // the bound on the copying does not count any more
+	hurry  bool        // MoveOptions.BytesPerSecond no longer applies
 }
 
 func (m *mover) move(ctx context.Context) error {
@@ -127,7 +127,7 @@ func (m *mover) move(ctx context.Context) error {
 		return err
 	}
 	m.hurry = true
-	if err := m.round(serving); err != nil { // what has come during the wait for the maintenance lock
+	if err := m.round(serving); err != nil { // the appends during the wait for the maintenance lock
 		return err
 	}
 	paused := time.Now()
@@ -146,7 +146,7 @@ func (m *mover) move(ctx context.Context) error {
 	return nil
 }
 
-// copyServed copies in rounds, each what has come since the one before, until little is left.
+// copyServed copies in rounds until little is left. Each round copies the appends since the last.
 func (m *mover) copyServed(ctx context.Context) error {
 	left := m.left()
 	if !m.target.Fits(left) {
@@ -174,9 +174,9 @@ func (m *mover) copyServed(ctx context.Context) error {
 	}
 }
 
-// copyRest is the pause: what was appended is committed, the last bytes are copied, everything is
-// synced, and the copy gets its manifest. The old directory stays as it is: its recovery point need
-// not move for a log that ends here, and if the move fails, nothing has happened.
+// copyRest runs while appends are refused. It commits pending appends, copies the last bytes, syncs
+// everything, and writes the copy's manifest. The old directory stays unchanged: its recovery point
+// need not move for a log that ends here, and a failed move then has no effect.
 func (m *mover) copyRest(ctx context.Context) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, maxPause, errLongPause)
 	defer cancel()
@@ -229,8 +229,8 @@ func (m *mover) manifest(state frozen) (*manifest.Manifest, error) {
 	return next, nil
 }
 
-// decide ends the leadership, and then makes the one step that counts, see Partition.Move. It is
-// not cut short by the end of ctx: the caller wants to know.
+// decide ends the leadership, and then renames the claim, which is the atomic step of
+// Partition.Move. It ignores the end of ctx, because the caller needs the outcome.
 func (m *mover) decide(ctx context.Context) error {
 	p := m.p
 	moved := fmt.Errorf("%s moves to volume %s: %w", p.label, m.target.ID, ErrClosed)
@@ -241,8 +241,8 @@ func (m *mover) decide(ctx context.Context) error {
 	return m.call(context.WithoutCancel(ctx), p.volume, func() error {
 		err := p.dir.Rename(p.claim.Name(), logdir.MovedName(p.claim.Epoch, m.target.ID))
 		if logdir.IsGone(err) {
-			// Removed by a new leader; or a file server has repeated a rename whose answer was
-			// lost, and then the claim is there, by its new name.
+			// Either a new leader has removed the claim, or the file server has repeated a rename
+			// whose reply was lost. In the second case the claim exists under its new name.
 			err = p.claim.Check()
 		}
 		if err != nil {
@@ -255,8 +255,8 @@ func (m *mover) decide(ctx context.Context) error {
 	})
 }
 
-// call makes file calls with a permit of the volume. One that hangs is left behind, and ends the move;
-// nothing else waits for it.
+// call makes file calls with a permit of the volume. One that hangs is abandoned, and ends the
+// move; nothing else waits for it.
 func (m *mover) call(ctx context.Context, v *volume.Volume, f func() error, discard ...func()) error {
 	ctx, cancel := context.WithTimeoutCause(ctx, m.p.engine.options.IODeadline, ErrStalled)
 	defer cancel()

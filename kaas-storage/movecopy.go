@@ -18,8 +18,8 @@ import (
 const (
 	// copyChunk is how many bytes are read and written at once.
 	copyChunk = 1 << 20
-	// copyUnsynced is how much of a copy may wait for its sync: others on the volume would wait for
-	// a long one.
+	// copyUnsynced bounds the unsynced bytes of a copy, because a long sync delays other writers on
+	// the volume.
 	copyUnsynced = 32 << 20
 )
 
@@ -60,8 +60,8 @@ func (m *mover) left() int64 {
 	return left
 }
 
-// round copies what is there and not copied, and syncs it. A segment that retention, DeleteRecords
-// or compaction takes away meanwhile is left out; what is there of it is garbage.
+// round copies the bytes that are not copied yet, and syncs them. It skips a segment that
+// retention, DeleteRecords or compaction removes meanwhile; its partial copy is garbage.
 func (m *mover) round(ctx context.Context) error {
 	segments := *m.p.segments.Load()
 	for i, s := range segments {
@@ -85,7 +85,7 @@ func (m *mover) round(ctx context.Context) error {
 	return nil
 }
 
-// copySegment copies what its files have more than their copies.
+// copySegment copies the bytes that the copies of a segment's files still lack.
 func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 	if err := s.MeasureIndexes(); err != nil {
 		return err
@@ -97,7 +97,7 @@ func (m *mover) copySegment(ctx context.Context, s *segment.Segment) error {
 		}
 	}
 	if s.Compacted() && !m.copyOf(s.Log.Name.String()).made {
-		return m.write(ctx, m.copyOf(s.Log.Name.String()), nil) // compaction may have left nothing, but wants its file
+		return m.write(ctx, m.copyOf(s.Log.Name.String()), nil) // an empty compacted file must exist too
 	}
 	return nil
 }
@@ -186,7 +186,8 @@ func (m *mover) sync(ctx context.Context, c *fileCopy) error {
 	return nil
 }
 
-// settle syncs the copy of a file, and closes both unless they grow: there may be any number.
+// settle syncs the copy of a file. It closes both unless they still grow, since a log can have any
+// number of files.
 func (m *mover) settle(ctx context.Context, file *segment.File, grows bool) error {
 	c := m.copies[file.Name.String()]
 	if c == nil || c.file == nil {
@@ -229,7 +230,7 @@ func (m *mover) addPending(ctx context.Context, s *segment.Segment, end int64) e
 	return nil
 }
 
-// syncAll syncs the last bytes of all copies, and their names, side by side.
+// syncAll syncs the last bytes of all copies, and their names, in parallel.
 func (m *mover) syncAll(ctx context.Context) error {
 	syncs := []func() error{func() error {
 		if err := m.call(ctx, m.target, m.o.Dir.Sync); err != nil {
@@ -253,7 +254,7 @@ func (m *mover) syncAll(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// pace tells how far the copying is, and keeps to its bound.
+// pace reports the progress, and throttles the copy.
 func (m *mover) pace(ctx context.Context) error {
 	if m.o.Progress != nil {
 		m.total = max(m.total, m.copied)
@@ -267,7 +268,7 @@ func (m *mover) pace(ctx context.Context) error {
 	return retry.Sleep(ctx, time.Duration(debt/rate*float64(time.Second)))
 }
 
-// close leaves nothing open. A volume that hangs may keep it for long, so the move does not wait.
+// close closes all files in the background, because a volume that hangs could block it for long.
 func (m *mover) close() {
 	open := []io.Closer{m.o.Dir}
 	for _, c := range m.copies {
@@ -277,7 +278,7 @@ func (m *mover) close() {
 	}
 	closeAll := func() {
 		for _, c := range open {
-			_ = c.Close() // what counts was synced
+			_ = c.Close() // all data that matters was synced
 		}
 	}
 	if m.p.engine.start(closeAll) != nil {

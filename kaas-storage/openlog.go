@@ -45,7 +45,7 @@ func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config
 // WithJournal lets the small appends of the engine's logs share one sync. It is for Engine.OpenLog,
 // and combines Volume.AllowJournals, Engine.EnableJournal and Engine.SweepJournals.
 //
-// It takes the journals of other processes for left over from a crash. A running process would lose
+// It treats the journals of other processes as leftovers of a crash. A running process would lose
 // its journal, but no record. If several processes share the volume, call those methods instead.
 func WithJournal() LogOption { return func(l *logOptions) { l.journal = true } }
 

@@ -49,9 +49,9 @@ type Partition struct {
 
 	// Readers use these without a lock.
 	config    atomic.Pointer[Config]
-	segments  atomic.Pointer[[]*segment.Segment] // ascending by base, copied on change but for a segment more at the end
+	segments  atomic.Pointer[[]*segment.Segment] // ascending by base; copied on change, except for an append
 	logStart  atomic.Int64
-	watermark atomic.Int64 // durable and fenced; behind the last record that any reader may see
+	watermark atomic.Int64 // the offset after the last readable record; durable and fenced
 	logEnd    atomic.Int64 // written under mu
 	toCache   atomic.Int64 // bytes of further writes that go to the tail cache; see cachedAfterRead
 
@@ -71,8 +71,8 @@ type Partition struct {
 	watchers     map[chan<- struct{}]struct{}
 	tidying      bool   // idle files are being closed
 	generation   uint32 // of the last compaction that began
-	unreadable   int64  // batches that the last compaction could not read; its own
-	forgetful    bool   // it has been said that producers are forgotten
+	unreadable   int64  // batches that the last compaction could not read; only compaction uses it
+	forgetful    bool   // the eviction of producers has been logged
 
 	acknowledged atomic.Pointer[commitGroup] // see NoteAcknowledged
 
@@ -80,7 +80,7 @@ type Partition struct {
 	lingering atomic.Int64 // files that compaction has replaced and a section still holds
 
 	work   sync.WaitGroup // committer and maintenance
-	closed chan struct{}  // every handle is closed, but for sections that are still being sent
+	closed chan struct{}  // closed with the last handle, except those of sections being sent
 }
 
 // ownEnd is the last segment of the own epoch that has a batch, for the manifest's recovery
@@ -98,7 +98,7 @@ type Offsets struct {
 	LogEnd        int64 // offset of the next append
 }
 
-// newPartition opens for service what a takeover produced.
+// newPartition builds a Partition from the result of a takeover.
 func newPartition(e *Engine, dir *claim.Dir, o TakeOptions, t *recovery.Takeover, journals *journalSet, bound *ownJournal) *Partition {
 	p := &Partition{
 		engine: e,
@@ -277,8 +277,8 @@ func (p *Partition) doneWith(s *segment.Segment) {
 	}
 }
 
-// now is the time by which records and producers are old. What is kept for too long for the sake of
-// a wrong clock is removed later; what is removed is gone.
+// now is the clock for the age of records and producers. It errs on the early side: data that a
+// wrong clock keeps too long can be removed later, but a removal is final.
 func (p *Partition) now() time.Time { return p.volume.Earlier(p.engine.options.Clock.Now()) }
 
 // enterVolume waits for a permit; the watchdog ends the wait by ending the leadership.

@@ -107,8 +107,8 @@ func (p *Partition) readFiles(offset int64, o ReadOptions) (*Section, error) {
 
 func (p *Partition) isRemote(offset int64) bool { return offset < p.tier.view.Load().RemoteEnd() }
 
-// read also returns the list of segments that it used: a file that is gone may have given way to
-// another one since.
+// read also returns the list of segments that it used, so that the caller can tell whether a
+// missing file has been replaced since.
 func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	bounds := p.Offsets()
 	limit := o.limit(bounds)
@@ -150,8 +150,8 @@ func closePassed(segments []*segment.Segment, offset int64) {
 	}
 }
 
-// unlessReplaced looks at files by way of the list of segments, and again when one of them has
-// given way to another, or to the log start, meanwhile.
+// unlessReplaced runs look, which reads the files of the current segments. It repeats look if one
+// of them was replaced meanwhile, or removed by a new log start.
 func (p *Partition) unlessReplaced(look func() error) error {
 	for {
 		segments := p.segments.Load()
@@ -175,7 +175,7 @@ func (p *Partition) readError(offset int64, err error) error {
 	return err
 }
 
-// readSegment returns nil when the segment has no batch at or behind offset that readers may see.
+// readSegment returns nil when the segment has no batch at or after offset that readers may see.
 // limit is an offset where a batch begins, or the log start.
 func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Section, error) {
 	if s.End.Load() <= offset {
@@ -203,7 +203,7 @@ func readSegment(s *segment.Segment, offset, limit int64, o ReadOptions) (*Secti
 	}
 	if left -= position; left <= 0 {
 		s.Log.Release()
-		return nil, nil // compaction has taken all from offset to limit
+		return nil, nil // compaction has removed every batch from offset to limit
 	}
 	size := o.cut(left, first)
 	if size <= 0 {
@@ -269,8 +269,8 @@ func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {
 	return found, nil
 }
 
-// abortedIn begins in the segment that holds from: a marker lies behind the records that it ends.
-// It goes on until an entry says that later ones begin behind to.
+// abortedIn begins in the segment that holds from, because a marker follows the records that it
+// ends. It stops at an entry which shows that all later transactions begin at or after to.
 func abortedIn(segments []*segment.Segment, from, to int64) ([]AbortedTransaction, error) {
 	var found []AbortedTransaction
 	if from >= to {
@@ -286,7 +286,7 @@ func abortedIn(segments []*segment.Segment, from, to int64) ([]AbortedTransactio
 			return !done
 		})
 		if i > 0 {
-			s.Transactions.CloseUnused() // a transaction that hung for long has any number of segments looked at
+			s.Transactions.CloseUnused() // a long transaction can make this visit any number of segments
 		}
 		if err != nil || done {
 			return found, err

@@ -69,7 +69,7 @@ const (
 	errorExpiry = time.Second
 )
 
-// loader is the table of a partition's loads: the reads of records that are not at hand.
+// loader is the table of a partition's loads: the reads of records that are not in memory.
 type loader struct {
 	p             *Partition
 	files, remote source

@@ -98,9 +98,9 @@ func (r *remover) retentionStart(c Config, now time.Time) (int64, error) {
 	return max(start, end), err
 }
 
-// expiredEnd is the end of the segments that can go, or 0. Whole segments go, oldest first, while
-// each is too old or the log is too large without it. The newest segment can go too, by age, as in
-// Kafka; its records must all be below limit.
+// expiredEnd returns the end of the segments that retention may delete, or 0. It takes whole
+// segments, oldest first, while each is too old or the log is too large without it. As in Kafka,
+// the newest segment can expire by age too; its records must all be below limit.
 func expiredEnd(segments []*segment.Segment, age time.Duration, bytes, limit int64, now time.Time) (int64, error) {
 	return removableEnd(segments, bytes, limit, func(s *segment.Segment) (bool, error) { return s.Expired(age, now) })
 }
@@ -126,9 +126,9 @@ func removableEnd(segments []*segment.Segment, bytes, limit int64, tooOld func(*
 	return start, nil
 }
 
-// moveLogStart records the new log start in the manifest, synced and checked, and only then shows
-// it and removes files. A removal by a leader that is fenced later, or already, hits only what
-// every later leader knows as dead: it reads this manifest or one that follows it.
+// moveLogStart records the new log start in the manifest, synced and checked, and only then
+// publishes it and removes files. Even a fenced leader thus removes only files that no later leader
+// needs, because each of those reads this manifest or one that follows it.
 func (r *remover) moveLogStart(ctx context.Context, offset int64) (int64, error) {
 	start := int64(0)
 	err := r.p.checkpointer.maintain(ctx, func() error {
@@ -221,9 +221,9 @@ func (r *remover) discard(s *segment.Segment, released func()) {
 	}
 }
 
-// removeDiscarded unlinks what discard has left to it, until there is no more. One does so at a
-// time: a log may lose any number of files at once, and a commit must not wait for a permit of
-// the volume behind all of them.
+// removeDiscarded unlinks the files that discard has queued, until none is left. Only one runs at a
+// time: a log may drop any number of files at once, and a commit must not queue behind all of them
+// for a permit of the volume.
 func (r *remover) removeDiscarded() {
 	for {
 		r.p.mu.Lock()
@@ -238,7 +238,8 @@ func (r *remover) removeDiscarded() {
 	}
 }
 
-// manyTakeovers at once on a volume are a failover or a new topic, and not a few that are slow.
+// manyTakeovers concurrent takeovers on a volume indicate a failover or a new topic, rather than a
+// few slow ones.
 const (
 	manyTakeovers        = 8
 	manyTakeoversRecheck = 100 * time.Millisecond
@@ -290,8 +291,8 @@ func (r *remover) syncRemovals() {
 // removalChunk is how many files are unlinked with one permit of the volume.
 const removalChunk = 64
 
-// removeGarbage unlinks files that are dead by a manifest that is synced and checked. A failure, or
-// the end of the leadership, leaves garbage for the next leader, nothing worse.
+// removeGarbage unlinks files that a synced and checked manifest no longer needs. A failure, or the
+// end of the leadership, only leaves garbage for the next leader.
 func (r *remover) removeGarbage(names []string) {
 	defer r.p.dir.CloseUnused() // see ReopenThrough
 	r.unlink(names)

@@ -12,7 +12,7 @@ const (
 	aheadSegments = 32 // at once
 )
 
-// fillWindow loads what the cache lacks of so many bytes from an offset on.
+// fillWindow loads the uncached part of window bytes, starting at offset.
 func (r *remoteReader) fillWindow(offset, window int64) {
 	window = min(window, r.blocks.Share())
 	next, bytes := r.blocks.Missing(offset, window)
@@ -24,8 +24,8 @@ func (r *remoteReader) fillWindow(offset, window int64) {
 	}
 }
 
-// loadAhead starts the GETs for about so many bytes from offset on. An error only ends it: the
-// reader's own load reports that.
+// loadAhead starts the GETs for about the given number of bytes, starting at offset. It stops
+// silently at an error, which the reader's own load reports.
 func (r *remoteReader) loadAhead(ctx context.Context, offset, bytes, window int64) {
 	v := r.tier.current()
 	var segments []RemoteSegment

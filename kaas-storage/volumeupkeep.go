@@ -64,9 +64,9 @@ func (e *Engine) logWhetherFull(v *volume.Volume, u *volumeUpkeep) {
 // dropped early.
 const trimAbove = 3
 
-// relieve drops the oldest closed segments of a volume in memory while more than three quarters of
-// it are used: of logs whose policy lets retention remove records, and saying so. A volume on disk
-// is never relieved: there, full is full.
+// relieve drops the oldest closed segments of a memory volume while more than three quarters of it
+// are used, and logs each one. It touches only logs with Config.Delete. A volume on disk is never
+// relieved: when it is full, it refuses writes.
 func (e *Engine) relieve(v *volume.Volume, partitions []*Partition) {
 	usage, err := v.FS.Usage()
 	if err != nil {
@@ -108,8 +108,8 @@ type closedSegment struct {
 	end, size int64
 }
 
-// oldestClosed lists the closed segments on the volume by age. Of one log they come in order,
-// because a segment is written after those before it.
+// oldestClosed lists the closed segments on the volume by age. Those of one log stay in offset
+// order, because a segment is written after those before it.
 func oldestClosed(v *volume.Volume, partitions []*Partition) []closedSegment {
 	var closed []closedSegment
 	for _, p := range partitions {

@@ -18,9 +18,9 @@ type mechanism struct {
 	lines     lines         // before the turns
 }
 
-// New returns the mechanism PLAIN. Share one among all listeners: it hashes as many passwords at
-// once as there are processors, halved, so that the other half remains for authenticated clients.
-// Of one address no more than that stand in line with others: who tries many passwords waits for
+// New returns the mechanism PLAIN. Share one among all listeners: it hashes passwords on at most
+// half of the processors, so that the other half remains for authenticated clients. The same limit
+// applies to each address in the shared queue, so a client that tries many passwords mostly delays
 // itself. If verifiers is nil, no user exists.
 func New(verifiers auth.Verifiers) auth.Mechanism {
 	most := max(1, runtime.GOMAXPROCS(0)/2)
@@ -89,9 +89,9 @@ func parse(message string) (user string, password auth.Secret, err error) {
 	return parts[1], auth.Secret(parts[2]), nil
 }
 
-// isPassword tries the verifiers of both mechanisms. Before it says no it has hashed the password
-// once for each, whether the user has both, one or does not exist: the time tells nothing, as long as
-// users have scram.DefaultIterations.
+// isPassword tries the verifiers of both mechanisms. Before it refuses, it hashes the password once
+// for each, even if the user lacks one or does not exist. The timing thus reveals nothing, as long
+// as users have scram.DefaultIterations.
 func (m *mechanism) isPassword(user string, password auth.Secret) bool {
 	if m.verifiers == nil {
 		return false

@@ -16,9 +16,10 @@ type mechanism struct {
 // New returns the server side of a mechanism, [auth.ScramSHA256] or [auth.ScramSHA512]. The error
 // is [ErrMechanism] for any other name.
 //
-// salt returns the secret that salts for unknown users are made with. It has to be the same on all
-// servers of a cluster, and to stay the same: users whose salt changes are those who do not exist.
-// If salt is nil, the mechanism uses a random secret of its own. If verifiers is nil, no user exists.
+// salt returns the secret from which the salts of unknown users are derived. It must be constant
+// and the same on all servers of a cluster: a salt that changes reveals that its user does not
+// exist. If salt is nil, the mechanism uses a random secret of its own. If verifiers is nil, no
+// user exists.
 func New(name string, verifiers auth.Verifiers, salt func() []byte) (auth.Mechanism, error) {
 	algorithm, err := find(name)
 	if err != nil {
@@ -38,8 +39,8 @@ func (m *mechanism) Start(client auth.Client) auth.Exchange {
 	return &exchange{mechanism: m, client: client}
 }
 
-// verifier returns an invented one for unknown users, which no password fits. It is made for known
-// users, too, because its time could be measured.
+// verifier returns a fake one for unknown users, which no password matches. It computes the fake
+// for known users too, so that the timing reveals nothing.
 func (m *mechanism) verifier(user string) (auth.Verifier, bool) {
 	secret := m.salt()
 	if len(secret) == 0 {

@@ -23,8 +23,8 @@ const (
 
 // decompress returns src uncompressed, in dst's memory if that is large enough, or src itself for
 // [None]. It stops with [ErrDecompressedSize] as soon as more than the limit comes out, so that
-// memory stays in proportion to the limit whatever the bytes claim. Bytes that the codec cannot
-// read are [ErrMalformed].
+// memory stays in proportion to the limit whatever size the input declares. Bytes that the codec
+// cannot read are [ErrMalformed].
 func decompress(dst, src []byte, codec Compression, limit Limit) ([]byte, error) {
 	switch codec {
 	case None:
@@ -90,7 +90,7 @@ func decompressZstd(dst, src []byte, limit int) ([]byte, error) {
 }
 
 // readLimited reads all of r. A new buffer starts at four times the compressed size, a common
-// ratio, and doubles, so that a bomb costs no more than twice of what it has delivered.
+// ratio, and doubles, so that a bomb costs no more than twice the bytes that it has produced.
 func readLimited(r io.Reader, dst []byte, compressed, limit int) ([]byte, error) {
 	out := dst[:0]
 	if size := min(max(4*compressed, minBuffer), limit) + 1; cap(out) < size {

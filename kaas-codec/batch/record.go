@@ -92,7 +92,7 @@ func validHeaders(b []byte, count int64) bool {
 	return count == 0 && at == len(b)
 }
 
-// decodeHeaders collects headers that validHeaders has accepted, so count is true.
+// decodeHeaders collects headers that validHeaders has accepted, so count is correct.
 func decodeHeaders(b []byte, count int32) []Header {
 	if count == 0 {
 		return nil
@@ -157,7 +157,7 @@ func appendMoved(dst []byte, parsed parsedRecord, offsetDelta int32) []byte {
 	return append(dst, parsed.content...)
 }
 
-// recordSize returns the bytes of a record behind its length prefix.
+// recordSize returns the bytes of a record after its length prefix.
 func recordSize(record Record) int {
 	size := 1 + varintSize(record.TimestampDelta) + varintSize(int64(record.OffsetDelta)) +
 		nullableSize(record.Key) + nullableSize(record.Value) + varintSize(int64(len(record.Headers)))

@@ -70,7 +70,8 @@ func (r Rules) recent(timestamp int64) bool {
 	return r.Now == 0 || subtractSaturating(r.Now, timestamp) <= recentMs && subtractSaturating(timestamp, r.Now) <= recentMs
 }
 
-// inBounds reports whether a timestamp in milliseconds lies within the bounds; none always does.
+// inBounds reports whether a timestamp in milliseconds lies within the bounds; NoTimestamp always
+// does.
 func (r Rules) inBounds(timestamp int64) bool {
 	return timestamp == NoTimestamp ||
 		subtractSaturating(r.Now, timestamp) <= r.MaxBefore && subtractSaturating(timestamp, r.Now) <= r.MaxAfter

@@ -5,8 +5,8 @@ import (
 	"fmt"
 )
 
-// definedBits are the attributes that a client may set or that a check of their own refuses. Kafka
-// uses one bit more, the delete horizon of compaction, which only a broker may set.
+// definedBits are the attributes that a client may set, or that a separate check refuses. Kafka has
+// one more bit, the delete horizon of compaction, which only a broker may set.
 const definedBits = compressionMask | appendTimeBit | transactionalBit | controlBit
 
 // Validate checks the records of one partition of a Produce request as Kafka's ProduceRequest and
@@ -105,8 +105,8 @@ func checkHeader(batch Batch, r Rules) error {
 	case batch.Compression() == None && count*minRecordSize > int64(len(batch.records())):
 		return reject(ErrInvalidRecord, "%d records cannot fit %d bytes", count, len(batch.records()))
 	case count*minRecordSize > int64(DefaultLimit):
-		// Each record takes an offset: with the largest counts two batches of a hundred bytes would
-		// fill what a segment's indexes can tell apart.
+		// Each record takes an offset. With the largest counts, two batches of a hundred bytes
+		// would use up the offsets that a segment's indexes can address.
 		return reject(ErrInvalidRecord, "%d records take more than the %d bytes that a batch may become", count, int64(DefaultLimit))
 	case batch.AppendTime() && (r.AppendTime || batch.MaxTimestamp() == NoTimestamp):
 		return rejectAppendTime(batch)
@@ -114,9 +114,9 @@ func checkHeader(batch Batch, r Rules) error {
 	return nil
 }
 
-// rejectAppendTime refuses a batch that claims append time and leaves no other time to go by. Kafka
-// blames each record; the list is no longer than records could fit the bytes uncompressed, so that
-// a claimed count costs nothing.
+// rejectAppendTime refuses a batch that is marked LogAppendTime and has no other usable timestamp.
+// Kafka lists each record. This list is capped at the records that could fit the bytes
+// uncompressed, so that a false count costs nothing.
 func rejectAppendTime(batch Batch) error {
 	rejected := reject(ErrInvalidTimestamp, "%s", appendTimeMessage)
 	listed := min(int(batch.Count()), len(batch.records())/minRecordSize, maxRecordErrors)
@@ -126,8 +126,8 @@ func rejectAppendTime(batch Batch) error {
 	return rejected
 }
 
-// clearForeignBits takes back what is not the client's to say: the LogAppendTime bit on a topic
-// with CreateTime, and bits without meaning here.
+// clearForeignBits clears the attributes that a client may not set: the LogAppendTime bit on a
+// topic with CreateTime, and undefined bits.
 func clearForeignBits(batch Batch, r Rules) {
 	keep := int16(definedBits)
 	if !r.AppendTime {
@@ -138,7 +138,8 @@ func clearForeignBits(batch Batch, r Rules) {
 	}
 }
 
-// decodeSite tells whether and at which site the records must be looked at. They are at most once.
+// decodeSite reports whether the records must be decoded, and at which site. They are decoded at
+// most once.
 func decodeSite(batch Batch, r Rules) (Site, bool) {
 	switch {
 	case r.Compression >= None && r.Compression != batch.Compression():

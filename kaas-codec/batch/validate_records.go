@@ -53,7 +53,7 @@ func validateRecords(batch Batch, r Rules, t *Tripwires, site Site) (Batch, erro
 type correction struct {
 	site         Site
 	maxTimestamp int64 // milliseconds
-	recounted    bool  // the records are others than those of the batch
+	recounted    bool  // the records were renumbered, and differ from the batch's
 }
 
 // correct applies a correction, and the topic's codec, to a batch with those records.

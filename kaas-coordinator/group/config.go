@@ -11,8 +11,8 @@ type Config struct {
 	MinSessionTimeout     time.Duration // [group.min.session.timeout.ms]
 	MaxSessionTimeout     time.Duration // [group.max.session.timeout.ms]
 	MaxSize               int           // members of a group [group.max.size]
-	InitialRebalanceDelay time.Duration // for more members to come when the first has joined [group.initial.rebalance.delay.ms]
-	Room                  *Room         // for the members of all groups; nil: as much as they like
+	InitialRebalanceDelay time.Duration // the wait for more members after the first [group.initial.rebalance.delay.ms]
+	Room                  *Room         // memory for the members of all groups; nil: no limit
 }
 
 // DefaultConfig returns Kafka 3.7's defaults.

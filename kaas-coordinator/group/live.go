@@ -34,8 +34,8 @@ type LiveOptions struct {
 	Wall func() time.Time
 }
 
-// Live is one group at work. Its methods are called under the host's lock and never block; its
-// timers take the lock by themselves.
+// Live is one running group. Its methods are called under the host's lock and never block; its
+// timers take the lock themselves.
 type Live struct {
 	options LiveOptions
 	log     zerolog.Logger
@@ -139,13 +139,13 @@ func (l *Live) Close(err error) {
 	l.apply(Dead, l.machine.Kill(err))
 }
 
-// Machine gives access to what can be asked without an event.
+// Machine returns the state machine, for queries only.
 func (l *Live) Machine() *Machine { return l.machine }
 
 // Since is when the group came into its state.
 func (l *Live) Since() time.Time { return l.since }
 
-// apply does what an event asked for.
+// apply executes the effects of an event.
 func (l *Live) apply(before State, e Effects) {
 	if after := l.machine.State(); after != before {
 		l.since = l.options.Wall()
@@ -163,7 +163,7 @@ func (l *Live) apply(before State, e Effects) {
 	l.answer(e)
 }
 
-// retract turns answers that rested on what could not be stored into errors.
+// retract replaces the successful responses with errors, after the group could not be stored.
 func (l *Live) retract(e *Effects) {
 	for i := range e.Joins {
 		if r := &e.Joins[i].Result; r.Err == nil {
@@ -181,7 +181,8 @@ func (l *Live) retract(e *Effects) {
 	e.Syncs = append(e.Syncs, failed.Syncs...)
 }
 
-// answer gives the results to those who wait, with what they must be durable with.
+// answer completes the parked requests, each with the barrier that must be durable before its
+// response is sent.
 func (l *Live) answer(e Effects) {
 	if len(e.Joins)+len(e.Syncs) == 0 {
 		return
@@ -197,7 +198,7 @@ func (l *Live) answer(e Effects) {
 	}
 }
 
-// newMemberID is an id as Kafka makes them: what the member calls itself, and a UUID.
+// newMemberID builds an id as Kafka does: the instance id or client id, and a UUID.
 func newMemberID(r JoinRequest) string {
 	name := r.ClientID
 	if r.InstanceID != nil {

@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Machine is the protocol of one group. Its methods are the events; what each asks to be done is in
-// the Effects.
+// Machine is the protocol state machine of one group. Its methods are the events, and each returns
+// the Effects that the caller must execute.
 type Machine struct {
 	config       Config
 	state        State
@@ -162,7 +162,7 @@ func (m *Machine) parkSync(member *member, request RequestID) {
 	member.sync = request
 }
 
-// unparkSync reports whether there was one.
+// unparkSync answers a member's parked sync, and reports whether there was one.
 func (m *Machine) unparkSync(member *member, result SyncResult) bool {
 	if member.sync == 0 {
 		return false
@@ -172,7 +172,7 @@ func (m *Machine) unparkSync(member *member, result SyncResult) bool {
 	return true
 }
 
-// beat lets a member's session begin anew.
+// beat restarts a member's session timeout.
 func (m *Machine) beat(member *member) {
 	member.shortened = false
 	m.startTimer(SessionTimer, member.id, member.session)

@@ -95,7 +95,7 @@ type writer struct {
 	pending        map[string]time.Time // since when a condition waits for faultGrace
 }
 
-// write returns when it is to be called again.
+// write updates the status, and returns the delay until the next call.
 func (w *writer) write(ctx context.Context) (time.Duration, error) {
 	read := &v1alpha1.KafkaCluster{}
 	if err := w.Client.Get(ctx, w.Cluster, read); err != nil {

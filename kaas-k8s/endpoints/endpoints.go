@@ -15,7 +15,7 @@ import (
 
 const (
 	lookEvery   = 15 * time.Second
-	looks       = 5 // one after the other without the pod: it has been gone for a minute
+	looks       = 5 // consecutive checks without the pod: it has been gone for a minute
 	callTimeout = 5 * time.Second
 )
 
@@ -27,7 +27,7 @@ type Options struct {
 	Self      string                    // this pod's name
 	PodOf     func(broker int32) string // names the pod of a broker
 	Fenced    func() []int32            // returns the brokers that are down now
-	Remove    func(broker int32) error  // takes a broker for gone; an error means to try again
+	Remove    func(broker int32) error  // unregisters a broker; an error means to try again
 	Logger    zerolog.Logger
 }
 
@@ -52,8 +52,8 @@ func Run(ctx context.Context, o Options) {
 
 type watcher struct {
 	options Options
-	missed  map[int32]int // by broker: looks without its pod, one after the other
-	trouble bool          // the last look failed
+	missed  map[int32]int // by broker: consecutive checks without its pod
+	trouble bool          // the last check failed
 }
 
 func (w *watcher) look(ctx context.Context) {

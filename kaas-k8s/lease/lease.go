@@ -25,11 +25,11 @@ const ClusterIDAnnotation = "kaas.rs/cluster-id"
 
 const (
 	renewal     = 5 * time.Second
-	renewals    = 3               // without so many, the Lease is taken for abandoned
+	renewals    = 3               // a Lease that misses this many counts as abandoned
 	callTimeout = 5 * time.Second // for one call
 )
 
-// What keeps a cluster from using its namespace.
+// Reasons why a cluster cannot use its namespace.
 var (
 	// ErrTaken means that another cluster uses it.
 	ErrTaken = errors.New("another kaas cluster uses this namespace")
@@ -62,8 +62,8 @@ func New(o Options) *Lease {
 	return &Lease{options: o, invalid: invalid, refusal: cmp.Or(invalid, ErrUnread)}
 }
 
-// Refusal is why this cluster may not use the namespace: nil, ErrUnread, or an ErrTaken that tells
-// people what to do. It is what Await or Hold saw last.
+// Refusal returns why this cluster may not use the namespace: nil, ErrUnread, or an ErrTaken with
+// advice for the administrator. It is the last result of Await or Hold.
 func (l *Lease) Refusal() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -108,8 +108,7 @@ func (l *Lease) await(ctx context.Context, seen *sight) error {
 	}
 }
 
-// judge returns an ErrTaken if the Lease belongs to another cluster that is alive for all that is
-// known.
+// judge returns an ErrTaken if the Lease belongs to another cluster that still seems alive.
 func (l *Lease) judge(lease *coordinationv1.Lease, seen *sight) error {
 	if lease == nil || lease.Annotations[ClusterIDAnnotation] == l.options.ClusterID || seen.isAbandoned(lease) {
 		return nil
@@ -146,7 +145,7 @@ func (l *Lease) read(ctx context.Context) (*coordinationv1.Lease, error) {
 	return lease, err
 }
 
-// tell logs the first of several failures, and the end of them.
+// tell logs the first failure of a series, and the recovery.
 func (l *Lease) tell(err error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -158,7 +157,7 @@ func (l *Lease) tell(err error) {
 	l.trouble = err != nil
 }
 
-// waitInterval waits until the next look, and reports whether there is one.
+// waitInterval waits until the next read, and returns false if ctx ends first.
 func waitInterval(ctx context.Context) bool {
 	select {
 	case <-time.After(renewal):

@@ -30,8 +30,8 @@ const (
 
 const (
 	lookEvery = time.Second
-	// minUpdateInterval is how long a new message waits when the status is the same: a broker that
-	// takes over many partitions has one each second.
+	// minUpdateInterval limits updates that change only the message. A broker that takes over many
+	// partitions has a new message each second.
 	minUpdateInterval = 10 * time.Second
 	firstRetry        = time.Second
 	lastRetry         = 15 * time.Second
@@ -46,12 +46,12 @@ type Options struct {
 	Client    client.Client
 	Namespace string
 	Pod       string
-	Ready     func() error // nil: the broker should get traffic; it returns soon, whatever hangs
+	Ready     func() error // returns nil if the broker should get traffic; must not hang
 	Logger    zerolog.Logger
 }
 
-// Run keeps the condition true to Ready until ctx ends. While the API server is unavailable it
-// tries again.
+// Run keeps the condition in sync with Options.Ready until ctx ends. It retries while the API
+// server is unavailable.
 func Run(ctx context.Context, o Options) {
 	if required.Check(o.Logger, o, "Client", "Namespace", "Pod", "Ready") != nil {
 		return
@@ -87,7 +87,7 @@ type reporter struct {
 	unsureUntil time.Time
 }
 
-// look tells what has changed.
+// look updates the condition if the broker's readiness has changed.
 func (r *reporter) look(ctx context.Context) {
 	now := state{status: corev1.ConditionTrue, reason: reasonReady}
 	if err := r.options.Ready(); errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {

@@ -26,7 +26,7 @@ const (
 	maxCheckBackoff = time.Minute
 )
 
-// fate is what became of the kind, or of the namespace.
+// fate says whether the kind and the namespace still exist.
 type fate int
 
 const (
@@ -35,10 +35,10 @@ const (
 	going // or gone
 )
 
-// Outlive finds out whether kind and namespace have outlived deletions that were just reported,
-// which shows that they were intentional. Deleting a CRD, or a namespace, first deletes every
-// resource, one by one, as people do. It asks until there is an answer; known is false when ctx
-// ended before.
+// Outlive finds out whether the kind and the namespace have outlived deletions that were just
+// reported, which shows that those were intentional. Deleting a CRD or a namespace first deletes
+// each resource, just as a user would. It retries until there is an answer; known is false if ctx
+// ends first.
 func (s *Source) Outlive(ctx context.Context) (meant, known bool) {
 	if s.invalid != nil {
 		return false, false
@@ -55,10 +55,10 @@ func (s *Source) Outlive(ctx context.Context) (meant, known bool) {
 	return found == alive, found != unknown && ctx.Err() == nil
 }
 
-// CheckDeletions finds out which deletions are meant, until ctx ends. D holds some of them:
-// unchecked returns those that have not been verified, and settle receives whether they were meant.
-// reported gets an element when there are new ones. stays says what a deletion that was not meant
-// leaves as it is.
+// CheckDeletions finds out which deletions are intentional, until ctx ends. D is a set of
+// deletions: unchecked returns those that have not been verified, and settle receives the verdict
+// on them. reported signals new ones. stays tells the log what an unintended deletion leaves in
+// place.
 func CheckDeletions[D any](ctx context.Context, s *Source, reported <-chan struct{}, unchecked func() D, settle func(all D, meant bool), stays string) {
 	for {
 		select {
@@ -132,9 +132,9 @@ func (s *Source) fateByList(ctx context.Context) (fate, error) {
 	}
 }
 
-// fateBy reads the answer to a creation that changes nothing. A caller without permission to create
-// learns nothing, because authorization comes first. Any refusal by content or policy comes after
-// kind and namespace were found.
+// fateBy interprets the result of a dry-run creation. A caller without permission to create learns
+// nothing, because authorization comes first. A refusal for content or policy proves that the kind
+// and the namespace exist.
 func fateBy(err error) fate {
 	switch {
 	case err == nil:
@@ -149,8 +149,8 @@ func fateBy(err error) fate {
 	return unknown
 }
 
-// isGone reports whether an error says that there is no such kind or namespace, or not for long.
-// Depending on its version, the API server answers 405 or 403 while it deletes a CRD.
+// isGone reports whether an error says that there is no such kind or namespace, or that it is being
+// deleted. Depending on its version, the API server answers 405 or 403 while it deletes a CRD.
 func isGone(err error) bool {
 	return apierrors.IsNotFound(err) || apierrors.IsMethodNotSupported(err) || meta.IsNoMatchError(err) ||
 		apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) ||

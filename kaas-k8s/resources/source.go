@@ -18,7 +18,7 @@ import (
 // callTimeout is how long the API server may take for one write.
 const callTimeout = 15 * time.Second
 
-// ErrPaused means that the API server is not asked for now. Pause tells for how long.
+// ErrPaused means that calls to the API server are in backoff. Pause returns the remaining time.
 var ErrPaused = errors.New("the Kubernetes API is unavailable")
 
 // Options describe a Source. Client, Namespace, New and NewList are required.
@@ -31,16 +31,16 @@ type Options struct {
 	// New and NewList return an empty resource and an empty list of the kind.
 	New     func() client.Object
 	NewList func() client.ObjectList
-	// Unharmed tells people what does not suffer while the API server is unavailable: "Topics work
+	// Unharmed tells the log what still works while the API server is unavailable: "Topics work
 	// on".
 	Unharmed string
-	// ListDecides makes deletions count as meant if the kind can be listed, when the dry run that
-	// checks them gets no answer. Then a refused write cannot hold them up, but a slow deletion of
-	// the CRD may be mistaken for them.
+	// ListDecides makes deletions count as intentional if the kind can be listed, when the dry run
+	// that checks them gets no answer. Then a refused write cannot hold them up, but a slow
+	// deletion of the CRD may be mistaken for them.
 	ListDecides bool
-	// DoubtSpares makes deletions count as not meant if that dry run gets no answer. It is for a
-	// namespace that the brokers outlive: its deletion removes their Role, and a retry would succeed
-	// as soon as the namespace is back.
+	// DoubtSpares makes deletions count as unintended if that dry run gets no answer. It is for a
+	// namespace that the brokers outlive: its deletion removes their Role, and a retry would
+	// succeed as soon as the namespace is back.
 	DoubtSpares bool
 	Logger      zerolog.Logger
 }
@@ -64,7 +64,7 @@ func NewSource(o Options) *Source {
 	}
 }
 
-// Pause is how long the API server is not asked; 0 or less: it is.
+// Pause returns the remaining backoff for calls to the API server; 0 or less if there is none.
 func (s *Source) Pause() time.Duration { return s.outage.left() }
 
 // ReadError is the error of Follow's last list or watch, or nil.
@@ -111,7 +111,7 @@ func (s *Source) Call(ctx context.Context, write func(ctx context.Context) error
 	return err
 }
 
-// Create writes a new resource. That kind or namespace are gone counts as an outage.
+// Create writes a new resource. A missing kind or namespace counts as an outage.
 func (s *Source) Create(ctx context.Context, o client.Object) error {
 	if s.invalid != nil {
 		return s.invalid
@@ -123,8 +123,8 @@ func (s *Source) Create(ctx context.Context, o client.Object) error {
 	return err
 }
 
-// Tell writes an event about a resource. People see events with kubectl describe and kubectl
-// events; nothing depends on them, so that one which cannot be written is only logged.
+// Tell writes an event about a resource, for kubectl describe and kubectl events. Nothing depends
+// on events, so a failed write is only logged.
 func (s *Source) Tell(ctx context.Context, o client.Object, kind, reason, message string) {
 	s.options.Logger.Info().Str("resource", o.GetName()).Str("reason", reason).Msg(message)
 	if s.invalid != nil || s.outage.left() > 0 {

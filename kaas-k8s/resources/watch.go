@@ -16,17 +16,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// Store is what is known of the resources. It is that of a client-go reflector, which calls Delete
-// only for a deletion that the API server has reported; what is missing from a list shows in
+// Store caches the resources for a client-go reflector. The reflector calls Delete only for a
+// deletion that the API server has reported; a resource that is missing from a list shows in
 // Replace.
 type Store interface {
 	cache.ReflectorStore
-	// Distrust makes whatever is read next newer than what is known.
+	// Distrust makes every resource that is read next count as newer than the cached one.
 	Distrust()
 }
 
 // KindWatcher is a Store that wants to know when the API server answers that there is no such kind.
-// What the next list lacks may then have been deleted with the CRD.
+// Resources that the next list lacks may then have been deleted with the CRD.
 type KindWatcher interface {
 	KindGone()
 }
@@ -38,11 +38,11 @@ type lister struct{ cache.ListWatch }
 func (*lister) IsWatchListSemanticsUnSupported() bool { return true }
 
 const (
-	// initialWatchBackoff and maxWatchBackoff are before the resources are listed again, after a
-	// watch has failed.
+	// initialWatchBackoff and maxWatchBackoff bound the delay between a failed watch and the next
+	// list.
 	initialWatchBackoff = time.Second
 	maxWatchBackoff     = 30 * time.Second
-	// steadyWatch is how long a watch lasts that was no failure.
+	// steadyWatch is how long a watch must last to reset the backoff.
 	steadyWatch = 2 * time.Minute
 )
 
@@ -56,8 +56,8 @@ func (s *Source) Follow(ctx context.Context, store Store) {
 	from := &lister{cache.ListWatch{
 		ListWithContextFunc: func(ctx context.Context, options metav1.ListOptions) (runtime.Object, error) {
 			last = cmp.Or(options.ResourceVersion, last)
-			// The present state, and no other: one from before this term would bring deleted
-			// resources back, and one that the API server has not come to is an error.
+			// Always list the latest state. One from before this term would bring deleted resources
+			// back, and a version that the API server has not reached is an error.
 			options.ResourceVersion, options.ResourceVersionMatch = "", ""
 			list := s.options.NewList()
 			err := s.options.Client.List(ctx, list, s.selection(options))
@@ -98,9 +98,9 @@ func (s *Source) Follow(ctx context.Context, store Store) {
 	}
 }
 
-// checkVersion returns an error when the API server has not come to a version yet that it had
-// before. After the restoration of a backup that can take days, in which a watch from there on
-// reports nothing.
+// checkVersion returns an error if the API server is behind a version that it had before, as after
+// the restore of a backup. Catching up can take days, in which a watch from that version reports
+// nothing.
 func (s *Source) checkVersion(ctx context.Context, version string) error {
 	now := s.options.NewList()
 	err := s.options.Client.List(ctx, now, s.selection(metav1.ListOptions{Limit: 1}))

@@ -10,7 +10,7 @@ import (
 // topics that are the same in both, so that comparing pointers is enough.
 func (r *reconciler) watchTopics(ctx context.Context) {
 	select {
-	case <-r.view.complete: // before, every topic would seem to have lost its resource
+	case <-r.view.complete: // until then, every topic would seem to have lost its resource
 	case <-ctx.Done():
 		return
 	}

@@ -30,7 +30,7 @@ const (
 	workers = 32
 	// teamWorkers is the same for each team.
 	teamWorkers = 4
-	// initialBackoff and maxBackoff are between attempts at one topic.
+	// initialBackoff and maxBackoff bound the delay between attempts at one topic.
 	initialBackoff = 100 * time.Millisecond
 	maxBackoff     = time.Minute
 )
@@ -74,7 +74,7 @@ type Options struct {
 	Pruning *pruning.Detector
 }
 
-// Controller keeps topics and resources the same while this process is the cluster's controller.
+// Controller keeps topics and resources in sync while this process is the cluster's controller.
 type Controller struct {
 	options Options
 	running atomic.Pointer[map[string]*reconciler] // by namespace; nil outside of Run
@@ -91,8 +91,8 @@ func AddToScheme(scheme *runtime.Scheme) error {
 	return v1alpha1.AddToScheme(scheme)
 }
 
-// Run works until ctx ends. It never gives up: while the API server is unavailable topics work on,
-// and resources follow later.
+// Run reconciles until ctx ends. While the API server is unavailable, topics keep working, and
+// their resources are updated later.
 func (c *Controller) Run(ctx context.Context, term Term) {
 	if required.Check(c.options.Logger, c.options, "Client", "Namespace") != nil {
 		return

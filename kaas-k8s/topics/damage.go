@@ -26,7 +26,8 @@ type fault struct {
 	text string
 }
 
-// stopsClients tells the faults that make a topic not ready from those of the condition Warning.
+// stopsClients reports whether a fault makes a topic not ready. Other faults only set the condition
+// Warning.
 func (f fault) stopsClients() bool { return f.why == reasonDamaged || f.why == reasonTieringStopped }
 
 // damageReport is what the brokers' problems mean for the topics. It is never changed.
@@ -40,7 +41,7 @@ type damageReport struct {
 // watchDamage puts topics into the queue whose damage has changed.
 func (r *reconciler) watchDamage(ctx context.Context) {
 	select {
-	case <-r.view.complete: // before, every topic would seem to have lost its resource
+	case <-r.view.complete: // until then, every topic would seem to have lost its resource
 	case <-ctx.Done():
 		return
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-// declarationOf is what a resource says, as the cluster remembers it.
+// declarationOf converts a resource to the declaration that the cluster stores.
 func declarationOf(o *v1alpha1.KafkaTopic) (assignment.Declaration, error) {
 	if err := o.Validate(); err != nil {
 		return assignment.Declaration{}, err
@@ -34,8 +34,8 @@ func sameSettings(row *assignment.Topic, d assignment.Declaration) bool {
 	return maps.Equal(spelled(row.Config), spelled(row.WithInherited(d.Config)))
 }
 
-// apartFromPause is a locked topic without the pause of its cleanup that a restore has added.
-// Undoing that pause would delete the restored records.
+// apartFromPause returns a locked topic without the kaas.cleanup.paused that a restore has set.
+// Reverting that setting would delete the restored records.
 func apartFromPause(row *assignment.Topic, d assignment.Declaration) *assignment.Topic {
 	const key = "kaas.cleanup.paused"
 	if row == nil || !row.Guard.Locked || row.Config[key] != "true" {
@@ -49,7 +49,8 @@ func apartFromPause(row *assignment.Topic, d assignment.Declaration) *assignment
 	return row
 }
 
-// spelled is a configuration as resources say it: clients may write lists of volumes in other ways.
+// spelled normalizes a configuration to the form that resources use. Clients may write lists of
+// volumes in other ways.
 func spelled(config map[string]string) map[string]string {
 	var spec v1alpha1.KafkaTopicSpec
 	spec.SetOverrides(config)
@@ -60,8 +61,8 @@ func spelled(config map[string]string) map[string]string {
 	return same
 }
 
-// setSpec makes a resource say what the topic is, in its author's spelling. A number of partitions
-// that its author has left to the cluster stays open.
+// setSpec updates a resource to match its topic, in its author's spelling. A partition count that
+// the author has left to the cluster stays unset.
 func setSpec(o *v1alpha1.KafkaTopic, row *assignment.Topic) {
 	if o.Spec.Partitions != 0 {
 		o.Spec.Partitions = int32(len(row.Partitions))

@@ -25,8 +25,9 @@ type guardingTerm interface {
 // isSuspended reports whether a resource is to have no effect on its topic for now.
 func isSuspended(o *v1alpha1.KafkaTopic) bool { return v1alpha1.IsUnmanaged(o) || v1alpha1.IsPaused(o) }
 
-// isAuthored reports whether a resource comes from a manifest. One that kaas wrote for a client's
-// topic does once a user has applied a manifest over it, which leaves the label of its origin.
+// isAuthored reports whether a resource comes from a manifest. That includes one that kaas wrote
+// for a client's topic, once a user has applied a manifest over it, although its origin label
+// stays.
 func isAuthored(o *v1alpha1.KafkaTopic) bool {
 	return !resources.IsWritten(o) || o.Annotations[corev1.LastAppliedConfigAnnotation] != "" ||
 		slices.ContainsFunc(o.ManagedFields, func(m metav1.ManagedFieldsEntry) bool {

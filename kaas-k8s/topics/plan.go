@@ -12,22 +12,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-// situation is all that there is to know about one topic's name.
+// situation is the input of plan for one topic name.
 type situation struct {
 	topic string
-	// resources name the topic, in order of their right to it.
+	// resources name the topic, in order of precedence.
 	resources []*v1alpha1.KafkaTopic
 	// lost are the fields of the first resource that its CRD drops.
 	lost pruning.Fields
 	// live is the topic that has the name, also while it is being made; nil: there is none.
 	live *assignment.Topic
-	// outlived are topics that clients have deleted, and whose resources may still be there.
+	// outlived are topics that clients have deleted, and whose resources may still exist.
 	outlived []*assignment.Topic
 	// deletion is that of the resource that the live topic follows; nil: none was reported.
 	deletion *deletion
-	// pool is the volumes that there are.
+	// pool is the cluster's volumes.
 	pool pool
-	// outside is how many partitions of the live topic lie where it may not be.
+	// outside is how many partitions of the live topic are on volumes that it may not use.
 	outside int
 	// offline: partitions of the live topic have had no leader for offlineGrace.
 	offline bool
@@ -54,7 +54,7 @@ const (
 	keep     verb = "keep"     // the topic's data, and take it out of service: its resource was deleted
 	makeWay  verb = "make way" // for data that the resource names: keep the topic's own
 	restore  verb = "restore"  // a topic whose data was kept
-	remember verb = "remember" // what a resource will say that is not written yet
+	remember verb = "remember" // the declaration of a resource that is not written yet
 	write    verb = "write"    // that resource
 	declare  verb = "declare"  // what the resource says
 	follow   verb = "follow"   // a client's change, with the resource
@@ -76,8 +76,8 @@ type step struct {
 	message     string                 // for refuse, to the resource's author
 }
 
-// plan decides the next step. Data goes only by keep, after its time, and in the cluster by clients
-// that delete topics.
+// plan decides the next step. Only keep deletes data, after its delay. Apart from that, only a
+// client's deletion of a topic does.
 func plan(s *situation) step {
 	switch {
 	case s.foreign:
@@ -219,7 +219,7 @@ func planData(s *situation, o *v1alpha1.KafkaTopic) (next step, decided bool) {
 		"To give that data up, annotate this KafkaTopic with %s: \"true\"", o.Status.TopicID, StartEmptyAnnotation), true
 }
 
-// planNamedData decides for a resource whose author names the data that it shall have.
+// planNamedData decides for a resource whose author names the data that it should have.
 func planNamedData(s *situation, o *v1alpha1.KafkaTopic, text string) (next step, decided bool) {
 	id, err := uuid.Parse(text)
 	if err != nil {

@@ -21,18 +21,18 @@ import (
 )
 
 const (
-	// maxSteps ends a conflict with another controller that undoes each step. It goes on after a
-	// backoff.
+	// maxSteps ends a conflict with another controller that undoes each step. Reconciliation
+	// resumes after a backoff.
 	maxSteps = 12
-	// refusedBackoff is between attempts at what was refused: the reason may lie outside of the
-	// resource.
+	// refusedBackoff is the delay before a refused resource is retried: the cause may be outside of
+	// it.
 	refusedBackoff = time.Minute
 )
 
 // reconciler is a Controller's work for one namespace in one term.
 type reconciler struct {
 	options Options
-	team    *teams.Team // nil beside the brokers
+	team    *teams.Team // nil in the brokers' namespace
 	term    Term
 	view    *view
 	queue   workqueue.TypedRateLimitingInterface[string] // names of topics
@@ -98,8 +98,7 @@ func (r *reconciler) reconcile(ctx context.Context, topic string) error {
 	return errors.New("another client changes it too")
 }
 
-// showTrouble tells the author of a resource why it takes so long, when the cluster has failed
-// again and again.
+// showTrouble explains the delay in a resource's status, after the cluster has failed repeatedly.
 func (r *reconciler) showTrouble(ctx context.Context, s *situation, do verb, err error) error {
 	if r.queue.NumRequeues(s.topic) < loggedAttempt || do != declare && do != restore {
 		return nil
@@ -107,8 +106,7 @@ func (r *reconciler) showTrouble(ctx context.Context, s *situation, do verb, err
 	return r.show(ctx, s, refused(reasonTrouble, "the topic is not as declared yet, kaas keeps retrying: %v", err))
 }
 
-// refusal tells the author of a resource why it is not applied, if that is for its author to
-// change.
+// refusal turns an error that the resource's author must fix into a status.
 func refusal(do verb, err error) (outcome step, permanent bool) {
 	switch {
 	case errors.Is(err, decl.ErrInvalidVolumeBinding) && (do == declare || do == restore):
@@ -121,7 +119,7 @@ func refusal(do verb, err error) (outcome step, permanent bool) {
 	return step{}, false
 }
 
-// situation is how things are now.
+// situation collects the current state of a topic and its resources.
 func (r *reconciler) situation(topic string) *situation {
 	now := r.term.Assignment()
 	s := &situation{topic: topic, byID: r.ownByID(now), pool: r.term.Volumes(), gitWins: r.options.GitWins, teams: r.options.Teams}

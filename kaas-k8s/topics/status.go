@@ -21,7 +21,7 @@ const (
 	conditionWarning = "Warning"
 )
 
-// reason is why a condition is what it is, in a word for programs.
+// reason is the machine-readable reason of a condition.
 type reason string
 
 const (
@@ -39,7 +39,7 @@ const (
 	reasonOffline        reason = "PartitionsOffline"
 	reasonDamaged        reason = "PartitionDamaged"
 	reasonTieringStopped reason = v1alpha1.ConditionTieringStopped
-	reasonMoved          reason = "Moved" // as the annotation says, which is of no more use
+	reasonMoved          reason = "Moved" // the move is done, so the annotation can be removed
 
 	// reasonInvalidBinding: there is no volume that the topic may be on.
 	reasonInvalidBinding reason = v1alpha1.ReasonInvalidVolumeBinding
@@ -118,8 +118,9 @@ func suspendedStatus(o *v1alpha1.KafkaTopic, s *situation) v1alpha1.KafkaTopicSt
 	return status
 }
 
-// describedStatus tells what the topic of a resource is, and leaves the condition Ready as it was:
-// one that changes and changes back has another time, and would be written again and again.
+// describedStatus describes a resource's topic, and leaves the condition Ready unchanged. A
+// condition that changes and changes back gets a new transition time, and would be written on every
+// pass.
 func describedStatus(o *v1alpha1.KafkaTopic, s *situation) v1alpha1.KafkaTopicStatus {
 	status, row := o.DeepCopy().Status, s.live
 	status.TopicID, status.TopicName, status.PartitionCount = row.ID.String(), row.Name, int32(len(row.Partitions))
@@ -132,7 +133,7 @@ func describedStatus(o *v1alpha1.KafkaTopic, s *situation) v1alpha1.KafkaTopicSt
 	return status
 }
 
-// conflictStatus is that of a resource whose topic another one has.
+// conflictStatus is the status of a resource whose topic belongs to another resource.
 func conflictStatus(o *v1alpha1.KafkaTopic, owner, topic string) v1alpha1.KafkaTopicStatus {
 	status := v1alpha1.KafkaTopicStatus{Conditions: o.DeepCopy().Status.Conditions}
 	meta.RemoveStatusCondition(&status.Conditions, conditionWarning)

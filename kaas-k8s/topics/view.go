@@ -14,7 +14,8 @@ import (
 
 // view is what this process knows of the resources: the watch events, and its own writes that the
 // watch has not delivered yet. It is the store of a client-go reflector, which calls Delete only
-// for a deletion that the API server has reported; what is missing from a list shows in Replace.
+// for a deletion that the API server has reported; a resource that is missing from a list shows in
+// Replace.
 //
 // Its resources are immutable: callers copy one before they change it.
 type view struct {
@@ -26,7 +27,7 @@ type view struct {
 	objects   map[string]*v1alpha1.KafkaTopic
 	topics    map[string]map[string]bool      // names of the objects that name a topic
 	removed   map[types.UID]bool              // by this process, and not reported yet
-	lost      map[string]*v1alpha1.KafkaTopic // by topic: what was there before it went unseen; nil: unknown
+	lost      map[string]*v1alpha1.KafkaTopic // by topic: what vanished unobserved; nil: unknown
 	deletions map[types.UID]*deletion         // that were reported and are not applied yet
 	reported  chan struct{}                   // of capacity 1: there are new deletions
 }
@@ -43,10 +44,10 @@ func newView(changed func(topic string)) *view {
 // was changed since, which the resource's schema forbids, must not orphan its topic.
 func topicOf(o *v1alpha1.KafkaTopic) string { return cmp.Or(o.Status.TopicName, o.TopicName()) }
 
-// Add is part of cache.ReflectorStore, as the next ones are.
+// Add implements cache.ReflectorStore, as do the methods below.
 func (v *view) Add(object any) error { return v.Update(object) }
 
-// Update takes what the API server reports, or has answered to a write.
+// Update stores a resource from a watch event, or from the response to a write.
 func (v *view) Update(object any) error {
 	if o, ok := object.(*v1alpha1.KafkaTopic); ok {
 		v.mu.Lock()
@@ -87,7 +88,7 @@ func (v *view) dropLocked(name string) {
 	v.changed(topic)
 }
 
-// Delete takes a deletion that the API server has reported.
+// Delete records a deletion that the API server has reported.
 func (v *view) Delete(object any) error {
 	o, ok := object.(*v1alpha1.KafkaTopic)
 	if !ok {
@@ -110,7 +111,7 @@ func (v *view) Delete(object any) error {
 	return nil
 }
 
-// Replace takes a list. What this process has written since is newer than the list.
+// Replace stores a complete list. It keeps resources that this process has written since.
 func (v *view) Replace(list []any, version string) error {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -194,8 +195,8 @@ func (v *view) named(name string) (*v1alpha1.KafkaTopic, bool) {
 	return o, there
 }
 
-// namingLocked are the resources that name a topic, in order of their right to it. An unmanaged
-// one gives way to all others.
+// namingLocked returns the resources that name a topic, in order of precedence. An unmanaged one
+// gives way to all others.
 func (v *view) namingLocked(topic string) []*v1alpha1.KafkaTopic {
 	all := make([]*v1alpha1.KafkaTopic, 0, len(v.topics[topic]))
 	for name := range v.topics[topic] {

@@ -15,8 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/resources"
 )
 
-// write makes the resource of a topic that has none. That it will be written is in the assignment
-// already: a client that changes the topic meanwhile changes it against that.
+// write creates the resource of a topic that has none. Its declaration is in the assignment
+// already, so a client's concurrent change of the topic shows as a difference from that.
 func (r *reconciler) write(ctx context.Context, s *situation, row *assignment.Topic) error {
 	former, wasLost := r.view.former(s.topic)
 	o := r.newResource(s, row, former)
@@ -34,14 +34,14 @@ func (r *reconciler) write(ctx context.Context, s *situation, row *assignment.To
 	return r.view.Update(o)
 }
 
-// newResource is one for a topic: like the former one, if that is known.
+// newResource builds the resource for a topic, from the former one if that is known.
 func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1alpha1.KafkaTopic) *v1alpha1.KafkaTopic {
 	o := &v1alpha1.KafkaTopic{ObjectMeta: metav1.ObjectMeta{Name: s.objectName, Namespace: r.options.Namespace}}
 	if former != nil {
 		former = former.DeepCopy()
 		o.Annotations, o.Spec = former.Annotations, former.Spec
 		o.Labels = former.Labels
-		delete(o.Annotations, TopicIDAnnotation) // these two were about data of then
+		delete(o.Annotations, TopicIDAnnotation) // these two applied to earlier data
 		delete(o.Annotations, StartEmptyAnnotation)
 	} else {
 		o.Spec.Partitions = int32(len(row.Partitions))
@@ -59,7 +59,7 @@ func (r *reconciler) newResource(s *situation, row *assignment.Topic, former *v1
 	return o
 }
 
-// follow makes a resource say what a client has made of the topic.
+// follow updates a resource after a client has changed its topic.
 func (r *reconciler) follow(ctx context.Context, o *v1alpha1.KafkaTopic, row *assignment.Topic) error {
 	changed := o.DeepCopy()
 	setSpec(changed, row)
@@ -80,8 +80,8 @@ func (r *reconciler) patch(ctx context.Context, o, changed *v1alpha1.KafkaTopic)
 	return r.view.Update(changed)
 }
 
-// remove deletes the resource of a topic that a client has deleted. Only then the cluster may
-// forget that there was one: the resource would be taken for a new topic.
+// remove deletes the resource of a topic that a client has deleted. The cluster must remember the
+// declaration until then, or the resource would be mistaken for a new topic.
 func (r *reconciler) remove(ctx context.Context, row *assignment.Topic) error {
 	o, there := r.view.named(row.Declared.Name)
 	uid := followed(row)
@@ -121,8 +121,8 @@ func (r *reconciler) keep(ctx context.Context, s *situation, row *assignment.Top
 	return nil
 }
 
-// makeWay takes a topic out of service because its resource names other data. It is kept in any
-// case: that its author wants the other data does not say that this can go.
+// makeWay takes a topic out of service because its resource names other data. Its data is always
+// kept for a while: asking for other data is no request to delete this.
 func (r *reconciler) makeWay(ctx context.Context, s *situation, row *assignment.Topic) error {
 	keepFor := max(r.options.KeepDeleted, DefaultKeepDeleted)
 	if err := r.term.Keep(ctx, row.ID, keepFor); err != nil {

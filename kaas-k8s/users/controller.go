@@ -23,7 +23,7 @@ const (
 	workers = 32
 	// teamWorkers is the same for each team.
 	teamWorkers = 4
-	// initialBackoff and maxBackoff are between attempts at one resource.
+	// initialBackoff and maxBackoff bound the delay between attempts at one resource.
 	initialBackoff = 100 * time.Millisecond
 	maxBackoff     = time.Minute
 )

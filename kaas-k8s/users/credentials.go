@@ -79,7 +79,7 @@ func (r *reconciler) pollCredentials(ctx context.Context) {
 	}
 }
 
-// credentials reads the operator's Secrets by name, so brokers need no right to list or watch
+// credentials reads the operator's Secrets by name, so brokers need no permission to list or watch
 // Secrets. It is safe for concurrent use.
 type credentials struct {
 	options Options

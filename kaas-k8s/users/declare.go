@@ -12,7 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-// declare carries a resource out, and says on it what became of it.
+// declare applies a resource, and writes the outcome to its status.
 func (r *reconciler) declare(ctx context.Context, o *v1alpha1.KafkaUser) error {
 	spec := &o.DeepCopy().Spec
 	_, verdict := r.term.confine(o) // r.term leaves out the forbidden parts when it stores the user

@@ -1,10 +1,10 @@
 // Package users gives principals the ACLs and quotas that the KafkaUser resources of a namespace
 // declare.
 //
-// A Controller runs beside the broker that is the cluster's controller, for each of its terms. The
-// cluster remembers what each resource said when it was applied last, and changes only what
-// differs: what administrators change through Kafka meanwhile stays. So nothing here watches rules
-// and quotas, and resources are not changed when they are.
+// A Controller runs beside the active controller, for each of its terms. The cluster remembers the
+// last applied spec of each resource, and applies only the differences, so administrators' changes
+// through Kafka's API stay. This package therefore does not watch ACLs and quotas, and does not
+// write their changes back to resources.
 //
 // Passwords come from the operator. It names a revision in the resource's status and puts the
 // verifier into a shared Secret. The Controller takes that revision and confirms it in the status.
@@ -12,11 +12,12 @@
 // verifier that is missing from the Secret never removes a password.
 //
 // A user is revoked when its resource is deleted or missing from a complete list, while KafkaUser
-// and the namespace live. Resources that this process saw vanish with their kind or their namespace
-// are lost: ACLs stay, and the resource is written again, so that an administrator can delete it.
+// and the namespace still exist. Resources that this process saw vanish with their kind or their
+// namespace are lost: ACLs stay, and the resource is written again, so that an administrator can
+// delete it.
 //
 // The Controller revokes without any write to the API server. It audits the access in force every
-// 10 s, and reports what should have ended.
+// 10 s, and reports access that should have ended.
 //
 // Each team has a reconciler of its own, with its own view, queue and workers. It reaches the cluster
 // only through a scope, which hides the users of other namespaces and confines all that is stored.

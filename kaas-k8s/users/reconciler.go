@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	// refusedBackoff is between attempts at what was refused: the reason may lie outside of the
-	// resource.
+	// refusedBackoff is the delay before a refused resource is retried: the cause may be outside of
+	// it.
 	refusedBackoff = time.Minute
 	// loggedAttempt is the attempt whose failure is logged: earlier failures are mostly conflicts
 	// between concurrent changes.
@@ -31,7 +31,7 @@ const (
 // reconciler is a Controller's work for one namespace in one term.
 type reconciler struct {
 	options Options
-	team    *teams.Team // nil beside the brokers
+	team    *teams.Team // nil in the brokers' namespace
 	term    *scope
 	view    *view
 	queue   workqueue.TypedRateLimitingInterface[string] // names of resources
@@ -55,7 +55,7 @@ func (r *reconciler) declaredUIDs() map[string]string {
 	return uids
 }
 
-// checkDeletions finds out which deletions are meant.
+// checkDeletions finds out which deletions are intentional.
 func (r *reconciler) checkDeletions(ctx context.Context) {
 	resources.CheckDeletions(ctx, r.home, r.view.reported, r.view.unchecked, r.view.settle, "ACLs and quotas stay")
 }
@@ -84,8 +84,8 @@ func (r *reconciler) work(ctx context.Context) {
 	}
 }
 
-// reconcile does what there is to do for one resource. Whatever it changes in the view puts the
-// resource into the queue again.
+// reconcile brings one user in line with its resource. Any change that it makes in the view queues
+// the resource again.
 func (r *reconciler) reconcile(ctx context.Context, name string) error {
 	switch o, gone, _ := r.view.find(name); {
 	case o != nil && !r.term.owns(name):
@@ -102,7 +102,7 @@ func (r *reconciler) reconcile(ctx context.Context, name string) error {
 	return nil
 }
 
-// undeclare takes away what a resource gave, if anything.
+// undeclare revokes the access that a resource gave, if any.
 func (r *reconciler) undeclare(ctx context.Context, name string) error {
 	former, known := r.term.DeclaredUser(name)
 	if !known {
@@ -115,7 +115,7 @@ func (r *reconciler) undeclare(ctx context.Context, name string) error {
 	return nil
 }
 
-// writeBack makes a resource again that was deleted with its kind.
+// writeBack recreates a resource that was deleted with its kind.
 func (r *reconciler) writeBack(ctx context.Context, name string) error {
 	former, known := r.term.DeclaredUser(name)
 	if !known {

@@ -16,7 +16,7 @@ type privileges interface {
 
 const restrictedBy = "users.allowClusterAccess is false in the chart"
 
-// forbiddenPrincipal says why a user may not be who it asks to be; empty if it may.
+// forbiddenPrincipal says why a user may not have the principal that it asks for; empty if it may.
 func (r *reconciler) forbiddenPrincipal(name string, spec *v1alpha1.KafkaUserSpec) string {
 	if !r.options.Restricted {
 		return ""

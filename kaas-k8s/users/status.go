@@ -21,7 +21,7 @@ const conditionWarning = "Warning"
 // a write for each user when many are applied at once.
 const operatorTimeout = 30 * time.Second
 
-// Reasons of conditions and events, in a word for programs.
+// Machine-readable reasons of conditions and events.
 const (
 	reasonApplied     = "Applied"
 	reasonRefused     = "Refused" // by the cluster, until the resource is changed
@@ -33,7 +33,7 @@ const (
 	reasonWrittenBack = "WrittenBack"
 )
 
-// outcome is what became of a resource.
+// outcome is the result of applying a resource.
 type outcome struct {
 	ready     metav1.ConditionStatus
 	reason    string

@@ -54,10 +54,10 @@ func newView(changed func(name string)) *view {
 	}
 }
 
-// Add is part of resources.Store, as the next ones are.
+// Add implements resources.Store, as do the methods below.
 func (v *view) Add(object any) error { return v.Update(object) }
 
-// Update takes what the API server reports, or has answered to a write.
+// Update stores a resource from a watch event, or from the response to a write.
 func (v *view) Update(object any) error {
 	if o, ok := object.(*v1alpha1.KafkaUser); ok {
 		v.mu.Lock()
@@ -67,8 +67,8 @@ func (v *view) Update(object any) error {
 	return nil
 }
 
-// putLocked passes over what is older than what is known: an answer to a write may come after the
-// report that the resource was deleted.
+// putLocked ignores a version that is older than the known one: the response to a write may arrive
+// after the event that the resource was deleted.
 func (v *view) putLocked(o *v1alpha1.KafkaUser) {
 	if known, there := v.objects[o.Name]; there && resources.IsNewer(known.ResourceVersion, o.ResourceVersion) {
 		return
@@ -85,7 +85,7 @@ func (v *view) putLocked(o *v1alpha1.KafkaUser) {
 	v.changed(o.Name)
 }
 
-// Delete takes a deletion that the API server has reported.
+// Delete records a deletion that the API server has reported.
 func (v *view) Delete(object any) error {
 	o, ok := object.(*v1alpha1.KafkaUser)
 	if !ok {
@@ -158,7 +158,7 @@ func (v *view) Replace(list []any, version string) error {
 // Resync is never asked for.
 func (v *view) Resync() error { return nil }
 
-// Distrust makes whatever is read next newer than what is known.
+// Distrust makes every resource that is read next count as newer than the cached one.
 func (v *view) Distrust() {
 	v.mu.Lock()
 	defer v.mu.Unlock()
@@ -210,7 +210,7 @@ func (v *view) unchecked() map[string]deletion {
 	return all
 }
 
-// settle notes whether deletions were meant.
+// settle records whether deletions were intentional.
 func (v *view) settle(all map[string]deletion, meant bool) {
 	v.mu.Lock()
 	defer v.mu.Unlock()

@@ -68,11 +68,11 @@ type Dir struct {
 
 // Open opens the cluster directory in fs, making it when it does not exist. The cluster id is made
 // by the first process that opens it. An error wraps storage.ErrFutureVersion, ErrFormat,
-// ErrMissing, ErrMoved, ErrSnapshot or ErrForeignCluster if the directory must not be used. The file
-// system stays the caller's to close.
+// ErrMissing, ErrMoved, ErrSnapshot or ErrForeignCluster if the directory must not be used. The
+// caller still owns fs.
 //
-// Atomic? No: directories, then the id. Idempotent? Yes, each step is found done. One writer? Not
-// needed: making a directory twice is making it once, and the id is created exclusively. Name as
+// Atomic? No: directories, then the id. Idempotent? Yes, a finished step is skipped. One writer?
+// Not needed: creating a directory is idempotent, and the id is created exclusively. Name as
 // identity? The id in the file is the identity.
 func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 	if o.Path == "" {
@@ -123,7 +123,7 @@ func (d *Dir) CheckMounted() error { return vfs.CheckMounted(d.unguarded, Identi
 // Kafka's.
 func (d *Dir) ClusterID() string { return d.clusterID }
 
-// Root is the opened directory itself, for others who keep files in it. It is closed by Close.
+// Root is the opened directory itself, for packages that keep files in it. It is closed by Close.
 // On a dead mount it returns vfs.ErrMountLost, never fs.ErrNotExist.
 func (d *Dir) Root() vfs.Dir { return d.root }
 

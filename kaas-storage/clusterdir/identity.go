@@ -42,8 +42,8 @@ const (
 	stateMoved    = "moved"
 )
 
-// How long a file without content is taken for one that its maker is about to fill, before it is
-// taken for the leftover of a crash.
+// How long an empty file is assumed to be still in creation. After that, it counts as the leftover
+// of a crash.
 const (
 	identityTimeout = 2 * time.Second
 	identityBackoff = 50 * time.Millisecond
@@ -84,11 +84,11 @@ func (i identity) encode() ([]byte, error) {
 // clusterIdentity returns the directory's cluster id and makes one (o.ClusterID, if not empty)
 // when there is none.
 //
-// Atomic? The exclusive creation of the file decides who makes the id. Idempotent? Yes, an existing
-// id is only read; an empty file, which only a crash during the very first start leaves, is
-// replaced. One writer? The creator; every process returns what the name holds afterwards, so a
-// creator that was overtaken adopts the other's id. Name as identity? The file's content is the
-// identity.
+// Atomic? The exclusive creation of the file decides which process makes the id. Idempotent? Yes,
+// an existing id is only read; an empty file, which only a crash during the very first start
+// leaves, is replaced. One writer? The creator; every process returns what the name holds
+// afterwards, so a creator that was overtaken adopts the other's id. Name as identity? The file's
+// content is the identity.
 func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, error) {
 	create, replace := createIdentity, replaceIdentity
 	if o.MustExist || o.Restore {
@@ -114,14 +114,14 @@ func clusterIdentity(ctx context.Context, root vfs.Dir, o Options) (string, erro
 	if o.ClusterID != "" && o.ClusterID != id {
 		return "", fmt.Errorf("%w: it is %s, not %s", ErrForeignCluster, id, o.ClusterID)
 	}
-	// The name may be another process's that has not synced it yet.
+	// Another process may have created the file, and not synced its name yet.
 	if err := root.Sync(); err != nil {
 		return "", fmt.Errorf("sync the cluster id: %w", err)
 	}
 	return id, nil
 }
 
-// errUnfinished is an identity file that its maker has created and not (yet) filled.
+// errUnfinished means that the identity file was created, but is not filled yet.
 var errUnfinished = errors.New("cluster id is not written yet")
 
 // readIdentity returns the cluster id of a directory that brokers may use.
@@ -218,8 +218,8 @@ func writeNew(root vfs.Dir, name string, data []byte) error {
 	return cmp.Or(err, file.Close())
 }
 
-// beginIdentity makes the id of a directory that is unused: the epoch floor and all files
-// are made after the id. Elsewhere the file was lost or damaged, and another id would part the
+// beginIdentity creates the id only in an unused directory: the epoch floor and all files are
+// created after the id. In a used one the file was lost or damaged, and a new id would separate the
 // directory from its data.
 func beginIdentity(root vfs.Dir, o Options, begin func(vfs.Dir, Options) (string, error)) (string, error) {
 	entries, err := root.List()
@@ -300,8 +300,8 @@ func newClusterID() (string, error) {
 	}
 }
 
-// validClusterID takes what an operator may have chosen by hand too: Kafka does not insist on a
-// UUID either.
+// validClusterID also accepts ids that an operator has chosen: Kafka does not require a UUID
+// either.
 func validClusterID(id string) bool {
 	if id == "" || len(id) > 128 {
 		return false

@@ -29,13 +29,14 @@ const quietPeriod = 5 * time.Second
 //	activate the target            moved   active    the target
 //	remove the source's contents   moved   active    the target
 //
-// Atomic? No, but each change of state is one rename, and never are both directories active.
-// Idempotent? Yes: the source stays complete until the target is active, and each attempt copies
-// all of it again. One writer? Brokers that start are refused. A frozen broker acknowledges nothing
-// more, because every claim in the source is taken over, and every journal fenced, before the copy.
-// An earlier Move loses its claim too, and stops at the next file. Its work on the current file is
-// not fenced, so callers must not run two at once. Name as identity? No: both files carry a random
-// id of the move, so a retired source is never copied to, or removed for, any other target.
+// Atomic? No, but each change of state is one rename, and the two directories are never both
+// active. Idempotent? Yes: the source stays complete until the target is active, and each attempt
+// copies all of it again. One writer? Brokers that start are refused. A frozen broker acknowledges
+// nothing more, because every claim in the source is taken over, and every journal fenced, before
+// the copy. An earlier Move loses its claim too, and stops at the next file. Its work on the
+// current file is not fenced, so callers must not run two at once. Name as identity? No: both files
+// carry a random id of the move, so a retired source is never copied to, or removed for, any other
+// target.
 func Move(ctx context.Context, from, to vfs.Dir) error {
 	m := &move{from: from, to: to}
 	if err := m.readState(); err != nil {
@@ -68,7 +69,7 @@ const (
 	resumeMove
 	revertMove // the source is the target of an unfinished move
 	finishMove // only the source's contents are left to remove
-	skipMove   // a move is taken back that had not begun
+	skipMove   // the move to revert had not begun
 )
 
 // planMove decides by the identity files. The zero identity stands for a missing file.

@@ -111,8 +111,8 @@ func emptyTree(dir vfs.Dir, list lister, check func() error) error {
 	return dir.Sync()
 }
 
-// unchangedDuring runs work, and returns ErrInUse if a name below root came or went meanwhile.
-// Names are enough: brokers show that they live, and claim logs, by names.
+// unchangedDuring runs work, and returns ErrInUse if a name below root was added or removed
+// meanwhile. Names are enough: brokers' heartbeats and claims are both names.
 func unchangedDuring(root vfs.Dir, work func() error) error {
 	before, after := map[string]bool{}, map[string]bool{}
 	err := collectPaths(root, contents, before)

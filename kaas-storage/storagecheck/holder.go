@@ -18,7 +18,7 @@ import (
 // errIncomplete is the holder's result when the taker has reached no verdict.
 var errIncomplete = errors.New("the taker could not complete the check, and has said why")
 
-// holder is the side that is replaced. It does what the taker asks for.
+// holder is the side that is replaced. It executes the taker's requests.
 type holder struct {
 	options *Options
 	side    side
@@ -48,7 +48,7 @@ func runHolder(ctx context.Context, o *Options, s side) error {
 	verdict, err := h.serve(ctx)
 	switch {
 	case err != nil:
-		removeTree(root, o.workDir()) // after a verdict the taker does, when it has read the last reply
+		removeTree(root, o.workDir()) // after a verdict, the taker removes it instead
 		return err
 	case verdict == verdictSafe:
 		return nil

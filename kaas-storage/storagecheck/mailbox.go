@@ -21,7 +21,7 @@ const pollInterval = 20 * time.Millisecond
 const messageLimit = 16 << 20
 
 // mailbox carries the taker's requests and the holder's replies, as files. No name is used twice,
-// because a client may remember for a while what a name was.
+// because a client may cache the lookup of a name.
 type mailbox struct {
 	dir     vfs.Dir
 	number  int

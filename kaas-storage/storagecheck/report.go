@@ -51,7 +51,7 @@ type report struct {
 	OneClient   bool     `json:"oneClient"` // both sides shared their caches
 	Verdict     string   `json:"verdict"`
 	Fences      bool     `json:"fences"`           // the verdict is safe
-	Unsafe      []string `json:"unsafe,omitempty"` // what is known against the mounts
+	Unsafe      []string `json:"unsafe,omitempty"` // known reasons why the mounts are unsafe
 	Advice      []string `json:"advice,omitempty"`
 	SyncMillis  float64  `json:"syncMs"` // means
 	CheckMillis float64  `json:"checkMs"`

@@ -68,7 +68,8 @@ func runBoth(ctx context.Context, o *Options, holder, taker side, out, progress 
 	stopHolder()
 	<-done
 	if ctx.Err() != nil {
-		// Both sides have cleaned up at once, and each may have written behind the other.
+		// Both sides have cleaned up concurrently, and each may have written after the other's
+		// cleanup.
 		removeWorkDir(o, holder)
 	}
 	return err

@@ -8,12 +8,11 @@ import (
 	"io/fs"
 )
 
-// WriteFileAtomic makes name hold exactly data, durably: after a crash at any
-// point the name holds its old content or data, never a mixture. It writes a
-// temporary file (".<name>.<random>.tmp"), syncs it, renames it over name and
-// syncs the directory. On failure the temporary file is removed; the name then
-// holds its old content, for certain after ErrNotReplaced, or data that may not
-// survive a crash.
+// WriteFileAtomic makes name hold exactly data, durably: after a crash at any point the name holds
+// its old content or data, never a mixture. It writes a temporary file (".<name>.<random>.tmp"),
+// syncs it, renames it over name and syncs the directory. On failure the temporary file is removed;
+// after ErrNotReplaced the name still has its old content, and after other errors it may instead
+// have data that a crash can undo.
 func WriteFileAtomic(d Dir, name string, data []byte) error {
 	if err := checkName("write", d.Path(), name); err != nil {
 		return err

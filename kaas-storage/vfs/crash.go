@@ -7,15 +7,15 @@ import (
 	"time"
 )
 
-// Crash is a memory file system that knows what a power cut would leave of it.
-// It behaves like Mem; PowerCut shows the rest. The model:
+// Crash is a memory file system that tracks which changes would survive a power cut. It behaves
+// like Mem, and PowerCut returns the state after such a cut. The model:
 //
 //   - A file's data and size are durable after File.Sync, by whichever handle.
 //   - A name made, removed or renamed is durable after Dir.Sync of its directory, and only then;
 //     that does not cover its contents.
-//   - Of everything else any part may survive, in any order. A write can
-//     survive in pieces; its growth of the file can survive without its bytes
-//     (they read as zeros then). A rename or a truncation survives whole or not at all.
+//   - Any subset of the other changes may survive, in any order. A write can survive in pieces; its
+//     growth of the file can survive without its bytes (they read as zeros then). A rename or a
+//     truncation survives whole or not at all.
 //   - A Move also becomes durable with a sync of either directory, and with the next change of the
 //     same entry. The earlier changes of both directories then do too.
 //
@@ -53,15 +53,15 @@ func (c *Crash) Usage() (Usage, error) { return c.mem.Usage() }
 // Close does nothing, as with Mem.
 func (c *Crash) Close() error { return nil }
 
-// shadowDir is what is durable of a directory, and what has changed since.
-// Entries are live nodes, of which only the shadows count.
+// shadowDir is the durable state of a directory, and its changes since. Entries are live nodes, of
+// which only the shadows count.
 type shadowDir struct {
 	entries  map[string]memNode
 	pending  []*change
 	modified time.Time
 }
 
-// shadowFile is what is durable of a file, and what has been written since.
+// shadowFile is the durable state of a file, and the writes since.
 type shadowFile struct {
 	path, name string
 	content    chunks
@@ -150,7 +150,7 @@ func (c *change) applyData(content *chunks, from, to int64) {
 	_, _ = content.writeAt(unlimited(), c.data[from:to], c.off+from)
 }
 
-// applyTruncation cuts content to which earlier growth may be missing.
+// applyTruncation truncates content, which may already be shorter if earlier growth was lost.
 func (c *change) applyTruncation(content *chunks) {
 	if c.shrinksTo < content.size {
 		content.truncate(unlimited(), c.shrinksTo)
@@ -245,7 +245,7 @@ func (c *Crash) settleLocked(dir *memDir, until *change) {
 	dir.shadow.pending = nil
 }
 
-// applyEntry makes a directory change, of which earlier ones may be missing.
+// applyEntry applies a directory change. Earlier changes may have been lost.
 func (c *change) applyEntry(dir *memDir, entries map[string]memNode) {
 	switch c.kind {
 	case ChangeCreate, ChangeMkdir:

@@ -19,10 +19,10 @@ type descriptor struct {
 	raw   syscall.RawConn
 	path  string
 	mount *osMount
-	spare atomic.Pointer[systemCall] // for the next use: every commit makes some
+	spare atomic.Pointer[systemCall] // reused, because every commit makes several calls
 }
 
-// systemCall is a call on its way through the runtime, which takes a function and nothing else.
+// systemCall carries a call and its result through syscall.RawConn, which accepts only a function.
 type systemCall struct {
 	call func(fd int) error
 	err  error
@@ -52,8 +52,8 @@ func newDescriptor(fd int, path string, mount *osMount) (*descriptor, error) {
 	return &descriptor{file: file, raw: raw, path: path, mount: mount}, nil
 }
 
-// use runs a system call, again as long as a signal interrupts it, and wraps
-// its error with the operation and the path of the name.
+// use runs a system call, retries it after EINTR, and wraps its error with the operation and the
+// path of the name.
 func (d *descriptor) use(operation, name string, call func(fd int) error) error {
 	system := d.spare.Swap(nil)
 	if system == nil {
@@ -65,8 +65,8 @@ func (d *descriptor) use(operation, name string, call func(fd int) error) error 
 	system.call, system.err = nil, nil
 	d.spare.Store(system)
 	if err != nil {
-		// The call did not run. That is so for closed files only, which
-		// Control reports by an error of its own.
+		// The call did not run. That happens only for a closed file, which Control reports with its
+		// own error.
 		callErr = fs.ErrClosed
 	}
 	if callErr != nil {

@@ -7,10 +7,9 @@ import (
 	"syscall"
 )
 
-// Errors to branch on. Implementations wrap them in *fs.PathError together with
-// the operation and the path. Everything else is what the system
-// says: errors.Is works with fs.ErrExist, fs.ErrNotExist, fs.ErrClosed,
-// syscall.ENOSPC, syscall.EROFS, syscall.EMFILE and their like on all
+// Errors that callers can test for. Implementations wrap them in *fs.PathError together with the
+// operation and the path. All other errors are the system's: errors.Is works with fs.ErrExist,
+// fs.ErrNotExist, fs.ErrClosed, syscall.ENOSPC, syscall.EROFS, syscall.EMFILE and their like on all
 // implementations.
 var (
 	// ErrName is a name that is not a single path element.

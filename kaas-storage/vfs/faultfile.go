@@ -50,8 +50,8 @@ func (f *faultFile) WriteVec(bufs [][]byte, off int64) (int64, error) {
 	})
 }
 
-// write executes a write of as many bytes as the hook allows. A short write
-// that the hook asked for is what it reports, unless writing fails earlier.
+// write writes as many bytes as the hook allows. It returns the hook's short write error, unless
+// the write itself fails first.
 func (f *faultFile) write(op Op, call func(size int64) (int64, error)) (int64, error) {
 	size := op.Size
 	injected := f.fault.before(op)

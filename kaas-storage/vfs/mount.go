@@ -71,7 +71,7 @@ func (m Mount) Name() string {
 // Local reports whether only one kernel can have the file system mounted.
 func (m Mount) Local() bool { return slices.Contains(localTypes, m.Type) }
 
-// remote reports whether calls may cross a network. An unidentified mount is not known to.
+// remote reports whether calls may cross a network. It is false for an unidentified mount.
 func (m Mount) remote() bool { return m.Type != "" && !m.Local() }
 
 // CachesStalePages reports whether the mount is CephFS, whose page cache can hold zeros in place of

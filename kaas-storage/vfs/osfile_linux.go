@@ -61,8 +61,7 @@ func (f *osFile) writeBuffers(bufs [][]byte, off int64) (int64, error) {
 	return written, err
 }
 
-// writeVec writes what comes after the first done bytes of bufs, which lies at
-// off+done, and returns how many are written now.
+// writeVec writes bufs at off, skipping the first done bytes. It returns the total written so far.
 func writeVec(write vectorWrite, fd int, bufs [][]byte, off, done int64) (int64, error) {
 	rest, skip := bufs, done
 	for {

@@ -56,14 +56,14 @@ func (p Pending) String() string {
 // sector is the size in bytes at whose multiples a write is cut, if it is long enough.
 const sector = 512
 
-// survivor is a Pending with what it takes to apply it.
+// survivor is a Pending with the change that applies it.
 type survivor struct {
 	pending Pending
 	change  *change
 }
 
-// pendingLocked returns what the durable tree could still get, in the order in
-// which it happened. Files that no surviving name can lead to are left out.
+// pendingLocked returns the unsynced changes that could still become durable, oldest first. It
+// leaves out files that no surviving name can lead to.
 func (c *Crash) pendingLocked() []survivor {
 	changes := reachable(c.mem.root, nil)
 	slices.SortFunc(changes, func(a, b *change) int { return cmp.Compare(a.sequence, b.sequence) })
@@ -99,8 +99,8 @@ func collect(node memNode, changes []*change, seen map[memNode]bool) []*change {
 	return changes
 }
 
-// pieces cuts a change into what can survive by itself: a write into its
-// growth and up to three ranges.
+// pieces splits a change into the parts that can survive separately: a write into its growth and up
+// to three ranges.
 func (c *change) pieces(number int) []survivor {
 	whole := Pending{Change: number, Kind: c.kind, Path: c.path, Name: c.name, NewName: c.newName}
 	whole.Size = c.shrinksTo

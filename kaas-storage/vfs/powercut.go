@@ -48,10 +48,9 @@ func SurviveSeeded(seed uint64) Choice {
 	}
 }
 
-// PowerCut returns the file system as it would be found after a power cut at
-// this moment, if of the unsynced changes those survived that choose says.
-// Everything in it is durable. The receiver stays as it is, so that many
-// choices can be tried at one point; choose must not use it.
+// PowerCut returns the file system as a power cut at this moment would leave it, with the unsynced
+// changes that choose selects. Everything in it is durable. The receiver stays as it is, so that
+// many choices can be tried at one point; choose must not use it.
 func (c *Crash) PowerCut(choose Choice) *Crash {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -67,7 +66,7 @@ func (c *Crash) PowerCut(choose Choice) *Crash {
 	}
 	after := NewCrash(0)
 	image.fill(after.mem, after.mem.root, c.mem.root)
-	// Old and new content of files together may be more than ever was at one time.
+	// The mix of old and new file contents may exceed the limits, so these are set last.
 	c.mem.space.mu.Lock()
 	defer c.mem.space.mu.Unlock()
 	after.SetLimits(c.mem.space.limits)

@@ -1,5 +1,5 @@
-// Package live installs the chart on a real Kubernetes cluster and does to it what people and
-// machines do.
+// Package live installs the chart on a real Kubernetes cluster, and tests it with administrators'
+// operations and with failures.
 //
 // `make test SUITE=kubernetes` runs these tests in the network of rigs/k8s-rig, or against the cluster
 // that KUBECONFIG names. kubectl and Helm 4 must be on the PATH. The environment says:

@@ -85,7 +85,7 @@ func (p *pass) sign(ctx context.Context, l *v1alpha1.Listener, hosts []string) (
 }
 
 // readTrusted returns the CA of a Secret that another controller writes: its ca.crt, or else the
-// root of its chain. It encodes the certificates anew, so that a key beside them cannot reach the
+// root of its chain. It encodes the certificates again, so that a key beside them cannot reach the
 // status.
 func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) ([]byte, error) {
 	secret := &corev1.Secret{}
@@ -117,7 +117,7 @@ func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) 
 	return nil, nil
 }
 
-// checkExpiry ignores a root behind the server's certificate, because clients use their own copy.
+// checkExpiry ignores a root after the server's certificate, because clients use their own copy.
 func (p *pass) checkExpiry(secret string, chain []*x509.Certificate) {
 	for i, c := range chain {
 		if time.Now().After(c.NotAfter) && (i == 0 || !bytes.Equal(c.RawIssuer, c.RawSubject)) {

@@ -43,7 +43,7 @@ func (p *pass) problemf(reason, format string, args ...any) {
 }
 
 // summarize returns the cluster's one condition, and removes the other from its status. A cluster
-// with zero brokers has Stopped in place of Ready: helm --wait and Flux would wait for ever on a
+// with zero brokers has Stopped in place of Ready: helm --wait and Flux would wait forever on a
 // Ready that is False, and True would be a lie.
 func summarize(c *v1alpha1.KafkaCluster, problems []problem) metav1.Condition {
 	if c.Spec.Replicas > 0 {

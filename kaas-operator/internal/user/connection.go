@@ -97,15 +97,16 @@ func (r *Reconciler) isClientCA(ctx context.Context, secret string) bool {
 	})
 }
 
-// accepts knows that the chart offers SCRAM-SHA-512 beside PLAIN.
+// accepts reports whether a listener accepts an authentication type. The chart offers SCRAM-SHA-512
+// beside PLAIN.
 func accepts(listener v1alpha1.Listener, authType v1alpha1.AuthenticationType) bool {
 	a := listener.Authentication
 	return a != nil && (a.Type == string(authType) || a.Type == "plain" && authType == v1alpha1.AuthenticationScramSHA512)
 }
 
 // qualify adds to an outcome what the connection lacks. A missing listener is no error, because
-// users are often declared before their listener. A listener's missing address is on its way, and an
-// application that started now would not find it in the Secret.
+// users are often declared before their listener. A pending address keeps the user from being
+// ready, because an application that started now would not find it in the Secret.
 func (c connection) qualify(done outcome) outcome {
 	switch {
 	case c.listener == "":

@@ -58,8 +58,8 @@ type Reconciler struct {
 	// Pruning finds the fields that an older CRD drops. May be nil.
 	Pruning *pruning.Detector
 
-	members   []*Reconciler  // of the teams, in that of the brokers' namespace
-	home      *Reconciler    // of the brokers' namespace, in that of a team
+	members   []*Reconciler  // the teams' reconcilers; set only in the brokers' namespace
+	home      *Reconciler    // the reconciler of the brokers' namespace; set only for a team
 	verifiers *teamVerifiers // nil in the brokers' namespace
 }
 
@@ -73,7 +73,7 @@ type outcome struct {
 	status metav1.ConditionStatus // empty: True
 }
 
-// problemError is something that a person has to change. It becomes a condition.
+// problemError is a fault that a user has to fix. It becomes a condition.
 type problemError struct{ reason, message string }
 
 func (p *problemError) Error() string { return p.message }

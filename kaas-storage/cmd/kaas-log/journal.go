@@ -15,7 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// boundNote says what it means for a partition's segments that its manifest names a journal.
+// boundNote explains what a journal in the manifest means for the partition's segments.
 func boundNote(name string) string {
 	return fmt.Sprintf("bound to journal %s: the segments may lack acknowledged records until a broker takes the partition over", name)
 }
@@ -113,8 +113,8 @@ func (d *dumper) entry(e journal.Entry, at journal.Extent) error {
 	return nil
 }
 
-// verifyJournal checks the journal at path, which may be missing but for its witness. It returns an
-// error only where the reading itself failed.
+// verifyJournal checks the journal at path. Only its witness may be left. It returns an error only
+// where the reading itself failed.
 func verifyJournal(path string) (verdict, error) {
 	v := verdict{Sound: true, IsJournal: true}
 	err := withDir(filepath.Dir(path), func(parent vfs.Dir) error { return v.verifyJournal(parent, path) })

@@ -36,7 +36,7 @@ does. "kaas repair-partition" repairs a damaged partition.
 Exit status: 0 all is sound, 1 something is damaged, 2 it could not be read.
 `
 
-// verdict is what was found in one partition or journal.
+// verdict holds the findings for one partition or journal.
 type verdict struct {
 	Path      string            `json:"path"`
 	Sound     bool              `json:"sound"`
@@ -114,7 +114,8 @@ func summary(verdicts []verdict, asJSON bool, s streams) error {
 	return nil
 }
 
-// print calls a log damaged only if it could be read: the other word must not invite a repair.
+// print calls a log damaged only if it could be read, so that a read error does not prompt a
+// repair.
 func (v *verdict) print(s streams, unread error) {
 	word := "sound   "
 	if unread != nil {

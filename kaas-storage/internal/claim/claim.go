@@ -22,8 +22,8 @@ type Claim struct {
 	dir   vfs.Dir
 	Epoch logdir.Epoch
 	held  vfs.Claim
-	// OnUnnoticed decides whether a takeover goes on after ErrRemovalUnnoticed. Without it, it
-	// ends.
+	// OnUnnoticed decides whether a takeover continues after ErrRemovalUnnoticed. If it is nil, the
+	// takeover fails.
 	OnUnnoticed func(error) error
 	// FollowsLeader says that the leader of the epoch just below has not handed over.
 	FollowsLeader bool
@@ -58,7 +58,7 @@ func (c *Claim) Explain(err error) error {
 	return err
 }
 
-// Name is that of the claim's directory.
+// Name returns the name of the claim's directory.
 func (c *Claim) Name() string { return logdir.ClaimName(logdir.ClaimNumber(c.Epoch)) }
 
 // Release removes the claim, which a handover may do because its manifest keeps the epoch's name
@@ -74,11 +74,10 @@ func (c *Claim) Release() error {
 // Close closes the handle, and leaves the claim in place.
 func (c *Claim) Close() { _ = c.held.Close() }
 
-// Make is step 1 of a takeover. The epoch is above every epoch in any name: a name that
-// existed once and was lost would let two leaders share an epoch, and with it file names; therefore
-// the highest name of a directory is never removed. Without any manifest the directory
-// is not taken: it was never a partition, or lost its log, and an empty log would hide that.
-// Only a repair does without one.
+// Make is step 1 of a takeover. It claims an epoch above every epoch in any name. If a name were
+// lost, two leaders could share an epoch and its file names, so the highest name of a directory is
+// never removed. Except in a repair, Make refuses a directory without a manifest: it was never a
+// partition or has lost its log, and an empty log would hide that.
 func Make(dir vfs.Dir, atLeast logdir.Epoch, repair bool) (*Claim, error) {
 	names, err := logdir.List(dir)
 	if err == nil && len(names.Manifests) == 0 {
@@ -94,7 +93,7 @@ func Make(dir vfs.Dir, atLeast logdir.Epoch, repair bool) (*Claim, error) {
 	for epoch := max(names.Highest+1, atLeast); epoch >= 0 && epoch < math.MaxInt32; epoch++ {
 		err := dir.Mkdir(logdir.ClaimName(logdir.ClaimNumber(epoch)))
 		if errors.Is(err, fs.ErrExist) {
-			continue // also one that this process made: whether its answer was lost cannot be known, so it is not ours
+			continue // even if this process made it and the reply was lost: that cannot be known
 		}
 		if err != nil {
 			return nil, &logdir.StorageError{Op: "make claim", Path: dir.Path(), Err: err}
@@ -137,8 +136,8 @@ func holdClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
 	return c, nil
 }
 
-// Settle is step 2 of a takeover: it removes every lower claim and returns the listing in which the
-// own one is the only claim and the highest name. Why each rule:
+// Settle is step 2 of a takeover: it removes every lower claim and returns the listing in which
+// this one is the only claim and the highest name. The rules, with their reasons:
 //   - give way only to a higher name: two new leaders that gave way to each other would leave the
 //     partition without a leader;
 //   - never back off to a lower one: its leader may have been removed by us, and would be
@@ -152,8 +151,8 @@ func holdClaim(dir vfs.Dir, epoch logdir.Epoch) (*Claim, error) {
 //     because its manifest keeps its epoch in use;
 //   - sync after removing: a removal that a server crash undoes would revive a fenced leader's
 //     claim;
-//   - check at the end: a claim of the same name may be another's, if a server crash undid our
-//     mkdir before it was synced.
+//   - check at the end: a claim of the same name may be another leader's, if a server crash undid
+//     our mkdir before it was synced.
 func (c *Claim) Settle() (*logdir.Listing, error) {
 	first := c.predecessors
 	c.predecessors = nil
@@ -183,12 +182,12 @@ func (c *Claim) Settle() (*logdir.Listing, error) {
 	}
 }
 
-// GiveWay removes the own claim if any name is higher than it, or reports that it was removed.
-// A file of the own epoch is as good as a higher name: nothing has been written under this claim
-// yet, so another leader has come and handed over between our first listing and our mkdir.
+// GiveWay removes this claim if any name is higher, and returns ErrFenced then or if the claim is
+// gone. A file of this epoch counts as a higher name: nothing has been written under this claim
+// yet, so another leader took over and handed over between our first listing and our mkdir.
 func (c *Claim) GiveWay(names *logdir.Listing) error {
 	if err := names.CheckPresent(c.dir); err != nil {
-		return errors.Join(err, c.Release()) // not ErrFenced: no other leader is meant
+		return errors.Join(err, c.Release()) // not ErrFenced, which implies another leader
 	}
 	present := false
 	for _, number := range names.Claims {
@@ -203,8 +202,8 @@ func (c *Claim) GiveWay(names *logdir.Listing) error {
 	return nil
 }
 
-// removeLower ends the leaderships below. Any error but "not found" stops the takeover: a claim
-// that cannot be removed still acknowledges.
+// removeLower fences the leaders of lower epochs. Any error but "not found" stops the takeover,
+// because a leader whose claim remains can still acknowledge.
 func (c *Claim) removeLower(names *logdir.Listing) error {
 	for _, number := range names.Claims {
 		if number >= logdir.ClaimNumber(c.Epoch) {

@@ -9,11 +9,10 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Dir is the directory of a partition that is led here. It is closed while the partition
-// is idle, and then opened again by way of the claim: that leads to the directory in which the
-// claim was made, whatever has been renamed or made anew since, and fails once the claim is gone.
-// So an idle partition keeps one descriptor, and a leader that has lost a partition while it was
-// idle does not come to its files any more.
+// Dir is the directory of a partition that this process leads. It is closed while the partition is
+// idle, and reopened through the claim's handle. That finds the directory in which the claim was
+// made, despite any rename or recreation, and fails once the claim is gone. So an idle partition
+// keeps one descriptor, and a leader that was fenced while idle cannot reach the files again.
 type Dir struct {
 	logdir.SharedHandle[vfs.Dir]
 
@@ -22,7 +21,7 @@ type Dir struct {
 	claim    *Claim      // set by ReopenThrough
 	OnFenced func(error) // called when the claim turns out to be gone; set by newPartition
 
-	made   atomic.Int64 // names made, which a sync must see to
+	made   atomic.Int64 // names created, which need a sync
 	synced atomic.Int64 // how many of them are durable
 
 	syncing chan struct{} // holds a token during a sync
@@ -40,9 +39,9 @@ func NewDir(dir vfs.Dir) *Dir {
 // Description lets vfs.Describe see the mount. It is the zero value if that is unknown.
 func (d *Dir) Description() vfs.Description { return d.mount }
 
-// ReopenThrough lets the directory be closed whenever it is unused, and begins with that: a
-// process that takes thousands of partitions over at its start cannot have as many open until each
-// counts as idle.
+// ReopenThrough allows the directory to be closed whenever it is unused, and closes it now. A
+// process that takes over thousands of partitions at its start cannot keep them all open until they
+// count as idle.
 func (d *Dir) ReopenThrough(c *Claim) {
 	d.claim = c
 	d.CloseUnused()
@@ -54,12 +53,12 @@ func (d *Dir) CloseIdle() { d.CloseIdleUnless(d.unsynced) }
 // CloseUnused closes the directory if it is not in use.
 func (d *Dir) CloseUnused() { d.CloseUnless(d.unsynced) }
 
-// unsynced reports whether a name that was made by way of this handle may not be durable yet. It
-// stays open for so long: when the server lost the name, only handles from before that learn of it
-// by a sync.
+// unsynced reports whether a name created through this handle may not be durable yet. The handle
+// stays open until it is: if the server loses the name, only a sync on an older handle reports
+// that.
 func (d *Dir) unsynced() bool { return d.made.Load() != d.synced.Load() }
 
-// OpenHandle is called where the directory had been closed.
+// OpenHandle reopens the directory after it was closed.
 func (d *Dir) OpenHandle() (vfs.Dir, error) {
 	dir, err := d.claim.held.Parent()
 	if errors.Is(err, vfs.ErrUnlinked) {
@@ -154,9 +153,8 @@ func (d *Dir) Stat(name string) (vfs.Entry, error) {
 	return through(d, func(dir vfs.Dir) (vfs.Entry, error) { return dir.Stat(name) })
 }
 
-// Sync implements vfs.Dir. Only one is made at a time, and none after one that failed: a name that
-// the server has lost is reported by only one sync, and concerns every caller that made a name
-// before it.
+// Sync implements vfs.Dir. Syncs run one at a time, and a failure is sticky: a name that the server
+// has lost is reported by only one sync, and concerns every caller that made a name before it.
 func (d *Dir) Sync() error {
 	d.syncing <- struct{}{}
 	defer func() { <-d.syncing }()

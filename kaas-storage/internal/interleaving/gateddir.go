@@ -127,7 +127,7 @@ func (c *gatedClaim) Parent() (opened vfs.Dir, err error) {
 	return opened, nil
 }
 
-// gatedFile passes on what it does not override: name and closing.
+// gatedFile forwards the methods that it does not override: Name and Close.
 type gatedFile struct {
 	vfs.File
 	owner *Owner

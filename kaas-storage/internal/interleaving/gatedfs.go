@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// gatedFS is the file system of one owner: each call that others can see, or that can see others,
-// waits for its turn, and its result becomes part of the owner's history.
+// gatedFS is the file system of one owner. Each call that can affect or observe other owners waits
+// for its turn, and its result becomes part of the owner's history.
 type gatedFS struct {
 	owner *Owner
 	inner vfs.FS
@@ -29,9 +29,9 @@ func (f *gatedFS) MkdirAll(path string) error { return f.inner.MkdirAll(path) }
 func (f *gatedFS) Usage() (vfs.Usage, error)  { return f.inner.Usage() }
 func (f *gatedFS) Close() error               { return f.inner.Close() }
 
-// waits reports whether a kind of call is a point where another owner may go on instead. The others
-// are made together with the call before them: they see only what the process itself did, or what
-// an opening has fixed.
+// waits reports whether a call is a scheduling point, at which another owner may run instead. Other
+// calls run together with the call before them: they see only the process's own changes, or state
+// that was fixed when the file was opened.
 func (p *Plan) waits(op vfs.Op) bool {
 	// A segment is opened under a lock that closing idle files needs. Where time passes, a call
 	// that waits must not hold it: see contends.
@@ -73,8 +73,7 @@ func (o *Owner) run(op vfs.Op, execute func() (result string, err error)) error 
 	return err
 }
 
-// Pause waits for the owner's turn within a call, for what deceives an engine by doing more than it
-// was told.
+// Pause adds a scheduling point within a call, for a Plan.Deceive wrapper that makes extra calls.
 func (o *Owner) Pause(text string) error {
 	if o.judging.Load() {
 		return nil

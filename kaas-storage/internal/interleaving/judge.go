@@ -34,8 +34,8 @@ type record struct {
 	epoch    int32
 }
 
-// judge remembers what was promised and what was shown, and compares after each step. It reads
-// through the owners' engines.
+// judge records what was acknowledged and what was read, and compares them after each step. It
+// reads through the owners' engines.
 type judge struct {
 	world      *world
 	destroying atomic.Bool
@@ -55,9 +55,9 @@ func newJudge(w *world) *judge {
 	return &judge{world: w, seen: make(map[int64]record), acked: make(map[int64]string), gone: make(map[int64]storage.Epoch)}
 }
 
-// violated keeps the first violation. Between the beginning and the end of a deletion nothing is
-// promised: a late successor may find a directory whose names have gone, and lead at an epoch that
-// was used before, until the deleting process comes back.
+// violatedf keeps the first violation. Nothing is guaranteed during a deletion: a late successor
+// may find a directory whose names are gone, and lead at a used epoch until the deleting process
+// resumes.
 func (j *judge) violatedf(format string, values ...any) {
 	if j.verdict == nil && (!j.destroying.Load() || j.destroyed.Load()) {
 		j.verdict = fmt.Errorf(format, values...)
@@ -231,7 +231,7 @@ func readBatches(p *storage.Partition, offset int64, gaps bool) (map[int64]recor
 	return records, next, nil
 }
 
-// compareBounds: what an owner shows, every owner of a higher epoch shows, at any time.
+// compareBounds checks that no owner ever shows higher offsets than an owner of a higher epoch.
 func (j *judge) compareBounds() {
 	if j.destroying.Load() {
 		return

@@ -10,7 +10,7 @@ import (
 )
 
 // copyName is the directory that the leader of an epoch moves the partition to. It is on the same
-// server: what is lost there at a crash, and what here, is for the crash to choose.
+// server, so a crash can lose changes in either directory.
 func copyName(epoch storage.Epoch) string { return fmt.Sprintf("%s.%08x", directory, epoch) }
 
 // Move moves the partition to another volume.
@@ -51,8 +51,7 @@ func (o *Owner) makeCopy(name string) (vfs.Dir, error) {
 	return root.OpenDir(name)
 }
 
-// takeWhereItIs begins with the directory that the partition was made in, and goes where it is
-// sent.
+// takeWhereItIs begins at the partition's original directory, and follows its moves.
 func (o *Owner) takeWhereItIs() (*storage.Partition, error) {
 	for name := directory; ; {
 		dir, err := o.fs.OpenDir(name)

@@ -113,7 +113,7 @@ func DeleteRecords(keep int64) Step {
 	}}
 }
 
-// Handover ends the leadership in good order.
+// Handover ends the leadership gracefully.
 func Handover() Step {
 	return Step{"hand over", func(o *Owner) {
 		if o.lead == nil {
@@ -226,7 +226,7 @@ func (p *producer) value(sequence int32) string {
 	return fmt.Sprintf("producer %d sequence %d", p.id, sequence)
 }
 
-// key of the records of a sequence: what compaction leaves is the newest of each.
+// key is the record key for a sequence. Compaction keeps the newest record of each key.
 func (p *producer) key(sequence int32) string {
 	return fmt.Sprintf("key %d", sequence%2)
 }

@@ -45,7 +45,7 @@ func randomPlan(seed uint64) (Plan, chooser) {
 	if seed%3 == 0 {
 		withCompaction(&plan, rand.New(rand.NewPCG(seed, 3)))
 	}
-	if seed%5 == 2 && !deletes { // a deletion would have to find the copies, which is its caller's business
+	if seed%5 == 2 && !deletes { // a deletion would have to find the copies, which is the caller's job
 		withMoves(&plan, rand.New(rand.NewPCG(seed, 4)))
 	}
 	return plan, randomChooser(r)
@@ -172,7 +172,7 @@ func randomChooser(r *rand.Rand) chooser {
 	}
 }
 
-// chooseSpecial now and then picks a crash or a pause.
+// chooseSpecial occasionally picks a crash, or lets time pass.
 func chooseSpecial(r *rand.Rand, options []option) int {
 	var special []int
 	for i, o := range options {

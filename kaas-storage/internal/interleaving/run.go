@@ -11,7 +11,7 @@ import (
 
 // option is something that can happen next.
 type option struct {
-	call *call // nil for a crash or a pause
+	call *call // nil for a crash, or for letting time pass
 	loss *loss
 }
 
@@ -28,7 +28,7 @@ func (o option) String() string {
 // chooser picks the next option, or ends the run early with a negative number.
 type chooser func(w *world, options []option) int
 
-// outcome is what came of one run.
+// outcome is the result of one run.
 type outcome struct {
 	verdict  error
 	script   []string
@@ -70,7 +70,7 @@ func (w *world) prelude() error {
 	return w.drain()
 }
 
-// drain lets every call go on, in order, until none waits.
+// drain releases the waiting calls in order, until none is left.
 func (w *world) drain() error {
 	for {
 		synctest.Wait()
@@ -85,7 +85,7 @@ func (w *world) drain() error {
 	}
 }
 
-// schedule lets one thing happen after the other until none waits.
+// schedule executes one chosen option after another, until no call waits.
 func (w *world) schedule(choose chooser) (cut bool, err error) {
 	for {
 		synctest.Wait()
@@ -195,7 +195,7 @@ func (w *world) end() {
 	}
 }
 
-// settle lets caches and timers run out, and what they start come to its end.
+// settle lets caches and timers expire, and finishes the work that they start.
 func (w *world) settle() error {
 	for range 3 {
 		time.Sleep(fileserver.CacheLifetime + time.Millisecond)

@@ -18,7 +18,7 @@ const remotePrefix = "p/"
 type bucket struct {
 	store   remote.Store
 	network Owner    // of the requests that arrive late
-	deleted sync.Map // by storage.RemoteKey; a DELETE counts from when it is sent, and for ever
+	deleted sync.Map // by storage.RemoteKey; a DELETE counts from when it is sent, and forever
 }
 
 func (b *bucket) open(o *Owner) remote.Store {
@@ -58,8 +58,8 @@ func Tier(c storage.RemoteConfig) Step {
 	})
 }
 
-// compareStore wants each tiered offset of the newest leader in an object that no DELETE was sent
-// for, and has the judge read its whole log again.
+// compareStore checks that each tiered offset of the newest leader is in an object for which no
+// DELETE was sent. It makes the judge read the whole log again.
 func (j *judge) compareStore(l *leadership) {
 	b, next, end := &j.world.bucket, l.offsets.LogStart, l.partition.Tiers().TieredEnd
 	segments, err := storage.ListRemoteSegments(context.Background(), b.store, remotePrefix)

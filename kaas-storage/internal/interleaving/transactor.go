@@ -66,8 +66,8 @@ func SendTransact(number int) Step {
 	}}
 }
 
-// Repeat sends once more what a transactor's last transaction ended with: the marker again, which
-// ends nothing, and a batch that was verified for it, which is not taken.
+// Repeat resends the end of a transactor's last transaction: the marker, which must count as a
+// duplicate, and a batch that was verified for that transaction, which must be refused.
 func Repeat(number int) Step {
 	return Step{fmt.Sprintf("transactor %d repeats itself", number), func(o *Owner) {
 		if o.lead != nil {

@@ -15,15 +15,16 @@ import (
 // directory is the partition that every process wants.
 const directory = "p"
 
-// Plan is one program: who does what, and what may go wrong. A run of it is one schedule.
+// Plan is one program: the steps of each process, and the possible faults. A run of it is one
+// schedule.
 type Plan struct {
 	Name string
-	// Leader runs alone before all other processes, and goes on with its Steps afterwards.
+	// Prelude is run by the first owner alone, before all processes run their Steps.
 	Prelude []Step
 	Owners  []OwnerPlan
 	Policy  func() fileserver.Policy // anew for each run; nil: caches and delays play no part
 	Crashes int                      // of the server, at most
-	Pauses  int                      // in which time passes and caches run out, at most
+	Pauses  int                      // how often time may pass and caches expire
 	// Background says that Options let the engine work on its own when time passes.
 	Background bool
 	// Losses adds to what a crash may lose.
@@ -36,12 +37,12 @@ type Plan struct {
 	Source []batch.Batch
 	// Store gives the owners a remote store. It says whether the next PUT or DELETE times out.
 	Store func() (late bool)
-	// Coarse makes calls together that no other process can tell apart: what is done to files
-	// that no manifest names yet, and what is read of files that do not change any more. Removals
-	// still are points of their own with Removals.
+	// Coarse merges calls whose order no other process can observe: changes to files that no
+	// manifest names yet, and reads of files that no longer change. With Removals, each removal
+	// stays a scheduling point.
 	Coarse, Removals bool
-	// Deceive puts something between each owner's engine and the file server: a mutation of the
-	// engine, made outside of it.
+	// Deceive wraps the file system between each owner's engine and the file server. It simulates a
+	// faulty engine without changing the engine's code.
 	Deceive func(o *Owner, inner vfs.FS) vfs.FS
 }
 
@@ -158,7 +159,7 @@ func (w *world) tellf(format string, values ...any) {
 	w.script = append(w.script, fmt.Sprintf(format, values...))
 }
 
-// crash loses what is not durable as the choice says.
+// crash crashes the server. survives chooses which of the changes that are not durable are kept.
 func (w *world) crash(name string, survives func(fileserver.Change) bool) {
 	w.tellf("server crashes: %s", name)
 	w.crashes++

@@ -85,8 +85,9 @@ func (f *indexedFile) load(dir vfs.Dir, finished, witnessed bool) (err error) {
 		return nil
 	}
 	if f.cached != nil {
-		// Takeovers read each entry again, which only the cache does without a call. A checksum proves
-		// an entry wherever it was read. Where the file ends, and any error, is for the server to say.
+		// Takeovers read each entry again, which only the cache does without a call. A checksum
+		// proves an entry wherever it was read. Only the server decides where the file ends, and
+		// whether it has an error.
 		f.checked, _ = scanFrom(f.cached, 0, add)
 	}
 	for position := f.checked; position >= 0; {

@@ -8,8 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// FileBlock is what a file system gives out at least, so that its last block costs nothing to
-// fill.
+// FileBlock is a file system's smallest allocation, so filling a file's last block takes no space.
 const FileBlock = 4 << 10
 
 // Castagnoli is the table of CRC-32C, the checksum of batches, manifests and transaction indexes.
@@ -49,8 +48,8 @@ func SizeOf(dir vfs.Dir, name SegmentName) (int64, error) {
 	return size, errors.Join(err, file.Close())
 }
 
-// StatAtLeast describes a file. Attributes that show at least so many bytes may come from a cache:
-// they are no older than the last write that counts. Any other size comes from the server.
+// StatAtLeast describes a file. Attributes that show at least the given size may come from a cache,
+// because they are no older than the last write that counts. Any other size comes from the server.
 func StatAtLeast(dir vfs.Dir, name SegmentName, bytes int64) (vfs.Entry, error) {
 	if bytes != math.MaxInt64 {
 		if stat, err := dir.Stat(name.String()); err == nil && stat.Size >= bytes || err != nil && !IsGone(err) {
@@ -79,7 +78,7 @@ func Truncate(dir vfs.Dir, name string, size int64) error {
 	return errors.Join(err, file.Close())
 }
 
-// RemoveNames unlinks files that no later leader reads. What is already gone is as good.
+// RemoveNames unlinks files that no later leader reads. A file that is already gone is no error.
 func RemoveNames(dir vfs.Dir, names []string) error {
 	for _, name := range names {
 		if err := dir.Remove(name); err != nil && !IsGone(err) {

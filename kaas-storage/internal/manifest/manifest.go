@@ -16,10 +16,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Versions of manifests. One that names compacted files has a version that software which does not
-// know them refuses: it would serve files that are dead. So has one that names a journal: such
-// software would miss acknowledged records. And it would let producers write to a mirror, and
-// take the missing files of a tiered log for damage.
+// Versions of manifests. Each feature has a version that releases without the feature refuse. Such
+// a release would serve files that compaction has replaced, miss acknowledged records in a journal,
+// let producers write to a mirror, or report the missing files of a tiered log as damage.
 const (
 	plainVersion     = 1
 	compactedVersion = 2
@@ -32,8 +31,8 @@ const (
 const maxManifest = 1 << 30
 
 // ChainEntry names the files that one epoch contributed to the log: its segments with bases from
-// First to LastSegment, of the last one ValidBytes bytes. What the epoch's writer left outside of
-// these bounds is garbage that is never read.
+// First to LastSegment, and ValidBytes bytes of the last one. Anything that the epoch's writer left
+// outside these bounds is garbage that is never read.
 type ChainEntry struct {
 	Epoch       logdir.Epoch `json:"epoch"`
 	First       int64        `json:"first"`
@@ -42,8 +41,8 @@ type ChainEntry struct {
 	segment.IndexState
 }
 
-// Manifest is the authority on one partition: the one of the highest epoch counts, whatever else
-// lies in the directory.
+// Manifest is the authoritative state of one partition. The manifest of the highest epoch is
+// current, whatever other files the directory has.
 type Manifest struct {
 	Epoch    logdir.Epoch `json:"epoch"`
 	LogStart int64        `json:"logStart"`
@@ -51,8 +50,8 @@ type Manifest struct {
 	// begins at OwnFirst and its segments are found by name, so that a roll writes no manifest.
 	Chain    []ChainEntry `json:"chain"`
 	OwnFirst int64        `json:"ownFirst"`
-	// Compacted holds the files of compaction in order. Each stands for every other file with an
-	// offset of its range, of whatever epoch.
+	// Compacted holds the files of compaction in order. Each replaces every other file that has an
+	// offset in its range, of any epoch.
 	Compacted []CompactedFile `json:"compacted,omitempty"`
 	// Cleaned is the offset up to which compaction has seen every key; 0 without compacted files.
 	Cleaned int64 `json:"cleaned,omitempty"`
@@ -66,8 +65,8 @@ type Manifest struct {
 	// Earlier releases ignore this field and the next.
 	Synced  int64               `json:"synced,omitempty"`
 	Aborted segment.AbortedSums `json:"abortedSums,omitzero"`
-	// Modified says by the names of log files without timestamps when they were last appended to,
-	// in ms since 1970, where a move has made younger copies of them.
+	// Modified has the time of the last append, in ms since 1970, by the name of a log file. It
+	// lists files without timestamps whose modification time a move has changed.
 	Modified     map[string]int64     `json:"modified,omitempty"`
 	LeaderEpochs LeaderEpochs         `json:"leaderEpochs"` // up to the recovery point
 	Producers    []producers.Producer `json:"producers"`    // at the recovery point
@@ -114,7 +113,7 @@ func (m *Manifest) Encode() ([]byte, error) {
 	return json.Marshal(envelope{Version: m.version(), Checksum: checksum(body), Body: body})
 }
 
-// version is the lowest that says what the manifest says.
+// version returns the lowest version that can represent the manifest.
 func (m *Manifest) version() int {
 	switch {
 	case m.Mirror.Following(), m.Remote != nil:
@@ -152,8 +151,7 @@ func Decode(data []byte) (*Manifest, error) {
 	return &m, m.Validate()
 }
 
-// Validate refuses what no writer produces, so that the code behind it need not be suspicious
-// again.
+// Validate refuses values that no writer produces, so that later code need not check them again.
 func (m *Manifest) Validate() error {
 	if m.Epoch < 0 || m.LogStart < 0 || m.OwnFirst < 0 || !m.Recovery.Possible() {
 		return errors.New("negative field")
@@ -185,8 +183,8 @@ func (m *Manifest) Validate() error {
 	return m.validateCompacted()
 }
 
-// validateChain wants the files of closed epochs to hold everything from the log start to where
-// one's own begin: a gap would read as an empty log.
+// validateChain requires the closed epochs to cover every offset from the log start to the first
+// one of the manifest's own epoch. A gap would read as an empty log.
 func (m *Manifest) validateChain() error {
 	next, lastEpoch := m.FirstLocal(), logdir.NoEpoch
 	for i, c := range m.Chain {
@@ -205,8 +203,8 @@ func (m *Manifest) validateChain() error {
 	return nil
 }
 
-// validateTransactions wants each open transaction to have begun below the recovery point, at an
-// offset of its own.
+// validateTransactions requires each open transaction to begin at a distinct offset below the
+// recovery point.
 func (m *Manifest) validateTransactions() error {
 	starts := make(map[int64]bool)
 	for _, p := range m.Producers {
@@ -304,8 +302,8 @@ func ReadHighest(dir vfs.Dir) (*logdir.Listing, *Manifest, error) {
 	return names, m, err
 }
 
-// Successor closes the old epoch where the copy begins and opens one's own there, so that a
-// crash loop does not grow the chain. An epoch that contributes no batch is left out.
+// Successor closes the old epoch where the copy begins and opens the new one there, so that a crash
+// loop does not grow the chain. An epoch that contributes no batch is left out.
 func Successor(old *Manifest, epoch logdir.Epoch) *Manifest {
 	m := &Manifest{
 		Epoch:           epoch,

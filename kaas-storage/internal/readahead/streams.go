@@ -1,8 +1,8 @@
 // Package readahead recognizes sequential consumers, and loads records before they ask for them: from
 // a file server into the page cache, or from the remote store into its cache.
 //
-// It holds no records, and no result depends on it: the sender reads whatever it has failed to load,
-// or the kernel has evicted.
+// It holds no records, and no result depends on it: the sender reads the records that were not
+// loaded, or that the kernel has evicted.
 package readahead
 
 import (

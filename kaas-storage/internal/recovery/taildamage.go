@@ -38,7 +38,7 @@ func damagedBatch(rest []byte, position, offset int64, epoch logdir.Epoch) (size
 	placed := b.BaseOffset() == offset && b[segment.MagicAt] == segment.Magic
 	if fits(claimed) && b[:claimed].ValidCRC() {
 		if placed && segment.HasEpochUpTo(b, epoch) {
-			return 0, "" // the old leader has finished it meanwhile
+			return 0, "" // the old leader has finished writing it meanwhile
 		}
 		return claimed, "has a damaged header"
 	}
@@ -130,7 +130,7 @@ func (p FilePart) read(dir vfs.Dir) (data []byte, err error) {
 	return data, nil
 }
 
-// SavedName is that of a copy of bytes that are left out of the log. kaas never reads it.
+// SavedName returns the name for a copy of bytes that are left out of the log. kaas never reads it.
 func SavedName(file string, position int64) string {
 	return fmt.Sprintf("%s.%d.saved", file, position)
 }

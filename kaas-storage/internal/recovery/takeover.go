@@ -49,8 +49,8 @@ type SegmentConfig struct {
 // Takeover is what the five steps of a takeover produce: a log that one leader may append to.
 type Takeover struct {
 	Claim    *claim.Claim
-	Manifest *manifest.Manifest // one's own; written unless Incomplete
-	Segments []*segment.Segment // all of the log, ascending; the last is one's own if the copy was not empty
+	Manifest *manifest.Manifest // the new leader's; written unless Incomplete
+	Segments []*segment.Segment // the whole log, ascending; ends with the copy unless that is empty
 	Previous logdir.Epoch       // of the manifest that this one succeeds
 	Tail     Tail
 	Garbage  []string // names of older epochs that no later leader reads
@@ -107,11 +107,11 @@ func (t *Takeover) Close() {
 	t.Claim.Close()
 }
 
-// begin asks whether the partition is still to be taken, between the claim and the removal of
-// others. Not before the claim: a successor that comes between the question and the claim would
-// find no trace of us, take a lower epoch and be fenced. When we may go on, a successor that comes
-// later lists our claim and takes a higher one. When we may not, the claim stays: a name that was
-// used is not free again, and the leader does not look at it.
+// begin checks that the partition is still assigned to this process, after the claim is made and
+// before lower ones are removed. The check must not precede the claim: a successor that arrived
+// between the two would see no trace of us, take a lower epoch and be fenced. If the check
+// succeeds, any later successor sees our claim and takes a higher epoch. If it fails, the claim
+// stays: a used name must not become free again, and the current leader ignores it.
 func (t *Takeover) begin(ctx context.Context, dir vfs.Dir, o Options) error {
 	if o.StillAssigned != nil {
 		if err := o.StillAssigned(); err != nil {
@@ -202,8 +202,8 @@ func (t *Takeover) commit(dir vfs.Dir, o Options, names *logdir.Listing) error {
 	return nil
 }
 
-// listSegments names the files of the log in order: those of the chain and of compaction, then
-// one's own copy.
+// listSegments names the files of the log in order: those of the chain and of compaction, then the
+// new leader's copy.
 func (t *Takeover) listSegments(dir vfs.Dir, names *logdir.Listing) error {
 	segments, err := manifest.PlaceSegments(dir, t.Manifest, names)
 	if err != nil {
@@ -248,7 +248,7 @@ func (t *Takeover) listAfterFence(dir vfs.Dir) (*logdir.Listing, error) {
 	return names, t.Claim.GiveWay(names)
 }
 
-// copySpace is what a takeover holds of its volume's free space.
+// copySpace is the part of the volume's free space that a takeover has reserved.
 type copySpace struct {
 	volume *volume.Volume // nil until the copy may begin
 	bytes  int64          // that are admitted
@@ -320,8 +320,8 @@ type DeadTail struct {
 	least int64 // dead bytes from which cutting is worth its calls
 }
 
-// freeReplaced sees to the space of what the takeover has replaced, after its manifest is synced
-// and checked. Where space is scarce it frees that at once, and otherwise leaves it to
+// freeReplaced handles the space of the files that the takeover has replaced, after its manifest is
+// synced and checked. If space is scarce, it frees them at once. Otherwise it leaves that to
 // remover.removeInheritedGarbage.
 func (t *Takeover) freeReplaced(dir vfs.Dir, old *manifest.Manifest) {
 	defer t.space.release()

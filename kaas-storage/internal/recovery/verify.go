@@ -93,8 +93,8 @@ type verifier struct {
 	log    *View
 	report func(Finding)
 	next   int64    // offset that the next batch begins at; -1 before the first
-	ended  bool     // at a batch behind the recovery point that is not valid
-	torn   *Finding // says so, unless that turns out to be damage
+	ended  bool     // it has met an invalid batch after the recovery point
+	torn   *Finding // reports that batch, unless it turns out to be damage
 }
 
 func (v *verifier) damagedf(file string, offset int64, format string, values ...any) {
@@ -171,7 +171,7 @@ func (v *verifier) batches(s *segment.Segment, file vfs.File, offsets, times *in
 	return failed
 }
 
-// wrong compares a batch with what its place asks for.
+// wrong checks a batch against its position in the log.
 func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 	b := placed.Batch
 	m := v.log.Manifest
@@ -188,8 +188,8 @@ func (v *verifier) wrong(s *segment.Segment, placed segment.PlacedBatch) error {
 	return nil
 }
 
-// behindRecoveryPoint: what is there counts as far as it is valid, and what its writer is about to
-// write is not there yet.
+// behindRecoveryPoint reports whether a position is in the tail. The tail counts only as far as it
+// is valid, and its writer may still be appending to it.
 func (v *verifier) behindRecoveryPoint(s *segment.Segment, position int64) bool {
 	m := v.log.Manifest
 	return s.Epoch == m.Epoch && (s.Base > m.RecoverySegment || s.Base == m.RecoverySegment && position >= m.Recovery.ValidBytes)
@@ -258,7 +258,7 @@ func readEntries(dir vfs.Dir, name string, size, count int64) ([][]byte, error) 
 }
 
 // indexCheck follows the batches of a segment with the entries of one of its indexes. A sparse
-// index may leave out anything; what it says must be so.
+// index may omit any batch, but each of its entries must be correct.
 type indexCheck struct {
 	file    string
 	size    int64
@@ -316,7 +316,7 @@ func (c *indexCheck) pass(v *verifier, value int64, relative uint32) {
 	}
 }
 
-// finish is called behind the last batch.
+// finish is called after the last batch.
 func (c *indexCheck) finish(v *verifier) {
 	if c.next < len(c.entries) {
 		c.wrong(v, "speaks of offsets behind the segment's end")

@@ -35,8 +35,8 @@ type File struct {
 // Acquire returns the open file; Release must follow.
 func (h *File) Acquire() (vfs.File, error) { return h.Use(h) }
 
-// OpenHandle makes or opens the file. A name of one's own epoch that exists before it was made here
-// was not made by this leadership, so it is an error, never adopted.
+// OpenHandle creates or opens the file. If a file of this epoch already exists when it is to be
+// created, this leadership did not create it. That is an error, and the file is never adopted.
 func (h *File) OpenHandle() (vfs.File, error) {
 	name := h.Name.String()
 	switch h.mode.Load() {

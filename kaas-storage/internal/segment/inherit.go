@@ -8,9 +8,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Inherit fixes what counts of another epoch's segment. Its last one counts as far as the chain
-// says, an earlier one to the end of its file: the recovery point has passed it, so its bytes and
-// its indexes were complete and synced.
+// Inherit determines the valid size of another epoch's segment. The epoch's last segment is valid
+// as far as the chain says. An earlier one is valid to the end of its file: the recovery point has
+// passed it, so its bytes and indexes were complete and synced.
 func (s *Segment) Inherit(dir vfs.Dir, lastBase int64, last IndexState, end int64, names *logdir.Listing) error {
 	counts := IndexState{ValidBytes: math.MaxInt64, OffsetEntries: math.MaxInt64, TimeEntries: math.MaxInt64, AbortedEntries: math.MaxInt64}
 	if s.Base == lastBase {
@@ -58,7 +58,7 @@ func (s *Segment) MeasureIndexes() error {
 }
 
 // InheritAborted counts the entries that another epoch left. The names were listed after its last
-// write, so a file that is not among them is not there.
+// write, so a file that is not among them does not exist.
 func (s *Segment) InheritAborted(dir vfs.Dir, names *logdir.Listing, counted int64) error {
 	found := int64(0)
 	if names.Has(s.Transactions.Name) {
@@ -77,8 +77,8 @@ func (s *Segment) InheritAborted(dir vfs.Dir, names *logdir.Listing, counted int
 	return nil
 }
 
-// FileSizes is how many bytes of a segment's files count, as far as they are in the files.
-// Inherited indexes count once they are measured.
+// FileSizes returns the valid bytes that have been written to each of a segment's files. Inherited
+// indexes count once they are measured.
 func (s *Segment) FileSizes() map[*File]int64 {
 	state := s.Index.Counts()
 	state.ValidBytes, state.AbortedEntries = s.Committed.Load(), s.Aborted.Count()

@@ -13,16 +13,14 @@ type SpaceBudget interface {
 	SpareAhead(size int64) bool
 }
 
-// Preallocated is how many bytes of blocks a log file reserves ahead of what is written, once it
-// holds as much: appending to reserved blocks costs the file system less than finding space for
-// each 4 KiB of a write. So a segment takes at most this much, and at most as much again as it
-// holds, without using it.
+// Preallocated is how many bytes a log file reserves ahead of its writes, once it has reached that
+// size. Appending to reserved blocks is cheaper than allocating space for each 4 KiB of a write. A
+// segment's unused space is thus at most this much, and at most its own size.
 const Preallocated = 8 << 20
 
-// Preallocate reserves blocks for a write of size bytes at position and for what follows it.
-// Nothing depends on it: the file's size and contents are the same with and without, on the disk,
-// too, and an error, which the write would meet as well, is the write's to report. Only the
-// committer calls it.
+// Preallocate reserves blocks for a write of size bytes at position, and for later writes. It is
+// only an optimization: the file's size and contents stay the same, also on disk. It ignores
+// errors, because the write reports them. Only the committer calls it.
 func (s *Segment) Preallocate(space SpaceBudget, file vfs.File, position, size, limit int64) {
 	if position < Preallocated || position+size <= s.reserved {
 		return
@@ -47,24 +45,23 @@ func (s *Segment) Preallocate(space SpaceBudget, file vfs.File, position, size, 
 	s.reserved = until
 }
 
-// A sync of a file that became longer waits for the file system's record of its length, too. So a
-// file that is written in small pieces is made longer ahead of them, with zeros: the pieces after
-// it, until they reach the end, change nothing but blocks that hold data already.
+// The sync of a file that has grown also waits for the file system to record the new length. A file
+// that gets small writes is therefore extended with zeros in advance, so that the following writes
+// change only blocks that already hold data.
 const (
-	// smallWrite is up to which size, in bytes, that pays: larger writes would rather not be
-	// written twice.
+	// smallWrite is the largest write, in bytes, for which that pays off. For a larger one, writing
+	// each byte twice costs more.
 	smallWrite = 32 << 10
-	// mostAhead is how many zeros are written at once, and as many as the file holds bytes at most:
-	// what holds little takes little.
+	// mostAhead is the most zeros that are written at once. They never exceed the file's size, so a
+	// small file stays small.
 	mostAhead = 256 << 10
 )
 
-// Extend writes zeros behind a write that has made the file longer, to be synced with it. The
-// commit after it writes over zeros that are synced: no position is written twice between two
-// syncs. Nothing depends on the zeros being there. A new leader's scan ends at them as it does at
-// the end of the file, since no batch begins with a zero where its magic is; what a power cut
-// leaves of a batch in them fails its checksum, as it is behind the end of a file, which can grow
-// without the bytes. Only the committer calls it.
+// Extend writes zeros after a write that has grown the file, to be synced with it. The next commit
+// overwrites synced zeros, so no position is written twice between two syncs. Nothing depends on
+// the zeros. A new leader's scan stops at them as at the end of the file, since no batch has a
+// magic byte of zero. A batch that a power cut tears within them fails its checksum, just as one
+// does at the end of a file, whose size can grow without its bytes. Only the committer calls it.
 func (s *Segment) Extend(space SpaceBudget, file vfs.File, size, limit int64) {
 	if size > smallWrite || s.Written <= s.ahead || s.inert {
 		return
@@ -79,16 +76,16 @@ func (s *Segment) Extend(space SpaceBudget, file vfs.File, size, limit int64) {
 	case err == nil:
 		s.ahead = until
 	case errors.Is(err, vfs.ErrNoPreallocation):
-		s.inert = true // to ask costs a call, which a file server answers
+		s.inert = true // each attempt would cost a call to the file server
 	default:
-		s.ahead = limit // never again in this segment, but some may be there
+		s.ahead = limit // no more attempts in this segment; some zeros may exist
 	}
 }
 
-// CutZeros ends the file behind its last batch, durably. What follows a segment relies on it: of
-// all but the last segment a later leader counts every byte. The committer calls it before it makes
-// the next segment's file, and a recovery point reaches that only behind its first commit. It also
-// frees preallocated blocks.
+// CutZeros durably truncates the file after its last batch, and frees preallocated blocks. A later
+// leader relies on that, because it counts every byte of all segments but the last. The committer
+// calls it before it creates the next segment's file, which a recovery point reaches only after its
+// first commit.
 func (s *Segment) CutZeros() error {
 	if s.ahead <= s.Written && s.allocated-s.Written < mostAhead {
 		return nil

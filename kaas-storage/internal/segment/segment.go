@@ -30,19 +30,19 @@ type Segment struct {
 	Transactions File
 	Aborted      AbortedIndex
 
-	Reaching  logdir.Ordered // End, set before Committed: no batch within Committed is at or behind it
+	Reaching  logdir.Ordered // End, set before Committed; above every batch within Committed
 	Committed atomic.Int64   // bytes that readers may see
-	End       atomic.Int64   // offset behind the last batch that readers may see
+	End       atomic.Int64   // offset after the last batch that readers may see
 	Synced    atomic.Int64   // bytes of an own segment that are durable without a journal
 
 	checks sectionChecks
 	Cached atomic.Pointer[tailcache.File] // nil until a write is copied to the tail cache
 
-	// The committer's own.
+	// Only the committer uses these.
 	reserved  int64 // bytes of blocks that are reserved for the log
-	allocated int64 // how many of them the file system may have given
+	allocated int64 // how many of them may really be allocated
 	Written   int64 // bytes of batches in the file
-	ahead     int64 // where zeros written behind them end; below Written when there are none
+	ahead     int64 // end of the zeros after them; below Written if there are none
 	inert     bool  // the file system gains nothing by zeros
 	Pinned    bool  // the log has unsynced bytes, and is held open
 
@@ -83,8 +83,7 @@ func NewCompacted(dir vfs.Dir, base int64, epoch logdir.Epoch, generation uint32
 // Compacted reports whether offsets may be missing between Base and End, even all of them.
 func (s *Segment) Compacted() bool { return s.Log.Name.Generation > 0 }
 
-// Files names everything that belongs to the segment, indexes first: what is removed last is the
-// log itself.
+// Files lists the segment's files in the order of their removal: the indexes first, the log last.
 func (s *Segment) Files() []*File {
 	return []*File{&s.Offsets, &s.Times, &s.Transactions, &s.Log}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// cachedName is what a client last learned of a name; child is nil for "not there".
+// cachedName is a client's last lookup of a name. child is nil if the name did not exist.
 type cachedName struct {
 	child *inode
 	at    time.Time
@@ -19,7 +19,7 @@ type cachedAttributes struct {
 
 func recent(at time.Time) bool { return time.Since(at) < CacheLifetime }
 
-// resolve finds what a name stands for, from the cache where the policy wants it.
+// resolve looks up a name, in the cache if Policy.Stale says so.
 func (c *Client) resolve(dir *inode, name string) *inode {
 	if known, ok := c.names[dir][name]; ok && recent(known.at) && decide(c.server.policy.Stale) {
 		return known.child
@@ -36,11 +36,10 @@ func (c *Client) learn(dir *inode, name string, child *inode) {
 	c.names[dir][name] = cachedName{child, time.Now()}
 }
 
-// forget drops what the client knows of a directory's names, as the forced look before a listing
-// does.
+// forget drops the client's cached names of a directory, as the forced statx before a listing does.
 func (c *Client) forget(dir *inode) { delete(c.names, dir) }
 
-// attributesOf returns size and time of an inode, from the cache where the policy wants it.
+// attributesOf returns the size and time of an inode, from the cache if Policy.Stale says so.
 func (c *Client) attributesOf(n *inode) cachedAttributes {
 	if known, ok := c.attributes[n]; ok && recent(known.at) && decide(c.server.policy.Stale) {
 		return known
@@ -48,7 +47,7 @@ func (c *Client) attributesOf(n *inode) cachedAttributes {
 	return c.ask(n)
 }
 
-// ask gets an inode's attributes from the server. What this client wrote and has not sent counts.
+// ask gets an inode's attributes from the server. The size includes this client's unsent writes.
 func (c *Client) ask(n *inode) cachedAttributes {
 	size := n.data.size
 	if file, ok := c.files[n]; ok && !n.isDir() {
@@ -63,7 +62,7 @@ func (c *Client) ask(n *inode) cachedAttributes {
 	return fresh
 }
 
-// clientFile is what a client has of a file in its memory.
+// clientFile is a client's cached state of a file.
 type clientFile struct {
 	view     content // as this client sees it
 	version  int64   // of the server's data that view is made of
@@ -85,8 +84,8 @@ func (c *Client) file(n *inode) *clientFile {
 	return file
 }
 
-// revalidate compares the version with the server's and reads anew if it differs. Unsent writes lie
-// over what is read.
+// revalidate compares the version with the server's and reloads the file if it differs. Unsent
+// writes are applied on top.
 func (f *clientFile) revalidate(n *inode) {
 	f.at = time.Now()
 	if f.version == n.version {

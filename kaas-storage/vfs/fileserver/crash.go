@@ -34,7 +34,7 @@ type change struct {
 	leaves   bool      // this is the transfer's side of the old name
 }
 
-// pieces are what can survive of a change by itself: of a write its first half, or its second.
+// pieces returns the parts of a change that can survive separately: for a write, its two halves.
 func (c *change) pieces() []*change {
 	if c.leaves {
 		return nil // the other side stands for it
@@ -118,7 +118,7 @@ func (c *change) survives(ask func(Change) bool) bool {
 	return t.survives
 }
 
-// applyEntry makes a change of a directory, of which earlier ones may be missing.
+// applyEntry applies a directory change. Earlier changes may have been lost.
 func (c *change) applyEntry(entries map[string]*inode) {
 	switch c.Kind {
 	case vfs.ChangeCreate, vfs.ChangeMkdir:
@@ -149,7 +149,8 @@ func crashFile(n *inode, survives func(Change) bool) {
 	n.version++
 }
 
-// dropUnreachable ends what has no name any more; a removal that was undone gives its name back.
+// dropUnreachable drops the inodes that have lost all names, and revives those whose removal was
+// undone.
 func (s *Server) dropUnreachable() {
 	reached := make(map[*inode]int, len(s.inodes))
 	reach(s.root, reached)

@@ -201,7 +201,7 @@ type claim struct {
 	process *Process
 	server  *Server
 	node    *inode
-	parent  *inode // for good: no caller moves a claim to another directory
+	parent  *inode // constant: no caller moves a claim to another directory
 	path    string
 	closed  bool
 }

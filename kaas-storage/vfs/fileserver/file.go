@@ -43,8 +43,7 @@ func (f *file) fail(operation string, err error) error {
 	return pathError(operation, f.directory, f.name, err)
 }
 
-// content is the file as the client sees it: what it knew when it was last opened, where the policy
-// wants it.
+// content is the file as the client sees it. If Policy.Stale says so, that is the cached content.
 func (f *file) content() content {
 	cached := f.process.client.file(f.node)
 	if !recent(cached.at) || !decide(f.process.client.server.policy.Stale) {

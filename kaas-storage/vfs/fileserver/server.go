@@ -11,7 +11,7 @@ import (
 // CacheLifetime is how long a client may answer names and attributes without asking the server.
 const CacheLifetime = time.Second
 
-// Policy decides what the file system may do either way. A nil function stands for one that answers
+// Policy decides wherever a file system may behave in either of two ways. A nil function means
 // false.
 type Policy struct {
 	// Stale: a name or an attribute that is in the client's cache is answered from there.
@@ -90,7 +90,7 @@ func (c *Client) Process(name string) *Process { return &Process{client: c, name
 
 // inode is a file or directory of the server. The server's mutex guards it.
 type inode struct {
-	id       string // who made it, and its how-manieth: the same in every schedule
+	id       string // its creator and a serial number: the same in every schedule
 	modified time.Time
 	gone     bool // lost its name at a crash
 	removed  bool
@@ -117,7 +117,7 @@ func newFile(id string) *inode { return &inode{id: id, modified: time.Now()} }
 
 func (n *inode) isDir() bool { return n.entries != nil }
 
-// add registers what a process has made under an id that does not depend on what others do.
+// add registers a process's new inode, under an id that does not depend on other processes.
 func (s *Server) add(p *Process, create func(id string) *inode) *inode {
 	p.made++
 	n := create(fmt.Sprintf("%s#%d", p.name, p.made))

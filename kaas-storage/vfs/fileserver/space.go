@@ -32,7 +32,7 @@ func (s *Server) usedLocked() (bytes, inodes int64) {
 	return bytes, inodes
 }
 
-// admitLocked returns the error of a call that needs so many more bytes and inodes, or nil.
+// admitLocked returns the error of a call that needs that many more bytes and inodes, or nil.
 func (s *Server) admitLocked(bytes, inodes int64) error {
 	if s.limits == (vfs.Limits{}) || bytes <= 0 && inodes == 0 {
 		return nil

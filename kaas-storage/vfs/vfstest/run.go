@@ -8,8 +8,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Run tests the file system that open makes, an empty one for each call. What
-// open makes is closed by Run.
+// Run tests an implementation. open must return an empty file system on each call; Run closes it.
 func Run(t *testing.T, open func(t *testing.T) vfs.FS) {
 	t.Helper()
 	for _, group := range []struct {
