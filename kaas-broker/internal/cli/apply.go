@@ -35,7 +35,7 @@ func (f *applyFlags) run(p *Process) (err error) {
 	f.Input = p.Stdin
 	stopProgress := func() {}
 	if !isTerminal(p.Stdin) || !slices.Contains(f.Paths, "-") { // it would overwrite what is typed
-		stopProgress = showProgress(p.Stderr, "kaas apply: applying the manifests")
+		stopProgress = showProgressAt(&f.Cluster, p.Stderr, "kaas apply: applying the manifests")
 	}
 	result := apply.Run(ctx, f.Options)
 	stopProgress()

@@ -56,7 +56,9 @@ type lister func(client *admin.Client, ctx context.Context) ([]string, error)
 // answer. cluster is called after the flags have been parsed.
 func completeNames(cluster func() clientconfig.Cluster, list lister) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
-		names, _ := within(cmd.Context(), cluster(), completionTimeout, func(ctx context.Context, client *admin.Client) ([]string, error) {
+		running := cluster()
+		running.StartTimeout = nil
+		names, _ := within(cmd.Context(), running, completionTimeout, func(ctx context.Context, client *admin.Client) ([]string, error) {
 			return list(client, ctx)
 		})
 		return slices.DeleteFunc(names, func(name string) bool {

@@ -45,7 +45,7 @@ func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page,
 	}
 	ctx, stop := interruptible()
 	defer stop()
-	stopProgress := showProgress(c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
+	stopProgress := showProgressAt(&c.cluster, c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
 	result, err := within(ctx, c.cluster, c.timeout, do)
 	stopProgress()
 	if err != nil {
@@ -68,7 +68,8 @@ func (c *connection) session(do func(ctx context.Context, client *admin.Client) 
 		return err
 	}
 	defer client.Close()
-	return explainEnd(do(ctx, admin.New(client, c.timeout)), c.timeout)
+	asking := admin.New(client, c.timeout)
+	return explainEnd(asking.Explain(ctx, do(ctx, asking)), c.timeout)
 }
 
 func printResult[T any](cmd *cobra.Command, c *connection, key string, write func(*page, T), result T) (err error) {
@@ -103,8 +104,9 @@ func within[T any](ctx context.Context, cluster clientconfig.Cluster, timeout ti
 		return result, err
 	}
 	defer client.Close()
-	result, err = do(ctx, admin.New(client, timeout))
-	return result, explainEnd(err, timeout)
+	asking := admin.New(client, timeout)
+	result, err = do(ctx, asking)
+	return result, explainEnd(asking.Explain(ctx, err), timeout)
 }
 
 // explainEnd rewords the error of a context that has ended.

@@ -83,7 +83,8 @@ func TestOfflineDamagedPartitionIsNamed(t *testing.T) {
 		return clitest.NewShell(t, b.Addr("PLAINTEXT").String()), stop
 	}
 	sh, stop := start()
-	sh.Expect("produce -t orders a", 0)
+	sh.Expect("topics create orders -p 2", 0)
+	sh.Expect("produce -t orders -p 0 a", 0)
 	stop()
 	segments, _ := filepath.Glob(filepath.Join(dir, "orders", "*", "0", "*.log"))
 	if err := os.Truncate(segments[0], 30); err != nil {
@@ -93,6 +94,9 @@ func TestOfflineDamagedPartitionIsNamed(t *testing.T) {
 	want := []string{"partition orders-0 is damaged and offline", filepath.Base(segments[0]), "kaas repair-partition --dry-run orders 0"}
 	sh.Await("status", 1, want...)
 	sh.Await("produce -t orders b --timeout 300ms", 1, want...)
+	sh.Await("topics describe orders", 1, append(want, "!election")...)
+	sh.Expect("produce -t orders -p 1 b", 0)
+	sh.Expect("consume -t orders -p 1 --last 1 -e", 0, "b 1 record read")
 }
 
 func TestConsumeNamesDamage(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"syscall"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
@@ -28,18 +29,19 @@ func consumeCommand(p *Process) *cobra.Command {
 				return usageError{err}
 			}
 			f.Notice = p.notice(cmd)
-			return f.run(p)
+			return f.run(p, cmd.Flags())
 		},
 	}
 	f.add(cmd.Flags(), p)
 	completeOutput(cmd)
+	completeFlag(cmd, "isolation-level", words(readCommitted, readUncommitted))
 	completeFlag(cmd, "topic", completeConsole(&f.Cluster, (*admin.Client).TopicNames))
 	completeFlag(cmd, "group", completeConsole(&f.Cluster, (*admin.Client).GroupNames))
 	completeFlag(cmd, "share-group", completeConsole(&f.Cluster, (*admin.Client).GroupNames))
 	return cmd
 }
 
-func (f *consumeFlags) run(p *Process) error {
+func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 	stderr := printable.Lines(p.Stderr)
 	if isTerminal(p.Stderr) && f.fromNowOn() {
 		fmt.Fprintln(stderr, "Shows records that come from now on; --from-beginning shows earlier ones, too. Ctrl-C ends.")
@@ -58,6 +60,16 @@ func (f *consumeFlags) run(p *Process) error {
 	}
 	ctx, stop = untilClosed(ctx, p.Stdout)
 	defer stop()
+	if err := f.isolate(ctx); err != nil {
+		return err
+	}
+	used := []string{keyIsolation}
+	if f.ShareGroup != "" {
+		used = nil
+	}
+	if err := p.warnOfIgnored(ctx, flags, &f.Cluster, used...); err != nil {
+		return err
+	}
 	count, err := console.Consume(ctx, &f.Consumption)
 	read := counted(count, "record") + " read from " + f.Topic
 	switch {

@@ -2,12 +2,14 @@ package cli
 
 import (
 	"cmp"
+	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
@@ -24,6 +26,9 @@ const (
 	defaultServer = "localhost:9092"
 	// defaultTimeout is how long a cluster needs to come up, and some more.
 	defaultTimeout = 30 * time.Second
+	// startTimeout is how long a starting broker may refuse connections, unless --timeout is given.
+	// A wrong address takes that long to fail.
+	startTimeout = 5 * time.Second
 
 	serverVariable = "KAAS_BOOTSTRAP_SERVER"
 	fileVariable   = "KAAS_COMMAND_CONFIG"
@@ -45,6 +50,13 @@ func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconf
 func addAdministered(flags *pflag.FlagSet, p *Process, cluster *clientconfig.Cluster) {
 	cluster.ClientConfig = addCluster(flags, p, &cluster.Servers)
 	flags.StringVar(&cluster.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`")
+	cluster.Notice = func(text string) { fmt.Fprintf(p.Stderr, "kaas %s: %s\n", flags.Name(), printable.Text(text)) }
+	cluster.StartTimeout = func() time.Duration {
+		if timeout, err := flags.GetDuration("timeout"); err == nil && flags.Changed("timeout") {
+			return timeout
+		}
+		return startTimeout
+	}
 }
 
 func addOutput(flags *pflag.FlagSet, format *string) {

@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -18,11 +22,11 @@ func produceCommand(p *Process) *cobra.Command {
 		Use: "produce --topic NAME [VALUE...]", Short: "Write records to a topic", Long: produceHelp, Example: produceExamples,
 		SuggestFor: []string{"write", "send"}, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, values []string) error {
-			if err := f.check(); err != nil {
+			if err := f.check(cmd.Flags(), values); err != nil {
 				return usageError{err}
 			}
 			f.Notice = p.notice(cmd)
-			return f.run(p, values)
+			return f.run(p, cmd.Flags(), values)
 		},
 	}
 	f.add(cmd.Flags(), p)
@@ -37,9 +41,31 @@ func completeConsole(c *console.Cluster, list lister) cobra.CompletionFunc {
 	}, list)
 }
 
-func (f *produceFlags) run(p *Process, values []string) error {
+// warnOfIgnored names the client properties that have no effect, and the flags that replace them.
+func (p *Process) warnOfIgnored(ctx context.Context, flags *pflag.FlagSet, c *console.Cluster, used ...string) error {
+	if flags.Changed("bootstrap-server") || p.variable(serverVariable) != "" {
+		used = append(used, "bootstrap.servers") // overridden, as in Kafka's tools
+	}
+	keys, err := c.ClientConfig.Ignored(ctx)
+	keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(used, key) })
+	instead := map[string]string{"bootstrap.servers": "bootstrap-server", "group.id": "group", "auto.offset.reset": "from-beginning"}
+	for i, key := range keys {
+		if flags.Lookup(instead[key]) != nil {
+			keys[i] += " (use --" + instead[key] + ")"
+		}
+	}
+	if len(keys) > 0 {
+		c.Notice("warning: these client properties have no effect: " + strings.Join(keys, ", "))
+	}
+	return err
+}
+
+func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) error {
 	stderr := printable.Lines(p.Stderr)
 	typed := false
+	if len(values) == 0 && f.Key != nil && f.Tombstones {
+		values = []string{""}
+	}
 	f.Lines = console.Texts(values)
 	if len(values) == 0 {
 		f.Lines, typed = console.Lines(p.Stdin), isTerminal(p.Stdin)
@@ -49,7 +75,10 @@ func (f *produceFlags) run(p *Process, values []string) error {
 	}
 	ctx, stop := interruptible()
 	defer stop()
-	acknowledged, err := console.Produce(ctx, &f.Production)
+	acknowledged, err := 0, p.warnOfIgnored(ctx, flags, &f.Cluster, keyIsolation) // one file may serve both commands
+	if err == nil {
+		acknowledged, err = console.Produce(ctx, &f.Production)
+	}
 	if f.output == formatJSON { // also after a failure: the count says where to resume
 		err = errors.Join(err, printJSON(p.Stdout, map[string]any{"topic": f.Topic, "records": acknowledged}))
 	}

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
 // progressInterval is the time between two lines of progress where a line cannot be replaced.
@@ -20,6 +21,21 @@ const progressInterval = 10 * time.Second
 // Nothing else may write to out until stop has returned.
 func showProgress(out io.Writer, activity string) (stop func()) {
 	return showChangingProgress(out, func() string { return activity })
+}
+
+// showProgressAt is showProgress for a command that connects meanwhile. It makes room for the notices of
+// that cluster, which must come from the caller's goroutine.
+func showProgressAt(cluster *clientconfig.Cluster, out io.Writer, activity string) (stop func()) {
+	notice, stopCurrent := cluster.Notice, showProgress(out, activity)
+	cluster.Notice = func(text string) {
+		stopCurrent()
+		notice(text)
+		stopCurrent = showProgress(out, activity)
+	}
+	return func() {
+		stopCurrent()
+		cluster.Notice = notice
+	}
 }
 
 // showChangingProgress is showProgress for a command with several steps. Another goroutine calls

@@ -149,8 +149,8 @@ func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedG
 	starts, ends, unknown := kadm.ListedOffsets{}, kadm.ListedOffsets{}, map[string]error{}
 	for name := range topics {
 		if topic == "" || name == topic {
-			first, _ := listOffsets(ctx, name, c.adm.ListStartOffsets) // without it the lag counts from 0
-			last, err := listOffsets(ctx, name, c.adm.ListEndOffsets)
+			first, _ := c.listOffsets(ctx, name, c.adm.ListStartOffsets) // without it the lag counts from 0
+			last, err := c.listOffsets(ctx, name, c.adm.ListEndOffsets)
 			starts[name], ends[name], unknown[name] = first[name], last[name], err
 		}
 	}

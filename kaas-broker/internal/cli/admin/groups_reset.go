@@ -36,14 +36,8 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 	} else if err == nil {
 		return Position{offset: &number, asTime: unixTime(number, now)}, nil
 	}
-	if at, err := time.Parse(time.RFC3339, text); err == nil {
+	if at, err := ParseTime(text, now); err == nil {
 		return Position{time: &at}, nil
-	}
-	if at, err := time.Parse(time.DateOnly, text); err == nil {
-		return Position{time: &at}, nil
-	}
-	if ago, err := units.Duration(text); err == nil {
-		return Position{time: new(now.Add(-ago))}, nil
 	}
 	switch text {
 	case "earliest":
@@ -52,6 +46,26 @@ func ParsePosition(text string, now time.Time) (Position, error) {
 		return Position{offset: new(int64(math.MaxInt64)), bound: true}, nil
 	}
 	return Position{}, errors.New("want earliest, latest, an offset, +N, -N, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or an age such as 90m or 1d")
+}
+
+// ParseTime reads a time in RFC 3339, a date in UTC, milliseconds since 1970, or a duration before now.
+func ParseTime(text string, now time.Time) (time.Time, error) {
+	for _, layout := range []string{time.RFC3339, time.DateOnly} {
+		if at, err := time.Parse(layout, text); err == nil {
+			return at, nil
+		}
+	}
+	if millis, err := strconv.ParseUint(text, 10, 63); err == nil {
+		at := time.UnixMilli(int64(millis))
+		if meant := unixTime(int64(millis), now); !meant.IsZero() && !meant.Equal(at) {
+			return time.Time{}, fmt.Errorf("this looks like seconds, but a number means milliseconds since 1970: write %s", meant.Format(time.RFC3339))
+		}
+		return at, nil
+	}
+	if ago, err := units.Duration(text); err == nil {
+		return now.Add(-ago), nil
+	}
+	return time.Time{}, errors.New("want an age such as 15m or 7d, a time such as 2030-01-31 or 2030-01-31T12:00:00Z, or milliseconds since 1970")
 }
 
 // unixTime reads seconds or milliseconds between 2020 and a year from now.
@@ -151,7 +165,7 @@ func (c *Client) planReset(ctx context.Context, t *Topic, partitions map[int32]b
 		timeErr error
 	)
 	if to.time != nil {
-		atTime, timeErr = listOffsets(ctx, t.Name, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
+		atTime, timeErr = c.listOffsets(ctx, t.Name, func(ctx context.Context, topics ...string) (kadm.ListedOffsets, error) {
 			return c.adm.ListOffsetsAfterMilli(ctx, max(to.time.UnixMilli(), 0), topics...) // negative times are commands
 		})
 	}

@@ -75,7 +75,7 @@ func (c *Client) addShareLag(ctx context.Context, g *Group, share *shareGroup, t
 	share.offsets.Each(func(o kadm.ShareOffset) { all.Add(o.Topic, o.Partition) })
 	partitions := partitionSet(all, topic)
 	for _, name := range slices.Sorted(maps.Keys(partitions)) {
-		ends, unknown := listOffsets(ctx, name, c.adm.ListEndOffsets)
+		ends, unknown := c.listOffsets(ctx, name, c.adm.ListEndOffsets)
 		for _, index := range partitions[name] {
 			o, found := share.offsets.Lookup(name, index)
 			if !found {

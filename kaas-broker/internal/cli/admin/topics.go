@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -164,8 +163,8 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, e
 }
 
 func (c *Client) addOffsets(ctx context.Context, t *Topic) {
-	starts, startErr := listOffsets(ctx, t.Name, c.adm.ListStartOffsets)
-	ends, endErr := listOffsets(ctx, t.Name, c.adm.ListEndOffsets)
+	starts, startErr := c.listOffsets(ctx, t.Name, c.adm.ListStartOffsets)
+	ends, endErr := c.listOffsets(ctx, t.Name, c.adm.ListEndOffsets)
 	for i := range t.Partitions {
 		p := &t.Partitions[i]
 		var noStart, noEnd error
@@ -173,23 +172,6 @@ func (c *Client) addOffsets(ctx context.Context, t *Topic) {
 		p.EndOffset, noEnd = offsetOf(ends, endErr, t.Name, p.Partition)
 		p.Error = errorText(cmp.Or(noStart, noEnd))
 	}
-}
-
-// leaderTimeout is how long a partition may lack a leader, as a new one does, before its offsets
-// count as unknown.
-const leaderTimeout = 5 * time.Second
-
-// listOffsets returns the offsets that are known. The error says why others are not.
-func listOffsets(
-	ctx context.Context, topic string, list func(context.Context, ...string) (kadm.ListedOffsets, error),
-) (offsets kadm.ListedOffsets, err error) {
-	waiting, cancel := context.WithTimeout(ctx, leaderTimeout)
-	defer cancel()
-	err = retry(waiting, func() error {
-		offsets, err = list(ctx, topic)
-		return cmp.Or(shardError(err), offsets.Error())
-	})
-	return offsets, err
 }
 
 // offsetOf finds a partition in the result of listOffsets. The offset is -1 if there is an error.

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -16,21 +17,35 @@ const (
 	quietLooks = 4
 )
 
-// await waits until all partitions of the topic can be used from here, and returns how many there
-// are. With create the topic is made when there is none, if the cluster allows that. The error says
-// what to do, or is ErrInterrupted when ctx has ended.
-func (c *connection) await(ctx context.Context, topic string, create bool) (partitions int32, err error) {
+// await waits until the partitions can be used from here. With create the topic is made when there is
+// none, if the cluster allows that. The error says what to do, or is ErrInterrupted when ctx has ended.
+func (c *connection) await(ctx context.Context, create bool) error {
+	return c.repeat(ctx, func(ctx context.Context) *obstacle { return c.look(ctx, create) })
+}
+
+// persist repeats a request about the topic until it succeeds, and fails like await.
+func (c *connection) persist(ctx context.Context, request func(context.Context) error) error {
+	return c.repeat(ctx, func(ctx context.Context) *obstacle {
+		asking, cancel := context.WithTimeout(ctx, answerTime)
+		defer cancel()
+		if err := request(asking); err != nil {
+			return cmp.Or(c.look(ctx, false), unusable(c.topic, false, err))
+		}
+		return nil
+	})
+}
+
+func (c *connection) repeat(ctx context.Context, attempt func(context.Context) *obstacle) error {
 	waiting, cancel := context.WithTimeout(ctx, c.cluster.Timeout)
 	defer cancel()
 	var last *obstacle
 	reported, backoff := "", retry.Backoff{Initial: initialBackoff, Max: maxBackoff}
 	for looks := 1; ; looks++ {
-		partitions, found := c.look(waiting, topic, create)
-		switch {
+		switch found := attempt(waiting); {
 		case found == nil:
-			return partitions, nil
+			return nil
 		case found.lasts:
-			return 0, found
+			return found
 		case last == nil || waiting.Err() == nil: // a look that was cut short knows less than the one before
 			last = found
 		}
@@ -40,9 +55,9 @@ func (c *connection) await(ctx context.Context, topic string, create bool) (part
 		}
 		if retry.Sleep(waiting, backoff.Next()) != nil {
 			if ctx.Err() != nil {
-				return 0, ErrInterrupted
+				return ErrInterrupted
 			}
-			return 0, fmt.Errorf("gave up after %v: %w", c.cluster.Timeout, last)
+			return fmt.Errorf("gave up after %v: %w", c.cluster.Timeout, last)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
@@ -27,12 +28,25 @@ type Cluster struct {
 type connection struct {
 	*kgo.Client
 
-	cluster Cluster
+	cluster   Cluster
+	topic     string
+	partition int32 // the only one that is used, or AllPartitions
+	// metadata is from the last look that has succeeded, with only the partitions that are used.
+	metadata kmsg.MetadataResponseTopic
+}
+
+func (c *connection) leader(partition int32) *kgo.Broker {
+	for _, p := range c.metadata.Partitions {
+		if p.Partition == partition {
+			return c.Broker(int(p.Leader))
+		}
+	}
+	return c.SeedBrokers()[0] // it answers that the partition is gone
 }
 
 func (c *connection) admin() *admin.Client { return admin.New(c.Client, answerTime) }
 
-func (c Cluster) connect(ctx context.Context, options ...kgo.Opt) (*connection, error) {
+func (c Cluster) connect(ctx context.Context, topic string, partition int32, options ...kgo.Opt) (*connection, error) {
 	secured, err := c.ClientConfig.Options(ctx)
 	if err != nil {
 		return nil, err
@@ -45,5 +59,5 @@ func (c Cluster) connect(ctx context.Context, options ...kgo.Opt) (*connection, 
 	if err != nil {
 		return nil, fmt.Errorf("--bootstrap-server: %w", err)
 	}
-	return &connection{Client: client, cluster: c}, nil
+	return &connection{Client: client, cluster: c, topic: topic, partition: partition}, nil
 }

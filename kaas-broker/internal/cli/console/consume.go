@@ -18,7 +18,7 @@ const leaveTime = 5 * time.Second
 // the wait, which is 5 s by default in franz-go.
 const fetchWait = 500 * time.Millisecond
 
-// AllPartitions is the Consumption.Partition that means all of them.
+// AllPartitions is the Partition that means all of them.
 const AllPartitions = -1
 
 // Consumption is what to read, and where.
@@ -30,11 +30,19 @@ type Consumption struct {
 	Partition int32
 	// Start is where to begin. A group goes on where it has committed.
 	Start kgo.Offset
+	// Last moves Start to the last so many records of each partition; 0: not.
+	Last int64
+	// Since moves Start to each partition's first record at or after a time; zero: not.
+	Since time.Time
+	// UntilEnd ends the consumption where the partitions ended when it began.
+	UntilEnd bool
+	// ReadCommitted leaves out aborted records, and waits for open transactions.
+	ReadCommitted bool
 	// Group is a consumer group that shares the partitions and commits what is printed; empty:
 	// none.
 	Group string
 	// ShareGroup is a share group whose members divide the records; printed ones are accepted. It
-	// excludes Group, Partition and Start.
+	// excludes the fields from Partition to Group.
 	ShareGroup string
 	// MaxMessages ends the consumption after so many records; 0: no bound.
 	MaxMessages int
@@ -47,36 +55,41 @@ type Consumption struct {
 
 // Consume prints records until one of the bounds is reached or ctx ends, and returns how many.
 func Consume(ctx context.Context, c *Consumption) (count int, err error) {
-	scout, err := c.connect(ctx)
+	scout, err := c.connect(ctx, c.Topic, c.Partition)
 	if err != nil {
 		return 0, err
 	}
 	defer scout.Close()
-	partitions, err := scout.await(ctx, c.Topic, false)
-	if err != nil {
+	if err := scout.await(ctx, false); err != nil {
 		return 0, unlessInterrupted(err)
-	}
-	if c.Partition >= partitions {
-		return 0, fmt.Errorf("topic %s has no partition %d: its %d are counted from 0", c.Topic, c.Partition, partitions)
 	}
 	if err := c.checkGroupType(ctx, scout); err != nil {
 		return 0, err
 	}
 	r := reader{consumption: c, scout: scout, unavailable: map[int32]bool{}}
+	var spans map[int32]span
+	if c.Last > 0 || !c.Since.IsZero() || c.UntilEnd {
+		if spans, err = c.spans(ctx, scout); err != nil {
+			return 0, unlessInterrupted(err)
+		}
+	}
+	if c.UntilEnd {
+		r.ends = newEnds(spans, c.Group == "")
+	}
 	joining, joined := context.WithCancel(ctx)
 	defer joined()
-	options := c.options()
+	options := c.options(spans)
 	var leave func(context.Context, *kgo.Client)
 	switch {
 	case c.Group != "":
-		group := &member{consumption: c, scout: scout, ready: joined}
+		group := &member{consumption: c, scout: scout, spans: spans, ends: r.ends, ready: joined}
 		options, leave = append(options, group.options()...), group.leave
 	case c.ShareGroup != "":
 		group := &shareMember{consumption: c, ready: joined}
 		options, leave = group.options(), group.leave
 	}
 	options = append(options, inspectFetches(scout.Client, r.guard.inspect)...)
-	if r.connection, err = c.connect(ctx, options...); err != nil {
+	if r.connection, err = c.connect(ctx, c.Topic, c.Partition, options...); err != nil {
 		return 0, err
 	}
 	defer r.Close()
@@ -115,13 +128,23 @@ func unlessInterrupted(err error) error {
 	return err
 }
 
-func (c *Consumption) options() []kgo.Opt {
+func (c *Consumption) options(spans map[int32]span) []kgo.Opt {
 	// A group has to commit beyond transaction markers, or its lag would never reach 0.
 	// The client would retry storage errors and damage in silence.
 	options := []kgo.Opt{kgo.KeepControlRecords(), kgo.KeepRetryableFetchErrors(), kgo.FetchMaxWait(fetchWait)}
+	if c.ReadCommitted {
+		options = append(options, kgo.FetchIsolationLevel(kgo.ReadCommitted()))
+	}
 	if c.Start.EpochOffset().Offset >= 0 {
 		// An offset outside of the log becomes the nearer bound. The default is always the start.
 		options = append(options, kgo.ConsumeResetOffset(c.Start))
+	}
+	if spans != nil && c.Group == "" {
+		starts := map[int32]kgo.Offset{}
+		for partition, s := range spans {
+			starts[partition] = kgo.NewOffset().At(s.start)
+		}
+		return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: starts}))
 	}
 	if c.Partition != AllPartitions {
 		return append(options, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{c.Topic: {c.Partition: c.Start}}))
@@ -136,6 +159,8 @@ type reader struct {
 	consumption *Consumption
 	scout       *connection
 	guard       recordGuard
+	ends        *ends     // nil without UntilEnd
+	scanned     time.Time // when skipGaps last looked
 	count       int
 	unavailable map[int32]bool // partitions whose storage error has been shown
 }
@@ -162,6 +187,9 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 		if c.Idle > 0 {
 			wait = min(wait, time.Until(last.Add(c.Idle)))
 		}
+		if c.UntilEnd {
+			wait = min(wait, fetchWait)
+		}
 		came, err := r.poll(ctx, wait)
 		switch {
 		case err != nil:
@@ -172,8 +200,12 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 			last = time.Now()
 		case c.Idle > 0 && time.Since(last) >= c.Idle:
 			return r.count, nil
+		case c.UntilEnd:
+			if err := r.skipGaps(ctx); err != nil {
+				return r.count, unlessInterrupted(err)
+			}
 		default: // the client tries for ever, and says nothing when the topic or its brokers are gone
-			if _, err := r.scout.await(ctx, c.Topic, false); err != nil {
+			if err := r.scout.await(ctx, false); err != nil {
 				return r.count, unlessInterrupted(err)
 			}
 		}
@@ -181,8 +213,24 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 	return r.count, nil
 }
 
+// skipGaps finishes the partitions that have no record left before their end. The client is silent
+// about aborted, compacted and deleted records.
+func (r *reader) skipGaps(ctx context.Context) error {
+	if time.Since(r.scanned) < fetchWait { // records beyond the ends keep coming
+		return nil
+	}
+	r.scanned = time.Now()
+	for partition, rest := range r.ends.remaining() {
+		if found, err := r.consumption.scan(ctx, r.scout, partition, rest, 1); err != nil || len(found) > 0 {
+			return err
+		}
+		r.ends.advance(partition, rest.end)
+	}
+	return nil
+}
+
 func (r *reader) finished() bool {
-	return r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
+	return r.ends.reached() || r.consumption.MaxMessages > 0 && r.count >= r.consumption.MaxMessages
 }
 
 // poll waits for records and prints them.
@@ -225,13 +273,13 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 	return len(passed) > 0, nil
 }
 
-// choose returns the records to print, within MaxMessages, and those that may be committed afterwards:
-// the same, and the transaction markers before each partition's first record that is not printed.
+// choose returns the records to print, within MaxMessages and the ends, and those that may be committed
+// afterwards: the same, and the transaction markers before each partition's first record that is not printed.
 func (r *reader) choose(fetches kgo.Fetches) (shown, passed []*kgo.Record) {
 	limit, cut := r.consumption.MaxMessages, map[int32]bool{}
 	fetches.EachRecord(func(record *kgo.Record) {
 		switch {
-		case cut[record.Partition]:
+		case cut[record.Partition], !r.ends.advance(record.Partition, record.Offset):
 		case record.Attrs.IsControl():
 			passed = append(passed, record)
 		case limit > 0 && r.count+len(shown) >= limit:

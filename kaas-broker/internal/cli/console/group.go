@@ -15,8 +15,11 @@ import (
 type member struct {
 	consumption *Consumption
 	scout       *connection
+	spans       map[int32]span // nil unless Last, Since or UntilEnd is set
+	ends        *ends
 	// ready is called once the member knows its partitions and where to begin them.
-	ready func()
+	ready  func()
+	warned sync.Once
 
 	mu          sync.Mutex
 	client      *kgo.Client
@@ -24,12 +27,26 @@ type member struct {
 }
 
 func (m *member) options() []kgo.Opt {
-	return []kgo.Opt{
+	options := []kgo.Opt{
 		kgo.ConsumerGroup(m.consumption.Group), kgo.AutoCommitMarks(),
 		// A group needs an assignor that all members have. These are the defaults of the other clients.
 		kgo.Balancers(kgo.RangeBalancer(), kgo.RoundRobinBalancer(), kgo.CooperativeStickyBalancer(), kgo.StickyBalancer()),
 		kgo.OnPartitionsAssigned(m.assigned), kgo.AdjustFetchOffsetsFn(m.begin),
 	}
+	if m.ends == nil {
+		return options
+	}
+	return append(options, kgo.OnPartitionsRevoked(m.revoked), kgo.OnPartitionsLost(m.lost))
+}
+
+// revoked commits, as the callback that it replaces does.
+func (m *member) revoked(ctx context.Context, client *kgo.Client, partitions map[string][]int32) {
+	m.lost(ctx, client, partitions)
+	_ = client.CommitMarkedOffsets(ctx) // otherwise the next owner repeats some records
+}
+
+func (m *member) lost(_ context.Context, _ *kgo.Client, partitions map[string][]int32) {
+	m.ends.revoke(partitions[m.consumption.Topic])
 }
 
 func (m *member) assigned(_ context.Context, client *kgo.Client, partitions map[string][]int32) {
@@ -37,6 +54,7 @@ func (m *member) assigned(_ context.Context, client *kgo.Client, partitions map[
 	m.client = client
 	m.mu.Unlock()
 	if len(partitions[m.consumption.Topic]) == 0 {
+		m.ends.assign(nil)
 		m.ready()
 	}
 }
@@ -46,14 +64,14 @@ func (m *member) assigned(_ context.Context, client *kgo.Client, partitions map[
 func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Offset) (map[string]map[int32]kgo.Offset, error) {
 	defer m.ready()
 	c := m.consumption
-	list := kadm.NewClient(m.scout.Client).ListEndOffsets
+	list := c.endLister()
 	if c.Start == kgo.NewOffset().AtStart() {
-		list = kadm.NewClient(m.scout.Client).ListStartOffsets
+		list = (*kadm.Client).ListStartOffsets
 	}
 	listed := sync.OnceValue(func() kadm.ListedOffsets {
 		ctx, cancel := context.WithTimeout(ctx, answerTime)
 		defer cancel()
-		listed, _ := list(ctx, c.Topic) // the client keeps asking for the partitions that are missing
+		listed, _ := list(kadm.NewClient(m.scout.Client), ctx, c.Topic) // the client keeps asking for the partitions that are missing
 		return listed
 	})
 	starts := map[int32]kgo.EpochOffset{}
@@ -61,14 +79,24 @@ func (m *member) begin(ctx context.Context, offsets map[string]map[int32]kgo.Off
 		if offset.EpochOffset().Offset >= 0 {
 			continue
 		}
-		if start, found := listed().Lookup(c.Topic, partition); found && start.Err == nil {
-			offsets[c.Topic][partition] = kgo.NewOffset().At(start.Offset)
+		if s, found := m.spans[partition]; found {
+			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: s.start}
+		} else if start, found := listed().Lookup(c.Topic, partition); found && start.Err == nil {
 			starts[partition] = kgo.EpochOffset{Epoch: -1, Offset: start.Offset}
 		}
+	}
+	if len(starts) < len(offsets[c.Topic]) && (c.Last > 0 || !c.Since.IsZero()) {
+		m.warned.Do(func() {
+			c.Notice("warning: the group continues at its committed offsets, not at --last or --since; kaas groups reset-offsets moves them")
+		})
+	}
+	for partition, start := range starts {
+		offsets[c.Topic][partition] = kgo.NewOffset().At(start.Offset)
 	}
 	if len(starts) > 0 {
 		m.commit(ctx, starts)
 	}
+	m.ends.assign(offsets[c.Topic])
 	return offsets, nil
 }
 

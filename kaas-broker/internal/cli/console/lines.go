@@ -73,14 +73,21 @@ func Texts(texts []string) iter.Seq2[[]byte, error] {
 
 // record makes a record of line number n, counted from 1.
 func (p *Production) record(n int, line []byte) (*kgo.Record, error) {
-	record := &kgo.Record{Value: line, Headers: p.Headers}
-	if p.KeySeparator == "" {
-		return record, nil
+	key, value, separated := p.Key, line, true
+	if p.KeySeparator != "" {
+		key, value, separated = bytes.Cut(line, []byte(p.KeySeparator))
+	} else if p.Tombstones && key == nil {
+		key, value = line, nil
 	}
-	key, value, is := bytes.Cut(line, []byte(p.KeySeparator))
-	if !is {
+	switch {
+	case p.Tombstones && p.Key == nil && len(line) == 0:
+		return nil, fmt.Errorf("line %d is empty, but a tombstone needs a key", n)
+	case p.Tombstones && len(value) > 0:
+		return nil, fmt.Errorf("line %d has a value, but a tombstone has none: %.200q; --empty-as-null writes both kinds", n, line)
+	case !p.Tombstones && !separated:
 		return nil, fmt.Errorf("line %d has no %q between key and value: %.200q", n, p.KeySeparator, line)
+	case len(value) == 0 && (p.Tombstones || p.EmptyAsNull):
+		value = nil
 	}
-	record.Key, record.Value = key, value
-	return record, nil
+	return &kgo.Record{Key: key, Value: value, Headers: p.Headers, Partition: max(p.Partition, 0)}, nil
 }

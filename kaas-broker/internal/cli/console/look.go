@@ -5,17 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
-	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // answerTime is how long one broker has for one answer.
@@ -34,49 +34,30 @@ func obstaclef(format string, args ...any) *obstacle {
 	return &obstacle{text: fmt.Sprintf(format, args...)}
 }
 
-// look finds what keeps the topic from being used now; nil: nothing.
-func (c *connection) look(ctx context.Context, topic string, create bool) (partitions int32, found *obstacle) {
-	server, answer, found := c.ask(ctx, topic, create)
+// look finds what keeps the partitions from being used now; nil: nothing.
+func (c *connection) look(ctx context.Context, create bool) *obstacle {
+	server, answer, found := c.ask(ctx, c.topic, create)
 	if found != nil {
-		return 0, found
+		return found
 	}
 	if len(answer.Topics) != 1 {
-		return 0, obstaclef("%s returned metadata for %d topics instead of one", server, len(answer.Topics))
+		return obstaclef("%s returned metadata for %d topics instead of one", server, len(answer.Topics))
 	}
 	row := answer.Topics[0]
 	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
-		return 0, unusable(topic, create, err)
+		return unusable(c.topic, create, err)
 	}
-	leaders := make(map[int32]bool)
-	for _, p := range row.Partitions {
-		if p.Leader < 0 {
-			return 0, c.leaderless(ctx, topic, p.Partition)
-		}
-		leaders[p.Leader] = true
+	if count := len(row.Partitions); int(c.partition) >= count {
+		return &obstacle{fmt.Sprintf("topic %s has no partition %d: its %d are counted from 0", c.topic, c.partition, count), true}
 	}
-	for _, broker := range answer.Brokers {
-		if !leaders[broker.NodeID] {
-			continue
-		}
-		if err := c.reach(ctx, broker.NodeID); err != nil {
-			return 0, obstaclef("%s answers, but sends its clients to %s, which cannot be reached from here (%s): "+
-				"let that broker advertise an address that can be, with --advertised-listeners (advertised.listeners of Apache Kafka)",
-				server, net.JoinHostPort(broker.Host, strconv.Itoa(int(broker.Port))), reason(err))
-		}
+	row.Topic, row.Partitions = &c.topic, slices.DeleteFunc(row.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
+		return c.partition != AllPartitions && p.Partition != c.partition
+	})
+	if causes := c.admin().Unavailable(ctx, answer.Brokers, &row); len(causes) > 0 {
+		return &obstacle{text: causes[slices.Min(slices.Collect(maps.Keys(causes)))].Error()}
 	}
-	return int32(len(row.Partitions)), nil
-}
-
-// leaderless names damage as the cause, if the brokers report it.
-func (c *connection) leaderless(ctx context.Context, topic string, partition int32) *obstacle {
-	ctx, cancel := context.WithTimeout(ctx, maxBackoff) // a broker may be frozen
-	defer cancel()
-	for _, p := range c.admin().Problems(ctx) {
-		if p.Kind == declare.PartitionDamaged && p.Topic == topic && p.Partition == partition {
-			return &obstacle{text: strings.TrimSuffix(p.Message, ".")}
-		}
-	}
-	return obstaclef("partition %d of topic %s has no leader yet", partition, topic)
+	c.metadata = row
+	return nil
 }
 
 // ask asks one bootstrap server after the other for the topic. server is the one that has answered.
@@ -95,7 +76,7 @@ func (c *connection) ask(ctx context.Context, topic string, create bool) (server
 		if err == nil {
 			return c.cluster.Servers[i], response.(*kmsg.MetadataResponse), nil
 		}
-		failures = append(failures, fmt.Sprintf("%s (%s)", c.cluster.Servers[i], reason(err)))
+		failures = append(failures, fmt.Sprintf("%s (%s)", c.cluster.Servers[i], admin.Reason(err)))
 		found.lasts = found.lasts && refuses(err)
 		advice = cmp.Or(advice, clientconfig.Advice(err))
 	}
@@ -109,17 +90,6 @@ func (c *connection) ask(ctx context.Context, topic string, create bool) (server
 		found.text = fmt.Sprintf("no Kafka broker answers at %s: start one there, or name another with --bootstrap-server", servers)
 	}
 	return "", nil, found
-}
-
-// reach connects to a broker at the address that it advertises.
-func (c *connection) reach(ctx context.Context, node int32) error {
-	ctx, cancel := context.WithTimeout(ctx, answerTime)
-	defer cancel()
-	_, err := c.Broker(int(node)).Request(ctx, kmsg.NewPtrApiVersionsRequest())
-	if err != nil {
-		c.ForceMetadataRefresh() // it may have another address by now
-	}
-	return err
 }
 
 // refuses reports whether a broker has said no for good.
@@ -152,17 +122,4 @@ func unusable(topic string, create bool, err error) *obstacle {
 		found.text = fmt.Sprintf("topic %s: %s", topic, err)
 	}
 	return found
-}
-
-// reason leaves out of a failure to connect what is said beside it.
-func reason(err error) string {
-	var failure *net.OpError
-	switch {
-	case errors.As(err, &failure) && failure.Op == "dial":
-		return failure.Err.Error()
-	case errors.Is(err, context.DeadlineExceeded):
-		return "no answer"
-	default:
-		return err.Error()
-	}
 }

@@ -24,10 +24,18 @@ type Production struct {
 	Cluster
 
 	Topic string
+	// Partition gets all records. With AllPartitions the key chooses, as in Java's producer.
+	Partition int32
 	// Lines are the records. An error ends the production.
 	Lines iter.Seq2[[]byte, error]
-	// KeySeparator is what stands in each line between key and value. Empty: records have no keys.
+	// KeySeparator is what stands in each line between key and value. Empty: records have Key.
 	KeySeparator string
+	// Key is that of each record; nil: none.
+	Key []byte
+	// Tombstones makes all values null. Without Key and KeySeparator, each line is a key.
+	Tombstones bool
+	// EmptyAsNull makes the empty values null.
+	EmptyAsNull bool
 	// Headers are those of each record.
 	Headers []kgo.RecordHeader
 }
@@ -36,20 +44,26 @@ type Production struct {
 // all replicas (acks=all). When ctx ends, it writes what has been read so far and returns
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
-	s := sender{topic: p.Topic}
-	c, err := p.connect(ctx, kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
-		kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.MaxBufferedRecords(maxBatchBytes/recordOverhead), kgo.WithLogger(&s.retries))
+	var s sender
+	options := []kgo.Opt{
+		kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
+		kgo.ProducerBatchMaxBytes(maxBatchBytes), kgo.MaxBufferedRecords(maxBatchBytes / recordOverhead), kgo.WithLogger(&s.retries),
+	}
+	if p.Partition != AllPartitions {
+		options = append(options, kgo.RecordPartitioner(kgo.ManualPartitioner()))
+	}
+	c, err := p.connect(ctx, p.Topic, p.Partition, options...)
 	if err != nil {
 		return 0, err
 	}
 	defer c.Close()
-	if _, err := c.await(ctx, p.Topic, true); err != nil {
+	if err := c.await(ctx, true); err != nil {
 		return 0, err
 	}
 	s.connection = c
 	err = s.run(ctx, p)
 	if errors.Is(err, errSilent) {
-		err = c.explain(ctx, p.Topic, err)
+		err = c.explain(ctx, err)
 	} else if errors.Is(err, kerr.PolicyViolation) {
 		err = c.explainPolicy(ctx, p.Topic, err)
 	}
@@ -57,8 +71,8 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 }
 
 // explain looks once more at a topic that does not work any more.
-func (c *connection) explain(ctx context.Context, topic string, err error) error {
-	if _, obstacle := c.look(context.WithoutCancel(ctx), topic, false); obstacle != nil {
+func (c *connection) explain(ctx context.Context, err error) error {
+	if obstacle := c.look(context.WithoutCancel(ctx), false); obstacle != nil {
 		return obstacle
 	}
 	return err
@@ -85,7 +99,6 @@ func (c *connection) explainPolicy(ctx context.Context, topic string, err error)
 type sender struct {
 	*connection
 
-	topic        string
 	acknowledged atomic.Int64
 	retries      retryLog
 	noticing     sync.Mutex

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +16,7 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/adminauth"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Cluster is a Kafka, and how to reach it.
@@ -25,14 +28,51 @@ type Cluster struct {
 	// DataDir is the data directory of a kaas, to authenticate as the owner of the data instead of
 	// as the file says; empty for other clusters.
 	DataDir string
+	// StartTimeout returns how long Connect waits for brokers that are starting; nil: not at all.
+	StartTimeout func() time.Duration
+	// Notice is called once if that wait is noticeable. It must be set with StartTimeout.
+	Notice func(text string)
 }
 
 // metadataAge is how long cached metadata is used. With the default, a retry would find the same
 // former leader or controller for five seconds.
 const metadataAge = 100 * time.Millisecond
 
+// startBackoff is the time between two attempts to reach a broker that is starting, and quietAttempts
+// is how many of them fail without a notice.
+const startBackoff, quietAttempts = 100 * time.Millisecond, 3
+
 // Connect returns a client that a broker has answered. The error says what to do.
 func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
+	client, err := c.connect(ctx)
+	if c.StartTimeout == nil {
+		return client, err
+	}
+	waiting, cancel := context.WithTimeout(ctx, c.StartTimeout())
+	defer cancel()
+	for attempts := 1; mayBeStarting(err); attempts++ {
+		if attempts == quietAttempts {
+			c.Notice(fmt.Sprintf("waiting up to %v for a broker to start at %s", c.StartTimeout(), strings.Join(c.Servers, ", ")))
+		}
+		last := err
+		if retry.Sleep(waiting, startBackoff) != nil {
+			break
+		}
+		if client, err = c.connect(ctx); err != nil && ctx.Err() != nil { // it was cut short
+			return nil, last
+		}
+	}
+	return client, err
+}
+
+// mayBeStarting reports whether nothing listens at an address. A broker that has bound its port lets
+// clients wait until it is ready.
+func mayBeStarting(err error) bool {
+	failure, is := errors.AsType[*net.OpError](err)
+	return is && failure.Op == "dial" && errors.As(failure, new(*os.SyscallError))
+}
+
+func (c Cluster) connect(ctx context.Context) (*kgo.Client, error) {
 	options, err := c.options(ctx)
 	if err != nil {
 		return nil, err

@@ -20,7 +20,7 @@ var ErrRefused = errors.New("client properties")
 
 // File is a file of client properties. It is read once, because it may be a pipe. KAAS_CLIENT_ variables
 // fill in what it leaves out. Without either, and with a nil File, connections are plaintext.
-// Properties that are not about security have no effect.
+// Only the properties about security affect Options.
 type File struct {
 	Path string
 	// Environ is for those variables and the env config provider, in the form of os.Environ.

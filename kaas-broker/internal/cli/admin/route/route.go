@@ -17,6 +17,9 @@ import (
 // headStart is how long a broker has to answer before the others are asked to forward.
 const headStart = time.Second
 
+// probeTimeout bounds each request of Running, because a broker may be frozen.
+const probeTimeout = 2 * time.Second
+
 var errNotForwarded = errors.New("the broker does not forward requests")
 
 // Ping asks for metadata without topics. A broker whose handlers are stuck may still answer
@@ -31,15 +34,43 @@ func Ping(ctx context.Context, broker *kgo.Broker) error {
 // Any asks all known brokers at once, and returns the first that answers. kgo would choose a random
 // one, which may be frozen.
 func Any(ctx context.Context, client *kgo.Client) (*kgo.Broker, error) {
-	return first(ctx, client, Ping)
+	return first(ctx, known(client), Ping)
 }
 
-func first(ctx context.Context, client *kgo.Client, try func(context.Context, *kgo.Broker) error) (*kgo.Broker, error) {
+// Running reports whether a broker that cannot be reached is known to run. Either another broker
+// forwards a request to it, or the cluster answers only at its bootstrap addresses.
+func Running(ctx context.Context, client *kgo.Client, id int32) bool {
+	answers := func(brokers []*kgo.Broker, try func(context.Context, *kgo.Broker) error) bool {
+		ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+		defer cancel()
+		_, err := first(ctx, brokers, try)
+		return err == nil
+	}
+	return answers(client.SeedBrokers(), forwardsTo(id)) || !answers(client.DiscoveredBrokers(), Ping) && answers(client.SeedBrokers(), Ping)
+}
+
+func known(client *kgo.Client) []*kgo.Broker {
+	return slices.Concat(client.SeedBrokers(), client.DiscoveredBrokers())
+}
+
+// forwardsTo tries an empty request, because a broker that ignores the addressee would act itself.
+func forwardsTo(id int32) func(context.Context, *kgo.Broker) error {
+	return func(ctx context.Context, other *kgo.Broker) error {
+		request := kmsg.NewPtrDescribeConfigsRequest()
+		adminapi.SetAddressee(request, adminapi.Addressee{Broker: id})
+		response, err := other.Request(ctx, request)
+		if to, found := adminapi.AddresseeOf(response); err == nil && (!found || to.Error != "") {
+			return errNotForwarded
+		}
+		return err
+	}
+}
+
+func first(ctx context.Context, brokers []*kgo.Broker, try func(context.Context, *kgo.Broker) error) (*kgo.Broker, error) {
 	type answer struct {
 		broker *kgo.Broker
 		err    error
 	}
-	brokers := slices.Concat(client.SeedBrokers(), client.DiscoveredBrokers())
 	answers := make(chan answer, len(brokers))
 	for _, b := range brokers {
 		go func() { answers <- answer{b, try(ctx, b)} }() // ends with ctx
@@ -72,18 +103,9 @@ func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 		}
 	case <-time.After(headStart):
 	}
-	// A broker that ignores the addressee would act itself, so an empty request comes first.
 	forwarding := make(chan way, 1)
 	go func() { // ends with ctx
-		other, err := first(ctx, client, func(ctx context.Context, other *kgo.Broker) error {
-			request := kmsg.NewPtrDescribeConfigsRequest()
-			adminapi.SetAddressee(request, adminapi.Addressee{Broker: id})
-			response, err := other.Request(ctx, request)
-			if to, found := adminapi.AddresseeOf(response); err == nil && (!found || to.Error != "") {
-				return errNotForwarded
-			}
-			return err
-		})
+		other, err := first(ctx, known(client), forwardsTo(id))
 		if err != nil {
 			other = direct.through
 		}

@@ -1,0 +1,115 @@
+package admin
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
+
+const (
+	// reachTimeout is how long a broker has to accept a connection and answer.
+	reachTimeout = 5 * time.Second
+	// causeTimeout bounds the search for a cause, because a broker may be frozen.
+	causeTimeout = time.Second
+)
+
+// Unavailable returns the cause for each partition of a topic that clients cannot use now. A cause
+// that may pass by itself is a LEADER_NOT_AVAILABLE.
+func (c *Client) Unavailable(ctx context.Context, brokers []kmsg.MetadataResponseBroker, t *kmsg.MetadataResponseTopic) map[int32]error {
+	reported := sync.OnceValue(func() []declare.Problem {
+		ctx, cancel := context.WithTimeout(ctx, causeTimeout)
+		defer cancel()
+		return c.Problems(ctx)
+	})
+	unreachable := map[int32]error{}
+	for _, b := range brokers {
+		if slices.ContainsFunc(t.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool { return p.Leader == b.NodeID }) {
+			unreachable[b.NodeID] = c.reach(ctx, b)
+		}
+	}
+	causes := map[int32]error{}
+	for _, p := range t.Partitions {
+		if p.Leader < 0 {
+			causes[p.Partition] = leaderless(reported(), *t.Topic, p.Partition)
+		} else if err := unreachable[p.Leader]; err != nil {
+			causes[p.Partition] = err
+		}
+	}
+	return causes
+}
+
+func leaderless(reported []declare.Problem, topic string, partition int32) error {
+	for _, p := range reported {
+		if p.Kind == declare.PartitionDamaged && p.Offline && p.Topic == topic && p.Partition == partition {
+			return errors.New(strings.TrimSuffix(p.Message, "."))
+		}
+	}
+	return withMessage(kerr.LeaderNotAvailable,
+		fmt.Sprintf("partition %d of topic %s has no leader; if that lasts, kaas status says why", partition, topic))
+}
+
+// Explain names an unreachable broker as the cause of a failed dial or of a timeout.
+func (c *Client) Explain(ctx context.Context, err error) error {
+	timedOut := errors.Is(err, context.DeadlineExceeded)
+	if failure, is := errors.AsType[*net.OpError](err); !timedOut && (!is || failure.Op != "dial") {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), causeTimeout)
+	defer cancel()
+	request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // nil would mean all
+	cluster, failed := request.RequestWith(ctx, c.raw.SeedBrokers()[0])
+	for i := 0; failed == nil && i < len(cluster.Brokers); i++ {
+		switch cause := c.reach(ctx, cluster.Brokers[i]); {
+		case cause == nil, ctx.Err() != nil:
+		case timedOut:
+			return fmt.Errorf("%w; %w", err, cause)
+		default:
+			return cause
+		}
+	}
+	return err
+}
+
+// reach connects to a broker at its advertised address. It blames that address only if the broker is
+// known to run: a cluster also lists a killed broker until it is fenced.
+func (c *Client) reach(ctx context.Context, b kmsg.MetadataResponseBroker) error {
+	reaching, cancel := context.WithTimeout(ctx, reachTimeout)
+	defer cancel()
+	_, err := c.raw.Broker(int(b.NodeID)).Request(reaching, kmsg.NewPtrApiVersionsRequest())
+	if err == nil {
+		return nil
+	}
+	c.raw.ForceMetadataRefresh() // it may have another address by now
+	if !route.Running(ctx, c.raw, b.NodeID) {
+		return withMessage(kerr.LeaderNotAvailable, fmt.Sprintf("broker %d does not answer at %s (%s): it has stopped, or is cut off",
+			b.NodeID, address(b.Host, b.Port), Reason(err)))
+	}
+	return fmt.Errorf("%s answers, but sends its clients to %s for broker %d, which cannot be reached from here (%s): "+
+		"let that broker advertise an address that can be, with --advertised-listeners (advertised.listeners of Apache Kafka)",
+		strings.Join(c.raw.OptValue(kgo.SeedBrokers).([]string), ", "), address(b.Host, b.Port), b.NodeID, Reason(err))
+}
+
+// Reason shortens the error of a connection, for a message that already names the address.
+func Reason(err error) string {
+	var failure *net.OpError
+	switch {
+	case errors.As(err, &failure) && failure.Op == "dial":
+		return failure.Err.Error()
+	case errors.Is(err, context.DeadlineExceeded):
+		return "no answer"
+	default:
+		return err.Error()
+	}
+}
