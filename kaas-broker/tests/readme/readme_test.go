@@ -65,6 +65,7 @@ func pinnedClone(t *testing.T) string {
 }
 
 // The tutorial runs in an empty folder, with only kaas and a few standard programs on the path.
+// It is typed at full speed.
 func TestTutorialPage(t *testing.T) {
 	const page = "docs/start/tutorial.md"
 	needPorts(t, page)
@@ -78,7 +79,7 @@ func TestTutorialPage(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	person := &newcomer{page: page, dir: t.TempDir(), env: append(plainEnvironment(), "PATH="+path)}
+	person := &newcomer{page: page, dir: t.TempDir(), env: append(plainEnvironment(), "PATH="+path), fast: true}
 	t.Cleanup(func() {
 		logs, _ := filepath.Glob(filepath.Join(person.dir, "*.log"))
 		for _, name := range logs {
@@ -140,6 +141,7 @@ type newcomer struct {
 	page   string // that is read
 	dir    string
 	env    []string
+	fast   bool      // types on without waiting for brokers to become ready
 	broker *exec.Cmd // make or a shell, which has started one or all
 	// left is closed when that command has exited.
 	left chan struct{}
@@ -179,7 +181,9 @@ func (n *newcomer) follow(t *testing.T, s step) {
 	case strings.HasPrefix(s.command, "kill "):
 		// The controller stores the leaders a second after it has announced them, and people type
 		// slower than that.
-		time.Sleep(5 * time.Second)
+		if !n.fast {
+			time.Sleep(5 * time.Second)
+		}
 		// The page's next command finds the process gone.
 		pid := s.command[strings.Index(s.command, "$("):]
 		s.command += "; while kill -0 " + pid + " 2>/dev/null; do sleep 0.02; done"
@@ -227,6 +231,9 @@ func (n *newcomer) startBroker(t *testing.T, command string, addresses []string)
 			text, _ := io.ReadAll(log)
 			t.Fatalf("%s: no process listens on one of %s\n%s", command, addresses, text)
 		}
+	}
+	if n.fast {
+		return
 	}
 	for _, address := range addresses {
 		if err := awaitAccept(address); err != nil {
