@@ -97,9 +97,9 @@ type Broker struct {
 	closed    error
 }
 
-// Open binds the listeners, then opens the directories and the topics, and claims what single mode
-// must own alone. Nothing is served before Run. An error names the directory, file or address that
-// is to blame, and leaves nothing open.
+// Open binds the listeners, opens the directories and the topics, and in single mode claims the
+// directory. Nothing is served before Run. An error names the directory, file or address that
+// caused it, and leaves nothing open.
 func Open(ctx context.Context, o Options) (*Broker, error) {
 	if err := o.check(); err != nil {
 		return nil, err

@@ -68,8 +68,8 @@ type Neighbor struct {
 	Err     error  // why it could not be reached there; nil if it answered
 }
 
-// Cluster asks the brokers that are said to live whether they are there, which takes a second at
-// most. It returns false for a broker that is no part of a cluster.
+// Cluster probes the brokers that are registered as alive, which takes at most a second. It returns
+// false for a broker that is not part of a cluster.
 func (b *Broker) Cluster(ctx context.Context) (Cluster, bool) {
 	found, isMember := b.cluster.Neighbors(ctx)
 	c := Cluster{PeerAddress: found.PeerAddress, Controller: found.Controller}

@@ -71,8 +71,8 @@ func (b *Broker) coordinatorOptions() coordinator.Options {
 		ProducerIDs:  b.producerIDs,
 		Logger:       b.log,
 		Tripwires:    b.decodeCounters,
-		// One machine with a wrong clock would remove offsets that are seconds old, of groups that
-		// were others' until now, or make its own look old to the others.
+		// A machine with a wrong clock would expire offsets that are seconds old, in groups that it
+		// has just taken over, or make its own offsets look old to other brokers.
 		Clock: clock.New(func() time.Time { return volume.Earlier(b.options.now()) }),
 		Stamp: func() time.Time { return volume.Later(b.options.now()) },
 	}

@@ -23,8 +23,8 @@ import (
 type Options struct {
 	Config  *config.Config
 	Version string // for /healthz and messages
-	// Logger gets what the broker has to tell. Clients can change its level (KIP-412), so that a
-	// sampler of its own is not asked.
+	// Logger receives the broker's log. Clients can change its level (KIP-412), so the logger's own
+	// sampler is ignored.
 	Logger        zerolog.Logger
 	MeterProvider metric.MeterProvider // nil: no metrics
 	// TracerProvider gets a span for each request and each takeover of a partition; lines of the
@@ -32,15 +32,15 @@ type Options struct {
 	TracerProvider trace.TracerProvider
 	// MetricsHandler answers /metrics on the health server. nil: there is no such page.
 	MetricsHandler http.Handler
-	// OpenFiles is how many files this process may open: partitions for which that is too few are
+	// OpenFiles is how many files this process may open. New partitions that would need more are
 	// refused. 0: unknown.
 	OpenFiles int64
-	// Memory keeps everything, in either mode, so that it can outlive the broker; it stays the
-	// caller's to close. nil: new memory in dev mode, the configured directories in single mode.
+	// Memory holds all files, in either mode, so that they can outlive the broker. The caller
+	// closes it. nil: new memory in dev mode, the configured directories in single mode.
 	Memory vfs.FS
 	// OpenVolume opens the file system of a volume beside the data directory, for volumes in memory
-	// and for tests in which one is missing, hangs or is replaced: it is called again and again, and
-	// what it returns is closed. With Memory, it also opens a cluster directory outside of the data
+	// and for tests in which one is missing, hangs or is replaced. The broker calls it repeatedly,
+	// and closes each result. With Memory, it also opens a cluster directory outside of the data
 	// directory, as the volume "cluster". nil: the configured path.
 	OpenVolume func(config.Volume) (vfs.FS, error)
 	// OpenRemoteStore opens the store of tiered storage, unless its URL begins with file://. It must
@@ -59,8 +59,8 @@ type Options struct {
 	// each has one and, with TLS, a certificate for its host. A listener's function, which may be nil,
 	// is called every second. It returns what else is pending, such as a load balancer, or "".
 	OutsideListeners map[string]func() string
-	// Elected is called each time this broker has become the controller of its cluster, and works
-	// beside it until ctx ends. nil: topics are only what clients make of them.
+	// Elected is called each time this broker becomes the active controller, and runs beside the
+	// controller until ctx ends. nil: only clients change topics.
 	Elected func(ctx context.Context, term *Term)
 	// CheckPlatform returns nil if this broker reaches what Elected works with, such as the
 	// Kubernetes API server. Each broker of a cluster calls it every 5 s, with a timeout in ctx. An
@@ -76,16 +76,15 @@ type Options struct {
 	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
 	// nil: /readyz follows Broker.Ready.
 	DelayReady func() error
-	// Clock is the machine's time of day, for whatever is removed because of its age. nil:
-	// time.Now.
+	// Clock is the machine's wall clock, for everything that expires by age. nil: time.Now.
 	Clock func() time.Time
 	// WrapFS puts a file system in front of each real one, for tests that inject faults. nil: none.
 	WrapFS func(vfs.FS) vfs.FS
 	// WrapAPI puts a function around every handler, for tests that inject errors and delays. nil:
 	// none.
 	WrapAPI func(protocol.API) protocol.API
-	// WrapDelivery puts something in front of the way of markers to partitions, for tests that lose
-	// and delay them. nil: none.
+	// WrapDelivery wraps the delivery of transaction markers to partitions, for tests that lose or
+	// delay them. nil: none.
 	WrapDelivery func(coordinator.Delivery) coordinator.Delivery
 }
 

@@ -173,8 +173,8 @@ func trustStore(options map[string]string) func() (*x509.CertPool, error) {
 	}
 }
 
-// checkJAASKeys warns of the JAAS configurations that say nothing about clients. It refuses one
-// whose listener does not authenticate, if it has users.
+// checkJAASKeys warns of JAAS configurations that do not apply to clients. It refuses one that has
+// users although its listener does not authenticate.
 func (b *builder) checkJAASKeys(listeners []Listener, scopes map[string]scope) {
 	for _, name := range slices.Sorted(maps.Keys(b.values.given)) {
 		in, scoped := scopes[name]

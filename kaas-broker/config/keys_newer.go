@@ -90,7 +90,8 @@ func gzipLevel(_ string, v configdef.Value) (string, string) {
 	return v.Text(), "Value must be between 1 and 9 or equal to -1"
 }
 
-// notCordoned reports a cordon at the start: its author would take the directory for drained.
+// notCordoned reports a cordon at startup, because the operator would otherwise assume that the
+// directory is being drained.
 func notCordoned(_ string, v configdef.Value) (string, string) {
 	if v.Text() == "" {
 		return "", ""

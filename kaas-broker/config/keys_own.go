@@ -5,7 +5,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// Names of the keys about rules, of which Kafka's authorizer reads two by itself.
+// Names of the keys for ACLs. Kafka's authorizer reads two of them itself.
 const (
 	keyAuthorizer   = "authorizer.class.name"
 	keySuperUsers   = "super.users"
@@ -54,7 +54,7 @@ const (
 	keyPrefixes        = "kaas.sasl.oauthbearer.principal.prefixes"
 )
 
-// ownKeys are those that are no documented broker keys of Kafka. See Values.Describe.
+// ownKeys are the keys that are not documented broker keys of Kafka. See Values.Describe.
 var ownKeys = append([]Key{
 	served(keySuperUsers, configdef.TypeString, "", static, nil,
 		"Principals that may do everything regardless of ACLs, separated by semicolons: User:ada;Group:ops."),
@@ -145,8 +145,8 @@ var ownKeys = append([]Key{
 		"Prefixes of user names, one for each issuer in sasl.oauthbearer.expected.issuer, separated by commas. Required with several issuers."),
 }, ownSASLKeys...)
 
-// foreignKeys are names that Kafka's own parts read from the same file although they are no
-// documented broker keys, or that Kafka had before 3.7. They are ignored with a warning.
+// foreignKeys are undocumented keys that Kafka's components read from the same file, and keys that
+// Kafka had before 3.7. They are ignored with a warning.
 var foreignKeys = []string{
 	"log.initial.task.delay.ms", "producer.id.expiration.check.interval.ms", "server.max.startup.time.ms",
 	"unclean.leader.election.interval.ms", "unstable.api.versions.enable", "unstable.feature.versions.enable", "unstable.metadata.versions.enable",
@@ -155,7 +155,7 @@ var foreignKeys = []string{
 	"port", "host.name", "advertised.host.name", "advertised.port",
 }
 
-// foreignPrefixes begin names that are ignored with a warning whatever follows.
+// foreignPrefixes are the prefixes of further keys that are ignored with a warning.
 var foreignPrefixes = []string{
 	"zookeeper.", "controller.", "metadata.", "share.coordinator.", "group.share.", "group.streams.", "group.consumer.",
 	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "confluent.",

@@ -10,15 +10,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/units"
 )
 
-// setting is one key with the text it was given and the place where.
+// setting is one key with its raw value and its origin.
 type setting struct {
 	key    string
 	raw    string
 	origin Origin
 }
 
-// settings collects what the sources say, layer by layer from the lowest, and everything that is
-// wrong with it.
+// settings collects the settings of all sources, layer by layer from the lowest, with their errors
+// and warnings.
 type settings struct {
 	winners  map[string]setting
 	problems []Problem
@@ -29,8 +29,8 @@ func newSettings() *settings {
 	return &settings{winners: map[string]setting{}}
 }
 
-// groups are keys that say the same thing in different words. A layer that sets one of them
-// replaces what lower layers said with another.
+// groups are sets of synonymous keys. A layer that sets one key of a group overrides all keys of
+// that group in lower layers.
 var groups = [][]string{
 	{"log.retention.ms", "log.retention.minutes", "log.retention.hours"},
 	{"log.roll.ms", "log.roll.hours"},
@@ -40,7 +40,7 @@ var groups = [][]string{
 	{keyClientCAFile, "ssl.truststore.location"},
 }
 
-// add takes over one layer. Of settings of one key the later wins.
+// add merges one layer. If a key is set twice, the later value wins.
 func (s *settings) add(layer []setting) {
 	for _, given := range layer {
 		if !s.accept(given) {
@@ -63,8 +63,7 @@ func (s *settings) displace(group []string, layer Layer) {
 	}
 }
 
-// accept reports whether the key is one that Load goes on with, and notes what is to be said about
-// it.
+// accept reports whether Load keeps the key, and records any warning or error about it.
 func (s *settings) accept(given setting) bool {
 	key, ok := lookup(given.key)
 	switch {

@@ -7,11 +7,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config/configdef"
 )
 
-// Values are the broker keys of a process: what was set and what holds otherwise. The zero value is
-// a process with only default settings. Copies share their content.
+// Values are the broker keys of a process: the configured values and the defaults. The zero value
+// has only defaults. Copies share their content.
 type Values struct {
-	given map[string]configdef.Value // where the broker was started
-	// What administrators have set while it runs, for this broker and for all: see Under.
+	given map[string]configdef.Value // set at startup
+	// Dynamic settings, for this broker and for all brokers: see Under.
 	own, common map[string]configdef.Value
 	// The names of further such settings, which have no effect: see inertNames.
 	inertOwn, inertCommon []string
@@ -29,7 +29,7 @@ type place struct {
 	source configdef.Source
 }
 
-// Lookup returns the value that holds for the key: the one that was set, else the default. It is
+// Lookup returns the effective value of the key: the one that was set, else the default. It returns
 // false for null and for keys that do not exist.
 func (v Values) Lookup(name string) (configdef.Value, bool) {
 	for _, place := range v.places() {
@@ -61,15 +61,16 @@ func (v Values) setAnywhere(name string) bool {
 	})
 }
 
-// value returns what holds for a key that has a default.
+// value returns the effective value of a key that has a default.
 func (v Values) value(name string) configdef.Value {
 	value, _ := v.Lookup(name)
 	return value
 }
 
-// Synonyms returns where the value of a broker key can come from, the winner first, as Kafka lists
-// it: place by place, in each the chain of the key, all from the key's own first entry on. A key
-// that is neither set nor has a default lists nothing, even when a relative decides for it.
+// Synonyms returns the sources of a broker key's value in Kafka's order of precedence: by place,
+// and within each place by the key's chain. The list begins at the key's own first entry. It is
+// empty for a key that is neither set nor has a default, even if a related key determines its
+// value.
 func (v Values) Synonyms(name string) []configdef.Synonym {
 	var synonyms []configdef.Synonym
 	chain := Chain(name)
@@ -109,11 +110,11 @@ func shown(key Key, text string) *string {
 	return &text
 }
 
-// Describe answers DescribeConfigs for this broker: Kafka's keys in alphabetical order and behind
-// them its volumes, if it has names for some, and what else was set while it runs; all when names
-// is empty, names that do not exist left out. NewerKeys are shown only where they are set or asked
-// for. The other keys that begin with "kaas." must be named, or all of them by "kaas.*", so that
-// Kafka's tools list Kafka's keys.
+// Describe answers DescribeConfigs for this broker. It lists Kafka's keys in alphabetical order,
+// then the named volumes, if any, and the other dynamic settings. An empty names selects all, and
+// unknown names are left out. NewerKeys are shown only if they are set or requested. The other keys
+// that begin with "kaas." must be requested by name or by "kaas.*", so that Kafka's tools list
+// Kafka's keys.
 func (v Values) Describe(names []string) []configdef.Entry {
 	names = slices.Sorted(slices.Values(names)) // a client may send very many
 	asked := func(name string) bool {
@@ -150,7 +151,7 @@ func (v Values) entry(key Key) configdef.Entry {
 	if entry, inert := v.inertEntry(key.Name); inert {
 		return entry
 	}
-	known, isKafkas := find(key.Name) // what only exists while brokers run is shown as read-only, as in Kafka
+	known, isKafkas := find(key.Name) // dynamic-only keys are shown as read-only, as in Kafka
 	entry := configdef.Entry{
 		Name: key.Name, Type: key.Type, Doc: key.Doc, ReadOnly: !isKafkas || !known.Dynamic, Sensitive: key.Sensitive(),
 		Source: configdef.SourceDefault, Synonyms: v.Synonyms(key.Name),

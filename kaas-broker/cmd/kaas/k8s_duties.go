@@ -22,8 +22,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 )
 
-// duties are what a controller does on Kubernetes, side by side, during its term and while the
-// namespace is its cluster's. Each returns when its context ends.
+// duties are the tasks that the active controller runs concurrently on Kubernetes, during its term
+// and while its cluster owns the namespace. Each returns when its context ends.
 func (p *pod) duties() []func(context.Context, *broker.Term) {
 	return []func(context.Context, *broker.Term){
 		p.followTopics,
@@ -59,7 +59,7 @@ func (p *pod) missingData() (names []string, known bool) {
 	return nil, false
 }
 
-// problems is Broker.ClusterProblems. A term can begin before beside has the broker.
+// problems is Broker.ClusterProblems. A term can begin before the method beside has set the broker.
 func (p *pod) problems(ctx context.Context) (problems []declare.Problem, complete bool) {
 	if b := p.broker.Load(); b != nil {
 		return b.ClusterProblems(ctx)

@@ -68,8 +68,8 @@ func withGroupAccess(environ []string) []string {
 	return append(environ, assignment+"true")
 }
 
-// prepare asks the API server nothing: it may be unavailable for hours, and the broker serves all
-// the same.
+// prepare does not call the API server, because the broker must serve even if that is unavailable
+// for hours.
 func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	p.log, p.version = o.Logger, o.Version
 	if p.rackErr != nil {
@@ -117,15 +117,16 @@ func (p *pod) export(ctx context.Context, o *broker.Options) (command.Telemetry,
 	return t, nil
 }
 
-// waiting says on the pod why the broker cannot start. The operator copies that to the KafkaCluster.
+// waiting reports in the pod's status why the broker cannot start. The operator copies that to the
+// KafkaCluster.
 func (p *pod) waiting(ctx context.Context, reason func() error) {
 	if p.api != nil {
 		readiness.Run(ctx, readiness.Options{Client: p.api, Namespace: p.Namespace, Pod: p.Name, Logger: p.log, Ready: reason})
 	}
 }
 
-// beside says on the pod whether the broker is ready, and in the log whether a CRD is too old.
-// It also follows the broker's addresses and the teams.
+// beside reports in the pod's status whether the broker is ready, and logs whether a CRD is too
+// old. It also follows the broker's addresses and the teams.
 func (p *pod) beside(ctx context.Context, b *broker.Broker) {
 	p.broker.Store(b)
 	var work sync.WaitGroup

@@ -89,7 +89,7 @@ func UnknownProgress() Progress {
 	return Progress{CopiedRecords: Unknown, LagRecords: Unknown, LagSeconds: Unknown, RecordsPerSecond: Unknown, SecondsLeft: Unknown}
 }
 
-// Lag is LagRecords if that covers all that the source has, and otherwise Unknown.
+// Lag is LagRecords, or Unknown if that is outdated.
 func (p Progress) Lag() int64 {
 	if p.LagOutdated {
 		return Unknown

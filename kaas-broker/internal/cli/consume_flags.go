@@ -95,7 +95,7 @@ func (f *consumeFlags) check(flags *pflag.FlagSet, args []string) error {
 	return cmp.Or(checkTopic(f.Topic), checkTimeout(f.Timeout), checkPartition(flags, f.Partition))
 }
 
-// start understands where to begin.
+// start parses the start position.
 func (f *consumeFlags) start(flags *pflag.FlagSet) (err error) {
 	given := slices.DeleteFunc([]string{"offset", "from-beginning", "last", "since"}, func(name string) bool {
 		value := flags.Lookup(name).Value.String()
@@ -124,7 +124,7 @@ func (f *consumeFlags) start(flags *pflag.FlagSet) (err error) {
 	return nil
 }
 
-// fromNowOn reports whether records that are there already are left out.
+// fromNowOn reports whether existing records are skipped.
 func (f *consumeFlags) fromNowOn() bool {
 	return f.Start == kgo.NewOffset().AtEnd() && f.Group == "" && f.ShareGroup == ""
 }
@@ -138,7 +138,7 @@ func (f *consumeFlags) isolate(ctx context.Context) (err error) {
 	return err
 }
 
-// printer understands how to print.
+// printer parses the output format.
 func (f *consumeFlags) printer() error {
 	if f.format == formatJSON {
 		f.print = console.PrintJSON

@@ -24,7 +24,7 @@ const (
 const (
 	// defaultServer is where kaas listens by default.
 	defaultServer = "localhost:9092"
-	// defaultTimeout is how long a cluster needs to come up, and some more.
+	// defaultTimeout is somewhat longer than a cluster needs to start.
 	defaultTimeout = 30 * time.Second
 	// startTimeout is how long a starting broker may refuse connections, unless --timeout is given.
 	// A wrong address takes that long to fail.

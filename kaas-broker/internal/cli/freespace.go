@@ -221,8 +221,9 @@ func (f *freeSpaceFlags) check(c *config.Config, topics []freespace.Topic) error
 	return nil
 }
 
-// explainFullVolume makes a command that reaches no broker say if none can start. It can tell where
-// a flag or a variable names the data directory, as in a broker's pod.
+// explainFullVolume makes a command that reaches no broker report when a full volume keeps brokers
+// from starting. That needs a flag or a variable that names the data directory, as in a broker's
+// pod.
 func explainFullVolume(p *Process, cmd *cobra.Command) *cobra.Command {
 	run := cmd.RunE
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {

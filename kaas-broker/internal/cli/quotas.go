@@ -48,7 +48,7 @@ client ids; connection_creation_rate for IP addresses.`,
 	return cmd
 }
 
-// entityOf reads the flags that say whom a quota limits.
+// entityOf reads the flags that name a quota's entity.
 func entityOf(cmd *cobra.Command, required bool) (users.Entity, error) {
 	entity := users.Entity{}
 	for _, kind := range users.EntityTypes {

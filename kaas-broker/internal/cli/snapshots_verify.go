@@ -139,7 +139,8 @@ func (p *Process) verifySnapshot(ctx context.Context, cmd *cobra.Command, s *sna
 	return err
 }
 
-// countPartitions counts those of topics apart, as kaas snapshots list and kaas status do.
+// countPartitions counts topic and coordinator partitions separately, as kaas snapshots list and
+// kaas status do.
 func countPartitions(s *snapshots.Snapshot) string {
 	slots := 0
 	for _, p := range s.Partitions {

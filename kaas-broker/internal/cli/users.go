@@ -72,8 +72,8 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 	return result, err
 }
 
-// setPassword is `kaas users add` and `kaas users password`. Whether that is possible is found out
-// before the user types a password.
+// setPassword is `kaas users add` and `kaas users password`. It checks the user before it prompts
+// for a password.
 func (f *usersFlags) setPassword(stdin io.Reader, stderr io.Writer) (usersResult, error) {
 	if _, err := f.ask(f.checkUser); err != nil {
 		return usersResult{}, err
@@ -112,8 +112,8 @@ func (f *usersFlags) checkUser(ctx context.Context, cluster kmsg.Requestor) (use
 	return usersResult{}, nil
 }
 
-// remove deletes a user's credentials first, so that no connection begins between the two steps.
-// Rules go, too: the next user of that name shall not inherit them.
+// remove deletes a user's credentials first, so that no connection begins between the two steps. It
+// also deletes the ACLs, so that a later user of that name does not inherit them.
 func (f *usersFlags) remove(ctx context.Context, cluster kmsg.Requestor) (usersResult, error) {
 	removed, err := f.removePassword(ctx, cluster)
 	if err != nil {

@@ -59,7 +59,7 @@ type Cluster interface {
 	State
 }
 
-// Lifecycle lists the steps of a broker's life in their order.
+// Lifecycle lists the steps from a broker's start to its shutdown, in order.
 type Lifecycle interface {
 	// JournalOwner identifies this process in the names of its journals.
 	JournalOwner() string
@@ -81,7 +81,7 @@ type Lifecycle interface {
 	Close()
 }
 
-// Requests are the handlers' ways to the controller.
+// Requests are the interfaces through which handlers reach the active controller.
 type Requests interface {
 	Topics() Topics
 	Policies() api.Policies

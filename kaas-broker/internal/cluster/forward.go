@@ -95,7 +95,7 @@ func (f *forwarder) forwarding(route api.Route) protocol.StartFunc {
 	}
 }
 
-// envelopeOf says who has sent a request.
+// envelopeOf identifies the sender of a request.
 func envelopeOf(r *protocol.Request) peer.Request {
 	envelope := peer.Request{Listener: r.Conn.Listener(), Subject: *r.Conn.Subject()}
 	if r.Header.ClientID != nil {
@@ -110,9 +110,9 @@ func (f *forwarder) sendInternal(ctx context.Context, request kmsg.Request) (kms
 	return f.send(ctx, request, envelope, time.Now())
 }
 
-// send tries until the controller has responded or the request has timed out. envelope says who
-// asks. The error is errLocal if the caller has to handle the request, and assignment.ErrUncertain
-// if a controller may have begun.
+// send tries until the controller has responded or the request has timed out. envelope identifies
+// the sender. The error is errLocal if the caller has to handle the request, and
+// assignment.ErrUncertain if a controller may have begun.
 func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope peer.Request, received time.Time) (kmsg.Response, error) {
 	f.complete(&envelope, request)
 	ctx, cancel := context.WithDeadline(ctx, received.Add(envelope.Timeout))

@@ -24,8 +24,8 @@ const candidatePath = "/kaas.cluster.v1/candidate"
 // below fitness.Impaired.
 const rankHeader = "Kaas-Rank"
 
-// withoutPlatform is the query of a broker that has no Options.CheckPlatform, and needs none of a
-// candidate.
+// withoutPlatform is the query of a broker that has no Options.CheckPlatform, and so does not
+// require a candidate to have one.
 const withoutPlatform = "platform=none"
 
 const (

@@ -14,7 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
 
-// slowJoin is after how long a start logs that it waits for a controller.
+// slowJoin is the time after which a starting broker logs that it waits for a controller.
 const slowJoin = 10 * time.Second
 
 // join makes the broker a member of the cluster that its directory belongs to. It returns when the
@@ -101,8 +101,8 @@ func listenForPeers(ctx context.Context, o *Options) (net.Listener, string, erro
 	return listener, net.JoinHostPort(p.Host, port), nil
 }
 
-// bindHost is all addresses, unless the peers are on this machine: the name that they use may be
-// that of a gateway.
+// bindHost returns all addresses, because the host name that peers use may be a gateway's. Only a
+// loopback host is bound as it is.
 func bindHost(p config.Peers) string {
 	if ip := net.ParseIP(p.Host); p.Host == "localhost" || ip != nil && ip.IsLoopback() {
 		return p.Host

@@ -106,7 +106,7 @@ func (b *clusterBrokers) ConfigureStore(o *metastore.Options) {
 	o.Place, o.Applied, o.Abandon = leaveUnassigned, b.office.Applied, b.closeTopic
 }
 
-// leaveUnassigned leaves the choice of leaders for new partitions to the office. They keep their
+// leaveUnassigned leaves the choice of leaders for new partitions to office.Office. They keep their
 // volumes.
 func leaveUnassigned(_ *assignment.Draft, t *assignment.Topic, from int32) {
 	for i := int(from); i < len(t.Partitions); i++ {

@@ -101,7 +101,8 @@ func (p *peerClient) release(ctx context.Context, address string, k assignment.K
 	return p.at(address).Release(ctx, k, epoch)
 }
 
-// askIfController returns nil if the broker at an address says that it is the active controller.
+// askIfController returns nil if the broker at an address confirms that it is the active
+// controller.
 func (p *peerClient) askIfController(ctx context.Context, address string) error {
 	if !p.ready() {
 		return dataplane.ErrStarting

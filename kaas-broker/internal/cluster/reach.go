@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// pingTimeout is how long another broker has to show that it is there.
+	// pingTimeout is how long another broker has to answer a ping.
 	pingTimeout = time.Second
-	// reachInterval is the time between two checks whether other brokers reach this one. After
-	// reachWarning of failures the broker logs them, and checks only once in reachBackoff.
+	// reachInterval is the time between two checks whether other brokers reach this one. Once they
+	// have failed for reachWarning, the broker logs that, and checks only once per reachBackoff.
 	reachInterval = 2 * time.Second
 	reachWarning  = 10 * time.Second
 	reachBackoff  = time.Minute

@@ -9,7 +9,7 @@ import (
 
 var errSingleBroker = errors.New("a single broker has no other broker to take its partitions")
 
-// standby is the gravest reason for which this broker asks to lead nothing.
+// standby returns the most severe reason for which this broker asks to lead nothing.
 func (r *reporter) standby() assignment.Standby {
 	o := r.membership.options
 	switch racks, network := o.Config.Balance.LeaderRacks, r.membership.networkStandby(); {

@@ -48,7 +48,7 @@ func runClusters(ctx context.Context, f *flags, r *benchmark, stdout io.Writer) 
 			err = errors.Join(err, r.runCluster(ctx, f, name))
 		}
 		if err != nil {
-			// What was measured until then is worth having.
+			// The results so far are still reported.
 			failure = errors.Join(failure, fmt.Errorf("cluster of %s: %w", name, err))
 			written.Failures = append(written.Failures, fmt.Sprintf("%s: %v", name, err))
 		}

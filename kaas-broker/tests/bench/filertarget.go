@@ -15,7 +15,8 @@ func floor(m *measurement) float64       { return m.Floor }
 
 func recordsPerSecond(m *measurement) float64 { return float64(m.Records) / m.Seconds }
 
-// shareOfLimit compares kafka-producer-perf-test with all its batches in flight for each floor.
+// shareOfLimit compares the rate of kafka-producer-perf-test with its limit: all of its in-flight
+// batches once per floor latency.
 func shareOfLimit(m *measurement) float64 {
 	return recordsPerSecond(m) / (perfTestInFlight * 1000 / m.Floor)
 }

@@ -36,7 +36,7 @@ func runProduceBare(ctx context.Context, l *benchRun) error {
 	})
 }
 
-// preparedBatch is as large as it may be.
+// preparedBatch returns a batch that is as large as limit allows.
 func preparedBatch(values payloads, limit int) []byte {
 	var records []byte
 	count := 0

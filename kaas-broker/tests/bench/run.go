@@ -124,8 +124,8 @@ func (l *benchRun) run(ctx context.Context) (err error) {
 	return nil
 }
 
-// chosen is the works whose name holds the text, or one of several texts with | between them, those
-// that they read from, and the warm up, unless all of them have their own.
+// chosen returns the works whose name contains text, or one of its alternatives separated by |. It
+// adds the works that they read from, and the warm-up unless all of them have their own.
 func chosen(all []work, text string) []work {
 	named := func(w work) bool {
 		return slices.ContainsFunc(strings.Split(text, "|"), func(part string) bool { return strings.Contains(w.name, part) })
@@ -186,8 +186,8 @@ func (l *benchRun) freshWith(ctx context.Context, name string, settings ...strin
 	return s, err
 }
 
-// close ends every broker of the run and notes the most memory that any of its processes took,
-// those of the optional works left out. That of a short run would not be comparable.
+// close stops every broker of the run and records the peak memory of any of them, except those of
+// optional works. It skips that for a short run, whose peak would not be comparable.
 func (l *benchRun) close(ctx context.Context) error {
 	var errs []error
 	var peak int64
@@ -203,8 +203,8 @@ func (l *benchRun) close(ctx context.Context) error {
 	return errors.Join(errs...)
 }
 
-// failed keeps a work's error for the report: the other works of a long benchmark are worth having
-// all the same.
+// failed keeps a work's error for the report, so that the other works of a long benchmark still
+// run.
 func (l *benchRun) failed(w work, err error) {
 	l.failures = append(l.failures, fmt.Sprintf("%s, %s: %v", l.contestant.title, w.name, err))
 	l.sayf("    failed: %v", err)

@@ -21,11 +21,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
-// seedTimeout is how long a seed may take in real time. What takes longer hangs.
+// seedTimeout is how long a seed may take in real time before it counts as hanging.
 const seedTimeout = 5 * time.Minute
 
-// Play plays seeds from 1 on: as many as KAAS_SEEDS says, or for as long, such as 3m; without it,
-// so many as are given. With KAAS_SEED it plays that one only.
+// Play plays seeds from 1 on. KAAS_SEEDS sets their number, or a duration such as 3m; the default
+// is seeds. With KAAS_SEED it plays only that one.
 func Play(t *testing.T, seeds uint64, play func(t *testing.T, seed uint64)) {
 	t.Helper()
 	if inside {
@@ -119,7 +119,7 @@ func first(t *testing.T) uint64 {
 	return seed
 }
 
-// failure is a seed that has failed, and what its process said.
+// failure is a failed seed with the output of its process.
 type failure struct {
 	seed   uint64
 	err    error
@@ -162,7 +162,7 @@ func playAll(t *testing.T, program string, from uint64, more func(played uint64,
 	return played, failures
 }
 
-// run plays a seed and returns what its process said.
+// run plays a seed and returns the output of its process.
 func run(t *testing.T, program, seed string) ([]byte, error) {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), seedTimeout+10*time.Second)

@@ -38,8 +38,8 @@ type Rig struct {
 	binary string // kaas
 }
 
-// machine runs kaas in a virtual machine. Here runs the command that forwards what it writes, and
-// ends as it ends.
+// machine runs kaas in a virtual machine. A local command forwards its output, and exits when it
+// does.
 type machine struct {
 	*kaas
 	rig   *Rig
@@ -66,8 +66,8 @@ func (r *Rig) StartCluster(t testing.TB, brokers int, options Options) *Cluster 
 	c := &Cluster{}
 	for id := 1; id <= brokers; id++ {
 		member := options
-		// Brokers reach each other on the network of the file server: who is cut from the one is
-		// cut from the others. Clients have another way.
+		// Brokers reach each other on the file server's network, so a broker that is cut from the
+		// file server is cut from its peers too. Clients use another network.
 		member.Flags = append([]string{"--node-id", strconv.Itoa(id), "--peer-listener", fmt.Sprintf("10.77.0.%d:9094", 10+id)}, options.Flags...)
 		c.Brokers = append(c.Brokers, r.run(t, id, member))
 	}
@@ -149,7 +149,7 @@ func (r *Rig) run(t testing.TB, client int, options Options) *Broker {
 	return b
 }
 
-// staticBinary is kaas without a need of the libraries of this machine. KAAS_BIN can name one.
+// staticBinary returns a statically linked kaas. KAAS_BIN can name one.
 func staticBinary(t testing.TB) string {
 	t.Helper()
 	if binary := os.Getenv("KAAS_BIN"); binary != "" {
@@ -203,7 +203,7 @@ func (r *Rig) command(arguments ...string) *exec.Cmd {
 
 var servicePorts = regexp.MustCompile(`(?m)^client(\d+) .* services 127\.0\.0\.1:(\d+)-`)
 
-// port is the first port that is the same one in a client and here.
+// port returns the first port that has the same number in a client machine and on the host.
 func (r *Rig) port(t testing.TB, client int) int {
 	t.Helper()
 	for _, match := range servicePorts.FindAllStringSubmatch(r.Do(t, "info"), -1) {
@@ -239,7 +239,7 @@ func (m *machine) start(t testing.TB) {
 	}
 	arguments := launch.Kaas{Settings: m.options.settings(), Flags: m.options.Flags}.Arguments()
 	process, err := launch.Start(m.rig.command(append([]string{"exec", m.name, "--", "kaas"}, arguments...)...), m.logFile)
-	// Ports are open here before the broker listens in the machine.
+	// The host's forwarded ports are open before the broker listens in the machine.
 	m.await(t, process, err, time.Second, func() error { return m.askHealth(&struct{}{}) })
 }
 

@@ -8,16 +8,16 @@ import (
 	"time"
 )
 
-// ForcedSites are the sites on the way of produced and fetched records, and of ListOffsets, where
-// Kafka's contract leaves no choice: for Options.Decodes of a test that does everything.
+// ForcedSites are the sites in Produce, Fetch and ListOffsets where Kafka's contract forces the
+// broker to decode records. It is for Options.Decodes of a test that uses all features.
 func ForcedSites() []string {
 	return []string{"compact-keys", "max-timestamp", "timestamp-bounds", "up-convert", "down-convert", "recompress", "timestamp-lookup"}
 }
 
-// checkOpacity fails a test when its broker has looked into records, or encoded some anew, at a
-// place where the test gave it no reason to. Batches are opaque: what is stored and sent are the
-// producer's bytes. The counters die with the process, so they are read before it is stopped. A
-// broker that has left by itself, or that is frozen, is not asked.
+// checkOpacity fails a test if its broker has decoded or re-encoded records at a site where the
+// test gave it no reason to. Batches are opaque: the broker stores and sends the producer's bytes.
+// The counters are lost with the process, so they are read before it is stopped. A broker that has
+// exited or is frozen is skipped.
 func (b *Broker) checkOpacity(t testing.TB) {
 	t.Helper()
 	k, is := b.process.(*kaas)
@@ -36,7 +36,7 @@ func (b *Broker) checkOpacity(t testing.TB) {
 	}
 }
 
-// opacity is what /healthz tells of records that the broker looked into.
+// opacity has the decode and re-encode counters of /healthz.
 type opacity struct {
 	Decodes   map[string]int64 `json:"codec_record_decode"`
 	Reencodes map[string]int64 `json:"codec_batch_reencode"`
@@ -47,8 +47,9 @@ func (o opacity) broken(allowed []string) []string {
 	var list []string
 	for what, counts := range map[string]map[string]int64{"decoded": o.Decodes, "encoded anew": o.Reencodes} {
 		for site, count := range counts {
-			// The coordinator's records are the broker's own, and what has keys is compacted in the
-			// background, with the markers of transactions. Every connection has a batch validated.
+			// The coordinator's records are the broker's own. Records with keys are compacted in
+			// the background, along with transaction markers. Every connection has one batch
+			// validated.
 			own := site == "coordinator" || site == "validation" ||
 				slices.Contains(allowed, "compact-keys") && (site == "compaction" || site == "control-record")
 			if !own && count != 0 && !slices.Contains(allowed, site) {

@@ -6,8 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 )
 
-// Rounds is how often a test does what it repeats: a few times usually, and many times in the soak
-// tier, unless -short is given.
+// Rounds returns a test's number of repetitions: usually by default, and soak in the soak tier
+// unless -short is given.
 func Rounds(usually, soak int) int {
 	if testtier.Soaking() && !testing.Short() {
 		return soak

@@ -18,7 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Verdict is the part of a test that takes complaints.
+// Verdict is the part of a test that receives failures.
 type Verdict = testcluster.Reporter
 
 type (
@@ -27,7 +27,7 @@ type (
 	fault   = testcluster.Fault
 )
 
-// volumes are what topics lie on. The first is that of the data directory.
+// volumes hold the topics. The first is the data directory.
 var volumes = [...]string{testcluster.Data, "bulk", "premium"}
 
 // The brokers' settings for the consumer group protocol.
@@ -92,7 +92,7 @@ func newCluster(t Verdict, o testcluster.Options) *Cluster {
 	}
 	o.Volumes, o.Settings, o.Adjust = volumes[1:], slices.Concat(commonSettings, o.Settings), c.watch
 	// A broker that cannot hand its partitions over, because a volume is full or read-only or its
-	// server has crashed, says so and ends.
+	// server has crashed, reports the error and exits.
 	o.Tolerated = []error{syscall.EIO, syscall.ESTALE, syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}
 	c.Cluster = testcluster.New(t, o)
 	return c
@@ -107,8 +107,8 @@ func (c *Cluster) watch(p *process, o *broker.Options) {
 	p.OnMounts(func(m *mount) fault { return m.Intercept(c.journal.counter(m)) })(true)
 }
 
-// clockSkew is how far the clock of a process is ahead. Most are right; eight days are more than
-// records are kept.
+// clockSkew is how far the clock of a process is ahead. Most clocks are right. Eight days exceed
+// the retention of records.
 func (c *Cluster) clockSkew(p *process) time.Duration {
 	h := fnv.New64a()
 	fmt.Fprint(h, "clock", c.seed, p.Name)
@@ -128,7 +128,7 @@ func (c *Cluster) countConversion(_ *zerolog.Event, _ zerolog.Level, message str
 	}
 }
 
-// End stops everything in order. Troubles must have ended.
+// End shuts everything down gracefully. Troubles must have ended.
 func (c *Cluster) End() {
 	c.operator.end()
 	for _, p := range c.Processes() {

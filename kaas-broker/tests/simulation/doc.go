@@ -74,7 +74,7 @@
 //   - the check of the claim behind a write: 61 seeds
 //   - the check of the claim after a change of topics, or of users: 1 seed of
 //     TestControllerFreezesDuringAChange
-//   - the pause of appends in the last step of a move between volumes: 3
+//   - the blocking of appends in the last step of a move between volumes: 3
 //   - a broker that comes to a directory that a partition has left goes where it has moved to: 13
 //   - a new leader asks whether it is still assigned (storage.TakeOptions.Entitled): none of
 //     142 random schedules, since no record depends on it; 2 seeds of
@@ -119,7 +119,7 @@
 // TestClones clones the transfers instead, and uses the clones up without changing their source.
 //
 // Package bubble says what is not the same each time. Further limits: a frozen process has no
-// effect and hears nothing, but its timers run on, so that it has noticed the pause when it wakes
+// effect and hears nothing, but its timers run on, so that it has noticed the freeze when it wakes
 // up. All brokers have the same virtual clock for timeouts. Connections between a broker and itself
 // are never cut. The judge of groups assumes that a member's heartbeats take effect in the order in
 // which it sent them, as the protocol does. Damage spares the coordinator's slots, the cluster

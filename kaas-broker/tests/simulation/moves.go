@@ -19,9 +19,9 @@ const mover = 99
 // moveTimeout is how long the mover waits for an answer.
 const moveTimeout = 10 * time.Second
 
-// relocate has partitions move: some to the volume of the trouble, or all that lie there to others.
-// Brokers may refuse that, and the fate of a request without an answer does not matter: the judge
-// wants every partition to reach the volume that the controller has written down.
+// relocate moves partitions: some to the trouble's volume, or all on that volume to others. Brokers
+// may refuse, and the result of an unanswered request does not matter: the judge only requires
+// every partition to reach the volume that the controller has recorded.
 func (c *Cluster) relocate(t Trouble) {
 	a, err := c.Assignment()
 	if err != nil {
@@ -92,8 +92,8 @@ func (c *Cluster) ask(request *kmsg.AlterReplicaLogDirsRequest) {
 	}
 }
 
-// AwaitMoves returns how many partitions have moved when all lie where they shall. It complains when
-// ctx ends first.
+// AwaitMoves waits until all partitions are on their target volumes, and returns how many have
+// moved. It fails the test if ctx ends first.
 func (c *Cluster) AwaitMoves(ctx context.Context) (moved int) {
 	for {
 		moved, late, err := c.moves()

@@ -26,8 +26,8 @@ const (
 	unknownEndJump = 1_000_000_000
 )
 
-// operator judges reports of damage, and repairs the partitions that /healthz names. It never looks
-// for damage by itself: what no broker reports must be whole.
+// operator judges reports of damage, and repairs the partitions that /healthz names. It never
+// searches for damage itself: a partition that no broker reports must be intact.
 type operator struct {
 	cluster *Cluster
 	damaged chan struct{} // closed once hit is set

@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Play lets a schedule happen and returns when all of it is over and each broker runs again.
+// Play runs a schedule and returns when all its troubles are over and each broker runs again.
 func (c *Cluster) Play(s Schedule) {
 	var work sync.WaitGroup
 	began := time.Now()
@@ -135,7 +135,7 @@ func (c *Cluster) isolate(p *process, t Trouble) fault {
 	})
 }
 
-// restart ends a process in order and starts the next one after a delay.
+// restart stops a process gracefully and starts the next one after a delay.
 func (c *Cluster) restart(p *process, delay time.Duration) {
 	_ = p.Stop() // the cluster judges the error
 	c.startAfter(delay, p)
@@ -149,7 +149,7 @@ func (c *Cluster) startAfter(delay time.Duration, p *process) {
 	}
 }
 
-// who is the process that a trouble is about.
+// who returns the process that a trouble affects.
 func (c *Cluster) who(node int) *process {
 	if node == Controller {
 		node = max(1, c.Controller())

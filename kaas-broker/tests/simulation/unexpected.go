@@ -9,8 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// noteUnexpected remembers what a broker says when it answers a producer that it does not know what
-// went wrong.
+// noteUnexpected logs the message of each UNKNOWN_SERVER_ERROR that a broker returns to a producer.
 func (c *Cluster) noteUnexpected(p *process, api protocol.API) protocol.API {
 	const produce = 0
 	if api.Key != produce {

@@ -1,8 +1,8 @@
-// Package health serves /healthz, what the broker knows of itself, /readyz, whether it should get
-// traffic, and /metrics over HTTP.
+// Package health serves three HTTP endpoints: /healthz (the broker's state), /readyz (whether it
+// should get traffic) and /metrics.
 //
-// It has a server and goroutines of its own and reads counters that take no lock for long, so that
-// a broker whose storage hangs answers that it hangs.
+// It has its own server and goroutines, and reads only counters whose locks are held briefly, so
+// that a broker can still report that its storage hangs.
 package health
 
 import (
@@ -21,7 +21,7 @@ import (
 // a liveness probe fails.
 const StatusFailed = "failed"
 
-// Source is what the server asks at each request.
+// Source provides the broker's state for each request.
 type Source interface {
 	// Report describes the broker now, without waiting for storage.
 	Report() Report
@@ -87,10 +87,10 @@ func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 // Moved reports whether another port than the configured one was taken.
 func (s *Server) Moved() bool { return s.moved }
 
-// shutdownTimeout bounds how long answers under way may take once the server is to stop.
+// shutdownTimeout bounds how long a stopping server waits for requests in flight.
 const shutdownTimeout = 2 * time.Second
 
-// Run serves until ctx ends; what is being answered then is still answered.
+// Run serves until ctx ends, and then completes the requests in flight.
 func (s *Server) Run(ctx context.Context) error {
 	stopped := make(chan struct{})
 	stop := context.AfterFunc(ctx, func() {

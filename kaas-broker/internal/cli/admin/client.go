@@ -122,8 +122,8 @@ func unique(names []string) []string { return slices.Compact(slices.Sorted(slice
 // retryInterval is the backoff of retry.
 const retryInterval = 100 * time.Millisecond
 
-// retry repeats an attempt while it fails with an error that passes by itself, such as a leader
-// election, or with one of also. When ctx ends, it returns the last such error.
+// retry repeats an attempt while it fails with a transient error, such as a leader election, or
+// with one of also. When ctx ends, it returns the last such error.
 func retry(ctx context.Context, attempt func() error, also ...error) error {
 	var last error
 	for {

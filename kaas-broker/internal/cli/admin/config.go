@@ -38,7 +38,8 @@ func BrokerResource(id string) Resource { return Resource{kmsg.ConfigResourceTyp
 // LoggerResource names the log levels of a broker's process.
 func LoggerResource(id string) Resource { return Resource{kmsg.ConfigResourceTypeBrokerLogger, id} }
 
-// requestor returns the way to the broker that a resource belongs to, or else to any broker.
+// requestor returns a requestor for the broker that the resource belongs to, or else for any
+// broker.
 func (c *Client) requestor(ctx context.Context, r Resource) kmsg.Requestor {
 	ofBroker := r.kind == kmsg.ConfigResourceTypeBroker || r.kind == kmsg.ConfigResourceTypeBrokerLogger
 	if id, err := strconv.ParseInt(r.name, 10, 32); ofBroker && err == nil {

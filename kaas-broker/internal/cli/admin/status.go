@@ -181,7 +181,7 @@ func (s *Status) addBrokers(pings []timedPing, fenced []BrokerStatus, roles []ad
 // errNoQuorum means that the cluster does not serve DescribeQuorum, as Kafka with ZooKeeper.
 var errNoQuorum = errors.New("no metadata quorum")
 
-// awaitQuorum outlasts a change of the active controller.
+// awaitQuorum retries during a change of the active controller.
 func awaitQuorum(ctx context.Context, broker kmsg.Requestor) (quorum kmsg.DescribeQuorumResponseTopicPartition, err error) {
 	err = retry(ctx, func() (err error) {
 		quorum, err = describeQuorum(ctx, broker)

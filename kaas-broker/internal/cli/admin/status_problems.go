@@ -47,14 +47,14 @@ func (c *Client) problemsOf(ctx context.Context, broker int32) (list []declare.P
 	return nil, nil
 }
 
-// reports says whether a broker has listed such a problem. The command's own check then yields: it
-// is for Apache Kafka, older releases, and users who may not read the list.
+// reports says whether a broker has listed such a problem. The command then skips its own check,
+// which is for Apache Kafka, older releases, and users who may not read the list.
 func (s *Status) reports(kind declare.ProblemKind, volume string) bool {
 	return slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind == kind && p.Volume == volume })
 }
 
-// AllClear reports whether to say "No problems". Scripts rely on that line beside a volume that is
-// almost full, but no other warning of a broker goes with it.
+// AllClear reports whether to print "No problems". Scripts rely on that line even when a volume is
+// almost full. Any other warning of a broker suppresses it.
 func (s *Status) AllClear() bool {
 	return s.Healthy && !s.ProblemsUnknown &&
 		!slices.ContainsFunc(s.Reported, func(p declare.Problem) bool { return p.Kind != declare.VolumeAlmostFull })

@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	// initialBackoff is the time between the first two looks at a topic. It doubles up to maxBackoff.
+	// initialBackoff is the time between the first two checks of a topic. It doubles up to
+	// maxBackoff.
 	initialBackoff = 100 * time.Millisecond
 	maxBackoff     = time.Second
-	// quietLooks fail without a notice: a new topic has no leader for a moment.
+	// quietLooks checks may fail without a notice, because a new topic has no leader for a moment.
 	quietLooks = 4
 )
 

@@ -18,7 +18,7 @@ type Cluster struct {
 	Servers []string
 	// ClientConfig says how to reach them; nil for plaintext.
 	ClientConfig *clientconfig.File
-	// Timeout is how long it may take to answer, whatever is wrong with it. It must be above 0.
+	// Timeout bounds the wait for the cluster, whatever the cause. It must be above 0.
 	Timeout time.Duration
 	// Notice is called with the reason for an unusually long wait.
 	Notice func(text string)

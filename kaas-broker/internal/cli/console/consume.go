@@ -11,7 +11,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// leaveTime bounds what a consumer does at its end: it commits, and leaves its group.
+// leaveTime is the timeout for a consumer's final commit and for leaving its group.
 const leaveTime = 5 * time.Second
 
 // fetchWait is the Java consumer's default. A broker reports a failed remote read only at the end of
@@ -28,11 +28,12 @@ type Consumption struct {
 	Topic string
 	// Partition is the only one to read, or AllPartitions.
 	Partition int32
-	// Start is where to begin. A group goes on where it has committed.
+	// Start is where to begin. A group resumes at its committed offsets.
 	Start kgo.Offset
-	// Last moves Start to the last so many records of each partition; 0: not.
+	// Last moves Start to the last N records of each partition; 0 leaves Start as it is.
 	Last int64
-	// Since moves Start to each partition's first record at or after a time; zero: not.
+	// Since moves Start to each partition's first record at or after a time; zero leaves Start as
+	// it is.
 	Since time.Time
 	// UntilEnd ends the consumption where the partitions ended when it began.
 	UntilEnd bool
@@ -152,7 +153,7 @@ func (c *Consumption) options(spans map[int32]span) []kgo.Opt {
 	return append(options, kgo.ConsumeTopics(c.Topic), kgo.ConsumeStartOffset(c.Start))
 }
 
-// reader reads with a client of its own, because that begins as soon as it is made.
+// reader has its own client, because a client starts to consume as soon as it is created.
 type reader struct {
 	*connection
 
@@ -195,7 +196,7 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 		case err != nil:
 			return r.count, err
 		case ctx.Err() != nil:
-			return r.count, nil //nolint:nilerr // who interrupts it wants no more
+			return r.count, nil //nolint:nilerr // an interrupt is a normal end
 		case came:
 			last = time.Now()
 		case c.Idle > 0 && time.Since(last) >= c.Idle:
@@ -204,7 +205,7 @@ func (r *reader) run(ctx context.Context) (count int, err error) {
 			if err := r.skipGaps(ctx); err != nil {
 				return r.count, unlessInterrupted(err)
 			}
-		default: // the client tries for ever, and says nothing when the topic or its brokers are gone
+		default: // the client retries silently when the topic or its brokers are gone
 			if err := r.scout.await(ctx, false); err != nil {
 				return r.count, unlessInterrupted(err)
 			}

@@ -31,7 +31,7 @@ func Lines(text io.Reader) iter.Seq2[[]byte, error] {
 				yield(nil, err)
 				return
 			}
-			// Files that were joined have a mark each.
+			// Concatenated files each have a byte order mark.
 			line = bytes.TrimPrefix(line, []byte(byteOrderMark))
 			if err != nil && (len(line) == 0 || string(line) == dosEndOfFile) {
 				return
@@ -60,7 +60,7 @@ func readLine(reader *bufio.Reader, number int, afterCR bool) (line []byte, end 
 	return nil, 0, fmt.Errorf("line %d is longer than the limit of %d MiB", number, maxLineBytes>>20)
 }
 
-// Texts are given lines.
+// Texts yields each text as one line.
 func Texts(texts []string) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		for _, text := range texts {

@@ -18,13 +18,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
-// answerTime is how long one broker has for one answer.
+// answerTime is the timeout for one request to one broker.
 const answerTime = 5 * time.Second
 
 // obstacle is why a topic cannot be used, and what to do about it.
 type obstacle struct {
 	text string
-	// lasts reports that a broker has refused for good: waiting does not help.
+	// lasts means that a broker has refused permanently, so waiting does not help.
 	lasts bool
 }
 
@@ -34,7 +34,7 @@ func obstaclef(format string, args ...any) *obstacle {
 	return &obstacle{text: fmt.Sprintf(format, args...)}
 }
 
-// look finds what keeps the partitions from being used now; nil: nothing.
+// look returns what keeps the partitions from being used now, or nil.
 func (c *connection) look(ctx context.Context, create bool) *obstacle {
 	server, answer, found := c.ask(ctx, c.topic, create)
 	if found != nil {
@@ -92,13 +92,13 @@ func (c *connection) ask(ctx context.Context, topic string, create bool) (server
 	return "", nil, found
 }
 
-// refuses reports whether a broker has said no for good.
+// refuses reports whether an error is a broker's non-retriable refusal.
 func refuses(err error) bool {
 	var refusal *kerr.Error
 	return errors.As(err, &refusal) && !refusal.Retriable
 }
 
-// allowing says who can help a user who lacks an ACL.
+// allowing is the advice for a user who lacks an ACL.
 const allowing = "an administrator can allow it with kaas acls, kaas apply or kafka-acls.sh (TOPIC_AUTHORIZATION_FAILED)"
 
 // unusable says what to do about a topic for which brokers answer an error.

@@ -70,7 +70,7 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 	return int(s.acknowledged.Load()), err
 }
 
-// explain looks once more at a topic that does not work any more.
+// explain checks a failing topic again, to find the cause of an error.
 func (c *connection) explain(ctx context.Context, err error) error {
 	if obstacle := c.look(context.WithoutCancel(ctx), false); obstacle != nil {
 		return obstacle

@@ -7,8 +7,8 @@ import (
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// repairMirror promotes a row that is older than the promotion of one of its partitions, which may
-// have taken writes since.
+// repairMirror promotes a topic whose row is older than the promotion of one of its partitions,
+// because that partition may have accepted writes since.
 func (r *repair) repairMirror(t *topic) {
 	var following, promoted bool
 	for index := range t.row.Partitions {

@@ -71,7 +71,7 @@ func (r *repair) openPartition(t *topic, index int32) (vfs.Dir, error) {
 	return topicdir.OpenPartition(r.Volumes[home.Volume], t.onDisk(), index, storage.Epoch(home.Copy))
 }
 
-// locate returns the directory that shall be the partition's, and creates one if there is none.
+// locate returns the directory to use for the partition, and creates one if there is none.
 func (r *repair) locate(ctx context.Context, t *topic, index int32, label string) (assignment.Home, error) {
 	recorded := t.row.Partitions[index].Home()
 	if d, found := newest(t.dirs[index]); found {

@@ -171,8 +171,9 @@ func (r *repair) eachPartition(ctx context.Context, topics []*topic, do func(con
 	return cmp.Or(context.Cause(ctx), errors.Join(failures...))
 }
 
-// adviseRepair adds the way out to an error about a damaged log, which only a broker repairs. Brokers
-// can start by then, because the assignment has been written and the producer ids skipped.
+// adviseRepair adds repair instructions to an error about a damaged log, which only a broker
+// repairs. Brokers can start by then, because the assignment has been written and the producer ids
+// skipped.
 func adviseRepair(err error, topic string, partition int) error {
 	if !needsPartitionRepair(err) {
 		return err

@@ -67,8 +67,8 @@ type Node interface {
 	PeerClient() *http.Client
 }
 
-// Controller leads changes to the current term. Between two terms they wait for the next one. It is
-// safe for concurrent use.
+// Controller routes changes to the current term. Between two terms they wait for the next one. It
+// is safe for concurrent use.
 type Controller struct {
 	options Options
 	node    Node

@@ -69,8 +69,8 @@ func (b policyBatcher) write(ctx context.Context, edits []*policyEdit) {
 		b.write(ctx, edits[len(edits)/2:])
 		return
 	}
-	// It is in force, and awaitConfirmed waits for the brokers. If a restart loses what is not stored,
-	// the platform declares it again.
+	// The change is in effect, and awaitConfirmed waits for the brokers. If a restart loses a
+	// change that is not stored, the platform declares it again.
 	if errors.Is(err, office.ErrUnconfirmed) || errors.Is(err, policy.ErrNotStored) {
 		err = nil
 	}

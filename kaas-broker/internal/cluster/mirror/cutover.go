@@ -35,7 +35,7 @@ type position struct {
 	partition int32
 }
 
-// cutover is one look at both clusters for the planned promotions.
+// cutover is one comparison of both clusters for the planned promotions.
 type cutover struct {
 	*session
 
@@ -125,7 +125,7 @@ func activity(before, after map[position]int64) string {
 	return fmt.Sprintf("the source is still being written to (partition %d); stop its producers, or promote with --all --exclude-topics", first.partition)
 }
 
-// advance promotes the topics of one promotion, if nothing stands against any of them.
+// advance promotes the topics of one promotion, unless one of them has an obstacle.
 func (c *cutover) advance(ctx context.Context, topics []string) error {
 	rows := c.among(topics)
 	if c.waitForAny(rows, c.recordsObstacle) || c.waitForAll(rows, c.missingTopics(topics)) || c.waitForAll(rows, c.importGroups(ctx, rows)) {

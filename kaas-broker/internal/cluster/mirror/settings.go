@@ -44,7 +44,8 @@ func (t translator) translate(described kmsg.DescribeConfigsResponseResource) (o
 	wanted, tiered := map[string]string{}, t.tiers(described.Configs)
 	for _, c := range described.Configs {
 		local, known := t.defaults[c.Name]
-		// A new topic starts with the source's pause, or its promotion would delete restored records.
+		// A new topic copies the source's paused cleanup, or its promotion would delete restored
+		// records.
 		initial := c.Name == topicconfig.CleanupPaused || tiered && isInitial(c.Name)
 		copied := known && c.Value != nil && (metastore.IsCopied(c.Name) || initial)
 		own := c.Source == kmsg.ConfigSourceDynamicTopicConfig

@@ -33,15 +33,15 @@ func removeReserve(volume vfs.FS) {
 
 type retrier func(write func() error) error
 
-// note releases the reserve after a call that must not be repeated: after a failed sync the data may
-// be gone.
+// note releases the reserve if a call that must not be retried found the volume full. After a
+// failed sync, the data may be gone.
 func (retry retrier) note(err error) error {
 	_ = retry(func() error { return err })
 	return err
 }
 
-// reserveFS is the cluster directory's file system for package clusterdir. Directories that are
-// opened from its directories are not wrapped, so the coordinator's partitions are not.
+// reserveFS is the cluster directory's file system for package clusterdir. It does not wrap
+// subdirectories that are opened from its directories, such as the coordinator's partitions.
 type reserveFS struct {
 	vfs.FS
 	retry retrier

@@ -63,7 +63,7 @@ func (s *Slots) Create(count int) (int, error) {
 	}
 	created, err := slot.EnsureSlots(dir, count, floor)
 	if s.rebuild != nil && errors.Is(err, slot.ErrIncomplete) {
-		// Only without the layout file are lost slots created again.
+		// Lost slots are created again only if the layout file is missing.
 		if err := dir.Remove(layoutName); err != nil {
 			return 0, fmt.Errorf("remove %s: %w", layoutName, err)
 		}

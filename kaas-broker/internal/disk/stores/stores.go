@@ -49,7 +49,7 @@ type Stores struct {
 	reopenCluster func() (vfs.Dir, error)
 }
 
-// slowStart is after how long a start logs that it waits for the file system.
+// slowStart is the time after which a starting broker logs that it waits for the file system.
 const slowStart = 10 * time.Second
 
 // Open opens the directories. In single mode it claims the cluster directory before it touches a

@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// errNew is why a broker cannot use a volume that another one has to stamp first.
+// errNew means that the volume is new, and another broker has to stamp it first.
 var errNew = errors.New("it is new, and the controller of the cluster has not opened it yet; is it mounted there, too?")
 
 // explain says what to do about a path that cannot be opened.

@@ -17,12 +17,12 @@ import (
 type Options struct {
 	// Members are the volumes as they are configured, the default one first.
 	Members []config.Volume
-	// Default is that one, open.
+	// Default is the default volume, already open.
 	Default *storage.Volume
-	// Open opens the file system of a volume, anew each time: by its path, not by what was opened
-	// before. It may take as long as the file server does.
+	// Open opens the file system of a volume by its path each time, and reuses no earlier handle.
+	// It may block for as long as the file server does.
 	Open func(config.Volume) (vfs.FS, error)
-	// Volume is how volumes are opened; ID and Known are filled in.
+	// Volume has the options for opening volumes. The pool fills in ID and Known.
 	Volume storage.VolumeOptions
 	// Cluster remembers which volumes have a stamp. The holder of its claim stamps new ones.
 	Cluster *clusterdir.Dir
@@ -37,19 +37,20 @@ type Options struct {
 const (
 	// checkInterval is the longest time between two checks of a mount.
 	checkInterval = 2 * time.Second
-	// strayInterval adds writes that drift through a fault whose period divides that of the samples.
+	// strayInterval adds writes out of phase with the samples, to detect a periodic fault that the
+	// samples would always miss.
 	strayInterval = 17 * time.Second
 	// waitTick is the resolution at which hangs are measured.
 	waitTick = 250 * time.Millisecond
 	// hangTimeout is how long a volume may be unresponsive before it counts as offline.
 	hangTimeout = 10 * time.Second
-	// tellAgain is the least time between two warnings about one volume.
+	// tellAgain is the minimum time between two warnings about one volume.
 	tellAgain = time.Minute
-	// grace is how long the end of Run waits for file calls under way.
+	// grace is how long a stopping Run waits for file calls in flight.
 	grace = time.Second
 )
 
-// New returns a pool whose members are offline, but for the default one, until Run has opened them.
+// New returns a pool in which all volumes except the default one are offline until Run opens them.
 func New(o Options) *Pool {
 	p := Fixed(o.Members, map[string]*storage.Volume{assignment.DefaultVolume: o.Default})
 	p.options = o

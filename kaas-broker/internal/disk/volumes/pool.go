@@ -42,7 +42,7 @@ type state struct {
 
 type watcher struct{ notify chan<- struct{} }
 
-// errNotOpened is why a volume cannot be used before it was looked at for the first time.
+// errNotOpened is the error of a volume before the first attempt to open it.
 var errNotOpened = errors.New("it is being opened")
 
 // Only returns a pool of one volume, the default one.
@@ -50,8 +50,8 @@ func Only(path string, v *storage.Volume) *Pool {
 	return Fixed([]config.Volume{{Name: assignment.DefaultVolume, Path: path}}, map[string]*storage.Volume{assignment.DefaultVolume: v})
 }
 
-// Fixed returns a pool that opens nothing by itself: open are the volumes that can be used, the
-// default one among them. Replace changes that.
+// Fixed returns a pool that opens no volumes itself. open has the usable volumes, including the
+// default one. Replace changes them.
 func Fixed(members []config.Volume, open map[string]*storage.Volume) *Pool {
 	p := &Pool{members: members, states: make(map[string]state), refused: make(map[string]error), watchers: make(map[*watcher]struct{})}
 	p.started.Store(&time.Time{}) // no volume is being opened
@@ -64,8 +64,7 @@ func Fixed(members []config.Volume, open map[string]*storage.Volume) *Pool {
 	return p
 }
 
-// Members are the volumes as they are configured, the default one first. Nothing of it may be
-// changed.
+// Members are the configured volumes, the default one first. The caller must not modify them.
 func (p *Pool) Members() []config.Volume { return p.members }
 
 // Member finds a volume by its name.
@@ -78,8 +77,8 @@ func (p *Pool) Member(name string) (config.Volume, bool) {
 	return config.Volume{}, false
 }
 
-// Volume returns an open volume without waiting for it. Errors: ErrUnknown; ErrOffline, with what
-// is in the way.
+// Volume returns an open volume without waiting for it. Errors: ErrUnknown; ErrOffline, with the
+// cause.
 func (p *Pool) Volume(name string) (*storage.Volume, error) {
 	if err := p.Refusal(name); err != nil {
 		return nil, err
@@ -109,8 +108,8 @@ func (p *Pool) Default() *storage.Volume {
 	return p.states[assignment.DefaultVolume].volume
 }
 
-// Replace says what there is of a volume from now on: an open one, or why it is offline. Watchers
-// are woken if that is a change.
+// Replace sets the state of a volume: open as v, or offline with a cause. It wakes the watchers if
+// the state has changed.
 func (p *Pool) Replace(name string, v *storage.Volume, offline error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -129,13 +128,13 @@ func (p *Pool) notifyLocked() {
 	for w := range p.watchers {
 		select {
 		case w.notify <- struct{}{}:
-		default: // a wake-up waits in it already
+		default: // a wake-up is already pending
 		}
 	}
 }
 
-// Watch sends to ch each time a volume has come, gone or been replaced, without ever waiting for
-// it: give it a buffer of one. stop ends it; ch is never closed.
+// Watch sends to ch whenever a volume comes online, goes offline or is replaced. It never blocks,
+// so give ch a buffer of one. stop ends the watch; ch is never closed.
 func (p *Pool) Watch(ch chan<- struct{}) (stop func()) {
 	w := &watcher{notify: ch}
 	p.mu.Lock()

@@ -78,7 +78,7 @@ func (h *Handlers) alterPartitionReassignments(
 	return response, ctx.Err()
 }
 
-// checkReassignment finds the partition, and the broker that shall lead it.
+// checkReassignment finds the partition and its new leader.
 func (h *Handlers) checkReassignment(
 	snapshot *catalog.Snapshot, name string, wanted *kmsg.AlterPartitionAssignmentsRequestTopicPartition, allowFactorChange bool,
 ) (key assignment.Key, to int32, err error) {

@@ -10,21 +10,22 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 )
 
-// Cluster knows the brokers, and who leads what. Its methods never block and are safe for
-// concurrent use. Each answers by the newest that it knows, so that two calls may not fit together.
+// Cluster knows the brokers and the partition leaders. Its methods never block and are safe for
+// concurrent use. Each uses the newest known state, so the results of two calls may be
+// inconsistent.
 type Cluster interface {
 	// Brokers are all brokers in order of their node ids. Do not change the slice.
 	Brokers() []Broker
 	// Controller is the controller's node id, or NoBroker.
 	Controller() int32
-	// Leader says who leads a partition.
+	// Leader returns the leadership of a partition.
 	Leader(topic *catalog.Topic, partition int32) Leadership
 	// Coordinator is the node id of the broker that leads the slot of a group or transactional id,
 	// or NoBroker. That broker may still load the slot.
 	Coordinator(id string) int32
 }
 
-// NoBroker stands where there is no broker to name.
+// NoBroker is the node id that means no broker.
 const NoBroker int32 = -1
 
 // Broker is one broker of the cluster.
@@ -39,16 +40,16 @@ type Broker struct {
 	Advertised func(listener string) (host string, port int32)
 }
 
-// Leadership is who leads a partition, as far as is known.
+// Leadership describes a partition's leader, as far as this broker knows.
 type Leadership struct {
 	Leader   int32 // node id; NoBroker while no broker leads
 	Epoch    int32 // the leader's, or the last one's: never above the true one; -1 if unknown
-	Assigned int32 // who shall lead; NoBroker while that is not decided
+	Assigned int32 // the intended leader; NoBroker while that is not decided
 	Busy     bool  // its leader has failed, and Assigned takes it over first
 }
 
-// endpoint is a broker as clients of a listener reach it; false if they do not. The rows of other
-// APIs have the same fields and are converted from it.
+// endpoint returns a broker's address on a listener, or false if it lacks that listener. The rows
+// of other APIs have the same fields and are converted from it.
 func (b *Broker) endpoint(listener string) (row kmsg.MetadataResponseBroker, reached bool) {
 	row.Default()
 	row.NodeID = b.NodeID
@@ -59,7 +60,7 @@ func (b *Broker) endpoint(listener string) (row kmsg.MetadataResponseBroker, rea
 	return row, row.Port >= 0
 }
 
-// broker finds a broker that lives.
+// broker finds a live broker.
 func (h *Handlers) broker(node int32) (*Broker, bool) {
 	brokers := h.Cluster.Brokers()
 	i, found := slices.BinarySearchFunc(brokers, node, func(b Broker, node int32) int { return cmp.Compare(b.NodeID, node) })
@@ -69,7 +70,7 @@ func (h *Handlers) broker(node int32) (*Broker, bool) {
 	return &brokers[i], true
 }
 
-// endpointOf is a living broker as clients of a listener reach it; false if they do not.
+// endpointOf returns a live broker's address on a listener, or false if there is none.
 func (h *Handlers) endpointOf(node int32, listener string) (kmsg.MetadataResponseBroker, bool) {
 	b, lives := h.broker(node)
 	if !lives {
@@ -78,21 +79,21 @@ func (h *Handlers) endpointOf(node int32, listener string) (kmsg.MetadataRespons
 	return b.endpoint(listener)
 }
 
-// clusterView is the cluster as one answer tells it to clients of one listener: every broker that
-// it names as a leader is among its endpoints. Clients ask for ever after one that is not.
+// clusterView is the cluster as one response describes it to the clients of one listener. Every
+// leader that it names is among its endpoints, or clients would refresh their metadata forever.
 type clusterView struct {
 	cluster   Cluster
-	endpoints []kmsg.MetadataResponseBroker // of living brokers with that listener
+	endpoints []kmsg.MetadataResponseBroker // of live brokers with that listener
 	nodes     []int32                       // the ids of all brokers, in order
-	codes     []int16                       // for each of nodes: what partitions that it leads are answered
+	codes     []int16                       // for each of nodes: the error code of the partitions that it leads
 	// ring is the ids of endpoints, twice in a row: the brokers that follow any one are a slice of it.
 	ring []int32
 	// racks has each broker's rack if replicas must share the leader's. Otherwise it is nil.
 	racks map[int32]string
 }
 
-// viewFor makes the view for one answer. Partitions whose leader does not have the listener are
-// answered LISTENER_NOT_FOUND, to clients that know it.
+// viewFor builds the view for one response. Partitions whose leader lacks the listener get
+// LISTENER_NOT_FOUND, if the client knows that error.
 func (h *Handlers) viewFor(listener string, knowsListenerNotFound bool) *clusterView {
 	brokers := h.Cluster.Brokers()
 	v := &clusterView{
@@ -123,8 +124,8 @@ func (h *Handlers) viewFor(listener string, knowsListenerNotFound bool) *cluster
 	return v
 }
 
-// controller is the node id that clients send administrative requests to. Every broker takes those,
-// so that another one stands in for a controller that the client does not reach.
+// controller is the node id that clients send administrative requests to. Every broker accepts
+// them, so another broker stands in for a controller that the client cannot reach.
 func (v *clusterView) controller() int32 { return v.orReachable(v.cluster.Controller()) }
 
 // orReachable returns node if the client reaches it, and otherwise a broker that it does reach.

@@ -6,8 +6,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 )
 
-// leaderHint is the leader that is returned to a client that asked the wrong broker, or in the
-// wrong epoch (KIP-951): it goes there without asking for metadata.
+// leaderHint is the leader that is returned to a client that asked the wrong broker, or with the
+// wrong epoch (KIP-951). The client then skips the metadata refresh.
 type leaderHint struct {
 	leader kmsg.MetadataResponseBroker
 	epoch  int32

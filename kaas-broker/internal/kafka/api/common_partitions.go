@@ -44,9 +44,9 @@ func (h *Handlers) partition(topic *catalog.Topic, index int32) (*storage.Partit
 	return h.Partitions.Partition(topic, index)
 }
 
-// awaitServed returns when the topic's partitions from first on are served or have failed once, so
-// that the first produce after the answer finds a leader, or when the client's time is up. What was
-// changed is changed whether they are served or not.
+// awaitServed returns when the topic's partitions from first on are served or have failed once, or
+// at the client's deadline. The first produce after the response then finds a leader. The change
+// stays in effect even if they are not served.
 func (h *Handlers) awaitServed(ctx context.Context, topic *catalog.Topic, first int32, until time.Time) {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
@@ -69,9 +69,9 @@ func (h *Handlers) partitionAt(ctx context.Context, r *protocol.Request, topic *
 }
 
 // compareLeaderEpoch compares the epoch that a client believes to be current with the partition's
-// (KIP-320); -1 is not checked. Of two different epochs a leader that was replaced does not know
-// which one is right, and Java consumers ask it for ever when it answers UNKNOWN_LEADER_EPOCH. So the
-// caller checks the claim before it reports the error.
+// (KIP-320); -1 is not checked. If they differ, a replaced leader cannot tell which is right, and
+// Java consumers retry it forever after UNKNOWN_LEADER_EPOCH. So the caller checks the claim before
+// it reports the error.
 func compareLeaderEpoch(p *storage.Partition, believed int32) error {
 	epoch := int32(p.Epoch())
 	if believed < 0 || believed == epoch {
@@ -93,9 +93,9 @@ func leads(p *storage.Partition) bool {
 	}
 }
 
-// endedContext makes Confirm begin a fence check without waiting for it. An answer that is computed
-// without an append must come from a leader that has not been replaced; of several partitions the
-// checks are begun first, so that they run at the same time, and waited for one by one.
+// endedContext makes Confirm start a fence check without waiting for it. A response that involves
+// no append must come from a leader that has not been replaced. For several partitions, the caller
+// starts all checks first, so that they run concurrently, and then waits for each.
 func endedContext(ctx context.Context) context.Context {
 	ended, cancel := context.WithCancel(ctx)
 	cancel()

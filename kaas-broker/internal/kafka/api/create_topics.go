@@ -36,12 +36,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// creation is one topic of a request on its way.
+// creation is the state of one topic of a request.
 type creation struct {
 	wanted  *kmsg.CreateTopicsRequestTopic
 	new     metastore.NewTopic
 	restore uuid.UUID      // of the soft-deleted topic that is wanted instead of a new one
-	topic   *catalog.Topic // what became of it
+	topic   *catalog.Topic // the result
 	err     error
 }
 
@@ -61,8 +61,7 @@ func (h *Handlers) createTopics(ctx context.Context, r *protocol.Request, reques
 	return response, ctx.Err()
 }
 
-// planTopics judges what can be judged without changing anything. A name that is given twice gets
-// one row.
+// planTopics validates the request without changing anything. A duplicate name gets one row.
 func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request *kmsg.CreateTopicsRequest) []*creation {
 	twice := repeated(request.Topics, func(t *kmsg.CreateTopicsRequestTopic) string { return t.Topic })
 	anyTopic := h.hasClusterACL(conn, auth.Create)
@@ -104,7 +103,8 @@ func (h *Handlers) planTopics(ctx context.Context, conn *protocol.Conn, request 
 	return creations
 }
 
-// planTopic is the topic that the client wants. The metadata store judges again, under its lock.
+// planTopic returns the topic that the client wants. The metadata store validates it again, under
+// its lock.
 func (h *Handlers) planTopic(snapshot *catalog.Snapshot, wanted *kmsg.CreateTopicsRequestTopic) (metastore.NewTopic, error) {
 	plan := metastore.NewTopic{Name: wanted.Topic, ReplicationFactor: int32(max(wanted.ReplicationFactor, 0))}
 	if err := checkNewName(snapshot, wanted.Topic); err != nil {
@@ -138,7 +138,7 @@ func checkNewName(snapshot *catalog.Snapshot, name string) error {
 	return nil
 }
 
-// topicOverrides are the topic's own values. Of a key that is given twice the last value counts.
+// topicOverrides are the topic's own values. If a key is given twice, the last value wins.
 func (h *Handlers) topicOverrides(configs []kmsg.CreateTopicsRequestTopicConfig) (map[string]string, error) {
 	overrides := make(map[string]string, len(configs))
 	var missing []string
@@ -155,7 +155,7 @@ func (h *Handlers) topicOverrides(configs []kmsg.CreateTopicsRequestTopicConfig)
 	return overrides, invalidConfig(topicconfig.Validate(h.values(), overrides))
 }
 
-// partitionsOf is the number of partitions that a topic shall have.
+// partitionsOf returns the partition count of a new topic.
 func (h *Handlers) partitionsOf(wanted *kmsg.CreateTopicsRequestTopic) (int32, error) {
 	const byDefault = -1
 	replicas, partitions := wanted.ReplicationFactor, wanted.NumPartitions
@@ -217,8 +217,8 @@ func (h *Handlers) executeCreations(ctx context.Context, client requestDeadline,
 	}
 }
 
-// createdTopic is the answer for one topic. What it says of the configuration is for who may
-// describe it.
+// createdTopic is the response for one topic. It includes the configuration only if the client may
+// describe that.
 func (h *Handlers) createdTopic(ctx context.Context, conn *protocol.Conn, c *creation) kmsg.CreateTopicsResponseTopic {
 	row := kmsg.NewCreateTopicsResponseTopic()
 	row.Topic, row.Configs = c.wanted.Topic, []kmsg.CreateTopicsResponseTopicConfig{}

@@ -39,11 +39,11 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// maxRepeats bounds how many resources of a request are described again: a few bytes asked would
-// cost a hundred thousand answered.
+// maxRepeats bounds how many repeated resources of a request are described: a few bytes of request
+// could cause 100 KB of response.
 const maxRepeats = 100
 
-// configBytes is about what the answer takes for one configuration, with its documentation.
+// configBytes is the approximate response size of one setting, with its documentation.
 const configBytes = 300
 
 func (h *Handlers) describeConfigs(ctx context.Context, r *protocol.Request, request *kmsg.DescribeConfigsRequest) (kmsg.Response, error) {
@@ -95,7 +95,7 @@ func asksOnlyFor(request *kmsg.DescribeConfigsRequest, key string) bool {
 		slices.Equal(request.Resources[0].ConfigNames, []string{key})
 }
 
-// sizeOfConfigs is about what the answer takes: each resource once, and what may be repeated.
+// sizeOfConfigs estimates the response size: each resource once, and the allowed repeats.
 func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 	snapshot, size := h.Catalog.Snapshot(), 0
 	seen, repeats := map[configResource]bool{}, 0
@@ -129,7 +129,7 @@ func (h *Handlers) sizeOfConfigs(request *kmsg.DescribeConfigsRequest) int {
 	return size
 }
 
-// configView is the state that one answer tells of.
+// configView is the state that one response describes.
 type configView struct {
 	topics *catalog.Snapshot
 	values config.Values // of this broker
@@ -170,7 +170,8 @@ func (h *Handlers) brokerEntries(values config.Values, name string, names []stri
 	return values.Describe(names)
 }
 
-// only leaves the entries of these names, or all where there are none. The names may be many more.
+// only keeps the entries with these names, or all if names is empty. There may be far more names
+// than entries.
 func only(entries []configdef.Entry, names []string) []configdef.Entry {
 	if len(names) == 0 {
 		return entries
@@ -187,8 +188,8 @@ func only(entries []configdef.Entry, names []string) []configdef.Entry {
 	return slices.DeleteFunc(entries, func(e configdef.Entry) bool { return !wanted[e.Name] })
 }
 
-// describedConfig leaves out what the client did not ask for; what its version does not have is
-// left out by the encoding.
+// describedConfig leaves out what the client did not request. The encoder leaves out the fields
+// that the version lacks.
 func describedConfig(request *kmsg.DescribeConfigsRequest, entry configdef.Entry) kmsg.DescribeConfigsResponseResourceConfig {
 	row := kmsg.NewDescribeConfigsResponseResourceConfig()
 	row.Name, row.Value, row.ReadOnly, row.IsSensitive = entry.Name, entry.Value, entry.ReadOnly, entry.Sensitive

@@ -68,7 +68,7 @@ func (h *Handlers) tierSizes(request *kmsg.DescribeLogDirsRequest) (all []admina
 	return all
 }
 
-// askedFor lists the partitions that a request is about and this broker tells of.
+// askedFor lists the requested partitions that this broker reports.
 func (h *Handlers) askedFor(request *kmsg.DescribeLogDirsRequest) []*heldPartition {
 	snapshot := h.Catalog.Snapshot()
 	copied := h.copied()

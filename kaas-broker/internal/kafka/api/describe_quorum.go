@@ -24,7 +24,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// metadataTopic is the name of Kafka's log of decisions, which has one partition.
+// metadataTopic is the name of Kafka's metadata log, which has one partition.
 const metadataTopic = "__cluster_metadata"
 
 func (h *Handlers) describeQuorum(ctx context.Context, r *protocol.Request, request *kmsg.DescribeQuorumRequest) (kmsg.Response, error) {

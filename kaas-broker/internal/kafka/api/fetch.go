@@ -129,8 +129,8 @@ func (c *fetchCall) finish(ctx context.Context) (protocol.Reply, error) {
 	return c.reply(), nil
 }
 
-// failTakeovers gives them their error, unless the response can leave their partitions out. Clients
-// would take a partition without either for one whose high watermark is -1.
+// failTakeovers gives the partitions that are being taken over their error, unless the response can
+// leave them out. Clients would read a partition without an error as having the high watermark -1.
 func (c *fetchCall) failTakeovers() {
 	for i := range c.rows {
 		if row := &c.rows[i]; row.takeover != nil && !c.session.Incremental() {
@@ -139,7 +139,7 @@ func (c *fetchCall) failTakeovers() {
 	}
 }
 
-// begin finds out what to read, within its session.
+// begin determines from the request and its session which partitions to read.
 func (c *fetchCall) begin() error {
 	var err error
 	c.session, err = c.handlers.sessions.Begin(sessionRequest(c.request))

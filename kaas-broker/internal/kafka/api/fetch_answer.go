@@ -12,15 +12,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-// refuse answers a request with an error of its session. Below v7 there are none.
+// refuse answers a request with a session error. Versions below 7 have no such errors.
 func (c *fetchCall) refuse(err error) protocol.Reply {
 	response := responseTo[*kmsg.FetchResponse](c.request)
 	response.ErrorCode = codeOf(err)
 	return protocol.Reply{Message: response}
 }
 
-// refuseEach answers a request that cannot be understood: as a whole from v7 on, and each partition
-// as long as topics have names.
+// refuseEach answers an invalid request: with a top-level error from v7, and with an error for each
+// partition in the versions that use topic names.
 func (c *fetchCall) refuseEach(err error) protocol.Reply {
 	reply := c.refuse(err)
 	if c.request.Version >= fetchByID {
@@ -38,18 +38,19 @@ func (c *fetchCall) refuseEach(err error) protocol.Reply {
 	return reply
 }
 
-// postpone answers a client that has to wait before it gets anything (KIP-219).
+// postpone answers a throttled client, without records (KIP-219).
 func (c *fetchCall) postpone(wait time.Duration) protocol.Reply {
 	id, err := c.handlers.sessions.Postpone(sessionRequest(c.request))
 	reply := c.refuse(err)
 	response := reply.Message.(*kmsg.FetchResponse)
 	response.SessionID = id
-	// Java clients take an empty answer to a full request for a mistake if it does not say this.
+	// Java clients treat an empty response to a full request as invalid unless it has a throttle
+	// time.
 	response.ThrottleMillis = int32((wait + time.Millisecond - 1) / time.Millisecond)
 	return reply
 }
 
-// reply builds the answer out of the rows and gives it their sections.
+// reply builds the response from the rows, and hands it their sections.
 func (c *fetchCall) reply() protocol.Reply {
 	results, id, err := c.endSession()
 	if err != nil {
@@ -62,7 +63,7 @@ func (c *fetchCall) reply() protocol.Reply {
 	return protocol.Reply{Message: response, Sections: sections}
 }
 
-// fill puts the rows into the response, but for those that the session lets skip, and returns their
+// fill puts the rows into the response, except those that the session skips, and returns their
 // sections in the same layout: topic by topic.
 func (c *fetchCall) fill(response *kmsg.FetchResponse, results []fetchsession.Result) [][]protocol.Section {
 	partitions, sections := c.one.partitions[:0], c.one.sections[:0]
@@ -102,7 +103,7 @@ func (c *fetchCall) fill(response *kmsg.FetchResponse, results []fetchsession.Re
 	return byTopic
 }
 
-// endSession tells the session what came of it. Without a session there are no results.
+// endSession passes the results to the session. Without a session there are no results.
 func (c *fetchCall) endSession() ([]fetchsession.Result, int32, error) {
 	if c.request.Version < fetchWithSessions || c.request.SessionEpoch == -1 {
 		return nil, fetchsession.NoSession, nil
@@ -120,7 +121,7 @@ func (c *fetchCall) endSession() ([]fetchsession.Result, int32, error) {
 	return results, id, err
 }
 
-// count says how many partitions the answer has, and under how many topics.
+// count returns the numbers of partitions and topics in the response.
 func (c *fetchCall) count(results []fetchsession.Result) (kept, topics int) {
 	var last *fetchsession.Key
 	wanted := c.session.Wanted()
@@ -137,7 +138,7 @@ func (c *fetchCall) count(results []fetchsession.Result) (kept, topics int) {
 	return kept, topics
 }
 
-// partition is the answer about one partition.
+// partition builds the response for one partition.
 func (c *fetchCall) partition(index int32, row *fetchRow) kmsg.FetchResponseTopicPartition {
 	answer := kmsg.NewFetchResponseTopicPartition()
 	answer.Partition = index
@@ -146,7 +147,7 @@ func (c *fetchCall) partition(index int32, row *fetchRow) kmsg.FetchResponseTopi
 		answer.ErrorCode = codeFor(keyFetch, c.request.Version, row.err)
 		c.addLeader(&answer, row)
 		if row.unknown() || errors.Is(row.err, kerr.UnsupportedCompressionType) || errors.Is(row.err, kerr.UnknownServerError) {
-			// Null is for what the log itself was asked for.
+			// The list is null only for errors of the log or its leadership.
 			answer.AbortedTransactions = []kmsg.FetchResponseTopicPartitionAbortedTransaction{}
 		}
 		return answer

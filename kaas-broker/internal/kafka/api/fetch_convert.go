@@ -13,8 +13,8 @@ import (
 )
 
 // readConverted reads for a client that knows only message sets: magic 0 in v0 and v1, magic 1 in
-// v2 and v3. Control batches have no equal there: a section of nothing else is passed over, for a
-// client that got nothing would ask for it again for ever.
+// v2 and v3. Those formats have no control batches. A section with only control batches is skipped,
+// or the client would get nothing and fetch it again forever.
 func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fetchsession.Wanted, o storage.ReadOptions) error {
 	magic := int8(0)
 	if c.request.Version >= fetchWithMagic1 {
@@ -41,10 +41,9 @@ func (c *fetchCall) readConverted(ctx context.Context, row *fetchRow, wanted *fe
 	}
 }
 
-// convertDown converts the whole batches at the beginning of data and returns the offset behind
-// them. Of a first batch that is cut the cut bytes are returned as they are: its first fields are
-// laid out alike in all formats, so the client sees a message that does not fit its limit, and
-// raises it.
+// convertDown converts the complete batches at the start of data and returns the offset after them.
+// A truncated first batch is returned unchanged: its first fields have the same layout in all
+// formats, so the client sees a message that exceeds its limit, and raises the limit.
 func (c *fetchCall) convertDown(ctx context.Context, levels batch.Levels, data []byte, magic int8, from int64) (converted []byte, next int64, err error) {
 	whole, compressed := 0, false
 	for rest := data; len(rest) > 0; {
@@ -88,7 +87,7 @@ func readBytes(p *storage.Partition, offset int64, o storage.ReadOptions) ([]byt
 	return data, nil
 }
 
-// memorySection is a section that lies in memory.
+// memorySection is a section in memory.
 type memorySection []byte
 
 func (s memorySection) Size() int64 { return int64(len(s)) }

@@ -41,8 +41,8 @@ type passResult struct {
 // passFunc tries each partition once.
 type passFunc func(context.Context) passResult
 
-// claimsFunc calls check for each partition that only its current leader may report as the response
-// does, and replaces that report by the error.
+// claimsFunc calls check for each partition whose result only its current leader may send, and
+// replaces that result if check fails.
 type claimsFunc func(check func(*storage.Partition) error)
 
 // longPoll decides when a response is due.
@@ -115,8 +115,8 @@ func (p *longPoll) awaitLoads(ctx context.Context) bool {
 	return started
 }
 
-// remaining is how long the response may still wait. One that has nothing to say outlasts the
-// request's maximum wait for a load or a takeover, or a client with a short one would spin.
+// remaining is how long the response may still wait. An empty response waits for a load or a
+// takeover beyond the request's maximum wait, or a client with a short maximum would spin.
 func (p *longPoll) remaining(r passResult) (wait time.Duration) {
 	if !r.enough && !r.urgent {
 		wait = time.Until(p.deadline)

@@ -18,7 +18,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// fetchRow is what came of reading one partition.
+// fetchRow is the result of reading one partition.
 type fetchRow struct {
 	topic      *catalog.Topic
 	partition  *storage.Partition
@@ -34,7 +34,7 @@ type fetchRow struct {
 	stranger   bool  // unknown to this broker from the start of the request on
 }
 
-// divergence is where the client's log parts from this one (KIP-320).
+// divergence is where the client's log diverges from this one (KIP-320).
 type divergence struct {
 	found bool
 	epoch int32
@@ -227,8 +227,8 @@ func (c *fetchCall) readSection(row *fetchRow, wanted *fetchsession.Wanted, o st
 	return nil
 }
 
-// ended is why a partition without anything to read will not get anything: its leadership has
-// ended.
+// ended returns the partition's error if its leadership has ended, so that no more records will
+// come.
 func (r *fetchRow) ended() error {
 	if leads(r.partition) {
 		return nil
@@ -236,7 +236,7 @@ func (r *fetchRow) ended() error {
 	return r.partition.Err()
 }
 
-// topic finds the topic by what the version names it by.
+// topic finds the topic by name or by id, depending on the request version.
 func (c *fetchCall) topic(snapshot *catalog.Snapshot, wanted *fetchsession.Wanted) (*catalog.Topic, error) {
 	if c.request.Version < fetchByID {
 		return c.handlers.topicFor(c.conn, snapshot, auth.Read, wanted.Topic)
@@ -262,8 +262,8 @@ func (c *fetchCall) readable(topic *catalog.Topic) error {
 	return nil
 }
 
-// compare finds whether the client's log has parted from this one (KIP-320): its last record has an
-// epoch that is not known here, or that ended earlier.
+// compare checks whether the client's log has diverged from this one (KIP-320): its last record has
+// an epoch that is unknown here, or that ended earlier.
 func (r *fetchRow) compare(wanted *fetchsession.Wanted) error {
 	if wanted.LastEpoch < 0 {
 		return nil

@@ -43,8 +43,8 @@ type Partitions interface {
 	Repair(ctx context.Context, k assignment.Key, dryRun bool) (adminapi.RepairReport, error)
 }
 
-// Topics creates and changes the topics of one request together, with one outcome for each; what it
-// has done is in the catalog when a call returns. See metastore.Store for the errors.
+// Topics creates and changes the topics of one request together, with one outcome for each. The
+// changes are in the catalog when a call returns. See metastore.Store for the errors.
 type Topics interface {
 	CreateTopics(ctx context.Context, topics []metastore.NewTopic, validateOnly bool) []metastore.Outcome
 	CreatePartitions(ctx context.Context, growths []metastore.Growth, validateOnly bool) []metastore.Outcome
@@ -62,18 +62,18 @@ type Topics interface {
 	Deleted(ctx context.Context, name string, id uuid.UUID) (uuid.UUID, bool)
 }
 
-// Policies is what administrators have decided about users and brokers, and who changes it.
+// Policies reads and changes the dynamic settings of users and brokers.
 type Policies interface {
 	// Current is the newest policy that this broker knows. It never blocks, and is never nil.
 	Current() *policy.Policy
 	// Change runs edit on a copy and returns when the result is durable. An error of edit is
 	// returned as it is and changes nothing; edit must not keep the copy. Only the active
 	// controller can do it: the APIs that call Change are forwarded to it. office.ErrUnconfirmed:
-	// the result is durable, but some broker may not work by it yet.
+	// the result is durable, but some broker may not have applied it yet.
 	Change(ctx context.Context, edit func(next *policy.Policy) error) (*policy.Policy, error)
 }
 
-// noPolicies is for a broker whose administrators have no place to decide anything.
+// noPolicies is an empty policy that cannot be changed.
 type noPolicies struct{}
 
 func (noPolicies) Current() *policy.Policy { return new(policy.Policy) }
@@ -84,8 +84,8 @@ func (noPolicies) Change(context.Context, func(*policy.Policy) error) (*policy.P
 
 // FetchQuota says how much clients may fetch, before anything is read for them.
 type FetchQuota interface {
-	// Allowance is how many bytes of records an answer may have; its first batch comes whole. A
-	// client that has to wait gets none.
+	// Allowance is how many bytes of records a response may have, except that its first batch is
+	// never cut. A throttled client gets none.
 	Allowance(r *protocol.Request) (bytes int, wait time.Duration)
 }
 
@@ -100,13 +100,13 @@ type Deps struct {
 	ProducerIDs  ProducerIDs
 	Broker       Identity
 	Config       *config.Config
-	// Volumes is required by the rows about log directories.
+	// Volumes is required by the APIs for log directories.
 	Volumes Volumes
-	// Moves are the copies to other volumes that are being made; nil: none ever is.
+	// Moves are the running copies to other volumes; nil: there are none.
 	Moves Moves
 	// Targets is required by AlterReplicaLogDirs.
 	Targets Targets
-	// Office is required by the rows that ask the controller about brokers and leaders.
+	// Office is required by the APIs that ask the active controller about brokers and leaders.
 	Office Office
 	// Standbys serves `kaas brokers`. Without it, those requests are ignored.
 	Standbys Standbys
@@ -121,14 +121,14 @@ type Deps struct {
 	ShareSessions   *sharesession.Cache
 	// Format is the cluster's format level; nil: clients are shown none.
 	Format Format
-	// Authorizer decides who may do what; nil allows everything.
+	// Authorizer authorizes requests; nil allows everything.
 	Authorizer auth.Authorizer
 	// Audit receives changes and denials; nil writes them to Logger.
 	Audit *audit.Log
-	// Policies is what administrators have decided about users and brokers; nil: nothing, and they
-	// cannot.
+	// Policies has the dynamic settings of users and brokers; nil: there are none, and changes
+	// fail.
 	Policies Policies
-	// FetchQuota says how much clients may fetch; nil: as much as they like.
+	// FetchQuota says how much clients may fetch; nil: no limit.
 	FetchQuota FetchQuota
 	// Problems are described to `kaas status`; nil: there are none.
 	Problems *problems.Board

@@ -81,7 +81,7 @@ func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *k
 	return response, ctx.Err()
 }
 
-// metadataBytes is about what the answer takes.
+// metadataBytes estimates the response size.
 func (h *Handlers) metadataBytes(request *kmsg.MetadataRequest) int {
 	snapshot := h.Catalog.Snapshot()
 	named := rowBytes * len(request.Topics)
@@ -109,8 +109,8 @@ func (h *Handlers) metadataBytes(request *kmsg.MetadataRequest) int {
 
 func bytesOf(topic *catalog.Topic) int { return rowBytes*(1+int(topic.Partitions)) + len(topic.Name) }
 
-// namesTopicsByItsVersion reports whether every topic is named the way the version allows: ids were
-// in the messages before they had a meaning (KIP-516).
+// namesTopicsByItsVersion reports whether every topic is identified as the request version allows.
+// The id field exists from v10, but is valid only from v12 (KIP-516).
 func namesTopicsByItsVersion(request *kmsg.MetadataRequest) bool {
 	for i := range request.Topics {
 		topic := &request.Topics[i]
@@ -130,7 +130,7 @@ func refuseMetadata(request *kmsg.MetadataRequest, response *kmsg.MetadataRespon
 	}
 }
 
-// addAll lists every topic that the client may know of.
+// addAll lists every topic that the client may describe.
 func (c *metadataCall) addAll(response *kmsg.MetadataResponse) {
 	topics := c.Catalog.Snapshot().Topics()
 	response.Topics = make([]kmsg.MetadataResponseTopic, 0, len(topics))
@@ -141,8 +141,7 @@ func (c *metadataCall) addAll(response *kmsg.MetadataResponse) {
 	}
 }
 
-// addNamed answers each topic once. One id makes it a request by ids, in which names do not count,
-// as in Kafka.
+// addNamed answers each topic once. As in Kafka, names are ignored if any topic is given by id.
 func (c *metadataCall) addNamed(ctx context.Context, response *kmsg.MetadataResponse) {
 	byID := false
 	for i := range c.request.Topics {
@@ -219,7 +218,7 @@ func (c *metadataCall) topic(topic *catalog.Topic) kmsg.MetadataResponseTopic {
 	return row
 }
 
-// addTopicOperations tells what the client may do with each topic that it may know of.
+// addTopicOperations adds the client's authorized operations to each topic that it may describe.
 func (h *Handlers) addTopicOperations(conn *protocol.Conn, response *kmsg.MetadataResponse) {
 	for i := range response.Topics {
 		topic := &response.Topics[i]

@@ -39,7 +39,7 @@ import (
 // commitWithEpochs is the first version for members of the consumer protocol.
 const commitWithEpochs = 9
 
-// commitCall is one OffsetCommit request at work.
+// commitCall is one OffsetCommit request.
 type commitCall struct {
 	request  *kmsg.OffsetCommitRequest
 	response *kmsg.OffsetCommitResponse
@@ -67,7 +67,7 @@ func (h *Handlers) offsetCommit(ctx context.Context, r *protocol.Request, reques
 	return call.response, nil
 }
 
-// answer fills the response with what the function says of each topic, by its place.
+// answer fills the response with the error that of returns for each topic, by its index.
 func (c *commitCall) answer(of func(topic int) error) {
 	c.response.Topics = make([]kmsg.OffsetCommitResponseTopic, len(c.request.Topics))
 	for t, topic := range c.request.Topics {
@@ -81,7 +81,7 @@ func (c *commitCall) answer(of func(topic int) error) {
 	}
 }
 
-// sortOut answers what cannot be committed, and lists the rest.
+// sortOut gives an error to the offsets that cannot be committed, and lists the rest.
 func (h *Handlers) sortOut(conn *protocol.Conn, c *commitCall) {
 	snapshot := h.Catalog.Snapshot()
 	found := make([]*catalog.Topic, len(c.request.Topics))
@@ -135,8 +135,9 @@ func (h *Handlers) commit(ctx context.Context, c *commitCall) error {
 	return nil
 }
 
-// retention is a client's wish, negative for none; what is too long for a duration becomes the
-// longest. A wish of 0 becomes the shortest, because the coordinator's 0 means none.
+// retention converts a client's requested retention, which is negative for none. A value that
+// overflows becomes the longest duration. 0 becomes the shortest, because the coordinator's 0 means
+// none.
 func retention(milliseconds int64) time.Duration {
 	const longest = int64(1<<63-1) / int64(time.Millisecond)
 	return cmp.Or(time.Duration(max(min(milliseconds, longest), -1))*time.Millisecond, time.Nanosecond)

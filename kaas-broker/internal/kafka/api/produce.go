@@ -58,7 +58,7 @@ const (
 	produceByID             int16 = 13 // topics have IDs instead of names (KIP-516)
 )
 
-// leastTimeout is what a timeout of 0 or less is taken for.
+// leastTimeout replaces a timeout of 0 or less.
 const leastTimeout = time.Second
 
 // produceCall is one Produce request between its appends and its answer.
@@ -79,13 +79,13 @@ type produceCall struct {
 	pending [1]pendingAppend
 }
 
-// pendingAppend is what a request has for one partition, on its way into the log.
+// pendingAppend is the append of a request to one partition.
 type pendingAppend struct {
 	sent  *kmsg.ProduceRequestTopicPartition
 	row   *kmsg.ProduceResponseTopicPartition
-	topic *catalog.Topic // nil when it is unknown, or not the client's
-	// partition is found once: what was verified of it does not hold for the next leadership. nil
-	// when nothing can be written to it.
+	topic *catalog.Topic // nil if it is unknown, or the client is not authorized
+	// partition is looked up only once, because a verification does not hold for the next
+	// leadership. It is nil if the partition is not writable.
 	partition    *storage.Partition
 	verification *storage.Verification // nil when nothing had to be verified
 	ticket       storage.Ticket
@@ -113,8 +113,8 @@ func (h *Handlers) produce(ctx context.Context, r *protocol.Request, request *km
 	return call.finish
 }
 
-// find lists what is to be appended where. Rows are allocated beforehand, because pending appends
-// point to them.
+// find lists the appends and looks up their partitions. Rows are allocated beforehand, because
+// pending appends point to them.
 func (c *produceCall) find() {
 	count := 0
 	for t := range c.request.Topics {
@@ -210,7 +210,7 @@ func (c *produceCall) refuse(err error) {
 	}
 }
 
-// appendAll begins every append, or fills in why not.
+// appendAll begins every append, or records its error.
 func (c *produceCall) appendAll(ctx context.Context) {
 	for i := range c.appends {
 		pending := &c.appends[i]
@@ -225,7 +225,7 @@ func (c *produceCall) appendAll(ctx context.Context) {
 	}
 }
 
-// appendOne judges one batch and begins its append.
+// appendOne validates one batch and begins its append.
 func (c *produceCall) appendOne(ctx context.Context, pending *pendingAppend) (storage.Ticket, error) {
 	valid, err := c.validate(ctx, pending)
 	if err != nil {

@@ -67,8 +67,8 @@ func (h *Handlers) updateFeatures(ctx context.Context, r *protocol.Request, requ
 
 type featureUpdate = kmsg.UpdateFeaturesRequestFeatureUpdate
 
-// distinctUpdates returns one update of each feature, sorted by name and with its upgrade type. Of
-// duplicates the first counts, and from v2 the last, as in Kafka 3.7 and 4.
+// distinctUpdates returns one update of each feature, sorted by name and with its upgrade type. The
+// first of several duplicates wins, as in Kafka 3.7, and from v2 the last, as in Kafka 4.
 func distinctUpdates(request *kmsg.UpdateFeaturesRequest) []featureUpdate {
 	updates := slices.Clone(request.FeatureUpdates)
 	if request.Version >= 2 {

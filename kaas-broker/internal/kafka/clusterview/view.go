@@ -12,8 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 )
 
-// Options are what a view is made of. All are required. The functions are called for each partition
-// of an answer and never block.
+// Options configure a view. All are required. The functions are called for each partition of a
+// response and never block.
 type Options struct {
 	Node int32 // the node id of this broker
 	// Advertised is where clients of a listener reach this broker. After a restart the assignment
@@ -34,7 +34,7 @@ type View struct {
 
 var _ api.Cluster = (*View)(nil)
 
-// members are the brokers of one assignment, as they are asked for.
+// members caches the brokers of one assignment in the form that handlers need.
 type members struct {
 	of      *assignment.Assignment
 	brokers []api.Broker
@@ -47,10 +47,10 @@ func New(o Options) *View { return &View{options: o} }
 // Brokers are all brokers of the assignment.
 func (v *View) Brokers() []api.Broker { return v.membersOf(v.options.Assignment()).brokers }
 
-// Controller is who wrote the assignment.
+// Controller returns the broker that wrote the assignment.
 func (v *View) Controller() int32 { return v.options.Assignment().Controller }
 
-// Leader says who leads a partition. A topic that is out of service has no leaders.
+// Leader returns the leadership of a partition. A topic that is out of service has no leaders.
 func (v *View) Leader(topic *catalog.Topic, partition int32) api.Leadership {
 	a := v.options.Assignment()
 	t, known := a.Topic(topic.ID)
@@ -64,9 +64,9 @@ func (v *View) Leader(topic *catalog.Topic, partition int32) api.Leadership {
 	return led
 }
 
-// Coordinator is who leads the slot of a group or transactional id. While the slot moves it is the
-// assigned broker: a client that asks there too early tries again, but some give up a transaction
-// when no coordinator is named.
+// Coordinator returns the leader of the slot of a group or transactional id. While the slot moves,
+// it returns the assigned broker: a client that asks there too early retries, but some clients give
+// up a transaction when no coordinator is named.
 func (v *View) Coordinator(id string) int32 {
 	a := v.options.Assignment()
 	if len(a.Slots) == 0 {
@@ -85,9 +85,9 @@ func (v *View) lives(a *assignment.Assignment, node int32) bool {
 	return lives
 }
 
-// leadership puts together what the controller and this broker know of a partition. Epochs grow
-// with each takeover, by any broker, so that the higher one is the newer. Only a partition that the
-// controller connects with this broker is looked for here: most are others'.
+// leadership merges what the controller and this broker know of a partition. Every takeover raises
+// the epoch, so the higher epoch is the newer. The local state is looked up only if the assignment
+// names this broker for the partition, because most partitions belong to other brokers.
 func (v *View) leadership(a *assignment.Assignment, topic uuid.UUID, partition int32, row *assignment.Partition) api.Leadership {
 	led := api.Leadership{Leader: row.Leader, Epoch: row.Epoch, Assigned: row.Assigned, Busy: row.Load > 0}
 	if self := v.options.Node; row.Leader == self || row.Assigned == self {

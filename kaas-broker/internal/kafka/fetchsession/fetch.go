@@ -9,7 +9,7 @@ type Fetch struct {
 	full    bool     // a session is to be made
 }
 
-// Wanted are the partitions to read, in this order. The slice is the caller's to read only.
+// Wanted are the partitions to read, in this order. The caller must not modify the slice.
 func (f *Fetch) Wanted() []Wanted { return f.wanted }
 
 // End takes the results, one for each of Wanted in the same order, marks those to leave out, and
@@ -26,10 +26,10 @@ func (f *Fetch) End(results []Result) (int32, error) {
 	return f.endIncremental(results)
 }
 
-// Postpone takes a request that is answered without topics: what the client has changed in its
-// session counts from now on, and the session's epoch moves on, because the client believes both.
-// The partition state that was last sent to it is unchanged. It returns the answer's session id;
-// the errors are those of Begin.
+// Postpone handles a request that is answered without topics. The client's changes to its session
+// take effect and the session's epoch advances, because the client assumes both. The partition
+// state that was last sent to it is unchanged. It returns the response's session id; the errors are
+// those of Begin.
 func (c *Cache) Postpone(r Request) (int32, error) {
 	f, err := c.Begin(r)
 	if err != nil || f.session == nil {

@@ -10,7 +10,7 @@ type Key struct {
 	Partition int32
 }
 
-// SameTopic reports whether two partitions are of one topic, as far as their names tell.
+// SameTopic reports whether two keys have the same topic name and id.
 func (k *Key) SameTopic(other *Key) bool { return k.Topic == other.Topic && k.TopicID == other.TopicID }
 
 // Wanted is what a client wants of one partition.
@@ -32,11 +32,11 @@ type Request struct {
 	// Wanted are the partitions of the request; in a session those that are new or changed. Each
 	// key appears once.
 	Wanted []Wanted
-	// Forgotten are partitions that the session shall no longer have.
+	// Forgotten are the partitions to remove from the session.
 	Forgotten []Key
 }
 
-// Result is what came of reading one partition.
+// Result is the result of reading one partition.
 type Result struct {
 	// Records says that there are records, Notable that there is anything else that must be sent
 	// each time: an error or a diverging epoch.
@@ -45,7 +45,7 @@ type Result struct {
 	LogStart         int64
 	// Unknown says that nothing can be reported yet, so an incremental response skips the partition.
 	Unknown bool
-	// Skip is set by End: the client knows all this.
+	// Skip is set by End if the client already has this state.
 	Skip bool
 }
 
@@ -54,7 +54,7 @@ type session struct {
 	id    int32
 	epoch int32
 	byID  bool
-	bytes int64    // about what it takes in memory
+	bytes int64    // approximate size in memory
 	order []*entry // in the order in which to read
 	index map[Key]*entry
 
@@ -71,7 +71,7 @@ type entry struct {
 	moved         bool // had records in the answer that is being made
 }
 
-// neverSent is a high watermark that no answer equals.
+// neverSent is a high watermark that no response has.
 const neverSent int64 = -1
 
 func newSession(r Request, results []Result) *session {
@@ -87,11 +87,11 @@ func newSession(r Request, results []Result) *session {
 // the name of its topic.
 const entryBytes = 256
 
-// size counts the name for each partition: that of an unknown topic can be as long as its client
-// likes.
+// size counts the topic name for each partition, because a client can make an unknown topic's name
+// arbitrarily long.
 func (k Key) size() int64 { return entryBytes + int64(len(k.Topic)) }
 
-// growth is how many bytes the partitions add that are not there yet.
+// growth is how many bytes the new partitions add to the session.
 func (s *session) growth(wanted []Wanted) int64 {
 	total := int64(0)
 	for i := range wanted {
@@ -102,7 +102,7 @@ func (s *session) growth(wanted []Wanted) int64 {
 	return total
 }
 
-// update takes over the changes of a request. Forgetting comes last, as in Kafka.
+// update applies the changes of a request. Forgotten partitions are removed last, as in Kafka.
 func (s *session) update(r Request) {
 	for _, w := range r.Wanted {
 		if e := s.index[w.Key]; e != nil {
@@ -148,7 +148,7 @@ func (e *entry) recordSent(r *Result) (news bool) {
 	news = r.Records || r.Notable || r.HighWatermark != e.highWatermark || r.LogStart != e.logStart
 	e.highWatermark, e.logStart = r.HighWatermark, r.LogStart
 	if r.Notable {
-		e.highWatermark = neverSent // whatever follows is news
+		e.highWatermark = neverSent // so that the next result is sent
 	}
 	return news
 }

@@ -16,7 +16,7 @@ import (
 )
 
 // strictSince is the version from which clients of a request know THROTTLING_QUOTA_EXCEEDED
-// (KIP-599). Before it they get what they want, and wait afterwards.
+// (KIP-599). Older clients have their request executed, and are throttled afterwards.
 func strictSince(key int16) int16 {
 	switch key {
 	case keyCreateTopics:
@@ -38,7 +38,8 @@ type mutations struct {
 	longest time.Duration // that the client has to wait
 }
 
-// within returns the context from which Topics knows who asks, for requests that may change topics.
+// within returns a context that carries the client's quota to Topics, for requests that may change
+// topics.
 func (m *mutations) within(ctx context.Context, key int16) context.Context {
 	if key != keyMetadata && strictSince(key) == math.MaxInt16 {
 		return ctx
@@ -48,7 +49,7 @@ func (m *mutations) within(ctx context.Context, key int16) context.Context {
 
 func (m *mutations) wait() time.Duration { return m.longest }
 
-// allow counts so many partitions. The error is that the client has to wait first.
+// allow charges partitions to the quota. It fails if the client has to wait first.
 func (m *mutations) allow(partitions int32, validateOnly bool) error {
 	amount := float64(partitions)
 	if validateOnly {
@@ -66,8 +67,8 @@ func (m *mutations) allow(partitions int32, validateOnly bool) error {
 	return nil
 }
 
-// Topics counts what clients change before it is changed. Each topic is allowed or refused by
-// itself, in the order of the request.
+// Topics charges each change to the client's quota before it is made. Each topic is allowed or
+// refused by itself, in the order of the request.
 func (t *Throttle) Topics(topics api.Topics, known *catalog.Catalog) api.Topics {
 	return countedTopics{Topics: topics, known: known}
 }
@@ -120,8 +121,7 @@ func (c countedTopics) AlterConfigs(ctx context.Context, alterations []metastore
 
 func refusedOutcome(err error) metastore.Outcome { return metastore.Outcome{Err: err} }
 
-// sift changes the rows that the client's quota allows, as one change, and gives the others their
-// refusal.
+// sift changes the rows that the client's quota allows, as one change, and refuses the others.
 func sift[Row, Result any](
 	ctx context.Context, rows []Row, size func(Row) int32, validateOnly bool, refuse func(error) Result, change func(allowed []Row) []Result,
 ) []Result {

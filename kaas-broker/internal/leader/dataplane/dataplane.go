@@ -1,4 +1,4 @@
-// Package dataplane gives the control plane its way to this broker's partitions and coordinator.
+// Package dataplane gives the control plane access to this broker's partitions and coordinator.
 //
 // In a cluster both are created after the first assignment has arrived, because it has the number of
 // coordinator slots. By then the broker may be controller and get calls from its peers already.

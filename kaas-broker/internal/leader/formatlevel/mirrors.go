@@ -34,8 +34,8 @@ func (c *controller) disablesMirrors(level clusterdir.Level) bool {
 	return level < clusterdir.MirrorLevel && c.format.Level >= clusterdir.MirrorLevel
 }
 
-// writeUnlessMirrored begins a lowering during an edit of the policy. Edits take turns, so either the
-// lowering or a concurrent creation of a mirror is refused.
+// writeUnlessMirrored begins a lowering during an edit of the policy. Edits are serialized, so
+// either the lowering or a concurrent creation of a mirror is refused.
 func (c *controller) writeUnlessMirrored(ctx context.Context, next clusterdir.Format) error {
 	_, err := c.term.Policies.Change(ctx, func(p *policy.Policy) error {
 		if err := checkNoMirrors(p, c.term.Ledger.Current()); err != nil {

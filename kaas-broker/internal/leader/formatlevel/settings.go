@@ -34,7 +34,7 @@ func (b *Broker) GuardPolicy(edit func(next *policy.Policy) error) func(next *po
 }
 
 // removeSettings deletes the group and topic settings of level 3 in an unsafe downgrade, and fails
-// for them in a safe one. This broker has applied the lowered level and edits take turns, so no
+// for them in a safe one. This broker has applied the lowered level and edits are serialized, so no
 // later edit adds any.
 func (c *controller) removeSettings(ctx context.Context) error {
 	if c.retiring != nil {

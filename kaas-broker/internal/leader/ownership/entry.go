@@ -9,15 +9,15 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// entry is one partition, of a topic or of the coordinator. The manager's mutex guards it, but for
-// what never changes.
+// entry is one partition, of a topic or of the coordinator. The manager's mutex guards it, except
+// for the fields that never change.
 //
-// Of a takeover in the queue, a takeover under way and a retry that is timed there is at most one,
-// and none while the partition is led: taking over a partition that is led well would fence it.
+// An entry has at most one of these: a queued takeover, a running takeover, or a scheduled retry.
+// It has none while the partition is led, because a takeover would fence that healthy leadership.
 type entry struct {
 	key   assignment.Key // never changes
 	label string         // never changes
-	since time.Time      // when this broker learned that it shall lead; never changes
+	since time.Time      // when it was assigned to this broker; never changes
 
 	place     place
 	home      assignment.Home    // where to look for it: the latest reported home, see later
@@ -30,7 +30,7 @@ type entry struct {
 	load      int64              // see Plan.Load; 0 once a takeover has begun
 	retry     *time.Timer
 	taking    *taking // the takeover under way, nil if there is none
-	wanted    bool    // this broker shall lead it
+	wanted    bool    // it is assigned to this broker
 	inherited bool    // another broker served it until this one asked for it
 	repairing bool    // a call of Repair is under way
 	gone      bool
@@ -40,10 +40,10 @@ type entry struct {
 	restored  *restoration // the last one, or nil
 }
 
-// term identifies one leadership before there is a partition for it: it may end before it is known
-// here.
+// term identifies one leadership before its partition is open, because the leadership may end
+// before the manager has the partition.
 type term struct {
-	home  assignment.Home // where the partition lies during it
+	home  assignment.Home // the partition's directory during this leadership
 	moved bool            // an attempt to move it has begun, see attempt
 	swept bool            // the directories that it had before are being removed
 

@@ -46,7 +46,7 @@ type Failure struct {
 	Replaced  bool // another leader has fenced it, and no takeover has failed since
 }
 
-// Health looks at every partition.
+// Health checks every partition.
 func (m *Manager) Health() Health {
 	m.mu.Lock()
 	defer m.mu.Unlock()

@@ -19,8 +19,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Why a partition is not served. ErrTakingOver passes by itself within moments; ErrUnavailable
-// wraps what stands in the way.
+// Why a partition is not served. ErrTakingOver is transient; ErrUnavailable wraps its cause.
 var (
 	ErrTakingOver  = errors.New("partition is being taken over")
 	ErrUnavailable = errors.New("partition cannot be taken over")
@@ -59,22 +58,22 @@ type Options struct {
 	TakeoverTimeout time.Duration
 	// Slots are the coordinator's partitions, which are kept open too; nil: there are none.
 	Slots *Slots
-	// CheckAssigned is asked in each takeover, see storage.TakeOptions. May be nil.
+	// CheckAssigned is called in each takeover, see storage.TakeOptions. May be nil.
 	CheckAssigned func() error
-	// Admit is asked after CheckAssigned or the plan, and may refuse a takeover for now. May be
-	// nil.
+	// Admit is called after CheckAssigned or the plan's check, and may refuse a takeover for now.
+	// May be nil.
 	Admit func() error
-	// Plan says what this broker shall lead; nil: everything.
+	// Plan selects the partitions that this broker should lead; nil: all.
 	Plan Plan
-	// Changed is called when this broker leads something else than before. It must not block, nor
-	// call the manager. May be nil.
+	// Changed is called when the set of partitions that this broker leads changes. It must not
+	// block or call the manager. May be nil.
 	Changed func()
 	// Arrived records that a partition has been moved to another volume. It is called until the
-	// catalog shows that home. nil: who hears of Led does so.
+	// catalog shows that home. nil: the controller records it from the report of Led.
 	Arrived func(context.Context, office.Led) error
-	// Fenced is called when another process took a partition on the default volume over, which is
-	// then left to it. It must not block. nil: the partition is taken back after a second, as those
-	// on other volumes are.
+	// Fenced is called when another process has taken over a partition on the default volume. The
+	// manager then leaves the partition to that process. It must not block. nil: the manager takes
+	// the partition back after a second, as it does on other volumes.
 	Fenced func(label string, err error)
 	// Unsafe is called when a takeover has shown that a volume, or volumes.ClusterDir, does not
 	// fence. It must not block. May be nil.
@@ -169,7 +168,7 @@ func (m *Manager) Run(ctx context.Context) error {
 	}
 }
 
-// follow makes the entries those of the plan and of the catalog.
+// follow updates the entries to match the plan and the catalog.
 func (m *Manager) follow() {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -191,7 +190,7 @@ func (m *Manager) follow() {
 	}
 }
 
-// adoptLocked makes entries for partitions that are new and gives the others the topic's present
+// adoptLocked creates entries for new partitions, and gives the existing ones the topic's current
 // configuration.
 func (m *Manager) adoptLocked(topic *catalog.Topic) {
 	m.topics[topic.ID] = topic
@@ -282,7 +281,7 @@ func (m *Manager) serveLocked(e *entry) (*storage.Partition, error) {
 	}
 	switch {
 	case e.partition != nil && !errors.Is(e.failure, volumes.ErrRefused):
-		return e.partition, nil // if its leadership has ended its own error tells, and reads go on
+		return e.partition, nil // after its leadership has ended, it reports that itself and still serves reads
 	case e.failure != nil:
 		return nil, fmt.Errorf("%s: %w: %w", e.label, ErrUnavailable, e.failure)
 	default:

@@ -11,28 +11,27 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Plan says what this broker shall lead in a cluster of several. It is guidance: the claims of the
-// log engine decide who may write.
+// Plan selects the partitions that this broker should lead in a cluster. It is only guidance: the
+// claims of the log engine decide which broker may write.
 type Plan interface {
-	// Shall reports whether this broker shall lead a partition or slot. It never blocks.
+	// Shall reports whether a partition or slot is assigned to this broker. It never blocks.
 	Shall(k assignment.Key) bool
-	// Epoch is the newest at which any broker is known to have led a partition or slot. It never
-	// blocks.
+	// Epoch is the newest known leader epoch of a partition or slot. It never blocks.
 	Epoch(k assignment.Key) int32
-	// Load is what a partition had before its leader failed, or 0. It never blocks.
+	// Load is a partition's load before its leader failed, or 0. It never blocks.
 	Load(k assignment.Key) int64
 	// Outdated reports whether clients may have been told that a leadership has ended. It never
 	// blocks.
 	Outdated(k assignment.Key, epoch int32) bool
-	// Watch sends to ch after each change of the plan, without ever waiting for it.
+	// Watch sends to ch after each change of the plan, without blocking.
 	Watch(ch chan<- struct{}) (stop func())
-	// Vacate asks the present leader, if there is one, to hand a partition over. It returns when
-	// that is done, or when it is time to take the partition without it.
+	// Vacate asks the current leader, if there is one, to hand a partition over. It returns after
+	// the handover, or when the takeover should proceed without one.
 	Vacate(ctx context.Context, k assignment.Key) (asked bool)
 	// CheckAssigned asks the controller whether this broker may still take a partition, see
 	// storage.TakeOptions.
 	CheckAssigned(k assignment.Key) error
-	// AwaitLeader returns when the partition is led, by whomever, or when ctx ends.
+	// AwaitLeader returns when any broker leads the partition, or when ctx ends.
 	AwaitLeader(ctx context.Context, k assignment.Key) error
 }
 
@@ -40,16 +39,16 @@ type Plan interface {
 // producers wait as long, and abandoning it is always safe.
 const abandonAfter = 4 * time.Second
 
-// ErrElsewhere means that another broker leads the partition, or shall lead it.
+// ErrElsewhere means that the partition is led by, or assigned to, another broker.
 var ErrElsewhere = errors.New("partition is led by another broker")
 
-// shall reports whether this broker shall lead a partition.
+// shall reports whether a partition is assigned to this broker.
 func (m *Manager) shall(k assignment.Key) bool {
 	return m.options.Plan == nil || m.options.Plan.Shall(k)
 }
 
-// steerLocked makes the entry of a partition follow the plan. What is led and shall be led by
-// another broker is served until that one asks for it, or takes it.
+// steerLocked makes the entry of a partition follow the plan. A partition that this broker leads
+// but that is assigned to another is served until the new leader asks for it or takes it over.
 func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *entry {
 	shall, e := m.shall(k), m.entries[k]
 	switch {
@@ -79,8 +78,8 @@ func (m *Manager) steerLocked(k assignment.Key, label func() string, at place) *
 	return e
 }
 
-// doubtLocked triggers a claim check of a partition that, by the plan, another broker has taken
-// over. An append finds that out by itself, but an idle partition has no appends.
+// doubtLocked triggers a claim check of a partition that, according to the plan, another broker has
+// taken over. An append would detect that, but an idle partition has no appends.
 func (m *Manager) doubtLocked(e *entry) {
 	if m.options.Plan == nil || !e.led() || e.doubted == e.partition || m.options.Plan.Epoch(e.key) <= int32(e.partition.Epoch()) {
 		return
@@ -123,7 +122,7 @@ func (m *Manager) renewLocked(e *entry) {
 	})
 }
 
-// evictLocked forgets a partition that another broker shall lead.
+// evictLocked forgets a partition that is assigned to another broker.
 func (m *Manager) evictLocked(e *entry) {
 	delete(m.entries, e.key)
 	if p := e.endLocked(ErrElsewhere); p != nil {
@@ -131,7 +130,7 @@ func (m *Manager) evictLocked(e *entry) {
 	}
 }
 
-// announceArrivalLocked wakes those who wait for a slot that was led elsewhere.
+// announceArrivalLocked wakes the callers that wait for a slot that another broker led.
 func (m *Manager) announceArrivalLocked(k assignment.Key) {
 	if k.IsSlot() {
 		close(m.arrived)
@@ -139,10 +138,10 @@ func (m *Manager) announceArrivalLocked(k assignment.Key) {
 	}
 }
 
-// Release hands a partition over to another broker, which asks for it. The epoch is that of the
-// leadership that it knows: any other is refused with ErrElsewhere, because it speaks of one that
-// has ended. A move to another volume ends: the next leader takes the partition wherever it is
-// then.
+// Release hands a partition over to the broker that asks for it. epoch is the leader epoch that
+// this other broker knows. If it is not the current one, the request is about a leadership that has
+// ended, and fails with ErrElsewhere. A move to another volume is canceled: the next leader takes
+// the partition over where it is then.
 func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.Epoch) error {
 	if err := m.awaitReassigned(ctx, k); err != nil {
 		return fmt.Errorf("release a partition that is assigned to this broker: %w", err)
@@ -177,8 +176,9 @@ func (m *Manager) Release(ctx context.Context, k assignment.Key, epoch storage.E
 	return nil
 }
 
-// awaitReassigned waits until the plan names another broker, which may have heard of it first. With
-// the older plan, the next request would take a released partition back and fence its new leader.
+// awaitReassigned waits until the plan names another broker, which may have received the new plan
+// first. With the older plan, the next request would take a released partition back and fence its
+// new leader.
 func (m *Manager) awaitReassigned(ctx context.Context, k assignment.Key) error {
 	if m.options.Plan == nil {
 		return nil
@@ -225,7 +225,7 @@ func (m *Manager) Own(k assignment.Key) (epoch int32, leads bool) {
 	return int32(e.partition.Epoch()), e.led()
 }
 
-// tell says that something else is led than before.
+// tell signals that the set of led partitions has changed.
 func (m *Manager) tell() {
 	wake(m.leading)
 	if m.options.Changed != nil {

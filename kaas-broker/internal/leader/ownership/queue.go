@@ -20,8 +20,9 @@ const (
 )
 
 // queue orders the takeovers on one volume: first slots and partitions that a request waits for,
-// then those that were busy before a failover, then the topics that clients have asked about, taking
-// turns, then the rest. Entries that moved are left behind where they were and skipped.
+// then those that were busy before a failover, then the topics that clients have asked about,
+// round-robin, then the rest. An entry that moves to another list stays in the old one too, and is
+// skipped there.
 type queue struct {
 	volume         string
 	urgent, normal []*entry
@@ -118,8 +119,8 @@ func (m *Manager) TakingOver() bool {
 	return false
 }
 
-// queueLocked is the queue of the volume that a partition lies on. Each has workers of its own, so
-// that takeovers on one that hangs hold up no others.
+// queueLocked returns the queue of a partition's volume. Each queue has its own workers, so that a
+// hanging volume does not delay takeovers on the others.
 func (m *Manager) queueLocked(e *entry) *queue {
 	q := m.queues[e.home.Volume]
 	if q == nil {
@@ -129,7 +130,7 @@ func (m *Manager) queueLocked(e *entry) *queue {
 	return q
 }
 
-// nextLocked returns what the queue's worker takes next, nil if nothing.
+// nextLocked returns the next entry for the queue's worker, or nil.
 func (m *Manager) nextLocked(q *queue, background bool) *entry {
 	for !m.closed {
 		e := q.pop(background)
@@ -137,7 +138,7 @@ func (m *Manager) nextLocked(q *queue, background bool) *entry {
 		case e == nil:
 			return nil
 		case e.gone:
-		case e.home.Volume != q.volume: // as was found out while it waited
+		case e.home.Volume != q.volume: // discovered while it was queued
 			m.enqueueLocked(e, true)
 		default:
 			return e

@@ -19,9 +19,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// enqueueLocked asks for a takeover; a worker is started if fewer than allowed run on the volume.
-// While the partition is being moved there is none: it would make the move fail, and the end of the
-// move asks again.
+// enqueueLocked queues a takeover, and starts a worker if the volume has fewer than its limit. It
+// does nothing while the partition is being moved: a takeover would make the move fail, and the end
+// of the move queues one again.
 func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	if m.closed || e.gone || e.taking != nil || e.led() || e.move.attempt != nil {
 		return
@@ -37,7 +37,7 @@ func (m *Manager) enqueueLocked(e *entry, urgent bool) {
 	}
 }
 
-// takeQueued takes over until nothing is queued.
+// takeQueued runs takeovers until the queue is empty.
 func (m *Manager) takeQueued(q *queue) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -101,7 +101,8 @@ func endSpan(span trace.Span, p *storage.Partition, err error) {
 	span.End()
 }
 
-// take opens a partition where it is thought to lie. asked says that its leader was asked to leave.
+// take opens a partition in its last known home. asked means that its leader was already asked to
+// hand it over.
 func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked bool, repair *storage.Repair) (*storage.Partition, error) {
 	if err := m.refusal(e.key, t.home); err != nil {
 		return nil, err // before Vacate: the present leader may have a sound mount
@@ -131,7 +132,7 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 		return nil, storage.TakeOptions{}, err
 	}
 	o := storage.TakeOptions{Label: e.label, Volume: volume, Config: at.config()}
-	o.Essential = e.key.IsSlot() // consumers need their groups to work a full volume off
+	o.Essential = e.key.IsSlot() // consumers need their groups even while a volume is full
 	o.Lazy = !e.key.IsSlot()     // a coordinator acts on the absence of a record
 	if place, is := at.(topicPlace); is {
 		o.Following, o.RemotePrefix = place.topic.Mirror.Follows(), place.remotePrefix()
@@ -144,8 +145,8 @@ func openToTake(ctx context.Context, e *entry, at place, home assignment.Home) (
 	return dir, o, err
 }
 
-// checkAssigned asks whether this broker may still take a partition, and in this home. Asking
-// brings the catalog up to date.
+// checkAssigned checks that this broker may still take a partition over, and in this home. The
+// check also brings the catalog up to date.
 func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home) error {
 	var err error
 	if m.options.Plan != nil {
@@ -162,9 +163,9 @@ func (m *Manager) checkAssigned(k assignment.Key, at place, home assignment.Home
 	return at.left(home)
 }
 
-// openDir waits for open to open, or make, a partition's directory. When ctx ends first, the file
-// operation goes on by itself: nothing can stop one that hangs, and waiting for it would keep the
-// worker, and the end of the manager, as long as the volume hangs.
+// openDir waits for open to open or create a partition's directory. If ctx ends first, the file
+// operation continues in the background: a hanging call cannot be interrupted, and waiting for it
+// would block the worker and the manager's shutdown for as long as the volume hangs.
 func openDir(ctx context.Context, open func() (vfs.Dir, error)) (vfs.Dir, error) {
 	var dir vfs.Dir
 	closeLate := func() {
@@ -226,7 +227,7 @@ func (m *Manager) openedLocked(ctx context.Context, e *entry, t *term, p *storag
 	if old != nil {
 		old.Abandon()
 	}
-	// It may have ended before it was recorded here: then ended took no notice of it.
+	// The leadership may have ended before it was recorded here, and then ended has ignored that.
 	if err := p.Err(); err != nil {
 		m.failedLocked(ctx, e, err)
 		return
@@ -286,8 +287,8 @@ func (m *Manager) ended(e *entry, at place, t *term, err error) {
 	if errors.Is(err, storage.ErrSegmentRestored) {
 		e.restored = &restoration{time.Now(), err}
 	}
-	// A term that is not recorded, or whose end is known, is dealt with by openedLocked: to act
-	// twice would take over what is led by then.
+	// openedLocked handles a term that is not recorded yet, and a known end has been handled
+	// already. Acting twice would take over a partition that is led again by then.
 	if e.gone || m.closed || e.term != t || e.failure != nil {
 		return
 	}
@@ -298,9 +299,9 @@ func (m *Manager) ended(e *entry, at place, t *term, err error) {
 	m.resumeLocked(e)
 }
 
-// resumeLocked takes a partition over whose leadership has ended. After a failed file operation
-// that begins at once; after a fence the other owner is given time, or is left alone, so that two
-// processes do not fight.
+// resumeLocked takes over a partition whose leadership has ended. After a failed file operation it
+// starts at once. After a fence it waits, or leaves the partition to the other owner, so that two
+// processes do not keep fencing each other.
 func (m *Manager) resumeLocked(e *entry) {
 	fenced := errors.Is(e.failure, storage.ErrFenced)
 	switch {

@@ -9,12 +9,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
-// Service is what each broker does for the others. It answers for what it leads itself and passes
-// nothing on, so that no question goes in circles. An answer may be lost: each method may be
+// Service is what each broker does for the others. A broker answers only for what it leads and
+// forwards nothing, so that requests cannot loop. A response may be lost, so each method may be
 // repeated.
 //
-// What is led elsewhere is a [*NotHereError], or coordinator.ErrNotCoordinator for the slots of the
-// coordinator. The end of ctx ends the wait for an answer, not what was begun.
+// A partition that another broker leads gives a [*NotHereError], and such a coordinator slot gives
+// coordinator.ErrNotCoordinator. The end of ctx ends the wait for a response, but not the
+// operation.
 type Service interface {
 	// Release hands a partition over: it is committed, its manifest is written and its claim is
 	// gone when it returns nil. A leadership of another epoch is left alone: ErrOtherEpoch.
@@ -27,15 +28,15 @@ type Service interface {
 	// Forward executes a client's request on the controller, or on the broker that it names, and
 	// returns the body of the response.
 	Forward(ctx context.Context, r Request) ([]byte, error)
-	// Reach connects back to the asking broker, at its address for peers, and returns why it
-	// cannot; nothing if it can. After an error that is not known.
+	// Reach connects back to the calling broker at its peer address. problem is why that failed, or
+	// empty if it succeeded. After an error the result is unknown.
 	Reach(ctx context.Context, node int32, address string) (problem string, err error)
 }
 
 // Key names a partition, or the slot of the coordinator with that number where Topic is uuid.Nil.
 type Key = assignment.Key
 
-// Request is a client's request that another broker has taken.
+// Request is a client's request that another broker has received and forwards.
 type Request struct {
 	Node         int32  // the broker that passes it on
 	Key, Version int16  // of the Kafka API
@@ -43,12 +44,13 @@ type Request struct {
 	ClientID     string
 	Listener     string       // on which the client is connected, by its name
 	Subject      auth.Subject // the client; the controller decides what it may do
-	// Own is set when the asking broker wants this itself: it has allowed it already, or there is no
-	// client.
+	// Own marks a request of the forwarding broker itself: that broker has authorized it already,
+	// or there is no client.
 	Own     bool
 	Timeout time.Duration // that the client allows
 	ID      string        // the same for each repeat
-	// Epoch and Generation are the version of the assignment that the asking broker works by.
+	// Epoch and Generation are the version of the assignment that the forwarding broker has
+	// applied.
 	Epoch      int32
 	Generation int64
 }

@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	readEvery      = time.Second // the file, while there is no session
+	readEvery      = time.Second // of the assignment file, while there is no session
 	tellAgain      = time.Minute // of an error that stays the same
 	releaseTimeout = time.Second // with a leader that is asked for a partition
 	confirmTimeout = 3 * time.Second
@@ -31,10 +31,11 @@ const (
 // ErrNotAssigned means that the controller wants another broker to lead the partition.
 var ErrNotAssigned = errors.New("partition is assigned to another broker")
 
-// Session is the broker's with the controller; *session.Client has it.
+// Session is the broker's session with the controller. *session.Client implements it.
 type Session interface {
 	InSession() bool
-	// Confirm returns when the assignment is applied that was the newest after the call began.
+	// Confirm returns when this broker has applied an assignment that was the newest at some time
+	// after the call began.
 	Confirm(ctx context.Context) error
 	// Topic asks about a topic that this broker does not know. False is final.
 	Topic(ctx context.Context, id uuid.UUID) (*assignment.Topic, bool, error)
@@ -45,7 +46,7 @@ type Options struct {
 	Node    int32 // of this broker
 	Session Session
 	Read    func() (*assignment.Assignment, error) // the newest file
-	// Release asks the broker at an address for peers to hand a partition over.
+	// Release asks the broker at a peer address to hand a partition over.
 	Release func(ctx context.Context, address string, k assignment.Key, epoch int32) error
 	// Apply shows an assignment to the rest of the broker, before Placement publishes it.
 	Apply  func(*assignment.Assignment)
@@ -72,10 +73,10 @@ func New(o Options) *Placement {
 	return p
 }
 
-// Current is the newest assignment that this broker works by; never nil.
+// Current is the newest assignment that this broker has applied; never nil.
 func (p *Placement) Current() *assignment.Assignment { return p.current.Load() }
 
-// Apply makes the broker work by an assignment, unless it knows a newer one.
+// Apply applies an assignment, unless the broker knows a newer one.
 func (p *Placement) Apply(a *assignment.Assignment) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -130,7 +131,7 @@ func (p *Placement) readFile() error {
 	return nil
 }
 
-// Watch sends to ch after each change, without ever waiting for it.
+// Watch sends to ch after each change, without blocking.
 func (p *Placement) Watch(ch chan<- struct{}) (stop func()) {
 	w := &watcher{ch}
 	p.mu.Lock()
@@ -176,7 +177,7 @@ func Row(a *assignment.Assignment, k assignment.Key) (assignment.Partition, bool
 	return rows[k.Partition], true
 }
 
-// Leader is who leads a partition, and is alive.
+// Leader returns a partition's leader, if that broker is alive.
 func Leader(a *assignment.Assignment, k assignment.Key) (leader assignment.Broker, epoch int32, found bool) {
 	row, known := Row(a, k)
 	if !known {
@@ -186,13 +187,13 @@ func Leader(a *assignment.Assignment, k assignment.Key) (leader assignment.Broke
 	return leader, row.Epoch, found && leader.State != assignment.Fenced
 }
 
-// Shall reports whether this broker shall lead a partition.
+// Shall reports whether a partition is assigned to this broker.
 func (p *Placement) Shall(k assignment.Key) bool {
 	row, known := Row(p.Current(), k)
 	return known && row.Assigned == p.options.Node
 }
 
-// Epoch is the newest at which any broker is known to have led a partition, -1 if it is unknown.
+// Epoch is the newest known leader epoch of a partition, or -1.
 func (p *Placement) Epoch(k assignment.Key) int32 {
 	row, known := Row(p.Current(), k)
 	if !known {
@@ -201,7 +202,7 @@ func (p *Placement) Epoch(k assignment.Key) int32 {
 	return row.Epoch
 }
 
-// Load is what a partition had before its leader failed, or 0.
+// Load is a partition's load before its leader failed, or 0.
 func (p *Placement) Load(k assignment.Key) int64 {
 	row, _ := Row(p.Current(), k)
 	return row.Load
@@ -218,9 +219,9 @@ func (p *Placement) Outdated(k assignment.Key, epoch int32) bool {
 	return known && row.Epoch == epoch
 }
 
-// Vacate asks the present leader to hand a partition over. It returns after a short timeout, after
-// a refusal, and when there is no leader to ask: then the partition is taken without it, which is
-// as safe. It reports whether there was a leader to ask.
+// Vacate asks the current leader to hand a partition over. It also returns after a short timeout,
+// after a refusal, or if there is no leader. The takeover then proceeds without a handover, which
+// is just as safe. It reports whether there was a leader to ask.
 func (p *Placement) Vacate(ctx context.Context, k assignment.Key) (asked bool) {
 	leader, epoch, found := Leader(p.Current(), k)
 	if !found || leader.ID == p.options.Node || leader.Peer == "" {
@@ -266,7 +267,7 @@ func (p *Placement) refresh() error {
 	return p.readFile()
 }
 
-// AwaitLeader returns when a living broker leads the partition.
+// AwaitLeader returns when a live broker leads the partition.
 func (p *Placement) AwaitLeader(ctx context.Context, k assignment.Key) error {
 	return p.Await(ctx, func(a *assignment.Assignment) bool {
 		_, _, found := Leader(a, k)

@@ -133,7 +133,7 @@ func (p *Partition) acquireOnce(ctx context.Context, f *Fetch, settings groupcon
 	if records == nil && len(chosen.skipped) == 0 {
 		return nil, false, err
 	}
-	// What precedes an error is used. The next read begins at the error, and reports it.
+	// The records before an error are delivered. The next read begins at the error, and reports it.
 	if err = p.checkClaim(ctx); err == nil {
 		err = p.commit(chosen, lock{f.Member, time.Now().Add(settings.LockDuration)})
 	}

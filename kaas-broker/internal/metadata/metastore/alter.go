@@ -11,27 +11,28 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// Growth is a topic that is to have more partitions.
+// Growth is a request to add partitions to a topic.
 type Growth struct {
 	Topic string
-	Total int32 // how many it shall have; more than now
+	Total int32 // the new partition count; higher than the current one
 	// Replicas are a manual assignment of the new partitions, as in NewTopic.
 	Replicas [][]int32
-	// affinity is the configuration that says which volumes are for the new partitions; nil: the
+	// affinity is the configuration that selects the volumes of the new partitions; nil: the
 	// topic's.
 	affinity map[string]string
 	// allowed replaces the checks for clients when the topic's declarer or mirror asks.
 	allowed func(row *assignment.Topic) error
 }
 
-// CreatePartitions makes the topics of one request grow. The new partitions of those without an
-// error are durable and in the catalog when it returns. With validateOnly the outcomes are what the
-// topics would be. Errors are ErrUnknownTopic, ErrInvalidPartitions, ErrPartitionLimit, ErrGuarded,
-// ErrInvalidVolumeBinding, volumes.ErrOffline, one of the ledger's, or what storage said.
+// CreatePartitions adds partitions to the topics of one request. When it returns, the new
+// partitions of each topic without an error are durable and in the catalog. With validateOnly the
+// outcomes are what the topics would be. Errors are ErrUnknownTopic, ErrInvalidPartitions,
+// ErrPartitionLimit, ErrGuarded, ErrInvalidVolumeBinding, volumes.ErrOffline, one of the ledger's,
+// or a storage error.
 //
-// Atomic? The number in the assignment is, and it comes last. Repeatable? Directories above that
-// number are made again, and kept as they are. One writer? The ledger. Names again? The topic's id
-// is in the path.
+// Atomic? The partition count in the assignment is, and it is written last. Repeatable? Directories
+// above that count are created again, or kept as they are. One writer? The ledger. Names again? The
+// topic's id is in the path.
 func (s *Store) CreatePartitions(ctx context.Context, growths []Growth, validateOnly bool) []Outcome {
 	s.options.Volumes.AwaitOpening(ctx)
 	all := make([]Outcome, len(growths))
@@ -79,8 +80,8 @@ func (s *Store) mayGrow(row *assignment.Topic, g Growth) error {
 	return cmp.Or(checkCopiedPartitions(row), s.mayAlter(row))
 }
 
-// growth judges a growth, and returns the topic's row and the volumes of the new partitions, which
-// it counts when it passes.
+// growth validates a Growth, and returns the topic's row and the volumes of the new partitions. It
+// counts those partitions if the Growth is valid.
 func (c *checks) growth(g Growth) (*assignment.Topic, []string, error) {
 	row, found := c.draft.Named(g.Topic)
 	if !found || row.State != assignment.Live {
@@ -108,8 +109,8 @@ func (c *checks) growth(g Growth) (*assignment.Topic, []string, error) {
 	return row, volumes, nil
 }
 
-// makeGrown makes the directories, and then the numbers. What was begun is finished, also when ctx
-// ends.
+// makeGrown creates the directories, and then writes the partition counts. Once begun, it finishes
+// even if ctx ends.
 func (s *Store) makeGrown(ctx context.Context, growths []Growth, rows []*assignment.Topic, volumes [][]string, all []Outcome) {
 	ctx = context.WithoutCancel(ctx)
 	var buildings []building
@@ -142,8 +143,8 @@ func (s *Store) makeGrown(ctx context.Context, growths []Growth, rows []*assignm
 	}
 }
 
-// putGrown judges again: another change may have come first. volumes are those of the last
-// partitions, for which there are directories.
+// putGrown validates again, because another change may have come first. volumes are those of the
+// last partitions, whose directories exist.
 func (s *Store) putGrown(draft *assignment.Draft, id uuid.UUID, g Growth, volumes []string) error {
 	row, found := draft.Topic(id)
 	if !found || row.State != assignment.Live {

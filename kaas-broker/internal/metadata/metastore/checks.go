@@ -9,7 +9,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-// checks judge the topics of one request against a draft, and against each other.
+// checks validate the topics of one request against a draft, and against each other.
 type checks struct {
 	store  *Store
 	draft  *assignment.Draft
@@ -48,7 +48,7 @@ func (c *checks) discount(t *assignment.Topic) {
 	delete(c.folded, catalog.Fold(t.Name))
 }
 
-// newTopic makes all checks of a new topic, and counts it when it passes.
+// newTopic validates a new topic, and counts it if it is valid.
 func (c *checks) newTopic(n NewTopic) error {
 	if err := c.name(n.Name); err != nil {
 		return err
@@ -84,7 +84,7 @@ func (c *checks) name(name string) error {
 	}
 }
 
-// partitions judges a number of partitions for itself.
+// partitions validates the partition count of one topic.
 func (c *checks) partitions(partitions int32) error {
 	switch largest := c.store.options.MaxPartitions; {
 	case partitions < 1:

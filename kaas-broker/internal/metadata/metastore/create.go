@@ -19,8 +19,8 @@ type NewTopic struct {
 	Config map[string]string
 	// ReplicationFactor is how many replicas clients are shown; 0 is the brokers' default.
 	ReplicationFactor int32
-	// Replicas are a manual assignment, one list for each partition. The first broker of a list shall
-	// lead. nil leaves that to the controller.
+	// Replicas are a manual assignment, one list for each partition. The first broker of a list
+	// becomes the leader. nil leaves that to the controller.
 	Replicas [][]int32
 	// Declared is the declaration that asks for the topic; nil for a client's request.
 	Declared *assignment.Declaration
@@ -32,8 +32,8 @@ type NewTopic struct {
 //
 // An error is about the name (ErrTopicExists, catalog.ErrInvalidName, catalog.ErrReservedName),
 // ErrInvalidPartitions, ErrPartitionLimit, ErrInvalidConfig (also ErrInvalidVolumeBinding),
-// ErrDataMissing, ErrDeclarationsUnread, volumes.ErrOffline, one of the ledger's, or what storage
-// said; after the last the topic is deleted again. After assignment.ErrUncertain, Run finishes the
+// ErrDataMissing, ErrDeclarationsUnread, volumes.ErrOffline, one of the ledger's, or a storage
+// error, after which the topic is deleted again. After assignment.ErrUncertain, Run finishes the
 // topics.
 //
 // Atomic? No: rows, directories, rows. Repeatable? The next controller finishes what is "making".
@@ -126,9 +126,9 @@ func (s *Store) place(draft *assignment.Draft, row *assignment.Topic, from int32
 	}
 }
 
-// makeLive makes the directories of topics that are "making", and then has them served. It returns
-// what failed, by topic id; these are deleted again, so that a client which saw an error does not
-// find the topic later. What was begun is finished, also when ctx ends.
+// makeLive creates the directories of topics that are "making", and then puts the topics into
+// service. It returns the failures by topic id. Failed topics are deleted again, so that a client
+// which saw an error does not find the topic later. Once begun, it finishes even if ctx ends.
 func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
 	rows = slices.DeleteFunc(rows, func(row *assignment.Topic) bool {
 		_, written := s.options.Ledger.Current().Topic(row.ID) // not if an interrupted write found the volume full

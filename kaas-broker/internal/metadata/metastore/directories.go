@@ -15,7 +15,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
-// building is the partitions of a topic whose directories are to be made: the last ones.
+// building describes the last partitions of a topic, whose directories are to be created.
 type building struct {
 	topicdir.Topic
 	volumes   []string // one for each of them
@@ -76,8 +76,8 @@ func (s *Store) destroy(ctx context.Context, t *assignment.Topic) (names []strin
 	})
 }
 
-// clearDirectories is destroy for a topic that has just been deleted. A volume that cannot be used
-// is only waited for when partitions lie there: forgetRows looks at all of them again.
+// clearDirectories is destroy for a topic that has just been deleted. It waits for an unusable
+// volume only if the topic has partitions there: forgetRows checks all volumes again.
 func (s *Store) clearDirectories(ctx context.Context, t *assignment.Topic) error {
 	names, errs := s.destroy(ctx, t)
 	var left []string
@@ -102,8 +102,8 @@ func (s *Store) clearDirectories(ctx context.Context, t *assignment.Topic) error
 	return failed
 }
 
-// missing is the error for partitions on a volume that this broker is configured without: their
-// files would stay there for ever. It is nil for a volume that is lost for good.
+// missing returns an error for partitions on a volume that this broker's configuration lacks,
+// because their files would stay there forever. It returns nil for a volume that is lost for good.
 func (s *Store) missing(volume string) error {
 	if s.options.VolumeKnown == nil {
 		return nil

@@ -1,23 +1,23 @@
 // Package metastore creates, grows, configures and deletes topics for the active controller of the
 // cluster: the only broker of a directory, or the one of several that was elected.
 //
-// What topics there are is in the assignment (kaas-controller/assignment), whose one writer the
-// controller is. A Store changes it together with the topics' directories on the volume:
+// The assignment (kaas-controller/assignment) lists the topics, and its only writer is the
+// controller. A Store changes it together with the topics' directories on the volume:
 //
-//   - A new topic is "making" until its directories are durable, then "live". What a crash leaves
-//     as "making" is finished by the next controller.
-//   - A topic grows by directories first, and by the number of its partitions then. A partition
-//     below that number is never made again: if its directory is gone, it was lost.
+//   - A new topic is "making" until its directories are durable, then "live". After a crash, the
+//     next controller finishes the topics that are still "making".
+//   - A topic grows by its directories first, and then by its partition count. A partition
+//     below that count is never created again: if its directory is gone, it was lost.
 //   - A topic is "deleting" before a file of it is touched, and there is no way back. Its row stays
 //     until its directories and the offsets of all groups are gone, and an hour longer, so that a
 //     late broker or a repeated request learns what became of it.
-//   - The floor of leader epochs is raised above those of a deleted topic before a namesake is
-//     made.
+//   - The floor of leader epochs is raised above those of a deleted topic before its name is
+//     reused.
 //   - A mirror topic gets its partition count and most settings from its source, and leader epochs
 //     far above the source's, from a floor in its own row. Its row names the mirror for as long as
 //     one of its manifests may follow, so the rows show whether the format level can be lowered.
 //
-// A change that has begun is finished, also when its caller stops waiting.
+// A change that has begun is finished, even if its caller stops waiting.
 //
 // All topics of one request are one change of the assignment. A Store lives as long as its ledger:
 // when a write has failed the stored list of topics is unknown, so the controller's epoch ends, and

@@ -44,8 +44,8 @@ func (s *Store) mayAlter(row *assignment.Topic) error {
 	return nil
 }
 
-// onlyResumesCleanup reports whether config merely drops a pause that no manifest asks for, such as
-// that of a restore.
+// onlyResumesCleanup reports whether config only removes a topicconfig.CleanupPaused that no
+// manifest declares, such as the one that a restore sets.
 func onlyResumesCleanup(row *assignment.Topic, config map[string]string) bool {
 	resumed := maps.Clone(row.Config)
 	delete(resumed, topicconfig.CleanupPaused)

@@ -43,8 +43,8 @@ func (s *Store) ready(eligible []string) ([]string, error) {
 	return withSpace, nil
 }
 
-// choose says which volumes new partitions of a topic are made on, and counts them. present are
-// those that it has.
+// choose selects the volumes for a topic's new partitions, and counts them. present are the topic's
+// existing partitions.
 func (c *checks) choose(config map[string]string, present []assignment.Partition, n int32) ([]string, error) {
 	eligible, err := c.store.eligible(config)
 	if err == nil {
@@ -67,8 +67,8 @@ func settle(row *assignment.Topic, volumes []string) {
 	}
 }
 
-// checkAffinity judges another configuration of a topic. One that says the same of volumes as before
-// is not refused because a volume has gone since.
+// checkAffinity validates the volume settings of a topic's new configuration. Unchanged settings
+// pass, even if a volume has been removed since.
 func (s *Store) checkAffinity(row *assignment.Topic, config map[string]string) error {
 	if !slices.ContainsFunc(affinity.Keys(), func(key string) bool { return row.Config[key] != config[key] }) {
 		return nil

@@ -21,14 +21,13 @@ import (
 // otherwise.
 const DefaultMaxPartitions = 10_000
 
-// EpochFloor is the cluster's floor of leader epochs; *clusterdir.Dir has it.
+// EpochFloor is the cluster's floor of leader epochs; *clusterdir.Dir implements it.
 type EpochFloor interface {
 	EpochFloor() (storage.Epoch, error)
 	RaiseEpochFloor(storage.Epoch) error
 }
 
-// Options are what a store works on and with. Ledger, Catalog, Floor, Volumes and Resolve
-// are required.
+// Options configure a store. Ledger, Catalog, Floor, Volumes and Resolve are required.
 type Options struct {
 	// Ledger is the assignment, which must be published into Catalog before a change returns.
 	Ledger  *assignment.Ledger
@@ -39,21 +38,21 @@ type Options struct {
 	// VolumeKnown reports whether a volume exists, though this broker may be configured without it.
 	// nil if there are no others than Volumes.
 	VolumeKnown func(name string) (bool, error)
-	// Resolve computes what holds for a topic with these overrides (Kafka's dotted names). An error
-	// says that they are not valid, and its text goes to the client.
+	// Resolve computes a topic's effective configuration from its overrides (Kafka's dotted names).
+	// An error means that they are invalid, and its text goes to the client.
 	Resolve func(overrides map[string]string) (topicconfig.Effective, error)
-	// Place says who shall lead the new partitions of a topic, from the given one on. nil: the rows
+	// Place chooses the leaders of a topic's new partitions, from the given one on. nil: the rows
 	// stay zero.
 	Place func(draft *assignment.Draft, topic *assignment.Topic, from int32)
-	// Applied waits until every living broker works by a version of the assignment, so that a
-	// client sees an acknowledged change on every broker. nil: there is only this one.
+	// Applied waits until every live broker has applied a version of the assignment, so that a
+	// client sees an acknowledged change on every broker. nil: this is the only broker.
 	Applied func(ctx context.Context, version assignment.Version) error
 	// Abandon is called before the directories of a deleted topic are touched: it returns when this
 	// process has closed the topic's files. nil if it never has any open.
 	Abandon func(ctx context.Context, id uuid.UUID) error
-	// Forget is called after the directories of a deleted topic are gone, as far as their volumes
-	// can be used, again and again until it succeeds, also by later controllers: it drops other
-	// state about the topic with this id. It may be nil.
+	// Forget drops other state about a deleted topic. It is called once the topic's directories are
+	// gone from all usable volumes, and retried until it succeeds, also by later controllers. It
+	// may be nil.
 	Forget func(ctx context.Context, topic string, id uuid.UUID) error
 	// Purge deletes a topic's objects in remote storage, an hour after its directories, when no
 	// upload can arrive any more. The row stays until it has succeeded. nil if there are none.
@@ -62,21 +61,21 @@ type Options struct {
 	Requests vfs.Dir
 	// SoftDelete is how long a topic can be restored after DeleteTopics.
 	SoftDelete time.Duration
-	// EnforceGuards makes the guards of topics count. Without a declarer nothing could lift them.
+	// EnforceGuards enables the guards of topics. Without a declarer they could never be lifted.
 	EnforceGuards bool
 	// HasMirror reports whether the policy has a mirror. It must not block. nil if there are none.
 	HasMirror func(name string) bool
 	// MaxPartitions of one topic; 0 means DefaultMaxPartitions.
 	MaxPartitions int32
-	// CheckCapacity says why the brokers cannot lead so many partitions, over all topics, if they
-	// cannot. nil if they always can.
+	// CheckCapacity returns an error if the brokers cannot lead this total number of partitions.
+	// nil if there is no limit.
 	CheckCapacity func(partitions int) error
 	// TopicLimit is broker.Options.TopicLimit. nil if there are no such limits.
 	TopicLimit func(topic string) declare.TopicLimit
 	Logger     zerolog.Logger
 }
 
-// Store changes topics. Run it beside its use.
+// Store changes topics. Run must be running while it is used.
 type Store struct {
 	options  Options
 	problems problems
@@ -85,7 +84,7 @@ type Store struct {
 	interrupted interrupted
 	builders    builders
 	purges      purges
-	// retryAt is when what failed for a topic is tried again; only Run uses it.
+	// retryAt is when a topic's failed chore is retried; only Run uses it.
 	retryAt map[chore]attempt
 	// troubles are the problems of chores that have failed; only Run uses it.
 	troubles map[chore]Problem
@@ -93,9 +92,9 @@ type Store struct {
 	files map[uuid.UUID]shown
 	// countedAt is when the time of each soft-deleted topic was counted last; only Run uses it.
 	countedAt map[uuid.UUID]time.Time
-	// floored are deleted topics above whose epochs the floor is.
+	// floored are the deleted topics whose epochs are below the floor.
 	floored sync.Map
-	// guessed are volumes that cannot be read, and above whose epochs the floor is.
+	// guessed are the unreadable volumes whose epochs are below the floor.
 	guessed sync.Map
 	// forgotten are deleted topics that Options.Forget has forgotten.
 	forgotten sync.Map
@@ -115,7 +114,7 @@ func New(o Options) *Store {
 	}
 }
 
-// Outcome is what became of one topic of a request: the topic as the catalog shows it, or why it
+// Outcome is the result for one topic of a request: the topic as the catalog shows it, or why it
 // was refused.
 type Outcome struct {
 	Topic *catalog.Topic
@@ -131,8 +130,8 @@ func outcomes(n int, err error) []Outcome {
 	return all
 }
 
-// awaitApplied waits until all brokers know what was changed, or ctx ends: it is changed all the
-// same.
+// awaitApplied waits until all brokers have applied the change, or ctx ends. The change stays in
+// effect either way.
 func (s *Store) awaitApplied(ctx context.Context) {
 	if s.options.Applied != nil {
 		_ = s.options.Applied(ctx, s.options.Ledger.Current().Version)
@@ -142,12 +141,11 @@ func (s *Store) awaitApplied(ctx context.Context) {
 // leaderTimeout is how long an answer waits for the leaders of new partitions.
 const leaderTimeout = 3 * time.Second
 
-// awaitLeaders waits until each partition of topics has a leader. In Apache Kafka they have one
-// when they are made, and there are clients that give up a record without trying again when they
-// have not.
+// awaitLeaders waits until each partition of the topics has a leader. In Apache Kafka a new
+// partition has one at once, and some clients fail a record without a retry if it has none.
 func (s *Store) awaitLeaders(ctx context.Context, ids []uuid.UUID) {
 	if s.options.Applied == nil {
-		return // the only broker has requests wait
+		return // a single broker holds requests until the partition is served
 	}
 	ctx, cancel := context.WithTimeout(ctx, leaderTimeout)
 	defer cancel()
@@ -162,7 +160,7 @@ func (s *Store) awaitLeaders(ctx context.Context, ids []uuid.UUID) {
 	}
 }
 
-// led reports whether no partition of the topics lacks a leader. Those that are gone lack none.
+// led reports whether all partitions of the topics have a leader. It ignores deleted topics.
 func led(a *assignment.Assignment, ids []uuid.UUID) bool {
 	for _, id := range ids {
 		row, found := a.Topic(id)
@@ -193,7 +191,7 @@ func (s *Store) shown(ctx context.Context, all []Outcome, ids []uuid.UUID) []Out
 	return all
 }
 
-// preview is what a topic would be, for requests that only ask.
+// preview is what a topic would be, for validate-only requests.
 func (s *Store) preview(name string, partitions int32, config map[string]string) *catalog.Topic {
 	effective, _ := s.options.Resolve(config)
 	return &catalog.Topic{Name: name, Partitions: partitions, Overrides: config, Effective: effective, Internal: catalog.IsReadOnly(name)}

@@ -7,7 +7,7 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// What manifests say about themselves.
+// The values of apiVersion and kind in manifests.
 const (
 	APIVersion = "kaas.rs/v1alpha1"
 	KindTopic  = "KafkaTopic"
@@ -34,7 +34,8 @@ type Topic struct {
 	Config map[string]string
 }
 
-// topicName are the names of Kafka's class Topic, but "." and "..".
+// topicName matches the names that Kafka's class Topic allows. It also matches "." and "..", which
+// are invalid.
 var topicName = regexp.MustCompile(`^[a-zA-Z0-9._-]{1,249}$`)
 
 // topic reads an object of kind KafkaTopic. The result is only of use when no problem was found.

@@ -12,14 +12,14 @@ import (
 // User is a manifest of kind KafkaUser.
 type User struct {
 	Place Place
-	// Principal is whom it is about, such as User:ada: spec.principal or, without that, the user of
-	// the manifest's name.
+	// Principal is the user's principal, such as User:ada: spec.principal or, without that, one
+	// that is derived from the manifest's name.
 	Principal string
-	// Password reports that the user authenticates with one, which manifests do not hold.
+	// Password reports that the user authenticates with a password. Manifests do not contain it.
 	Password bool
-	// Rules are all that the principal shall have.
+	// Rules are all ACLs of the principal.
 	Rules []auth.Rule
-	// Quotas are all limits that the user shall have, under Kafka's names.
+	// Quotas are all quotas of the user, under Kafka's names.
 	Quotas map[string]float64
 }
 
@@ -50,7 +50,7 @@ func (r *reader) user(object *yaml.Node, fields map[string]*yaml.Node) User {
 	return u
 }
 
-// authentication is only read for whether the user has a password: this is no place for secrets.
+// authentication reads only the authentication type, because manifests must not contain secrets.
 func (r *reader) authentication(node *yaml.Node) (authType string) {
 	if node == nil {
 		return ""
@@ -59,7 +59,8 @@ func (r *reader) authentication(node *yaml.Node) (authType string) {
 	return r.choice("spec.authentication.type", node, fields["type"], slices.Concat(passwordTypes, certificateTypes), "")
 }
 
-// principal is that of spec, or made of the manifest's name. A certificate's is its whole name.
+// principal returns spec.principal, or derives one from the manifest's name. The principal of a
+// certificate is its whole distinguished name.
 func (r *reader) principal(node *yaml.Node, name, authType string) string {
 	principal, has := r.text("spec.principal", node)
 	kind, of, _ := strings.Cut(principal, ":")
@@ -78,8 +79,8 @@ func (r *reader) principal(node *yaml.Node, name, authType string) string {
 	}
 }
 
-// choice reads one of several texts. Without a value it is missing, or standard if that is not
-// empty.
+// choice reads one of several allowed values. A missing value yields standard, or a problem if
+// standard is empty.
 func (r *reader) choice(field string, parent, node *yaml.Node, among []string, standard string) string {
 	text, has := r.text(field, node)
 	switch {

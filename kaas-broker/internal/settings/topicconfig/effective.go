@@ -16,7 +16,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Effective is what holds for one topic: its own configuration over the broker's.
+// Effective is the effective configuration of one topic: its overrides on top of the broker's
+// defaults.
 type Effective struct {
 	SegmentBytes       int64
 	SegmentAge         time.Duration
@@ -51,8 +52,8 @@ type Effective struct {
 	MinInSyncReplicas, DefaultReplicationFactor int32
 }
 
-// Resolve computes what holds for a topic with these own values. Values that are not valid are left
-// out, so that the result is usable even with an error, which joins one error for each of them.
+// Resolve computes a topic's effective configuration from its overrides. Invalid values are left
+// out, so the result is usable even with an error, which joins one error for each of them.
 func Resolve(broker config.Values, overrides map[string]string) (Effective, error) {
 	own, err := parseAll(overrides)
 	r := resolver{broker: broker, own: own}

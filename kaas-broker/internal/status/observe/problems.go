@@ -13,8 +13,8 @@ import (
 // maxListed bounds the problems of a kind that one cause can give every partition.
 const maxListed = 10
 
-// FindProblems is the one place that decides what is wrong with a broker. Everything else renders
-// Problems, whose source it is.
+// FindProblems is the one place that decides what is wrong with a broker. It is the source of
+// Problems, which everything else only renders.
 //
 // A message should stay the same while its problem lasts. One that names a topic must set Topic, so
 // that clients without Describe on it do not get the message.

@@ -22,7 +22,8 @@ const (
 	// StalePolicy is the age at which ACLs and users are stale. It is longer than an election of the
 	// controller, and well within the minute in which changes name a fenced broker.
 	StalePolicy = 10 * time.Second
-	// overloadMemory keeps an overload listed between two clients, and until `kaas status` is let in.
+	// overloadMemory keeps an overload listed between two clients, and until `kaas status` can
+	// connect.
 	overloadMemory = 5 * time.Second
 )
 

@@ -115,7 +115,7 @@ func (b *Broker) offlineVolumes() []health.AwayVolume {
 	return offline
 }
 
-// ageMs is nil for what has not happened yet.
+// ageMs returns nil for the zero time.
 func ageMs(then time.Time) *int64 {
 	if then.IsZero() {
 		return nil
@@ -124,7 +124,7 @@ func ageMs(then time.Time) *int64 {
 	return &age
 }
 
-// addCounts lists only sites that were passed, so that the usual answer is an empty object.
+// addCounts lists only sites with a nonzero count, so that the usual result is an empty object.
 func addCounts(r *health.Report, site batch.Site, counts batch.Counts) {
 	if counts.Decoded > 0 {
 		r.RecordDecodes[string(site)] = int64(counts.Decoded)

@@ -16,17 +16,17 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
-// Job is partitions that shall lie elsewhere. The brokers do the work and go on without it; a job
-// that is run again goes on where it was.
+// Job moves partitions to other volumes. The brokers do the work and continue without the job. A
+// job that is run again resumes where it stopped.
 type Job struct {
 	Cluster *kgo.Client
-	// From is the volume that they shall leave; empty: wherever they are.
+	// From is the volume to leave; empty for any.
 	From string
-	// Picks says which partitions; nil: all.
+	// Picks selects the partitions; nil for all.
 	Picks func(Place) bool
-	// To are the volumes that they shall go to; empty: those that their topics may lie on.
+	// To are the target volumes; empty for those that each topic is allowed on.
 	To []string
-	// Every is the time between two looks.
+	// Every is the poll interval.
 	Every time.Duration
 	// Timeout is how long brokers may remain unresponsive, or leave out a partition.
 	Timeout time.Duration
@@ -34,7 +34,7 @@ type Job struct {
 	Show func(Progress)
 
 	chosen map[Place]string
-	seen   map[Place]bool // that had not arrived at some look
+	seen   map[Place]bool // partitions that some poll found not yet moved
 	total  int
 	meter  Meter
 }
@@ -47,16 +47,16 @@ type Progress struct {
 	Rate       int64         `json:"bytesPerSecond"`          // 0: unknown
 	Left       time.Duration `json:"-"`                       // 0: unknown
 	Seconds    int64         `json:"secondsLeft,omitzero"`    // the same
-	Obstacle   string        `json:"obstacle,omitempty"`      // why something is not on its way yet
+	Obstacle   string        `json:"obstacle,omitempty"`      // why a move has not started yet
 	Silent     []int32       `json:"silentBrokers,omitempty"` // whose partitions are not counted
 }
 
-// calm is how many looks in a row must find nothing when some partition is in no broker's answer:
-// it may have been deleted, or have no leader for a moment.
+// calm is how many polls in a row must find nothing to move while a partition is missing from all
+// brokers' responses: it may have been deleted, or briefly have no leader.
 const calm = 3
 
-// Run sends the partitions on their way and returns when all have arrived. Partitions that come to
-// the volume meanwhile go, too. Where something has no place, an error comes before anything moves.
+// Run starts the moves and returns when all have finished. It also moves partitions that arrive on
+// the volume meanwhile. If a partition has no possible target, Run fails before anything moves.
 func (j *Job) Run(ctx context.Context) error {
 	j.chosen, j.seen = map[Place]string{}, map[Place]bool{}
 	answered := time.Now()
@@ -109,7 +109,7 @@ func (j *Job) Plan(ctx context.Context, view *View) ([]Partition, error) {
 	return left, err
 }
 
-// resting are the partitions that are not yet on their way to one of the wanted volumes.
+// resting returns the partitions that are not yet moving to one of the target volumes.
 func (j *Job) resting(left []Partition) (resting []Partition) {
 	for _, p := range left {
 		if p.Target == "" || p.Target == j.From || len(j.To) > 0 && !slices.Contains(j.To, p.Target) {
@@ -119,7 +119,7 @@ func (j *Job) resting(left []Partition) (resting []Partition) {
 	return resting
 }
 
-// allSeen reports whether every partition that had to move is somewhere.
+// allSeen reports whether every partition that had to move is listed on some volume.
 func (j *Job) allSeen(view *View) bool {
 	for place := range j.seen {
 		if view.home(place) == "" {
@@ -129,9 +129,9 @@ func (j *Job) allSeen(view *View) bool {
 	return len(j.seen) > 0
 }
 
-// hidden is why partitions may be left that no broker tells of, empty if there is no reason.
-// Without it a volume that fails while it is drained would be reported as empty, and an operator
-// might discard it.
+// hidden explains why partitions may remain that no broker reports, or returns "". Without this
+// check, a volume that fails while it is drained would be reported as empty, and an operator might
+// discard it.
 func (j *Job) hidden(view *View) string {
 	for i := range view.Volumes {
 		v := &view.Volumes[i]
@@ -161,10 +161,10 @@ func (j *Job) left(view *View) (left []Partition) {
 	return left
 }
 
-// goesRight reports whether a partition that lies on one of the wanted volumes stays on them.
+// goesRight reports whether a partition on one of the target volumes will stay on one of them.
 func (j *Job) goesRight(p Partition) bool { return p.Target == "" || slices.Contains(j.To, p.Target) }
 
-// send requests the moves that have not been requested yet. An obstacle may pass by itself.
+// send requests the moves that have not been requested yet. An obstacle may be transient.
 func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle string, err error) {
 	resting := j.resting(left)
 	if len(resting) == 0 {
@@ -172,7 +172,7 @@ func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle 
 	}
 	destinations, err := j.destinations(ctx, view, resting)
 	if err != nil {
-		if len(j.chosen) > 0 { // it has begun, and others go on
+		if len(j.chosen) > 0 { // the job has begun, and other moves continue
 			return err.Error(), nil
 		}
 		return "", err
@@ -189,7 +189,7 @@ func (j *Job) send(ctx context.Context, view *View, left []Partition) (obstacle 
 	return obstacle, nil
 }
 
-// destinations keeps to what was chosen before, so that no partition turns round on its way.
+// destinations keeps earlier choices, so that no partition changes its target during a move.
 func (j *Job) destinations(ctx context.Context, view *View, resting []Partition) (map[Place]string, error) {
 	var fresh []Partition
 	for _, p := range resting {

@@ -26,8 +26,8 @@ type Volume struct {
 	Total, Free int64 // bytes; -1: unknown
 	// Offline is why no broker can use it; nil when one can.
 	Offline error
-	// Blind are the brokers that cannot use it, or do not know it. Partitions there for which they
-	// are to answer may be missing.
+	// Blind are the brokers that cannot use the volume or do not know it. Their partitions on it
+	// may be missing from Partitions.
 	Blind      []int32
 	Partitions []Partition // in order of their topics and numbers
 }
@@ -48,22 +48,22 @@ type Place struct {
 
 func (p Place) String() string { return fmt.Sprintf("%s-%d", p.Topic, p.Index) }
 
-// Partition is a partition where it lies.
+// Partition is a partition on its current volume.
 type Partition struct {
 	Place
 
 	Broker int32 // that has reported it
 	Size   int64 // bytes
-	// Target is the volume that it shall move to, empty if it stays, and Copied how many bytes that
-	// has already.
+	// Target is the volume that the partition is moving to, or empty. Copied is how many bytes are
+	// already there.
 	Target string
 	Copied int64
 }
 
-// View is what the brokers have said of their volumes.
+// View is what the brokers have reported about their volumes.
 type View struct {
 	Volumes []Volume // as they are configured, default first
-	// Silent are the brokers that have not answered. What they lead is missing.
+	// Silent are the brokers that have not responded. The partitions that they lead are missing.
 	Silent []int32
 
 	paths    map[int32]map[string]string // of a volume's name, by broker
@@ -82,7 +82,7 @@ func (v *View) Volume(name string) *Volume {
 	return nil
 }
 
-// Look asks all brokers. The error is that of the last one when none has answered.
+// Look queries all brokers. If none responds, it returns the last one's error.
 func Look(ctx context.Context, cluster *kgo.Client) (*View, error) {
 	var metadata *kmsg.MetadataResponse
 	live, err := route.Any(ctx, cluster)
@@ -129,7 +129,7 @@ func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View,
 	return view, nil
 }
 
-// tale is what one broker says.
+// tale is one broker's response.
 type tale struct {
 	broker  int32
 	volumes []config.Volume
@@ -137,7 +137,7 @@ type tale struct {
 	err     error
 }
 
-// answerTime is how long one broker has to tell. One that has died must not stop the others' tale.
+// answerTime is the timeout for one broker, so that a dead broker does not block the whole query.
 const answerTime = 10 * time.Second
 
 func ask(ctx context.Context, cluster *kgo.Client, node int32) tale {
@@ -164,7 +164,7 @@ func ask(ctx context.Context, cluster *kgo.Client, node int32) tale {
 	return t
 }
 
-// keyVolumes is the configuration that says what a broker calls its volumes.
+// keyVolumes is the setting that names a broker's volumes.
 const keyVolumes = "kaas.log.dirs"
 
 // describedSetting returns one setting of a broker. known is false if the broker does not have it.
@@ -209,7 +209,7 @@ func configured(names []config.Volume, dirs []kmsg.DescribeLogDirsResponseDir) [
 	return all
 }
 
-// add puts what one broker says to what others have said.
+// add merges one broker's response into the view.
 func (v *View) add(t tale) {
 	paths := map[string]string{}
 	names := map[string]string{} // by path
@@ -252,7 +252,7 @@ func (v *View) add(t tale) {
 	}
 }
 
-// errUnreported: no broker has said anything of a volume that one is configured with.
+// errUnreported means that a volume is configured, but no broker has reported it.
 var errUnreported = errors.New("no broker reports it")
 
 // findBlind adds the brokers that are configured without a volume.
@@ -276,11 +276,11 @@ func (v *View) sort() {
 	}
 }
 
-// errNoAdministrator says who may look at volumes and move partitions.
+// errNoAdministrator explains which users may list volumes and move partitions.
 var errNoAdministrator = fmt.Errorf("only administrators may do this: authenticate as a super user or as a user with ACLs on the cluster, "+
 	"or with --data-dir where the data of kaas is: %w", kerr.ClusterAuthorizationFailed)
 
-// refusal is the error of an answer or of one row of it, nil for none.
+// refusal returns the error of a response or of one of its entries, or nil.
 func refusal(code int16, message *string) error {
 	err := kerr.ErrorForCode(code)
 	switch {

@@ -12,12 +12,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
-// ErrTryAgain says that a partition could not be sent to another volume now, because its leader
-// changes or cannot be asked.
+// ErrTryAgain means that a move could not be requested, because the partition's leader is changing
+// or unreachable.
 var ErrTryAgain = errors.New("the partition has no leader at the moment")
 
-// Send asks the brokers that lead partitions to move them, each to the volume that destinations
-// names, and does not wait until they have. There is an error for each partition that was refused.
+// Send asks the partitions' leaders to move them to their destinations, and does not wait for the
+// moves. It returns an error for each partition that was refused.
 func (v *View) Send(ctx context.Context, cluster *kgo.Client, partitions []Partition, destinations map[Place]string) map[Place]error {
 	refused := map[Place]error{}
 	requests := map[int32]*kmsg.AlterReplicaLogDirsRequest{}
@@ -55,7 +55,7 @@ func (v *View) Send(ctx context.Context, cluster *kgo.Client, partitions []Parti
 	return refused
 }
 
-// addTo has one topic for each partition, which brokers take as well.
+// addTo adds a separate topic entry for each partition, which brokers accept.
 func addTo(request *kmsg.AlterReplicaLogDirsRequest, path string, p Place) {
 	topic := kmsg.NewAlterReplicaLogDirsRequestDirTopic()
 	topic.Topic, topic.Partitions = p.Topic, []int32{p.Index}

@@ -1,5 +1,5 @@
-// Package route finds a way to a broker for the administrative commands, which matter most while
-// some broker does not answer.
+// Package route finds a route to a broker for the administrative commands, which matter most while
+// a broker is unresponsive.
 package route
 
 import (
@@ -89,8 +89,8 @@ func first(ctx context.Context, brokers []*kgo.Broker, try func(context.Context,
 	return last.broker, last.err
 }
 
-// To returns a way to one broker: its own connection, or else another broker that forwards. The
-// latter answers for itself where an API is not adminapi.Addressable. If there is no way, requests
+// To returns a route to one broker: its own connection, or else another broker that forwards. That
+// broker answers for itself if an API is not adminapi.Addressable. If there is no route, requests
 // fail with the error of the broker's own connection.
 func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 	direct := way{client.Broker(int(id)), id}
