@@ -28,6 +28,7 @@ cleanup.policy must include delete. The command needs Delete on the topic.`,
 	cmd.Flags().StringVar(&before, "before", "", "keep the records from `OFFSET` on; end keeps none")
 	cmd.Flags().Int32SliceVar(&partitions, "partition", nil, "delete only in partition `N`; may be repeated")
 	addDryRun(cmd.Flags(), &dryRun)
+	cmd.Flag("partition").DefValue = "" // not "[]"
 	completeFlag(cmd, "before", words("end"))
 	return topicVerb(cmd, firstArgument(c.complete((*admin.Client).TopicNames)), func(names []string) error {
 		if err := noArguments(cmd, names[1:]); err != nil {

@@ -49,13 +49,12 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 // registers again.
 func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome {
 	o := Outcome{Name: fmt.Sprint("broker ", id), Action: Unregistered}
-	status, err := c.Status(ctx)
-	i := slices.IndexFunc(status.Brokers, func(b BrokerStatus) bool { return b.ID == id })
+	live, fenced, err := c.registeredBrokers(ctx)
 	switch {
 	case err != nil:
-	case i >= 0 && status.Brokers[i].State != brokerFenced:
+	case slices.Contains(live, id):
 		err = errors.New("it is not fenced; stop it, and wait until kaas brokers shows it as fenced")
-	case i < 0 && dryRun:
+	case dryRun && !slices.Contains(fenced, id):
 		err = withMessage(kerr.BrokerIDNotRegistered, "kaas brokers does not list it")
 	case !dryRun:
 		request := kmsg.NewPtrUnregisterBrokerRequest()
@@ -74,11 +73,32 @@ func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome 
 
 // BrokerIDs lists the live and the fenced brokers.
 func (c *Client) BrokerIDs(ctx context.Context) (ids []string, err error) {
-	status, err := c.Status(ctx)
-	for _, b := range status.Brokers {
-		ids = append(ids, strconv.Itoa(int(b.ID)))
+	live, fenced, err := c.registeredBrokers(ctx)
+	for _, id := range slices.Concat(live, fenced) {
+		ids = append(ids, strconv.Itoa(int(id)))
 	}
 	return ids, err
+}
+
+func (c *Client) registeredBrokers(ctx context.Context) (live, fenced []int32, err error) {
+	broker, err := route.Any(ctx, c.raw)
+	if err != nil {
+		return nil, nil, err
+	}
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeFencedBrokers = true
+	response, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, b := range response.Brokers {
+		if b.IsFenced {
+			fenced = append(fenced, b.NodeID)
+		} else {
+			live = append(live, b.NodeID)
+		}
+	}
+	return live, fenced, errorOf(response.ErrorCode, response.ErrorMessage)
 }
 
 func (c *Client) checkRunning(ctx context.Context, id int32) error {
