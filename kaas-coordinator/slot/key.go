@@ -14,7 +14,7 @@ import (
 const (
 	// DefaultCount is for a directory that one process serves. Each slot syncs a log of its own,
 	// and commits share a sync only within one: with few slots many do
-	// (docs/adr/0008-few-coordinator-slots.md).
+	// (DECISIONS.md#few-coordinator-partitions).
 	DefaultCount = 4
 	// MaxCount bounds what is stamped, and what is believed of a stamp.
 	MaxCount = 1000

@@ -214,7 +214,7 @@ operator:
   # How long the previous password of a user still works after a rotation, such as 24h, 30m or 0s.
   passwordOverlap: 1h
   # Your own CAs, which the operator signs with and never renews. Each is a Secret with ca.crt and
-  # ca.key, or with tls.crt and tls.key. See docs/kubernetes/certificate-authorities.md.
+  # ca.key, or with tls.crt and tls.key. See docs/kubernetes/security.md.
   clusterCa:
     # The Secret of the CA for the brokers' certificates. Empty: the operator generates a CA.
     existingSecret: ""
@@ -281,7 +281,7 @@ users:
   # still grant access to every topic and group. See docs/kubernetes/users.md.
   allowClusterAccess: true
   # Namespaces that a KafkaUser may name in spec.secretNamespaces, to get a copy of its Secret there.
-  # The operator may read and write all Secrets in them. See docs/kubernetes/secret-copies.md.
+  # The operator may read and write all Secrets in them. See docs/kubernetes/users.md.
   secretNamespaces: []
 
 # Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
@@ -375,7 +375,7 @@ backup:
   # Additional volume mounts of restic.
   extraVolumeMounts: []
 
-# Mirrors copy topics from another cluster. See docs/kubernetes/mirrors.md.
+# Mirrors copy topics from another cluster. See docs/operate/mirrors.md.
 mirrors:
   # Secrets that a KafkaMirror may name, and that brokers may read. Empty: KafkaMirrors are ignored.
   secrets: []

@@ -16,7 +16,7 @@ import (
 
 const conditionStopped = "Stopped"
 
-// Reasons of the condition Ready. docs/kubernetes/status.md and docs/kubernetes/listeners.md explain each.
+// Reasons of the condition Ready. docs/kubernetes/operator.md and listeners.md explain each.
 const (
 	reasonReady              = "ListenersReady"
 	reasonStopped            = "Stopped"

@@ -23,7 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-operator/internal/owned"
 )
 
-// Reasons of the condition SecretCopied. docs/kubernetes/secret-copies.md explains each.
+// Reasons of the condition SecretCopied. docs/kubernetes/users.md explains each.
 const (
 	reasonCopied      = "Copied"
 	reasonNotAllowed  = "NamespaceNotAllowed"

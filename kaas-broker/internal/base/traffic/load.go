@@ -16,7 +16,7 @@ import (
 
 const (
 	// operationWeight stands for the fixed CPU cost of an append or a fetch, in bytes. It is fitted
-	// to the CPU figures of docs/performance-production.md.
+	// to the CPU figures of docs/performance.md.
 	operationWeight = 64 << 10
 	// maxHeaviest keeps a broker's reports below 500 bytes a second.
 	maxHeaviest = 128

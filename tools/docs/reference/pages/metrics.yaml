@@ -9,7 +9,7 @@
     - name: kaas.problems
       attributes: [kind, severity]
       advice: >-
-        Above 0: `kaas status` describes each [problem](../operate/problems.md).
+        Above 0: `kaas status` describes each [problem](../runbook.md#problems).
     - name: kaas.partitions.damaged
       attributes: [state]
       advice: >-
