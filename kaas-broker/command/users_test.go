@@ -93,7 +93,7 @@ func TestFirstUser(t *testing.T) {
 	_, said = call(t, server, exitOK, "", "produce", "--topic", "orders", "--command-config", file, "hello")
 	mention(t, "standard error", said, []string{"1 record written"})
 	_, said = call(t, server, exitFailed, "", "produce", "--topic", "payments", "--command-config", file, "hello")
-	mention(t, "another topic", said, []string{"may not write to topic payments", "kafka-acls.sh"})
+	mention(t, "another topic", said, []string{"may not write to topic payments", "kaas acls"})
 	_, said = call(t, server, exitFailed, "", "users", "list", "--command-config", file)
 	mention(t, "without the right", said, []string{"only administrators may do this", "--data-dir", "CLUSTER_AUTHORIZATION_FAILED"})
 }

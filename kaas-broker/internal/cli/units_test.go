@@ -16,7 +16,7 @@ func TestUnits(t *testing.T) {
 	sh.Expect("config set -g billing consumer.session.timeout.ms=50s", 0, "-> 50000")
 	sh.Expect("config set message.max.bytes=2MiB", 0, "2097152")
 	sh.Expect("quotas set --user ada producer_byte_rate=1.5MB request_percentage=12.5", 0, "1500000", "12.5")
-	sh.Expect("config set -t orders retension.ms=7d", 1, "did you mean retention.ms?")
+	sh.Expect("config set -t orders retention.mss=7d", 1, "did you mean retention.ms?")
 	for line, want := range map[string]string{
 		"topics create a -c retention.ms=1GiB":        "ms, s, m, h or d",
 		"topics alter orders -c segment.bytes=2GiB":   "no more than 2147483647 bytes",

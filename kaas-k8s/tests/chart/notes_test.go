@@ -92,6 +92,11 @@ func TestNotes(t *testing.T) {
 			[]string{"add up to 1024Mi. Brokers reduce them to 715Mi"},
 			nil,
 		},
+		"a tail cache with a unit": {
+			[]string{`broker.config.kaas\.tail\.cache\.bytes=1GiB`, "broker.resources.limits.memory=1.5G"},
+			[]string{"add up to 1024Mi. Brokers reduce them to 715Mi"},
+			nil,
+		},
 		"no memory limit":    {[]string{"remoteStorage.url=s3://cold", "remoteStorage.cacheSize=2Gi", "broker.resources.limits=null"}, nil, []string{"WARNING"}},
 		"nothing to forward": {[]string{"portForward.enabled=false"}, []string{"kaas-bootstrap.kafka:9092"}, []string{"port-forward"}},
 	} {

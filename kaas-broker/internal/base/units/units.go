@@ -61,7 +61,8 @@ func (d dimension) parse(text string) *big.Rat {
 		sum.Add(sum, number.Mul(number, big.NewRat(d.factor(match[2]), 1)))
 		if text = text[len(match[0]):]; text == "" {
 			return sum
-		} else if !d.sums {
+		}
+		if !d.sums {
 			return nil
 		}
 	}

@@ -99,7 +99,7 @@ func refuses(err error) bool {
 }
 
 // allowing is the advice for a user who lacks an ACL.
-const allowing = "an administrator can allow it with kaas acls, kaas apply or kafka-acls.sh (TOPIC_AUTHORIZATION_FAILED)"
+const allowing = "an administrator can allow it with kaas acls or kaas apply (TOPIC_AUTHORIZATION_FAILED)"
 
 // unusable says what to do about a topic for which brokers answer an error.
 func unusable(topic string, create bool, err error) *obstacle {
