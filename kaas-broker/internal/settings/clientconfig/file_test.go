@@ -22,6 +22,8 @@ func TestLoadRefuses(t *testing.T) {
 		"protocol":        {"security.protocol=TLS", "security.protocol=TLS: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL"},
 		"type of store":   {"security.protocol=SSL\nssl.truststore.type=PKCS11\nssl.truststore.location=a", "ssl.truststore.type: type PKCS11 is not supported"},
 		"endless store":   {"security.protocol=SSL\nssl.truststore.location=/dev/zero", "larger than the limit of 4 MiB"},
+		"old TLS":         {"security.protocol=SSL\nssl.enabled.protocols=TLSv1.1", "must both allow"},
+		"cipher suites":   {"security.protocol=SSL\nssl.cipher.suites=TLS_DHE_RSA_WITH_AES_256_GCM_SHA384", "no suite that kaas supports"},
 		"no password":     {"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=x required username=a;", "has no password"},
 		"unresolved":      {"security.protocol=SASL_SSL\nsasl.mechanism=PLAIN\nsasl.jaas.config=x required username=a password=\"${env:P}\";", "add env to config.providers"},
 		"missing store":   {"security.protocol=SSL\nssl.truststore.type=PEM\nssl.truststore.location=/no/such.pem", "ssl.truststore.location: open /no/such.pem"},

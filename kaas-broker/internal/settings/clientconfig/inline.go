@@ -146,23 +146,5 @@ func (s settings) inlineTLS() (*tls.Config, error) {
 	case !enabled:
 		return nil, nil
 	}
-	c, err := s.encryption()
-	if err != nil {
-		return nil, err
-	}
-	versions := cmp.Or(s[keyTLSVersions], "TLSv1.2,TLSv1.3")
-	if !strings.Contains(versions, "TLSv1.2") {
-		c.MinVersion = tls.VersionTLS13
-	}
-	// As in Java, ssl.protocol names the highest version.
-	c.MaxVersion = map[string]uint16{
-		"": tls.VersionTLS13, "TLS": tls.VersionTLS13, "TLSv1.3": tls.VersionTLS13, "TLSv1.2": tls.VersionTLS12,
-	}[s[keyTLSProtocol]]
-	if !strings.Contains(versions, "TLSv1.3") {
-		c.MaxVersion = min(c.MaxVersion, tls.VersionTLS12)
-	}
-	if c.MaxVersion < c.MinVersion {
-		return nil, fmt.Errorf("%s and %s must both allow TLSv1.2 or TLSv1.3", keyTLSProtocol, keyTLSVersions)
-	}
-	return c, restrictCipherSuites(c, s[keyCipherSuites])
+	return s.encryption()
 }

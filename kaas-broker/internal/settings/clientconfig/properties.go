@@ -39,7 +39,6 @@ func (f *File) Ignored(ctx context.Context) ([]string, error) {
 		return nil, err
 	}
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(c.written)), func(key string) bool {
-		used := aboutSecurity(key) && !slices.Contains([]string{keyTLSProtocol, keyTLSVersions, keyCipherSuites}, key)
-		return used || properties.IsProviderKey(key) || !propertyName.MatchString(key)
+		return aboutSecurity(key) || properties.IsProviderKey(key) || !propertyName.MatchString(key)
 	}), nil
 }

@@ -1,9 +1,11 @@
 package clientconfig
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"fmt"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
@@ -35,7 +37,26 @@ func (s settings) encryption() (*tls.Config, error) {
 	if algorithm, set := s[keyHostnameCheck]; set && algorithm == "" {
 		skipHostname(encryption)
 	}
-	return encryption, nil
+	return encryption, s.restrict(encryption)
+}
+
+// restrict applies the TLS versions and cipher suites.
+func (s settings) restrict(c *tls.Config) error {
+	versions := cmp.Or(s[keyTLSVersions], "TLSv1.2,TLSv1.3")
+	if !strings.Contains(versions, "TLSv1.2") {
+		c.MinVersion = tls.VersionTLS13
+	}
+	// As in Java, ssl.protocol names the highest version.
+	c.MaxVersion = map[string]uint16{
+		"": tls.VersionTLS13, "SSL": tls.VersionTLS13, "TLS": tls.VersionTLS13, "TLSv1.3": tls.VersionTLS13, "TLSv1.2": tls.VersionTLS12,
+	}[s[keyTLSProtocol]]
+	if !strings.Contains(versions, "TLSv1.3") {
+		c.MaxVersion = min(c.MaxVersion, tls.VersionTLS12)
+	}
+	if c.MaxVersion < c.MinVersion {
+		return fmt.Errorf("%s and %s must both allow TLSv1.2 or TLSv1.3", keyTLSProtocol, keyTLSVersions)
+	}
+	return restrictCipherSuites(c, s[keyCipherSuites])
 }
 
 func (s settings) passwords() keystore.Settings {
