@@ -75,7 +75,7 @@ export FUZZTIME TOOLS MODULES TIER BASE
 # Not empty in the tiers that run a suite whole, instead of a sample.
 WHOLE = $(filter nightly soak,$(TIER))
 
-# The variables that TIER has replaced are translated here, and nowhere else.
+# The variables that TIER has replaced.
 FULL  ?=
 THIRD ?=
 OLD_UNIT = $(and $(filter test test-stress precommit,$(MAKECMDGOALS)),$(filter unit,$(SUITE)))

@@ -19,7 +19,7 @@ const configPackage = "kaas-broker/config"
 
 var (
 	// notShipped matches the folders whose code is in no program that users run.
-	notShipped = regexp.MustCompile(`^(examples|tests|testcluster|testdata|[a-z]+test)$`)
+	notShipped = regexp.MustCompile(`^(examples|tests|testtier|testcluster|testdata|[a-z]+test)$`)
 	// variableName matches an environment variable, or the prefix of a family of them.
 	variableName = regexp.MustCompile(`^(KAAS|KAFKA|OTEL|POD)_[A-Z0-9_]+$`)
 )

@@ -92,10 +92,12 @@ func Race() bool {
 func selected() int {
 	switch tier := os.Getenv("TIER"); tier {
 	case "":
-		if os.Getenv("KAAS_LONG")+os.Getenv("KAAS_SOAK")+os.Getenv("KAAS_HOSTILE")+os.Getenv("KAAS_MUTATE") != "" {
-			log.Fatal("only make translates KAAS_LONG, KAAS_SOAK, KAAS_HOSTILE and KAAS_MUTATE: set TIER=nightly or TIER=soak")
-		}
-		if named() {
+		switch { // the variables that TIER has replaced still work
+		case os.Getenv("KAAS_SOAK")+os.Getenv("KAAS_HOSTILE")+os.Getenv("KAAS_MUTATE") != "":
+			return soak
+		case os.Getenv("KAAS_LONG") != "":
+			return nightly
+		case named():
 			return change
 		}
 	case "quick":

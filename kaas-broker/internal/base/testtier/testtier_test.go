@@ -81,12 +81,24 @@ func TestWrongVariableIsAnError(t *testing.T) {
 	for variable, want := range map[string]string{
 		"TIER=nighly":   `TIER is "nighly"`,
 		"TIER=change/3": `TIER is "change/3"`,
-		"KAAS_LONG=1":   "set TIER=nightly",
 	} {
 		command := exec.Command(os.Args[0], "-test.run", "^"+t.Name()+"$")
 		command.Env = append(os.Environ(), child+"=1", "TIER=", variable)
 		if output, err := command.CombinedOutput(); err == nil || !strings.Contains(string(output), want) {
 			t.Errorf("%s: %v\n%s", variable, err, output)
 		}
+	}
+}
+
+func TestOldVariablesSelectATier(t *testing.T) {
+	for _, name := range []string{"TIER", "KAAS_SOAK", "KAAS_HOSTILE", "KAAS_MUTATE"} {
+		t.Setenv(name, "")
+	}
+	setFlag(t, "test.short", "false")
+	if t.Setenv("KAAS_LONG", "1"); !testtier.Long() || testtier.Soaking() {
+		t.Error("KAAS_LONG does not select the nightly tier")
+	}
+	if t.Setenv("KAAS_SOAK", "1"); !testtier.Soaking() {
+		t.Error("KAAS_SOAK does not select the soak tier")
 	}
 }
