@@ -104,6 +104,7 @@ func within[T any](ctx context.Context, cluster clientconfig.Cluster, timeout ti
 		return result, err
 	}
 	defer client.Close()
+	defer admin.Watch(ctx, cluster)()
 	asking := admin.New(client, timeout)
 	result, err = do(ctx, asking)
 	return result, explainEnd(asking.Explain(ctx, err), timeout)

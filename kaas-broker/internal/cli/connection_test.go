@@ -9,6 +9,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -72,7 +73,41 @@ func TestWrongAdvertisedAddressIsNamed(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, brokertest.Config("advertised.listeners", "PLAINTEXT://127.0.0.1:1"))
 	sh := clitest.NewShell(t, b.Addr())
-	for _, line := range []string{"groups list", "topics create orders --timeout 300ms"} {
+	for _, line := range []string{"groups list", "topics create orders --timeout 300ms", "users add ada --timeout 300ms", "volumes --timeout 300ms"} {
 		sh.Await(line, 1, "sends its clients to 127.0.0.1:1", "--advertised-listeners")
 	}
+	sh.Await("status --timeout 2s", 1, "does not answer at 127.0.0.1:1", "--advertised-listeners")
+}
+
+func TestSlowCommandsNameAnUnreachableBroker(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t, brokertest.Config("advertised.listeners", "PLAINTEXT://127.0.0.1:1"))
+	for _, line := range []string{"topics create orders", "apply -f -"} {
+		t.Run(line, func(t *testing.T) {
+			t.Parallel()
+			sh := clitest.NewShell(t, b.Addr())
+			sh.Stdin = "{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: orders}, spec: {partitions: 1}}"
+			sh.Await(line+" --timeout 3s", 1, "waiting: "+b.Addr()+" answers, but sends its clients to 127.0.0.1:1")
+		})
+	}
+}
+
+func TestRecordCommandsNameTheCause(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("consume -t missing -e", 1, "there is no topic missing", "!gave up")
+	sh.Expect("topics create people --config cleanup.policy=compact", 0)
+	sh.Expect("produce -t people ada", 1, "it has no key")
+}
+
+func TestRefusalsNameTheMissingACL(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t, brokertest.Config("authorizer.class.name", config.StandardAuthorizer),
+		brokertest.Config("allow.everyone.if.no.acl.found", "true"))
+	sh := clitest.NewShell(t, b.Addr())
+	sh.Expect("produce -t orders one", 0)
+	sh.Expect("acls create User:ANONYMOUS --allow 'read topic orders' --allow 'describe group billing' --allow 'describe cluster'", 0)
+	sh.Await("topics delete-records orders -p 0 --before end --dry-run", 1, "do not allow Delete on the topic")
+	sh.Await("consume -t orders -g billing -e", 1, "may not read as group billing")
+	sh.Await("brokers unregister 7", 1, "do not allow Alter on the cluster")
 }

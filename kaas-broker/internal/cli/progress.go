@@ -24,7 +24,7 @@ func showProgress(out io.Writer, activity string) (stop func()) {
 }
 
 // showProgressAt is showProgress for a command that connects meanwhile. It makes room for the notices of
-// that cluster, which must come from the caller's goroutine.
+// that cluster, which must come one at a time, and before stop.
 func showProgressAt(cluster *clientconfig.Cluster, out io.Writer, activity string) (stop func()) {
 	notice, stopCurrent := cluster.Notice, showProgress(out, activity)
 	cluster.Notice = func(text string) {

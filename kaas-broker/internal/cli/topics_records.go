@@ -26,7 +26,7 @@ cleanup.policy must include delete. The command needs Delete on the topic.`,
   kaas topics delete-records orders --before end --dry-run`,
 	}
 	cmd.Flags().StringVar(&before, "before", "", "keep the records from `OFFSET` on; end keeps none")
-	cmd.Flags().Int32SliceVar(&partitions, "partition", nil, "delete only in partition `N`; may be repeated")
+	cmd.Flags().Int32SliceVarP(&partitions, "partition", "p", nil, "delete only in partition `N`; may be repeated")
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.Flag("partition").DefValue = "" // not "[]"
 	completeFlag(cmd, "before", words("end"))

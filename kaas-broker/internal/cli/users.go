@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 )
 
@@ -66,10 +67,11 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 		return usersResult{}, err
 	}
 	defer cluster.Close()
+	defer admin.Watch(ctx, f.cluster)()
 	steps := &users.Sequence{Cluster: cluster}
 	result, err := verb(ctx, steps)
 	result.unconfirmed = steps.Unconfirmed
-	return result, err
+	return result, admin.New(cluster, f.timeout).Explain(ctx, err)
 }
 
 // setPassword is `kaas users add` and `kaas users password`. It checks the user before it prompts

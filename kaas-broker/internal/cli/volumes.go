@@ -93,10 +93,11 @@ func (f *volumesFlags) look(ctx context.Context) (*kgo.Client, *logdirs.View, er
 	if err != nil {
 		return nil, nil, err
 	}
+	defer admin.Watch(ctx, f.cluster)()
 	view, err := logdirs.Look(ctx, cluster)
 	if err != nil {
-		cluster.Close()
-		return nil, nil, err
+		defer cluster.Close()
+		return nil, nil, admin.New(cluster, f.timeout).Explain(ctx, err)
 	}
 	return cluster, view, nil
 }

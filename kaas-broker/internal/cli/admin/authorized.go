@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"context"
+	"errors"
 	"math"
 	"slices"
 
@@ -15,6 +16,14 @@ import (
 // deniesDelete reads a set of authorized operations. A broker that omits it denies nothing.
 func deniesDelete(operations int32) bool {
 	return operations != math.MinInt32 && operations&(1<<kmsg.ACLOperationDelete) == 0
+}
+
+// needsAlter names the missing ACL of a refused change to the cluster.
+func needsAlter(err error) error {
+	if errors.Is(err, kerr.ClusterAuthorizationFailed) {
+		return withMessage(err, "the ACLs do not allow Alter on the cluster")
+	}
+	return err
 }
 
 func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {

@@ -64,7 +64,7 @@ func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome 
 			if err != nil {
 				return err
 			}
-			return errorOf(response.ErrorCode, response.ErrorMessage)
+			return needsAlter(errorOf(response.ErrorCode, response.ErrorMessage))
 		})
 	}
 	o.finish(dryRun, err)

@@ -87,7 +87,7 @@ func (c *Client) SetFormatLevel(ctx context.Context, level int16, unsafe, dryRun
 		for _, result := range response.Results { // before v2
 			err = cmp.Or(err, errorOf(result.ErrorCode, result.ErrorMessage))
 		}
-		return err
+		return needsAlter(err)
 	}))
 	return []Outcome{o}, nil
 }

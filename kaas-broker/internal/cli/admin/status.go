@@ -13,7 +13,6 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -101,12 +100,10 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		software             implementation
 		quorumErr, volumeErr error
 	)
-	pings, ids := make([]timedPing, len(cluster.Brokers)), make([]int32, len(cluster.Brokers))
-	for i, b := range cluster.Brokers {
-		ids[i] = b.NodeID
+	for _, b := range cluster.Brokers {
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
-		checks.Go(func() { pings[i] = timePing(ctx, c.raw.Broker(int(b.NodeID))) })
 	}
+	pings, ids := c.pingAll(ctx, &checks, cluster.Brokers)
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
 	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
@@ -126,6 +123,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	})
 	checks.Go(func() { awaitHandovers(ctx, live, cluster.Topics) })
 	checks.Wait()
+	c.explainPings(ctx, pings)
 	s.addBrokers(pings, fenced, roles)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
@@ -134,17 +132,6 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	s.addReported(ids, listErrs)
 	s.Healthy = len(s.Problems) == 0
 	return s, nil
-}
-
-type timedPing struct {
-	took time.Duration
-	err  error
-}
-
-func timePing(ctx context.Context, broker *kgo.Broker) timedPing {
-	began := time.Now()
-	err := route.Ping(ctx, broker)
-	return timedPing{time.Since(began), err}
 }
 
 const (

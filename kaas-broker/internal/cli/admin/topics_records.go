@@ -81,6 +81,9 @@ func (c *Client) deleteBefore(ctx context.Context, topic string, partition int32
 		response, err := responses.On(topic, partition, nil)
 		return cmp.Or(err, response.Err)
 	})
+	if errors.Is(err, kerr.TopicAuthorizationFailed) {
+		return withMessage(err, "the ACLs do not allow Delete on the topic")
+	}
 	if errors.Is(err, kerr.PolicyViolation) {
 		return withMessage(err, "the topic's cleanup.policy lacks delete, or the topic follows a mirror")
 	}

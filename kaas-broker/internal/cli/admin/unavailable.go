@@ -15,7 +15,9 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
@@ -23,6 +25,8 @@ const (
 	reachTimeout = 5 * time.Second
 	// causeTimeout bounds the search for a cause, because a broker may be frozen.
 	causeTimeout = time.Second
+	// watchDelay is how long a command may take before Watch looks for a cause.
+	watchDelay = 2 * time.Second
 )
 
 // Unavailable returns the cause for each partition of a topic that clients cannot use now. A cause
@@ -63,23 +67,62 @@ func leaderless(reported []declare.Problem, topic string, partition int32) error
 // Explain names an unreachable broker as the cause of a failed dial or of a timeout.
 func (c *Client) Explain(ctx context.Context, err error) error {
 	timedOut := errors.Is(err, context.DeadlineExceeded)
-	if failure, is := errors.AsType[*net.OpError](err); !timedOut && (!is || failure.Op != "dial") {
+	if !timedOut && !isDial(err) {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), causeTimeout)
 	defer cancel()
+	switch cause := c.firstUnreachable(ctx); {
+	case cause == nil:
+		return err
+	case timedOut:
+		return fmt.Errorf("%w; %w", err, cause)
+	default:
+		return cause
+	}
+}
+
+// Watch names an unreachable broker while a command is slow, because franz-go repeats a failed dial
+// silently until the timeout. The caller must not use cluster.Notice until stop has returned.
+func Watch(ctx context.Context, cluster clientconfig.Cluster) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		if cluster.StartTimeout == nil || backoff.Sleep(ctx, watchDelay) != nil {
+			return
+		}
+		// On the command's connections, a probe would queue behind its requests, or abort them.
+		cluster.StartTimeout = nil
+		client, err := cluster.Connect(ctx)
+		if err != nil {
+			return
+		}
+		defer client.Close()
+		if cause := New(client, reachTimeout).firstUnreachable(ctx); cause != nil {
+			cluster.Notice("waiting: " + cause.Error())
+		}
+	})
+	return func() {
+		cancel()
+		watching.Wait()
+	}
+}
+
+// firstUnreachable returns why a listed broker cannot be reached, or nil if it finds none in time.
+func (c *Client) firstUnreachable(ctx context.Context) error {
 	request := &kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}} // nil would mean all
 	cluster, failed := request.RequestWith(ctx, c.raw.SeedBrokers()[0])
 	for i := 0; failed == nil && i < len(cluster.Brokers); i++ {
-		switch cause := c.reach(ctx, cluster.Brokers[i]); {
-		case cause == nil, ctx.Err() != nil:
-		case timedOut:
-			return fmt.Errorf("%w; %w", err, cause)
-		default:
+		if cause := c.reach(ctx, cluster.Brokers[i]); cause != nil && ctx.Err() == nil {
 			return cause
 		}
 	}
-	return err
+	return nil
+}
+
+func isDial(err error) bool {
+	failure, is := errors.AsType[*net.OpError](err)
+	return is && failure.Op == "dial"
 }
 
 // reach connects to a broker at its advertised address. It blames that address only if the broker is

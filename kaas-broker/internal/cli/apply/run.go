@@ -5,6 +5,7 @@ import (
 	"io"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/manifest"
@@ -54,6 +55,7 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 		return err
 	}
 	defer client.Close()
+	defer admin.Watch(ctx, o.Cluster)()
 	if len(objects.Topics) > 0 {
 		if r.Topics, err = look(ctx, client, objects.Topics); err != nil {
 			return err

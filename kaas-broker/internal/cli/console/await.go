@@ -45,7 +45,7 @@ func (c *connection) repeat(ctx context.Context, attempt func(context.Context) *
 		switch found := attempt(waiting); {
 		case found == nil:
 			return nil
-		case found.lasts:
+		case found.lasts, found.missing && c.needsTopic && looks >= quietLooks:
 			return found
 		case last == nil || waiting.Err() == nil: // a look that was cut short knows less than the one before
 			last = found

@@ -31,6 +31,8 @@ type connection struct {
 	cluster   Cluster
 	topic     string
 	partition int32 // the only one that is used, or AllPartitions
+	// needsTopic ends the wait for a missing topic early.
+	needsTopic bool
 	// metadata is from the last look that has succeeded, with only the partitions that are used.
 	metadata kmsg.MetadataResponseTopic
 }

@@ -61,6 +61,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 		return 0, err
 	}
 	defer scout.Close()
+	scout.needsTopic = c.UntilEnd
 	if err := scout.await(ctx, false); err != nil {
 		return 0, unlessInterrupted(err)
 	}
@@ -266,6 +267,8 @@ func (r *reader) poll(ctx context.Context, wait time.Duration) (came bool, err e
 				return true, err
 			}
 			return true, r.damaged(ctx, failure)
+		case errors.Is(failure.Err, kerr.GroupAuthorizationFailed):
+			return true, fmt.Errorf("this user may not read as group %s: %s (GROUP_AUTHORIZATION_FAILED)", cmp.Or(c.Group, c.ShareGroup), allowing)
 		case kerr.IsRetriable(failure.Err):
 		case !errors.Is(failure.Err, context.Canceled) && !errors.Is(failure.Err, context.DeadlineExceeded):
 			return true, fmt.Errorf("read partition %d of topic %s: %w", failure.Partition, c.Topic, failure.Err)

@@ -26,6 +26,8 @@ type obstacle struct {
 	text string
 	// lasts means that a broker has refused permanently, so waiting does not help.
 	lasts bool
+	// missing means that the topic does not exist.
+	missing bool
 }
 
 func (o *obstacle) Error() string { return o.text }
@@ -48,7 +50,7 @@ func (c *connection) look(ctx context.Context, create bool) *obstacle {
 		return unusable(c.topic, create, err)
 	}
 	if count := len(row.Partitions); int(c.partition) >= count {
-		return &obstacle{fmt.Sprintf("topic %s has no partition %d: its %d are counted from 0", c.topic, c.partition, count), true}
+		return &obstacle{text: fmt.Sprintf("topic %s has no partition %d: its %d are counted from 0", c.topic, c.partition, count), lasts: true}
 	}
 	row.Topic, row.Partitions = &c.topic, slices.DeleteFunc(row.Partitions, func(p kmsg.MetadataResponseTopicPartition) bool {
 		return c.partition != AllPartitions && p.Partition != c.partition
@@ -99,11 +101,11 @@ func refuses(err error) bool {
 }
 
 // allowing is the advice for a user who lacks an ACL.
-const allowing = "an administrator can allow it with kaas acls or kaas apply (TOPIC_AUTHORIZATION_FAILED)"
+const allowing = "an administrator can allow it with kaas acls or kaas apply"
 
 // unusable says what to do about a topic for which brokers answer an error.
 func unusable(topic string, create bool, err error) *obstacle {
-	found := &obstacle{lasts: refuses(err)}
+	found := &obstacle{lasts: refuses(err), missing: errors.Is(err, kerr.UnknownTopicOrPartition)}
 	switch {
 	case errors.Is(err, kerr.UnknownTopicOrPartition) && catalog.IsInternal(topic):
 		found.text = fmt.Sprintf("there is no topic %s: the name is reserved for an internal topic of Apache Kafka", topic)
@@ -115,9 +117,9 @@ func unusable(topic string, create bool, err error) *obstacle {
 	case errors.Is(err, kerr.InvalidTopicException):
 		found.text = fmt.Sprintf("%q cannot be a topic's name: want up to 249 letters, digits, dots, hyphens and underscores", topic)
 	case errors.Is(err, kerr.TopicAuthorizationFailed) && create:
-		found.text = fmt.Sprintf("this user may not write to topic %s, or may not create it if there is none: %s", topic, allowing)
+		found.text = fmt.Sprintf("this user may not write to topic %s, or may not create it if there is none: %s (TOPIC_AUTHORIZATION_FAILED)", topic, allowing)
 	case errors.Is(err, kerr.TopicAuthorizationFailed):
-		found.text = fmt.Sprintf("this user may not read topic %s: %s", topic, allowing)
+		found.text = fmt.Sprintf("this user may not read topic %s: %s (TOPIC_AUTHORIZATION_FAILED)", topic, allowing)
 	default:
 		found.text = fmt.Sprintf("topic %s: %s", topic, err)
 	}

@@ -164,7 +164,10 @@ func (s *sender) sendAll(ctx, sending context.Context, fail context.CancelCauseF
 }
 
 func (s *sender) answered(number int, fail context.CancelCauseFunc) func(*kgo.Record, error) {
-	return func(_ *kgo.Record, err error) {
+	return func(record *kgo.Record, err error) {
+		if errors.Is(err, kerr.InvalidRecord) && record.Key == nil { // the client drops the broker's message
+			err = fmt.Errorf("%w (it has no key, which a compacted topic requires: add --key)", err)
+		}
 		if err != nil {
 			fail(fmt.Errorf("record %d: %w", number, err))
 			return
