@@ -100,11 +100,11 @@ type load struct {
 	segment *segment.Segment // nil for the remote store
 	options ReadOptions
 	limit   int64 // the readable end of the log when it started
-	size    int64 // counts against Loads.MaxBytes
 	done    chan struct{}
 
 	// Guarded by loader.mu until it has ended.
 	since   time.Time // when it started, was reported as stalled, or ended
+	size    int64     // counts against Loads.MaxBytes
 	ended   bool
 	section *Section // released, so that it keeps no file from being removed
 	err     error
@@ -168,7 +168,9 @@ func (l *loader) read(from *source, s *segment.Segment, offset int64, o ReadOpti
 			return section, d.err
 		}
 	case s != nil && time.Since(d.since) >= l.p.engine.options.IODeadline: // the store has timeouts
-		d.since = time.Now() // an error for each request would make clients retry in a loop
+		// An error for each request would make clients retry in a loop. The size must not count
+		// again, because no timer would wake the polls that it blocks.
+		d.since, d.size = time.Now(), 0
 		err := s.WrapError(segment.OpReadLog, ErrStalled)
 		request.take(l.p, &load{loadKey: key, err: err})
 		return nil, err

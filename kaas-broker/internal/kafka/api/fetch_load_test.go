@@ -324,6 +324,9 @@ func TestHangingLoadDoesNotUseUpTheResponse(t *testing.T) {
 		defer server.hang(vfs.OpReadAt)()
 		b.fetchesWithin(500*time.Millisecond, request, "", "a")
 		b.fetchesWithin(0, request, "", "a")
+		time.Sleep(time.Minute)
+		b.fetchesWithin(0, request, kerr.KafkaStorageError.Message, "a")
+		b.fetchesWithin(0, request, "", "a") // the report does not make the load count again
 	})
 }
 
