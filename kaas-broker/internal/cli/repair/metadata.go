@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -128,6 +129,12 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 		for _, t := range topics {
 			draft.Put(t.row)
 		}
+		// Metadata would otherwise send the clients of a copy to the brokers of the original.
+		brokers := slices.Clone(draft.Brokers())
+		for i := range brokers {
+			brokers[i].State = assignment.Fenced
+		}
+		draft.SetBrokers(brokers)
 	})
 	for id, hint := range r.before.hints {
 		if _, found := o.Replacement.Topic(id); !found && hint.State == assignment.Live {
