@@ -3,10 +3,13 @@ package cli_test
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 func (s *site) repairVolumesLine() string {
@@ -54,10 +57,43 @@ func TestAdviceOnALostClusterDirectory(t *testing.T) {
 
 	s.Expect(s.repairVolumesLine()+" --rebuild-assignment", 1, "run kaas repair-volumes --rebuild-cluster-dir")
 	s.Expect(s.repairVolumesLine()+" --rebuild-cluster-dir", 0, "cluster id "+id, "users and ACLs: are LOST",
+		"WARNING: the cluster directory is now "+filepath.Join(s.dir, "__cluster"),
 		"coordinator partitions [0 1 2 3]", "topic orders: retention and compaction are OFF")
 	s.start()
 	if values := s.read(0); len(values) != len(s.acknowledged[0]) {
 		t.Errorf("the partition has %v", values)
+	}
+}
+
+func TestRebuildOfAWrongClusterDirectory(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1)
+	s.stop()
+	rebuild, other := s.repairVolumesLine()+" --rebuild-cluster-dir --cluster-dir ", t.TempDir()
+	s.Expect(rebuild+filepath.Join(other, "typo"), 1, "does not exist", "create it as an empty directory")
+
+	s.must(os.WriteFile(filepath.Join(other, ".kaas-volume.json"), []byte(`{"version":1,"clusterId":"other","volumeId":"default"}`), 0o600))
+	s.must(os.Mkdir(filepath.Join(other, "__cluster"), 0o700))
+	for _, dir := range []string{other, filepath.Join(other, "__cluster")} {
+		s.Expect(rebuild+dir, 1, "belongs to the cluster other")
+		if _, err := os.Stat(filepath.Join(dir, "cluster.json")); err == nil {
+			t.Errorf("%s has got this cluster's id", dir)
+		}
+	}
+}
+
+func TestRestoredCopyNamesNoBrokerOfTheOriginal(t *testing.T) {
+	testtier.Change(t)
+	s, restored := newSite(t, 2), t.TempDir()
+	snapshot := strings.TrimSpace(s.Await("snapshots create nightly --replace", 0).Stdout)
+	s.Expect("snapshots restore "+snapshot+" --override kaas.storage.reserve.bytes=0 --new-cluster-id --data-dir "+restored, 0)
+	root, err := stores.OpenRoot(filepath.Join(restored, "__cluster"))
+	s.must(err)
+	defer root.Close()
+	a, err := assignment.Read(root)
+	s.must(err)
+	if len(a.Brokers) == 0 || slices.ContainsFunc(a.Brokers, func(b assignment.Broker) bool { return b.State != assignment.Fenced }) {
+		t.Errorf("want only fenced brokers, got %+v", a.Brokers)
 	}
 }
 

@@ -90,7 +90,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
 	if o.Rebuild != nil {
-		if err := rebuildIdentity(data, cluster, path, o.Rebuild); err != nil {
+		if err := rebuildIdentity(ctx, o, data, cluster, path); err != nil {
 			return nil, fmt.Errorf("rebuild cluster directory %s: %w", c.ClusterDir, err)
 		}
 	}

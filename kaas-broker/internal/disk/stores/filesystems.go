@@ -45,7 +45,7 @@ func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
-	if err := refuseBareMountPoint(o.Config); err != nil {
+	if err := refuseBareMountPoint(o.Config, o.Rebuild != nil); err != nil {
 		return nil, nil, "", err
 	}
 	if data, err = f.openDirectory(assignment.DefaultVolume, o.Config.DataDir, "data directory"); err != nil {

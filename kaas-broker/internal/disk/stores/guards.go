@@ -17,7 +17,7 @@ import (
 // refuseBareMountPoint refuses to start when one of data directory and cluster directory is missing
 // and the other is in use. The start would be refused later anyway, but only after making the
 // missing directory where a file system should be mounted.
-func refuseBareMountPoint(c *config.Config) error {
+func refuseBareMountPoint(c *config.Config, rebuild bool) error {
 	if !isSeparate(c) {
 		return nil
 	}
@@ -31,6 +31,9 @@ func refuseBareMountPoint(c *config.Config) error {
 		if err := refuseTopics(root); errors.Is(err, ErrNotMounted) {
 			return fmt.Errorf("data directory %s is missing, and cluster directory %s has topics: %w", c.DataDir, c.ClusterDir, err)
 		}
+	case cluster && rebuild:
+		return fmt.Errorf("cluster directory %s does not exist: correct --cluster-dir, or mount its volume; "+
+			"if it is lost for good, create it as an empty directory, and run this command again", c.ClusterDir)
 	case cluster && !data:
 		disk, err := vfs.OS(c.DataDir)
 		if err != nil {

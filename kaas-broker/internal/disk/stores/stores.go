@@ -101,7 +101,7 @@ func (s *Stores) open(ctx context.Context) error {
 		s.Volumes = volumes.New(pool)
 		return nil
 	}
-	pool.ProbeFile = fmt.Sprintf(".kaas-latency.%d", c.BrokerID)
+	pool.ProbeFile = fmt.Sprint(probePrefix, c.BrokerID)
 	s.Volumes = volumes.New(pool)
 	if err := probeSpace(s.Cluster.Root(), c.BrokerID); err != nil {
 		return s.ClusterDirError(err)
