@@ -162,6 +162,10 @@ func (n *namespace) startLoad(t *testing.T, topic string, options ...kgo.Opt) *l
 		}
 	})
 	l.work.Go(func() { l.consume(ctx, t) })
+	t.Cleanup(func() { // an error after the end of a failed test would end all tests
+		stop()
+		l.work.Wait()
+	})
 	return l
 }
 
@@ -182,7 +186,9 @@ func (l *load) consume(ctx context.Context, t *testing.T) {
 		}
 		polling, cancel := context.WithTimeout(context.Background(), time.Second)
 		fetches := client.PollFetches(polling)
-		cancel()
+		if cancel(); fetches.IsClientClosed() {
+			return
+		}
 		fetches.EachError(func(_ string, partition int32, err error) {
 			if !errors.Is(err, context.DeadlineExceeded) {
 				t.Errorf("the group reads partition %d: %v", partition, err)
