@@ -92,8 +92,14 @@ func (r Root) retireAll(names []string, keepID string, published []string) (err 
 	return err
 }
 
+// unlink syncs, because no sweep follows a crash of the file server that undoes the removal.
 func (r Root) unlink(ctx context.Context, retired string) error {
-	return r.do(func(all vfs.Dir) error { return walk(ctx, all, retired, removeEntry) })
+	return r.do(func(all vfs.Dir) error {
+		if err := walk(ctx, all, retired, removeEntry); err != nil {
+			return err
+		}
+		return all.Sync()
+	})
 }
 
 func removeEntry(dir vfs.Dir, entry vfs.Entry) error {

@@ -256,6 +256,21 @@ func TestPowerCutsLeaveWholeSnapshotsOrNone(t *testing.T) {
 	}
 }
 
+// No sweep follows the crash of a file server, so what comes back would keep its space.
+func TestAFinishedRemovalOutlastsAPowerCut(t *testing.T) {
+	crash := vfs.NewCrash(0)
+	roots := rootsOn(t, crash)
+	create(t, roots, "nightly")
+	attempt(t, roots, "abandoned")
+	must(t, errors.Join(roots.Remove(t.Context(), "nightly"), roots.Sweep(t.Context(), "")))
+	cut := crash.PowerCut(vfs.SurviveNone)
+	for _, root := range roots {
+		if left, err := openDir(t, cut, root.Volume+"/"+snapshots.DirName).List(); err != nil || len(left) > 0 {
+			t.Errorf("volume %s has %v: %v", root.Volume, left, err)
+		}
+	}
+}
+
 func TestRemoveWhereARenameNeedsSpace(t *testing.T) {
 	disk := vfs.NewMem(0)
 	create(t, rootsOn(t, disk), "nightly")
