@@ -34,9 +34,6 @@ func TestPerformancePage(t *testing.T) {
 }
 
 func TestPerformancePageOfFailovers(t *testing.T) {
-	if _, err := os.Stat(filepath.Join(docsDir, "benchmarks", "failover.json")); err != nil {
-		t.Skip("publish.sh failover has not run")
-	}
 	var run filerReport
 	readRun(t, "failover.json", &run)
 	page := newTable("workload", "what", "kaas", "kaas v0.0.5", "Kafka")
