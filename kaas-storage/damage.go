@@ -2,7 +2,9 @@ package storage
 
 import (
 	"errors"
+	"io/fs"
 	"math"
+	"path"
 	"slices"
 	"sync"
 
@@ -48,6 +50,9 @@ func (p *Partition) failedRead(err error) error {
 		p.fail(&StorageError{Op: "read unsynced records of", Path: p.label, Err: errors.New(err.Error())})
 		return p.Err()
 	}
+	if logdir.IsGone(err) && !p.staysMissing(err) {
+		return err
+	}
 	if p.damage.add(damage, p.endOfFile(damage.File)) {
 		p.logger().Error().Err(damage).Msg("partition is damaged: reads of that place fail, writes continue")
 		_ = p.spawn(func() { // the caller may hold maintenance
@@ -61,6 +66,20 @@ func (p *Partition) failedRead(err error) error {
 		})
 	}
 	return damage
+}
+
+// staysMissing opens the file that err has not found. The claim check has just passed, but the mount
+// may have answered ENOENT for every name until a moment before it.
+func (p *Partition) staysMissing(err error) bool {
+	missing, ok := errors.AsType[*fs.PathError](err)
+	if !ok {
+		return true
+	}
+	file, err := p.dir.Open(path.Base(missing.Path))
+	if err == nil {
+		_ = file.Close()
+	}
+	return logdir.IsGone(err) && p.claim.Check() == nil
 }
 
 // storedFrom returns the offset below which neither a file nor the remote store has a record.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"syscall"
 	"testing"
 	"testing/synctest"
 
@@ -75,6 +76,51 @@ func TestDamageOutlivesTheLeadership(t *testing.T) {
 				damage, reported := errors.AsType[*storage.CorruptionError](b.takeMoved().Damage())
 				if reported != c.reported || reported && (damage.File != file || strings.HasPrefix(damage.Dir, "p.") != (name == "a move")) {
 					t.Errorf("the next leader reports %v", damage)
+				}
+			})
+		})
+	}
+}
+
+// A mount can answer ENOENT for a moment, and work again when the leader checks its claim.
+func TestOnlyAFileThatStaysMissingIsDamage(t *testing.T) {
+	for name, c := range map[string]struct {
+		opens   []error // the answers to the opens of a segment; later opens succeed
+		damaged bool
+	}{
+		"missing once":         {[]error{syscall.ENOENT}, false},
+		"missing, then failed": {[]error{syscall.ENOENT, syscall.EIO}, false},
+		"missing twice":        {[]error{syscall.ENOENT, syscall.ENOENT}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				var answers []error
+				b := newBench(t, vfs.NewFault(vfs.NewMem(64<<20), func(op vfs.Op) (err error) {
+					if op.Kind == vfs.OpOpen && !op.After && strings.HasSuffix(op.Name, ".log") && len(answers) > 0 {
+						err, answers = answers[0], answers[1:]
+					}
+					return err
+				}), storage.Options{RetentionInterval: -1})
+				b.config.SegmentBytes = 1
+				p := b.take()
+				for range 3 {
+					appendDurable(t, p, records(t, "a", 1, 1000))
+				}
+				must(t, p.Handover(context.Background()))
+				p = b.take()
+				synctest.Wait()
+				answers = c.opens
+				_, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
+				if _, damaged := errors.AsType[*storage.CorruptionError](err); err == nil || damaged != c.damaged {
+					t.Errorf("the read gives %v", err)
+				}
+				answers = nil
+				section, err := p.Read(0, storage.ReadOptions{MaxBytes: 1 << 20})
+				must(t, err)
+				section.Release()
+				must(t, p.Handover(context.Background()))
+				if err := b.take().Damage(); (err != nil) != c.damaged {
+					t.Errorf("the next leader reports %v", err)
 				}
 			})
 		})
