@@ -112,13 +112,16 @@ func (p *Partition) isRemote(offset int64) bool { return offset < p.tier.view.Lo
 func (p *Partition) read(offset int64, o ReadOptions) (*Section, *[]*segment.Segment, error) {
 	bounds := p.Offsets()
 	limit := o.limit(bounds)
+	segments := p.segments.Load()
+	// Retention raises the log start before it shortens the list. With an older log start, a read of
+	// a deleted offset would skip to the first remaining segment without an error.
+	bounds.LogStart = p.logStart.Load()
 	switch {
 	case offset < bounds.LogStart || offset > bounds.LogEnd:
 		return nil, nil, fmt.Errorf("offset %d is not in [%d, %d]: %w", offset, bounds.LogStart, bounds.LogEnd, ErrOffsetOutOfRange)
 	case offset >= limit:
 		return nil, nil, nil
 	}
-	segments := p.segments.Load()
 	closePassed(*segments, offset)
 	for _, s := range segment.From(*segments, offset) {
 		if s.Base >= limit {
