@@ -2,6 +2,7 @@ package simulation
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
@@ -188,37 +190,62 @@ type entry struct {
 // entries are the committed records of a topic, by partition.
 type entries [partitions][]entry
 
-// readCommitted reads a topic to its present end, so it waits for open transactions.
+// readCommitted reads a topic to its present end, so it waits for open transactions. It starts over
+// if retention overtakes it, because an offset reset would look like lost records.
 func (r *run) readCommitted(topic string) (all entries) {
+	r.await("reading "+topic, func(ctx context.Context) {
+		for overtaken := true; overtaken && ctx.Err() == nil; {
+			all, overtaken = r.readFromStart(ctx, topic)
+		}
+	}, func() {})
+	return all
+}
+
+func (r *run) readFromStart(ctx context.Context, topic string) (all entries, overtaken bool) {
 	starts := map[int32]kgo.Offset{}
 	for partition := range int32(partitions) {
 		starts[partition] = kgo.NewOffset().AtStart()
 	}
 	client := r.client(judge, kgo.ConsumePartitions(map[string]map[int32]kgo.Offset{topic: starts}),
-		kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
+		kgo.ConsumeResetOffset(kgo.NoResetOffset()), kgo.FetchIsolationLevel(kgo.ReadCommitted()), kgo.KeepControlRecords())
 	defer client.Close()
-	r.await("reading "+topic, func(ctx context.Context) {
-		left := map[int32]int64{}
-		for partition, end := range ends(ctx, client, topic, partitions) {
-			if end > 0 {
-				left[int32(partition)] = end
+	left, next := map[int32]int64{}, map[int32]int64{}
+	for partition, end := range ends(ctx, client, topic, partitions) {
+		if end > 0 {
+			left[int32(partition)] = end
+		}
+	}
+	for len(left) > 0 && ctx.Err() == nil {
+		fetches := client.PollFetches(ctx)
+		for record := range fetches.RecordsAll() {
+			if next[record.Partition] = record.Offset + 1; record.Offset+1 >= left[record.Partition] {
+				delete(left, record.Partition)
+			}
+			if value, err := strconv.ParseInt(string(record.Value), 10, 64); !record.Attrs.IsControl() {
+				all[record.Partition] = append(all[record.Partition], entry{record.Offset, string(record.Key), value})
+				if err != nil {
+					r.t.Errorf("%s: %v", topic, err)
+				}
 			}
 		}
-		for len(left) > 0 && ctx.Err() == nil {
-			for record := range client.PollFetches(ctx).RecordsAll() {
-				if record.Offset+1 >= left[record.Partition] {
-					delete(left, record.Partition)
-				}
-				if value, err := strconv.ParseInt(string(record.Value), 10, 64); !record.Attrs.IsControl() {
-					all[record.Partition] = append(all[record.Partition], entry{record.Offset, string(record.Key), value})
-					if err != nil {
-						r.t.Errorf("%s: %v", topic, err)
-					}
-				}
+		for _, failed := range fetches.Errors() {
+			if errors.Is(failed.Err, kerr.OffsetOutOfRange) {
+				r.expectDeleted(ctx, client, topic, failed.Partition, next[failed.Partition])
+				return all, true
 			}
 		}
-	}, func() {})
-	return all
+	}
+	return all, false
+}
+
+// expectDeleted wants the log start offset to have passed an offset that is out of range.
+func (r *run) expectDeleted(ctx context.Context, client *kgo.Client, topic string, partition int32, offset int64) {
+	starts, err := kadm.NewClient(client).ListStartOffsets(ctx, topic)
+	start, _ := starts.Lookup(topic, partition)
+	r.cluster.Notef("offset %d of %s-%d is out of range, and the log starts at %d", offset, topic, partition, start.Offset)
+	if err = errors.Join(err, start.Err); err != nil || start.Offset <= offset {
+		r.t.Errorf("offset %d of %s-%d is out of range, but the log starts at %d (error %v)", offset, topic, partition, start.Offset, err)
+	}
 }
 
 // books is what a cluster has of a bank.
