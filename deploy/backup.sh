@@ -60,6 +60,18 @@ END
       {\"apiGroup\": \"snapshot.storage.k8s.io\", \"kind\": \"VolumeSnapshot\", \"name\": \"$name-restore\"}}"
 }
 
+# team prints a team's users and topics, after the operator's Secrets and those that the users name.
+team() {
+  local user='.items[*].spec.authentication' names secrets
+  names=$(kubectl --namespace "$1" get kafkausers.kaas.rs \
+    -o "jsonpath={$user.password.name} {$user.password.valueFrom.secretKeyRef.name} {$user.certificateRef.name} ")
+  names+=" $(kubectl --namespace "$1" get secrets --selector app.kubernetes.io/managed-by=kaas-operator -o 'jsonpath={.items[*].metadata.name}')"
+  # A team chooses these names, so only valid ones become arguments.
+  mapfile -t secrets < <(tr ' ' '\n' <<<"$names" | LC_ALL=C grep -Ex '[a-z0-9][-a-z0-9.]*' | sort -u)
+  ((${#secrets[@]} == 0)) || kubectl --namespace "$1" get secrets "${secrets[@]}" --ignore-not-found -o json
+  kubectl --namespace "$1" get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
+}
+
 # Sorted by the volume's name, the one with the cluster directory comes first: cluster, data, vol-….
 claims=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" \
   -o jsonpath='{range .items[?(@.spec.template.spec.containers[0].name=="kaas")].spec.template.spec.volumes[*]}{.name} {.persistentVolumeClaim.claimName}{"\n"}{end}' |
@@ -89,10 +101,13 @@ for claim in $claims; do snapshot "$claim"; done >"$folder/volumes.unfinished"
 kinds=kafkausers.kaas.rs,kafkatopics.kaas.rs
 served=$(kubectl get --raw /apis/kaas.rs/v1alpha1)
 [[ $served != *kafkamirrors* ]] || kinds+=,kafkamirrors.kaas.rs # helm upgrade does not add its CRD
+teams=$(kube get configmaps --selector "app.kubernetes.io/instance=$release" -o 'jsonpath={.items[*].data.teams\.json}' |
+  tr , '\n' | sed -n 's/.*"namespace":"\([^"]*\)".*/\1/p')
 # The resources come last, so that they have every revocation that the volumes have.
 {
   kube get secrets --field-selector type!=helm.sh/release.v1,type!=kubernetes.io/service-account-token --ignore-not-found -o json
   kube get "$kinds" --ignore-not-found -o json
+  for name in $teams; do team "$name"; done
 } >"$folder/resources.unfinished"
 if [[ -s $folder/resources.unfinished ]]; then portable <"$folder/resources.unfinished"; fi >"$folder/resources.json"
 rm -- "$folder/resources.unfinished"

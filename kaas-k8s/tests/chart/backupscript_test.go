@@ -28,23 +28,53 @@ func TestBackupScriptRefusesSnapshotsThatAreNotAtomic(t *testing.T) {
 		"an atomic snapshot":            {"cephfs.csi.ceph.com", "pod/kaas-0", false},
 	} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			for _, program := range []string{"kubectl", "helm"} {
-				if err := os.WriteFile(filepath.Join(dir, program), []byte(fakeKubectl), 0o700); err != nil {
-					t.Fatal(err)
-				}
-			}
-			folder := filepath.Join(dir, "backup")
-			script := exec.CommandContext(t.Context(), "../../../deploy/backup.sh", "kafka", "class", folder)
-			script.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "DRIVER="+c.driver, "PODS="+c.pods)
-			output, err := script.CombinedOutput()
+			folder, output, err := runBackupScript(t, fakeKubectl, "DRIVER="+c.driver, "PODS="+c.pods)
 			want := "snapshot requested"
 			if c.refused {
 				want = "kaas snapshots"
 			}
-			if _, missing := os.Stat(folder); err == nil || !strings.Contains(string(output), want) || (missing != nil) != c.refused {
+			if _, missing := os.Stat(folder); err == nil || !strings.Contains(output, want) || (missing != nil) != c.refused {
 				t.Errorf("the script ended with %v, and the folder has %v:\n%s", err, missing, output)
 			}
 		})
 	}
+}
+
+// kubectlWithTeams has two teams, and prints the request in place of the objects.
+const kubectlWithTeams = `#!/bin/sh
+case "$*" in
+*"get statefulset"*) echo data kaas-data ;;
+*"get configmaps"*) printf %s '{"teams":[{"namespace":"shop","prefix":"shop."},{"namespace":"idle","prefix":"i."}]}' ;;
+*"shop get kafkausers.kaas.rs -o jsonpath"*) printf %s 'own --all-namespaces * ada' ;;
+*"shop get secrets --selector"*) printf %s 'ada bob' ;;
+*" get "*"-o json") echo "$*" ;;
+"patch --local"* | *"create "*) cat ;;
+esac
+`
+
+func TestBackupScriptSavesTeams(t *testing.T) {
+	folder, output, err := runBackupScript(t, kubectlWithTeams)
+	resources, _ := os.ReadFile(filepath.Join(folder, "resources.json"))
+	want := `--namespace shop get secrets ada bob own --ignore-not-found -o json
+--namespace shop get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
+--namespace idle get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
+`
+	if err != nil || !strings.HasSuffix(string(resources), want) {
+		t.Errorf("the script ended with %v, and saved:\n%s\n%s", err, resources, output)
+	}
+}
+
+func runBackupScript(t *testing.T, kubectl string, environment ...string) (folder, output string, _ error) {
+	t.Helper()
+	dir := t.TempDir()
+	for _, program := range []string{"kubectl", "helm"} {
+		if err := os.WriteFile(filepath.Join(dir, program), []byte(kubectl), 0o700); err != nil {
+			t.Fatal(err)
+		}
+	}
+	folder = filepath.Join(dir, "backup")
+	script := exec.CommandContext(t.Context(), "../../../deploy/backup.sh", "kafka", "class", folder)
+	script.Env = append(append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH")), environment...)
+	printed, err := script.CombinedOutput()
+	return folder, string(printed), err
 }
