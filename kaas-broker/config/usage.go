@@ -35,6 +35,7 @@ Usage: kaas [flags]
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-partition TOPIC PARTITION   repair a damaged partition
        kaas repair-volumes --data-dir DIR      make restored volumes agree
+       kaas rotate-keys --data-dir DIR         replace the cluster's keys after a backup has leaked
        kaas free-space --data-dir DIR          delete a topic or snapshot from a volume without free space
        kaas check-storage DIR|URL              test a volume or a remote store
        kaas completion SHELL                   print the completion script for a shell

@@ -49,20 +49,16 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			if err != nil {
 				return usageError{err}
 			}
-			c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
+			c, log, err := p.loadBroker(args)
 			switch {
 			case errors.Is(err, config.ErrHelp):
 				return cmd.Help()
 			case err != nil:
 				return usageError{err}
 			}
-			log, err := p.ActAsBroker(c)
-			if err != nil {
-				return usageError{err}
-			}
 			ctx, stop := interruptible()
 			defer stop()
-			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log.Level(max(log.GetLevel(), zerolog.WarnLevel))}
+			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log}
 			if err := repair(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {
 				for line := range strings.SplitSeq(err.Error(), "\n") { // one for each damaged partition
 					p.notice(cmd)(line)
@@ -79,6 +75,17 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 		"accepting the loss of their users, ACLs and committed offsets; check --cluster-dir and its mount first")
 	describeRemoteRepair(cmd)
 	return cmd
+}
+
+// loadBroker reads the brokers' settings for a command that writes to the volumes in their place. Its
+// logger prints only warnings and errors.
+func (p *Process) loadBroker(args []string) (*config.Config, zerolog.Logger, error) {
+	c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
+	if err != nil {
+		return nil, zerolog.Nop(), err
+	}
+	log, err := p.ActAsBroker(c)
+	return c, log.Level(max(log.GetLevel(), zerolog.WarnLevel)), err
 }
 
 // describeRemoteRepair adds the flags of cutRemoteRepair to a command's help.

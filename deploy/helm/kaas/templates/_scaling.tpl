@@ -9,7 +9,7 @@
 
 {{/* declaredBrokers is the number of brokers that the values ask for, and the lowest one with an autoscaler. */}}
 {{- define "kaas.declaredBrokers" -}}
-{{- if or .Values.storage.controlPlane.move .Values.storage.repair (.Values.backup).restore (eq (int .Values.broker.replicaCount) 0) -}}
+{{- if or .Values.storage.controlPlane.move .Values.storage.repair .Values.storage.rotateKeys (.Values.backup).restore (eq (int .Values.broker.replicaCount) 0) -}}
 0
 {{- else -}}
 {{- default .Values.broker.replicaCount (include "kaas.autoscaling" . | fromYaml).minReplicas | int -}}

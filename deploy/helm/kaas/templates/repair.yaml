@@ -1,6 +1,6 @@
 {{- $storage := .Values.storage -}}
 {{- $backup := include "kaas.backup" . | fromYaml -}}
-{{- if or $storage.repair $backup.restore }}
+{{- if or $storage.repair $backup.restore $storage.rotateKeys }}
 {{- if and $storage.repair $storage.controlPlane.move }}
 {{- fail "storage.repair and storage.controlPlane.move exclude each other. Repair the volumes first." }}
 {{- end }}
@@ -8,6 +8,13 @@
 {{- $name := "repair" }}
 {{- $args := list "repair-volumes" }}
 {{- $downloads := list }}
+{{- if $storage.rotateKeys }}
+{{- if or $storage.repair $storage.rebuildAssignment $storage.rebuildClusterDir $storage.controlPlane.move $backup.restore }}
+{{- fail "storage.rotateKeys excludes a repair, a move and a restore. Finish those first." }}
+{{- end }}
+{{- $name = "rotate-keys" }}
+{{- $args = list $name }}
+{{- end }}
 {{- /* A restore ends with the repair, and takes its flags. */}}
 {{- if $backup.restore }}
 {{- $name = "restore" }}

@@ -1,0 +1,87 @@
+package repair
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
+	"github.com/kaas-rs/kaas/kaas-controller/policy"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// RotateKeys replaces the keys that a copy of a stopped cluster's directory also has: the one behind
+// the password of Owner:cluster, and the one with which brokers authenticate each other.
+//
+// Atomic? No: the assignment, the policy and the peer keys change one by one. Repeatable? Yes, and
+// after an error it must be repeated. Other writers? The claim fences them. Names again? No: the new
+// files have the claim's epoch, and the next peer key that of the next controller.
+func RotateKeys(ctx context.Context, o stores.Options) (err error) {
+	if err := stores.RefuseUnused(o.Config); err != nil {
+		return err
+	}
+	c := *o.Config
+	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
+	s, err := stores.Open(ctx, o)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, s.Close()) }()
+	if err := s.Cluster.CheckIdle(ctx); err != nil {
+		return s.ClusterDirError(err)
+	}
+	if err := s.Claim.Take(ctx); err != nil {
+		return s.ClusterDirError(err)
+	}
+	if err := replaceSalt(ctx, s); err != nil {
+		return s.ClusterDirError(err)
+	}
+	if err := removePeerKeys(s.Cluster.Root()); err != nil {
+		return s.ClusterDirError(fmt.Errorf("remove the peer keys: %w", err))
+	}
+	return s.Claim.Check()
+}
+
+func replaceSalt(ctx context.Context, s *stores.Stores) error {
+	root, epoch := s.Cluster.Root(), int32(s.Claim.Epoch())
+	// Under the new epoch an outdated policy would count as the latest, and undo revocations.
+	listed, err := assignment.ReadAtLeast(root, s.AssignmentVersion(ctx))
+	if err != nil {
+		return fmt.Errorf("read the list of topics: %w", err)
+	}
+	p, err := policy.ReadAtLeast(root, listed.Policy)
+	if err != nil {
+		return fmt.Errorf("read the users and ACLs: %w", err)
+	}
+	p.Salt = policy.New().Salt
+	data, err := p.Encode()
+	if err != nil {
+		return err
+	}
+	// A policy without an assignment of its epoch would mean that the assignment is lost.
+	ledger, err := assignment.Open(root, assignment.Options{Epoch: epoch, Controller: assignment.NoBroker, Check: s.Claim.Check})
+	if err != nil {
+		return fmt.Errorf("write the list of topics: %w", err)
+	}
+	ledger.Close()
+	return vfs.WriteFileAtomic(root, epochfile.Kind("users").Name(epoch), data)
+}
+
+func removePeerKeys(root vfs.Dir) error {
+	entries, err := root.List()
+	if err != nil {
+		return err
+	}
+	for _, entry := range entries {
+		if isKey, _ := path.Match("peer.*.key", entry.Name); isKey {
+			if err := root.Remove(entry.Name); err != nil {
+				return err
+			}
+		}
+	}
+	return root.Sync()
+}

@@ -1,0 +1,40 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+)
+
+const rotateKeysHelp = `Replaces the keys in the cluster directory, so that its copies and backups give no access any more.
+
+Stop all brokers, and run it as their user. It takes the brokers' flags, variables and configuration
+file. After a failure, run it again. Users, passwords, ACLs and records stay as they are.`
+
+func rotateKeysCommand(p *Process) *cobra.Command {
+	return &cobra.Command{
+		Use:   "rotate-keys --data-dir DIR [--cluster-dir DIR]",
+		Short: "Replace the cluster's keys after a backup has leaked", Long: rotateKeysHelp,
+		DisableFlagParsing: true, // they are the broker's
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c, log, err := p.loadBroker(args)
+			if errors.Is(err, config.ErrHelp) {
+				return cmd.Help()
+			} else if err != nil {
+				return usageError{err}
+			}
+			ctx, stop := interruptible()
+			defer stop()
+			if err := repair.RotateKeys(ctx, stores.Options{Config: c, Logger: log}); err != nil {
+				return err
+			}
+			fmt.Fprintln(p.Stdout, "The keys are replaced. Start the brokers, then change all passwords.")
+			return nil
+		},
+	}
+}

@@ -1,0 +1,66 @@
+package cli_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+)
+
+func TestRotateKeysLocksOutACopy(t *testing.T) {
+	testtier.Change(t)
+	for name, mode := range map[string]string{"single": "", "cluster": " --node-id 0 --peer-listener 127.0.0.1:0"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			data, leaked, login := t.TempDir(), t.TempDir(), filepath.Join(t.TempDir(), "ada.properties")
+			flags := " --override kaas.storage.reserve.bytes=0 --data-dir " + data
+			start := func() (*clitest.Shell, func()) {
+				b, stop := serve(t, nil, config.Input{Args: strings.Fields(flags + mode)})
+				return clitest.NewShell(t, b.Addr("SASL_PLAINTEXT").String()), stop
+			}
+			sh, stop := start()
+			added := sh.Await("users add ada -o properties --data-dir "+data, 0)
+			if mode != "" {
+				sh.Expect("rotate-keys"+flags, 1, "in use")
+			}
+			stop()
+			if err := errors.Join(os.WriteFile(login, []byte(added.Stdout), 0o600), os.CopyFS(leaked, os.DirFS(data))); err != nil {
+				t.Fatal(err)
+			}
+
+			sh.Expect("rotate-keys"+flags, 0, "The keys are replaced")
+			sh, _ = start()
+			sh.Await("users list --data-dir "+data, 0, "ada")
+			sh.Expect("topics list --command-config "+login, 0)
+			sh.Expect("users list --data-dir "+leaked, 1, "SASL_AUTHENTICATION_FAILED")
+			before, _ := filepath.Glob(filepath.Join(leaked, "__cluster", "peer.*.key"))
+			after, _ := filepath.Glob(filepath.Join(data, "__cluster", "peer.*.key"))
+			if mode != "" && (len(before) != 1 || len(after) != 1 || filepath.Base(before[0]) == filepath.Base(after[0])) {
+				t.Errorf("the peer keys are %v, and were %v", after, before)
+			}
+		})
+	}
+}
+
+// An older file of users must not get the newest name.
+func TestRotateKeysRefusesOutdatedUsers(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 1)
+	s.stop()
+	older := s.files("__cluster/users.*.json")[0]
+	text, err := os.ReadFile(older)
+	s.must(err)
+	s.start()
+	s.Await("users add ada", 0)
+	s.Expect("topics create later", 0)
+	s.stop()
+	s.remove(s.files("__cluster/users.*.json"))
+	s.must(os.WriteFile(older, text, 0o600))
+	s.Expect("rotate-keys --override kaas.storage.reserve.bytes=0 --data-dir "+s.dir, 1, "is outdated")
+	s.Expect("rotate-keys --data-dir "+t.TempDir(), 1, "data directory")
+}

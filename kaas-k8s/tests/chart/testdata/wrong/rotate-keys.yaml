@@ -1,0 +1,2 @@
+# refused: storage.rotateKeys excludes a repair, a move and a restore.
+storage: {rotateKeys: true, repair: true}
