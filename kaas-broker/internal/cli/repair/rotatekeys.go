@@ -15,12 +15,13 @@ import (
 )
 
 // RotateKeys replaces the keys that a copy of a stopped cluster's directory also has: the one behind
-// the password of Owner:cluster, and the one with which brokers authenticate each other.
+// the password of Owner:cluster, and the one with which brokers authenticate each other. A dry run
+// ends before the claim.
 //
 // Atomic? No: the assignment, the policy and the peer keys change one by one. Repeatable? Yes, and
 // after an error it must be repeated. Other writers? The claim fences them. Names again? No: the new
 // files have the claim's epoch, and the next peer key that of the next controller.
-func RotateKeys(ctx context.Context, o stores.Options) (err error) {
+func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) {
 	if err := stores.RefuseUnused(o.Config); err != nil {
 		return err
 	}
@@ -33,6 +34,9 @@ func RotateKeys(ctx context.Context, o stores.Options) (err error) {
 	defer func() { err = errors.Join(err, s.Close()) }()
 	if err := s.Cluster.CheckIdle(ctx); err != nil {
 		return s.ClusterDirError(err)
+	}
+	if dryRun {
+		return nil
 	}
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
