@@ -101,8 +101,11 @@ for claim in $claims; do snapshot "$claim"; done >"$folder/volumes.unfinished"
 kinds=kafkausers.kaas.rs,kafkatopics.kaas.rs
 served=$(kubectl get --raw /apis/kaas.rs/v1alpha1)
 [[ $served != *kafkamirrors* ]] || kinds+=,kafkamirrors.kaas.rs # helm upgrade does not add its CRD
-teams=$(kube get configmaps --selector "app.kubernetes.io/instance=$release" -o 'jsonpath={.items[*].data.teams\.json}' |
-  tr , '\n' | sed -n 's/.*"namespace":"\([^"]*\)".*/\1/p')
+# Without teams, the script needs no permission for ConfigMaps.
+teams=$(kube get statefulset --selector "app.kubernetes.io/instance=$release" \
+  -o 'jsonpath={.items[*].spec.template.spec.volumes[?(@.name=="kaas-teams")].configMap.name}')
+[[ -z $teams ]] ||
+  teams=$(kube get configmap "$teams" -o 'jsonpath={.data.teams\.json}' | tr , '\n' | sed -n 's/.*"namespace":"\([^"]*\)".*/\1/p')
 # The resources come last, so that they have every revocation that the volumes have.
 {
   kube get secrets --field-selector type!=helm.sh/release.v1,type!=kubernetes.io/service-account-token --ignore-not-found -o json

@@ -43,8 +43,9 @@ func TestBackupScriptRefusesSnapshotsThatAreNotAtomic(t *testing.T) {
 // kubectlWithTeams has two teams, and prints the request in place of the objects.
 const kubectlWithTeams = `#!/bin/sh
 case "$*" in
+*"get statefulset"*kaas-teams*) printf %s "$TEAMS" ;;
 *"get statefulset"*) echo data kaas-data ;;
-*"get configmaps"*) printf %s '{"teams":[{"namespace":"shop","prefix":"shop."},{"namespace":"idle","prefix":"i."}]}' ;;
+*"get configmap"*) [ -n "$TEAMS" ] && printf %s '{"teams":[{"namespace":"shop","prefix":"shop."},{"namespace":"idle","prefix":"i."}]}' ;;
 *"shop get kafkausers.kaas.rs -o jsonpath"*) printf %s 'own --all-namespaces * ada' ;;
 *"shop get secrets --selector"*) printf %s 'ada bob' ;;
 *" get "*"-o json") echo "$*" ;;
@@ -53,7 +54,10 @@ esac
 `
 
 func TestBackupScriptSavesTeams(t *testing.T) {
-	folder, output, err := runBackupScript(t, kubectlWithTeams)
+	if _, output, err := runBackupScript(t, kubectlWithTeams, "TEAMS="); err != nil {
+		t.Errorf("without teams and access to ConfigMaps, the script ended with %v:\n%s", err, output)
+	}
+	folder, output, err := runBackupScript(t, kubectlWithTeams, "TEAMS=kaas-teams")
 	resources, _ := os.ReadFile(filepath.Join(folder, "resources.json"))
 	want := `--namespace shop get secrets ada bob own --ignore-not-found -o json
 --namespace shop get kafkausers.kaas.rs,kafkatopics.kaas.rs --ignore-not-found -o json
