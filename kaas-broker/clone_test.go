@@ -283,7 +283,9 @@ func TestCloneRefusals(t *testing.T) {
 		entries, err := dir.List()
 		succeed(s.t, err)
 		succeed(s.t, errors.Join(dir.Remove(entries[0].Name), dir.Sync()))
-		s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "copy", Snapshot: "nightly"}, "partition orders-4: "+entries[0].Name+" is missing")
+		for _, dryRun := range []bool{true, false} {
+			s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "copy", Snapshot: "nightly", DryRun: dryRun}, "partition orders-4: "+entries[0].Name+" is missing")
+		}
 
 		s.disturb(func(op vfs.Op) error {
 			if op.Kind.Mutating() && !isInAttempt(op) && strings.Contains(op.Path, "orders") && strings.HasSuffix(op.Path, "/2") {

@@ -62,7 +62,8 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) 
 	return adminapi.CloneState{Started: true, Activity: c.activity}, true, nil
 }
 
-// checkClone refuses what the attempts would refuse before they link.
+// checkClone refuses what the attempts would refuse before they link. A dry run links nothing, so it
+// checks the snapshot's files here.
 func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (partitions int32, _ error) {
 	if request.Snapshot == "" {
 		row, err := findSource(m.Assignments.Current(), request)
@@ -82,7 +83,10 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 	err := m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
 		return readPublished(roots, request, func(s *source) error {
 			planned = s.newClone(request)
-			return m.checkTarget(planned)
+			if err := m.checkTarget(planned); err != nil || !request.DryRun {
+				return err
+			}
+			return s.checkFiles(ctx)
 		})
 	})
 	if err != nil {

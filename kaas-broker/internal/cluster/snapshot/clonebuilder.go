@@ -103,6 +103,16 @@ func (b *cloneBuilder) each(ctx context.Context, activity string, all []snapshot
 	last := b.done.Load() + int64(len(all))
 	report := func(done int64) { b.reportf("%s, %d of %d partitions left", activity, last-done, len(all)) }
 	report(b.done.Load())
+	return eachPartition(ctx, all, func(ctx context.Context, p snapshots.Located) error {
+		err := do(ctx, p)
+		if err == nil {
+			report(b.done.Add(1))
+		}
+		return err
+	})
+}
+
+func eachPartition(ctx context.Context, all []snapshots.Located, do func(context.Context, snapshots.Located) error) error {
 	work, running := errgroup.WithContext(ctx)
 	work.SetLimit(parallelClones)
 	for _, p := range all {
@@ -113,7 +123,6 @@ func (b *cloneBuilder) each(ctx context.Context, activity string, all []snapshot
 			if err := do(running, p); err != nil {
 				return fmt.Errorf("partition %s: %w", p, err)
 			}
-			report(b.done.Add(1))
 			return nil
 		})
 	}

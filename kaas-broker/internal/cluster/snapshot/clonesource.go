@@ -63,6 +63,13 @@ func (s *source) newClone(request adminapi.CloneTopic) metastore.NewClone {
 	return n
 }
 
+// checkFiles compares the files that a clone would link with the inventory.
+func (s *source) checkFiles(ctx context.Context) error {
+	return eachPartition(ctx, slices.Concat(s.slots, s.partitions), func(_ context.Context, p snapshots.Located) error {
+		return s.snapshot.CheckPartition(p)
+	})
+}
+
 // readPublished is the sourceReader for a clone from a snapshot.
 func readPublished(roots snapshots.Roots, request adminapi.CloneTopic, work func(*source) error) error {
 	err := roots.Read(request.Snapshot, func(snapshot *snapshots.Snapshot) error {

@@ -1,6 +1,7 @@
 package snapshots
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -108,12 +109,19 @@ func (r Root) StageClone(id uuid.UUID) (*Stage, error) {
 func (s *Stage) Close() error { return errors.Join(s.topic.Close(), s.coordinator.Close()) }
 
 // Link makes a second set of links to a partition's files, which may be taken over, and returns their
-// directory. A file that differs from the inventory is a *MismatchError.
+// directory. A file of the snapshot that differs from the inventory is a *MismatchError.
 func (s *Stage) Link(ctx context.Context, snapshot *Snapshot, p Located) (vfs.Dir, error) {
+	dir, err := s.link(ctx, snapshot, p)
+	if _, differs := errors.AsType[*MismatchError](err); differs || isGone(err) {
+		// A crash of the file server undoes new links, which says nothing about the snapshot.
+		return nil, cmp.Or(snapshot.CheckPartition(p), errors.New("its new links are lost: "+err.Error()))
+	}
+	return dir, err
+}
+
+func (s *Stage) link(ctx context.Context, snapshot *Snapshot, p Located) (vfs.Dir, error) {
 	from, err := snapshot.OpenPartition(p)
-	if isGone(err) {
-		return nil, &MismatchError{p.path(), reasonMissing}
-	} else if err != nil {
+	if err != nil {
 		return nil, err
 	}
 	defer from.Close()

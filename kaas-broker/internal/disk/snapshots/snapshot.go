@@ -115,6 +115,24 @@ func (s *Snapshot) OpenPartition(p Located) (vfs.Dir, error) {
 	return dir, nil
 }
 
+// CheckPartition returns a *MismatchError if a file of a partition differs from the inventory. It
+// reads no records.
+func (s *Snapshot) CheckPartition(p Located) error {
+	dir, err := s.OpenPartition(p)
+	if isGone(err) {
+		return &MismatchError{p.path(), reasonMissing}
+	} else if err != nil {
+		return err
+	}
+	defer dir.Close()
+	for _, f := range p.Files {
+		if err := f.Check(dir); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 // ReadClusterFile returns the content of one of Inventory.ClusterFiles, after checking it. A
 // directory has none, and a copy may lack it.
 func (s *Snapshot) ReadClusterFile(f File) (data []byte, _ error) {

@@ -347,6 +347,42 @@ func TestReadFindsThatAVolumeLacksTheSnapshot(t *testing.T) {
 	}
 }
 
+func TestLostLinksDoNotBlameTheSnapshot(t *testing.T) {
+	for name, c := range map[string]struct {
+		fails   func(op vfs.Op, before int) bool
+		damaged bool
+	}{
+		"the link is undone": {fails: func(op vfs.Op, _ int) bool { return op.Kind == vfs.OpLink }},
+		"the source is briefly missing": {fails: func(op vfs.Op, before int) bool {
+			return before == 0 && strings.Contains(op.Path, "/nightly")
+		}},
+		"the source is missing": {damaged: true, fails: func(op vfs.Op, _ int) bool { return op.Name == "0.log" }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			armed, failures := false, 0
+			roots := rootsOn(t, vfs.NewFault(vfs.NewMem(0), func(op vfs.Op) error {
+				if !armed || op.After || !c.fails(op, failures) {
+					return nil
+				}
+				failures++
+				return syscall.ENOENT
+			}))
+			create(t, roots, "nightly")
+			stage, err := roots[0].StageClone(uuid.UUID{2})
+			must(t, err)
+			defer stage.Close()
+			err = roots.Read("nightly", func(s *snapshots.Snapshot) error {
+				armed = true
+				_, err := stage.Link(t.Context(), s, s.Partitions[0])
+				return err
+			})
+			if _, damaged := errors.AsType[*snapshots.MismatchError](err); err == nil || damaged != c.damaged {
+				t.Errorf("damaged is %t: %v", damaged, err)
+			}
+		})
+	}
+}
+
 func TestDamageReportsOutlastSnapshots(t *testing.T) {
 	roots := rootsOn(t, vfs.NewMem(0))
 	create(t, roots, "nightly")
