@@ -39,7 +39,7 @@ func TestStatusBlamesOnlyTheBrokerThatIsDown(t *testing.T) {
 	}
 
 	frozen.Stop()
-	sh.Await("status --timeout 2s", 1, "is fenced", "!under-replicated")
+	sh.Await("status --timeout 2s", 1, "is fenced", "!do not reach the controller", "!under-replicated")
 }
 
 func TestACLsWithoutAnAuthorizer(t *testing.T) {

@@ -124,9 +124,8 @@ type State interface {
 	Leader(topic *catalog.Topic, partition int32) int32
 	// Moves are the recent leader changes of a partition. Only the active controller knows them.
 	Moves(assignment.Key) []office.Move
-	// Fencings are the reasons for which the active controller has fenced brokers, by node id. Only
-	// that controller knows them.
-	Fencings() map[int32]string
+	// FencingReason is empty unless this broker is the active controller that has fenced the node.
+	FencingReason(node int32) string
 	// PolicyAge is how long ago this broker last knew that its ACLs and users were current.
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.

@@ -88,17 +88,14 @@ func (m *membership) Moves(k assignment.Key) []office.Move {
 	return nil
 }
 
-func (m *membership) Fencings() map[int32]string {
-	reasons := map[int32]string{}
+func (m *membership) FencingReason(node int32) string {
 	if o := m.office.current.Load(); o != nil {
-		for _, b := range o.Brokers() {
-			// Without a change, an earlier controller has fenced it.
-			if h, _ := o.History(b.ID); h.State == assignment.Fenced && len(h.Changes) > 0 {
-				reasons[b.ID] = h.Reason
-			}
+		// Without a change, an earlier controller has fenced it.
+		if h, _ := o.History(node); h.State == assignment.Fenced && len(h.Changes) > 0 {
+			return h.Reason
 		}
 	}
-	return reasons
+	return ""
 }
 
 func (m *membership) PeerClient() *http.Client { return m.peers.http.Load() }

@@ -60,7 +60,7 @@ func (s *singleState) Leader(topic *catalog.Topic, partition int32) int32 {
 
 func (*singleState) Moves(assignment.Key) []office.Move { return nil }
 
-func (*singleState) Fencings() map[int32]string { return nil }
+func (*singleState) FencingReason(int32) string { return "" }
 
 func (*singleState) PeerClient() *http.Client { return nil }
 

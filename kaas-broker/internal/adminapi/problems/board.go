@@ -77,7 +77,7 @@ func (b *Board) List() []declare.Problem {
 
 // Merge sorts the problems of several brokers, and keeps one for each volume, partition or message.
 func Merge(lists ...[]declare.Problem) []declare.Problem {
-	all := slices.Concat(lists...)
+	all := withoutGuesses(slices.Concat(lists...))
 	slices.SortStableFunc(all, func(a, b declare.Problem) int {
 		return cmp.Or(compareSubjects(a, b), cmp.Compare(a.Broker, b.Broker))
 	})
@@ -91,14 +91,6 @@ func compareSubjects(a, b declare.Problem) int {
 		return order
 	}
 	return cmp.Or(order, cmp.Compare(a.Message, b.Message))
-}
-
-// Fenced is the problem of a fenced broker. `kaas status` finds it on Apache Kafka too.
-func Fenced(node int32) declare.Problem {
-	return declare.Problem{
-		Kind:    declare.BrokerFenced,
-		Message: fmt.Sprintf("broker %d is fenced: it has stopped, or its heartbeats do not reach the controller", node),
-	}
 }
 
 // Abridge keeps the first limit problems of each kind. The last of them counts the others.

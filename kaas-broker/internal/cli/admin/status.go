@@ -160,7 +160,9 @@ func (s *Status) addBrokers(pings []timedPing, fenced []BrokerStatus, roles []ad
 	}
 	for _, b := range fenced {
 		s.Brokers = append(slices.DeleteFunc(s.Brokers, func(listed BrokerStatus) bool { return listed.ID == b.ID }), b)
-		s.add(problems.Fenced(b.ID))
+		if !s.reports(declare.BrokerFenced, "") {
+			s.add(problems.Fenced(b.ID, ""))
+		}
 	}
 	slices.SortFunc(s.Brokers, func(a, b BrokerStatus) int { return cmp.Compare(a.ID, b.ID) })
 }

@@ -89,7 +89,7 @@ func (b *Broker) leaderless() (all []assignment.Key) {
 func (b *Broker) clusterProblems() (f findings) {
 	for _, other := range b.Cluster.Assignment().Brokers {
 		if other.State == assignment.Fenced {
-			f = append(f, problems.Fenced(other.ID))
+			f = append(f, problems.Fenced(other.ID, b.Cluster.FencingReason(other.ID)))
 		}
 	}
 	for _, link := range b.Cluster.BrokenLinks() {

@@ -97,7 +97,7 @@ func (b Broker) Part() *Part {
 		p.Moves = recentMoves(b.Cluster.Assignment(), b.Cluster.Moves)
 		p.MirrorTopics = mirrorTopics(b.Cluster.Mirrors().Statuses())
 		known, _ := b.Cluster.Snapshots().Known()
-		p.Backups, p.Fencings = backupsOf(known), b.Cluster.Fencings()
+		p.Backups = backupsOf(known)
 	}
 	return p
 }

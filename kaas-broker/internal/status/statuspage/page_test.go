@@ -125,10 +125,10 @@ func TestProblemsOfAllReleasesAreMerged(t *testing.T) {
 }
 
 func TestFencingHasTheControllersReason(t *testing.T) {
-	listed := []declare.Problem{problems.Fenced(2), problems.Fenced(3), {Kind: declare.SettingsDiffer, Message: "differ"}}
+	listed := []declare.Problem{problems.Fenced(2, ""), problems.Fenced(3, ""), {Kind: declare.SettingsDiffer, Message: "log.retention.ms differs"}}
 	c := &cluster{parts: map[int32]*Part{
-		0: {Controller: true, ProblemList: listed, Fencings: map[int32]string{2: "it has stopped"}},
-		1: {Node: 1, ProblemList: listed},
+		0: {ProblemList: listed},
+		1: {Node: 1, Controller: true, ProblemList: []declare.Problem{problems.Fenced(2, "it has stopped"), listed[1]}},
 	}}
 	var got []string
 	for _, p := range c.problems() {
@@ -137,9 +137,9 @@ func TestFencingHasTheControllersReason(t *testing.T) {
 	equal(t, "problems", got, []string{
 		"error Broker 2 is fenced: it has stopped",
 		"error Broker 3 is fenced: it has stopped, or its heartbeats do not reach the controller",
-		"warning Differ",
+		"warning log.retention.ms differs",
 	})
-	equal(t, "the part, which is shared", listed[0], problems.Fenced(2))
+	equal(t, "the part, which is shared", listed[0], problems.Fenced(2, ""))
 }
 
 func TestProblemsAreBounded(t *testing.T) {

@@ -1,10 +1,8 @@
 package statuspage
 
 import (
-	"cmp"
-	"fmt"
-	"unicode"
-	"unicode/utf8"
+	"regexp"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/problems"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -30,9 +28,13 @@ type problemRow struct {
 	Runbook  string           `json:"runbook"`
 }
 
+// firstWord does not match the name of a setting or a file, whose case matters.
+var firstWord = regexp.MustCompile(`^[a-z]+(?:[ ,:']|$)`)
+
 func rowOf(class declare.ProblemClass, text string) problemRow {
-	first, size := utf8.DecodeRuneInString(text)
-	text = string(unicode.ToUpper(first)) + text[size:]
+	if firstWord.MatchString(text) && !strings.HasPrefix(text, "kaas ") {
+		text = strings.ToUpper(text[:1]) + text[1:]
+	}
 	return problemRow{Problem{class.Alert, text}, class.Severity, class.Severity == declare.SeverityCritical, class.Runbook()}
 }
 
@@ -47,7 +49,6 @@ func (c *cluster) problems() []problemRow {
 			}
 		}
 	}
-	c.explainFencings(listed)
 	for _, p := range problems.Abridge(problems.Merge(listed), problemsPerKind) {
 		all = append(all, rowOf(p.Kind.Class(), p.Line()))
 	}
@@ -60,18 +61,6 @@ func (c *cluster) problems() []problemRow {
 		}
 	}
 	return rows
-}
-
-// explainFencings replaces the message that every broker has for a fenced broker with the reason that
-// only the active controller knows.
-func (c *cluster) explainFencings(listed []declare.Problem) {
-	explained := map[string]string{}
-	for node, reason := range cmp.Or(c.parts[c.controller()], &Part{}).Fencings {
-		explained[problems.Fenced(node).Message] = fmt.Sprintf("broker %d is fenced: %s", node, reason)
-	}
-	for i, p := range listed {
-		listed[i].Message = cmp.Or(explained[p.Message], p.Message)
-	}
 }
 
 func classOfAlert(alert string) declare.ProblemClass {

@@ -82,8 +82,6 @@ type Part struct {
 	MirrorTopics  []MirrorTopic    `json:"mirror_topics,omitempty"` // only from the active controller
 
 	Backups Backups `json:"backups,omitzero"` // only from the active controller
-	// Fencings are the active controller's reasons for fencing brokers, by node id.
-	Fencings map[int32]string `json:"fencings,omitempty"`
 
 	History History `json:"history"`
 	// Sampled says that other brokers sample its counters, and so do not need History.
