@@ -149,7 +149,17 @@ func TestMirrorRefusals(t *testing.T) {
 		}
 		m.edit(ownID)
 		m.expectError(m.tryCreate(), kerr.InvalidConfig, "own id")
-		m.editAnswer.Store(nil)
+		startingFor := func(span time.Duration) {
+			until := time.Now().Add(span)
+			m.edit(func(r kmsg.Response) {
+				if metadata, is := r.(*kmsg.MetadataResponse); is && time.Now().Before(until) {
+					metadata.Brokers = nil
+				}
+			})
+		}
+		startingFor(time.Hour)
+		m.expectError(m.tryCreate(), kerr.InvalidConfig, "still starting")
+		startingFor(2 * time.Second)
 		m.create()
 		succeed(m.t, m.tryCreate())
 		m.expectError(m.tryCreate(adminapi.KeyTopics, "in"), kerr.DuplicateResource, "kaas mirror alter")

@@ -20,18 +20,24 @@ import (
 // serve runs a broker until the test ends or stop is called. It sends its controller terms to terms.
 func serve(t *testing.T, terms chan<- *broker.Term, in config.Input) (b *broker.Broker, stop func()) {
 	t.Helper()
-	in.Args = append(in.Args, "--health-addr", "off", "--listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0")
-	c, err := config.Load(in)
-	if err != nil {
-		t.Fatal(err)
-	}
-	b, err = broker.Open(t.Context(), broker.Options{Config: c, Elected: func(ctx context.Context, term *broker.Term) {
+	return serveWith(t, broker.Options{Elected: func(ctx context.Context, term *broker.Term) {
 		select {
 		case terms <- term:
 		case <-ctx.Done():
 		}
 		<-ctx.Done()
-	}})
+	}}, in)
+}
+
+func serveWith(t *testing.T, o broker.Options, in config.Input) (b *broker.Broker, stop func()) {
+	t.Helper()
+	in.Args = append(in.Args, "--health-addr", "off", "--listeners", "PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0")
+	c, err := config.Load(in)
+	if err != nil {
+		t.Fatal(err)
+	}
+	o.Config = c
+	b, err = broker.Open(t.Context(), o)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,19 +1,24 @@
 package cli_test
 
 import (
+	"context"
 	"fmt"
+	"math"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+	protocol "github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // starter is a standard error that starts a broker when a command says that it waits for one.
@@ -48,6 +53,37 @@ func TestCommandsWaitForAStartingBroker(t *testing.T) {
 	b.Stop()
 	sh.Await("status --timeout 200ms", 1, "cannot ask the Kafka at", "refused")
 	sh.Expect("__complete topics describe ''", 0, "!waiting")
+}
+
+// A broker that has started lists no broker until the active controller has unfenced it.
+func TestCommandsWaitForALiveBroker(t *testing.T) {
+	t.Parallel()
+	var hidden atomic.Int64 // Metadata responses
+	hide := func(api protocol.API) protocol.API {
+		start := api.Start
+		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
+			finish := start(ctx, r)
+			return func(ctx context.Context) (protocol.Reply, error) {
+				reply, err := finish(ctx)
+				if metadata, is := reply.Message.(*kmsg.MetadataResponse); is && hidden.Add(-1) >= 0 {
+					metadata.Brokers = nil
+				}
+				return reply, err
+			}
+		}
+		return api
+	}
+	b, _ := serveWith(t, broker.Options{WrapAPI: hide}, config.Input{})
+	sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
+	sh.Expect("produce -t orders a", 0)
+	sh.Await("groups reset-offsets billing -t orders --to 1", 0)
+	for line, want := range map[string]string{"groups list": "billing", "volumes": "default", "config describe num.partitions": "default 1"} {
+		hidden.Store(3)
+		sh.Expect(line+" --timeout 2m", 0, want, "!warning")
+	}
+	hidden.Store(math.MaxInt64)
+	sh.Await("volumes --timeout 1s", 1, "lists no live broker", "no live broker reports a volume")
+	sh.Await("status --timeout 1s", 1, "lists no live broker", "Problem:")
 }
 
 // The metadata still lists a killed broker until the controller has fenced it.

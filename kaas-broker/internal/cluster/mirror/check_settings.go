@@ -86,9 +86,6 @@ func (c *checker) checkValidation(theirs brokerSettings) {
 
 // readBrokerSettings asks the source's broker with the lowest id.
 func (c *checker) readBrokerSettings(ctx context.Context) (brokerSettings, error) {
-	if len(c.listing.brokers) == 0 {
-		return nil, source.ErrMalformed
-	}
 	id := slices.Min(slices.Collect(maps.Keys(c.listing.brokers)))
 	names := slices.Concat(clientSettings, pluginSettings, []string{allowEveryone, superUsers})
 	for _, key := range topicconfig.Keys() {

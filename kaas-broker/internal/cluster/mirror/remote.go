@@ -19,10 +19,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
 	requestTimeout = 15 * time.Second
+	// startTimeout is how long a source may list no broker.
+	startTimeout = 5 * time.Second
 	// These keep replies below the size that package source accepts.
 	topicsPerRequest = 500
 	groupsPerRequest = 50
@@ -31,6 +34,8 @@ const (
 	latest   = -1
 	earliest = -2
 )
+
+var errNoBrokers = errors.New("the source lists no broker at this listener: its brokers are still starting, or are fenced")
 
 var validClusterID = regexp.MustCompile(`^[!-~]{1,255}$`)
 
@@ -102,10 +107,25 @@ func (l listing) missingPartitions(row *assignment.Topic) int {
 	return max(int(l.topics[row.Name].partitions)-len(row.Partitions), 0)
 }
 
+// metadata waits while the source lists no broker, as it does until the first one is unfenced.
+func (r *remote) metadata(ctx context.Context) (*kmsg.MetadataResponse, error) {
+	waiting, cancel := context.WithTimeout(ctx, startTimeout)
+	defer cancel()
+	for {
+		response, err := ask[*kmsg.MetadataResponse](ctx, r, kmsg.NewPtrMetadataRequest())
+		if err != nil || len(response.Brokers) > 0 {
+			return response, err
+		}
+		if retry.Sleep(waiting, pollInterval) != nil {
+			return nil, errNoBrokers
+		}
+	}
+}
+
 // list also checks the id of the cluster.
 func (r *remote) list(ctx context.Context) (listing, error) {
 	l := listing{at: time.Now(), topics: map[string]sourceTopic{}, brokers: map[int32]string{}}
-	response, err := ask[*kmsg.MetadataResponse](ctx, r, kmsg.NewPtrMetadataRequest())
+	response, err := r.metadata(ctx)
 	switch {
 	case err != nil:
 		return listing{}, err

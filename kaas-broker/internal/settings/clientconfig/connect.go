@@ -30,7 +30,7 @@ type Cluster struct {
 	DataDir string
 	// StartTimeout returns how long Connect waits for brokers that are starting; nil: not at all.
 	StartTimeout func() time.Duration
-	// Notice is called once if that wait is noticeable. It must be set with StartTimeout.
+	// Notice is called if that wait is noticeable, or in vain. It must be set with StartTimeout.
 	Notice func(text string)
 }
 
@@ -62,7 +62,25 @@ func (c Cluster) Connect(ctx context.Context) (*kgo.Client, error) {
 			return nil, last
 		}
 	}
+	if err == nil {
+		c.awaitLiveBroker(ctx, client)
+	}
 	return client, err
+}
+
+// awaitLiveBroker waits while the cluster lists no broker, as it does until the first one is unfenced.
+// Requests to all brokers would have empty results. It leaves time for a command such as kaas status
+// to find the cause.
+func (c Cluster) awaitLiveBroker(ctx context.Context, client *kgo.Client) {
+	ctx, cancel := context.WithTimeout(ctx, c.StartTimeout()/2)
+	defer cancel()
+	for len(client.DiscoveredBrokers()) == 0 {
+		if retry.Sleep(ctx, startBackoff) != nil {
+			c.Notice("warning: the cluster lists no live broker, so results may be incomplete; see kaas status")
+			return
+		}
+		_ = client.Ping(ctx) // it updates the list, and the command reports a lasting failure
+	}
 }
 
 // mayBeStarting reports whether nothing listens at an address. A broker that has bound its port lets

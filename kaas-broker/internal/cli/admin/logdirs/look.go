@@ -122,7 +122,7 @@ func LookAt(ctx context.Context, cluster *kgo.Client, brokers []int32) (_ *View,
 		view.add(t)
 	}
 	if len(view.Volumes) == 0 {
-		return nil, err
+		return nil, cmp.Or(err, errors.New("no live broker reports a volume; see kaas status"))
 	}
 	view.findBlind()
 	view.sort()
