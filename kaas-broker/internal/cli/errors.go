@@ -61,6 +61,15 @@ func suggestCommand(parent *cobra.Command, word string) string {
 	return fmt.Sprintf(" (did you mean %s %s?)", parent.CommandPath(), nearest)
 }
 
+// foreignFlags maps flags of kcat, rpk and Kafka's tools to the flags that do their job.
+var foreignFlags = map[string]string{
+	"brokers": "bootstrap-server", "broker-list": "bootstrap-server",
+	"X": "command-config", "F": "command-config", "consumer.config": "command-config", "producer.config": "command-config",
+	"c": "max-messages", "num": "max-messages",
+	"f": "property", "K": "property",
+	"G": "group", "J": "output", "read-committed": "isolation-level",
+}
+
 // flagError explains why the flags of a command cannot be parsed.
 func flagError(cmd *cobra.Command, err error) error {
 	if errors.Is(err, pflag.ErrHelp) {
@@ -72,6 +81,9 @@ func flagError(cmd *cobra.Command, err error) error {
 	}
 	var unknown *pflag.NotExistError
 	if errors.As(err, &unknown) {
+		if ours := foreignFlags[unknown.GetSpecifiedName()]; cmd.Flag(ours) != nil {
+			return usagef("%w (did you mean --%s?)", err, ours)
+		}
 		var names []string
 		cmd.Flags().VisitAll(func(flag *pflag.Flag) { names = append(names, flag.Name) })
 		if nearest := configdef.Nearest(unknown.GetSpecifiedName(), names); nearest != "" {

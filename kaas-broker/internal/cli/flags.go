@@ -2,14 +2,12 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
@@ -50,7 +48,7 @@ func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconf
 func addAdministered(flags *pflag.FlagSet, p *Process, cluster *clientconfig.Cluster) {
 	cluster.ClientConfig = addCluster(flags, p, &cluster.Servers)
 	flags.StringVar(&cluster.DataDir, "data-dir", "", "authenticate to kaas as an administrator, by access to its data in `DIR`")
-	cluster.Notice = func(text string) { fmt.Fprintf(p.Stderr, "kaas %s: %s\n", flags.Name(), printable.Text(text)) }
+	cluster.Notice = func(text string) { p.notice(p.command)(text) }
 	cluster.StartTimeout = func() time.Duration {
 		if timeout, err := flags.GetDuration("timeout"); err == nil && flags.Changed("timeout") {
 			return timeout

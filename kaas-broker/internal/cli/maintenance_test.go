@@ -26,7 +26,7 @@ func TestDeleteRecords(t *testing.T) {
 	sh.Expect("topics describe orders -o json", 0, `"startOffset": 3`)
 
 	sh.Expect("topics create table -c cleanup.policy=compact", 0)
-	sh.Expect("topics delete-records table --before end --dry-run", 1, "cleanup.policy lacks delete")
+	sh.Expect("topics delete-records table --before end --dry-run", 1, "cleanup.policy lacks delete", "!mirror")
 	sh.Expect("topics delete-records ordres --before end", 1, "did you mean orders?")
 	for _, wrong := range []string{"orders", "orders --before=-1", "orders --before 1 --before 2", "orders table --before end"} {
 		sh.Expect("topics delete-records "+wrong, 2)

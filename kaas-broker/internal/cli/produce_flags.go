@@ -27,7 +27,7 @@ func (f *produceFlags) add(flags *pflag.FlagSet, p *Process) {
 	f.ClientConfig = addCluster(flags, p, &f.Servers)
 	flags.StringArrayVar(&f.properties, "property", nil, "read lines as `KEY=VALUE` says: parse.key=true, key.separator=TEXT (default: a tab); may be repeated")
 	flags.StringVarP(&f.key, "key", "k", "", "give each record the key `KEY`")
-	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "write to partition `N`, whatever the key is")
+	flags.Int32VarP(&f.Partition, "partition", "p", console.AllPartitions, "write to partition `N`, whatever the key is; above 0, the topic must exist")
 	flags.Lookup("partition").DefValue = "0" // which is not shown
 	flags.BoolVar(&f.Tombstones, "tombstone", false, "write a null value for --key, or else for each argument or line as a key")
 	flags.BoolVarP(&f.EmptyAsNull, "empty-as-null", "Z", false, "write each empty value as null, which is a tombstone")

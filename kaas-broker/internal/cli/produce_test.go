@@ -37,4 +37,7 @@ func TestProduceKeysAndTombstones(t *testing.T) {
 	sh.Expect("produce -t t --tombstone a '' b", 1, "line 2 is empty", "1 record written")
 	sh.Expect("produce -t t --tombstone a:one "+parsed, 1, "line 1 has a value", "0 records written")
 	sh.Expect("produce -t t -p 3 a", 1, "topic t has no partition 3", "!waiting", "!gave up")
+	sh.Expect("produce -t new -p 2 a", 1, "there is no topic new", "kaas topics create", "!gave up")
+	sh.Expect("topics list", 0, "!new")
+	sh.Expect("produce -t new -p 0 a", 0, "1 record written")
 }

@@ -32,6 +32,8 @@ type Process struct {
 	ActAsBroker func(c *config.Config) (zerolog.Logger, error)
 	// OpenRemoteStore may be nil.
 	OpenRemoteStore remotestore.Opener
+
+	command *cobra.Command // the one that Run executes
 }
 
 // NewCommand returns the whole command tree, for generating the command reference. It has no side
@@ -90,6 +92,7 @@ func Run(args []string, p Process) int {
 	root.SetOut(p.Stdout)
 	root.SetErr(p.Stderr)
 	cmd, _, _ := root.Find(args) // ExecuteC reports the error
+	p.command = cmd
 	p.guardSelectors(cmd)
 	err := checkDashes(cmd, args)
 	if err == nil {

@@ -60,6 +60,9 @@ func ParseTime(text string, now time.Time) (time.Time, error) {
 		if meant := unixTime(int64(millis), now); !meant.IsZero() && !meant.Equal(at) {
 			return time.Time{}, fmt.Errorf("this looks like seconds, but a number means milliseconds since 1970: write %s", meant.Format(time.RFC3339))
 		}
+		if millis > 0 && at.UTC().Year() == 1970 {
+			return time.Time{}, errors.New("an age needs a unit, such as 15m or 7d: a number means milliseconds since 1970")
+		}
 		return at, nil
 	}
 	if ago, err := units.Duration(text); err == nil {

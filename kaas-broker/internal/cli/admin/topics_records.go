@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -85,7 +86,20 @@ func (c *Client) deleteBefore(ctx context.Context, topic string, partition int32
 		return withMessage(err, "the ACLs do not allow Delete on the topic")
 	}
 	if errors.Is(err, kerr.PolicyViolation) {
-		return withMessage(err, "the topic's cleanup.policy lacks delete, or the topic follows a mirror")
+		return withMessage(err, c.whyUndeletable(ctx, topic))
 	}
 	return err
+}
+
+// whyUndeletable explains a POLICY_VIOLATION, because a DeleteRecords response has no message.
+func (c *Client) whyUndeletable(ctx context.Context, topic string) string {
+	const compacted, mirrored = "the topic's cleanup.policy lacks delete", "the topic follows a mirror"
+	switch policy, _ := c.settings(ctx, TopicResource(topic), "cleanup.policy"); {
+	case len(policy) != 1 || policy[0].Value == nil:
+		return compacted + ", or " + mirrored
+	case strings.Contains(*policy[0].Value, "delete"):
+		return mirrored
+	default:
+		return compacted
+	}
 }

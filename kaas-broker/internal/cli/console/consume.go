@@ -45,7 +45,7 @@ type Consumption struct {
 	// ShareGroup is a share group whose members divide the records; printed ones are accepted. It
 	// excludes the fields from Partition to Group.
 	ShareGroup string
-	// MaxMessages ends the consumption after so many records; 0: no bound.
+	// MaxMessages is the most records to consume, or 0 for no limit.
 	MaxMessages int
 	// Idle ends the consumption when no record has come for so long; 0: never.
 	Idle time.Duration

@@ -38,7 +38,9 @@ func obstaclef(format string, args ...any) *obstacle {
 
 // look returns what keeps the partitions from being used now, or nil.
 func (c *connection) look(ctx context.Context, create bool) *obstacle {
-	server, answer, found := c.ask(ctx, c.topic, create)
+	// A new topic may lack the chosen partition, and would stay behind.
+	creates := create && c.partition <= 0
+	server, answer, found := c.ask(ctx, c.topic, creates)
 	if found != nil {
 		return found
 	}
@@ -46,7 +48,9 @@ func (c *connection) look(ctx context.Context, create bool) *obstacle {
 		return obstaclef("%s returned metadata for %d topics instead of one", server, len(answer.Topics))
 	}
 	row := answer.Topics[0]
-	if err := kerr.ErrorForCode(row.ErrorCode); err != nil {
+	if err := kerr.ErrorForCode(row.ErrorCode); create && !creates && errors.Is(err, kerr.UnknownTopicOrPartition) {
+		return &obstacle{missing: true, text: fmt.Sprintf("there is no topic %s, and --partition %d does not create it: run kaas topics create first", c.topic, c.partition)}
+	} else if err != nil {
 		return unusable(c.topic, create, err)
 	}
 	if count := len(row.Partitions); int(c.partition) >= count {

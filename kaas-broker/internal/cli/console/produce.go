@@ -57,6 +57,7 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 		return 0, err
 	}
 	defer c.Close()
+	c.needsTopic = p.Partition > 0
 	if err := c.await(ctx, true); err != nil {
 		return 0, err
 	}
