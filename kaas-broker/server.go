@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
@@ -54,7 +55,7 @@ func (b *Broker) servedAPIs(table api.Table) []protocol.API {
 
 func (b *Broker) handlerDeps() api.Deps {
 	return api.Deps{
-		Broker:  api.Identity{ClusterID: b.ClusterID(), NodeID: b.config.BrokerID},
+		Broker:  api.Identity{ClusterID: cmp.Or(b.config.AdvertisedClusterID, b.ClusterID()), NodeID: b.config.BrokerID},
 		Config:  b.config,
 		Catalog: b.catalog,
 		Format:  b.format,

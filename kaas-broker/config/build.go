@@ -25,21 +25,22 @@ type builder struct {
 
 func (b *builder) build() *Config {
 	c := &Config{
-		Mode:          ModeDev,
-		DataDir:       b.dataDir(),
-		BrokerID:      b.brokerID(),
-		ClusterID:     b.text(keyClusterID),
-		Rack:          b.text("broker.rack"),
-		Health:        b.health(),
-		Log:           Log{Level: b.text(keyLogLevel), Format: b.text(keyLogFormat)},
-		Network:       b.network(),
-		Topics:        b.topics(),
-		Fetch:         Fetch{MaxBytes: b.integer("fetch.max.bytes"), SessionSlots: b.integer("max.incremental.fetch.session.cache.slots")},
-		Groups:        b.groups(),
-		Transactions:  b.transactions(),
-		Authorization: b.authorization(),
-		Storage:       b.storage(),
-		Shutdown:      b.shutdown(),
+		Mode:                ModeDev,
+		DataDir:             b.dataDir(),
+		BrokerID:            b.brokerID(),
+		ClusterID:           b.text(keyClusterID),
+		AdvertisedClusterID: b.text(keyAdvertisedID),
+		Rack:                b.text("broker.rack"),
+		Health:              b.health(),
+		Log:                 Log{Level: b.text(keyLogLevel), Format: b.text(keyLogFormat)},
+		Network:             b.network(),
+		Topics:              b.topics(),
+		Fetch:               Fetch{MaxBytes: b.integer("fetch.max.bytes"), SessionSlots: b.integer("max.incremental.fetch.session.cache.slots")},
+		Groups:              b.groups(),
+		Transactions:        b.transactions(),
+		Authorization:       b.authorization(),
+		Storage:             b.storage(),
+		Shutdown:            b.shutdown(),
 	}
 	c.SameRackReplicas = b.values.value(keySameRack).Bool()
 	c.ProducerIDExpiration = c.Transactions.ProducerExpiration

@@ -32,6 +32,8 @@ type Config struct {
 	ClusterDir string
 	// ClusterID is the id that a new cluster gets and an existing one must have; empty: any.
 	ClusterID string
+	// AdvertisedClusterID is what Kafka clients see in place of the stored id, unless it is empty.
+	AdvertisedClusterID string
 	// BrokerID is what clients know this broker by; 0 or more.
 	BrokerID int32
 	// Peers is where the other brokers of a cluster reach this one.

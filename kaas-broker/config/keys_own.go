@@ -18,6 +18,7 @@ const (
 	keyVolumes         = "kaas.log.dirs"
 	keyClusterDir      = "kaas.cluster.dir"
 	keyClusterID       = "kaas.cluster.id"
+	keyAdvertisedID    = "kaas.advertised.cluster.id"
 	keyNodeID          = "kaas.cluster.node.id"
 	keyPeerListener    = "kaas.peer.listener"
 	keyLeaderRacks     = "kaas.leader.racks"
@@ -69,6 +70,8 @@ var ownKeys = append([]Key{
 		"Directory for cluster metadata, offsets and transactions, which may be a volume of its own. The default is __cluster in the data directory."),
 	served(keyClusterID, configdef.TypeString, null, static, nil,
 		"Id that a new cluster gets and an existing one must have: up to 128 letters, digits, '-', '_' and '.'. The default is random."),
+	served(keyAdvertisedID, configdef.TypeString, null, static, nil,
+		"Cluster id that Kafka clients see instead of the stored one. It lets a cluster mirror topics from a restored copy of itself."),
 	served(keyNodeID, configdef.TypeInt, "-1", static, nil,
 		"Node id, from 0. Setting it makes the broker join the cluster of all brokers that share the data directory. Without it, the broker runs alone."),
 	served(keyPeerListener, configdef.TypeString, null, static, nil,

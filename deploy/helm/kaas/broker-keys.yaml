@@ -120,6 +120,7 @@ keys:
   - initial.broker.registration.timeout.ms
   - inter.broker.listener.name
   - inter.broker.protocol.version
+  - kaas.advertised.cluster.id
   - kaas.balance.min.bytes.per.second
   - kaas.cluster.dir
   - kaas.cluster.id

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
@@ -9,7 +10,7 @@ import (
 
 func (t *Term) mirrorOptions() mirror.Options {
 	return mirror.Options{
-		ClusterID: t.Stores.Cluster.ClusterID(), Assignments: t.assignments, Topics: t.store,
+		ClusterID: cmp.Or(t.Config.AdvertisedClusterID, t.Stores.Cluster.ClusterID()), Assignments: t.assignments, Topics: t.store,
 		Policy: t.Policies.Current, ChangePolicy: t.changePolicy, Settings: t.Settings.Values, CheckLevel: t.Format.CheckMirrors,
 		ProducerIDs: t.Stores.Cluster, Brokers: t.brokers.Mirrors(), Dialer: t.SourceDialer, Logger: t.Logger,
 	}

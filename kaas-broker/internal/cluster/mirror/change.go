@@ -140,7 +140,8 @@ func (o *Options) identify(ctx context.Context, d policy.Mirror) (string, error)
 	case err != nil:
 		return "", refuseForNow(err)
 	case l.clusterID == o.ClusterID:
-		return "", refuse("the source has this cluster's own id %s; set bootstrap.servers to the cluster to copy from", o.ClusterID)
+		return "", refuse("the source has this cluster's own id %s; set bootstrap.servers to the cluster to copy from, "+
+			"or if the source is a restored copy, start it with kaas.advertised.cluster.id", o.ClusterID)
 	}
 	return l.clusterID, nil
 }

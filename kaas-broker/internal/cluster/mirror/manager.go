@@ -26,7 +26,7 @@ import (
 
 // Options are the parts of a controller's term that mirrors work with. All are required.
 type Options struct {
-	// ClusterID is that of this cluster.
+	// ClusterID is what Kafka clients see as the id of this cluster.
 	ClusterID string
 	// Assignments must also change with each change of the policy.
 	Assignments  *assignment.Ledger
