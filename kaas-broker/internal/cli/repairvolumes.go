@@ -80,6 +80,9 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 // loadBroker reads the brokers' settings for a command that writes to the volumes in their place. Its
 // logger prints only warnings and errors.
 func (p *Process) loadBroker(args []string) (*config.Config, zerolog.Logger, error) {
+	if slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg+"=", "--dry-run=") }) {
+		return nil, zerolog.Nop(), errors.New("this command has no --dry-run")
+	}
 	c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
 	if err != nil {
 		return nil, zerolog.Nop(), err

@@ -31,10 +31,13 @@ func rotateKeysCommand(p *Process) *cobra.Command {
 				return err
 			}
 			c, log, err := p.loadBroker(args)
-			if errors.Is(err, config.ErrHelp) {
+			switch {
+			case errors.Is(err, config.ErrHelp):
 				return cmd.Help()
-			} else if err != nil {
+			case err != nil:
 				return usageError{err}
+			case c.DataDir == "":
+				return usagef("name the data directory with --data-dir")
 			}
 			ctx, stop := interruptible()
 			defer stop()

@@ -64,6 +64,8 @@ func TestRotateKeysRefusesOutdatedUsers(t *testing.T) {
 	s.stop()
 	s.remove(s.files("__cluster/users.*.json"))
 	s.must(os.WriteFile(older, text, 0o600))
-	s.Expect("rotate-keys --override kaas.storage.reserve.bytes=0 --data-dir "+s.dir, 1, "is outdated")
+	for _, flag := range []string{"--dry-run", ""} {
+		s.Expect("rotate-keys "+flag+" --override kaas.storage.reserve.bytes=0 --data-dir "+s.dir, 1, "is outdated")
+	}
 	s.Expect("rotate-keys --data-dir "+t.TempDir(), 1, "data directory")
 }

@@ -27,6 +27,8 @@ func openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error)
 		if err == nil {
 			dirs = append(dirs, dir)
 			err = refuseParentOfSnapshots(path, dir)
+		} else if errors.Is(err, fs.ErrNotExist) && snapshots.CheckName(path) == nil {
+			err = fmt.Errorf("there is no directory %s; name the snapshot's directory on each volume, such as %s", path, snapshots.Path("DATA_DIR", path))
 		}
 		if err != nil {
 			closeAll()

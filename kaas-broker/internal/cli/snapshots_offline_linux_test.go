@@ -229,11 +229,15 @@ func TestOfflineSnapshotUsage(t *testing.T) {
 		"restore dir":                               "--data-dir",
 		"restore --data-dir new":                    "which snapshot?",
 		"restore dir --dta-dir new":                 "--data-dir",
+		"restore d --data-dir new --dry-run":        "has no --dry-run",
 		"restore d --allow-damage=maybe":            "want true or false",
 		"restore d --adopt-remote --release-remote": "only one of",
 	} {
 		sh.Expect("snapshots "+line, 2, want)
 	}
+	sh.Expect("repair-volumes --data-dir d --dry-run=true", 2, "has no --dry-run")
+	sh.Expect("rotate-keys", 2, "--data-dir")
+	sh.Expect("snapshots verify nightly", 1, "DATA_DIR/.kaas-snapshots/nightly")
 	sh.Expect("free-space --data-dir d --delete-snapshot ../a", 2, "invalid snapshot name")
 	sh.Expect("free-space --data-dir d --delete-snapshot a --delete-topic b", 2, "only one of")
 }
@@ -304,7 +308,8 @@ func TestRestoreWhatIsLeftOfADamagedCopy(t *testing.T) {
 	// A file of an earlier copy to the same place does not count.
 	succeed(t, os.WriteFile(filepath.Join(matchOne(t, dirs[0]+"/orders/*/0"), "manifest.00ffffff"), []byte("{}"), 0o600))
 	sh.Expect("snapshots restore --allow-damage=false --skip-records=true "+strings.Join(dirs, " ")+target.flags(), 1, "nothing was changed")
-	sh.Expect("snapshots restore --allow-damage "+strings.Join(dirs, " ")+target.flags(), 1, "kaas repair-partition -- videos 0", "brokers can start", "!orders-0")
+	sh.Expect("snapshots restore --allow-damage "+strings.Join(dirs, " ")+target.flags(), 1,
+		"Left to do: 1. partition videos-0 is damaged", "kaas repair-partition -- videos 0", "are OFF", "brokers can start", "!orders-0")
 
 	restored, stop := target.serve(t, nil)
 	restored.Await("consume -t orders --from-beginning --max-messages 2", 0, "one two")
@@ -330,8 +335,17 @@ func TestRestoreOfATieredClusterNeedsAFlag(t *testing.T) {
 	}
 	sh.Expect(restore+" --release-remote=false", 1, "add one of these flags")
 	sh.Expect(restore+" --release-remote=true", 0, "has no remote records", "remote storage: released")
-	restored, _ := target.serve(t, nil)
+	restored, stop := target.serve(t, nil)
 	restored.Await("consume -t orders --from-beginning --max-messages 1", 0, "first")
+
+	// The original gets the topic back from the copy, with the record that only the store has.
+	sh.Expect("mirror create copy"+sourceConfig(t, restored.Address), 1, "own id", "kaas.advertised.cluster.id")
+	stop()
+	target.extra = append(target.extra, "--override", "kaas.advertised.cluster.id=scratch")
+	restored, _ = target.serve(t, nil)
+	sh.Expect("topics delete orders", 0)
+	sh.Expect("mirror create copy --topics orders"+sourceConfig(t, restored.Address), 0, "of cluster scratch")
+	sh.Await("consume -t orders --until-end", 0, "first")
 }
 
 func TestRestoreTakesRemoteStorageOver(t *testing.T) {
@@ -380,6 +394,10 @@ func TestVerifyReportsDamageToTheCluster(t *testing.T) {
 	sh.Expect(verify, 0, "!Read")
 	sh.Expect(verify+" --share 10%", 1, "partition videos-0: "+filepath.Base(segment)+" is damaged at byte 0")
 	sh.Await("status", 1, "videos-0", "repair-partition")
+	sh.Expect("topics clone videos copy --snapshot nightly --dry-run", 0, "videos-0 is damaged", "repair-partition --dry-run -- copy 0")
+	sh.Expect("topics clone orders sound", 0, "!damage")
+	sh.Expect("snapshots restore --allow-damage "+strings.Join(copies, " ")+newLayout(t, false).flags(), 0,
+		"Left to do: 1. partition videos-0 is damaged", "repair the partitions, and only then restart all clients")
 
 	flipByte(t, segment, 5000)
 	sh.Expect(verify+" --share 0.001%", 0)

@@ -9,7 +9,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/rs/zerolog"
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
@@ -55,7 +54,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			c, err := config.Load(config.Input{Args: args, Environ: p.Environ})
+			c, log, err := p.loadBroker(args)
 			switch {
 			case errors.Is(err, config.ErrHelp):
 				return cmd.Help()
@@ -66,11 +65,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			case c.DataDir == "":
 				return usagef("name the new data directory with --data-dir")
 			}
-			log, err := p.ActAsBroker(c)
-			if err != nil {
-				return usageError{err}
-			}
-			o.Stores = stores.Options{Config: c, Logger: log.Level(max(log.GetLevel(), zerolog.WarnLevel))}
+			o.Stores = stores.Options{Config: c, Logger: log}
 			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
 			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
 			ctx, stop := interruptible()
@@ -78,7 +73,6 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			if err := p.restoreSnapshot(ctx, o, paths, mode); err != nil {
 				return p.explainRestore(cmd, err)
 			}
-			o.Report("The snapshot is restored. Start the brokers, then restart all clients.")
 			return nil
 		},
 	}

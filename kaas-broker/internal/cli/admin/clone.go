@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -45,6 +46,20 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 		return append(outcomes, others)
 	}
 	return outcomes
+}
+
+// CloneWarnings names the partitions of a clone's source that the brokers report as damaged. A clone
+// links the same files, and reads no records.
+func (c *Client) CloneWarnings(ctx context.Context, request adminapi.CloneTopic) (warnings []string) {
+	ctx, cancel := context.WithTimeout(ctx, causeTimeout)
+	defer cancel()
+	for _, p := range c.Problems(ctx) {
+		if p.Kind == declare.PartitionDamaged && p.Topic == request.Source {
+			warnings = append(warnings, fmt.Sprintf("partition %s is damaged, and the clone may share the damage; check it with: kaas repair-partition --dry-run -- %s %d",
+				partitionName(p.Topic, p.Partition), request.Target, p.Partition))
+		}
+	}
+	return warnings
 }
 
 func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (state adminapi.CloneState, _ error) {

@@ -22,6 +22,7 @@ const (
 // Shell runs commands in this process.
 type Shell struct {
 	t       *testing.T
+	Address string // of the broker that Environ names
 	Environ []string
 	// Stdin is the standard input of each command.
 	Stdin string
@@ -29,7 +30,7 @@ type Shell struct {
 
 // NewShell returns a shell whose environment names a broker.
 func NewShell(t *testing.T, address string) *Shell {
-	return &Shell{t: t, Environ: []string{"KAAS_BOOTSTRAP_SERVER=" + address}}
+	return &Shell{t: t, Address: address, Environ: []string{"KAAS_BOOTSTRAP_SERVER=" + address}}
 }
 
 // Result is what a command left behind.

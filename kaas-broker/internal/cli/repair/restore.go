@@ -3,7 +3,6 @@ package repair
 import (
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -19,12 +18,17 @@ type Restore struct {
 	Fill func(ctx context.Context, s *stores.Stores, volumes map[string]*storage.Volume) error
 	// AllowDamage lets brokers start even if partitions are damaged, because only they repair those.
 	AllowDamage bool
+	// Steps are added to what is left to do.
+	Steps []string
 }
 
 // fill is claim for a restore. No broker can be running, and all volumes are new.
 func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
+	}
+	for _, step := range r.restore.Steps {
+		r.Summary.Advise(step)
 	}
 	var unstamped []string
 	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); err != nil {
@@ -75,7 +79,7 @@ func (r *repair) finishRestore(s *stores.Stores, failure error) error {
 		return errors.Join(failure, s.ClusterDirError(err))
 	}
 	if failure != nil {
-		return fmt.Errorf("%w\nthe snapshot is restored with this damage, and brokers can start", failure)
+		return errors.Join(r.Summary.Finish(r.Report), failure, errors.New("the snapshot is restored with this damage, and brokers can start"))
 	}
 	return nil
 }

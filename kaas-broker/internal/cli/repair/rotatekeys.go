@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"path"
 
-	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/epochfile"
@@ -25,9 +24,7 @@ func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 	if err := stores.RefuseUnused(o.Config); err != nil {
 		return err
 	}
-	c := *o.Config
-	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
-	s, err := stores.Open(ctx, o)
+	s, err := openUnclaimed(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -36,6 +33,9 @@ func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 		return s.ClusterDirError(err)
 	}
 	if dryRun {
+		if _, err := readLatestPolicy(ctx, s); err != nil {
+			return s.ClusterDirError(err)
+		}
 		return nil
 	}
 	if err := s.Claim.Take(ctx); err != nil {
@@ -50,16 +50,25 @@ func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 	return s.Claim.Check()
 }
 
+// readLatestPolicy refuses an outdated policy. Under a new epoch it would count as the latest, and
+// undo revocations.
+func readLatestPolicy(ctx context.Context, s *stores.Stores) (*policy.Policy, error) {
+	listed, err := assignment.ReadAtLeast(s.Cluster.Root(), s.AssignmentVersion(ctx))
+	if err != nil {
+		return nil, fmt.Errorf("read the list of topics: %w", err)
+	}
+	p, err := policy.ReadAtLeast(s.Cluster.Root(), listed.Policy)
+	if err != nil {
+		return nil, fmt.Errorf("read the users and ACLs: %w", err)
+	}
+	return p, nil
+}
+
 func replaceSalt(ctx context.Context, s *stores.Stores) error {
 	root, epoch := s.Cluster.Root(), int32(s.Claim.Epoch())
-	// Under the new epoch an outdated policy would count as the latest, and undo revocations.
-	listed, err := assignment.ReadAtLeast(root, s.AssignmentVersion(ctx))
+	p, err := readLatestPolicy(ctx, s)
 	if err != nil {
-		return fmt.Errorf("read the list of topics: %w", err)
-	}
-	p, err := policy.ReadAtLeast(root, listed.Policy)
-	if err != nil {
-		return fmt.Errorf("read the users and ACLs: %w", err)
+		return err
 	}
 	p.Salt = policy.New().Salt
 	data, err := p.Encode()

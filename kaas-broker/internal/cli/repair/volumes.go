@@ -41,13 +41,11 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 			return remote.explainUnused(err)
 		}
 	}
-	c := *o.Config
-	c.Mode, o.Config = config.ModeCluster, &c // opens the directories of either mode, and claims nothing
 	o.Repair, o.Restore = true, choices.Restore != nil
 	if choices.RebuildClusterDir {
 		o.Rebuild = report
 	}
-	s, err := stores.Open(ctx, o)
+	s, err := openUnclaimed(ctx, o)
 	if err != nil {
 		return err
 	}
@@ -59,7 +57,7 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 	r := newRepair(Options{
 		Report: report, ClusterID: s.Cluster.ClusterID(), Remote: remote, Summary: new(Summary), Members: s.Volumes.Members(),
 		Config: func(overrides map[string]string) (storage.Config, error) {
-			effective, err := topicconfig.Resolve(c.Values, overrides)
+			effective, err := topicconfig.Resolve(o.Config.Values, overrides)
 			return effective.Storage(), err
 		},
 	})
@@ -91,6 +89,14 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 		return err
 	}
 	return r.Summary.Finish(report)
+}
+
+// openUnclaimed opens the directories of a cluster or a single broker. Only the latter's mode would
+// claim them at once.
+func openUnclaimed(ctx context.Context, o stores.Options) (*stores.Stores, error) {
+	c := *o.Config
+	c.Mode, o.Config = config.ModeCluster, &c
+	return stores.Open(ctx, o)
 }
 
 // claim takes the cluster directory, opens the volumes and reads the metadata. An offline volume is

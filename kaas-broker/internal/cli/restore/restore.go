@@ -64,6 +64,7 @@ type restore struct {
 
 	snapshot *snapshots.Snapshot
 	targets  *targets
+	repairs  []string // a step for each damaged partition
 }
 
 // Run restores a snapshot. After an error, call it again before any broker starts.
@@ -103,7 +104,16 @@ func run(ctx context.Context, o Options) error {
 		}
 	}
 	r.warn()
-	return repair.Volumes(ctx, o.Stores, repair.Choices{Remote: o.Remote, Restore: &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage}}, o.Report)
+	last := &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage, Steps: r.repairs}
+	if err := repair.Volumes(ctx, o.Stores, repair.Choices{Remote: o.Remote, Restore: last}, o.Report); err != nil {
+		return err
+	}
+	if len(r.repairs) > 0 {
+		r.Report("The snapshot is restored with damage. Start the brokers, repair the partitions, and only then restart all clients.")
+	} else {
+		r.Report("The snapshot is restored. Start the brokers, then restart all clients.")
+	}
+	return nil
 }
 
 func (r *restore) checkSettings() error {
@@ -112,7 +122,8 @@ func (r *restore) checkSettings() error {
 		return fmt.Errorf("the restored cluster has the id %s, and kaas.cluster.id is %s: correct or remove that setting", r.clusterID(), c.ClusterID)
 	}
 	if r.NewClusterID && r.isTiered() {
-		return errors.New("a cluster with tiered storage cannot get a new id, because its remote records are stored under that id")
+		return errors.New("a cluster with tiered storage cannot get a new id, because its remote records are stored under that id; " +
+			"restore it with --release-remote, and start it with --override kaas.advertised.cluster.id=ID")
 	}
 	for _, p := range r.snapshot.Partitions {
 		if !p.IsCoordinator() && !slices.ContainsFunc(c.AllVolumes(), func(v config.Volume) bool { return v.Name == p.Volume }) {
@@ -142,7 +153,9 @@ func (r *restore) verify(ctx context.Context) error {
 		return &DamageError{findings}
 	}
 	for _, f := range findings {
-		r.Report(fmt.Sprintf("%s; when the brokers run, repair it with: kaas repair-partition -- %s %d", f, f.Partition.Topic, f.Partition.Index))
+		r.Report(f.String())
+		r.repairs = append(r.repairs, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
+			f.Partition, f.Partition.Topic, f.Partition.Index))
 	}
 	return nil
 }
