@@ -36,11 +36,11 @@ func TestPerformancePage(t *testing.T) {
 func TestPerformancePageOfFailovers(t *testing.T) {
 	var run filerReport
 	readRun(t, "failover.json", &run)
-	page := newTable("workload", "what", "kaas", "kaas v0.0.5", "Kafka")
+	page := newTable("workload", "what", "kaas", "Kafka")
 	for _, workload := range []string{workCrash, workCrashIdle, workCrashClean, workCreateIdle} {
 		for _, line := range crashFigures(workload) {
 			cells := []string{"`" + workload + "`", line.title}
-			for _, server := range []string{nameKaas, nameBaseline, nameKafkaCache} {
+			for _, server := range []string{nameKaas, nameKafkaCache} {
 				value, _ := run.median(workload, server, line.of)
 				cells = append(cells, nonzero(value))
 			}

@@ -22,7 +22,7 @@ for part; do
   case $part in
   backlog) measure bench 3 -backlog ;;
   compressed) measure bench 3 "-contestants kaas,kafka-cache -works compressed" ;;
-  failover) measure bench-filer 1 "-contestants kaas,baseline,kafka-cache -baseline .cache/released/kaas-eedccd7 -works crash,crash-create,crash-idle,crash-clean" ;;
+  failover) measure bench-filer 1 "-contestants kaas,kafka-cache -works crash,crash-create,crash-idle,crash-clean" ;;
   filer) measure bench-filer 3 "-contestants $servers -works one,many,create,idle,sparse,busy,failover,java,saturate" ;;
   glusterfs) measure bench-gluster 3 "-duration 10s -works '$works'" ;;
   glusterfs-tail) measure bench-gluster 3 "-quick=false -filer -contestants $servers -works tail" ;;
@@ -30,7 +30,7 @@ for part; do
   local-disk) measure bench 3 "-works '$works|changes of'" ;;
   mirror) measure bench 1 -mirror ;;
   replicated) measure bench-filer 1 "-duration 4s -contestants kaas,kafka-cache -works $replicated" ;;
-  restarts) measure bench-cluster 1 "-works restarts -baseline .cache/released/kaas-7ef385c" ;;
+  restarts) measure bench-cluster 1 "-works restarts" ;;
   site) measure bench-filer 1 "-contestants kaas,kaas-interval,kaas-interval-100,kaas-interval-500 -works site" ;;
   wide) measure bench 1 "-contestants kaas,kafka-cache -works 'small batches'" ;;
   share) measure bench 3 -share ;;

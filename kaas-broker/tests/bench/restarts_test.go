@@ -16,7 +16,7 @@ func TestPerformancePageOfRestarts(t *testing.T) {
 		return cells
 	}
 	waits := newTable("change", "client", "kaas, acknowledged", "Kafka, acknowledged", "kaas, read", "Kafka, read")
-	for _, change := range plannedChanges() {
+	for _, change := range []string{changeRestart, changeScaleUp, changeScaleDown} {
 		for _, library := range canary.Libraries() {
 			cells := figures(longestWait(change, library, untilAcknowledged), longestWait(change, library, untilRead))
 			waits.add(append([]string{change, library}, cells...)...)
