@@ -29,6 +29,26 @@ const (
 
 func only(lost int64) func(int64) bool { return func(offset int64) bool { return offset == lost } }
 
+func TestRepairContinuesAboveALostEpoch(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 2)
+	s.Expect("produce -t orders -p 0 a", 0)
+	for range 3 { // only the manifest and the assignment have the epochs without records
+		s.stop()
+		s.start()
+		s.Await("topics describe orders", 0)
+	}
+	s.stop()
+	s.remove(s.files("orders/*/0/manifest.*"))
+	s.must(os.RemoveAll(s.files("orders/*/1")[0]))
+	s.start()
+	for _, partition := range []string{"0", "1"} {
+		s.Await("repair-partition orders "+partition, 0, "repaired")
+		s.Expect("produce -t orders b -p "+partition, 0)
+	}
+	s.Expect("consume -t orders -p 0 -e", 0, "a b")
+}
+
 func TestRepairOneWrongBit(t *testing.T) {
 	testtier.Change(t)
 	for _, brokers := range []int{1, 2} {

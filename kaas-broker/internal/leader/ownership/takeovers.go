@@ -120,6 +120,10 @@ func (m *Manager) take(ctx context.Context, e *entry, at place, t *term, asked b
 		return nil, err
 	}
 	o.Repair, o.Plan = repair != nil, repair
+	if o.Repair && m.options.Plan != nil {
+		// Lost files may have had the last epoch, and the controller ignores a leader below it.
+		o.MinEpoch = storage.Epoch(m.options.Plan.Epoch(e.key)) + 1
+	}
 	o.Ended = func(err error) { m.ended(e, at, t, err) }
 	o.Entitled = func() error { return m.checkAssigned(e.key, at, t.home) }
 	return m.options.Engine.Take(ctx, dir, o)
