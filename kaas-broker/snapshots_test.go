@@ -439,6 +439,11 @@ func TestDamageInASnapshotIsAProblemWhileTheFileIsLive(t *testing.T) {
 		if all := problems(s.t.Context()); len(all) != 0 {
 			s.t.Errorf("problems after the deletion: %+v", all)
 		}
-		s.expectStored("nightly")
+		if reports, err := snapshots.ListDamage(s.root); len(reports) != 3 {
+			s.t.Errorf("a clone from the snapshot finds the reports %+v: %v", reports, err)
+		}
+		s.delete("nightly", false)
+		time.Sleep(15 * time.Second)
+		s.expectStored()
 	})
 }

@@ -26,6 +26,8 @@ type CloneState struct {
 	// Ended means that the topic exists, or that Outcome says why the clone has failed.
 	Ended bool `json:"ended,omitzero"`
 
+	// Damaged are the clone's partitions that share a file with known damage.
+	Damaged []int32 `json:"damaged,omitempty"`
 	// Groups are the source's committed offsets at the instant of the clone, which the client commits.
 	Groups []GroupOffsets `json:"groups,omitempty"`
 	// DeniedGroups counts the groups that are left out, because the client lacks Read on them.

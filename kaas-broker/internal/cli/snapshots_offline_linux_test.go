@@ -394,16 +394,38 @@ func TestVerifyReportsDamageToTheCluster(t *testing.T) {
 	sh.Expect(verify, 0, "!Read")
 	sh.Expect(verify+" --share 10%", 1, "partition videos-0: "+filepath.Base(segment)+" is damaged at byte 0")
 	sh.Await("status", 1, "videos-0", "repair-partition")
-	sh.Expect("topics clone videos copy --snapshot nightly --dry-run", 0, "videos-0 is damaged", "repair-partition --dry-run -- copy 0")
-	sh.Expect("topics clone orders sound", 0, "!damage")
-	sh.Expect("snapshots restore --allow-damage "+strings.Join(copies, " ")+newLayout(t, false).flags(), 0,
-		"Left to do: 1. partition videos-0 is damaged", "repair the partitions, and only then restart all clients")
 
 	flipByte(t, segment, 5000)
 	sh.Expect(verify+" --share 0.001%", 0)
 	if reports, _ := filepath.Glob(live.bulk + "/.kaas-snapshots/.damage.*"); len(reports) > 0 {
 		t.Errorf("%v is left, although the segment reads well", reports)
 	}
+}
+
+func TestClonesAndRestoresInheritKnownDamage(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	live, target := newLayout(t, false), newLayout(t, false)
+	sh, stop := live.serve(t, nil)
+	fill(sh)
+	dirs := strings.Join(createSnapshot(sh, "nightly"), " ")
+	flipByte(t, matchOne(t, live.bulk+"/videos/*/*/*.log"), 5000)
+	sh.Expect("snapshots verify --records "+dirs, 1, "partition videos-0")
+	sh.Expect("topics delete videos", 0)
+	stop()
+	sh, stop = live.serve(t, nil) // a new term looks at the reports at once
+
+	sh.Expect("topics clone orders sound --snapshot nightly", 0, "!damage")
+	sh.Expect("topics clone videos copy --snapshot nightly", 0, "copy-0 shares a damaged file", "repair-partition --dry-run -- copy 0")
+	sh.Expect("topics clone copy second", 0, "second-0 shares a damaged file")
+	stop()
+	sh, _ = live.serve(t, nil)
+	sh.Await("status", 1, "copy-0", "second-0", "!videos")
+
+	sh.Expect("snapshots restore --allow-damage "+dirs+target.flags(), 0,
+		"Left to do: 1. partition videos-0 is damaged", "repair the partitions, and only then restart all clients")
+	restored, _ := target.serve(t, nil)
+	restored.Await("repair-partition --all", 0, "videos-0: repaired")
 }
 
 func TestOfflineCommandsKnowSnapshots(t *testing.T) {

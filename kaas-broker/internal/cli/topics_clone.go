@@ -21,7 +21,10 @@ had in a snapshot. With --snapshot, SOURCE may have been deleted, and TARGET may
 
 The clone is made of hard links, and is independent of SOURCE afterwards. A transaction is whole or
 aborted in it. Its retention and compaction are paused. A topic that follows a mirror cannot be cloned,
-nor one with records that are only in remote storage. A dry run lists no groups.
+nor one with records that are only in remote storage.
+
+A dry run checks the names, the settings and the files of a snapshot. It opens no partition, so it does
+not find offline partitions, damaged records or records that are only remote, and lists no groups.
 
 The command waits until the clone is complete: --timeout limits each request. It needs Read on SOURCE
 and Create on TARGET. --snapshot also needs Alter on the cluster, and --groups Read on TARGET and on each group.`,
@@ -51,9 +54,6 @@ and Create on TARGET. --snapshot also needs Alter on the cluster, and --groups R
 			outcomes = client.CloneTopic(ctx, request, func(text string) { activity.Store(&text) })
 			if errors.Is(ctx.Err(), context.Canceled) && !outcomes[0].Done && !request.DryRun {
 				return fmt.Errorf("interrupted; the cluster may still create the topic %s", request.Target)
-			}
-			if topic := &outcomes[0]; topic.Error == "" {
-				topic.Warnings = append(topic.Warnings, client.CloneWarnings(ctx, request)...)
 			}
 			return nil
 		})

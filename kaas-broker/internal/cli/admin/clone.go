@@ -14,7 +14,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
-	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
@@ -32,6 +31,10 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	}
 	topic.Warnings = []string{fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the cloned records; turn them on with: %s",
 		request.Target, topicconfig.ResumeCommand(request.Target))}
+	for _, p := range state.Damaged {
+		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
+			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
+	}
 	outcomes := []Outcome{topic}
 	for i, g := range state.Groups {
 		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))
@@ -46,20 +49,6 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 		return append(outcomes, others)
 	}
 	return outcomes
-}
-
-// CloneWarnings names the partitions of a clone's source that the brokers report as damaged. A clone
-// links the same files, and reads no records.
-func (c *Client) CloneWarnings(ctx context.Context, request adminapi.CloneTopic) (warnings []string) {
-	ctx, cancel := context.WithTimeout(ctx, causeTimeout)
-	defer cancel()
-	for _, p := range c.Problems(ctx) {
-		if p.Kind == declare.PartitionDamaged && p.Topic == request.Source {
-			warnings = append(warnings, fmt.Sprintf("partition %s is damaged, and the clone may share the damage; check it with: kaas repair-partition --dry-run -- %s %d",
-				partitionName(p.Topic, p.Partition), request.Target, p.Partition))
-		}
-	}
-	return warnings
 }
 
 func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (state adminapi.CloneState, _ error) {

@@ -83,7 +83,7 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	home, volume := assignment.Home{Volume: recorded.Volume}, r.Volumes[recorded.Volume]
 	for _, d := range t.dirs[index] {
 		if d.home == recorded && d.HasSegments && !d.Deleted && d.Highest > storage.Epoch(d.home.Copy) {
-			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, as after a snapshot that was not atomic: %w",
+			return home, fmt.Errorf("its directory on the volume %s has segments and no manifest, as in an incomplete copy or a snapshot that was not atomic: %w",
 				d.home.Volume, storage.ErrNoManifest)
 		}
 		if d.home == home && d.Deleted {
@@ -102,7 +102,7 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 		r.reportf("partition %s: is on no volume and not in remote storage, and starts EMPTY; records that were not uploaded are lost", label)
 	default:
 		r.reportf("partition %s: is on no volume, and starts EMPTY at offset 0; "+
-			"its volume was lost, or it was created, deleted or moved between the snapshots", label)
+			"its files or its volume were lost, or it was created, deleted or moved between the snapshots", label)
 	}
 	return home, nil
 }

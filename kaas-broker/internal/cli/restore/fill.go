@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"slices"
 	"strconv"
 	"strings"
 	"sync/atomic"
@@ -49,7 +50,7 @@ func (r *restore) fill(ctx context.Context, s *stores.Stores, volumes map[string
 		err := f.run(ctx)
 		stop()
 		if err == nil {
-			err = r.replaceMissingSlots(s)
+			err = errors.Join(r.replaceMissingSlots(s), r.reportDamage(s, volumes))
 		}
 		if err != nil {
 			return fmt.Errorf("%w; correct that, and run this command again", err)
@@ -61,6 +62,28 @@ func (r *restore) fill(ctx context.Context, s *stores.Stores, volumes map[string
 		return s.ClusterDirError(err)
 	}
 	return m.write(s.Cluster.Root())
+}
+
+// reportDamage lets the restored cluster list the damage before a consumer meets it.
+func (r *restore) reportDamage(s *stores.Stores, volumes map[string]*storage.Volume) error {
+	for _, f := range slices.Backward(r.findings) { // the first finding of a partition stays
+		d, shared := f.Report()
+		if !shared {
+			continue
+		}
+		volume := s.Slots.Volume
+		if !f.Partition.IsCoordinator() {
+			volume = volumes[f.Partition.Volume]
+		}
+		root, err := volume.OpenDir(".")
+		if err != nil {
+			return err
+		}
+		if err := errors.Join(snapshots.WriteDamage(root, d), root.Close()); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // replaceMissingSlots does for the coordinator what the repair does for a topic's missing partition.

@@ -64,7 +64,7 @@ type restore struct {
 
 	snapshot *snapshots.Snapshot
 	targets  *targets
-	repairs  []string // a step for each damaged partition
+	findings []snapshots.Finding // the damage that AllowDamage has accepted
 }
 
 // Run restores a snapshot. After an error, call it again before any broker starts.
@@ -104,11 +104,16 @@ func run(ctx context.Context, o Options) error {
 		}
 	}
 	r.warn()
-	last := &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage, Steps: r.repairs}
+	last := &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage}
+	for _, f := range r.findings {
+		r.Report(f.String())
+		last.Steps = append(last.Steps, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
+			f.Partition, f.Partition.Topic, f.Partition.Index))
+	}
 	if err := repair.Volumes(ctx, o.Stores, repair.Choices{Remote: o.Remote, Restore: last}, o.Report); err != nil {
 		return err
 	}
-	if len(r.repairs) > 0 {
+	if len(r.findings) > 0 {
 		r.Report("The snapshot is restored with damage. Start the brokers, repair the partitions, and only then restart all clients.")
 	} else {
 		r.Report("The snapshot is restored. Start the brokers, then restart all clients.")
@@ -152,11 +157,7 @@ func (r *restore) verify(ctx context.Context) error {
 	if len(findings) > 0 && (!r.AllowDamage || findings[0].Partition == nil) {
 		return &DamageError{findings}
 	}
-	for _, f := range findings {
-		r.Report(f.String())
-		r.repairs = append(r.repairs, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
-			f.Partition, f.Partition.Topic, f.Partition.Index))
-	}
+	r.findings = findings
 	return nil
 }
 

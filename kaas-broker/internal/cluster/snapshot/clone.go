@@ -49,7 +49,7 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) 
 		if c.activity != "" || c.failure != nil {
 			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == ""}, true, c.failure
 		}
-		return adminapi.CloneState{Ended: true, Groups: c.groups}, true, nil
+		return adminapi.CloneState{Ended: true, Groups: c.result.Groups, Damaged: c.result.Damaged}, true, nil
 	}
 	if admit == nil || m.runningLocked() != nil {
 		return adminapi.CloneState{Activity: "waiting for a snapshot or another clone"}, false, nil
@@ -136,7 +136,7 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	if err != nil {
 		return err
 	}
-	a.creation.groups = b.groups
+	a.creation.result = b.result
 	return a.Topics.AddClone(ctx, b.clone)
 }
 

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -40,7 +41,8 @@ type cloneBuilder struct {
 
 	// The results, which only a successful run leaves to its caller.
 	clone  *metastore.Clone
-	groups []adminapi.GroupOffsets
+	result adminapi.CloneState
+	noting sync.Mutex // guards result.Damaged
 }
 
 // run takes as long as partitions are finished, and gives up on a volume that hangs.
@@ -86,6 +88,9 @@ func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err er
 		}
 		defer staged.Close()
 		b.stages[root.Volume] = staged
+		if err := b.inheritDamage(root); err != nil {
+			return err
+		}
 	}
 	// The broker's own engine would apply retention, and report these partitions in its metrics.
 	if b.engine, err = storage.NewEngine(storage.Options{Logger: b.Logger, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
@@ -170,7 +175,7 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 		for _, state := range states {
 			b.addGroups(state, commits)
 		}
-		slices.SortFunc(b.groups, func(a, b adminapi.GroupOffsets) int { return cmp.Compare(a.Group, b.Group) })
+		slices.SortFunc(b.result.Groups, func(a, b adminapi.GroupOffsets) int { return cmp.Compare(a.Group, b.Group) })
 	}
 	return commits, nil
 }
@@ -185,7 +190,7 @@ func (b *cloneBuilder) addGroups(state slotreplay.State, commits slotreplay.Comm
 			}
 		}
 		if len(g.Offsets) > 0 {
-			b.groups = append(b.groups, g)
+			b.result.Groups = append(b.result.Groups, g)
 		}
 	}
 }
@@ -195,6 +200,9 @@ func (b *cloneBuilder) settle(ctx context.Context, p snapshots.Located, commits 
 	partition, err := b.take(ctx, p, storage.TakeOptions{Config: b.clone.Storage, MinEpoch: b.clone.MinEpoch})
 	if err != nil {
 		return err
+	}
+	if partition.Damage() != nil {
+		b.noteDamaged(p.Index)
 	}
 	decided := func(open storage.ProducerState) bool { return commits.Include(open, p.TopicID, p.Index) }
 	if err = partition.SettleTransactions(ctx, decided, func(storage.ProducerState) {}); err == nil {

@@ -14,7 +14,8 @@ import (
 )
 
 // checkDamage reads the reports of `kaas snapshots verify --records`. It removes those whose file the
-// live partition no longer has: a repair writes segments under new names.
+// live partition no longer has: a repair writes segments under new names. While there are snapshots,
+// which may still have that file, it keeps them for clones.
 func (m *Manager) checkDamage(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, upkeepInterval)
 	defer cancel()
@@ -25,10 +26,13 @@ func (m *Manager) checkDamage(ctx context.Context) error {
 			if err != nil {
 				return err
 			}
+			m.mu.Lock()
+			keep := m.cloneID != uuid.Nil || m.known == nil || len(m.known.Snapshots) > 0
+			m.mu.Unlock()
 			for _, d := range reports {
 				if m.mayBeLive(d) {
 					present = append(present, d)
-				} else if m.Stores.Claim.Check() == nil { // a replaced controller lacks new topics
+				} else if !keep && m.Stores.Claim.Check() == nil { // a replaced controller lacks new topics
 					_ = snapshots.RemoveDamage(root.Dir, d) // the next check repeats it
 				}
 			}
@@ -42,6 +46,27 @@ func (m *Manager) checkDamage(ctx context.Context) error {
 	defer m.mu.Unlock()
 	m.damage = present
 	return nil
+}
+
+// inheritDamage repeats the reports about the source's files for the clone, which links those files.
+func (b *cloneBuilder) inheritDamage(root snapshots.Root) error {
+	reports, err := snapshots.ListDamage(root.Dir)
+	for _, d := range reports {
+		if slices.ContainsFunc(b.source.partitions, d.IsIn) {
+			b.noteDamaged(d.Partition)
+			d.Topic, d.TopicID = b.clone.Dirs.Name, b.clone.Dirs.ID
+			err = errors.Join(err, snapshots.WriteDamage(root.Dir, d))
+		}
+	}
+	return err
+}
+
+func (b *cloneBuilder) noteDamaged(partition int32) {
+	b.noting.Lock()
+	defer b.noting.Unlock()
+	if i, found := slices.BinarySearch(b.result.Damaged, partition); !found {
+		b.result.Damaged = slices.Insert(b.result.Damaged, i, partition)
+	}
 }
 
 // mayBeLive is true if the partition's directory cannot be read now.

@@ -2,7 +2,9 @@ package snapshots
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/google/uuid"
@@ -29,6 +31,21 @@ func (d Damage) name() string {
 	return fmt.Sprintf("%s%s.%d.json", damagePrefix, d.TopicID, d.Partition)
 }
 
+// Report returns the report of a finding. A missing link, or a file that was written for the snapshot,
+// says nothing about the partitions that share the snapshot's files.
+func (f Finding) Report() (d Damage, shared bool) {
+	p := f.Partition
+	if p == nil || f.Reason == reasonMissing || !slices.ContainsFunc(p.Files, func(file File) bool { return file.Name == f.File && file.Checksum == nil }) {
+		return d, false
+	}
+	return Damage{p.Topic, p.TopicID, p.Index, f.File, f.Reason}, true
+}
+
+// IsIn reports whether the damaged file is one of a snapshot's partition.
+func (d Damage) IsIn(p Located) bool {
+	return d.TopicID == p.TopicID && d.Partition == p.Index && slices.ContainsFunc(p.Files, func(f File) bool { return f.Name == d.File })
+}
+
 // WriteDamage stores a report in the root of the partition's volume.
 //
 // Atomic? It appears by a rename. Repeatable? Yes. Other writers? The last report counts, and the
@@ -39,7 +56,11 @@ func WriteDamage(root vfs.Dir, d Damage) error {
 	if err != nil {
 		return err
 	}
-	return within(root, DirName, func(all vfs.Dir) error { return vfs.WriteFileAtomic(all, d.name(), append(data, '\n')) })
+	all, err := MakePath(root, DirName)
+	if err != nil {
+		return err
+	}
+	return errors.Join(vfs.WriteFileAtomic(all, d.name(), append(data, '\n')), all.Close())
 }
 
 // ListDamage returns the reports in the root of a volume. It skips files that are not valid reports.

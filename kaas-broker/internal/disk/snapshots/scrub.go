@@ -124,10 +124,8 @@ func (s *Scrub) Finish(findings []Finding) error {
 			continue
 		}
 		damaged[f.Partition] = true
-		// A missing link, or a file that was written for the snapshot, says nothing about the live log.
-		p, root := f.Partition, s.live[f.Partition.Volume]
-		if root != nil && f.Reason != reasonMissing && slices.ContainsFunc(p.Files, func(file File) bool { return file.Name == f.File && file.Checksum == nil }) {
-			errs = append(errs, WriteDamage(root, Damage{p.Topic, p.TopicID, p.Index, f.File, f.Reason}))
+		if d, shared := f.Report(); shared && s.live[f.Partition.Volume] != nil {
+			errs = append(errs, WriteDamage(s.live[f.Partition.Volume], d))
 		}
 	}
 	for _, d := range s.reports() {
