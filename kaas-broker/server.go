@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
@@ -78,8 +79,11 @@ func (b *Broker) handlerDeps() api.Deps {
 		Groups:       throttle.Groups(b.groups),
 		LogBounds:    b.cluster.Shares().LogBounds,
 		Transactions: throttle.Transactions(b.groups),
-		ProducerIDs:  b.producerIDs,
-		ExpiryClock:  b.options.now,
+		Coverage: func() adminapi.Coverage {
+			return adminapi.Coverage{Served: b.groups.Served(), Total: b.stores.Slots.Count()}
+		},
+		ProducerIDs: b.producerIDs,
+		ExpiryClock: b.options.now,
 
 		SharePartitions: b.sharePartitions,
 		ShareSessions:   b.shareSessions,

@@ -13,7 +13,7 @@ const tag = 0x6b61
 // in a request, and respond without it.
 type Field interface {
 	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
-		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState
+		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage
 }
 
 // Put adds the field to a message.

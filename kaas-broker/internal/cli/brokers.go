@@ -22,6 +22,7 @@ func brokersCommand(p *Process) *cobra.Command {
 		Use: "list", Aliases: []string{"ls"}, Short: "List brokers, and why they are standbys (the default)",
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
+			c.diagnoses = true
 			return run(cmd, c, "brokers", writeBrokers, func(ctx context.Context, client *admin.Client) ([]admin.BrokerStatus, error) {
 				status, err := client.Status(ctx)
 				return status.Brokers, err

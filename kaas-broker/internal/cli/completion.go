@@ -58,7 +58,7 @@ func completeNames(cluster func() clientconfig.Cluster, list lister) cobra.Compl
 	return func(cmd *cobra.Command, args []string, typed string) ([]cobra.Completion, cobra.ShellCompDirective) {
 		running := cluster()
 		running.StartTimeout = nil
-		names, _ := within(cmd.Context(), running, completionTimeout, func(ctx context.Context, client *admin.Client) ([]string, error) {
+		names, _ := within(cmd.Context(), &connection{cluster: running, timeout: completionTimeout}, func(ctx context.Context, client *admin.Client) ([]string, error) {
 			return list(client, ctx)
 		})
 		return slices.DeleteFunc(names, func(name string) bool {

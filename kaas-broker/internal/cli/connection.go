@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
@@ -21,6 +22,10 @@ type connection struct {
 	cluster clientconfig.Cluster
 	output  string
 	timeout time.Duration
+	// diagnoses is set by the verbs that show a failover, and so do not wait for it.
+	diagnoses bool
+	// changes is set while a verb runs that may change something.
+	changes bool
 }
 
 func newConnection(cmd *cobra.Command, p *Process) *connection {
@@ -30,6 +35,10 @@ func newConnection(cmd *cobra.Command, p *Process) *connection {
 	addOutput(flags, &c.output)
 	flags.DurationVar(&c.timeout, "timeout", defaultTimeout, "give up after `TIME`")
 	completeOutput(cmd)
+	cmd.PersistentPreRun = func(verb *cobra.Command, _ []string) {
+		dryRun := verb.Flag("dry-run") // each such verb has it
+		c.changes = dryRun != nil && dryRun.Value.String() == "false"
+	}
 	return c
 }
 
@@ -46,7 +55,7 @@ func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page,
 	ctx, stop := interruptible()
 	defer stop()
 	stopProgress := showProgressAt(&c.cluster, c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
-	result, err := within(ctx, c.cluster, c.timeout, do)
+	result, err := within(ctx, c, do)
 	stopProgress()
 	if err != nil {
 		return err
@@ -63,13 +72,20 @@ func (c *connection) session(do func(ctx context.Context, client *admin.Client) 
 	defer stop()
 	connecting, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	client, err := c.cluster.Connect(connecting)
+	client, err := c.connect(connecting)
 	if err != nil {
 		return err
 	}
 	defer client.Close()
 	asking := admin.New(client, c.timeout)
-	return explainEnd(asking.Explain(ctx, do(ctx, asking)), c.timeout)
+	return c.explainEnd(asking.Explain(ctx, do(ctx, asking)))
+}
+
+func (c *connection) connect(ctx context.Context) (*kgo.Client, error) {
+	if c.diagnoses {
+		return c.cluster.Connect(ctx)
+	}
+	return admin.Connect(ctx, c.cluster)
 }
 
 func printResult[T any](cmd *cobra.Command, c *connection, key string, write func(*page, T), result T) (err error) {
@@ -96,27 +112,31 @@ func printResult[T any](cmd *cobra.Command, c *connection, key string, write fun
 }
 
 // within connects and makes a call, both within the timeout.
-func within[T any](ctx context.Context, cluster clientconfig.Cluster, timeout time.Duration, do call[T]) (result T, err error) {
-	ctx, cancel := context.WithTimeout(ctx, timeout)
+func within[T any](ctx context.Context, c *connection, do call[T]) (result T, err error) {
+	ctx, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()
-	client, err := cluster.Connect(ctx)
+	client, err := c.connect(ctx)
 	if err != nil {
 		return result, err
 	}
 	defer client.Close()
-	defer admin.Watch(ctx, cluster)()
-	asking := admin.New(client, timeout)
+	defer admin.Watch(ctx, c.cluster)()
+	asking := admin.New(client, c.timeout)
 	result, err = do(ctx, asking)
-	return result, explainEnd(asking.Explain(ctx, err), timeout)
+	return result, c.explainEnd(asking.Explain(ctx, err))
 }
 
 // explainEnd rewords the error of a context that has ended.
-func explainEnd(err error, timeout time.Duration) error {
+func (c *connection) explainEnd(err error) error {
+	var pending string
+	if c.changes {
+		pending = "; a change may still take effect"
+	}
 	switch {
 	case errors.Is(err, context.DeadlineExceeded):
-		err = fmt.Errorf("no answer within %v (--timeout); a change may still take effect: %w", timeout, err)
+		err = fmt.Errorf("no answer within %v (--timeout)%s: %w", c.timeout, pending, err)
 	case errors.Is(err, context.Canceled):
-		err = errors.New("interrupted; a change may still take effect")
+		err = errors.New("interrupted" + pending)
 	}
 	return err
 }

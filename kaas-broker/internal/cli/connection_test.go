@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -59,6 +60,7 @@ func TestCommandsWaitForAStartingBroker(t *testing.T) {
 func TestCommandsWaitForALiveBroker(t *testing.T) {
 	t.Parallel()
 	var hidden atomic.Int64 // Metadata responses
+	var electing atomic.Bool
 	hide := func(api protocol.API) protocol.API {
 		start := api.Start
 		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
@@ -67,6 +69,8 @@ func TestCommandsWaitForALiveBroker(t *testing.T) {
 				reply, err := finish(ctx)
 				if metadata, is := reply.Message.(*kmsg.MetadataResponse); is && hidden.Add(-1) >= 0 {
 					metadata.Brokers = nil
+				} else if is && len(metadata.Topics) > 0 && electing.Swap(false) {
+					metadata.Topics[0].Partitions[0].Leader = -1
 				}
 				return reply, err
 			}
@@ -81,9 +85,51 @@ func TestCommandsWaitForALiveBroker(t *testing.T) {
 		hidden.Store(3)
 		sh.Expect(line+" --timeout 2m", 0, want, "!warning")
 	}
+	electing.Store(true)
+	sh.Expect("topics describe orders -o json", 0, `"leader": 0`)
 	hidden.Store(math.MaxInt64)
 	sh.Await("volumes --timeout 1s", 1, "lists no live broker", "no live broker reports a volume")
 	sh.Await("status --timeout 1s", 1, "lists no live broker", "Problem:")
+}
+
+func TestCommandsWaitForAFailover(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	cluster := brokertest.StartCluster(t, 3)
+	controller := cluster.Controller()
+	sh := clitest.NewShell(t, cluster.Broker(controller.ID()%3+1).Addr())
+	sh.Expect("topics create orders -p 6", 0)
+	var groups []string
+	for i := range 8 {
+		groups = append(groups, fmt.Sprint("group", i))
+		sh.Await("groups reset-offsets -t orders --to 0 "+groups[i], 0)
+	}
+	controller.Kill()
+	var commands sync.WaitGroup
+	for line, want := range map[string][]string{
+		"groups list": groups, "format-level": nil, "topics list --deleted": nil, "topics create new": {"created"}, "transactions list": nil,
+	} {
+		commands.Go(func() {
+			if result := sh.Run(line + " --timeout 2m"); !result.Matches(0, want) {
+				t.Errorf("%s: %+v", line, result)
+			}
+		})
+	}
+	commands.Wait()
+}
+
+func TestListsFailWhileACoordinatorPartitionIsOffline(t *testing.T) {
+	testtier.Change(t)
+	s := newSite(t, 2)
+	s.Await("groups list", 0)
+	s.stop()
+	s.remove(s.files("__cluster/__coordinator/1/manifest.*"))
+	s.start()
+	for _, list := range []string{"groups list", "transactions list"} {
+		s.Await(list+" --timeout 1s", 1, "1 of the 16 coordinator partitions have no leader")
+	}
+	s.Await("repair-partition __coordinator 1", 0, "repaired")
+	s.Expect("groups list", 0)
 }
 
 // The metadata still lists a killed broker until the controller has fenced it.
@@ -134,6 +180,9 @@ func TestRecordCommandsNameTheCause(t *testing.T) {
 	sh.Expect("consume -t missing -e", 1, "there is no topic missing", "!gave up")
 	sh.Expect("topics create people --config cleanup.policy=compact", 0)
 	sh.Expect("produce -t people ada", 1, "it has no key")
+	upgraded := clitest.NewShell(t, brokertest.Start(t, brokertest.Config("kaas.format.level", "3")).Addr())
+	upgraded.Expect("topics create jobs", 0)
+	upgraded.Expect("consume -t jobs --share-group workers", 1, "format level 4")
 }
 
 func TestRefusalsNameTheMissingACL(t *testing.T) {

@@ -23,6 +23,7 @@ Exit codes: 0 no problems; 1 problems, or no broker answers; 2 wrong usage.`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	c := newConnection(cmd, p)
+	c.diagnoses = true
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		var status admin.Status
 		err := run(cmd, c, "", writeStatus, func(ctx context.Context, client *admin.Client) (_ admin.Status, err error) {

@@ -62,7 +62,7 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	cluster, err := f.cluster.Connect(ctx)
+	cluster, err := admin.Connect(ctx, f.cluster)
 	if err != nil {
 		return usersResult{}, err
 	}

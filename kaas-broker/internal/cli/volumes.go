@@ -89,7 +89,7 @@ const lookInterval = time.Second
 func (f *volumesFlags) look(ctx context.Context) (*kgo.Client, *logdirs.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()
-	cluster, err := f.cluster.Connect(ctx)
+	cluster, err := admin.Connect(ctx, f.cluster)
 	if err != nil {
 		return nil, nil, err
 	}

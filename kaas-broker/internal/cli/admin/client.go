@@ -158,11 +158,15 @@ func isTransient(err error, also ...error) bool {
 func shardError(err error) error {
 	var shards *kadm.ShardErrors
 	if errors.As(err, &shards) && len(shards.Errs) > 0 {
-		first := shards.Errs[0]
-		if first.Broker.NodeID < 0 {
-			return first.Err
-		}
-		return fmt.Errorf("broker %d: %w", first.Broker.NodeID, first.Err)
+		return brokerFailure(shards.Errs[0].Broker.NodeID, shards.Errs[0].Err)
 	}
 	return err
+}
+
+// brokerFailure names the broker, unless it is a bootstrap server.
+func brokerFailure(id int32, err error) error {
+	if id < 0 {
+		return err
+	}
+	return fmt.Errorf("broker %d: %w", id, err)
 }

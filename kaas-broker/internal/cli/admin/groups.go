@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 	"github.com/twmb/franz-go/pkg/kversion"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // GroupSummary is a group in a list.
@@ -76,19 +78,20 @@ const (
 // ListGroups lists the groups that the client may describe, in order. It fails rather than leave
 // out the groups of a broker that does not answer.
 func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
-	var groups kadm.ListedGroups
-	err := retry(ctx, func() (err error) {
-		groups, err = c.adm.ListGroups(ctx)
-		return shardError(err)
-	})
+	request := kmsg.NewPtrListGroupsRequest()
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
+	responses, err := askCoordinators(ctx, c, request, func(r *kmsg.ListGroupsResponse) (int16, *kmsg.Tags) { return r.ErrorCode, &r.UnknownTags })
 	if err != nil {
 		return nil, fmt.Errorf("list groups: %w", err)
 	}
 	list := []GroupSummary{}
-	for _, g := range groups.Sorted() {
-		list = append(list, GroupSummary{g.Group, g.State, g.ProtocolType, g.Coordinator, cmp.Or(strings.ToLower(g.GroupType), typeClassic)})
+	for broker, response := range responses {
+		for _, g := range response.Groups {
+			list = append(list, GroupSummary{g.Group, g.GroupState, g.ProtocolType, broker, cmp.Or(strings.ToLower(g.GroupType), typeClassic)})
+		}
 	}
-	return list, nil
+	slices.SortFunc(list, func(a, b GroupSummary) int { return cmp.Compare(a.Name, b.Name) })
+	return slices.CompactFunc(list, func(a, b GroupSummary) bool { return a.Name == b.Name }), nil
 }
 
 // GroupNames lists the groups of the brokers that answer, in order.

@@ -100,8 +100,16 @@ func (c *Client) checkMayBeShare(ctx context.Context, g *description) error {
 	if g.share == nil && g.State != stateDead {
 		return errors.New("the group is not a share group; delete it first, or choose another name")
 	}
-	if offered, err := c.offers(ctx, kmsg.AlterShareGroupOffsets); !offered {
-		return cmp.Or(err, errors.New("the cluster does not support share groups; kaas needs format level 4 for them"))
+	return c.CheckShareGroups(ctx, kmsg.AlterShareGroupOffsets)
+}
+
+// ErrNoShareGroups is an error of CheckShareGroups.
+var ErrNoShareGroups = errors.New("the cluster does not support share groups; kaas needs format level 4 for them")
+
+// CheckShareGroups fails unless the cluster offers this API of share groups.
+func (c *Client) CheckShareGroups(ctx context.Context, api kmsg.Key) error {
+	if offered, err := c.offers(ctx, api); !offered {
+		return cmp.Or(err, ErrNoShareGroups)
 	}
 	return nil
 }

@@ -63,15 +63,15 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 	}
 	var requests []adminapi.RepairRequest
 	var unchecked []string
-	for _, id := range brokers {
-		reported, err := c.problemsOf(checking, id)
+	reported, errs := c.reportedProblems(checking, brokers)
+	for i, err := range errs {
 		if err != nil {
-			unchecked = append(unchecked, fmt.Sprintf("broker %d did not list its damaged partitions: %v", id, err))
+			unchecked = append(unchecked, fmt.Sprintf("broker %d did not list its damaged partitions: %v", brokers[i], err))
 		}
-		for _, p := range reported {
-			if p.Kind == declare.PartitionDamaged {
-				requests = append(requests, adminapi.RepairRequest{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun})
-			}
+	}
+	for _, p := range reported {
+		if p.Kind == declare.PartitionDamaged {
+			requests = append(requests, adminapi.RepairRequest{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun})
 		}
 	}
 	all := c.repair(ctx, requests)

@@ -52,10 +52,11 @@ func (c *Client) settleTransactions(ctx context.Context, all *Repairs, coordinat
 			return err
 		}))
 	}
-	listed, err := c.ListTransactions(ctx, false)
-	if err != nil {
-		note("find the transactional ids", err)
-		return
+	listing, stop := withPartOf(ctx, settleTimeout)
+	defer stop()
+	listed, err := c.ListTransactions(listing, false)
+	if note("find the transactional ids", err); err != nil {
+		open = nil // a producer without a listed id may still have one
 	}
 	ids := map[int64]string{}
 	for _, t := range listed {

@@ -99,6 +99,21 @@ type lookedUp struct {
 	err error
 }
 
+// updateLeaders asks again for the leaders if addOffsets may have waited for an election.
+func (c *Client) updateLeaders(ctx context.Context, t *Topic) {
+	if !slices.ContainsFunc(t.Partitions, func(p Partition) bool { return p.Leader < 0 && p.Error == "" }) {
+		return
+	}
+	found, _ := c.lookUp(ctx, []string{t.Name})
+	if len(found) != 1 || found[0].ID != t.ID || len(found[0].Partitions) < len(t.Partitions) {
+		return
+	}
+	for i := range t.Partitions {
+		p, now := &t.Partitions[i], found[0].Partitions[i]
+		p.Leader, p.LeaderEpoch, p.Replicas, p.ISR = now.Leader, now.LeaderEpoch, now.Replicas, now.ISR
+	}
+}
+
 func topicOf(t kmsg.MetadataResponseTopic) Topic {
 	topic := Topic{Name: *t.Topic, Internal: t.IsInternal, Partitions: []Partition{}}
 	if t.TopicID != [16]byte{} {
@@ -146,6 +161,7 @@ func (c *Client) DescribeTopics(ctx context.Context, names []string) ([]Topic, e
 	for i, t := range found {
 		if t.err == nil {
 			c.addOffsets(ctx, &t.Topic)
+			c.updateLeaders(ctx, &t.Topic)
 			var settings []Setting
 			if settings, t.err = c.settings(ctx, TopicResource(t.Name)); t.err == nil {
 				t.Config = overrides(settings)

@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // TransactionSummary is a transactional id in a list.
@@ -35,23 +37,25 @@ type Transaction struct {
 
 const stateOngoing = "Ongoing"
 
-// ListTransactions lists the transactional ids that the client may describe, in order.
+// ListTransactions lists the transactional ids that the client may describe, in order. Beside an
+// error, the list is incomplete.
 func (c *Client) ListTransactions(ctx context.Context, onlyOpen bool) ([]TransactionSummary, error) {
-	var listed kadm.ListedTransactions
-	err := retry(ctx, func() (err error) {
-		listed, err = c.adm.ListTransactions(ctx, nil, nil)
-		return shardError(err)
-	})
+	request := kmsg.NewPtrListTransactionsRequest()
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
+	responses, err := askCoordinators(ctx, c, request, func(r *kmsg.ListTransactionsResponse) (int16, *kmsg.Tags) { return r.ErrorCode, &r.UnknownTags })
 	if err != nil {
-		return nil, fmt.Errorf("list transactions: %w", err)
+		err = fmt.Errorf("list transactions: %w", err)
 	}
 	list := []TransactionSummary{}
-	for _, t := range listed.Sorted() {
-		if !onlyOpen || t.State == stateOngoing || strings.HasPrefix(t.State, "Prepare") {
-			list = append(list, TransactionSummary{t.TxnID, t.State, t.ProducerID, t.Coordinator})
+	for broker, response := range responses {
+		for _, t := range response.TransactionStates {
+			if state := t.TransactionState; !onlyOpen || state == stateOngoing || strings.HasPrefix(state, "Prepare") {
+				list = append(list, TransactionSummary{t.TransactionalID, state, t.ProducerID, broker})
+			}
 		}
 	}
-	return list, nil
+	slices.SortFunc(list, func(a, b TransactionSummary) int { return cmp.Compare(a.ID, b.ID) })
+	return slices.CompactFunc(list, func(a, b TransactionSummary) bool { return a.ID == b.ID }), err
 }
 
 // TransactionalIDs lists the ids of the brokers that answer, in order.

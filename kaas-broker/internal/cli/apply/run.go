@@ -50,7 +50,7 @@ func Run(ctx context.Context, o Options) Result {
 }
 
 func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) error {
-	client, err := o.Cluster.Connect(ctx)
+	client, err := admin.Connect(ctx, o.Cluster)
 	if err != nil {
 		return err
 	}

@@ -9,6 +9,9 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 )
 
 // leaveTime is the timeout for a consumer's final commit and for leaving its group.
@@ -113,6 +116,11 @@ func (c *Consumption) checkGroupType(ctx context.Context, scout *connection) err
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerTime)
 	defer cancel()
+	if c.ShareGroup != "" {
+		if err := scout.admin().CheckShareGroups(ctx, kmsg.ShareGroupHeartbeat); errors.Is(err, admin.ErrNoShareGroups) {
+			return err
+		}
+	}
 	share, exists, err := scout.admin().IsShareGroup(ctx, name)
 	switch known := err == nil && exists; {
 	case known && share && c.Group != "":

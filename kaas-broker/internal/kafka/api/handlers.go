@@ -100,6 +100,8 @@ type Deps struct {
 	ProducerIDs  ProducerIDs
 	Broker       Identity
 	Config       *config.Config
+	// Coverage counts the coordinator partitions that this broker serves. It may be nil.
+	Coverage func() adminapi.Coverage
 	// Volumes is required by the APIs for log directories.
 	Volumes Volumes
 	// Moves are the running copies to other volumes; nil: there are none.

@@ -26,6 +26,7 @@ const listWithTypes = 5
 func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request *kmsg.ListGroupsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListGroupsResponse](request)
 	response.Groups = []kmsg.ListGroupsResponseGroup{}
+	defer h.answerCoverage(&request.UnknownTags, &response.UnknownTags)()
 	all, err := h.Groups.List(ctx)
 	if err != nil {
 		return nil, err

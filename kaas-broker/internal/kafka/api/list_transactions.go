@@ -28,6 +28,7 @@ import (
 func (h *Handlers) listTransactions(ctx context.Context, r *protocol.Request, request *kmsg.ListTransactionsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListTransactionsResponse](request)
 	response.UnknownStateFilters, response.TransactionStates = []string{}, []kmsg.ListTransactionsResponseTransactionState{}
+	defer h.answerCoverage(&request.UnknownTags, &response.UnknownTags)()
 	list, err := h.Transactions.ListTransactions(ctx, transactionFilter(request))
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)

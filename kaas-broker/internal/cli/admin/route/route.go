@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -47,6 +49,31 @@ func Running(ctx context.Context, client *kgo.Client, id int32) bool {
 		return err == nil
 	}
 	return answers(client.SeedBrokers(), forwardsTo(id)) || !answers(client.DiscoveredBrokers(), Ping) && answers(client.SeedBrokers(), Ping)
+}
+
+// AllRun reports whether each listed broker answers, or is known to run.
+func AllRun(ctx context.Context, client *kgo.Client) bool {
+	live, err := Any(ctx, client)
+	if err != nil {
+		return false
+	}
+	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, live)
+	if err != nil {
+		return true // the command reports that
+	}
+	var stopped atomic.Bool
+	var probes sync.WaitGroup
+	for _, b := range cluster.Brokers {
+		probes.Go(func() {
+			pinging, cancel := context.WithTimeout(ctx, headStart)
+			defer cancel()
+			if Ping(pinging, client.Broker(int(b.NodeID))) != nil && !Running(ctx, client, b.NodeID) {
+				stopped.Store(true)
+			}
+		})
+	}
+	probes.Wait()
+	return !stopped.Load()
 }
 
 func known(client *kgo.Client) []*kgo.Broker {
