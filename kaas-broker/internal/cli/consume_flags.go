@@ -47,7 +47,7 @@ func (f *consumeFlags) add(flags *pflag.FlagSet, p *Process) {
 	flags.StringVar(&f.since, "since", "", "begin at `TIME`: an age such as 15m or 7d, a date in UTC, a time in RFC 3339, or milliseconds since 1970")
 	flags.BoolVarP(&f.UntilEnd, "until-end", "e", false, "end where the partitions end now; begins with the first record unless a flag says otherwise")
 	flags.StringVar(&f.isolation, "isolation-level", "", "read at `LEVEL`: read_committed leaves out aborted records (default: isolation.level of --command-config, or read_uncommitted)")
-	flags.IntVarP(&f.MaxMessages, "max-messages", "n", 0, "end after `N` records of all partitions together; 0 is no limit, as in kcat and rpk")
+	flags.IntVarP(&f.MaxMessages, "max-messages", "n", 0, "end after `N` records of all partitions together; 0 is no limit")
 	flags.Int64Var(&f.idleMillis, "timeout-ms", 0, "end when no record has come for `N` milliseconds")
 	flags.IntVar(&f.minMessages, "min-messages", 0, "end with exit code 1 if fewer than `N` records have come, for tests")
 	flags.StringVarP(&f.Group, "group", "g", "", "share the partitions with the other consumers of group `NAME`, and go on where it has ended")

@@ -18,7 +18,7 @@ const failoverTimeout = 12 * time.Second
 
 // Connect is cluster.Connect for a command that changes or lists something. While the cluster lists a
 // broker that has stopped, it waits for the failover: a request to that broker would fail or hang, and
-// a change cannot safely be repeated. If the broker stays listed, the command gets its chance.
+// a change cannot safely be repeated. If the broker stays listed, it returns a client anyway.
 func Connect(ctx context.Context, cluster clientconfig.Cluster) (*kgo.Client, error) {
 	client, err := cluster.Connect(ctx)
 	if err != nil || cluster.StartTimeout == nil {

@@ -15,7 +15,8 @@ import (
 
 // checkDamage reads the reports of `kaas snapshots verify --records`. It removes those whose file the
 // live partition no longer has: a repair writes segments under new names. While there are snapshots,
-// which may still have that file, it keeps them for clones.
+// which may still have that file, it keeps them for clones. It also keeps them during a clone, whose
+// reports are written before its topic exists.
 func (m *Manager) checkDamage(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, upkeepInterval)
 	defer cancel()

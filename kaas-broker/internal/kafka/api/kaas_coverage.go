@@ -7,7 +7,7 @@ import (
 )
 
 // answerCoverage serves the tagged field of a request for a list. Call it before the listing, and its
-// result afterwards: a coordinator partition that comes or goes meanwhile does not count.
+// result afterwards. It reports the lower of the two counts, because leaderships may change between.
 func (h *Handlers) answerCoverage(request, response *kmsg.Tags) (finish func()) {
 	if h.Coverage == nil || !adminapi.Has(request) {
 		return func() {}
