@@ -131,15 +131,30 @@ func (p *producer) end(ctx context.Context, t ledger.Transaction, records int, a
 }
 
 // send sends the records of a transaction and waits for their answers.
+//
+// franz-go 1.22.3 never resends a batch whose request fails while the partition's next batch waits
+// for an AddPartitionsToTxn that also fails: undoStagedBatches overwrites the rewind. A producer of
+// the first protocol therefore adds its partitions, with one record each, before it pipelines.
 func (p *producer) send(ctx context.Context, t ledger.Transaction, records int) error {
-	failed := make(chan error, records)
-	for i := range records {
+	adding := 0
+	if !usesV2(p.number, p.opened) {
+		adding = min(records, partitions)
+	}
+	if err := p.sendRange(ctx, t, 0, adding); err != nil {
+		return err
+	}
+	return p.sendRange(ctx, t, adding, records)
+}
+
+func (p *producer) sendRange(ctx context.Context, t ledger.Transaction, from, to int) error {
+	failed := make(chan error, to-from)
+	for i := from; i < to; i++ {
 		p.kafka.Produce(ctx, recordOf(t, i), func(_ *kgo.Record, err error) { failed <- err })
 		if p.random.IntN(3) == 0 {
 			time.Sleep(time.Duration(p.random.IntN(p.run.pace)) * time.Millisecond)
 		}
 	}
-	for range records {
+	for range to - from {
 		select {
 		case err := <-failed:
 			if err != nil {

@@ -32,6 +32,7 @@ func (m *transformer) open() {
 	session, err := kgo.NewGroupTransactSession(inside.options(speaking(usesV2(m.number+1, m.opened),
 		kgo.DefaultProduceTopic(output), kgo.TransactionalID(fmt.Sprintf("transformer-%d", m.number)),
 		kgo.ConsumerGroup(group), kgo.ConsumeTopics(input),
+		kgo.ManualFlushing(), // one batch for each partition, see producer.send
 		kgo.SessionTimeout(3*time.Second), kgo.HeartbeatInterval(500*time.Millisecond), kgo.RebalanceTimeout(3*time.Second),
 	)...)...)
 	if err != nil {
