@@ -68,9 +68,9 @@ var ownKeys = append([]Key{
 		"Further volumes for topics, as NAME=PATH separated by commas. A path may be followed by labels (:class=premium), by :reserved (only for topics that ask for it) and by :cordoned (no new partitions). An entry default:... sets these for the data directory."),
 	served(keyClusterDir, configdef.TypeString, null, static, nil,
 		"Directory for cluster metadata, offsets and transactions, which may be a volume of its own. The default is __cluster in the data directory."),
-	served(keyClusterID, configdef.TypeString, null, static, nil,
+	served(keyClusterID, configdef.TypeString, null, static, checkClusterID,
 		"Id that a new cluster gets and an existing one must have: up to 128 letters, digits, '-', '_' and '.'. The default is random."),
-	served(keyAdvertisedID, configdef.TypeString, null, static, nil,
+	served(keyAdvertisedID, configdef.TypeString, null, static, checkClusterID,
 		"Cluster id that Kafka clients see instead of the stored one. It lets a cluster mirror topics from a restored copy of itself."),
 	served(keyNodeID, configdef.TypeInt, "-1", static, nil,
 		"Node id, from 0. Setting it makes the broker join the cluster of all brokers that share the data directory. Without it, the broker runs alone."),
@@ -162,4 +162,11 @@ var foreignKeys = []string{
 var foreignPrefixes = []string{
 	"zookeeper.", "controller.", "metadata.", "share.coordinator.", "group.share.", "group.streams.", "group.consumer.",
 	"group.coordinator.", "remote.", "rsm.config.", "rlmm.config.", "confluent.",
+}
+
+func checkClusterID(_ string, v configdef.Value) (offending, reason string) {
+	if v.Text() == "" || clusterdir.ValidClusterID(v.Text()) {
+		return "", ""
+	}
+	return v.Text(), "want up to 128 letters, digits, '-', '_' and '.'"
 }

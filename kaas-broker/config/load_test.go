@@ -196,6 +196,7 @@ func TestProblems(t *testing.T) {
 		{"unknown flag", []string{"--data-dirs", "/d", "--log-level=debug"}, nil, "", []string{"flag --data-dirs: bad argument: unknown flag (did you mean --data-dir?)"}},
 		{"property as flag", []string{"--message.max.bytes=3"}, nil, "", []string{"flag --message.max.bytes: bad argument: unknown flag; a property is set with --override message.max.bytes=VALUE"}},
 		{"override without value", []string{"--override", "broker.rack"}, nil, "", []string{`flag --override: bad argument: want KEY=VALUE, got "broker.rack"`}},
+		{"advertised cluster id", nil, nil, "kaas.advertised.cluster.id=my copy", []string{"kaas.advertised.cluster.id: want up to 128 letters"}},
 		{"stray argument", []string{"server.properties"}, nil, "", []string{`unexpected argument "server.properties"`}},
 		{"flag without its value", []string{"--data-dir"}, nil, "", []string{"--data-dir"}},
 		{"invalid value", nil, []string{"KAAS_MESSAGE_MAX_BYTES=many"}, "", []string{"variable KAAS_MESSAGE_MAX_BYTES: Invalid value many for configuration message.max.bytes: Not a number of type INT"}},

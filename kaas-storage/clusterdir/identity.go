@@ -177,7 +177,7 @@ func parseIdentity(data []byte) (identity, error) {
 	if !format.valid() || (format.Ceiling > BaseLevel) != (content.Version == levelVersion) {
 		return identity{}, fmt.Errorf("%w: %s has version %d and format %+v; %s", ErrFormat, IdentityName, content.Version, format, identityAdvice)
 	}
-	if content.Version < 1 || !validClusterID(content.ClusterID) {
+	if content.Version < 1 || !ValidClusterID(content.ClusterID) {
 		return identity{}, fmt.Errorf("%w: %s has version %d and cluster id %q; %s",
 			ErrFormat, IdentityName, content.Version, content.ClusterID, identityAdvice)
 	}
@@ -274,7 +274,7 @@ func newIdentity(o Options) ([]byte, error) {
 		if wanted, err = newClusterID(); err != nil {
 			return nil, err
 		}
-	} else if !validClusterID(wanted) {
+	} else if !ValidClusterID(wanted) {
 		return nil, fmt.Errorf("%w: %q is no cluster id", ErrFormat, wanted)
 	}
 	content := identity{ClusterID: wanted}
@@ -300,9 +300,9 @@ func newClusterID() (string, error) {
 	}
 }
 
-// validClusterID also accepts ids that an operator has chosen: Kafka does not require a UUID
+// ValidClusterID accepts 1 to 128 letters, digits, '-', '_' and '.'. Kafka does not require a UUID
 // either.
-func validClusterID(id string) bool {
+func ValidClusterID(id string) bool {
 	if id == "" || len(id) > 128 {
 		return false
 	}

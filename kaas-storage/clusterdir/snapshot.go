@@ -41,7 +41,7 @@ func RestoredIdentity(snapshot []byte, clusterID string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if content.State != stateSnapshot || !validClusterID(clusterID) {
+	if content.State != stateSnapshot || !ValidClusterID(clusterID) {
 		return nil, fmt.Errorf("%w: %s is not that of a snapshot, or %q is no cluster id", ErrFormat, IdentityName, clusterID)
 	}
 	content.ClusterID = clusterID
