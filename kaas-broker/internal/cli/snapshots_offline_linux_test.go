@@ -195,7 +195,13 @@ func TestRestoreRefusesBadInput(t *testing.T) {
 		"the snapshot itself": {func(in *input) error {
 			in.target.data, in.target.cluster = in.dirs[data], in.dirs[data]+"/__cluster"
 			return nil
-		}, "is not empty", ""},
+		}, "is inside the snapshot", ""},
+		"inside the copy": {func(in *input) error { in.target.bulk = in.dirs[data] + "/new/bulk"; return nil }, "is inside the snapshot", ""},
+		"a link into the copy": {func(in *input) error {
+			link := in.TempDir() + "/link"
+			in.target.bulk = link + "/new"
+			return os.Symlink(in.dirs[bulk], link)
+		}, "is inside the snapshot", ""},
 		"among the snapshots":    {func(in *input) error { in.target.bulk += "/.kaas-snapshots/new"; return nil }, "is inside .kaas-snapshots", ""},
 		"no place for a volume":  {func(in *input) error { in.flags = " --log-dirs="; return nil }, "--log-dirs bulk=PATH", ""},
 		"another cluster id":     {func(in *input) error { in.flags = " --override kaas.cluster.id=other"; return nil }, "kaas.cluster.id is other", ""},

@@ -88,6 +88,9 @@ func run(ctx context.Context, o Options) error {
 	if err := r.checkSettings(); err != nil {
 		return err
 	}
+	if err := refuseTargetsInSnapshots(o.Stores.Config, o.Sources); err != nil {
+		return err
+	}
 	identity, err := r.identity()
 	if err != nil {
 		return err

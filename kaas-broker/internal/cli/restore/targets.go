@@ -57,18 +57,48 @@ type targets struct {
 	mark     mark
 }
 
+func directories(c *config.Config) []config.Volume {
+	return append([]config.Volume{{Name: volumes.ClusterDir, Path: c.ClusterDir}}, c.AllVolumes()...)
+}
+
+// refuseTargetsInSnapshots keeps a cluster from being deleted along with a snapshot or its copy.
+func refuseTargetsInSnapshots(c *config.Config, sources []vfs.Dir) error {
+	for _, v := range directories(c) {
+		if v.Path == "" {
+			continue
+		}
+		target := resolve(v.Path)
+		if slices.Contains(strings.Split(filepath.ToSlash(target), "/"), snapshots.DirName) {
+			return fmt.Errorf("%s is inside %s: restore to another directory", v.Path, snapshots.DirName)
+		}
+		for _, source := range sources {
+			if below, err := filepath.Rel(resolve(source.Path()), target); err == nil && filepath.IsLocal(below) {
+				return fmt.Errorf("%s is inside the snapshot %s: restore to another directory", v.Path, source.Path())
+			}
+		}
+	}
+	return nil
+}
+
+// resolve makes a path absolute, and follows the symbolic links in the part that exists.
+func resolve(name string) string {
+	name, _ = filepath.Abs(name)
+	if resolved, err := filepath.EvalSymlinks(name); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(name); parent != name {
+		return filepath.Join(resolve(parent), filepath.Base(name))
+	}
+	return name
+}
+
 // examineTargets changes nothing. It fails unless each directory is missing, is empty, or belongs to a
 // restore of this snapshot on which no broker has started.
 func examineTargets(o stores.Options, s *snapshots.Snapshot, identity []byte) (*targets, error) {
 	t := &targets{
 		options: o, snapshot: s,
-		all:  append([]config.Volume{{Name: volumes.ClusterDir, Path: o.Config.ClusterDir}}, o.Config.AllVolumes()...),
+		all:  directories(o.Config),
 		mark: mark{Snapshot: s.Inventory.ID, Identity: string(identity), Token: rand.Text(), Claim: storage.NoEpoch},
-	}
-	for _, v := range t.all {
-		if absolute, _ := filepath.Abs(v.Path); v.Path != "" && slices.Contains(strings.Split(filepath.ToSlash(absolute), "/"), snapshots.DirName) {
-			return nil, fmt.Errorf("%s is inside %s: restore to another directory", v.Path, snapshots.DirName)
-		}
 	}
 	for _, v := range t.all {
 		if err := t.within(v, false, func(dir vfs.Dir) error { return t.examine(v, dir) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
