@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"regexp"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
@@ -43,6 +44,28 @@ func TestStatusOfAClusterThatLosesABroker(t *testing.T) {
 	sh.Await("status", 1, " fenced ", "Problem: broker")
 	follower.Resume(t)
 	sh.Await("status", 0, "No problems.")
+}
+
+// Each probe of a frozen broker occupies the client's connection to it for 10 s. No record may wait
+// behind those. The client picks brokers at random, so there are many producers.
+func TestProduceDuringTheFailoverOfAFrozenController(t *testing.T) {
+	harness.NeedKaas(t)
+	testtier.Soak(t)
+	cluster := harness.StartCluster(t, 3, harness.Options{})
+	controller, sh := cluster.Controller(t), clitest.NewShell(t, cluster.Follower(t).Bootstrap())
+	sh.Expect("topics create orders -p 6", 0)
+	sh.Await("status", 0, "No problems.")
+	controller.Freeze(t)
+	defer controller.Thaw(t)
+	var producers sync.WaitGroup
+	for range 20 {
+		producers.Go(func() {
+			if result := sh.Run("produce -t orders hello --timeout 14s"); !result.Matches(0, nil) {
+				t.Errorf("%+v", result)
+			}
+		})
+	}
+	producers.Wait()
 }
 
 // step matches a command of a console block, and the lines that it prints.

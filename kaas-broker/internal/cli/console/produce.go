@@ -44,6 +44,9 @@ type Production struct {
 // all replicas (acks=all). When ctx ends, it writes what has been read so far and returns
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
+	if err := p.awaitTopic(ctx); err != nil {
+		return 0, err
+	}
 	var s sender
 	options := []kgo.Opt{
 		kgo.DefaultProduceTopic(p.Topic), kgo.ProducerBatchCompression(kgo.NoCompression()),
@@ -57,10 +60,6 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 		return 0, err
 	}
 	defer c.Close()
-	c.needsTopic = p.Partition > 0
-	if err := c.await(ctx, true); err != nil {
-		return 0, err
-	}
 	s.connection = c
 	err = s.run(ctx, p)
 	if errors.Is(err, errSilent) {
@@ -69,6 +68,18 @@ func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
 		err = c.explainPolicy(ctx, p.Topic, err)
 	}
 	return int(s.acknowledged.Load()), err
+}
+
+// awaitTopic has its own client. The producer's requests would queue behind the probes of a frozen
+// broker, for 10 s each.
+func (p *Production) awaitTopic(ctx context.Context) error {
+	scout, err := p.connect(ctx, p.Topic, p.Partition)
+	if err != nil {
+		return err
+	}
+	defer scout.Close()
+	scout.needsTopic = p.Partition > 0
+	return scout.await(ctx, true)
 }
 
 // explain checks a failing topic again, to find the cause of an error.
