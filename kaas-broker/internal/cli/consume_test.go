@@ -86,6 +86,12 @@ func TestConsumeRanges(t *testing.T) {
 	} {
 		expectValues(t, sh, tc[0], tc[1])
 	}
+	for _, end := range []string{"-e", "--timeout-ms 1"} {
+		sh.Expect("consume -t t -p 0 --offset 6 "+end, 0, "offset 6 is past the end of partition 0; beginning at 5")
+		sh.Expect("consume -t t -p 0 --offset 0 "+end, 0, "offset 0 is before the start of partition 0; beginning at 1")
+		sh.Expect("consume -t t -p 0 --offset 1 "+end, 0, "!beginning at")
+		sh.Expect("consume -t t -p 0 --offset 5 "+end, 0, "!beginning at")
+	}
 	sh.Expect("groups describe tail", 0, "Lag: 0")
 	sh.Expect("consume -t t -e -g tail --last 1", 0, "continues at its committed offsets", "0 records read")
 }

@@ -71,6 +71,7 @@ func Consume(ctx context.Context, c *Consumption) (count int, err error) {
 	if err := c.checkGroupType(ctx, scout); err != nil {
 		return 0, err
 	}
+	c.warnOfOffset(ctx, scout)
 	r := reader{consumption: c, scout: scout, unavailable: map[int32]bool{}}
 	var spans map[int32]span
 	if c.Last > 0 || !c.Since.IsZero() || c.UntilEnd {

@@ -62,6 +62,28 @@ func (c *Consumption) spans(ctx context.Context, scout *connection) (map[int32]s
 	return spans, nil
 }
 
+// warnOfOffset says so if the consumer will not begin at the offset that was asked for. It leaves
+// errors to the consumer, which explains them.
+func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) {
+	offset := c.Start.EpochOffset().Offset
+	if offset < 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, answerTime)
+	defer cancel()
+	bound := func(list offsetLister) (int64, bool) {
+		listed, _ := list(kadm.NewClient(scout.Client), ctx, c.Topic)
+		at, found := listed.Lookup(c.Topic, c.Partition)
+		return at.Offset, found && at.Err == nil
+	}
+	const warning = "warning: offset %d is %s of partition %d; beginning at %d"
+	if start, known := bound((*kadm.Client).ListStartOffsets); known && offset < start {
+		c.Notice(fmt.Sprintf(warning, offset, "before the start", c.Partition, start))
+	} else if end, known := bound((*kadm.Client).ListEndOffsets); known && offset > end {
+		c.Notice(fmt.Sprintf(warning, offset, "past the end", c.Partition, end))
+	}
+}
+
 // offsets lists an offset of each partition that is read. The other partitions may fail.
 func (c *connection) offsets(ctx context.Context, list offsetLister) (map[int32]int64, error) {
 	offsets := map[int32]int64{}
