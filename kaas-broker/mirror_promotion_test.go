@@ -159,6 +159,26 @@ func TestMirrorPromotionWaits(t *testing.T) {
 	}
 }
 
+// A group that the source does not list would be promoted without its offsets.
+func TestMirrorPromotionWaitsForAllCoordinators(t *testing.T) {
+	testtier.Change(t)
+	playMirrored(t, 1, func(m *mirrored) {
+		m.commit(m.source, 1)
+		m.edit(func(r kmsg.Response) {
+			if list, is := r.(*kmsg.ListGroupsResponse); is && adminapi.Has(&list.UnknownTags) {
+				adminapi.Put(&list.UnknownTags, adminapi.Coverage{Served: []int{0, 2}, Total: 3})
+			}
+		})
+		m.create()
+		m.awaitGroup(adminapi.GroupCurrent) // the listed groups are still copied
+		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
+		time.Sleep(time.Minute)
+		m.awaitTopic("in", adminapi.StatePromoting, "no broker serves coordinator partition 1")
+		m.edit(func(kmsg.Response) {})
+		m.await(func(s adminapi.MirrorStatus) bool { return s.State == adminapi.StatePromoted })
+	})
+}
+
 func TestMirrorPromotionNamesGroups(t *testing.T) {
 	testtier.Change(t)
 	playMirrored(t, 1, func(m *mirrored) {

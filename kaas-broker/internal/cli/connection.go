@@ -57,10 +57,10 @@ func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page,
 	stopProgress := showProgressAt(&c.cluster, c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
 	result, err := within(ctx, c, do)
 	stopProgress()
-	if err != nil {
+	if err != nil && !admin.IsIncomplete(err) {
 		return err
 	}
-	return printResult(cmd, c, key, write, result)
+	return cmp.Or(err, printResult(cmd, c, key, write, result))
 }
 
 // session connects for a verb that may outlast the timeout. do must bound each of its requests.

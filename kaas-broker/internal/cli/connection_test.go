@@ -121,12 +121,14 @@ func TestCommandsWaitForAFailover(t *testing.T) {
 func TestListsFailWhileACoordinatorPartitionIsOffline(t *testing.T) {
 	testtier.Change(t)
 	s := newSite(t, 2)
+	s.Await("topics create events", 0)
+	s.Await("groups reset-offsets billing -t events --to 0", 0)
 	s.Await("groups list", 0)
 	s.stop()
 	s.remove(s.files("__cluster/__coordinator/1/manifest.*"))
 	s.start()
-	for _, list := range []string{"groups list", "transactions list"} {
-		s.Await(list+" --timeout 1s", 1, "1 of the 16 coordinator partitions have no leader")
+	for list, rest := range map[string]string{"groups list": "billing", "groups list --output json": `"billing"`, "transactions list": "TRANSACTIONAL-ID"} {
+		s.Await(list+" --timeout 1s", 1, rest, "the list is incomplete: no broker serves coordinator partition 1;")
 	}
 	s.Await("repair-partition __coordinator 1", 0, "repaired")
 	s.Expect("groups list", 0)

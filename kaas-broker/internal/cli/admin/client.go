@@ -148,7 +148,7 @@ func isTransient(err error, also ...error) bool {
 	if _, closed := errors.AsType[*kgo.ErrFirstReadEOF](err); closed {
 		return true
 	}
-	return slices.ContainsFunc(append([]error{
+	return IsIncomplete(err) || slices.ContainsFunc(append([]error{
 		kerr.LeaderNotAvailable, kerr.NotLeaderForPartition, kerr.OffsetNotAvailable, kerr.NotController,
 		kerr.CoordinatorLoadInProgress, kerr.CoordinatorNotAvailable, kerr.NotCoordinator, kerr.ConcurrentTransactions,
 	}, also...), func(transient error) bool { return errors.Is(err, transient) })

@@ -75,14 +75,14 @@ const (
 	stateDead  = "Dead" // the coordinator does not know the group
 )
 
-// ListGroups lists the groups that the client may describe, in order. It fails rather than leave
-// out the groups of a broker that does not answer.
+// ListGroups lists the groups that the client may describe, in order. Beside an error, the list
+// is incomplete.
 func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 	request := kmsg.NewPtrListGroupsRequest()
 	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
 	responses, err := askCoordinators(ctx, c, request, func(r *kmsg.ListGroupsResponse) (int16, *kmsg.Tags) { return r.ErrorCode, &r.UnknownTags })
 	if err != nil {
-		return nil, fmt.Errorf("list groups: %w", err)
+		err = fmt.Errorf("list groups: %w", err)
 	}
 	list := []GroupSummary{}
 	for broker, response := range responses {
@@ -91,7 +91,7 @@ func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 		}
 	}
 	slices.SortFunc(list, func(a, b GroupSummary) int { return cmp.Compare(a.Name, b.Name) })
-	return slices.CompactFunc(list, func(a, b GroupSummary) bool { return a.Name == b.Name }), nil
+	return slices.CompactFunc(list, func(a, b GroupSummary) bool { return a.Name == b.Name }), err
 }
 
 // GroupNames lists the groups of the brokers that answer, in order.

@@ -12,6 +12,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/mirror/source"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
@@ -58,13 +59,27 @@ func (g *sourceGroup) removed() []coordinator.CommitOffset {
 	return filter(g.imported, func(o coordinator.CommitOffset) bool { return g.err == nil && !present[o.Partition] })
 }
 
-// listGroups returns the groups that the mirror's user may see.
-func (r *remote) listGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGroup, error) {
-	response, err := ask[*kmsg.ListGroupsResponse](ctx, r, kmsg.NewPtrListGroupsRequest())
-	if err != nil {
-		return nil, err
+// listGroups returns the groups that the mirror's user may see. With complete, it fails if a kaas
+// source leaves out a coordinator partition.
+func (r *remote) listGroups(ctx context.Context, complete bool) (groups []kmsg.ListGroupsResponseGroup, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	request := kmsg.NewPtrListGroupsRequest()
+	if complete {
+		adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
 	}
-	return response.Groups, source.ErrorFor(response.ErrorCode)
+	var coverages []*kmsg.Tags
+	for _, shard := range r.client.RequestSharded(ctx, request) {
+		response, matches := shard.Resp.(*kmsg.ListGroupsResponse)
+		if shard.Err != nil || !matches {
+			return nil, cmp.Or(shard.Err, source.ErrMalformed)
+		}
+		if err := source.ErrorFor(response.ErrorCode); err != nil {
+			return nil, err
+		}
+		groups, coverages = append(groups, response.Groups...), append(coverages, &response.UnknownTags)
+	}
+	return groups, adminapi.CheckCoverage(coverages)
 }
 
 // selectGroups returns the listed and the imported groups that match the pattern, sorted by name.

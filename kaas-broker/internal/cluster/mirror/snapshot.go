@@ -31,10 +31,10 @@ type snapshot struct {
 	importedErr error
 }
 
-// takeSnapshot reads the offsets in some topics.
-func (s *session) takeSnapshot(ctx context.Context, rows []*assignment.Topic, requireStable bool) (_ *snapshot, err error) {
+// takeSnapshot reads the offsets in some topics. A promotion needs stable offsets, and all groups.
+func (s *session) takeSnapshot(ctx context.Context, rows []*assignment.Topic, forPromotion bool) (_ *snapshot, err error) {
 	snap := &snapshot{number: offset.Snapshot{Epoch: s.Assignments.Current().Epoch, Counter: s.snapshots.Add(1)}, at: time.Now()}
-	if err := s.readGroups(ctx, snap, rows, requireStable); err != nil {
+	if err := s.readGroups(ctx, snap, rows, forPromotion); err != nil {
 		return nil, err
 	}
 	// After the offsets, so that it shows whether they are of the right cluster and topics.
@@ -76,7 +76,7 @@ func (s *session) readWatermarks(ctx context.Context) (listing, map[assignment.K
 
 // readGroups gives a snapshot the groups that have or had offsets in some topics, or cannot be read.
 // It also notes whether the source lists any group.
-func (s *session) readGroups(ctx context.Context, snap *snapshot, rows []*assignment.Topic, requireStable bool) error {
+func (s *session) readGroups(ctx context.Context, snap *snapshot, rows []*assignment.Topic, forPromotion bool) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -84,13 +84,13 @@ func (s *session) readGroups(ctx context.Context, snap *snapshot, rows []*assign
 	defer cancel()
 	var imported []coordinator.GroupImport
 	imported, snap.importedErr = s.Brokers.ImportedOffsets(asking, idsOf(rows))
-	listed, err := s.remote.listGroups(ctx)
+	listed, err := s.remote.listGroups(ctx, forPromotion)
 	if err != nil {
 		return fmt.Errorf("list groups: %w", err)
 	}
 	s.record(func(o *observations) { o.noGroups = len(listed) == 0 })
 	groups := s.remote.selectGroups(listed, imported)
-	err = s.remote.offsetsIn(rows, requireStable).read(ctx, groups)
+	err = s.remote.offsetsIn(rows, forPromotion).read(ctx, groups)
 	snap.groups = filter(groups, func(g *sourceGroup) bool { return len(g.offsets)+len(g.imported) > 0 || g.err != nil })
 	return err
 }

@@ -100,7 +100,7 @@ type Deps struct {
 	ProducerIDs  ProducerIDs
 	Broker       Identity
 	Config       *config.Config
-	// Coverage counts the coordinator partitions that this broker serves. It may be nil.
+	// Coverage lists the coordinator partitions that this broker serves. It may be nil.
 	Coverage func() adminapi.Coverage
 	// Volumes is required by the APIs for log directories.
 	Volumes Volumes

@@ -58,5 +58,14 @@ func (c *Client) Request(ctx context.Context, request kmsg.Request) (kmsg.Respon
 	return response, Explain(err)
 }
 
+// RequestSharded is kgo.Client.RequestSharded, with errors that are safe to show.
+func (c *Client) RequestSharded(ctx context.Context, request kmsg.Request) []kgo.ResponseShard {
+	shards := c.kafka.RequestSharded(ctx, request)
+	for i := range shards {
+		shards[i].Err = Explain(shards[i].Err)
+	}
+	return shards
+}
+
 // Close ends all requests, and closes the connections.
 func (c *Client) Close() { c.kafka.Close() }
