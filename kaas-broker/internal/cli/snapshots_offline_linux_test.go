@@ -434,6 +434,25 @@ func TestClonesAndRestoresInheritKnownDamage(t *testing.T) {
 	restored.Await("repair-partition --all", 0, "videos-0: repaired")
 }
 
+func TestCloneNamesADamagedCoordinatorPartition(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	sh, _ := newLayout(t, false).serve(t, nil)
+	fill(sh)
+	for i := range 3 { // so that the damage is not at the end of the log
+		sh.Expect(fmt.Sprint("groups reset-offsets billing -t orders --to ", i), 0)
+	}
+	segments, err := filepath.Glob(createSnapshot(sh, "nightly")[0] + "/__cluster/__coordinator/*/*.log")
+	succeed(t, err)
+	for _, segment := range segments {
+		if info, err := os.Stat(segment); err == nil && info.Size() > 0 {
+			flipByte(t, segment, 70)
+		}
+	}
+	sh.Expect("topics clone orders copy --snapshot nightly", 1, "snapshot nightly", "is damaged", "--allow-damage", "!attempts")
+	sh.Expect("topics list", 0, "!copy")
+}
+
 func TestOfflineCommandsKnowSnapshots(t *testing.T) {
 	t.Parallel()
 	for name, separate := range map[string]bool{"separate": true, "nested": false} {

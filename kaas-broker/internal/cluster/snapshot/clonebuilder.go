@@ -164,6 +164,10 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 		}
 		return err
 	})
+	if _, corrupt := errors.AsType[*storage.CorruptionError](err); corrupt && b.request.Snapshot != "" {
+		// A staged link that the file server has lost looks the same, and is worth another attempt.
+		err = cmp.Or(b.source.refuseDamagedSlots(ctx, b.request.Snapshot), err)
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -70,6 +70,19 @@ func (s *source) checkFiles(ctx context.Context) error {
 	})
 }
 
+// refuseDamagedSlots reads the snapshot's own coordinator records. It returns nil unless it finds damage.
+func (s *source) refuseDamagedSlots(ctx context.Context, name string) error {
+	segments := slices.DeleteFunc(s.snapshot.Segments(), func(f snapshots.Segment) bool { return !f.Partition.IsCoordinator() })
+	findings, _ := s.snapshot.Verify(ctx, segments, new(snapshots.Meter))
+	for _, f := range findings {
+		if f.Partition != nil && f.Partition.IsCoordinator() {
+			return adminapi.Refuse(kerr.InvalidRequest, "snapshot %s is damaged, so the outcome of its transactions is unknown: %s; "+
+				"use another snapshot, or restore this one elsewhere with --allow-damage", name, f)
+		}
+	}
+	return nil
+}
+
 // readPublished is the sourceReader for a clone from a snapshot.
 func readPublished(roots snapshots.Roots, request adminapi.CloneTopic, work func(*source) error) error {
 	err := roots.Read(request.Snapshot, func(snapshot *snapshots.Snapshot) error {
