@@ -408,6 +408,29 @@ func TestVerifyReportsDamageToTheCluster(t *testing.T) {
 	}
 }
 
+// A snapshot has a copy of a small active segment, which may or may not share the live one's damage.
+func TestDamageInACopiedSegmentIsReportedOnlyIfItIsLive(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	live := newLayout(t, false)
+	sh, stop := live.serve(t, nil)
+	for _, topic := range []string{"both", "flipped", "short"} {
+		sh.Await("topics create -c kaas.volumes=default "+topic, 0)
+		sh.Expect("produce -t "+topic+" one", 0)
+		sh.Expect("produce -t "+topic+" two", 0)
+	}
+	flipByte(t, matchOne(t, live.data+"/both/*/*/*.log"), 65)
+	dirs := createSnapshot(sh, "nightly")
+	flipByte(t, matchOne(t, dirs[0]+"/flipped/*/*/*.log"), 65)
+	succeed(t, os.Truncate(matchOne(t, dirs[0]+"/short/*/*/*.log"), 65))
+	sh.Expect("snapshots verify --records "+strings.Join(dirs, " "), 1, "both-0", "flipped-0", "short-0")
+	stop()
+	sh, _ = live.serve(t, nil) // a new term looks at the reports at once
+	sh.Await("status", 1, "both-0")
+	sh.Expect("status", 1, "!flipped", "!short")
+	sh.Expect("topics clone flipped copy --snapshot nightly", 0, "copy-0 shares a damaged file")
+}
+
 func TestClonesAndRestoresInheritKnownDamage(t *testing.T) {
 	testtier.Change(t)
 	t.Parallel()

@@ -70,7 +70,7 @@ func (b *cloneBuilder) noteDamaged(partition int32) {
 	}
 }
 
-// mayBeLive is true if the partition's directory cannot be read now.
+// mayBeLive reports whether the live partition has the damaged file, or cannot be read now.
 func (m *Manager) mayBeLive(d snapshots.Damage) bool {
 	dir, err := m.openPartition(d.TopicID, d.Partition)
 	if err != nil {
@@ -78,7 +78,7 @@ func (m *Manager) mayBeLive(d snapshots.Damage) bool {
 	}
 	defer dir.Close()
 	entries, err := dir.List()
-	return err != nil || slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == d.File })
+	return err != nil || slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name == d.File }) && !d.DiffersFrom(dir)
 }
 
 var errNoPartition = errors.New("the partition has been deleted")

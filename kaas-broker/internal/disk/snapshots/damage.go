@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -15,16 +16,21 @@ import (
 const (
 	damagePrefix   = ".damage."
 	maxDamageBytes = 64 << 10
+	// maxCompared is at least the size up to which a snapshot copies an active segment.
+	maxCompared = 1 << 20
 )
 
-// Damage reports a damaged file of a snapshot to the active controller, because that file is also the
-// live partition's. A partition has at most one report, which outlasts the snapshot.
+// Damage reports a damaged file of a snapshot to the active controller, because that file may also be
+// the live partition's. A partition has at most one report, which outlasts the snapshot.
 type Damage struct {
 	Topic     string    `json:"topic"`
 	TopicID   uuid.UUID `json:"topicId"` // uuid.Nil for a coordinator partition
 	Partition int32     `json:"partition"`
 	File      string    `json:"file"` // in the partition's directory
 	Reason    string    `json:"reason"`
+	// Checksum is that of the first Size bytes of a small file, which may be a copy and not a link.
+	Size     int64  `json:"size,omitempty"`
+	Checksum uint32 `json:"checksum,omitempty"`
 }
 
 func (d Damage) name() string {
@@ -38,7 +44,43 @@ func (f Finding) Report() (d Damage, shared bool) {
 	if p == nil || f.Reason == reasonMissing || !slices.ContainsFunc(p.Files, func(file File) bool { return file.Name == f.File && file.Checksum == nil }) {
 		return d, false
 	}
-	return Damage{p.Topic, p.TopicID, p.Index, f.File, f.Reason}, true
+	return Damage{Topic: p.Topic, TopicID: p.TopicID, Partition: p.Index, File: f.File, Reason: f.Reason}, true
+}
+
+// withChecksum adds the checksum of a small file, if it can be read.
+func (s *Snapshot) withChecksum(d Damage, p Located) Damage {
+	i := slices.IndexFunc(p.Files, func(f File) bool { return f.Name == d.File && f.Size <= maxCompared })
+	if i < 0 {
+		return d
+	}
+	dir, err := s.OpenPartition(p)
+	if err != nil {
+		return d
+	}
+	defer dir.Close()
+	if sum, err := checksumOfStart(dir, d.File, p.Files[i].Size); err == nil {
+		d.Size, d.Checksum = p.Files[i].Size, sum
+	}
+	return d
+}
+
+// DiffersFrom reports whether a partition's file is known to have other bytes than the damaged one.
+func (d Damage) DiffersFrom(partition vfs.Dir) bool {
+	if d.Size <= 0 || d.Size > maxCompared {
+		return false
+	}
+	sum, err := checksumOfStart(partition, d.File, d.Size)
+	return err == nil && sum != d.Checksum
+}
+
+func checksumOfStart(dir vfs.Dir, name string, size int64) (uint32, error) {
+	file, err := dir.Open(name)
+	if err != nil {
+		return 0, err
+	}
+	defer file.Close()
+	data, err := io.ReadAll(io.NewSectionReader(file, 0, size))
+	return checksum(data), err
 }
 
 // IsIn reports whether the damaged file is one of a snapshot's partition.

@@ -125,7 +125,7 @@ func (s *Scrub) Finish(findings []Finding) error {
 		}
 		damaged[f.Partition] = true
 		if d, shared := f.Report(); shared && s.live[f.Partition.Volume] != nil {
-			errs = append(errs, WriteDamage(s.live[f.Partition.Volume], d))
+			errs = append(errs, WriteDamage(s.live[f.Partition.Volume], s.snapshot.withChecksum(d, *f.Partition)))
 		}
 	}
 	for _, d := range s.reports() {
