@@ -26,7 +26,7 @@ func (e *IncompleteError) Error() string {
 		noun += "s"
 	}
 	numbers := strings.ReplaceAll(strings.Trim(fmt.Sprint(e.Partitions), "[]"), " ", ", ")
-	return fmt.Sprintf("the list is incomplete: no broker serves coordinator %s %s; kaas status says why", noun, numbers)
+	return fmt.Sprintf("the list is incomplete: no broker serves coordinator %s %s", noun, numbers)
 }
 
 // CheckCoverage takes the tagged fields of all brokers' responses. It returns an *IncompleteError if

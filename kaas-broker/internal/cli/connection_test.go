@@ -4,12 +4,14 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"net"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
@@ -18,6 +20,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	protocol "github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -56,27 +59,33 @@ func TestCommandsWaitForAStartingBroker(t *testing.T) {
 	sh.Expect("__complete topics describe ''", 0, "!waiting")
 }
 
-// A broker that has started lists no broker until the active controller has unfenced it.
-func TestCommandsWaitForALiveBroker(t *testing.T) {
-	t.Parallel()
-	var hidden atomic.Int64 // Metadata responses
-	var electing atomic.Bool
-	hide := func(api protocol.API) protocol.API {
+func editResponses(edit func(kmsg.Response)) func(protocol.API) protocol.API {
+	return func(api protocol.API) protocol.API {
 		start := api.Start
 		api.Start = func(ctx context.Context, r *protocol.Request) protocol.FinishFunc {
 			finish := start(ctx, r)
 			return func(ctx context.Context) (protocol.Reply, error) {
 				reply, err := finish(ctx)
-				if metadata, is := reply.Message.(*kmsg.MetadataResponse); is && hidden.Add(-1) >= 0 {
-					metadata.Brokers = nil
-				} else if is && len(metadata.Topics) > 0 && electing.Swap(false) {
-					metadata.Topics[0].Partitions[0].Leader = -1
-				}
+				edit(reply.Message)
 				return reply, err
 			}
 		}
 		return api
 	}
+}
+
+// A broker that has started lists no broker until the active controller has unfenced it.
+func TestCommandsWaitForALiveBroker(t *testing.T) {
+	t.Parallel()
+	var hidden atomic.Int64 // Metadata responses
+	var electing atomic.Bool
+	hide := editResponses(func(response kmsg.Response) {
+		if metadata, is := response.(*kmsg.MetadataResponse); is && hidden.Add(-1) >= 0 {
+			metadata.Brokers = nil
+		} else if is && len(metadata.Topics) > 0 && electing.Swap(false) {
+			metadata.Topics[0].Partitions[0].Leader = -1
+		}
+	})
 	b, _ := serveWith(t, broker.Options{WrapAPI: hide}, config.Input{})
 	sh := clitest.NewShell(t, b.Addr("PLAINTEXT").String())
 	sh.Expect("produce -t orders a", 0)
@@ -116,6 +125,62 @@ func TestCommandsWaitForAFailover(t *testing.T) {
 		})
 	}
 	commands.Wait()
+}
+
+// The survivors learn of a fencing one after the other, and the client may ask any of them.
+func TestFailoverLastsWhileAnyBrokerListsTheStoppedOne(t *testing.T) {
+	t.Parallel()
+	var lists [2]atomic.Pointer[[]kmsg.MetadataResponseBroker]
+	var all []kmsg.MetadataResponseBroker
+	for id := range lists {
+		b, _ := serveWith(t, broker.Options{WrapAPI: editResponses(func(response kmsg.Response) {
+			if metadata, is := response.(*kmsg.MetadataResponse); is {
+				metadata.Brokers = *lists[id].Load()
+			}
+		})}, config.Input{})
+		all = append(all, kmsg.MetadataResponseBroker{NodeID: int32(id), Host: "127.0.0.1", Port: int32(b.Addr("PLAINTEXT").(*net.TCPAddr).Port)})
+	}
+	all = append(all, kmsg.MetadataResponseBroker{NodeID: 2, Host: "127.0.0.1", Port: 1})
+	lists[0].Store(new(all[:2]))
+	lists[1].Store(&all)
+	allRun := func() bool {
+		client, err := kgo.NewClient(kgo.SeedBrokers(fmt.Sprint("127.0.0.1:", all[0].Port)))
+		succeed(t, err)
+		defer client.Close()
+		return route.AllRun(t.Context(), client)
+	}
+	if allRun() {
+		t.Error("the failover has ended, although broker 1 lists broker 2")
+	}
+	lists[1].Store(new(all[:2]))
+	for !allRun() { // on a busy machine, a probe can time out
+		t.Log("the failover has not ended")
+	}
+}
+
+func TestConsoleSkipsAFrozenBootstrapServer(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	frozen, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0") // it accepts nothing
+	succeed(t, err)
+	defer frozen.Close()
+	sh := clitest.NewShell(t, frozen.Addr().String()+","+brokertest.Start(t).Addr())
+	// The timeout is below that of one request to the frozen server.
+	sh.Await("produce -t orders hello --timeout 4s", 0, "1 record written")
+	sh.Await("consume -t orders --until-end --timeout 4s", 0, "hello")
+}
+
+func TestListsWaitForABrokerThatStopsDuringTheCommand(t *testing.T) {
+	testtier.Change(t)
+	t.Parallel()
+	cluster := brokertest.StartCluster(t, 3)
+	controller := cluster.Controller()
+	client, err := kgo.NewClient(kgo.SeedBrokers(cluster.Broker(controller.ID()%3 + 1).Addr()))
+	succeed(t, err)
+	defer client.Close()
+	controller.Kill()
+	_, err = admin.New(client, time.Minute).ListGroups(t.Context())
+	succeed(t, err)
 }
 
 func TestListsFailWhileACoordinatorPartitionIsOffline(t *testing.T) {

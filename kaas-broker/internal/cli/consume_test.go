@@ -139,6 +139,7 @@ func TestConsumeTransactions(t *testing.T) {
 	expectValues(t, sh, file+"-e --last 2", "a b")
 	expectValues(t, sh, file+"-e -g g", "")
 	expectValues(t, sh, file+"-e --last 3 --isolation-level read_uncommitted", "open y z")
+	sh.Expect("consume -t t -p 0 --offset 99 -e "+committed, 0, "beginning at 6")
 	// As in Kafka, a new group begins before the open transaction.
 	expectValues(t, sh, committed+"-g late --timeout-ms 1", "")
 	end(second, kgo.TryCommit, 10)

@@ -1,8 +1,10 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -18,6 +20,11 @@ func askCoordinators[R kmsg.Response](ctx context.Context, c *Client, request km
 		responses := map[int32]R{}
 		var coverages []*kmsg.Tags
 		for _, shard := range c.raw.RequestSharded(ctx, request) {
+			if at := shard.Meta; at.NodeID >= 0 && isDial(shard.Err) {
+				// A stopped broker is worth a retry, because it is about to be fenced.
+				cause := c.reach(ctx, kmsg.MetadataResponseBroker{NodeID: at.NodeID, Host: at.Host, Port: at.Port})
+				return cmp.Or(cause, brokerFailure(at.NodeID, kerr.CoordinatorNotAvailable))
+			}
 			if shard.Err != nil {
 				return brokerFailure(shard.Meta.NodeID, shard.Err)
 			}
@@ -31,6 +38,9 @@ func askCoordinators[R kmsg.Response](ctx context.Context, c *Client, request km
 		all = responses
 		return adminapi.CheckCoverage(coverages)
 	})
+	if IsIncomplete(err) {
+		err = fmt.Errorf("%w; kaas status says why", err)
+	}
 	return all, err
 }
 

@@ -166,17 +166,9 @@ func (c *Client) askBroker(ctx context.Context, id int32, r adminapi.RepairReque
 }
 
 func (c *Client) liveBrokers(ctx context.Context) ([]int32, error) {
-	live, err := route.Any(ctx, c.raw)
+	ids, err := route.Listed(ctx, c.raw)
 	if err != nil {
 		return nil, fmt.Errorf("list the brokers: %w", err)
-	}
-	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, live)
-	if err != nil {
-		return nil, fmt.Errorf("list the brokers: %w", err)
-	}
-	var ids []int32
-	for _, b := range cluster.Brokers {
-		ids = append(ids, b.NodeID)
 	}
 	return ids, nil
 }

@@ -80,6 +80,9 @@ func (c *Consumption) warnOfOffset(ctx context.Context, scout *connection) {
 	if start, known := bound((*kadm.Client).ListStartOffsets); known && offset < start {
 		c.Notice(fmt.Sprintf(warning, offset, "before the start", c.Partition, start))
 	} else if end, known := bound((*kadm.Client).ListEndOffsets); known && offset > end {
+		if stable, known := bound(c.endLister()); known {
+			end = stable
+		}
 		c.Notice(fmt.Sprintf(warning, offset, "past the end", c.Partition, end))
 	}
 }

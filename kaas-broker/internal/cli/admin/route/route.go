@@ -27,10 +27,30 @@ var errNotForwarded = errors.New("the broker does not forward requests")
 // Ping asks for metadata without topics. A broker whose handlers are stuck may still answer
 // ApiVersions.
 func Ping(ctx context.Context, broker *kgo.Broker) error {
+	_, err := listedBy(ctx, broker)
+	return err
+}
+
+func listedBy(ctx context.Context, broker *kgo.Broker) (ids []int32, _ error) {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{} // nil would mean all
-	_, err := broker.Request(ctx, request)
-	return err
+	cluster, err := request.RequestWith(ctx, broker)
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range cluster.Brokers {
+		ids = append(ids, b.NodeID)
+	}
+	return ids, nil
+}
+
+// Listed returns the ids of the live brokers, according to the first broker that answers.
+func Listed(ctx context.Context, client *kgo.Client) ([]int32, error) {
+	live, err := Any(ctx, client)
+	if err != nil {
+		return nil, err
+	}
+	return listedBy(ctx, live)
 }
 
 // Any asks all known brokers at once, and returns the first that answers. kgo would choose a random
@@ -51,27 +71,35 @@ func Running(ctx context.Context, client *kgo.Client, id int32) bool {
 	return answers(client.SeedBrokers(), forwardsTo(id)) || !answers(client.DiscoveredBrokers(), Ping) && answers(client.SeedBrokers(), Ping)
 }
 
-// AllRun reports whether each listed broker answers, or is known to run.
+// AllRun reports whether each broker that the client may come to use answers, or is known to run.
+// Brokers learn of a fencing one after the other, so it follows the lists of all of them.
 func AllRun(ctx context.Context, client *kgo.Client) bool {
-	live, err := Any(ctx, client)
-	if err != nil {
+	cached := len(client.DiscoveredBrokers())
+	listed, err := Listed(ctx, client)
+	if err != nil || cached > len(listed) { // the client still knows a broker that has been fenced
 		return false
-	}
-	cluster, err := (&kmsg.MetadataRequest{Topics: []kmsg.MetadataRequestTopic{}}).RequestWith(ctx, live)
-	if err != nil {
-		return true // the command reports that
 	}
 	var stopped atomic.Bool
 	var probes sync.WaitGroup
-	for _, b := range cluster.Brokers {
-		probes.Go(func() {
-			pinging, cancel := context.WithTimeout(ctx, headStart)
-			defer cancel()
-			if Ping(pinging, client.Broker(int(b.NodeID))) != nil && !Running(ctx, client, b.NodeID) {
-				stopped.Store(true)
+	var probed sync.Map
+	var probe func(ids []int32)
+	probe = func(ids []int32) {
+		for _, id := range ids {
+			if _, again := probed.LoadOrStore(id, true); again {
+				continue
 			}
-		})
+			probes.Go(func() {
+				pinging, cancel := context.WithTimeout(ctx, headStart)
+				defer cancel()
+				others, err := listedBy(pinging, client.Broker(int(id)))
+				if err != nil && !Running(ctx, client, id) {
+					stopped.Store(true)
+				}
+				probe(others)
+			})
+		}
 	}
+	probe(listed)
 	probes.Wait()
 	return !stopped.Load()
 }
