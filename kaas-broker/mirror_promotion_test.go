@@ -3,6 +3,7 @@ package broker
 import (
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -165,12 +166,15 @@ func TestMirrorPromotionWaitsForAllCoordinators(t *testing.T) {
 	playMirrored(t, 1, func(m *mirrored) {
 		m.commit(m.source, 1)
 		m.edit(func(r kmsg.Response) {
-			if list, is := r.(*kmsg.ListGroupsResponse); is && adminapi.Has(&list.UnknownTags) {
+			if list, is := r.(*kmsg.ListGroupsResponse); is {
 				adminapi.Put(&list.UnknownTags, adminapi.Coverage{Served: []int{0, 2}, Total: 3})
 			}
 		})
 		m.create()
 		m.awaitGroup(adminapi.GroupCurrent) // the listed groups are still copied
+		m.await(func(s adminapi.MirrorStatus) bool {
+			return strings.Contains(s.OffsetsNote, "partition 1; run kaas status on the source")
+		})
 		succeed(m.t, m.change(adminapi.KeyPromote, adminapi.AllTopics))
 		time.Sleep(time.Minute)
 		m.awaitTopic("in", adminapi.StatePromoting, "no broker serves coordinator partition 1")

@@ -27,7 +27,7 @@ func (c *checker) checkGroupStates() {
 }
 
 func (c *checker) checkGroups(ctx context.Context) error {
-	listed, err := c.remote.listGroups(ctx, true)
+	listed, err := c.remote.listGroups(ctx)
 	if err != nil {
 		return err
 	}

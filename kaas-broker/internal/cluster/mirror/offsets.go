@@ -62,14 +62,16 @@ func (s *session) copyOffsets(ctx context.Context) error {
 	}
 	groups := s.importOffsets(ctx, snap, snap.number, s.following(), led)
 	s.noteGroups(listedFor, groups)
-	s.record(func(o *observations) { o.noteImport(snap.at, groups, note) })
+	s.record(func(o *observations) { o.noteImport(snap, groups, note) })
 	return nil
 }
 
 // noteImport lets the age of the offsets grow until each group has those of the source.
-func (o *observations) noteImport(at time.Time, groups []groupImport, note string) {
-	if i := slices.IndexFunc(groups, func(g groupImport) bool { return g.obstacle() != "" }); i < 0 {
-		o.importedAt = at
+func (o *observations) noteImport(snap *snapshot, groups []groupImport, note string) {
+	if snap.listErr != nil {
+		note = "list groups: " + snap.listErr.Error()
+	} else if i := slices.IndexFunc(groups, func(g groupImport) bool { return g.obstacle() != "" }); i < 0 {
+		o.importedAt = snap.at
 	} else if note == "" || groups[i].err != nil {
 		note = fmt.Sprintf("group %.255q %s", groups[i].name, groups[i].obstacle())
 	}

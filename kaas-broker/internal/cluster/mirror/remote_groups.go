@@ -59,15 +59,13 @@ func (g *sourceGroup) removed() []coordinator.CommitOffset {
 	return filter(g.imported, func(o coordinator.CommitOffset) bool { return g.err == nil && !present[o.Partition] })
 }
 
-// listGroups returns the groups that the mirror's user may see. With complete, it fails if a kaas
-// source leaves out a coordinator partition.
-func (r *remote) listGroups(ctx context.Context, complete bool) (groups []kmsg.ListGroupsResponseGroup, _ error) {
+// listGroups returns the groups that the mirror's user may see. If a kaas source leaves out a
+// coordinator partition, the other groups come with an *adminapi.IncompleteError.
+func (r *remote) listGroups(ctx context.Context) (groups []kmsg.ListGroupsResponseGroup, _ error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrListGroupsRequest()
-	if complete {
-		adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
-	}
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
 	var coverages []*kmsg.Tags
 	for _, shard := range r.client.RequestSharded(ctx, request) {
 		response, matches := shard.Resp.(*kmsg.ListGroupsResponse)
@@ -79,7 +77,10 @@ func (r *remote) listGroups(ctx context.Context, complete bool) (groups []kmsg.L
 		}
 		groups, coverages = append(groups, response.Groups...), append(coverages, &response.UnknownTags)
 	}
-	return groups, adminapi.CheckCoverage(coverages)
+	if err := adminapi.CheckCoverage(coverages); err != nil {
+		return groups, fmt.Errorf("%w; run kaas status on the source", err)
+	}
+	return groups, nil
 }
 
 // selectGroups returns the listed and the imported groups that match the pattern, sorted by name.

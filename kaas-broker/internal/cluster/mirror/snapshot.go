@@ -29,6 +29,8 @@ type snapshot struct {
 	watermarks map[assignment.Key]int64 // of all topics of the mirror, as far as they could be read
 	// importedErr means that groups may lack some that the source has deleted.
 	importedErr error
+	// listErr means that groups may lack some that the source has.
+	listErr error
 }
 
 // takeSnapshot reads the offsets in some topics. A promotion needs stable offsets, and all groups.
@@ -84,8 +86,10 @@ func (s *session) readGroups(ctx context.Context, snap *snapshot, rows []*assign
 	defer cancel()
 	var imported []coordinator.GroupImport
 	imported, snap.importedErr = s.Brokers.ImportedOffsets(asking, idsOf(rows))
-	listed, err := s.remote.listGroups(ctx, forPromotion)
-	if err != nil {
+	listed, err := s.remote.listGroups(ctx)
+	if _, incomplete := errors.AsType[*adminapi.IncompleteError](err); incomplete && !forPromotion {
+		snap.listErr = err
+	} else if err != nil {
 		return fmt.Errorf("list groups: %w", err)
 	}
 	s.record(func(o *observations) { o.noGroups = len(listed) == 0 })
