@@ -80,7 +80,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		LogBounds:    b.cluster.Shares().LogBounds,
 		Transactions: throttle.Transactions(b.groups),
 		Coverage: func() adminapi.Coverage {
-			return adminapi.Coverage{Served: b.groups.Served(), Total: b.stores.Slots.Count()}
+			return adminapi.Coverage{Served: b.groups.ServedSlots(), Total: b.stores.Slots.Count()}
 		},
 		ProducerIDs: b.producerIDs,
 		ExpiryClock: b.options.now,

@@ -172,8 +172,11 @@ func (c *Coordinator) Status(id string) error {
 	return err
 }
 
-// Served returns the numbers of the slots that are led here and replayed, in order.
-func (c *Coordinator) Served() (slots []int) {
+// Served returns how many slots are served here, of Options.Slots: led, and replayed.
+func (c *Coordinator) Served() int { return len(c.all()) }
+
+// ServedSlots returns the numbers of those slots, in order.
+func (c *Coordinator) ServedSlots() (slots []int) {
 	for i := range c.seats {
 		if s := c.seats[i].Load(); s != nil && s.led != nil {
 			slots = append(slots, i)
