@@ -52,13 +52,6 @@ func (s layout) serve(t *testing.T, terms chan<- *broker.Term) (sh *clitest.Shel
 	return sh, stop
 }
 
-func succeed(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // fill writes a short log, and a longer one on the other volume, which a snapshot links.
 func fill(sh *clitest.Shell) {
 	sh.Expect("topics create orders -c retention.ms=3600000 -c kaas.volumes=default", 0)
