@@ -5,7 +5,7 @@ go 1.26.0
 require (
 	github.com/kaas-rs/kaas/kaas-codec v0.0.0-20261231002724-b876789a7d73
 	github.com/rs/zerolog v1.35.1
-	github.com/twmb/franz-go/pkg/kmsg v1.15.1
+	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	go.opentelemetry.io/otel v1.47.0
 	go.opentelemetry.io/otel/metric v1.47.0
 	go.opentelemetry.io/otel/trace v1.47.0

@@ -5,8 +5,8 @@ go 1.26.0
 require (
 	github.com/kaas-rs/kaas/kaas-broker v0.0.0-20261231002724-b876789a7d73
 	github.com/kaas-rs/kaas/kaas-k8s/api v0.0.0-20261231002724-b876789a7d73
-	github.com/twmb/franz-go v1.22.3
-	github.com/twmb/franz-go/pkg/kmsg v1.15.1
+	github.com/twmb/franz-go v1.22.5
+	github.com/twmb/franz-go/pkg/kmsg v1.15.3
 	github.com/yuin/gopher-lua v1.1.1
 	k8s.io/api v0.37.2
 	k8s.io/apimachinery v0.37.2
@@ -64,13 +64,13 @@ require (
 	github.com/kaas-rs/kaas/kaas-k8s v0.0.0-20261231002724-b876789a7d73
 	github.com/kaas-rs/kaas/kaas-protocol v0.0.0-20261231002724-b876789a7d73 // indirect
 	github.com/kaas-rs/kaas/kaas-storage v0.0.0-20261231002724-b876789a7d73
-	github.com/klauspost/compress v1.20.4 // indirect
+	github.com/klauspost/compress v1.20.5 // indirect
 	github.com/mattn/go-colorable v0.1.14 // indirect
 	github.com/mattn/go-isatty v0.0.20 // indirect
 	github.com/modern-go/concurrent v0.0.0-20180306012644-bacd9c7ef1dd // indirect
 	github.com/modern-go/reflect2 v1.0.3-0.20250322232337-35a7c28c31ee // indirect
 	github.com/pavlo-v-chernykh/keystore-go/v4 v4.6.0 // indirect
-	github.com/pierrec/lz4/v4 v4.1.33 // indirect
+	github.com/pierrec/lz4/v4 v4.1.34 // indirect
 	github.com/rs/zerolog v1.35.1
 	github.com/spf13/pflag v1.1.0 // indirect
 	github.com/x448/float16 v0.8.4 // indirect
