@@ -28,7 +28,7 @@ func applyCommand(p *Process) *cobra.Command {
 }
 
 func (f *applyFlags) run(p *Process) (err error) {
-	ctx, stop := interruptible()
+	ctx, stop := p.interruptible()
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()

@@ -30,7 +30,7 @@ func checkStorageCommand(p *Process) *cobra.Command {
 				return err
 			}
 			options.Dir, options.JSON = args[0], options.JSON || output == formatJSON
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			var err error
 			if strings.Contains(args[0], "://") {

@@ -52,7 +52,7 @@ func run[T any](cmd *cobra.Command, c *connection, key string, write func(*page,
 	if err := cmp.Or(checkOutput(c.output), checkTimeout(c.timeout)); err != nil {
 		return err
 	}
-	ctx, stop := interruptible()
+	ctx, stop := c.process.interruptible()
 	defer stop()
 	stopProgress := showProgressAt(&c.cluster, c.process.Stderr, cmd.CommandPath()+": waiting for "+strings.Join(c.cluster.Servers, ", "))
 	result, err := within(ctx, c, do)
@@ -68,7 +68,7 @@ func (c *connection) session(do func(ctx context.Context, client *admin.Client) 
 	if err := cmp.Or(checkOutput(c.output), checkTimeout(c.timeout)); err != nil {
 		return err
 	}
-	ctx, stop := interruptible()
+	ctx, stop := c.process.interruptible()
 	defer stop()
 	connecting, cancel := context.WithTimeout(ctx, c.timeout)
 	defer cancel()

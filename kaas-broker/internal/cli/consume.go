@@ -47,16 +47,18 @@ func (f *consumeFlags) run(p *Process, flags *pflag.FlagSet) error {
 		fmt.Fprintln(stderr, "Shows records that come from now on; --from-beginning shows earlier ones, too. Ctrl-C ends.")
 	}
 	f.Print = func(records []*kgo.Record) error { return f.print(p.Stdout, records) }
-	ctx, stop := interruptible()
+	ctx, stop := p.interruptible()
 	defer stop()
-	// The default action of these signals would leave a dead member in the group. With SIGPIPE caught,
-	// the write fails instead.
-	pipe := make(chan os.Signal, 1)
-	signal.Notify(pipe, syscall.SIGPIPE)
-	defer signal.Stop(pipe)
-	if !signal.Ignored(syscall.SIGHUP) { // by nohup
-		ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
-		defer stop()
+	if p.Context == nil {
+		// The default action of these signals would leave a dead member in the group. With SIGPIPE
+		// caught, the write fails instead.
+		pipe := make(chan os.Signal, 1)
+		signal.Notify(pipe, syscall.SIGPIPE)
+		defer signal.Stop(pipe)
+		if !signal.Ignored(syscall.SIGHUP) { // by nohup
+			ctx, stop = signal.NotifyContext(ctx, syscall.SIGHUP)
+			defer stop()
+		}
 	}
 	ctx, stop = untilClosed(ctx, p.Stdout)
 	defer stop()

@@ -38,7 +38,7 @@ func addCluster(flags *pflag.FlagSet, p *Process, servers *[]string) *clientconf
 	server := cmp.Or(p.variable(serverVariable), defaultServer)
 	flags.StringSliceVarP(servers, "bootstrap-server", "b", strings.Split(server, ","), "connect to the Kafka broker at `HOST:PORT`; also "+serverVariable)
 	flags.Lookup("bootstrap-server").DefValue = server // without the brackets of a list
-	file := &clientconfig.File{Environ: p.Environ}
+	file := &clientconfig.File{Environ: p.Environ, Dial: p.Dial}
 	flags.StringVar(&file.Path, "command-config", p.variable(fileVariable),
 		"read Kafka's client properties (security.protocol, ssl.*, sasl.*) from `FILE`; also "+fileVariable)
 	return file

@@ -57,7 +57,9 @@ func freeSpaceCommand(p *Process) *cobra.Command {
 				return usageError{err}
 			}
 			var text page
-			err = f.run(c, &text)
+			ctx, stop := p.interruptible()
+			defer stop()
+			err = f.run(ctx, c, &text)
 			_, unwritten := io.WriteString(p.Stdout, text.text.String())
 			return cmp.Or(err, unwritten)
 		},
@@ -104,14 +106,12 @@ func (p *Process) directories(cmd *cobra.Command) (*config.Config, error) {
 	return c, err
 }
 
-func (f *freeSpaceFlags) run(c *config.Config, text *page) error {
+func (f *freeSpaceFlags) run(ctx context.Context, c *config.Config, text *page) error {
 	directories, err := freespace.Open(c)
 	if err != nil {
 		return err
 	}
 	defer directories.Close()
-	ctx, stop := interruptible()
-	defer stop()
 	if !f.dryRun && f.snapshot+f.topic != "" {
 		_ = directories.FinishRemovals(ctx) // a failure there must not prevent this deletion
 	}

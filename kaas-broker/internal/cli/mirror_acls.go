@@ -38,7 +38,7 @@ It copies the rest, and then exits with 1, also in a dry run.`,
 			return c.session(func(ctx context.Context, client *admin.Client) error {
 				ctx, cancel := context.WithTimeout(ctx, c.timeout)
 				defer cancel()
-				source, err := connectSource(ctx, properties)
+				source, err := connectSource(ctx, properties, c.process.Dial)
 				if err != nil {
 					return err
 				}
@@ -66,12 +66,12 @@ It copies the rest, and then exits with 1, also in a dry run.`,
 	return cmd
 }
 
-func connectSource(ctx context.Context, properties string) (*kgo.Client, error) {
+func connectSource(ctx context.Context, properties string, dial clientconfig.Dialer) (*kgo.Client, error) {
 	source, err := clientconfig.ParseInline(properties)
 	if err != nil {
 		return nil, err
 	}
-	client, err := kgo.NewClient(append(source.Options(), kgo.ClientID("kaas"), kgo.DisableClientMetrics())...)
+	client, err := kgo.NewClient(append(dial.AddTo(source.Options()), kgo.ClientID("kaas"), kgo.DisableClientMetrics())...)
 	if err != nil {
 		return nil, fmt.Errorf("--source-config: %w", err)
 	}

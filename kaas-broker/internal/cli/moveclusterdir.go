@@ -24,7 +24,7 @@ After an interruption, run it again to finish, or exchange FROM and TO to go bac
 			if len(args) != 2 {
 				return usagef("name two directories")
 			}
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			for {
 				stopProgress := showProgress(p.Stderr, "kaas move-cluster-dir: moving "+args[0])

@@ -73,7 +73,7 @@ func (f *produceFlags) run(p *Process, flags *pflag.FlagSet, values []string) er
 	if typed {
 		fmt.Fprintln(stderr, "Each line becomes a record. Ctrl-D ends.")
 	}
-	ctx, stop := interruptible()
+	ctx, stop := p.interruptible()
 	defer stop()
 	acknowledged, err := 0, p.warnOfIgnored(ctx, flags, &f.Cluster, keyIsolation) // one file may serve both commands
 	if err == nil {

@@ -56,7 +56,7 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			case err != nil:
 				return usageError{err}
 			}
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log}
 			if err := repair(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {

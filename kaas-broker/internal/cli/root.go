@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
 // Process is what a command gets from the program that runs it.
@@ -32,6 +33,10 @@ type Process struct {
 	ActAsBroker func(c *config.Config) (zerolog.Logger, error)
 	// OpenRemoteStore may be nil.
 	OpenRemoteStore remotestore.Opener
+	// Context replaces the handling of signals: its end interrupts the command. It may be nil.
+	Context context.Context
+	// Dial replaces TCP, for a network in memory without TLS. It may be nil.
+	Dial clientconfig.Dialer
 
 	command *cobra.Command // the one that Run executes
 }
@@ -148,7 +153,10 @@ func (p *Process) variable(name string) (value string) {
 
 // interruptible returns a context that the first SIGINT or SIGTERM ends. A second one ends the
 // process.
-func interruptible() (ctx context.Context, stop context.CancelFunc) {
+func (p *Process) interruptible() (ctx context.Context, stop context.CancelFunc) {
+	if p.Context != nil {
+		return context.WithCancel(p.Context)
+	}
 	ctx, stop = signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	context.AfterFunc(ctx, stop)
 	return ctx, stop

@@ -39,7 +39,7 @@ func rotateKeysCommand(p *Process) *cobra.Command {
 			case c.DataDir == "":
 				return usagef("name the data directory with --data-dir")
 			}
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			if err := repair.RotateKeys(ctx, stores.Options{Config: c, Logger: log}, dryRun); err != nil {
 				return err

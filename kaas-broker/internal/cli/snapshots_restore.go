@@ -68,7 +68,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			o.Stores = stores.Options{Config: c, Logger: log}
 			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
 			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			if err := p.restoreSnapshot(ctx, o, paths, mode); err != nil {
 				return p.explainRestore(cmd, err)

@@ -70,7 +70,7 @@ func snapshotsVerifyCommand(p *Process) *cobra.Command {
 			if share > 0 {
 				scrub = snapshot.PlanScrub(share, live, time.Now())
 			}
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			return p.verifySnapshot(ctx, cmd, snapshot, scrub, meter)
 		},

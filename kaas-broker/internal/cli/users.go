@@ -17,7 +17,7 @@ import (
 )
 
 func usersCommand(p *Process) *cobra.Command {
-	var f usersFlags
+	f := usersFlags{process: p}
 	cmd := &cobra.Command{
 		Use: "users", Short: "Manage the users that authenticate with a password", Long: usersHelp, Example: usersExamples,
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -58,7 +58,7 @@ func (f *usersFlags) run(p *Process) (err error) {
 
 // ask connects and runs one verb.
 func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) (usersResult, error)) (usersResult, error) {
-	ctx, stop := interruptible()
+	ctx, stop := f.process.interruptible()
 	defer stop()
 	ctx, cancel := context.WithTimeout(ctx, f.timeout)
 	defer cancel()

@@ -33,6 +33,7 @@ const formatProperties = "properties"
 type usersFlags struct {
 	verb, user string
 
+	process      *Process
 	cluster      clientconfig.Cluster
 	passwordFile string
 	grants       []string

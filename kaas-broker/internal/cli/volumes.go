@@ -24,7 +24,7 @@ func volumesCommand(p *Process) *cobra.Command {
 			if err := f.check(cmd, args); err != nil {
 				return usageError{err}
 			}
-			ctx, stop := interruptible()
+			ctx, stop := p.interruptible()
 			defer stop()
 			return f.run(ctx, p.Stdout, p.notice(cmd))
 		},

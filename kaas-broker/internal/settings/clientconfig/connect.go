@@ -192,7 +192,7 @@ func (c Cluster) options(ctx context.Context) ([]kgo.Opt, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(slices.Clone(file.encryption), kgo.SASL(credentials...)), nil
+	return append(slices.Clone(file.transport), kgo.SASL(credentials...)), nil
 }
 
 // startTime is how long a broker may listen before it has written the credentials.

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net"
 	"slices"
 	"strings"
 
@@ -25,8 +26,21 @@ type File struct {
 	Path string
 	// Environ is for those variables and the env config provider, in the form of os.Environ.
 	Environ []string
+	// Dial is optional.
+	Dial Dialer
 
 	content *content
+}
+
+// Dialer replaces TCP, for a network in memory. A client refuses it together with TLS.
+type Dialer func(ctx context.Context, network, address string) (net.Conn, error)
+
+// AddTo returns a copy of a client's options, with this dialer unless it is nil.
+func (d Dialer) AddTo(options []kgo.Opt) []kgo.Opt {
+	if d == nil {
+		return slices.Clone(options)
+	}
+	return append(slices.Clone(options), kgo.Dialer(d))
 }
 
 // settings are a client's properties, under Kafka's names.
@@ -35,8 +49,8 @@ type settings map[string]string
 type content struct {
 	written  settings // with the references of config providers
 	resolved settings // the keys about security
-	// encryption is the option for TLS, if the file asks for it.
-	encryption []kgo.Opt
+	// transport has the options for TLS, if the file asks for it, and for File.Dial.
+	transport []kgo.Opt
 }
 
 // Options returns the options of a client that connects as the file says.
@@ -46,13 +60,13 @@ func (f *File) Options(ctx context.Context) ([]kgo.Opt, error) {
 		return nil, err
 	}
 	if !strings.HasPrefix(c.resolved.protocol(), "SASL") {
-		return slices.Clone(c.encryption), nil
+		return slices.Clone(c.transport), nil
 	}
 	mechanism, err := c.resolved.mechanism()
 	if err != nil {
 		return nil, f.refused(err)
 	}
-	return append(slices.Clone(c.encryption), kgo.SASL(mechanism)), nil
+	return append(slices.Clone(c.transport), kgo.SASL(mechanism)), nil
 }
 
 func (f *File) refused(err error) error {
@@ -68,6 +82,7 @@ func (f *File) load(ctx context.Context) (*content, error) {
 		if err != nil {
 			return nil, f.refused(err)
 		}
+		c.transport = f.Dial.AddTo(c.transport)
 		f.content = c
 	}
 	return f.content, nil
@@ -101,7 +116,7 @@ func (f *File) read() (*content, error) {
 		return c, nil
 	case "SSL", "SASL_SSL":
 		encryption, err := c.resolved.encryption()
-		c.encryption = []kgo.Opt{kgo.DialTLSConfig(encryption)}
+		c.transport = []kgo.Opt{kgo.DialTLSConfig(encryption)}
 		return c, err
 	default:
 		return nil, fmt.Errorf("security.protocol=%.100s: want PLAINTEXT, SSL, SASL_PLAINTEXT or SASL_SSL", c.written["security.protocol"])
