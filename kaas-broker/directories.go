@@ -2,7 +2,6 @@ package broker
 
 import (
 	"context"
-	"errors"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -11,7 +10,7 @@ import (
 // MoveClusterDir moves the cluster directory of stopped brokers, as clusterdir.Move describes. It
 // creates the target directory if that is missing.
 func MoveClusterDir(ctx context.Context, from, to string) error {
-	return stores.MoveClusterDir(ctx, from, to)
+	return stores.Opener(nil).MoveClusterDir(ctx, from, to)
 }
 
 // RepairVolumes makes the directories of o.Config agree after they were restored from snapshots,
@@ -60,17 +59,11 @@ func RebuildClusterDir(ctx context.Context, o Options, mode RemoteRepair, report
 	return repairVolumes(ctx, o, mode, repair.Choices{RebuildAssignment: true, RebuildClusterDir: true}, report)
 }
 
-func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, choices repair.Choices, report func(line string)) (err error) {
-	remote := repair.Remote{Mode: repair.RemoteMode(mode)}
-	if mode == AdoptRemote || mode == RecoverRemote {
-		if remote.Store, err = o.openRemoteStore(ctx); err != nil {
-			return err
-		}
-	}
-	opened := remote.Store
-	remote.Store = withRetries(opened)
-	choices.Remote = remote
-	return errors.Join(repair.Volumes(ctx, o.stores(), choices, report), closeRemoteStore(opened))
+func repairVolumes(ctx context.Context, o Options, mode RemoteRepair, choices repair.Choices, report func(line string)) error {
+	return repair.WithRemote(ctx, o.Config, repair.RemoteMode(mode), o.OpenRemoteStore, func(remote repair.Remote) error {
+		choices.Remote = remote
+		return repair.Volumes(ctx, o.stores(), choices, report)
+	})
 }
 
 func (o *Options) stores() stores.Options {

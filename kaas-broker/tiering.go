@@ -26,14 +26,6 @@ func (o *Options) openRemoteStore(ctx context.Context) (remote.Store, error) {
 	return remotestore.Open(ctx, c.RemoteStorage.URL, c.Storage.GroupAccess, o.OpenRemoteStore)
 }
 
-// withRetries is for a store that is used without the log engine. nil stays nil.
-func withRetries(store remote.Store) remote.Store {
-	if store == nil {
-		return nil
-	}
-	return remote.WithRetries(store)
-}
-
 func closeRemoteStore(store remote.Store) error {
 	if closer, is := store.(io.Closer); is {
 		return closer.Close()

@@ -56,7 +56,7 @@ func (w waitingBroker) awaitSpace(ctx context.Context) error {
 	}
 	log.Error().Err(w.reason).Msg("kaas waits for free space")
 	for retry.Sleep(ctx, spaceInterval) == nil {
-		if stores.CheckSpace(c.ClusterDir, c.BrokerID) == nil {
+		if stores.Opener(nil).CheckSpace(c.ClusterDir, c.BrokerID) == nil {
 			return nil
 		}
 	}

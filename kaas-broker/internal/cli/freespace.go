@@ -59,7 +59,7 @@ func freeSpaceCommand(p *Process) *cobra.Command {
 			var text page
 			ctx, stop := p.interruptible()
 			defer stop()
-			err = f.run(ctx, c, &text)
+			err = f.run(ctx, c, p.OpenFS, &text)
 			_, unwritten := io.WriteString(p.Stdout, text.text.String())
 			return cmp.Or(err, unwritten)
 		},
@@ -106,8 +106,8 @@ func (p *Process) directories(cmd *cobra.Command) (*config.Config, error) {
 	return c, err
 }
 
-func (f *freeSpaceFlags) run(ctx context.Context, c *config.Config, text *page) error {
-	directories, err := freespace.Open(c)
+func (f *freeSpaceFlags) run(ctx context.Context, c *config.Config, open stores.Opener, text *page) error {
+	directories, err := freespace.Open(c, open)
 	if err != nil {
 		return err
 	}
@@ -232,7 +232,7 @@ func explainFullVolume(p *Process, cmd *cobra.Command) *cobra.Command {
 			return err
 		}
 		if c, unknown := p.directories(cmd); unknown == nil {
-			if full := stores.CheckSpace(c.ClusterDir, stores.NoNode); full != nil {
+			if full := p.OpenFS.CheckSpace(c.ClusterDir, stores.NoNode); full != nil {
 				p.notice(cmd)(stores.ExplainFull(full).Error())
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
@@ -28,7 +27,7 @@ After an interruption, run it again to finish, or exchange FROM and TO to go bac
 			defer stop()
 			for {
 				stopProgress := showProgress(p.Stderr, "kaas move-cluster-dir: moving "+args[0])
-				err := broker.MoveClusterDir(ctx, args[0], args[1])
+				err := p.OpenFS.MoveClusterDir(ctx, args[0], args[1])
 				stopProgress()
 				if err == nil {
 					fmt.Fprintln(p.Stdout, "The cluster directory is now", printable.Text(args[1]))

@@ -11,8 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 )
 
 const repairVolumesHelp = `Makes restored volumes agree with each other, also if their snapshots are of different times.
@@ -38,12 +39,8 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 		Short: "Make restored volumes agree with each other", Long: repairVolumesHelp,
 		DisableFlagParsing: true, // they are the broker's
 		RunE: func(cmd *cobra.Command, args []string) error {
-			repair := broker.RepairTieredVolumes
-			if slices.Contains(args, rebuildClusterDirFlag) {
-				repair = broker.RebuildClusterDir
-			} else if slices.Contains(args, rebuildAssignmentFlag) {
-				repair = broker.RebuildAssignment
-			}
+			choices := repair.Choices{RebuildClusterDir: slices.Contains(args, rebuildClusterDirFlag)}
+			choices.RebuildAssignment = choices.RebuildClusterDir || slices.Contains(args, rebuildAssignmentFlag)
 			args = slices.DeleteFunc(args, func(arg string) bool { return arg == rebuildAssignmentFlag || arg == rebuildClusterDirFlag })
 			mode, args, err := cutRemoteRepair(args)
 			if err != nil {
@@ -58,8 +55,12 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			}
 			ctx, stop := p.interruptible()
 			defer stop()
-			options := broker.Options{Config: c, OpenRemoteStore: p.OpenRemoteStore, Logger: log}
-			if err := repair(ctx, options, mode, func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }); err != nil {
+			err = repair.WithRemote(ctx, c, mode, p.OpenRemoteStore, func(remote repair.Remote) error {
+				choices.Remote = remote
+				return repair.Volumes(ctx, stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS}, choices,
+					func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) })
+			})
+			if err != nil {
 				for line := range strings.SplitSeq(err.Error(), "\n") { // one for each damaged partition
 					p.notice(cmd)(line)
 				}
@@ -99,9 +100,9 @@ func describeRemoteRepair(cmd *cobra.Command) {
 }
 
 // cutRemoteRepair separates this command's own flag from those of the broker.
-func cutRemoteRepair(args []string) (mode broker.RemoteRepair, rest []string, _ error) {
-	modes := map[string]broker.RemoteRepair{
-		"--release-remote": broker.ReleaseRemote, "--adopt-remote": broker.AdoptRemote, "--recover-remote": broker.RecoverRemote,
+func cutRemoteRepair(args []string) (mode repair.RemoteMode, rest []string, _ error) {
+	modes := map[string]repair.RemoteMode{
+		"--release-remote": repair.Release, "--adopt-remote": repair.Adopt, "--recover-remote": repair.Recover,
 	}
 	for _, arg := range args {
 		name, value, hasValue := strings.Cut(arg, "=")

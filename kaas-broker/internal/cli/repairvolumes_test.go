@@ -87,7 +87,7 @@ func TestRestoredCopyNamesNoBrokerOfTheOriginal(t *testing.T) {
 	s, restored := newSite(t, 2), t.TempDir()
 	snapshot := strings.TrimSpace(s.Await("snapshots create nightly --replace", 0).Stdout)
 	s.Expect("snapshots restore "+snapshot+" --override kaas.storage.reserve.bytes=0 --new-cluster-id --data-dir "+restored, 0)
-	root, err := stores.OpenRoot(filepath.Join(restored, "__cluster"))
+	root, err := stores.Opener(nil).Dir(restored, "__cluster")
 	s.must(err)
 	defer root.Close()
 	a, err := assignment.Read(root)

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
@@ -37,6 +38,8 @@ type Process struct {
 	Context context.Context
 	// Dial replaces TCP, for a network in memory without TLS. It may be nil.
 	Dial clientconfig.Dialer
+	// OpenFS replaces the directories of the operating system, for volumes in memory. It may be nil.
+	OpenFS stores.Opener
 
 	command *cobra.Command // the one that Run executes
 }

@@ -41,7 +41,7 @@ func rotateKeysCommand(p *Process) *cobra.Command {
 			}
 			ctx, stop := p.interruptible()
 			defer stop()
-			if err := repair.RotateKeys(ctx, stores.Options{Config: c, Logger: log}, dryRun); err != nil {
+			if err := repair.RotateKeys(ctx, stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS}, dryRun); err != nil {
 				return err
 			}
 			if dryRun {

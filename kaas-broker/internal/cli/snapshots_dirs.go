@@ -9,24 +9,23 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // maxSearched is how many directories the search for snapshots lists.
 const maxSearched = 200
 
-func openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error) {
+func (p *Process) openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error) {
 	closeAll = func() {
 		for _, dir := range dirs {
 			_ = dir.Close()
 		}
 	}
 	for _, path := range paths {
-		dir, err := stores.OpenRoot(path)
+		dir, err := p.OpenFS.Dir(path, ".")
 		if err == nil {
 			dirs = append(dirs, dir)
-			err = refuseParentOfSnapshots(path, dir)
+			err = p.refuseParentOfSnapshots(path, dir)
 		} else if errors.Is(err, fs.ErrNotExist) && snapshots.CheckName(path) == nil {
 			err = fmt.Errorf("there is no directory %s; name the snapshot's directory on each volume, such as %s", path, snapshots.Path("DATA_DIR", path))
 		}
@@ -40,14 +39,14 @@ func openSnapshotDirs(paths []string) (dirs []vfs.Dir, closeAll func(), _ error)
 
 // refuseParentOfSnapshots names the snapshots below a directory that is none itself. restic and tar
 // put a copy below its original path, which ends in a hidden directory.
-func refuseParentOfSnapshots(path string, dir vfs.Dir) error {
+func (p *Process) refuseParentOfSnapshots(path string, dir vfs.Dir) error {
 	if isSnapshot(dir) {
 		return nil
 	}
 	var found []string
 	queue := []string{path}
 	for i := 0; i < len(queue) && i < maxSearched; i++ {
-		below, err := stores.OpenRoot(queue[i])
+		below, err := p.OpenFS.Dir(queue[i], ".")
 		if err != nil {
 			continue
 		}

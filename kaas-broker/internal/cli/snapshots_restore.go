@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,13 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
-	"github.com/kaas-rs/kaas/kaas-storage/remote"
 )
 
 const snapshotsRestoreHelp = `kaas snapshots restore makes the directories of a whole cluster from a snapshot, or from a copy of one.
@@ -65,7 +61,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			case c.DataDir == "":
 				return usagef("name the new data directory with --data-dir")
 			}
-			o.Stores = stores.Options{Config: c, Logger: log}
+			o.Stores = stores.Options{Config: c, Logger: log, OpenFS: p.OpenFS}
 			o.Report = func(line string) { fmt.Fprintln(p.Stdout, printable.Text(line)) }
 			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
 			ctx, stop := p.interruptible()
@@ -110,24 +106,16 @@ func cutDirectories(args []string, own map[string]*bool) (paths, flags []string,
 	return paths, flags, nil
 }
 
-func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string, mode broker.RemoteRepair) (err error) {
+func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string, mode repair.RemoteMode) (err error) {
 	var closeAll func()
-	if o.Sources, closeAll, err = openSnapshotDirs(paths); err != nil {
+	if o.Sources, closeAll, err = p.openSnapshotDirs(paths); err != nil {
 		return err
 	}
 	defer closeAll()
-	o.Remote.Mode = repair.RemoteMode(mode)
-	if c := o.Stores.Config; c.RemoteStorage.URL != "" && (mode == broker.AdoptRemote || mode == broker.RecoverRemote) {
-		store, err := remotestore.Open(ctx, c.RemoteStorage.URL, c.Storage.GroupAccess, p.OpenRemoteStore)
-		if err != nil {
-			return err
-		}
-		if closer, is := store.(io.Closer); is {
-			defer closer.Close()
-		}
-		o.Remote.Store = remote.WithRetries(store)
-	}
-	return restore.Run(ctx, o)
+	return repair.WithRemote(ctx, o.Stores.Config, mode, p.OpenRemoteStore, func(remote repair.Remote) error {
+		o.Remote = remote
+		return restore.Run(ctx, o)
+	})
 }
 
 func (p *Process) explainRestore(cmd *cobra.Command, err error) error {

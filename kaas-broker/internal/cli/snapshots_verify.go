@@ -51,7 +51,7 @@ func snapshotsVerifyCommand(p *Process) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			dirs, closeAll, err := openSnapshotDirs(paths)
+			dirs, closeAll, err := p.openSnapshotDirs(paths)
 			if err != nil {
 				return err
 			}
@@ -60,7 +60,7 @@ func snapshotsVerifyCommand(p *Process) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			live := liveRoots(snapshot, dirs, paths)
+			live := p.liveRoots(snapshot, dirs, paths)
 			defer func() {
 				for _, root := range live {
 					_ = root.Close()
@@ -165,19 +165,19 @@ func (p *Process) showState(cmd *cobra.Command, state func() string) (stop func(
 }
 
 // liveRoots opens the volumes on which a directory is the cluster's own snapshot, and not a copy.
-func liveRoots(s *snapshots.Snapshot, dirs []vfs.Dir, paths []string) map[string]vfs.Dir {
+func (p *Process) liveRoots(s *snapshots.Snapshot, dirs []vfs.Dir, paths []string) map[string]vfs.Dir {
 	// The brokers must read a report also if another user has written it. Its directory is private.
 	readable := vfs.Modes{File: func(string) fs.FileMode { return 0o644 }}
 	live := make(map[string]vfs.Dir)
 	for _, v := range s.Inventory.Volumes {
 		path, err := filepath.Abs(paths[slices.Index(dirs, s.Dir(v.Name))])
-		if err == nil {
-			path, err = filepath.EvalSymlinks(path)
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			path = resolved
 		}
 		if err != nil || filepath.Base(filepath.Dir(path)) != snapshots.DirName {
 			continue
 		}
-		disk, err := vfs.OSWith(filepath.Dir(filepath.Dir(path)), vfs.OSOptions{Modes: readable})
+		disk, err := p.OpenFS.Open(filepath.Dir(filepath.Dir(path)), vfs.OSOptions{Modes: readable})
 		if err != nil {
 			continue
 		}

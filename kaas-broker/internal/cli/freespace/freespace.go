@@ -38,6 +38,7 @@ const (
 type Directories struct {
 	cluster vfs.Dir
 	config  *config.Config
+	open    stores.Opener
 }
 
 // Topic is a topic that has files.
@@ -49,12 +50,12 @@ type Topic struct {
 }
 
 // Open opens the directories, and changes nothing.
-func Open(c *config.Config) (*Directories, error) {
-	cluster, err := openDir(c.ClusterDir, ".")
+func Open(c *config.Config, open stores.Opener) (*Directories, error) {
+	cluster, err := open.Dir(c.ClusterDir, ".")
 	if err != nil {
 		return nil, fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
 	}
-	return &Directories{cluster: cluster, config: c}, nil
+	return &Directories{cluster: cluster, config: c, open: open}, nil
 }
 
 // Close releases the directories.
@@ -121,13 +122,13 @@ func (d *Directories) Delete(ctx context.Context, t Topic) error {
 // checkUseful refuses to destroy records on a volume with free space while the cluster directory is
 // on a full one: brokers could still not start.
 func (d *Directories) checkUseful(t Topic) error {
-	full := stores.CheckSpace(d.config.ClusterDir, stores.NoNode)
+	full := d.open.CheckSpace(d.config.ClusterDir, stores.NoNode)
 	if full == nil {
 		return nil
 	}
 	for _, v := range d.config.AllVolumes() {
 		holds := slices.ContainsFunc(t.Partitions, func(p assignment.Partition) bool { return p.Home().Volume == v.Name })
-		if holds && stores.CheckSpace(v.Path, stores.NoNode) != nil {
+		if holds && d.open.CheckSpace(v.Path, stores.NoNode) != nil {
 			return nil //nolint:nilerr // the topic is on a full volume, as it should be
 		}
 	}
@@ -140,7 +141,7 @@ func (d *Directories) walk(t Topic, visit func(dir vfs.Dir, name string) error) 
 	topicPath := path.Dir(topicdir.PartitionPath(topicdir.Topic{Name: t.Name, ID: t.ID}, 0, 0))
 	var errs []error
 	for _, v := range d.config.AllVolumes() {
-		dir, err := openDir(v.Path, topicPath)
+		dir, err := d.open.Dir(v.Path, topicPath)
 		if err == nil {
 			err = errors.Join(walkDir(dir, visit), dir.Close())
 		}
@@ -178,13 +179,4 @@ func unlessGone(err error) error {
 		return nil
 	}
 	return err
-}
-
-func openDir(root, inside string) (vfs.Dir, error) {
-	disk, err := vfs.OS(root)
-	if err != nil {
-		return nil, err
-	}
-	defer disk.Close()
-	return disk.OpenDir(inside)
 }

@@ -55,7 +55,7 @@ func (d *Directories) FinishRemovals(ctx context.Context) error {
 func (d *Directories) withRoots(work func(snapshots.Roots) error) error {
 	roots := snapshots.Roots{{Volume: volumes.ClusterDir, Dir: d.cluster}}
 	for _, v := range d.config.AllVolumes() {
-		dir, err := openDir(v.Path, ".")
+		dir, err := d.open.Dir(v.Path, ".")
 		if unlessGone(err) != nil {
 			return fmt.Errorf("volume %s: %w", v.Name, err)
 		} else if err == nil {

@@ -21,7 +21,7 @@ import (
 // after an error it must be repeated. Other writers? The claim fences them. Names again? No: the new
 // files have the claim's epoch, and the next peer key that of the next controller.
 func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) {
-	if err := stores.RefuseUnused(o.Config); err != nil {
+	if err := stores.RefuseUnused(o); err != nil {
 		return err
 	}
 	s, err := openUnclaimed(ctx, o)

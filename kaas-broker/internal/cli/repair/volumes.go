@@ -37,7 +37,7 @@ type Choices struct {
 func Volumes(ctx context.Context, o stores.Options, choices Choices, report func(line string)) (err error) {
 	remote := choices.Remote
 	if o.Memory == nil && choices.Restore == nil {
-		if err := stores.RefuseUnused(o.Config); err != nil {
+		if err := stores.RefuseUnused(o); err != nil {
 			return remote.explainUnused(err)
 		}
 	}

@@ -31,7 +31,7 @@ func (o Options) OpenBare(v config.Volume, create bool) (root vfs.Dir, err error
 		}
 	default:
 		if create {
-			err = makeDirectory(v.Path, fileModes(o.Config))
+			err = o.OpenFS.makeDirectory(v.Path, fileModes(o.Config))
 		}
 		if err == nil {
 			disk, err = o.openDisk(v.Path)

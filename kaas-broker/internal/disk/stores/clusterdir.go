@@ -18,22 +18,22 @@ import (
 
 // MoveClusterDir moves the cluster directory of stopped brokers, as [clusterdir.Move] describes.
 // It creates the target directory if that is missing.
-func MoveClusterDir(ctx context.Context, from, to string) error {
+func (open Opener) MoveClusterDir(ctx context.Context, from, to string) error {
 	if contains(from, to) || contains(to, from) {
 		return errors.New("one directory is inside the other")
 	}
-	source, err := OpenRoot(from)
+	source, err := open.Dir(from, ".")
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	if err := refuseSnapshots(from); err != nil {
+	if err := open.refuseSnapshots(from); err != nil {
 		return err
 	}
-	if err := makeDirectory(to, vfs.Modes{}); err != nil {
+	if err := open.makeDirectory(to, vfs.Modes{}); err != nil {
 		return err
 	}
-	target, err := OpenRoot(to)
+	target, err := open.Dir(to, ".")
 	if err != nil {
 		return err
 	}
@@ -43,10 +43,10 @@ func MoveClusterDir(ctx context.Context, from, to string) error {
 
 // refuseSnapshots keeps a move from leaving snapshots behind, where no controller would list or
 // expire them. They are in the cluster directory, or in the data directory around it.
-func refuseSnapshots(path string) error {
+func (open Opener) refuseSnapshots(path string) error {
 	path, err := filepath.Abs(path)
 	for below := ""; err == nil && path != below; path, below = filepath.Dir(path), path {
-		root, unreadable := OpenRoot(path)
+		root, unreadable := open.Dir(path, ".")
 		if unreadable != nil {
 			continue // not a directory of the brokers
 		}
@@ -68,16 +68,6 @@ func contains(outer, inner string) bool {
 	inner, innerErr := filepath.Abs(inner)
 	below, err := filepath.Rel(outer, inner)
 	return errors.Join(outerErr, innerErr, err) == nil && filepath.IsLocal(below)
-}
-
-// OpenRoot opens a directory of the real file system.
-func OpenRoot(path string) (vfs.Dir, error) {
-	disk, err := vfs.OS(path)
-	if err != nil {
-		return nil, err
-	}
-	defer disk.Close()
-	return disk.OpenDir(".")
 }
 
 // openClusterDir never begins a new cluster beside a data directory that is in use. Comparing ids

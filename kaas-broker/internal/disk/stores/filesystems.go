@@ -3,9 +3,6 @@ package stores
 import (
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/limits"
@@ -45,7 +42,7 @@ func (f *fileSystems) open() (data, cluster vfs.FS, path string, err error) {
 		both := wrap(inMemory)
 		return both, both, config.ClusterName, nil
 	}
-	if err := refuseBareMountPoint(o.Config, o.Rebuild != nil); err != nil {
+	if err := refuseBareMountPoint(o); err != nil {
 		return nil, nil, "", err
 	}
 	if data, err = f.openDirectory(assignment.DefaultVolume, o.Config.DataDir, "data directory"); err != nil {
@@ -94,7 +91,7 @@ func (f *fileSystems) openVolume(v config.Volume) (vfs.FS, error) {
 
 func (f *fileSystems) openDirectory(volume, path, what string) (vfs.FS, error) {
 	o := f.options
-	if err := makeDirectory(path, fileModes(o.Config)); err != nil {
+	if err := o.OpenFS.makeDirectory(path, fileModes(o.Config)); err != nil {
 		return nil, fmt.Errorf("make %s %s: %w", what, path, err)
 	}
 	opened, err := o.openDisk(path)
@@ -125,37 +122,7 @@ func (o Options) openDisk(path string) (vfs.FS, error) {
 	if err != nil {
 		return nil, err
 	}
-	return vfs.OSWith(path, vfs.OSOptions{Check: check, Modes: fileModes(o.Config), Reclaimer: o.Reclaimer})
-}
-
-// makeDirectory creates a directory and its missing parents, durably: acknowledged records must not
-// depend on a directory entry that a crash can lose.
-func makeDirectory(path string, modes vfs.Modes) error {
-	path, err := filepath.Abs(path)
-	if err != nil {
-		return err
-	}
-	existing := path
-	for {
-		_, err := os.Stat(existing)
-		if err == nil {
-			break
-		}
-		if above := filepath.Dir(existing); errors.Is(err, fs.ErrNotExist) && above != existing {
-			existing = above
-			continue
-		}
-		return err
-	}
-	missing, err := filepath.Rel(existing, path)
-	if err != nil || missing == "." {
-		return err
-	}
-	parent, err := vfs.OSWith(existing, vfs.OSOptions{Modes: modes})
-	if err != nil {
-		return err
-	}
-	return errors.Join(parent.MkdirAll(filepath.ToSlash(missing)), parent.Close())
+	return o.OpenFS.Open(path, vfs.OSOptions{Check: check, Modes: fileModes(o.Config), Reclaimer: o.Reclaimer})
 }
 
 // Bounds of dev mode's memory: a quarter of the machine's, at most 1 GiB.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -17,13 +16,14 @@ import (
 // refuseBareMountPoint refuses to start when one of data directory and cluster directory is missing
 // and the other is in use. The start would be refused later anyway, but only after making the
 // missing directory where a file system should be mounted.
-func refuseBareMountPoint(c *config.Config, rebuild bool) error {
+func refuseBareMountPoint(o Options) error {
+	c := o.Config
 	if !isSeparate(c) {
 		return nil
 	}
-	switch data, cluster := isMissing(c.DataDir), isMissing(c.ClusterDir); {
+	switch data, cluster := o.OpenFS.isMissing(c.DataDir), o.OpenFS.isMissing(c.ClusterDir); {
 	case data && !cluster:
-		root, err := OpenRoot(c.ClusterDir)
+		root, err := o.OpenFS.Dir(c.ClusterDir, ".")
 		if err != nil {
 			return nil // the start reports the same error
 		}
@@ -31,11 +31,11 @@ func refuseBareMountPoint(c *config.Config, rebuild bool) error {
 		if err := refuseTopics(root); errors.Is(err, ErrNotMounted) {
 			return fmt.Errorf("data directory %s is missing, and cluster directory %s has topics: %w", c.DataDir, c.ClusterDir, err)
 		}
-	case cluster && rebuild:
+	case cluster && o.Rebuild != nil:
 		return fmt.Errorf("cluster directory %s does not exist: correct --cluster-dir, or mount its volume; "+
 			"if it is lost for good, create it as an empty directory, and run this command again", c.ClusterDir)
 	case cluster && !data:
-		disk, err := vfs.OS(c.DataDir)
+		disk, err := o.OpenFS.Open(c.DataDir, vfs.OSOptions{})
 		if err != nil {
 			return nil
 		}
@@ -45,11 +45,6 @@ func refuseBareMountPoint(c *config.Config, rebuild bool) error {
 		}
 	}
 	return nil
-}
-
-func isMissing(path string) bool {
-	_, err := os.Stat(path)
-	return errors.Is(err, fs.ErrNotExist)
 }
 
 // ErrCluster refuses to run a single broker on the directory of a cluster: it would take over the
@@ -124,13 +119,14 @@ var ErrUnused = errors.New("has no data of kaas")
 
 // RefuseUnused fails unless the data directory has been used by kaas. It keeps a wrong path, or a
 // volume that was not restored, from becoming a new cluster.
-func RefuseUnused(c *config.Config) error { return explainAccess(refuseUnused(c), c) }
+func RefuseUnused(o Options) error { return explainAccess(refuseUnused(o), o.Config) }
 
-func refuseUnused(c *config.Config) error {
+func refuseUnused(o Options) error {
+	c := o.Config
 	if c.Mode == config.ModeDev {
 		return errors.New("name the data directory with --data-dir")
 	}
-	disk, err := (Options{Config: c}).openDisk(c.DataDir)
+	disk, err := o.openDisk(c.DataDir)
 	if err != nil {
 		return err
 	}

@@ -31,7 +31,7 @@ func rebuildIdentity(ctx context.Context, o Options, data, cluster vfs.FS, path 
 	if err != nil {
 		return fmt.Errorf("read the cluster id from .kaas-volume.json in the data directory: %w", err)
 	}
-	if err := refuseForeign(o.Config.ClusterDir, id); err != nil {
+	if err := o.OpenFS.refuseForeign(o.Config.ClusterDir, id); err != nil {
 		return err
 	}
 	if err := refuseRunning(ctx, volume); err != nil {
@@ -66,13 +66,13 @@ func stampedID(volume vfs.Dir) (string, error) {
 }
 
 // refuseForeign keeps the id from being written into a directory of another cluster.
-func refuseForeign(path, id string) error {
+func (open Opener) refuseForeign(path, id string) error {
 	if filepath.Base(path) == config.ClusterName {
-		if err := refuseForeign(filepath.Dir(filepath.Clean(path)), id); err != nil {
+		if err := open.refuseForeign(filepath.Dir(filepath.Clean(path)), id); err != nil {
 			return err
 		}
 	}
-	if root, err := OpenRoot(path); err == nil {
+	if root, err := open.Dir(path, "."); err == nil {
 		defer root.Close()
 		if other, err := stampedID(root); err == nil && other != id {
 			return fmt.Errorf("%s belongs to the cluster %s, and the data directory to %s: correct --cluster-dir", path, other, id)

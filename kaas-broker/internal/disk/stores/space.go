@@ -34,8 +34,8 @@ const NoNode = -1
 
 // CheckSpace returns an error for which IsFull holds if the volume of a directory is too full for a
 // start, and else nil. It claims nothing.
-func CheckSpace(path string, node int32) error {
-	root, err := OpenRoot(path)
+func (open Opener) CheckSpace(path string, node int32) error {
+	root, err := open.Dir(path, ".")
 	if err != nil {
 		return nil // not a matter of space
 	}

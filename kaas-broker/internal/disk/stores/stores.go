@@ -26,6 +26,8 @@ type Options struct {
 	WrapFS     func(vfs.FS) vfs.FS
 	Reclaimer  vfs.Reclaimer
 	Logger     zerolog.Logger
+	// OpenFS opens the configured paths that Memory and OpenVolume do not provide.
+	OpenFS Opener
 	// Repair opens directories that are refused until they are repaired.
 	Repair bool
 	// Restore opens the target of a restore that has not finished.
