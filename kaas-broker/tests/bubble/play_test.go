@@ -13,7 +13,7 @@ func TestTimeoutsAndKillsAreNoFindings(t *testing.T) {
 		"kill -9 $$": false,
 	} {
 		output, err := exec.CommandContext(t.Context(), "sh", "-c", script).CombinedOutput()
-		if got := (failure{err: err, output: output}).isFinding(); got != want {
+		if got := (Result{Err: err, Output: output}).isFinding(); got != want {
 			t.Errorf("%s: finding is %v, want %v", script, got, want)
 		}
 	}
