@@ -34,6 +34,8 @@ type Options struct {
 	Volumes []string
 	// SeparateClusterDir gives the cluster directory a volume of its own.
 	SeparateClusterDir bool
+	// SASL makes clients authenticate. Settings must name a mechanism and its users.
+	SASL bool
 	// Settings of all brokers, each as KEY=VALUE. A later one overrides an earlier one.
 	Settings []string
 	// Adjust may change the options of each process before it opens its broker.

@@ -48,7 +48,16 @@ func (c *Cluster) StartBroker(node int) *Process {
 
 // Config returns the configuration of a node that listens on an IP address.
 func (c *Cluster) Config(node int, ip string) (*config.Config, error) {
-	args := []string{"--listeners", "PLAINTEXT://" + ip + ":9092", "--health-addr", "off", "--data-dir", c.Volume(Data).Path}
+	return config.Load(config.Input{Args: c.Flags(node, ip)})
+}
+
+// Flags is the command line behind Config.
+func (c *Cluster) Flags(node int, ip string) []string {
+	protocol := "PLAINTEXT"
+	if c.options.SASL {
+		protocol = "SASL_PLAINTEXT"
+	}
+	args := []string{"--listeners", protocol + "://" + ip + ":9092", "--health-addr", "off", "--data-dir", c.Volume(Data).Path}
 	if !c.options.Single {
 		args = append(args, "--node-id", strconv.Itoa(node))
 	}
@@ -66,7 +75,7 @@ func (c *Cluster) Config(node int, ip string) (*config.Config, error) {
 	for _, setting := range append([]string{"kaas.storage.reserve.bytes=0"}, c.options.Settings...) {
 		args = append(args, "--override", setting)
 	}
-	return config.Load(config.Input{Args: args})
+	return args
 }
 
 func (p *Process) run(ctx context.Context) error {
