@@ -58,7 +58,7 @@ func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int6
 	if store == nil {
 		return nil, errNoStore
 	}
-	after, next, later := t.keysAbove(offset), offset, 0
+	after, next, later, gapEnd := t.keysAbove(offset), offset, 0, v.FirstLocal()
 	// Only the last segment of a run that was cut can sort after later segments of the log.
 	for later < remote.PageSize {
 		page, err := store.List(ctx, prefix, after, pageSize)
@@ -70,7 +70,7 @@ func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int6
 			case valid && v.Serves(s.RemoteKey, next):
 				held, next = append(held, s), v.EndOf(s.RemoteKey)
 			case valid && v.Holds(s.RemoteKey):
-				later++
+				later, gapEnd = later+1, min(gapEnd, s.Base)
 			}
 			after = o.Key
 		}
@@ -82,7 +82,21 @@ func (t *tiering) listHeld(ctx context.Context, v manifest.TierView, offset int6
 		}
 		pageSize = remote.PageSize
 	}
-	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; restore it, or skip it with DeleteRecords", errMissingSegment, prefix, offset)
+	if len(held) > 0 { // it is truncated
+		gapEnd = min(gapEnd, v.EndOf(held[0].RemoteKey))
+	}
+	return nil, fmt.Errorf("%w: no whole object in %s has offset %d; %s", errMissingSegment, prefix, offset, adviseOnGap(v, offset, gapEnd))
+}
+
+// adviseOnGap names DeleteRecords only where that deletes nothing but the missing offsets.
+func adviseOnGap(v manifest.TierView, offset, end int64) string {
+	switch {
+	case end <= offset:
+		return "restore it"
+	case offset > v.LogStart:
+		return fmt.Sprintf("restore it, or let consumers continue at offset %d", end)
+	}
+	return fmt.Sprintf("restore it, or give up only the missing records with DeleteRecords before offset %d", end)
 }
 
 // nextInRun returns the first listed segment of a run that begins above offset. Without one it

@@ -205,7 +205,7 @@ func (t *tiering) evictLocal(ctx context.Context) (more bool, err error) {
 	listed := v.FirstLocal()
 	for s, err := range t.heldSegments(ctx, v, listed, start) {
 		if errors.Is(err, errMissingSegment) {
-			return true, t.uploadAgain(ctx, listed, err)
+			return false, t.uploadAgain(ctx, listed, err)
 		}
 		if err != nil {
 			return false, err
@@ -251,8 +251,11 @@ func (t *tiering) newestLocalBelow(ctx context.Context, end int64) (int64, error
 // uploadAgain ends the runs at the offset of a missing segment, if the local files have all records
 // from there on. It still returns an error, so that a store that loses every object gets a backoff.
 func (t *tiering) uploadAgain(ctx context.Context, offset int64, missing error) error {
-	if offset < t.current().RemoteEnd() || !t.ownsStore() {
+	if offset < t.current().RemoteEnd() {
 		return missing
+	}
+	if !t.ownsStore() {
+		return nil // reads use the local files, and only the owner removes those
 	}
 	listed, err := ListRemoteSegments(ctx, t.store, t.prefix)
 	if err == nil {

@@ -86,6 +86,10 @@ func PlanRemoteRestore(ctx context.Context, dir vfs.Dir, o RemoteRestoreOptions)
 	}
 	v := m.Tiers()
 	v.InUse, v.LogStart, v.Adopted = true, plan.LogStart, max(v.Adopted, plan.Highest+1)
+	// The next leader uploads the local records again whose objects are gone.
+	if gaps := m.MissingRemote(segments, v.RemoteEnd(), v.NextUpload()); len(gaps) > 0 {
+		v.Cut(max(gaps[0][0], v.LogStart), segments)
+	}
 	m.SetTiers(v)
 	m.LeaderEpochs = m.LeaderEpochs.Trim(m.LogStart)
 	m.PruneFiles()
