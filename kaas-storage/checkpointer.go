@@ -183,6 +183,7 @@ func (c *checkpointer) persist(watch *logdir.Watchdog, state frozen, change func
 	}
 	m := c.nextManifest(state)
 	change(m)
+	c.p.tier.recordLogStart(m)
 	m.LeaderEpochs = m.LeaderEpochs.Trim(m.LogStart)
 	m.PruneFiles()
 	watch.Begin()

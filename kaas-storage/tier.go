@@ -145,7 +145,7 @@ func (p *Partition) Tier(ctx context.Context) error {
 // one then ends within a minute.
 func (t *tiering) runPass(ctx context.Context) error {
 	steps := [...]func(context.Context) (more bool, err error){
-		t.applyDisabling, t.expireRemote, t.uploader.uploadNext, t.evictLocal, t.sweeper.sweepNext,
+		t.applyDisabling, t.expireRemote, t.uploader.uploadNext, t.evictLocal, t.startDelay, t.sweeper.sweepNext,
 	}
 	var errs [len(steps)]error
 	t.passEnd = t.p.Offsets().LastStable

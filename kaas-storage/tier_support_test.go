@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -23,6 +24,7 @@ type tiered struct {
 	requests, downloaded atomic.Int64
 	disowned             atomic.Bool
 	cacheBytes           int64
+	deleteDelay          time.Duration
 	machines             int
 	log                  []batch.Batch
 }
@@ -50,6 +52,7 @@ func (f *tiered) restart() {
 	f.broker = newJournalBroker(f.t, f.server, fmt.Sprint("m", f.machines), storage.Options{
 		CompactionMemory: 1 << 10, Remote: storage.RemoteOptions{
 			Store: f.store, TaskInterval: -1, CacheBytes: f.cacheBytes, Owner: func() bool { return !f.disowned.Load() },
+			DeleteDelay: f.deleteDelay,
 		},
 	})
 	f.options.Volume = f.broker.volume

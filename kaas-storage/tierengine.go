@@ -47,6 +47,10 @@ type RemoteOptions struct {
 	// CopyMaxAge starts an upload when a record has waited that long; see Partition.CopyAge. Zero
 	// means no limit.
 	CopyMaxAge time.Duration
+	// DeleteDelay keeps an object for that long after the log start has passed its records, so that a
+	// backup of the volume can still use it. It may stay a thirtieth longer. Zero deletes it at once,
+	// also if an earlier delay has kept it.
+	DeleteDelay time.Duration
 }
 
 const (

@@ -248,6 +248,7 @@ func (up *uploader) recoveryData(v manifest.TierView, u *upload) ([]byte, error)
 	}
 	v.Add(u.key, u.index.Bytes())
 	v.LocalStart, v.Repaired = end, 0
+	v.LogStarts = nil // a repair may lower the log start, which would make the history wrong
 	m.SetTiers(v)
 	encoded, err := m.Encode()
 	if err != nil {

@@ -18,23 +18,25 @@ const (
 
 var errNotOwner = errors.New("this broker no longer owns the remote store")
 
-// sweeper deletes the objects that are no part of the log. It lists those below the log start when
-// that has moved, and all of them from time to time. Only a pass uses it.
+// sweeper deletes the objects that are no part of the log. It lists those below the delayed log
+// start when that has moved, and all of them from time to time. Only a pass uses it.
 type sweeper struct {
 	p       *Partition
 	tier    *tiering
-	below   int64 // the log start of the last finished sweep
+	below   int64 // the delayed log start of the last finished sweep
+	waiting bool  // only spared objects are left, so another listing would change nothing
 	fullAt  time.Time
 	current *sweep
 }
 
 // sweep is one listing, over several rounds.
 type sweep struct {
-	logStart int64
+	logStart int64 // the delayed one
 	full     bool
 	final    bool   // it began while the log had no use for the store
 	after    string // the last key that was listed
 	deleted  int
+	spared   int // keys that wait for RemoteOptions.DeleteDelay
 	diverged int // keys that are kept although the log does not hold them
 }
 
@@ -57,25 +59,26 @@ func (w *sweeper) sweepNext(ctx context.Context) (more bool, err error) {
 		return false, nil
 	}
 	if w.current == nil {
-		final := w.doneWithStore()
-		full := final || !time.Now().Before(w.fullAt)
+		final, start := w.doneWithStore(), w.tier.delayedStart(v)
+		w.waiting = w.waiting && final && start == w.below
+		full := final && !w.waiting || !time.Now().Before(w.fullAt)
 		if full {
 			w.fullAt = time.Now().Add(fullSweepInterval)
-		} else if v.LogStart == w.below {
+		} else if start == w.below {
 			return false, nil
 		}
-		w.current = &sweep{logStart: v.LogStart, full: full, final: final}
+		w.current = &sweep{logStart: start, full: full, final: final}
 	}
 	s := w.current
 	if more, err := w.sweepPage(ctx, s); more || err != nil {
 		return more, err
 	}
-	w.current, w.below = nil, s.logStart
+	w.current, w.below, w.waiting = nil, s.logStart, s.final && s.spared > 0
 	if s.full && s.diverged > 0 {
 		w.p.logger().Warn().Int("objects", s.diverged).Str("prefix", w.tier.prefix).
 			Msg("remote store has records that this log lacks, as after a restore; they stay until the log start passes them")
 	}
-	if !s.final || s.deleted > 0 {
+	if !s.final || s.deleted > 0 || s.spared > 0 {
 		return false, nil
 	}
 	if err := w.tier.verifyStore(ctx); err != nil {
@@ -122,6 +125,10 @@ func (w *sweeper) sweepPage(ctx context.Context, s *sweep) (more bool, err error
 // isGarbage needs the maintenance lock.
 func (w *sweeper) isGarbage(k RemoteKey, s *sweep) bool {
 	if pending := w.tier.uploader.pending; k.Epoch > w.p.claim.Epoch || w.p.checkpointer.manifest.Holds(k) || pending != nil && pending.key == k {
+		return false
+	}
+	if w.tier.spares(w.p.checkpointer.manifest.Tiers(), k) {
+		s.spared++
 		return false
 	}
 	// If its leader had records that this log never got, the object may be their only copy.

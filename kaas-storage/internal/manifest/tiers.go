@@ -28,6 +28,9 @@ type RemoteState struct {
 	// Evicted.
 	Evicted             int64 `json:"evicted,omitempty"`
 	EvictedMaxTimestamp int64 `json:"evictedMaxTimestamp,omitempty"`
+	// LogStarts is the ascending history of the log start, while deletions are delayed. Earlier
+	// releases ignore it, and drop it with their first manifest.
+	LogStarts []PastLogStart `json:"logStarts,omitempty"`
 }
 
 // RemoteRun is a gapless series of remote segments from one leadership.
