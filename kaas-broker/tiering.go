@@ -36,7 +36,7 @@ func closeRemoteStore(store remote.Store) error {
 func (b *Broker) remoteOptions(cacheBytes int64) storage.RemoteOptions {
 	c := b.config.RemoteStorage
 	return storage.RemoteOptions{
-		Store: b.remote.store, Owner: b.mayChangeRemoteStore, CopyMaxAge: c.CopyMaxAge,
+		Store: b.remote.store, Owner: b.mayChangeRemoteStore, CopyMaxAge: c.CopyMaxAge, DeleteDelay: c.DeleteDelay,
 		Verify:     func(ctx context.Context) error { return b.remote.owner.Verify(ctx) }, // the monitor is created later
 		CacheBytes: cacheBytes, TaskInterval: c.TaskInterval, Copiers: c.Copiers, CopyBytesPerSecond: c.CopyBytesPerSecond,
 	}

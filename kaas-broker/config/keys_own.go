@@ -128,6 +128,8 @@ var ownKeys = append([]Key{
 		"Memory for records, indexes and listings that were read from the remote store."),
 	served(keyRemoteCopyAge, configdef.TypeLong, "3600000", static, configdef.AtLeast(-1),
 		"Longest time that a record of a tiered topic waits for the start of its upload. -1 means no limit."),
+	served(keyRemoteDeleteDelay, configdef.TypeLong, "0", static, configdef.AtLeast(0),
+		"How long the objects of deleted records and topics stay in the remote store, so that a backup can still use them. Erasure takes that long. 0 also deletes the objects that an earlier delay has kept. Set it on all brokers."),
 	served(keySoftDelete, configdef.TypeLong, "0", static, configdef.AtLeast(0),
 		"How long kaas topics restore can bring back a topic that a client has deleted. 0 deletes its records at once. Set it on all brokers."),
 	served(keyValidation, configdef.TypeString, "auto", dynamic, configdef.OneOf("auto", "all"),

@@ -6,6 +6,7 @@ const (
 	keyRemoteURL         = "kaas.remote.storage.url"
 	keyRemoteCache       = "kaas.remote.cache.bytes"
 	keyRemoteCopyAge     = "kaas.remote.copy.max.age.ms"
+	keyRemoteDeleteDelay = "kaas.remote.delete.delay.ms"
 	keyRemoteEnable      = "remote.log.storage.system.enable"
 	keyRemoteInterval    = "remote.log.manager.task.interval.ms"
 	keyRemoteCopiers     = "remote.log.manager.copier.thread.pool.size"

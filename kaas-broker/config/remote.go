@@ -23,6 +23,8 @@ type RemoteStorage struct {
 	CopyBytesPerSecond int64
 	// CopyMaxAge is how long a record may wait for its upload; 0 means no limit.
 	CopyMaxAge time.Duration
+	// DeleteDelay is how long the objects of deleted records and topics stay in the store.
+	DeleteDelay time.Duration
 	// FetchMaxWait is how long a Fetch without records waits for the store.
 	FetchMaxWait time.Duration
 	// ListOffsetsTimeout bounds a search of the store, unless the request has a timeout of its own.
@@ -37,6 +39,7 @@ func (v Values) RemoteStorage() RemoteStorage {
 		TaskInterval:       v.value(keyRemoteInterval).Milliseconds(),
 		Copiers:            int(v.value(keyRemoteCopiers).Int64()),
 		CopyBytesPerSecond: v.value(keyRemoteCopyRate).Int64(),
+		DeleteDelay:        v.value(keyRemoteDeleteDelay).Milliseconds(),
 		FetchMaxWait:       v.value(keyRemoteFetchWait).Milliseconds(),
 		ListOffsetsTimeout: v.value(keyRemoteListTimeout).Milliseconds(),
 	}

@@ -143,6 +143,7 @@ keys:
   - kaas.record.validation
   - kaas.remote.cache.bytes
   - kaas.remote.copy.max.age.ms
+  - kaas.remote.delete.delay.ms
   - kaas.remote.storage.url
   - kaas.replicas.same.rack
   - kaas.sasl.jaas.file
