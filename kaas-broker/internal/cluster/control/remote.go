@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -25,5 +26,22 @@ func (t *Term) purgeRemote(ctx context.Context, topic string, id uuid.UUID) erro
 	if t.RemoteOwner == nil {
 		return nil
 	}
-	return t.RemoteOwner.Purge(ctx, storage.RemoteTopicPrefix(t.Stores.Cluster.ClusterID(), topic, id.String()))
+	return t.RemoteOwner.Purge(ctx, t.remotePrefix(topic, id))
+}
+
+func (t *Term) purgeDelay() metastore.PurgeDelay {
+	if t.RemoteOwner == nil {
+		return metastore.PurgeDelay{}
+	}
+	volume := t.Stores.Slots.Volume
+	return metastore.PurgeDelay{
+		Duration: t.Config.RemoteStorage.DeleteDelay, Earlier: volume.Earlier, Later: volume.Later,
+		HasObjects: func(ctx context.Context, topic string, id uuid.UUID) (bool, error) {
+			return t.RemoteOwner.HasObjects(ctx, t.remotePrefix(topic, id))
+		},
+	}
+}
+
+func (t *Term) remotePrefix(topic string, id uuid.UUID) string {
+	return storage.RemoteTopicPrefix(t.Stores.Cluster.ClusterID(), topic, id.String())
 }

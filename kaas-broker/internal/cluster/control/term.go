@@ -98,6 +98,7 @@ func (t *Term) storeOptions() metastore.Options {
 		HasMirror:     t.hasMirror,
 		SoftDelete:    t.Config.Topics.SoftDelete,
 		Purge:         t.purgeRemote,
+		PurgeDelay:    t.purgeDelay(),
 		Forget:        t.DataPlane.DeleteOffsets,
 		Logger:        t.Logger,
 

@@ -14,21 +14,8 @@ const parallelDeletes = 16
 // Purge deletes the objects below the prefix of a deleted topic. It returns nil once the owner's
 // listing is empty, or if the cluster has no tokens and so owns no objects.
 func (m *Monitor) Purge(ctx context.Context, prefix string) error {
-	if used, err := m.site.Used(ctx); err != nil || !used {
-		return err
-	}
-	if m.site.Store == nil {
-		return errors.New("this cluster has used remote storage, but --remote-storage is not set")
-	}
 	for {
-		if err := m.requireOK(); err != nil {
-			return err
-		}
-		listing, cancel := context.WithTimeout(ctx, QuietPeriod)
-		page, err := m.site.Store.List(listing, prefix, "", remote.PageSize)
-		if cancel(); err == nil {
-			err = m.Verify(ctx)
-		}
+		page, err := m.listOwned(ctx, prefix, remote.PageSize)
 		if err != nil || len(page) == 0 {
 			return err
 		}
@@ -36,6 +23,32 @@ func (m *Monitor) Purge(ctx context.Context, prefix string) error {
 			return err
 		}
 	}
+}
+
+// HasObjects reports whether Purge would delete anything.
+func (m *Monitor) HasObjects(ctx context.Context, prefix string) (bool, error) {
+	page, err := m.listOwned(ctx, prefix, 1)
+	return len(page) > 0, err
+}
+
+// listOwned returns the first objects below a prefix, from a store that this cluster owns.
+func (m *Monitor) listOwned(ctx context.Context, prefix string, limit int) ([]remote.Object, error) {
+	if used, err := m.site.Used(ctx); err != nil || !used {
+		return nil, err
+	}
+	if m.site.Store == nil {
+		return nil, errors.New("this cluster has used remote storage, but --remote-storage is not set")
+	}
+	if err := m.requireOK(); err != nil {
+		return nil, err
+	}
+	listing, cancel := context.WithTimeout(ctx, QuietPeriod)
+	defer cancel()
+	page, err := m.site.Store.List(listing, prefix, "", limit)
+	if err != nil {
+		return nil, err
+	}
+	return page, m.Verify(ctx)
 }
 
 func (m *Monitor) deleteAll(ctx context.Context, objects []remote.Object) error {

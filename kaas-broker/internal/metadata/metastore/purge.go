@@ -5,17 +5,58 @@ import (
 	"sync"
 	"time"
 
+	"github.com/google/uuid"
+
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const firstPurgeBackoff, lastPurgeBackoff = time.Minute, time.Hour
 
+// PurgeDelay keeps the objects of a deleted topic, because backups may refer to them. The row stays
+// as long, without its name or files.
+type PurgeDelay struct {
+	// Duration counts from the removal of the directories. If it is 0, the other fields are not used.
+	Duration time.Duration
+	// HasObjects lists the store.
+	HasObjects func(ctx context.Context, topic string, id uuid.UUID) (bool, error)
+	// Earlier and Later compare a time with a volume's clock, so that one wrong clock cannot shorten
+	// the delay.
+	Earlier, Later func(time.Time) time.Time
+}
+
 // purges are the calls of Options.Purge. They have a goroutine of their own, so that an outage of
 // the store delays no other work on topics.
 type purges struct {
-	wake chan struct{} // capacity 1
-	done sync.Map      // topic ids
+	wake   chan struct{} // capacity 1
+	done   sync.Map      // topic ids
+	spared sync.Map      // ids of the topics whose objects wait for the delay
+}
+
+// clearedAt is the value for Topic.Cleared, from which the delay counts.
+func (s *Store) clearedAt() time.Time {
+	if delay := s.options.PurgeDelay; delay.Duration > 0 {
+		return delay.Later(time.Now())
+	}
+	return time.Now()
+}
+
+// untilPurge is positive while there is nothing to do for a cleared topic. The first hour is for
+// late brokers, and nothing is lost if a wrong clock makes it longer or shorter.
+func (s *Store) untilPurge(t *assignment.Topic, now time.Time) time.Duration {
+	wait := t.Cleared.Add(clearedAge).Sub(now)
+	if _, spared := s.purges.spared.Load(t.ID); spared {
+		wait = max(wait, s.delayLeft(t))
+	}
+	return wait
+}
+
+func (s *Store) delayLeft(t *assignment.Topic) time.Duration {
+	delay := s.options.PurgeDelay
+	if delay.Duration <= 0 {
+		return 0
+	}
+	return t.Cleared.Add(delay.Duration).Sub(delay.Earlier(time.Now()))
 }
 
 // ensurePurged reports whether a topic's objects are gone, and otherwise has them deleted.
@@ -45,24 +86,40 @@ func (s *Store) runPurges(ctx context.Context) {
 	}
 }
 
-// purgeDue reports whether all topics that are due have been purged.
+// purgeDue reports whether all topics that are due have been purged or spared.
 func (s *Store) purgeDue(ctx context.Context) bool {
 	defer s.notify()
 	complete := true
 	for _, t := range s.options.Ledger.Current().Topics() {
-		due := t.State == assignment.Deleting && !t.Cleared.IsZero() && time.Since(t.Cleared) > clearedAge
+		due := t.State == assignment.Deleting && !t.Cleared.IsZero() && s.untilPurge(t, time.Now()) <= 0
 		if _, done := s.purges.done.Load(t.ID); done || !due {
 			continue
 		}
-		switch err := s.options.Purge(ctx, t.Name, t.ID); {
+		switch err := s.purge(ctx, t); {
 		case ctx.Err() != nil:
 			return false
-		case err == nil:
-			s.purges.done.Store(t.ID, true)
-		case complete:
+		case err != nil && complete:
 			complete = false
 			s.options.Logger.Warn().Err(err).Str("topic", t.Name).Msg("a deleted topic cannot be removed from remote storage yet")
 		}
 	}
 	return complete
+}
+
+// purge deletes a topic's objects, unless the delay spares them.
+func (s *Store) purge(ctx context.Context, t *assignment.Topic) (err error) {
+	spared := false
+	if s.delayLeft(t) > 0 {
+		spared, err = s.options.PurgeDelay.HasObjects(ctx, t.Name, t.ID)
+	} else {
+		err = s.options.Purge(ctx, t.Name, t.ID)
+	}
+	switch {
+	case err != nil:
+	case spared:
+		s.purges.spared.Store(t.ID, true)
+	default:
+		s.purges.done.Store(t.ID, true)
+	}
+	return err
 }

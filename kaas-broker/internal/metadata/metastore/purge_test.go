@@ -62,3 +62,56 @@ func TestRowStaysUntilItsObjectsArePurged(t *testing.T) {
 		expectAfter(time.Minute, false)
 	})
 }
+
+func TestPurgeDelay(t *testing.T) {
+	const delay = 10 * time.Hour
+	for name, c := range map[string]struct{ ahead, behind time.Duration }{
+		"the clocks agree":                        {},
+		"the machine is behind at the deletion":   {behind: 5 * time.Minute},
+		"the machine is ahead after the deletion": {ahead: 5 * time.Hour},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				calls := make(chan string, 10)
+				p := start(t, vfs.NewMem(0), func(o *metastore.Options) {
+					o.Purge = func(_ context.Context, topic string, _ uuid.UUID) error {
+						calls <- "purge " + topic
+						return nil
+					}
+					o.PurgeDelay = metastore.PurgeDelay{
+						Duration: delay,
+						Earlier:  func(now time.Time) time.Time { return now.Add(-c.ahead) },
+						Later:    func(now time.Time) time.Time { return now.Add(c.behind) },
+						HasObjects: func(_ context.Context, topic string, _ uuid.UUID) (bool, error) {
+							calls <- "list " + topic
+							return topic == "tiered", nil
+						},
+					}
+				})
+				defer p.run(t)()
+				for _, name := range []string{"plain", "tiered"} {
+					_, err := p.create(name, 1, nil)
+					must(t, err)
+					must(t, p.remove(name))
+				}
+				_, err := p.create("tiered", 1, nil)
+				must(t, err)
+				expectAfter := func(wait time.Duration, wantRows int, want ...string) {
+					t.Helper()
+					time.Sleep(wait)
+					var got []string
+					for len(calls) > 0 {
+						got = append(got, <-calls)
+					}
+					slices.Sort(got)
+					if rows := len(p.ledger.Current().Topics()); rows != wantRows || !slices.Equal(got, want) {
+						t.Fatalf("%d rows after the calls %q; want %d, %q", rows, got, wantRows, want)
+					}
+				}
+				expectAfter(70*time.Minute, 2, "list plain", "list tiered")
+				expectAfter(delay+c.ahead+c.behind-71*time.Minute, 2)
+				expectAfter(2*time.Minute, 1, "purge tiered")
+			})
+		})
+	}
+}

@@ -109,10 +109,8 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 		case t.State == assignment.Deleting && t.Cleared.IsZero() && due(t, 0):
 			deleted = append(deleted, t)
 		case t.State == assignment.Deleting && !t.Cleared.IsZero():
-			// By the wall clock, which may have been set: an hour is for late brokers, and nothing
-			// is lost if it is longer or shorter.
-			if age := now.Sub(t.Cleared); age <= clearedAge {
-				next = min(next, clearedAge-age)
+			if wait := s.untilPurge(t, now); wait > 0 {
+				next = min(next, wait)
 			} else if s.ensurePurged(t) && t.Declared == nil { // a declaration that is still there must not make the topic anew
 				cleared = append(cleared, t)
 			}
@@ -185,7 +183,7 @@ func (s *Store) clear(ctx context.Context, deleted []*assignment.Topic) {
 	for i, t := range deleted {
 		s.note(ctx, t, "deleted topic cannot be removed yet", errs[i])
 	}
-	now := time.Now()
+	now := s.clearedAt()
 	_, _ = s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error { // what fails is done again, which changes nothing
 		for i, t := range deleted {
 			if row, still := draft.Topic(t.ID); still && errs[i] == nil {
@@ -230,9 +228,9 @@ func (s *Store) clearTopic(ctx context.Context, t *assignment.Topic) error {
 	return err
 }
 
-// forgetRows forgets topics that were purged an hour ago. A broker that was frozen when it moved a
-// partition may have made a directory since, so they are purged once more. That needs all volumes:
-// while one is offline, the rows stay, and the other volumes are not searched for them.
+// forgetRows forgets topics that were cleared at least an hour ago. A broker that was frozen when it
+// moved a partition may have made a directory since, so they are purged once more. That needs all
+// volumes: while one is offline, the rows stay, and the other volumes are not searched for them.
 func (s *Store) forgetRows(ctx context.Context, cleared []*assignment.Topic) {
 	offline := func(name string) bool { return !s.isOpen(name) }
 	if len(cleared) == 0 || slices.ContainsFunc(s.memberNames(), offline) {
@@ -253,6 +251,7 @@ func (s *Store) forgetRows(ctx context.Context, cleared []*assignment.Topic) {
 			s.forgotten.Delete(t.ID)
 			s.left.Delete(t.ID)
 			s.purges.done.Delete(t.ID)
+			s.purges.spared.Delete(t.ID)
 		}
 		return nil
 	})

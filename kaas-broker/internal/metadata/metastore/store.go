@@ -57,6 +57,8 @@ type Options struct {
 	// Purge deletes a topic's objects in remote storage, an hour after its directories, when no
 	// upload can arrive any more. The row stays until it has succeeded. nil if there are none.
 	Purge func(ctx context.Context, topic string, id uuid.UUID) error
+	// PurgeDelay defers Purge for the topics that have objects.
+	PurgeDelay PurgeDelay
 	// Requests is the directory with the files of RequestDeletion. nil if there are none.
 	Requests vfs.Dir
 	// SoftDelete is how long a topic can be restored after DeleteTopics.
