@@ -74,6 +74,10 @@ type Snapshot struct {
 	ExclusiveBytes *int64 `json:"exclusiveBytes,omitempty"`
 	// Missing names the offline partitions that it lacks.
 	Missing []string `json:"missing,omitempty"`
+	// RemoteTopics have records that are only in remote storage, and RemoteDeleteDelayMs is how long
+	// those outlive their deletion.
+	RemoteTopics        []string `json:"remoteTopics,omitempty"`
+	RemoteDeleteDelayMs int64    `json:"remoteDeleteDelayMs,omitempty"`
 	// Directories has one path for each volume, as the active controller sees it.
 	Directories []string `json:"directories"`
 	// Error says why the snapshot cannot be read. Only Name and Directories are set then.

@@ -254,6 +254,7 @@ func (a *attempt) publish(ctx context.Context, parts reports) error {
 func (a *attempt) inventory(parts reports) snapshots.Inventory {
 	inventory := snapshots.Inventory{
 		Name: a.creation.name, ID: a.id.ID, ClusterID: a.Stores.Cluster.ClusterID(), Created: a.instant.UTC(), Missing: a.missing,
+		RemoteDeleteDelayMs: a.Config.RemoteStorage.DeleteDelay.Milliseconds(),
 	}
 	for _, row := range a.assignment.Topics() {
 		if row.State == assignment.Live {
@@ -267,7 +268,10 @@ func (a *attempt) inventory(parts reports) snapshots.Inventory {
 	}
 	for _, r := range parts {
 		inventory.Bytes += r.Bytes
+		inventory.RemoteTopics = append(inventory.RemoteTopics, r.RemoteTopics...)
 	}
+	slices.Sort(inventory.RemoteTopics)
+	inventory.RemoteTopics = slices.Compact(inventory.RemoteTopics)
 	for _, v := range a.online {
 		volume := snapshots.Volume{Name: v.ID()}
 		for _, node := range slices.Sorted(maps.Keys(parts)) {

@@ -45,6 +45,10 @@ type Inventory struct {
 	ClusterFiles []File `json:"clusterFiles"`
 	// Missing names the partitions that were offline, in a snapshot that was allowed to lack them.
 	Missing []string `json:"missing,omitempty"`
+	// RemoteTopics have records that are only in remote storage, and RemoteDeleteDelayMs is the value
+	// of kaas.remote.delete.delay.ms. Earlier releases write and read neither.
+	RemoteTopics        []string `json:"remoteTopics,omitempty"`
+	RemoteDeleteDelayMs int64    `json:"remoteDeleteDelayMs,omitempty"`
 	// Volume names the volume of this copy.
 	Volume string `json:"volume"`
 }

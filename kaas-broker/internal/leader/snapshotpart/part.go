@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -36,13 +37,14 @@ type part struct {
 	mu          sync.Mutex                       // never held across a file call
 	next        int                              // of leaderships, the first whose link has not begun
 	linked      map[string][]snapshots.Partition // by volume
+	remote      map[string]bool                  // topics with records that are only in remote storage
 	directories map[string]*snapshots.Attempt    // by volume; nil after close
 }
 
 func holdPart(o Options, r Request) *part {
 	p := &part{
 		options: o, attempt: r.Attempt, leaderships: o.Partitions.Leaderships(),
-		linked: map[string][]snapshots.Partition{}, directories: map[string]*snapshots.Attempt{},
+		linked: map[string][]snapshots.Partition{}, directories: map[string]*snapshots.Attempt{}, remote: map[string]bool{},
 	}
 	if r.Only != uuid.Nil {
 		p.leaderships = slices.DeleteFunc(p.leaderships, func(l ownership.Leadership) bool { return !l.Key.IsSlot() && l.Key.Topic != r.Only })
@@ -144,7 +146,7 @@ func (p *part) link(ctx context.Context, skip []assignment.Key) (Response, error
 	if err := (vfs.BoundedCall{}).Run(ctx, func() error { return p.writeParts(parts) }); err != nil {
 		return Response{}, err
 	}
-	r.Parts = parts
+	r.Parts, r.RemoteTopics = parts, slices.Sorted(maps.Keys(p.remote))
 	return r, nil
 }
 
@@ -171,6 +173,9 @@ func (p *part) linkOne(ctx context.Context, l *ownership.Leadership) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.linked[l.Home.Volume] = append(p.linked[l.Home.Volume], entry)
+	if result.LocalStart > result.LogStart {
+		p.remote[l.Topic] = true
+	}
 	return nil
 }
 

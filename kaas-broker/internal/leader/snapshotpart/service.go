@@ -74,6 +74,8 @@ type Response struct {
 	Done   bool                      `json:"done,omitzero"`
 	Parts  map[string]snapshots.File `json:"parts,omitempty"`
 	Bytes  int64                     `json:"bytes,omitzero"`
+	// RemoteTopics, once Done, have records that are only in remote storage.
+	RemoteTopics []string `json:"remoteTopics,omitempty"`
 }
 
 // Leadership is a partition that the broker leads.
