@@ -73,6 +73,7 @@ The command waits until the snapshot is complete: --timeout limits each request.
 		if err != nil {
 			return err
 		}
+		p.noticeRemoteTopics(cmd, created.RemoteTopics, created.RemoteDeleteDelayMs)
 		return printResult(cmd, c, "snapshot", writeCreatedSnapshot, created)
 	}
 	return cmd

@@ -27,7 +27,8 @@ Name the snapshot's directory on each volume.
 
 It compares the lengths of segments and the checksums of all other files but indexes. With --records
 it also reads each batch. A snapshot's segments are the live ones, so that finds damage in the
-cluster too, and kaas status then names the partition.
+cluster too, and kaas status then names the partition. It does not read remote storage, and names the
+topics that have records only there.
 
 With --share, each run continues where the last one on these volumes has ended.`
 
@@ -126,6 +127,11 @@ func (p *Process) verifySnapshot(ctx context.Context, cmd *cobra.Command, s *sna
 		p.noticeFindings(cmd, findings)
 		return fmt.Errorf("%s is incomplete or damaged", s.Inventory.Label())
 	}
+	remote, err := remoteTopics(s)
+	if err != nil {
+		p.notice(cmd)(fmt.Sprintf("warning: cannot tell which topics need remote storage: %v", err))
+	}
+	p.noticeRemoteTopics(cmd, remote, s.Inventory.RemoteDeleteDelayMs)
 	var text page
 	total, read := snapshots.SizeOf(s.Segments()), snapshots.SizeOf(scrub.Segments)
 	text.linef("The %s matches its inventory: %s, with %s of records.", s.Inventory.Label(), countPartitions(s), display.Bytes(total))
