@@ -82,6 +82,6 @@ func (r *repair) relinkMirror(t *topic) {
 	}
 	// No source has this id, so the mirror copies nothing from what may be another topic.
 	t.row.Mirror = assignment.Mirror{Name: names[0], State: assignment.Following, SourceID: uuid.Max}
-	r.advisef("topic %[1]s: is read-only and not copied, because its source is unknown; delete it so that its mirror copies it again, "+
-		"or keep its records with: kaas mirror promote --force %[2]s %[1]s", t.row.Name, names[0])
+	r.advisef("topic %[1]s: is read-only and not copied, because its source is unknown; if the source still has all its records, "+
+		"delete it so that its mirror copies it again; otherwise keep them with: kaas mirror promote --force %[2]s %[1]s", t.row.Name, names[0])
 }

@@ -109,6 +109,7 @@ func (r *repair) applyRemote(_ context.Context, t *topic, index int32) error {
 		case err == nil:
 			r.reportRecovery(plan, t.label(index), dir.Path())
 			r.reportMissing(plan, t.label(index))
+			err = r.adviseOnMissing(plan, t.label(index), dir)
 		case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
 			err = fmt.Errorf("%w; free space on the volume or enlarge it, and run this command again", err)
 		}
@@ -148,10 +149,23 @@ func (r *repair) reportMissing(plan *storage.RemoteRestore, label string) {
 	for _, gap := range plan.Missing {
 		r.reportf("partition %s: offsets %d to %d are MISSING in remote storage, and reads of them fail", label, gap[0], gap[1]-1)
 	}
-	if n := len(plan.Missing); n > 0 {
-		r.requiref("partition %s: restore the missing objects and run this command again, or start the brokers and "+
-			"delete the records before offset %d with kaas topics delete-records", label, plan.Missing[n-1][1])
+}
+
+// adviseOnMissing names delete-records only where that deletes nothing but missing offsets.
+func (r *repair) adviseOnMissing(plan *storage.RemoteRestore, label string, dir vfs.Dir) error {
+	if len(plan.Missing) == 0 {
+		return nil
 	}
+	state, err := storage.ReadRemoteState(dir)
+	if err != nil {
+		return err
+	}
+	remedy := "move the consumers past them with kaas groups reset-offsets"
+	if gap := plan.Missing[0]; len(plan.Missing) == 1 && gap[0] == plan.LogStart && gap[1] <= state.LocalStart {
+		remedy = fmt.Sprintf("give up only them with kaas topics delete-records --before %d", gap[1])
+	}
+	r.requiref("partition %s: restore the objects of the MISSING offsets and run this command again, or start the brokers and %s", label, remedy)
+	return nil
 }
 
 func (r *repair) inPartition(t *topic, index int32, work func(vfs.Dir) error) error {

@@ -131,8 +131,8 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 		row, listed := r.Ledger.Current().Topic(s.id)
 		deleted := listed && row.State == assignment.Deleting
 		if deleted {
-			r.advisef("topic %s: with id %s is deleted, and its remote records will be DELETED when brokers run; "+
-				"to keep them, recover onto a backup from before the deletion instead", s.name, s.id)
+			r.advisef("topic %s: with id %s is deleted, and its remote records will be DELETED "+
+				"after kaas.remote.delete.delay.ms; to keep them, recover onto a backup from before the deletion instead", s.name, s.id)
 		}
 		return deleted
 	})
@@ -164,7 +164,8 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 
 // addTopic returns a topic without partitions for one that only the store has, or nil.
 func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
-	const replace = "topic %s: to get the one with id %s instead, start the brokers, delete the other topic, stop them, and run --recover-remote"
+	const replace = "topic %s: to get the one with id %s instead, start the brokers, copy the records that you need out of the other topic, " +
+		"delete the other topic, stop the brokers, and run --recover-remote"
 	switch other := names[catalog.Fold(s.name)]; {
 	case other != nil: // as a soft-deleted topic it would expire, with its objects
 		r.reportf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage", s.name, s.id)
@@ -183,6 +184,7 @@ func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
 	t := &topic{row: &assignment.Topic{Name: s.name, ID: s.id, State: assignment.Live, Config: s.Config}}
 	names[catalog.Fold(s.name)] = t
 	r.reportf("topic %s: is added from remote storage, with a partition count of %d", s.name, s.Partitions)
+	r.reportf("topic %s: may have been deleted, because objects outlive their topic; if so, delete it again", s.name)
 	return t
 }
 
@@ -221,7 +223,7 @@ func (r *repair) reviseSoftDeletion(t *topic, topics []*topic) {
 	remedy := "run kaas topics restore"
 	switch {
 	case slices.ContainsFunc(topics, hasName):
-		remedy = "delete the topic that has its name, and " + remedy
+		remedy = "copy the records that you need out of the topic that has its name, delete that topic, and " + remedy
 	case rebuilt:
 		row.State, row.KeepFor = assignment.Live, 0
 		r.reportf("topic %s: was soft-deleted, and is restored, because remote storage has later records", row.Name)
