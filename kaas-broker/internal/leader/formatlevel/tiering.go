@@ -10,8 +10,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-const disableTieringAdvice = "delete them, or set remote.storage.enable=false and remote.log.delete.on.disable=true, " +
-	"which deletes their remote records"
+const disableTieringAdvice = "copy the records that you need to other topics, and then delete them, or set " +
+	"remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes their remote records"
 
 // CheckTiering is CheckMirrors for tiered topics.
 func (b *Broker) CheckTiering() error { return b.checkMirrorLevel("tiered topics") }
@@ -55,7 +55,8 @@ func (c *controller) checkNoRemoteState(ctx context.Context) error {
 	if err != nil || len(names) == 0 {
 		return err
 	}
-	return fmt.Errorf("topics still have remote segments (%s): wait if these are being deleted; otherwise restore the topics "+
+	return fmt.Errorf("topics still have remote segments (%s): wait if these are being deleted, which takes "+
+		"kaas.remote.delete.delay.ms unless you set that to 0; otherwise restore the topics "+
 		"if they are soft-deleted, and %s", listNames(names), disableTieringAdvice)
 }
 
