@@ -10,7 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
-const disableTieringAdvice = "copy the records that you need to other topics, and then delete them, or set " +
+const disableTieringAdvice = "copy the records that you need elsewhere; then delete the topics, or set " +
 	"remote.storage.enable=false and remote.log.delete.on.disable=true, which deletes their remote records"
 
 // CheckTiering is CheckMirrors for tiered topics.
