@@ -175,6 +175,7 @@ func (e *fetchEncoder) count(n int) {
 }
 
 func (e *fetchEncoder) text(s string) {
+	s = fitString(s)
 	if e.flexible {
 		e.uvarint(len(s) + 1)
 	} else {

@@ -2,6 +2,7 @@ package codec
 
 import (
 	"encoding/binary"
+	"math"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 )
@@ -17,11 +18,15 @@ const sizePrefix = 4
 // it before it knows which versions the broker speaks (KIP-511).
 //
 // Leader hints of Produce below v10 and Fetch below v16 are removed from resp.
+// Oversized strings are cut, see AppendResponseBody. The result is nil if the
+// response is too large for a frame.
 func AppendResponse(dst []byte, h RequestHeader, resp kmsg.Response) []byte {
 	start := len(dst)
 	dst = appendResponseHeader(dst, h, resp)
 	dropFieldsOfLaterVersions(resp)
-	dst = resp.AppendTo(dst)
+	if dst = AppendResponseBody(dst, resp); dst == nil || len(dst)-start-sizePrefix > math.MaxInt32 {
+		return nil
+	}
 	binary.BigEndian.PutUint32(dst[start:], uint32(len(dst)-start-sizePrefix))
 	return dst
 }

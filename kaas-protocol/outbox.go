@@ -62,6 +62,9 @@ func (o *outbox) send(header codec.RequestHeader, reply Reply) (int64, error) {
 	default:
 		*kept = codec.AppendResponse((*kept)[:0], header, message)
 	}
+	if *kept == nil {
+		return 0, errors.New("response is too large for a frame")
+	}
 	if len(cuts) == 0 {
 		n, err := o.connection.stream.Write(*kept)
 		return int64(n), sendFailure(err)

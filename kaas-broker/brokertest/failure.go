@@ -6,6 +6,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
 // maxDepth is how many lists lie in one another in a response: groups, topics, partitions.
@@ -49,7 +51,7 @@ func concernsWhole(code int16) bool {
 func carries(response kmsg.Response, code int16) bool {
 	received := kmsg.ResponseForKey(response.Key())
 	received.SetVersion(response.GetVersion())
-	return received.ReadFrom(response.AppendTo(nil)) == nil && holds(reflect.ValueOf(received).Elem(), code)
+	return received.ReadFrom(codec.AppendResponseBody(nil, response)) == nil && holds(reflect.ValueOf(received).Elem(), code)
 }
 
 func holds(row reflect.Value, code int16) bool {

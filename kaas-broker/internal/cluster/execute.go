@@ -80,5 +80,9 @@ func run(ctx context.Context, start protocol.StartFunc, r peer.Request, message 
 	if err != nil {
 		return nil, err
 	}
-	return reply.Message.AppendTo(nil), nil
+	body := codec.AppendResponseBody(nil, reply.Message)
+	if body == nil {
+		return nil, errors.New("the response is too large to encode")
+	}
+	return body, nil
 }

@@ -114,7 +114,9 @@ func (f *forwarder) sendInternal(ctx context.Context, request kmsg.Request) (kms
 // the sender. The error is errLocal if the caller has to handle the request, and
 // assignment.ErrUncertain if a controller may have begun.
 func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope peer.Request, received time.Time) (kmsg.Response, error) {
-	f.complete(&envelope, request)
+	if f.complete(&envelope, request); envelope.Body == nil {
+		return nil, fmt.Errorf("pass %s on to the controller: a field is too long", kmsg.NameForKey(request.Key()))
+	}
 	ctx, cancel := context.WithDeadline(ctx, received.Add(envelope.Timeout))
 	defer cancel()
 	var uncertain error
@@ -144,10 +146,11 @@ func (f *forwarder) send(ctx context.Context, request kmsg.Request, envelope pee
 	return decodeResponse(request, body)
 }
 
-// complete adds the request to its envelope, with an id that all attempts share.
+// complete adds the request to its envelope, with an id that all attempts share. The body is nil
+// if the request cannot be encoded.
 func (f *forwarder) complete(envelope *peer.Request, request kmsg.Request) {
 	envelope.Node, envelope.ID = f.node, uuid.NewString()
-	envelope.Key, envelope.Version, envelope.Body = request.Key(), request.GetVersion(), request.AppendTo(nil)
+	envelope.Key, envelope.Version, envelope.Body = request.Key(), request.GetVersion(), request.AppendTo([]byte{})
 	applied := f.cluster.Assignment().Version
 	envelope.Epoch, envelope.Generation = applied.Epoch, applied.Generation
 	envelope.Timeout = forwardTimeout

@@ -43,7 +43,8 @@ func Dial(address, clientID string, timeout time.Duration) (*Conn, error) {
 	return New(conn, clientID), nil
 }
 
-// Encode returns a request with its size and header. An empty client id is sent as null.
+// Encode returns a request with its size and header. An empty client id is sent as null. The
+// result is nil if a field is too long.
 func Encode(request kmsg.Request, clientID string, correlation int32) []byte {
 	if clientID == "" {
 		return kmsg.NewRequestFormatter().AppendRequest(nil, request, correlation)
@@ -58,8 +59,12 @@ func Sized(frame []byte) []byte {
 
 // Send writes a request with the next correlation id.
 func (c *Conn) Send(request kmsg.Request) error {
+	frame := Encode(request, c.clientID, c.Correlation+1)
+	if frame == nil {
+		return fmt.Errorf("encode %s: a field is too long", kmsg.NameForKey(request.Key()))
+	}
 	c.Correlation++
-	_, err := c.Write(Encode(request, c.clientID, c.Correlation))
+	_, err := c.Write(frame)
 	return err
 }
 

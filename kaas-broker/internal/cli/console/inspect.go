@@ -12,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kbin"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-codec"
 )
 
 // The sizes of a frame's length, and of the start of a request: that, key, version, correlation ID.
@@ -81,7 +83,8 @@ func (c *inspectedConn) inspected(frame []byte) []byte {
 	if response.ReadFrom(body.Src) != nil || !c.inspect(response) {
 		return frame
 	}
-	frame = response.AppendTo(slices.Clip(frame[:len(frame)-len(body.Src)]))
+	// The body was decoded from one frame, so nothing but a string can be too long.
+	frame = codec.AppendResponseBody(slices.Clip(frame[:len(frame)-len(body.Src)]), response)
 	binary.BigEndian.PutUint32(frame, uint32(len(frame)-lengthSize))
 	return frame
 }
