@@ -3,6 +3,8 @@ package group
 import (
 	"errors"
 	"sync"
+	"math"
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
@@ -198,13 +200,15 @@ func (l *Live) answer(e Effects) {
 	}
 }
 
-// newMemberID builds an id as Kafka does: the instance id or client id, and a UUID.
+// newMemberID builds an id as Kafka does: the instance id or client id, and a UUID. The name is
+// cut so that the id fits a string of the protocol, and is valid UTF-8 so that it is stored unchanged.
 func newMemberID(r JoinRequest) string {
 	name := r.ClientID
 	if r.InstanceID != nil {
 		name = *r.InstanceID
 	}
-	return name + "-" + uuid.NewString()
+	suffix := "-" + uuid.NewString()
+	return strings.ToValidUTF8(name[:min(len(name), math.MaxInt16-len(suffix))], "") + suffix
 }
 
 // maxReason bounds, in bytes, what clients can put into logs.
