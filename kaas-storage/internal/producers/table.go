@@ -259,6 +259,22 @@ func (t Table) Trim(keep int) (marker int64) {
 	return marker
 }
 
+// ForgetBelow forgets the batches before an offset, and the producers that have none left. Open
+// transactions stay, with their batches.
+func (t Table) ForgetBelow(offset int64) {
+	for id, p := range t {
+		state, from := p.TransactionState(), offset
+		if state.Start >= 0 {
+			from = min(from, state.Start)
+		}
+		onlyMarker := len(p.Batches) == 0 && state.Marker >= offset // which has raised its epoch
+		p.Batches = slices.DeleteFunc(p.Batches, func(m BatchMark) bool { return m.BaseOffset < from })
+		if len(p.Batches) == 0 && state.Start < 0 && !onlyMarker {
+			delete(t, id)
+		}
+	}
+}
+
 // InTransaction reports whether a transaction of this producer and epoch is open.
 func (t Table) InTransaction(producerID int64, epoch int16) bool {
 	p := t[producerID]

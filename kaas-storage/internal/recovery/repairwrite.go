@@ -142,11 +142,26 @@ func rereadPart(ctx context.Context, s *segment.Segment, part repairPart, visit 
 	return nil
 }
 
+// firstOwnOffset is where the batches of the lost manifest's epoch begin. Earlier ones may be those of
+// a clone's source, whose producers use the same sequence numbers again here, and only the manifest
+// knew that. Forgetting them can store a late retry twice; remembering them could drop a new record.
+func (r *repairPlan) firstOwnOffset() int64 {
+	for _, e := range r.epochs {
+		if e.Epoch >= r.old.Epoch {
+			return e.First
+		}
+	}
+	return r.next
+}
+
 // closeRepaired begins the own segment, and puts the recovery point at its end. Its first batch is
 // empty: a consumer in a gap at the end of the log would wait there. The aborts that had no place in a
 // gap follow.
 func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	m, o := t.Manifest, &r.scanned
+	if r.rebuilt {
+		o.producers.ForgetBelow(r.firstOwnOffset())
+	}
 	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: o.producers.Snapshot()}, m.Epoch, r.config)
 	r.mirror.Seal() // these batches take offsets that a mirror's source uses too
 	m.Mirror, t.Tail.Mirror = r.mirror, r.mirror
