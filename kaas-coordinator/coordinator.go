@@ -69,6 +69,7 @@ func (c *Coordinator) Run(ctx context.Context) error {
 	work.Go(func() { every(ctx, c.options.Offsets.CheckInterval, c.sweep) })
 	work.Go(func() { every(ctx, c.options.Transactions.ReapInterval, c.reap) })
 	work.Go(func() { every(ctx, c.options.Transactions.IDReapInterval, c.forget) })
+	work.Go(func() { every(ctx, c.uptimeInterval(), c.recordUptime) })
 	work.Wait()
 	return context.Cause(ctx)
 }

@@ -4,6 +4,7 @@ import "time"
 
 // sweep looks for expired offsets and abandoned groups.
 func (c *Coordinator) sweep() {
+	c.recordUptime() // a process that lives long enough to expire offsets also ages them
 	now := c.options.Clock.Now()
 	for _, led := range c.all() {
 		expired, err := led.sweep(now, c.options.Offsets.Retention)
@@ -23,7 +24,7 @@ func (l *leadership) sweep(now time.Time, retention time.Duration) (int, error) 
 		return 0, nil // its new leader checks it
 	}
 	defer l.Unlock()
-	removed := 0
+	removed, now := 0, l.uptime.discount(now, retention)
 	for id, e := range l.groups {
 		if l.shareGroup(id) != nil {
 			continue // never expires, as in Kafka

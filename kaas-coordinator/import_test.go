@@ -89,10 +89,13 @@ func TestImportYieldsToAnOpenTransaction(t *testing.T) {
 func TestImportRewritesAnUnchangedOffsetBeforeItExpires(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		p := start(t, prepared(t), coordinator.Options{Offsets: coordinator.OffsetConfig{Retention: time.Hour}}, "g")
-		for i, want := range []int64{1, 1, 2, 2, 3} {
+		log := p.taken[slot.Of("g", slot.DefaultCount)]
+		for i, want := range []int64{1, 0, 1, 0, 1} {
+			synctest.Wait()
+			before := log.Offsets().LogEnd
 			p.imports(1, int64(i+1), commitOf("t", 0, 10), imported(10))
-			if got := p.taken[slot.Of("g", slot.DefaultCount)].Offsets().LogEnd; got != want {
-				t.Fatalf("%d records after import %d, want %d", got, i+1, want)
+			if got := log.Offsets().LogEnd - before; got != want {
+				t.Fatalf("import %d has written %d records, want %d", i+1, got, want)
 			}
 			time.Sleep(20 * time.Minute)
 		}

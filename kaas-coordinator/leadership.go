@@ -34,6 +34,7 @@ type leadership struct {
 
 	transactions map[string]*transaction
 	marks        map[int64]placed // by producer id
+	uptime       uptime
 
 	ctx        context.Context // ends deliveries and lookups; set by load, ended by close
 	cancel     context.CancelFunc

@@ -51,6 +51,7 @@ func (c *Coordinator) restore(led *leadership, loaded *replayed) error {
 		return err
 	}
 	led.fill(*loaded, c.options.Clock.Now())
+	c.findDowntime(led)
 	return c.retireStale(led)
 }
 
@@ -63,6 +64,7 @@ type replayed struct {
 
 	transactions map[string]*transaction
 	marks        map[int64]placed
+	uptime       uptime
 }
 
 // apply takes one record.
@@ -140,7 +142,11 @@ func (r *replayed) applyTransaction(id string, value []byte, at int64) error {
 }
 
 // applyMark takes a marker record of a replay.
-func (r *replayed) applyMark(producerID int64, value []byte) error {
+func (r *replayed) applyMark(producerID int64, value []byte) (err error) {
+	if producerID == uptimeProducer {
+		r.uptime, err = decodeUptime(value)
+		return err
+	}
 	if value == nil {
 		delete(r.marks, producerID)
 		return nil
@@ -155,7 +161,7 @@ func (r *replayed) applyMark(producerID int64, value []byte) error {
 
 // fill shows what a replay found. The caller holds the lock.
 func (l *leadership) fill(loaded replayed, today time.Time) {
-	l.transactions, l.marks = loaded.transactions, loaded.marks
+	l.transactions, l.marks, l.uptime = loaded.transactions, loaded.marks, loaded.uptime
 	for _, t := range l.transactions {
 		t.reopen(today)
 	}

@@ -77,14 +77,15 @@ func (l *leadership) forget(now time.Time, o TransactionOptions) (int, error) {
 	}
 	defer l.Unlock()
 	var expired []slot.Record
+	forIDs, forMarks := l.uptime.discount(now, o.IDExpiry), l.uptime.discount(now, o.ProducerExpiry)
 	for id, t := range l.transactions {
-		if t.IsExpired(now, o.IDExpiry) {
+		if t.IsExpired(forIDs, o.IDExpiry) {
 			expired = append(expired, slot.Record{Key: slot.TransactionKey(id)})
 		}
 	}
 	staging := l.stagingProducers()
 	for producer, mark := range l.marks {
-		if !staging[producer] && mark.IsExpired(now, o.ProducerExpiry) {
+		if !staging[producer] && mark.IsExpired(forMarks, o.ProducerExpiry) {
 			expired = append(expired, slot.Record{Key: slot.MarkerKey(producer)})
 		}
 	}

@@ -187,7 +187,7 @@ func marksIn(t *testing.T, filesystem vfs.FS, number int) int {
 	must(t, err)
 	marks := map[int64]bool{}
 	s, err := slot.Open(context.Background(), partition, func(r slot.Record, _ int64) error {
-		if r.Key.Kind == slot.KindMarker {
+		if r.Key.Kind == slot.KindMarker && r.Key.ProducerID >= 0 { // not the record of the uptime
 			marks[r.Key.ProducerID] = true
 			if r.Value == nil {
 				delete(marks, r.Key.ProducerID)
