@@ -110,6 +110,10 @@ type Topic struct {
 	Declared *Declaration `json:"declared,omitempty"`
 	// KeepFor is how much longer a controller keeps the data of a topic that is out of service.
 	KeepFor time.Duration `json:"keepFor,omitzero"` // in nanoseconds
+	// PausedBeforeDeletion means that the topic's cleanup was already paused when it was soft-deleted,
+	// so that pause does not stop KeepFor. It is not sent to brokers. Earlier releases drop it, and
+	// the topic then stays.
+	PausedBeforeDeletion bool `json:"pausedBeforeDeletion,omitzero"`
 	// Guard is what the topic's declarer asks of the controller. It is not sent to brokers. A
 	// controller of a release that does not know it drops it, and the declarer sets it again.
 	Guard Guard `json:"guard,omitzero"`

@@ -21,4 +21,6 @@ type DeletedTopic struct {
 	Partitions int       `json:"partitions"`
 	// SecondsLeft is how much longer the records are retained. It may be ten minutes too high.
 	SecondsLeft int64 `json:"secondsLeft"`
+	// Paused means that a repair has stopped SecondsLeft, so the topic does not expire.
+	Paused bool `json:"paused,omitzero"`
 }

@@ -75,7 +75,11 @@ func writeTopicList(p *page, topics []admin.TopicSummary) {
 func writeDeletedTopics(p *page, topics []adminapi.DeletedTopic) {
 	var rows [][]any
 	for _, t := range topics {
-		rows = append(rows, []any{t.Name, t.ID, t.Partitions, time.Duration(t.SecondsLeft) * time.Second})
+		var left any = time.Duration(t.SecondsLeft) * time.Second
+		if t.Paused {
+			left = "paused"
+		}
+		rows = append(rows, []any{t.Name, t.ID, t.Partitions, left})
 	}
 	p.table("TOPIC ID PARTITIONS TIME-LEFT", rows)
 }

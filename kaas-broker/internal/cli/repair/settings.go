@@ -47,7 +47,8 @@ func (r *repair) reviewSettings(t *topic, listed bool) error {
 		r.reportf("topic %s: its .config.json is missing or damaged, so its settings are unknown", t.row.Name)
 	}
 	contradicted := slices.ContainsFunc(copies, func(other map[string]string) bool { return mayDeleteMore(t.row.Config, other) })
-	if untrusted || (contradicted || r.before.oldDefaults) && !topicconfig.IsCleanupPaused(t.row.Config) {
+	mayDelete := !topicconfig.IsCleanupPaused(t.row.Config) || t.row.PausedBeforeDeletion
+	if untrusted || (contradicted || r.before.oldDefaults) && mayDelete {
 		r.pauseCleanup(t)
 	}
 	return nil
@@ -71,6 +72,7 @@ func (r *repair) pauseCleanup(t *topic) {
 		}
 	}
 	config[topicconfig.CleanupPaused], t.row.Config = "true", config
+	t.row.PausedBeforeDeletion = false
 	if t.row.State == assignment.Kept {
 		r.advisef("topic %s: with id %s is soft-deleted, and does not expire; to use or delete it, first run kaas topics restore --id %[2]s -- %[1]s "+
 			"while no other topic has its name", t.row.Name, t.row.ID)

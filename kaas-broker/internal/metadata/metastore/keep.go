@@ -53,7 +53,7 @@ func (s *Store) Keep(ctx context.Context, id uuid.UUID, keepFor time.Duration) e
 func softDeleted(row *assignment.Topic, keepFor time.Duration) *assignment.Topic {
 	next := row.Clone()
 	next.State, next.KeepFor, next.Declared = assignment.Kept, keepFor, nil
-	next.Guard = assignment.Guard{}
+	next.Guard, next.PausedBeforeDeletion = assignment.Guard{}, topicconfig.IsCleanupPaused(row.Config)
 	if keepFor <= 0 {
 		next.State = assignment.Deleting
 	}
@@ -95,15 +95,16 @@ func (s *Store) restored(draft *assignment.Draft, id uuid.UUID) (*assignment.Top
 	next := row.Clone()
 	// The resource of a former declaration may be about to go, and must not take the topic with it.
 	next.State, next.KeepFor, next.Declared = assignment.Live, 0, nil
+	next.PausedBeforeDeletion = false
 	s.place(draft, next, 0)
 	draft.Put(next)
 	return next, nil
 }
 
-// expires reports whether a topic is soft-deleted and its time runs. With a paused cleanup the
-// deletion itself may be outdated.
+// expires reports whether a topic is soft-deleted and its time runs. A repair stops that time by
+// pausing the cleanup of a deleted topic, because the deletion itself may be outdated.
 func expires(t *assignment.Topic) bool {
-	return t.State == assignment.Kept && !topicconfig.IsCleanupPaused(t.Config)
+	return t.State == assignment.Kept && (t.PausedBeforeDeletion || !topicconfig.IsCleanupPaused(t.Config))
 }
 
 // firstToGo returns the soft-deleted topic with the least time left on a volume that is full, so

@@ -88,7 +88,9 @@ func (s *Store) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 	topics = []adminapi.DeletedTopic{}
 	for _, t := range s.options.Ledger.Current().Topics() {
 		if t.State == assignment.Kept {
-			topics = append(topics, adminapi.DeletedTopic{Name: t.Name, ID: t.ID, Partitions: len(t.Partitions), SecondsLeft: int64(t.KeepFor.Seconds())})
+			topics = append(topics, adminapi.DeletedTopic{
+				Name: t.Name, ID: t.ID, Partitions: len(t.Partitions), SecondsLeft: int64(t.KeepFor.Seconds()), Paused: !expires(t),
+			})
 		}
 	}
 	slices.SortFunc(topics, func(a, b adminapi.DeletedTopic) int {

@@ -14,6 +14,13 @@ func (b *Broker) repairProblems() (f findings) {
 				t.Name, topicconfig.ResumeCommand(t.Name))
 		}
 	}
+	deleted, _ := b.Cluster.Topics().SoftDeleted() // only the active controller knows them
+	for _, t := range deleted {
+		if t.Paused {
+			f.topicf(declare.CleanupPaused, t.Name, `soft-deleted topic %s does not expire, because its deletion may be outdated. `+
+				`Run "kaas topics restore --id %s -- %[1]s" while no other topic has its name, and then keep it or delete it again.`, t.Name, t.ID)
+		}
+	}
 	for _, r := range b.Partitions.Restored() {
 		const message = "partition %s: %s. Find the program that removes files from the volume."
 		if t, exists := topics.ByID(r.Key.Topic); exists {
