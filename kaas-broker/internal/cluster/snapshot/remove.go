@@ -16,6 +16,9 @@ import (
 const (
 	// upkeepInterval is how often the controller looks for expired snapshots and for reports of damage.
 	upkeepInterval = 10 * time.Second
+	// A snapshot that has expired more than minDowntime before a term, while the cluster was stopped,
+	// stays for downtimeGrace of that term.
+	minDowntime, downtimeGrace = 10 * time.Minute, time.Hour
 	// unlinkSlice is for how long a removal unlinks files, before a publication gets its turn.
 	unlinkSlice = 5 * time.Second
 )
@@ -129,8 +132,9 @@ func (m *Manager) maintain(ctx context.Context) {
 	ticker := time.NewTicker(upkeepInterval)
 	defer ticker.Stop()
 	var swept []*storage.Volume
+	began := time.Now()
 	for failing := false; ctx.Err() == nil; {
-		err := errors.Join(m.expire(ctx), m.checkDamage(ctx))
+		err := errors.Join(m.expire(ctx, time.Since(began)), m.checkDamage(ctx))
 		if online := m.volumes(); !slices.Equal(online, swept) {
 			unswept := m.sweep(ctx)
 			if err = errors.Join(err, unswept); unswept == nil {
@@ -150,15 +154,19 @@ func (m *Manager) maintain(ctx context.Context) {
 	}
 }
 
-func (m *Manager) expire(ctx context.Context) error {
+// expire removes the expired snapshots. term is how long this controller has been active.
+func (m *Manager) expire(ctx context.Context, term time.Duration) error {
+	isDue := func(s adminapi.Snapshot) bool {
+		return m.hasExpired(s) && (term >= downtimeGrace || m.earlier().Sub(s.Expires) <= term+minDowntime)
+	}
 	list, err := m.read(ctx)
-	if err != nil || !slices.ContainsFunc(list.Snapshots, m.hasExpired) {
+	if err != nil || !slices.ContainsFunc(list.Snapshots, isDue) {
 		return err
 	}
 	err = m.change(ctx, func(roots snapshots.Roots) error {
 		list, err := m.read(ctx) // a creation may have replaced one meanwhile
 		for _, s := range list.Snapshots {
-			if err == nil && m.hasExpired(s) {
+			if err == nil && isDue(s) {
 				m.Logger.Info().Str("snapshot", s.Name).Msg("snapshot has expired, and is removed")
 				err = m.remove(ctx, roots, s.Name)
 			}

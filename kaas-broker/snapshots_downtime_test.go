@@ -1,0 +1,25 @@
+package broker
+
+import (
+	"testing"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+func TestSnapshotOutlastsADowntimeByAnHour(t *testing.T) {
+	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
+		s.mustCreate("nightly", adminapi.CreateSnapshot{Keep: time.Minute})
+		s.kill(s.at)
+		time.Sleep(20 * time.Minute)
+		s.at = s.startAs(0)
+		client := s.client(s.at)
+		defer client.Close()
+		s.admin = admin.New(client, 30*time.Second)
+		time.Sleep(55 * time.Minute)
+		s.expectStored("nightly")
+		time.Sleep(10 * time.Minute)
+		s.expectStored()
+	})
+}
