@@ -411,6 +411,7 @@ func TestCloneNeedsACLs(t *testing.T) {
 		}{
 			{"Read on its source", auth.Read, auth.Topic, "orders"},
 			{"Create on its target", auth.Create, auth.Topic, "copy"},
+			{"Write on its target", auth.Write, auth.Topic, "copy"},
 			{"committing offsets", auth.Read, auth.Topic, "copy"},
 			{"Alter on the cluster", auth.Alter, auth.Cluster, auth.ClusterName},
 		} {

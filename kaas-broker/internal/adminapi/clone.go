@@ -26,6 +26,8 @@ type CloneState struct {
 	// Ended means that the topic exists, or that Outcome says why the clone has failed.
 	Ended bool `json:"ended,omitzero"`
 
+	// EscapesDeny means that an ACL denies reading the source, and none does so for the clone.
+	EscapesDeny bool `json:"escapesDeny,omitzero"`
 	// Damaged are the clone's partitions that share a file with known damage.
 	Damaged []int32 `json:"damaged,omitempty"`
 	// Groups are the source's committed offsets at the instant of the clone, which the client commits.

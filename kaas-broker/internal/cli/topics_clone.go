@@ -26,8 +26,9 @@ nor one with records that are only in remote storage.
 A dry run checks the names, the settings and the files of a snapshot. It opens no partition, so it does
 not find offline partitions, damaged records or records that are only remote, and lists no groups.
 
-The command waits until the clone is complete: --timeout limits each request. It needs Read on SOURCE
-and Create on TARGET. --snapshot also needs Alter on the cluster, and --groups Read on TARGET and on each group.`,
+The command waits until the clone is complete: --timeout limits each request. It needs Read on SOURCE,
+and Create and Write on TARGET. --snapshot also needs Alter on the cluster, and --groups Read on TARGET and on
+each group. The ACLs of SOURCE do not apply to TARGET, not even a deny.`,
 		Example: `Rehearse a change on the present records, and get back a deleted topic:
   kaas topics clone orders rehearsal
   kaas topics clone invoices invoices --snapshot nightly --groups`,

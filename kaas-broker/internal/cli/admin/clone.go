@@ -26,11 +26,14 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	request.Request = uuid.NewString()
 	state, err := c.awaitClone(ctx, request, progress)
 	topic := Outcome{Name: request.Target, Action: Created}
+	if err == nil && state.EscapesDeny {
+		topic.Warnings = []string{fmt.Sprintf("an ACL denies access to %s, but does not cover its clone %s; see kaas acls list", request.Source, request.Target)}
+	}
 	if topic.finish(request.DryRun, err); !topic.Done {
 		return []Outcome{topic}
 	}
-	topic.Warnings = []string{fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the cloned records; turn them on with: %s",
-		request.Target, topicconfig.ResumeCommand(request.Target))}
+	topic.Warnings = append(topic.Warnings, fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the cloned records; turn them on with: %s",
+		request.Target, topicconfig.ResumeCommand(request.Target)))
 	for _, p := range state.Damaged {
 		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))

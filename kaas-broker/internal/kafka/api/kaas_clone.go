@@ -2,6 +2,8 @@ package api
 
 import (
 	"context"
+	"slices"
+	"strings"
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
@@ -24,6 +26,7 @@ func (h *Handlers) answerClone(ctx context.Context, r *protocol.Request, request
 		ctx, cancel := context.WithDeadline(ctx, deadlineOf(r, request.TimeoutMillis).until)
 		defer cancel()
 		state, err = h.Snapshots.Clone(ctx, clone)
+		state.EscapesDeny = state.Ended && escapesDeny(h.Policies.Current().Rules, clone)
 	}
 	groups := state.Groups
 	state.Outcome, state.Groups = outcomeOf(err), nil
@@ -45,10 +48,27 @@ func (h *Handlers) authorizeClone(conn *protocol.Conn, clone adminapi.CloneTopic
 		return refuse(kerr.TopicAuthorizationFailed, "a clone needs an ACL for Read on its source")
 	case !h.hasClusterACL(conn, auth.Create) && !h.mayTopic(conn, auth.Create, clone.Target):
 		return refuse(kerr.TopicAuthorizationFailed, "a clone needs an ACL for Create on its target")
+	case !h.mayTopic(conn, auth.Write, clone.Target):
+		return refuse(kerr.TopicAuthorizationFailed, "a clone needs an ACL for Write on its target")
 	case clone.Groups && !h.mayTopic(conn, auth.Read, clone.Target):
 		return refuse(kerr.TopicAuthorizationFailed, "committing offsets for a clone needs an ACL for Read on it")
 	case clone.Snapshot != "" && !h.mayCluster(conn, auth.Alter):
 		return refuse(kerr.ClusterAuthorizationFailed, "a clone from a snapshot needs an ACL for Alter on the cluster")
 	}
 	return nil
+}
+
+// escapesDeny reports whether a principal is denied reading the source, but not the target.
+func escapesDeny(rules []auth.Rule, clone adminapi.CloneTopic) bool {
+	denied := func(topic string) (principals []string) {
+		for _, r := range rules {
+			named := r.Name == topic || r.Pattern == auth.Literal && r.Name == auth.Wildcard || r.Pattern == auth.Prefixed && strings.HasPrefix(topic, r.Name)
+			if named && r.Resource == auth.Topic && r.Permission == auth.Deny && (r.Operation == auth.Read || r.Operation == auth.All) {
+				principals = append(principals, r.Principal)
+			}
+		}
+		return principals
+	}
+	covered := denied(clone.Target)
+	return slices.ContainsFunc(denied(clone.Source), func(principal string) bool { return !slices.Contains(covered, principal) })
 }
