@@ -13,7 +13,8 @@ const tag = 0x6b61
 // in a request, and respond without it.
 type Field interface {
 	RepairRequest | RepairResponse | []TieredPartition | DrainRequest | DrainResponse | []BrokerRole |
-		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage
+		SnapshotChange | Outcome | SnapshotQuery | SnapshotList | CloneTopic | CloneState | Coverage |
+		Losses
 }
 
 // Put adds the field to a message.

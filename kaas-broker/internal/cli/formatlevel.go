@@ -42,7 +42,8 @@ func setFormatLevel(c *connection) *cobra.Command {
 		Long: `kaas format-level set raises or lowers the format level, and waits until the change is complete.
 
 A change that outlasts the command continues; setting the former level cancels it. A lowering is refused
-while a feature of a higher level is in use. The command needs Alter on the cluster. See docs/operate/upgrade.md.`,
+while a feature of a higher level is in use. With --unsafe, the command and its dry run list what is deleted.
+The command needs Alter on the cluster. See docs/operate/upgrade.md.`,
 		Args: oneName("level"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			level, err := strconv.ParseInt(args[0], 10, 16)

@@ -5,9 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 )
 
@@ -78,16 +82,77 @@ func (c *Client) SetFormatLevel(ctx context.Context, level int16, unsafe, dryRun
 	request := kmsg.NewPtrUpdateFeaturesRequest()
 	request.TimeoutMillis, request.ValidateOnly = c.timeoutMillis, dryRun
 	request.FeatureUpdates = append(request.FeatureUpdates, update)
-	o.finish(dryRun, retry(ctx, func() error {
+	var shareGroups []string
+	if update.UpgradeType == unsafeDowngrade {
+		adminapi.Put(&request.UnknownTags, adminapi.Losses{})
+		shareGroups = c.shareGroupNames(ctx)
+	}
+	var losses adminapi.Losses
+	var known bool
+	err = retry(ctx, func() error {
 		response, err := request.RequestWith(ctx, c.raw)
 		if err != nil {
 			return err
 		}
+		losses, known, _ = adminapi.Get[adminapi.Losses](&response.UnknownTags)
 		err = errorOf(response.ErrorCode, response.ErrorMessage)
 		for _, result := range response.Results { // before v2
 			err = cmp.Or(err, errorOf(result.ErrorCode, result.ErrorMessage))
 		}
 		return needsAlter(err)
-	}))
+	})
+	o.finish(dryRun, err)
+	// A change that outlasts the request goes on deleting.
+	if o.addLosses(losses, shareGroups); err != nil {
+		o.Done = !dryRun && len(o.Changes) > 0
+	} else if update.UpgradeType == unsafeDowngrade && !known {
+		o.Warnings = append(o.Warnings, "the active controller is of an earlier release, and does not list the share groups and settings that this deletes")
+	}
 	return []Outcome{o}, nil
+}
+
+// shareGroupNames lists the share groups that the client can see. The controller names only a few.
+func (c *Client) shareGroupNames(ctx context.Context) (names []string) {
+	ctx, cancel := context.WithTimeout(ctx, c.sideTimeout())
+	defer cancel()
+	groups, _ := c.ListGroups(ctx) // addLosses counts the missing ones
+	for _, g := range groups {
+		if g.Type == typeShare {
+			names = append(names, g.Name)
+		}
+	}
+	return unique(names)
+}
+
+// sideTimeout bounds a list that only describes a change, so that the change keeps most of the time.
+func (c *Client) sideTimeout() time.Duration {
+	return time.Duration(c.timeoutMillis) * time.Millisecond / 4
+}
+
+func (o *Outcome) addLosses(l adminapi.Losses, shareGroups []string) {
+	if l.ShareGroupCount == 0 || len(shareGroups) < len(l.ShareGroups) {
+		shareGroups = l.ShareGroups
+	}
+	for _, name := range shareGroups {
+		o.Changes = append(o.Changes, Change{Key: "share group", From: &name})
+	}
+	if unnamed := l.ShareGroupCount - len(shareGroups); unnamed > 0 {
+		o.Changes = append(o.Changes, Change{Key: "further share groups", From: text(unnamed)})
+	}
+	o.addRemovedSettings("group", l.GroupSettings)
+	o.addRemovedSettings("topic", l.TopicSettings)
+	if l.LockedOut != "" {
+		o.Warnings = append(o.Warnings, "members that use the consumer group protocol are locked out of the groups "+l.LockedOut)
+	}
+	if l.Incomplete != "" {
+		o.Warnings = append(o.Warnings, "more share groups may be deleted than are listed: "+l.Incomplete)
+	}
+}
+
+func (o *Outcome) addRemovedSettings(kind string, settings map[string]map[string]string) {
+	for _, name := range slices.Sorted(maps.Keys(settings)) {
+		for _, key := range slices.Sorted(maps.Keys(settings[name])) {
+			o.Changes = append(o.Changes, Change{Key: fmt.Sprintf("%s of %s %s", key, kind, name), From: new(settings[name][key])})
+		}
+	}
 }

@@ -25,6 +25,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -45,7 +46,7 @@ func (h *Handlers) updateFeatures(ctx context.Context, r *protocol.Request, requ
 	}
 	updates := distinctUpdates(request)
 	if request.Version >= 2 {
-		response.ErrorCode, response.ErrorMessage = h.refusalOf(ctx, "features", h.updateAllOrNone(ctx, request, updates))
+		response.ErrorCode, response.ErrorMessage = h.refusalOf(ctx, "features", h.updateAllOrNone(ctx, request, updates, &response.UnknownTags))
 		return response, ctx.Err()
 	}
 	response.ErrorMessage = new(string)
@@ -54,7 +55,7 @@ func (h *Handlers) updateFeatures(ctx context.Context, r *protocol.Request, requ
 		row.Feature = update.Feature
 		var err error
 		if h.isFormatUpdate(update) {
-			err = h.updateFormat(ctx, request, update)
+			err = h.updateFormat(ctx, request, update, &response.UnknownTags)
 		} else {
 			features, _ := h.Features()
 			err = judgeFeature(update, features, request.ValidateOnly)
@@ -93,7 +94,7 @@ func (h *Handlers) isFormatUpdate(update featureUpdate) bool {
 
 // updateAllOrNone changes the format level last, since no other feature can change. Features that
 // follow the level are compared with what they will be.
-func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeaturesRequest, updates []featureUpdate) (err error) {
+func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeaturesRequest, updates []featureUpdate, tags *kmsg.Tags) (err error) {
 	features, _ := h.Features()
 	format := slices.IndexFunc(updates, h.isFormatUpdate)
 	if format >= 0 {
@@ -107,7 +108,7 @@ func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeat
 		}
 	}
 	if format >= 0 && err == nil {
-		err = h.updateFormat(ctx, request, updates[format])
+		err = h.updateFormat(ctx, request, updates[format], tags)
 	}
 	if errors.Is(err, kerr.InvalidUpdateVersion) {
 		return refuse(kerr.InvalidUpdateVersion, "The update failed for all features since the following feature had an error: %v", err)
@@ -118,7 +119,8 @@ func (h *Handlers) updateAllOrNone(ctx context.Context, request *kmsg.UpdateFeat
 // maxFormatWait is below the Java client's request.timeout.ms, after which it would not see the reason.
 const maxFormatWait = 25 * time.Second
 
-func (h *Handlers) updateFormat(ctx context.Context, request *kmsg.UpdateFeaturesRequest, update featureUpdate) error {
+// updateFormat adds adminapi.Losses to the tags of the response, if the request asks for them.
+func (h *Handlers) updateFormat(ctx context.Context, request *kmsg.UpdateFeaturesRequest, update featureUpdate, tags *kmsg.Tags) error {
 	if update.UpgradeType < upgrade || update.UpgradeType > unsafeDowngrade {
 		return judgeFeature(update, nil, request.ValidateOnly)
 	}
@@ -128,10 +130,17 @@ func (h *Handlers) updateFormat(ctx context.Context, request *kmsg.UpdateFeature
 	}
 	ctx, cancel := context.WithTimeout(ctx, wait)
 	defer cancel()
-	err := h.Format.Update(ctx, formatlevel.Change{
+	change := formatlevel.Change{
 		Level: clusterdir.Level(update.MaxVersionLevel), Downgrade: update.UpgradeType != upgrade,
 		Unsafe: update.UpgradeType == unsafeDowngrade, ValidateOnly: request.ValidateOnly,
-	})
+	}
+	if adminapi.Has(&request.UnknownTags) {
+		change.Losses = new(adminapi.Losses)
+	}
+	err := h.Format.Update(ctx, change)
+	if change.Losses != nil {
+		adminapi.Put(tags, *change.Losses)
+	}
 	switch {
 	case errors.Is(err, formatlevel.ErrRefused):
 		return refuse(kerr.InvalidUpdateVersion, "Invalid update version %d for feature %s: %v.", update.MaxVersionLevel, update.Feature, err)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -31,6 +32,8 @@ type Change struct {
 	// need a higher level. A safe one is refused while there are any. Neither deletes a mirror.
 	Unsafe       bool
 	ValidateOnly bool
+	// Losses, unless it is nil, gets what an accepted unsafe downgrade deletes.
+	Losses *adminapi.Losses
 }
 
 type request struct {
@@ -42,6 +45,7 @@ type acceptance struct {
 	epoch     int64 // of the format that has the new target
 	err       error
 	transient bool // the change was refused because a slot did not answer
+	losses    adminapi.Losses
 }
 
 // Update changes the level, and returns when the change is complete or ctx ends.
@@ -59,6 +63,9 @@ func (b *Broker) Update(ctx context.Context, change Change) error {
 			return fmt.Errorf("%w; at the last attempt, %s", next.err, accepted.err.Error())
 		}
 		accepted = next
+	}
+	if change.Losses != nil {
+		*change.Losses = accepted.losses
 	}
 	if accepted.err != nil || change.ValidateOnly {
 		return accepted.err
@@ -134,11 +141,15 @@ func (c *controller) accept(ctx context.Context, r request) acceptance {
 	if err := c.validate(ctx, r.Change); err != nil {
 		return acceptance{err: fmt.Errorf("%w: %s", ErrRefused, err.Error()), transient: errors.Is(err, errSlotUnavailable)}
 	}
-	if r.ValidateOnly {
-		return acceptance{}
+	var accepted acceptance
+	if r.Unsafe && r.Losses != nil {
+		accepted.losses = c.losses(ctx, r.Level)
 	}
-	err := c.retarget(ctx, r.Change)
-	return acceptance{epoch: c.format.Epoch, err: err}
+	if !r.ValidateOnly {
+		accepted.err = c.retarget(ctx, r.Change)
+		accepted.epoch = c.format.Epoch
+	}
+	return accepted
 }
 
 func (c *controller) validate(ctx context.Context, change Change) error {
