@@ -39,8 +39,9 @@ func TestMirror(t *testing.T) {
 	sh.Await("__complete mirror promote old clicks ''", 0, "audit orders :4")
 
 	sh.Expect("mirror list", 0, "old blocked 3 - -", "2 topics blocked")
+	sh.Expect("mirror resync old --empty --dry-run", 0, "clicks: would be resynced", "!audit")
 	sh.Expect("mirror resync old --empty", 0, "clicks: resynced", "!audit")
-	sh.Expect("mirror resync old audit --dry-run", 0, "would be resynced")
+	sh.Expect("mirror resync old audit --dry-run", 0, "would be resynced", "records: 1, removed")
 	sh.Expect("topics list --deleted", 0, "clicks", "!audit")
 	sh.Expect("mirror resync old audit", 0, "audit: resynced")
 	sh.Expect("mirror alter old --max-bytes-per-second 5000000"+file, 0, "0 -> 5000000", "source: (hidden)")

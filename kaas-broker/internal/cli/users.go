@@ -70,6 +70,9 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 	defer admin.Watch(ctx, f.cluster)()
 	steps := &users.Sequence{Cluster: cluster}
 	result, err := verb(ctx, steps)
+	if err == nil && f.dryRun {
+		err = admin.MayAlterCluster(ctx, cluster)
+	}
 	result.unconfirmed = steps.Unconfirmed
 	return result, admin.New(cluster, f.timeout).Explain(ctx, err)
 }

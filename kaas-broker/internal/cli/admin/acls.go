@@ -68,10 +68,12 @@ func (c *Client) changeACLs(
 ) ([]Outcome, error) {
 	rules = slices.Compact(slices.SortedFunc(slices.Values(rules), compareRules))
 	steps := &users.Sequence{Cluster: c.raw}
-	if !dryRun {
-		if err := send(ctx, steps, rules); err != nil {
-			return nil, fmt.Errorf("%w; kaas acls list shows which ACLs there are now", err)
+	if dryRun {
+		if err := MayAlterCluster(ctx, c.raw); err != nil {
+			return nil, err
 		}
+	} else if err := send(ctx, steps, rules); err != nil {
+		return nil, fmt.Errorf("%w; kaas acls list shows which ACLs there are now", err)
 	}
 	outcomes := make([]Outcome, len(rules))
 	for i, rule := range rules {

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 )
 
 // Kafka cannot validate a deletion, so a dry run asks for the client's authorized operations.
@@ -26,7 +28,41 @@ func needsAlter(err error) error {
 	return err
 }
 
+// MayAlterCluster is the dry run of the ACL check for a change of users, ACLs or brokers. A broker
+// that does not tell the authorized operations denies nothing.
+func MayAlterCluster(ctx context.Context, cluster kmsg.Requestor) error {
+	request := kmsg.NewPtrDescribeClusterRequest()
+	request.IncludeClusterAuthorizedOperations = true
+	if response, err := request.RequestWith(ctx, cluster); err == nil && response.ErrorCode == 0 {
+		if operations := response.ClusterAuthorizedOperations; operations != math.MinInt32 && operations&(1<<kmsg.ACLOperationAlter) == 0 {
+			return needsAlter(kerr.ClusterAuthorizationFailed)
+		}
+	}
+	return nil
+}
+
+// mayDeleteTopic asks the active controller, which also knows what protects a topic.
 func (c *Client) mayDeleteTopic(ctx context.Context, name string) error {
+	request := kmsg.NewPtrDeleteTopicsRequest()
+	request.TimeoutMillis = c.timeoutMillis
+	adminapi.Put(&request.UnknownTags, adminapi.CheckDeletion{Topic: name})
+	return retry(ctx, func() error {
+		response, err := request.RequestWith(ctx, c.raw)
+		if err != nil {
+			return err
+		}
+		switch outcome, found, err := adminapi.Get[adminapi.Outcome](&response.UnknownTags); {
+		case !found:
+			return c.aclsAllowDeleteTopic(ctx, name)
+		case outcome.ErrorCode == kerr.TopicAuthorizationFailed.Code:
+			return withMessage(kerr.TopicAuthorizationFailed, "the ACLs do not allow Delete on the topic")
+		default:
+			return cmp.Or(err, outcome.Err())
+		}
+	})
+}
+
+func (c *Client) aclsAllowDeleteTopic(ctx context.Context, name string) error {
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics, request.IncludeTopicAuthorizedOperations = []kmsg.MetadataRequestTopic{{Topic: &name}}, true
 	response, err := request.RequestWith(ctx, c.raw)

@@ -30,6 +30,9 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 		o.Action = Drained
 	}
 	err := c.checkRunning(ctx, id)
+	if err == nil && dryRun {
+		err = MayAlterCluster(ctx, c.raw)
+	}
 	if err != nil || dryRun {
 		o.finish(dryRun, err)
 		return o
@@ -56,7 +59,9 @@ func (c *Client) Unregister(ctx context.Context, id int32, dryRun bool) Outcome 
 		err = errors.New("it is not fenced; stop it, and wait until kaas brokers shows it as fenced")
 	case dryRun && !slices.Contains(fenced, id):
 		err = withMessage(kerr.BrokerIDNotRegistered, "kaas brokers does not list it")
-	case !dryRun:
+	case dryRun:
+		err = MayAlterCluster(ctx, c.raw)
+	default:
 		request := kmsg.NewPtrUnregisterBrokerRequest()
 		request.BrokerID = id
 		err = retry(ctx, func() error {

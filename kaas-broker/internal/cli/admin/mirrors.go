@@ -208,6 +208,9 @@ func (c *Client) ResyncTopics(ctx context.Context, name string, names []string, 
 			return nil, fmt.Errorf("there is no topic %s here to replace: %s", t.Name, cmp.Or(t.Note, string(t.State)))
 		}
 		ids[i], outcomes[i] = t.ID.String(), Outcome{Name: t.Name, Action: Resynced, Done: !dryRun}
+		if dryRun {
+			outcomes[i].Changes = c.contentsOf(ctx, t.Name)
+		}
 	}
 	return outcomes, c.setMirror(ctx, name, map[string]string{adminapi.KeyResync: strings.Join(ids, ",")}, dryRun)
 }
@@ -222,7 +225,7 @@ func (c *Client) ResyncEmpty(ctx context.Context, name string, dryRun bool) ([]O
 		return nil, err
 	}
 	if dryRun {
-		return []Outcome{{Name: "blocked topics without records", Action: Resynced}}, nil
+		return c.planResyncEmpty(ctx, before), nil
 	}
 	after, err := c.Mirror(ctx, name)
 	if err != nil {
@@ -240,8 +243,39 @@ func (c *Client) ResyncEmpty(ctx context.Context, name string, dryRun bool) ([]O
 			outcomes = append(outcomes, Outcome{Name: t.Name, Action: Resynced, Done: true})
 		}
 	}
-	if len(outcomes) == 0 {
-		return []Outcome{{Name: name, Action: Unchanged, Warnings: []string{"no blocked topic is empty; name the topics to replace"}}}, nil
+	return orNoneEmpty(name, outcomes), nil
+}
+
+// planResyncEmpty names the topics that the controller would select.
+func (c *Client) planResyncEmpty(ctx context.Context, s *adminapi.MirrorStatus) (outcomes []Outcome) {
+	for _, t := range s.Topics {
+		if t.State != adminapi.StateBlocked || t.ID == uuid.Nil {
+			continue
+		}
+		o := Outcome{Name: t.Name, Action: Resynced, Changes: c.contentsOf(ctx, t.Name)}
+		switch i := slices.IndexFunc(o.Changes, func(c Change) bool { return c.Key == keyRecords }); {
+		case i < 0:
+			o.Warnings = []string{t.Name + " is replaced only if it is empty, and its records cannot be counted"}
+		case *o.Changes[i].From != "0":
+			continue
+		}
+		outcomes = append(outcomes, o)
 	}
-	return outcomes, nil
+	return orNoneEmpty(s.Name, outcomes)
+}
+
+func orNoneEmpty(mirror string, outcomes []Outcome) []Outcome {
+	if len(outcomes) == 0 {
+		return []Outcome{{Name: mirror, Action: Unchanged, Warnings: []string{"no blocked topic is empty; name the topics to replace"}}}
+	}
+	return outcomes
+}
+
+// contentsOf is contents, or nil for a topic that the client cannot describe.
+func (c *Client) contentsOf(ctx context.Context, topic string) []Change {
+	t, err := c.topicWith(ctx, topic, nil)
+	if err != nil {
+		return nil
+	}
+	return c.contents(ctx, &t)
 }

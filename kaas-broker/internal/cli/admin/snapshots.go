@@ -90,6 +90,15 @@ func (c *Client) ChangeSnapshot(ctx context.Context, change adminapi.SnapshotCha
 	if ifExists && errors.Is(err, kerr.ResourceNotFound) {
 		outcome.Action, err = Unchanged, nil
 	}
+	if err == nil && change.Create != nil && change.Create.Replace {
+		var list adminapi.SnapshotList
+		list, err = c.Snapshots(ctx, adminapi.SnapshotQuery{})
+		for _, s := range list.Snapshots {
+			if s.Name == change.Name {
+				outcome.Changes = []Change{{Key: "snapshot of this name", From: new(cmp.Or(s.Error, "created "+s.Created.Format(time.RFC3339)))}}
+			}
+		}
+	}
 	outcome.finish(change.DryRun, err)
 	return outcome
 }

@@ -7,7 +7,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 )
 
@@ -60,7 +62,7 @@ func (c *Client) CreateTopics(ctx context.Context, names []string, spec NewTopic
 	return outcomes, nil
 }
 
-const keyPartitions = "partitions"
+const keyPartitions, keyRecords = "partitions", "records"
 
 // TopicEdit is a change of existing topics.
 type TopicEdit struct {
@@ -123,8 +125,8 @@ func (c *Client) setPartitions(ctx context.Context, topic string, total int, val
 	return cmp.Or(err, withMessage(response.Err, response.ErrMessage))
 }
 
-// DeleteTopics deletes topics with their records. Kafka cannot validate a deletion, so a dry run
-// finds the topics, checks their ACLs and counts their records.
+// DeleteTopics deletes topics with their records. A dry run checks each deletion, counts the
+// records, and names the groups that lose offsets.
 func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dryRun bool) ([]Outcome, error) {
 	topics, err := c.lookUp(ctx, names)
 	if err != nil {
@@ -135,6 +137,7 @@ func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dry
 			return nil, fmt.Errorf("delete topics: %w", err)
 		}
 	}
+	readers := sync.OnceValues(func() (map[string][]string, error) { return c.groupsByTopic(ctx) })
 	outcomes := make([]Outcome, len(topics))
 	for i, t := range topics {
 		o := Outcome{Name: t.Name, Action: Deleted}
@@ -142,7 +145,17 @@ func (c *Client) DeleteTopics(ctx context.Context, names []string, ifExists, dry
 		case ifExists && errors.Is(t.err, kerr.UnknownTopicOrPartition):
 			o.Action, t.err = Unchanged, nil
 		case dryRun && t.err == nil:
-			o.Changes, t.err = c.contents(ctx, &t.Topic), c.mayDeleteTopic(ctx, t.Name)
+			if t.err = c.mayDeleteTopic(ctx, t.Name); t.err != nil {
+				break
+			}
+			o.Changes = c.contents(ctx, &t.Topic)
+			groups, err := readers()
+			for _, group := range groups[t.Name] {
+				o.Changes = append(o.Changes, Change{Key: "offsets of group", From: &group})
+			}
+			if err != nil {
+				o.Warnings = []string{fmt.Sprintf("more groups may lose their offsets in %s: %v", t.Name, err)}
+			}
 		}
 		o.finish(dryRun, t.err)
 		outcomes[i] = o
@@ -173,6 +186,37 @@ func (c *Client) deleteTopics(ctx context.Context, topics []lookedUp) error {
 	return nil
 }
 
+// groupsByTopic names the groups with offsets in each topic, of those that the client may describe.
+// After an error some are missing.
+func (c *Client) groupsByTopic(ctx context.Context) (map[string][]string, error) {
+	ctx, cancel := context.WithTimeout(ctx, c.sideTimeout())
+	defer cancel()
+	groups, failure := c.ListGroups(ctx)
+	byTopic := map[string][]string{}
+	note := func(group string, committed kadm.OffsetResponses, err error) {
+		failure = cmp.Or(failure, err)
+		for topic := range committed {
+			byTopic[topic] = append(byTopic[topic], group)
+		}
+	}
+	var others []string
+	for _, g := range groups {
+		if g.Type != typeShare {
+			others = append(others, g.Name)
+			continue
+		}
+		_, starts, err := c.group(ctx, g.Name)
+		note(g.Name, starts, err)
+	}
+	for name, response := range c.adm.FetchManyOffsets(ctx, others...) {
+		note(name, response.Fetched, response.Err)
+	}
+	for _, names := range byTopic {
+		slices.Sort(names)
+	}
+	return byTopic, failure
+}
+
 // contents says what the deletion of a topic removes. Records are counted by their offsets, which
 // is too high after compaction and with transaction markers.
 func (c *Client) contents(ctx context.Context, t *Topic) []Change {
@@ -185,5 +229,5 @@ func (c *Client) contents(ctx context.Context, t *Topic) []Change {
 		}
 		offsets += p.EndOffset - p.StartOffset
 	}
-	return append(changes, Change{Key: "records", From: text(offsets)})
+	return append(changes, Change{Key: keyRecords, From: text(offsets)})
 }

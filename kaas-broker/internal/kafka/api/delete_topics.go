@@ -19,6 +19,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
@@ -56,7 +57,24 @@ func (h *Handlers) deleteTopics(ctx context.Context, r *protocol.Request, reques
 		row.ErrorCode, row.ErrorMessage = h.refusalOf(ctx, "topic "+one.label(), one.err)
 		response.Topics = append(response.Topics, row)
 	}
+	if check, found, err := adminapi.Get[adminapi.CheckDeletion](&request.UnknownTags); found && err == nil {
+		adminapi.Put(&response.UnknownTags, outcomeOf(h.checkDeletion(ctx, r.Conn, client, check.Topic)))
+	}
 	return response, ctx.Err()
+}
+
+// checkDeletion is the dry run of `kaas topics delete`.
+func (h *Handlers) checkDeletion(ctx context.Context, conn *protocol.Conn, client requestDeadline, name string) error {
+	if !h.Config.Topics.DeleteEnabled {
+		return refuse(kerr.TopicDeletionDisabled, "delete.topic.enable is false")
+	}
+	one := &removal{name: &name}
+	if h.resolveRemovals(ctx, conn, []*removal{one}); one.err != nil {
+		return one.err
+	}
+	ctx, cancel := context.WithDeadline(ctx, client.until)
+	defer cancel()
+	return h.Topics.CheckDeletion(ctx, one.id)
 }
 
 func (o *removal) label() string {

@@ -50,6 +50,7 @@ type Topics interface {
 	CreatePartitions(ctx context.Context, growths []metastore.Growth, validateOnly bool) []metastore.Outcome
 	AlterConfigs(ctx context.Context, alterations []metastore.Alteration, validateOnly bool) []metastore.Outcome
 	DeleteTopics(ctx context.Context, ids []uuid.UUID) []error
+	CheckDeletion(ctx context.Context, id uuid.UUID) error
 	SetReplicas(ctx context.Context, lists []metastore.ReplicaList) error
 	RestoreTopic(ctx context.Context, name string, id uuid.UUID, validateOnly bool) metastore.Outcome
 	// SoftDeleted never blocks. known is false unless this broker is the active controller.

@@ -22,6 +22,24 @@ func (s *Store) DeleteTopics(ctx context.Context, ids []uuid.UUID) []error {
 	return s.deleteTopics(ctx, ids, s.options.SoftDelete)
 }
 
+// CheckDeletion returns the error that DeleteTopics would have for a topic.
+func (s *Store) CheckDeletion(_ context.Context, id uuid.UUID) error {
+	row, found := s.options.Ledger.Current().Topic(id)
+	if !found || row.State != assignment.Live {
+		return ErrUnknownTopic
+	}
+	return s.mayDelete(row)
+}
+
+// CheckDeletion is that of the store, or ErrNoController.
+func (a *Access) CheckDeletion(ctx context.Context, id uuid.UUID) error {
+	s, err := a.await(ctx)
+	if err != nil {
+		return err
+	}
+	return s.CheckDeletion(ctx, id)
+}
+
 // DeletePermanently is DeleteTopics without Options.SoftDelete, for a live or soft-deleted topic.
 func (s *Store) DeletePermanently(ctx context.Context, id uuid.UUID) error {
 	return s.deleteTopics(ctx, []uuid.UUID{id}, 0)[0]

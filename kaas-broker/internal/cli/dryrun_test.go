@@ -1,0 +1,70 @@
+package cli_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/brokertest"
+	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
+)
+
+func TestUnsafeLoweringNamesWhatItDeletes(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t)
+	sh := clitest.NewShell(t, b.Addr())
+	sh.Expect("topics create jobs -c compression.zstd.level=5 -c retention.ms=77777777", 0)
+	sh.Expect("config set -g billing consumer.session.timeout.ms=50000", 0)
+	client, err := kgo.NewClient(kgo.SeedBrokers(b.Addr()))
+	succeed(t, err)
+	defer client.Close()
+	var groups []string
+	for i := range 50 { // more than the coordinator partitions name
+		request := &kmsg.ShareGroupHeartbeatRequest{GroupID: fmt.Sprint("workers-", i), MemberID: "m", SubscribedTopicNames: []string{"jobs"}}
+		for _, request.MemberEpoch = range []int32{0, -1} {
+			_, err := request.RequestWith(t.Context(), client)
+			succeed(t, err)
+		}
+		groups = append(groups, "share group: "+request.GroupID+", removed")
+	}
+	sh.Expect("format-level set 3 --unsafe --dry-run", 0, append(groups, "!billing", "!zstd", "!warning")...)
+	all := append(groups, "consumer.session.timeout.ms of group billing: 50000, removed",
+		"compression.zstd.level of topic jobs: 5, removed", "!retention.ms", "!warning")
+	sh.Expect("format-level set 2 --unsafe --dry-run", 0, all...)
+	sh.Expect("format-level set 2 --unsafe --dry-run -o json", 0, `"key": "share group", "from": "workers-7", "to": null`)
+	sh.Expect("format-level set 2 --unsafe", 0, all...)
+	sh.Expect("format-level set 1 --unsafe", 0, "!removed", "!warning")
+}
+
+func TestDryRunOfATopicsDeletion(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t).Addr())
+	sh.Expect("produce -t orders one two", 0)
+	sh.Expect("produce -t other one", 0)
+	sh.Await("groups reset-offsets billing -t orders --to 1", 0)
+	sh.Await("groups reset-offsets audit -t other --to 1", 0)
+	sh.Expect("topics delete orders --dry-run", 0, "records: 2, removed", "offsets of group: billing, removed", "!audit", "!warning")
+	sh.Expect("topics list", 0, "orders")
+
+	sh = clitest.NewShell(t, brokertest.Start(t, brokertest.Config("delete.topic.enable", "false")).Addr())
+	sh.Expect("topics create orders", 0)
+	sh.Expect("topics delete orders --dry-run", 1, "delete.topic.enable is false", "!would be")
+}
+
+func TestDryRunNeedsTheACLsOfTheChange(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t, brokertest.Config("authorizer.class.name", config.StandardAuthorizer),
+		brokertest.Config("allow.everyone.if.no.acl.found", "true"))
+	sh := clitest.NewShell(t, b.Addr())
+	sh.Expect("users add ada --allow 'read topic orders'", 0)
+	sh.Expect("acls create User:ANONYMOUS --allow 'describe cluster'", 0)
+	for _, line := range []string{
+		"acls delete ada --all", "acls create eve --allow 'read topic orders'", "users remove ada", "users add eve", "users password ada",
+	} {
+		sh.Expect(line+" --dry-run", 1, "Alter on the cluster", "!would")
+		sh.Expect(line, 1, "Alter on the cluster")
+	}
+}
