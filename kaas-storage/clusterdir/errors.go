@@ -20,7 +20,7 @@ var (
 	ErrMoved = errors.New("cluster directory has been moved")
 	// ErrSnapshot: the directory is part of a snapshot, or the target of an unfinished restore.
 	ErrSnapshot = errors.New("cluster directory is a snapshot, or its restore has not finished")
-	// ErrInUse: the source of a Move has changed.
+	// ErrInUse: another process uses the directory, as when the source of a Move has changed.
 	ErrInUse = errors.New("cluster directory is in use; all brokers must be stopped")
 	// ErrExhausted: the last number of a range has been allocated.
 	ErrExhausted = errors.New("no numbers are left")

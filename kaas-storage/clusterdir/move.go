@@ -208,11 +208,7 @@ func takeClaimsBelow(ctx context.Context, root vfs.Dir) error {
 			if highest < 0 {
 				return takeClaimsBelow(ctx, dir)
 			}
-			taken, err := takeClaim(ctx, dir, 0, storage.RemoveClaim)
-			if err != nil {
-				return err
-			}
-			return taken.held.Close()
+			return FenceLog(ctx, dir)
 		})
 	})
 }

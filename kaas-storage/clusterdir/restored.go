@@ -8,6 +8,9 @@ import (
 
 // CheckIdle watches the directory for a few seconds. The error wraps ErrInUse if a broker of a
 // cluster runs on it. A single broker goes unnoticed; Claim ends it.
+//
+// Deprecated: it keeps no broker from starting afterwards. The offline functions of kaas-broker lock the
+// directory instead.
 func (d *Dir) CheckIdle(ctx context.Context) error {
 	return unchangedDuring(d.root, func() error { return awaitQuietPeriod(ctx) })
 }
