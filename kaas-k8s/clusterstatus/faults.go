@@ -57,7 +57,9 @@ func (w *writer) describeFaults(ctx context.Context, c *v1alpha1.KafkaCluster) {
 	if w.MissingData != nil {
 		topics, known := w.MissingData()
 		message := ""
-		if len(topics) > 0 {
+		// A volume with other topics is probably the right one, restored from before these were created.
+		// Then only their KafkaTopics say so.
+		if len(topics) > 0 && w.emptyVolume {
 			message = fmt.Sprintf("the volume lacks the data of the topics %s, so they are not created automatically; "+
 				"check that the right volume is mounted", abridged(topics, ", "))
 		}

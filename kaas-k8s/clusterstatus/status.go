@@ -64,7 +64,7 @@ func Run(ctx context.Context, o Options, term Term) {
 	if required.Check(o.Logger, o, "Client", "Cluster.Namespace", "Cluster.Name", "Pod") != nil {
 		return
 	}
-	w := &writer{Options: o, term: term, deleted: &deletedTopics{term: term}}
+	w := &writer{Options: o, term: term, deleted: &deletedTopics{term: term}, emptyVolume: len(term.Assignment().Topics()) == 0}
 	var work sync.WaitGroup
 	defer work.Wait()
 	work.Go(func() { w.deleted.measure(ctx) })
@@ -84,6 +84,8 @@ type writer struct {
 	Options
 	term    Term
 	deleted *deletedTopics
+	// emptyVolume means that the term began without any topic.
+	emptyVolume bool
 
 	counted        bool // false: lastLeaderless comes from the status
 	lastLeaderless int

@@ -62,13 +62,15 @@ func (w *world) Size(context.Context, *assignment.Topic) (int64, error) {
 	return 4096, nil
 }
 
-func play(t *testing.T, test func(w *world)) {
+func play(t *testing.T, test func(w *world)) { playOn(t, assignment.Empty(), test) }
+
+func playOn(t *testing.T, topics *assignment.Assignment, test func(w *world)) {
 	synctest.Test(t, func(t *testing.T) {
 		scheme := runtime.NewScheme()
 		w := &world{t: t, lease: &coordinationv1.Lease{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas-operator"}}}
 		w.must(errors.Join(v1alpha1.AddToScheme(scheme), coordinationv1.AddToScheme(scheme), corev1.AddToScheme(scheme)))
 		w.faults.Store(&faults{})
-		w.topics.Store(assignment.Empty())
+		w.topics.Store(topics)
 		cluster := &v1alpha1.KafkaCluster{ObjectMeta: metav1.ObjectMeta{Namespace: "ns", Name: "kaas"}}
 		cluster.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
 		w.api = fake.NewClientBuilder().WithScheme(scheme).WithObjects(cluster, w.lease).WithStatusSubresource(cluster).
@@ -214,6 +216,16 @@ func TestFaultsAreConditionsWithOneEvent(t *testing.T) {
 		w.faults.Store(&faults{complete: true})
 		if left := w.after(5 * time.Second).Conditions; len(left) != 1 {
 			w.t.Errorf("after the faults: %+v", left)
+		}
+	})
+}
+
+func TestATopicThatARestoreLacksIsNoFaultOfTheCluster(t *testing.T) {
+	restored := assignment.With(assignment.Assignment{}, []*assignment.Topic{{ID: uuid.UUID{1}, Name: "orders", State: assignment.Live}})
+	playOn(t, restored, func(w *world) {
+		w.faults.Store(&faults{missing: []string{"shop.later"}, complete: true})
+		if c := meta.FindStatusCondition(w.after(time.Minute).Conditions, v1alpha1.ConditionDataMissing); c != nil {
+			w.t.Errorf("the cluster says: %+v", c)
 		}
 	})
 }

@@ -24,7 +24,8 @@ const (
 // Conditions of a KafkaCluster that the active controller sets to True while a fault lasts, and
 // removes afterwards. Each is also its own reason, and a reason of ConditionReady.
 const (
-	// ConditionDataMissing names the topics whose status.topicId the volume lacks.
+	// ConditionDataMissing names the topics whose status.topicId the volume lacks, if it has no other
+	// topics either.
 	ConditionDataMissing = "DataMissing"
 	// ConditionVolumeFull names the volumes that refuse records.
 	ConditionVolumeFull = "VolumeFull"
