@@ -8,7 +8,7 @@ import (
 )
 
 // MoveClusterDir moves the cluster directory of stopped brokers, as clusterdir.Move describes. It
-// creates the target directory if that is missing.
+// creates the target directory if that is missing. It locks both directories, as RepairVolumes does.
 func MoveClusterDir(ctx context.Context, from, to string) error {
 	return stores.Opener(nil).MoveClusterDir(ctx, from, to)
 }
@@ -16,9 +16,10 @@ func MoveClusterDir(ctx context.Context, from, to string) error {
 // RepairVolumes makes the directories of o.Config agree after they were restored from snapshots,
 // which may be of different times. report gets a line for each change that clients can notice.
 //
-// All brokers must be stopped: the error wraps clusterdir.ErrInUse while those of a cluster run, and
-// a single broker is fenced. After an error, call it again before any broker starts. It refuses a
-// cluster that has used tiered storage: see RepairTieredVolumes.
+// It locks the directories, so that no broker starts meanwhile. The error wraps clusterdir.ErrInUse
+// while a broker or another repair runs on them. A frozen broker that cannot be told from a dead one is
+// fenced. After an error, call it again before any broker starts. It refuses a cluster that has used
+// tiered storage: see RepairTieredVolumes.
 func RepairVolumes(ctx context.Context, o Options, report func(line string)) error {
 	return RepairTieredVolumes(ctx, o, "", report)
 }

@@ -113,6 +113,11 @@ func (f *freeSpaceFlags) run(ctx context.Context, c *config.Config, open stores.
 	}
 	defer directories.Close()
 	if !f.dryRun && f.snapshot+f.topic != "" {
+		lock, err := directories.Lock(ctx)
+		if err != nil {
+			return err
+		}
+		defer lock.Close()
 		_ = directories.FinishRemovals(ctx) // a failure there must not prevent this deletion
 	}
 	switch {

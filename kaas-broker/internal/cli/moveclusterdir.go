@@ -3,12 +3,17 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
+
+// moveBackoff is the time between two tries of --wait.
+const moveBackoff = 3 * time.Second
 
 func moveClusterDirCommand(p *Process) *cobra.Command {
 	var wait bool
@@ -37,9 +42,12 @@ After an interruption, run it again to finish, or exchange FROM and TO to go bac
 					return err
 				}
 				p.notice(cmd)(err.Error())
+				if retry.Sleep(ctx, moveBackoff) != nil {
+					return err
+				}
 			}
 		},
 	}
-	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the brokers of a cluster have stopped, instead of failing")
+	cmd.Flags().BoolVar(&wait, "wait", false, "wait until the brokers have stopped, instead of failing")
 	return cmd
 }

@@ -14,6 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/repair"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 const repairVolumesHelp = `Makes restored volumes agree with each other, also if their snapshots are of different times.
@@ -31,6 +33,7 @@ A cluster with tiered storage needs one of the three remote flags. To adopt or r
 const (
 	rebuildAssignmentFlag = "--rebuild-assignment"
 	rebuildClusterDirFlag = "--rebuild-cluster-dir"
+	lostVolumeFlag        = "--lost-volume"
 )
 
 func repairVolumesCommand(p *Process) *cobra.Command {
@@ -45,6 +48,9 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 			mode, args, err := cutRemoteRepair(args)
 			if err != nil {
 				return usageError{err}
+			}
+			if choices.LostVolumes, args, err = cutLostVolumes(args); err != nil {
+				return err
 			}
 			c, log, err := p.loadBroker(args)
 			switch {
@@ -74,8 +80,29 @@ func repairVolumesCommand(p *Process) *cobra.Command {
 	cmd.Flags().Bool("rebuild-assignment", false, "list the topics by their directories, because assignment.*.json is damaged or missing")
 	cmd.Flags().Bool("rebuild-cluster-dir", false, "as --rebuild-assignment, and replace other lost files of the cluster directory, "+
 		"accepting the loss of their users, ACLs and committed offsets; check --cluster-dir and its mount first")
+	cmd.Flags().StringArray(lostVolumeFlag[2:], nil, "give up the records of the lost volume `NAME`, and use the empty directory at its path; may be repeated")
 	describeRemoteRepair(cmd)
 	return cmd
+}
+
+// cutLostVolumes separates the values of lostVolumeFlag from the other arguments.
+func cutLostVolumes(args []string) (names, rest []string, _ error) {
+	for i := 0; i < len(args); i++ {
+		flag, name, hasValue := strings.Cut(args[i], "=")
+		if flag != lostVolumeFlag {
+			rest = append(rest, args[i])
+			continue
+		}
+		if !hasValue && i+1 < len(args) {
+			i++
+			name = args[i]
+		}
+		if name == "" || name[0] == '-' || name == assignment.DefaultVolume || name == volumes.ClusterDir {
+			return nil, nil, usagef("%s needs the name that a volume has in --log-dirs", lostVolumeFlag)
+		}
+		names = append(names, name)
+	}
+	return names, rest, nil
 }
 
 // loadBroker reads the brokers' settings for a command that writes to the volumes in their place. Its

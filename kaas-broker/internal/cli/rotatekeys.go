@@ -16,8 +16,7 @@ import (
 const rotateKeysHelp = `Replaces the keys in the cluster directory, so that its copies and backups give no access any more.
 
 Stop all brokers, and run it as their user. It takes the brokers' flags, variables and configuration
-file. After a failure, run it again. Users, passwords, ACLs and records stay as they are.
-A single broker that still runs is not detected, and exits.`
+file. After a failure, run it again. Users, passwords, ACLs and records stay as they are.`
 
 func rotateKeysCommand(p *Process) *cobra.Command {
 	var dryRun bool

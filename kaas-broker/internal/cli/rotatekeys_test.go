@@ -25,13 +25,11 @@ func TestRotateKeysLocksOutACopy(t *testing.T) {
 			}
 			sh, stop := start()
 			added := sh.Await("users add ada -o properties --data-dir "+data, 0)
-			if mode != "" {
-				sh.Expect("rotate-keys"+flags, 1, "in use")
-			} else { // a claim would end this broker, and a new key would lock the owner out
-				sh.Expect("rotate-keys --dry-run"+flags, 0, "would be replaced")
-				sh.Expect("topics create orders --data-dir "+data, 0)
-			}
+			sh.Expect("rotate-keys"+flags, 1, "in use")
+			sh.Expect("rotate-keys --dry-run"+flags, 1, "in use")
+			sh.Expect("topics create orders --data-dir "+data, 0)
 			stop()
+			sh.Expect("rotate-keys --dry-run"+flags, 0, "would be replaced")
 			if err := errors.Join(os.WriteFile(login, []byte(added.Stdout), 0o600), os.CopyFS(leaked, os.DirFS(data))); err != nil {
 				t.Fatal(err)
 			}

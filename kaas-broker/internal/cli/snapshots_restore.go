@@ -31,6 +31,7 @@ const (
 	skipRecordsFlag = "--skip-records"
 	allowDamageFlag = "--allow-damage"
 	newIDFlag       = "--new-cluster-id"
+	clusterOnlyFlag = "--cluster-dir-only"
 )
 
 func snapshotsRestoreCommand(p *Process) *cobra.Command {
@@ -41,12 +42,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
   kaas snapshots restore copy/kaas copy/bulk --data-dir /mnt/kaas --log-dirs bulk=/mnt/bulk`,
 		DisableFlagParsing: true, // they are the broker's
 		RunE: func(cmd *cobra.Command, args []string) error {
-			mode, args, err := cutRemoteRepair(args)
-			if err != nil {
-				return usageError{err}
-			}
-			var o restore.Options
-			paths, args, err := cutDirectories(args, map[string]*bool{skipRecordsFlag: &o.SkipRecords, allowDamageFlag: &o.AllowDamage, newIDFlag: &o.NewClusterID})
+			o, paths, args, err := cutRestoreOptions(args)
 			if err != nil {
 				return err
 			}
@@ -58,6 +54,8 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 				return usageError{err}
 			case len(paths) == 0 || slices.Contains(paths, ""):
 				return usagef("which snapshot? Name its directory on each volume")
+			case len(o.LostVolumes) > 0 && !o.ClusterDirOnly:
+				return usagef("%s needs %s", lostVolumeFlag, clusterOnlyFlag)
 			case c.DataDir == "":
 				return usagef("name the new data directory with --data-dir")
 			}
@@ -66,7 +64,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 			o.Progress = func(state func() string) func() { return p.showState(cmd, state) }
 			ctx, stop := p.interruptible()
 			defer stop()
-			if err := p.restoreSnapshot(ctx, o, paths, mode); err != nil {
+			if err := p.restoreSnapshot(ctx, o, paths); err != nil {
 				return p.explainRestore(cmd, err)
 			}
 			return nil
@@ -76,8 +74,24 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 	cmd.Flags().Bool(skipRecordsFlag[2:], false, "do not read the records to verify them; check only the lengths of segments")
 	cmd.Flags().Bool(allowDamageFlag[2:], false, "restore what is left of damaged partitions, for kaas repair-partition")
 	cmd.Flags().Bool(newIDFlag[2:], false, "give the restored cluster its own id, so that the original can mirror topics from it")
+	cmd.Flags().Bool(clusterOnlyFlag[2:], false, "restore only a lost cluster directory, and keep the topics and records that the volumes have")
+	cmd.Flags().StringArray(lostVolumeFlag[2:], nil, "with "+clusterOnlyFlag+": give up the lost volume `NAME`, as kaas repair-volumes does")
 	describeRemoteRepair(cmd)
 	return cmd
+}
+
+// cutRestoreOptions separates this command's own flags and arguments from the flags of the broker.
+func cutRestoreOptions(args []string) (o restore.Options, paths, rest []string, err error) {
+	if o.Remote.Mode, args, err = cutRemoteRepair(args); err != nil {
+		return o, nil, nil, usageError{err}
+	}
+	if o.LostVolumes, args, err = cutLostVolumes(args); err != nil {
+		return o, nil, nil, err
+	}
+	paths, rest, err = cutDirectories(args, map[string]*bool{
+		skipRecordsFlag: &o.SkipRecords, allowDamageFlag: &o.AllowDamage, newIDFlag: &o.NewClusterID, clusterOnlyFlag: &o.ClusterDirOnly,
+	})
+	return o, paths, rest, err
 }
 
 // cutDirectories separates the arguments from the broker's flags, which all have a value but for those
@@ -106,13 +120,13 @@ func cutDirectories(args []string, own map[string]*bool) (paths, flags []string,
 	return paths, flags, nil
 }
 
-func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string, mode repair.RemoteMode) (err error) {
+func (p *Process) restoreSnapshot(ctx context.Context, o restore.Options, paths []string) (err error) {
 	var closeAll func()
 	if o.Sources, closeAll, err = p.openSnapshotDirs(paths); err != nil {
 		return err
 	}
 	defer closeAll()
-	return repair.WithRemote(ctx, o.Stores.Config, mode, p.OpenRemoteStore, func(remote repair.Remote) error {
+	return repair.WithRemote(ctx, o.Stores.Config, o.Remote.Mode, p.OpenRemoteStore, func(remote repair.Remote) error {
 		o.Remote = remote
 		return restore.Run(ctx, o)
 	})

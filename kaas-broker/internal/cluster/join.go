@@ -36,6 +36,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 	}
 	m.outages = &slotOutages{membership: m.membership}
 	m.tasks = newTaskGroup(ctx)
+	m.tasks.start("directory lock", o.Stores.WatchLock)
 	m.tasks.start("election", m.election.Run)
 	if err = m.enter(ctx); err == nil {
 		err = o.Stores.Slots.Open(len(m.Assignment().Slots))

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
@@ -29,7 +30,8 @@ func (m *Member) JournalOwner() string {
 
 // ConfigureOwnership implements Lifecycle. The broker leads what the controller assigns to it.
 func (m *Member) ConfigureOwnership(o *ownership.Options) {
-	o.Plan, o.Changed, o.Admit = m.placement, m.reporter.notify, m.options.Format.Admit
+	o.Plan, o.Changed = m.placement, m.reporter.notify
+	o.Admit = func() error { return cmp.Or(m.options.Stores.CheckLock(), m.options.Format.Admit()) }
 	o.Failed = m.options.Stores.Volumes.PartitionFailed
 	// After a failover, commits and urgent takeovers share the volume's slots and the file server's
 	// budget with the rest.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/placement"
@@ -22,12 +23,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 )
 
-// DefaultSlots is the number of coordinator slots in a new cluster: enough for several brokers to
-// share them evenly.
-const DefaultSlots = 16
+// DefaultSlots is the number of coordinator slots in a new cluster.
+const DefaultSlots = stores.ClusterSlots
 
 // serveTerm runs the controller for one term of the election.
 func (m *membership) serveTerm(ctx context.Context, elected election.Term) error {
+	if err := m.options.Stores.CheckLock(); err != nil {
+		return err
+	}
 	if err := trust.MakeKey(m.options.Stores.Cluster.Root(), elected.Epoch); err != nil {
 		return fmt.Errorf("make the key of the brokers: %w", err)
 	}

@@ -85,6 +85,7 @@ func (s *Single) Tasks() map[string]func(context.Context) error {
 	tasks := map[string]func(context.Context) error{"topics": infallible(s.governor.run)}
 	if !s.inMemory() {
 		tasks["cluster directory"] = s.watchClaim
+		tasks["directory lock"] = s.options.Stores.WatchLock
 		tasks["storage trials"] = infallible(func(ctx context.Context) { s.trials.Run(ctx, nil) })
 	}
 	return tasks

@@ -44,5 +44,6 @@ type subtree struct {
 }
 
 func (s subtree) OpenDir(name string) (vfs.Dir, error) { return s.FS.OpenDir(path.Join(s.root, name)) }
-func (s subtree) MkdirAll(name string) error           { return s.FS.MkdirAll(path.Join(s.root, name)) }
-func (s subtree) Close() error                         { return nil }
+
+func (s subtree) MkdirAll(name string) error { return s.FS.MkdirAll(path.Join(s.root, name)) }
+func (s subtree) Close() error               { return nil }

@@ -45,6 +45,7 @@ var kinds = append(append([]kind{
 	{name: "assignment version", pattern: volume + `\.kaas-assignment`},
 	{name: "reserve", pattern: volume + `\.kaas-reserve`},
 	{name: "latency probe", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-latency\.\d+`, transient: true},
+	{name: "directory lock", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-locks(?:/.*)?`, transient: true},
 	{name: "storage trials", pattern: `(?:` + volume + `|` + cluster + `)\.kaas-trials(?:/.*)?`, transient: true},
 	{name: "test for free space", pattern: `.*/\.kaas-(?:space\..*|reserve\.trial)`, transient: true},
 	{name: "deletion request", pattern: cluster + `delete\.[0-9a-f-]{36}`, transient: true},

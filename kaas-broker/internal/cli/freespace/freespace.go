@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
@@ -56,6 +57,19 @@ func Open(c *config.Config, open stores.Opener) (*Directories, error) {
 		return nil, fmt.Errorf("cluster directory %s: %w", c.ClusterDir, err)
 	}
 	return &Directories{cluster: cluster, config: c, open: open}, nil
+}
+
+// Lock excludes the offline commands, but no broker. The caller closes the result.
+func (d *Directories) Lock(ctx context.Context) (*dirlock.Lock, error) {
+	cluster, err := d.open.Dir(d.config.ClusterDir, ".")
+	if err != nil {
+		return nil, err
+	}
+	dirs := []dirlock.Directory{{Path: d.config.ClusterDir, Root: cluster}}
+	if data, err := d.open.Dir(d.config.DataDir, "."); err == nil { // the deletion reports the error
+		dirs = append(dirs, dirlock.Directory{Path: d.config.DataDir, Root: data})
+	}
+	return dirlock.Shared(ctx, "free-space", dirs...)
 }
 
 // Close releases the directories.

@@ -2,16 +2,22 @@ package offlinetest
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/rs/zerolog"
+	"github.com/twmb/franz-go/pkg/kgo"
 
+	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // site is a cluster in virtual time, and a shell on a machine that mounts its volumes.
@@ -23,6 +29,7 @@ type site struct {
 }
 
 func newSite(t *testing.T, o testcluster.Options) *site {
+	o.Tolerated = append(o.Tolerated, clusterdir.ErrInUse, broker.ErrFenced, assignment.ErrOutdated)
 	c := testcluster.New(t, o)
 	t.Cleanup(c.End)
 	return &site{Cluster: c, t: t, machine: c.Machine()}
@@ -58,5 +65,56 @@ func (s *site) expect(line string, code int, texts ...string) {
 	s.t.Helper()
 	if r := s.run(s.t.Context(), line); !r.Matches(code, texts) {
 		s.t.Fatalf("kaas %s: want exit code %d and %q, got %d and\n%s%s", line, code, texts, r.Code, r.Stdout, r.Stderr)
+	}
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	if err != nil {
+		s.t.Fatal(err)
+	}
+}
+
+// withHook returns another machine, whose file calls pass a hook.
+func (s *site) withHook(hook vfs.Hook) *site {
+	other := *s
+	other.machine = maps.Clone(s.machine)
+	for point, mounted := range s.machine {
+		other.machine[point] = vfs.NewFault(mounted, hook)
+	}
+	return &other
+}
+
+// inBackground starts a command. The result arrives when it has ended.
+func (s *site) inBackground(line string) <-chan clitest.Result {
+	result := make(chan clitest.Result, 1)
+	go func() { result <- s.run(s.t.Context(), line) }()
+	return result
+}
+
+func (s *site) producer(options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(s.Bootstrap()...), kgo.Dialer(s.Client(2)), kgo.DefaultProduceTopic("orders"))...)
+	s.must(err)
+	s.t.Cleanup(client.Close)
+	return client
+}
+
+// empty removes all that a directory has.
+func (s *site) empty(path string) {
+	s.t.Helper()
+	disk, err := s.machine.OpenFS(path)
+	s.must(err)
+	dir, err := disk.OpenDir(".")
+	s.must(err)
+	defer dir.Close()
+	entries, err := dir.List()
+	s.must(err)
+	for _, e := range entries {
+		if e.IsDir {
+			s.empty(path + "/" + e.Name)
+			s.must(dir.Rmdir(e.Name))
+		} else {
+			s.must(dir.Remove(e.Name))
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -77,13 +78,33 @@ func (s *slotState) write(ctx context.Context, batches [][]slot.Record) error {
 	return nil
 }
 
-// forgetTransactions removes all transactional ids, so that each gets a new producer id. With the
+// abortUndecided ends the transactions in the coordinator before any partition aborts them. Brokers
+// that start after a failed repair can then commit none that is aborted in a partition.
+func (c *coordinatorState) abortUndecided(ctx context.Context) error {
+	undecided := func(t txn.Transaction) bool { return t.State != txn.PrepareCommit && t.State != txn.PrepareAbort }
+	if err := c.forgetTransactions(ctx, undecided); err != nil {
+		return err
+	}
+	for _, s := range c.slots {
+		for _, group := range slices.Sorted(maps.Keys(s.Offsets)) {
+			if err := s.write(ctx, c.commits.CompleteStaged(group, s.Offsets[group])); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// forgetTransactions removes transactional ids, so that each gets a new producer id. With the
 // old one, a partition from a later snapshot would fence the producer and ignore its markers.
-func (c *coordinatorState) forgetTransactions(ctx context.Context) error {
+func (c *coordinatorState) forgetTransactions(ctx context.Context, match func(txn.Transaction) bool) error {
 	for _, s := range c.slots {
 		var records []slot.Record
-		for id := range s.Transactions {
-			records = append(records, slot.Record{Key: slot.TransactionKey(id)})
+		for id, t := range s.Transactions {
+			if match(t) {
+				records = append(records, slot.Record{Key: slot.TransactionKey(id)})
+				delete(s.Transactions, id)
+			}
 		}
 		if err := s.write(ctx, slices.Collect(slot.Pieces(records))); err != nil {
 			return err
@@ -92,7 +113,7 @@ func (c *coordinatorState) forgetTransactions(ctx context.Context) error {
 	return nil
 }
 
-// repairOffsets ends the transactions in all groups, and moves offsets back to the log end.
+// repairOffsets moves offsets back to the log end.
 // A consumer beyond the end would reset its position, or skip the next records without an error.
 func (r *repair) repairOffsets(ctx context.Context, state *coordinatorState) error {
 	for _, s := range state.slots {
@@ -100,9 +121,6 @@ func (r *repair) repairOffsets(ctx context.Context, state *coordinatorState) err
 			return err
 		}
 		for _, group := range slices.Sorted(maps.Keys(s.Offsets)) {
-			if err := s.write(ctx, state.commits.CompleteStaged(group, s.Offsets[group])); err != nil {
-				return err
-			}
 			if err := s.write(ctx, slices.Collect(slot.Pieces(r.rewind(group, s.Offsets[group])))); err != nil {
 				return err
 			}

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -24,6 +25,7 @@ import (
 type metadata struct {
 	assignment *assignment.Assignment // empty if it is lost
 	mirrors    map[string]policy.Mirror
+	users      []string // sorted
 	// outdated: the volumes are later than the assignment, so their topics count even without records.
 	outdated bool
 	// oldDefaults: the dynamic settings, which include the default retention, have gone back.
@@ -86,6 +88,7 @@ func (m *metadata) readPolicy(root vfs.Dir) error {
 		return err
 	}
 	m.mirrors, m.oldDefaults = p.Mirrors, p.Compare(head.Policy) < 0
+	m.users = slices.Sorted(maps.Keys(p.Users))
 	head.Policy, m.assignment = p.Version, &head
 	return nil
 }

@@ -19,8 +19,8 @@
 //	leader epochs than a partition
 //
 // Atomic? No. Repeatable? Yes: the coordinator's decisions are removed last, and every other step
-// finds its work done. Other writers? None, and the caller's claim and the takeovers fence a frozen
-// broker. Names again? No: epochs only rise.
+// finds its work done. Other writers? The lock excludes them, and the claim and the takeovers fence a
+// frozen broker. Names again? No: epochs only rise.
 //
 // Most tests of this package need a whole broker. Run them in kaas-broker:
 //
@@ -40,6 +40,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
+	"github.com/kaas-rs/kaas/kaas-coordinator/txn"
 	storage "github.com/kaas-rs/kaas/kaas-storage"
 )
 
@@ -113,6 +114,9 @@ func (r *repair) run(ctx context.Context) error {
 	}
 	defer state.close()
 	r.loadedBy = state.shareLeaderEpochs()
+	if err := state.abortUndecided(ctx); err != nil {
+		return err
+	}
 	if r.Remote.adopts() {
 		if err := r.repairRemote(ctx); err != nil {
 			return err
@@ -134,7 +138,7 @@ func (r *repair) run(ctx context.Context) error {
 	if err := r.repairOffsets(ctx, state); err != nil {
 		return err
 	}
-	return state.forgetTransactions(ctx)
+	return state.forgetTransactions(ctx, func(txn.Transaction) bool { return true })
 }
 
 func (r *repair) writeRows(ctx context.Context, topics []*topic) error {

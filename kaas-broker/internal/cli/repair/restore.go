@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
@@ -16,19 +17,18 @@ import (
 type Restore struct {
 	// Fill puts the partitions on the volumes. It runs under the claim on the cluster directory.
 	Fill func(ctx context.Context, s *stores.Stores, volumes map[string]*storage.Volume) error
+	// ClusterDirOnly keeps the volumes, which are later than the snapshot. Fill then gets none.
+	ClusterDirOnly bool
 	// AllowDamage lets brokers start even if partitions are damaged, because only they repair those.
 	AllowDamage bool
 	// Steps are added to what is left to do.
 	Steps []string
 }
 
-// fill is claim for a restore. No broker can be running, and all volumes are new.
+// fill is claim for a restore whose volumes are all new.
 func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
-	}
-	for _, step := range r.restore.Steps {
-		r.Summary.Advise(step)
 	}
 	var unstamped []string
 	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); err != nil {
@@ -44,6 +44,19 @@ func (r *repair) fill(ctx context.Context, s *stores.Stores) (err error) {
 	}
 	r.before.assignment = r.before.assignment.Edit(r.prepareRestored)
 	return nil
+}
+
+// adviseRestored names the users, because the restore undoes their deletions and new passwords.
+func (r *repair) adviseRestored() {
+	if r.restore == nil {
+		return
+	}
+	for _, step := range r.restore.Steps {
+		r.Summary.Advise(step)
+	}
+	if len(r.before.users) > 0 {
+		r.advisef("users are back with the passwords and ACLs of the snapshot; repeat later deletions and changes: %s", strings.Join(r.before.users, ", "))
+	}
 }
 
 // prepareRestored pauses the cleanup of all topics, whose records may be older than their retention

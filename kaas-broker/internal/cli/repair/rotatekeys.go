@@ -18,28 +18,36 @@ import (
 // ends before the claim.
 //
 // Atomic? No: the assignment, the policy and the peer keys change one by one. Repeatable? Yes, and
-// after an error it must be repeated. Other writers? The claim fences them. Names again? No: the new
-// files have the claim's epoch, and the next peer key that of the next controller.
-func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) {
+// after an error it must be repeated. Other writers? The lock excludes them, and claims fence a frozen
+// broker. Names again? No: the new files have the claim's epoch, and the next peer key that of the
+// next controller.
+func RotateKeys(ctx context.Context, o stores.Options, dryRun bool) error {
 	if err := stores.RefuseUnused(o); err != nil {
 		return err
 	}
+	return o.Exclusively(ctx, "rotate-keys", func(ctx context.Context, o stores.Options) error { return rotateKeys(ctx, o, dryRun) })
+}
+
+func rotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) {
 	s, err := openUnclaimed(ctx, o)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
-	if err := s.Cluster.CheckIdle(ctx); err != nil {
+	if _, err := readLatestPolicy(ctx, s); err != nil {
 		return s.ClusterDirError(err)
 	}
 	if dryRun {
-		if _, err := readLatestPolicy(ctx, s); err != nil {
-			return s.ClusterDirError(err)
-		}
 		return nil
+	}
+	if err := o.Lock.Fence(); err != nil {
+		return err
 	}
 	if err := s.Claim.Take(ctx); err != nil {
 		return s.ClusterDirError(err)
+	}
+	if err := fenceLeaders(ctx, o, s); err != nil {
+		return err
 	}
 	if err := replaceSalt(ctx, s); err != nil {
 		return s.ClusterDirError(err)

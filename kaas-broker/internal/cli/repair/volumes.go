@@ -16,7 +16,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // Choices are the flags of a repair.
@@ -28,19 +27,27 @@ type Choices struct {
 	// RebuildClusterDir also replaces a lost cluster id, and lost users and coordinator partitions
 	// with empty ones. It needs RebuildAssignment.
 	RebuildClusterDir bool
+	// LostVolumes are given up: an empty directory replaces each that is still configured.
+	LostVolumes []string
 	// Restore is set if the repair is the last step of a snapshot's restore.
 	Restore *Restore
 }
 
-// Volumes opens and claims the directories of a stopped cluster, and repairs them. report gets a
+// Volumes locks and claims the directories of a stopped cluster, and repairs them. report gets a
 // line for each change that clients can notice.
-func Volumes(ctx context.Context, o stores.Options, choices Choices, report func(line string)) (err error) {
-	remote := choices.Remote
+func Volumes(ctx context.Context, o stores.Options, choices Choices, report func(line string)) error {
 	if o.Memory == nil && choices.Restore == nil {
 		if err := stores.RefuseUnused(o); err != nil {
-			return remote.explainUnused(err)
+			return choices.Remote.explainUnused(err)
 		}
 	}
+	return o.Exclusively(ctx, "repair-volumes", func(ctx context.Context, o stores.Options) error {
+		return runLocked(ctx, o, choices, report)
+	})
+}
+
+func runLocked(ctx context.Context, o stores.Options, choices Choices, report func(line string)) (err error) {
+	remote := choices.Remote
 	o.Repair, o.Restore = true, choices.Restore != nil
 	if choices.RebuildClusterDir {
 		o.Rebuild = report
@@ -61,7 +68,10 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 			return effective.Storage(), err
 		},
 	})
-	if r.restore = choices.Restore; r.restore != nil {
+	if err := o.Lock.Fence(); err != nil {
+		return err
+	}
+	if r.restore = choices.Restore; r.restore != nil && !r.restore.ClusterDirOnly {
 		err = r.fill(ctx, s)
 	} else {
 		err = r.claim(ctx, s, choices)
@@ -69,6 +79,7 @@ func Volumes(ctx context.Context, o stores.Options, choices Choices, report func
 	if err != nil {
 		return err
 	}
+	r.adviseRestored()
 	// The store is released first and adopted last, so a repair that fails gains no ownership.
 	if remote.Mode == Release {
 		if err := (remoteowner.Site{Dir: s.Cluster}).Release(ctx); err != nil {
@@ -102,18 +113,23 @@ func openUnclaimed(ctx context.Context, o stores.Options) (*stores.Stores, error
 // claim takes the cluster directory, opens the volumes and reads the metadata. An offline volume is
 // refused before the claim, and a new one gets its identity file after it.
 func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) error {
-	if err := s.Cluster.CheckIdle(ctx); err != nil {
+	if err := r.forgetVolumes(s, choices.LostVolumes); err != nil {
 		return s.ClusterDirError(err)
 	}
 	_, unstamped, err := s.Volumes.OpenAll(ctx)
 	if err == nil && choices.RebuildAssignment {
-		err = requireAllVolumes(s, unstamped)
+		err = requireAllVolumes(s, unstamped, choices.LostVolumes)
 	}
 	if err != nil {
 		return err
 	}
-	if err := s.Claim.Take(ctx); err != nil {
+	if err := s.ClaimForRepair(ctx); err != nil {
 		return s.ClusterDirError(err)
+	}
+	if r.restore != nil {
+		if err := r.restore.Fill(ctx, s, nil); err != nil {
+			return err
+		}
 	}
 	if choices.RebuildClusterDir {
 		if err := r.replaceLostPolicy(ctx, s); err != nil {
@@ -128,21 +144,6 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) e
 	}
 	if r.Volumes, unstamped, err = s.Volumes.OpenAll(ctx); len(unstamped) > 0 {
 		return s.ClusterDirError(stores.ErrFenced)
-	}
-	return err
-}
-
-// requireAllVolumes keeps a rebuild from dropping the topics of a volume that is not mounted.
-func requireAllVolumes(s *stores.Stores, unstamped []string) error {
-	if len(unstamped) > 0 {
-		return fmt.Errorf("volume %s has no identity file: mount it, or if it is new, leave it out of --log-dirs for the rebuild", unstamped[0])
-	}
-	known, err := s.Cluster.KnownVolumes()
-	for _, name := range known {
-		if _, configured := s.Volumes.Member(name); !configured {
-			return fmt.Errorf("the rebuild needs the volume %s: add it to --log-dirs, or if it is gone for good, remove %s/%[1]s from the cluster directory",
-				name, clusterdir.VolumesName)
-		}
 	}
 	return err
 }

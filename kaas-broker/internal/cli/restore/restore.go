@@ -1,7 +1,7 @@
 // Package restore turns a snapshot, or a copy of one, into the directories of a cluster.
 //
 //	step                                              the target then
-//	verify the snapshot, and check the directories    is unchanged
+//	lock and check it, and verify the snapshot        is unchanged
 //	write cluster.json, with the state "snapshot"     is refused by brokers of every release
 //	mark each directory, write the cluster's files
 //	claim the cluster directory, stamp the volumes
@@ -10,8 +10,9 @@
 //	remove the state from cluster.json                is a stopped cluster
 //
 // Atomic? The last step is one rename. Repeatable? Yes, until a broker has started: each file gets its
-// name when it is complete. Other writers? The claim fences an earlier restore, whose late files have
-// the same content. Names again? The marks have a random token, so no other directory is ever filled.
+// name when it is complete. Other writers? The lock excludes them. The claim fences a frozen restore,
+// whose late files have the same content. Names again? The marks have a random token, so no other
+// directory is ever filled.
 package restore
 
 import (
@@ -43,6 +44,10 @@ type Options struct {
 	AllowDamage bool
 	// NewClusterID gives the restored cluster an id of its own, so that the original can mirror it.
 	NewClusterID bool
+	// ClusterDirOnly restores only the cluster directory, beside volumes that keep their records.
+	ClusterDirOnly bool
+	// LostVolumes are those of repair.Choices, for ClusterDirOnly.
+	LostVolumes []string
 	// Report gets each line that the operator should read.
 	Report func(line string)
 	// Progress shows the state of a slow step. Report is not called before stop has returned.
@@ -80,7 +85,11 @@ func run(ctx context.Context, o Options) error {
 	if o.Progress == nil {
 		o.Progress = func(func() string) func() { return func() {} }
 	}
-	snapshot, err := snapshots.Open(o.Sources)
+	open := snapshots.Open
+	if o.ClusterDirOnly {
+		open = snapshots.OpenClusterDir
+	}
+	snapshot, err := open(o.Sources)
 	if err != nil {
 		return err
 	}
@@ -91,29 +100,77 @@ func run(ctx context.Context, o Options) error {
 	if err := refuseTargetsInSnapshots(o.Stores.Config, o.Sources); err != nil {
 		return err
 	}
-	identity, err := r.identity()
+	if o.ClusterDirOnly {
+		if err := r.checkVolumes(); err != nil {
+			return err
+		}
+	}
+	undo, err := o.Stores.MakeDataDir()
 	if err != nil {
 		return err
 	}
-	if r.targets, err = examineTargets(o.Stores, snapshot, identity); err != nil {
+	defer undo()
+	return o.Stores.Exclusively(ctx, "snapshots_restore", func(ctx context.Context, locked stores.Options) error {
+		r.Stores = locked
+		if err := r.prepare(ctx); err != nil {
+			return err
+		}
+		return r.finish(ctx)
+	})
+}
+
+// checkVolumes requires the used volumes of the snapshot's cluster. One that is left out may have later
+// topics, which would not be listed.
+func (r *restore) checkVolumes() error {
+	for _, v := range r.snapshot.Inventory.Volumes {
+		if !slices.Contains(r.LostVolumes, v.Name) && !slices.ContainsFunc(directories(r.Stores.Config), func(d config.Volume) bool { return d.Name == v.Name }) {
+			return fmt.Errorf("this command needs the volume %s: add it to --log-dirs, or if it is gone for good, add --lost-volume %[1]s", v.Name)
+		}
+	}
+	if err := stores.RefuseUnused(r.Stores); err != nil {
 		return err
 	}
-	if !r.targets.mark.Filled {
-		if err := r.verify(ctx); err != nil {
-			return err
-		}
-		if err := r.targets.begin(); err != nil {
-			return err
-		}
+	root, err := r.Stores.OpenBare(r.Stores.Config.DataVolume, false)
+	if err != nil {
+		return err
 	}
+	defer root.Close()
+	id, err := r.Stores.CheckReplacement(root)
+	if err == nil && id != r.clusterID() {
+		return fmt.Errorf("the data directory belongs to the cluster %s, and the snapshot to %s: use a snapshot of this cluster", id, r.clusterID())
+	}
+	return err
+}
+
+// prepare verifies the snapshot and writes the cluster's files, unless an earlier run has filled the
+// targets.
+func (r *restore) prepare(ctx context.Context) (err error) {
+	if r.targets, err = r.examineTargets(); err != nil || r.targets.mark.Filled {
+		return err
+	}
+	if err := r.verify(ctx); err != nil {
+		return err
+	}
+	// A broker of an earlier release ignores the lock, and may have started meanwhile.
+	if r.targets, err = r.examineTargets(); err != nil {
+		return err
+	}
+	if err := r.Stores.Lock.Fence(); err != nil {
+		return err
+	}
+	return r.targets.begin()
+}
+
+func (r *restore) finish(ctx context.Context) error {
 	r.warn()
-	last := &repair.Restore{Fill: r.fill, AllowDamage: o.AllowDamage}
+	last := &repair.Restore{Fill: r.fill, AllowDamage: r.AllowDamage, ClusterDirOnly: r.ClusterDirOnly}
 	for _, f := range r.findings {
 		r.Report(f.String())
 		last.Steps = append(last.Steps, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
 			f.Partition, f.Partition.Topic, f.Partition.Index))
 	}
-	if err := repair.Volumes(ctx, o.Stores, repair.Choices{Remote: o.Remote, Restore: last}, o.Report); err != nil {
+	choices := repair.Choices{Remote: r.Remote, Restore: last, RebuildAssignment: r.ClusterDirOnly, LostVolumes: r.LostVolumes}
+	if err := repair.Volumes(ctx, r.Stores, choices, r.Report); err != nil {
 		return err
 	}
 	if len(r.findings) > 0 {
@@ -178,10 +235,13 @@ func DescribeVerification(s *snapshots.Snapshot, segments []snapshots.Segment, m
 }
 
 func (r *restore) warn() {
-	if missing := r.snapshot.Inventory.Missing; len(missing) > 0 {
+	missing := slices.DeleteFunc(slices.Clone(r.snapshot.Inventory.Missing), func(name string) bool {
+		return r.ClusterDirOnly && !strings.HasPrefix(name, snapshots.CoordinatorTopic+"-")
+	})
+	if len(missing) > 0 {
 		r.Report(fmt.Sprintf("the snapshot lacks the partitions %s, which start EMPTY; transactions may be torn", strings.Join(missing, ", ")))
 	}
-	if r.isTiered() {
+	if r.isTiered() && !r.ClusterDirOnly {
 		r.Report("remote storage: a snapshot has no remote records; those that the store has deleted since are gone")
 	}
 }

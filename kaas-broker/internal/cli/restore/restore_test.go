@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/clitest"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -89,9 +90,23 @@ func started(t *testing.T, disk vfs.FS) (begun, finished bool) {
 	return true, cluster.Close() == nil
 }
 
+// removeLocks saves the wait, in real time, for the lock of a killed restore.
+func removeLocks(disk vfs.FS) {
+	for _, path := range []string{dirlock.DirName, config.ClusterName + "/" + dirlock.DirName} {
+		if dir, err := disk.OpenDir(path); err == nil {
+			files, _ := dir.List()
+			for _, f := range files {
+				_ = dir.Remove(f.Name)
+			}
+			_ = dir.Close()
+		}
+	}
+}
+
 // finish requires that an interrupted restore either keeps brokers out and can be repeated, or is whole.
 func finish(t *testing.T, source vfs.Dir, target vfs.FS) {
 	t.Helper()
+	removeLocks(target)
 	begun, finished := started(t, target)
 	if dir, err := target.OpenDir("orders"); err == nil && dir.Close() == nil && !begun {
 		t.Fatal("a broker would start a new cluster on the restored files")

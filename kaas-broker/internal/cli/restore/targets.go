@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -29,6 +30,8 @@ type mark struct {
 	// Identity is the cluster.json with which the restore began.
 	Identity string `json:"identity"`
 	Token    string `json:"token"`
+	// ClusterDirOnly keeps a run with that option from finishing a whole restore.
+	ClusterDirOnly bool `json:"clusterDirOnly,omitempty"`
 	// Filled means that all files are in place, and that the repair may have changed them.
 	Filled bool `json:"filled,omitempty"`
 	// Claim is the epoch of the last run. A higher claim is a broker's.
@@ -94,11 +97,16 @@ func resolve(name string) string {
 
 // examineTargets changes nothing. It fails unless each directory is missing, is empty, or belongs to a
 // restore of this snapshot on which no broker has started.
-func examineTargets(o stores.Options, s *snapshots.Snapshot, identity []byte) (*targets, error) {
-	t := &targets{
-		options: o, snapshot: s,
-		all:  directories(o.Config),
-		mark: mark{Snapshot: s.Inventory.ID, Identity: string(identity), Token: rand.Text(), Claim: storage.NoEpoch},
+func (r *restore) examineTargets() (*targets, error) {
+	identity, err := r.identity()
+	if err != nil {
+		return nil, err
+	}
+	t := &targets{options: r.Stores, snapshot: r.snapshot, all: directories(r.Stores.Config), mark: mark{
+		Snapshot: r.snapshot.Inventory.ID, Identity: string(identity), Token: rand.Text(), ClusterDirOnly: r.ClusterDirOnly, Claim: storage.NoEpoch,
+	}}
+	if r.ClusterDirOnly {
+		t.all = t.all[:1]
 	}
 	for _, v := range t.all {
 		if err := t.within(v, false, func(dir vfs.Dir) error { return t.examine(v, dir) }); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -126,7 +134,7 @@ func (t *targets) examine(v config.Volume, dir vfs.Dir) error {
 	if v.Name == volumes.ClusterDir {
 		identity, _ := vfs.ReadFile(dir, clusterdir.IdentityName, int64(len(t.mark.Identity)))
 		begun = string(identity) == t.mark.Identity
-		same := found.Snapshot == t.mark.Snapshot && found.Identity == t.mark.Identity
+		same := found.Snapshot == t.mark.Snapshot && found.Identity == t.mark.Identity && found.ClusterDirOnly == t.mark.ClusterDirOnly
 		if claim, err := storage.HighestEpoch(dir); same && (begun || err == nil && claim == found.Claim) {
 			t.mark = found
 		}
@@ -135,7 +143,7 @@ func (t *targets) examine(v config.Volume, dir vfs.Dir) error {
 		return nil
 	}
 	for _, entry := range entries {
-		if !isIgnored(entry.Name) && !(begun && entry.Name == clusterdir.IdentityName) && !t.leadsToTarget(filepath.Join(v.Path, entry.Name)) {
+		if !t.isIgnored(entry.Name) && !(begun && entry.Name == clusterdir.IdentityName) && !t.leadsToTarget(filepath.Join(v.Path, entry.Name)) {
 			return fmt.Errorf("%s is not empty: it has %s; restore to empty directories, which may keep only %s",
 				v.Path, entry.Name, snapshots.DirName)
 		}
@@ -146,9 +154,11 @@ func (t *targets) examine(v config.Volume, dir vfs.Dir) error {
 	return nil
 }
 
-// isIgnored reports whether an entry holds snapshots, or belongs to the file system, as .snapshot does.
-func isIgnored(name string) bool {
-	return name == snapshots.DirName || name == "lost+found" || strings.HasPrefix(name, ".") && !strings.HasPrefix(name, ".kaas-")
+// isIgnored reports whether an entry holds snapshots or the lock, or belongs to the file system, as
+// .snapshot does. The volume of a cluster directory that is restored alone keeps its own files too.
+func (t *targets) isIgnored(name string) bool {
+	hidden := strings.HasPrefix(name, ".") && (t.mark.ClusterDirOnly || !strings.HasPrefix(name, ".kaas-"))
+	return hidden || name == snapshots.DirName || name == dirlock.DirName || name == "lost+found"
 }
 
 // leadsToTarget reports whether a path is the cluster directory, or one of its parents.

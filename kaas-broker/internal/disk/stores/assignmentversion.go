@@ -5,9 +5,11 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"path/filepath"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -18,21 +20,50 @@ const (
 	assignmentVersionName = ".kaas-assignment"
 	// assignmentVersionTimeout keeps a data volume that hangs from blocking an election.
 	assignmentVersionTimeout = 2 * time.Second
+	// repairEpochs is more than the controller epochs by which a cluster directory can be ahead of the
+	// version in its data directory.
+	repairEpochs = 1 << 16
 )
+
+// clusterRecord is what the data directory remembers of its cluster directory. Earlier releases read
+// and write only the version.
+type clusterRecord struct {
+	assignment.Version
+	// ClusterDir is the path of a cluster directory outside of the data directory.
+	ClusterDir string `json:"clusterDir,omitempty"`
+	Slots      int    `json:"coordinatorPartitions,omitempty"`
+}
+
+// readClusterRecord returns the zero value if the file is missing or damaged.
+func readClusterRecord(dataDir vfs.Dir) (r clusterRecord) {
+	data, err := vfs.ReadFile(dataDir, assignmentVersionName, 8<<10)
+	if cmp.Or(err, jsonsum.Check(data), json.Unmarshal(data, &r)) != nil {
+		return clusterRecord{}
+	}
+	return r
+}
 
 // AssignmentVersion returns a version that the assignment has reached, or zero if none can be read.
 func (s *Stores) AssignmentVersion(ctx context.Context) assignment.Version {
 	ctx, cancel := context.WithTimeout(ctx, assignmentVersionTimeout)
 	defer cancel()
-	var version assignment.Version
-	err := s.inDataDir(ctx, func(root vfs.Dir) error {
-		data, err := vfs.ReadFile(root, assignmentVersionName, 1<<10)
-		return cmp.Or(err, jsonsum.Check(data), json.Unmarshal(data, &version))
-	})
-	if err != nil {
+	var record clusterRecord
+	if err := s.inDataDir(ctx, func(root vfs.Dir) error { record = readClusterRecord(root); return nil }); err != nil {
 		return assignment.Version{}
 	}
-	return version
+	return record.Version
+}
+
+// ClaimForRepair claims the cluster directory with an epoch that no other copy of it has. Once the
+// repair has recorded its version, brokers of every release refuse those copies as outdated. Their
+// coordinators could otherwise commit the transactions that the repair aborts.
+func (s *Stores) ClaimForRepair(ctx context.Context) error {
+	var record clusterRecord
+	if err := s.inDataDir(ctx, func(root vfs.Dir) error { record = readClusterRecord(root); return nil }); err != nil {
+		return err
+	}
+	s.Slots.recorded.Store(int32(record.Slots))
+	return s.Claim.takeAbove(ctx, storage.Epoch(record.Epoch)+repairEpochs)
 }
 
 // RecordAssignmentVersion stores a result of assignment.Ledger.Stored.
@@ -40,7 +71,11 @@ func (s *Stores) AssignmentVersion(ctx context.Context) assignment.Version {
 // Atomic? Yes, a rename. Repeatable? Yes. Other writers? A replaced controller, whose lower version
 // refuses no valid assignment. Name again? Yes, for the same reason.
 func (s *Stores) RecordAssignmentVersion(ctx context.Context, version assignment.Version) error {
-	data, err := json.Marshal(version)
+	record := clusterRecord{Version: version, Slots: int(s.Slots.recorded.Load())}
+	if c := s.options.Config; isSeparate(c) {
+		record.ClusterDir, _ = filepath.Abs(c.ClusterDir) // only a hint
+	}
+	data, err := json.Marshal(record)
 	if err != nil {
 		return err
 	}

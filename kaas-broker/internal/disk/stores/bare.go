@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -47,4 +48,27 @@ func (o Options) OpenBare(v config.Volume, create bool) (root vfs.Dir, err error
 		return nil, explainAccess(fmt.Errorf("open %s: %w", v.Path, err), o.Config)
 	}
 	return root, err
+}
+
+// MakeDataDir creates a missing data directory. undo removes what it has created and is still empty.
+func (o Options) MakeDataDir() (undo func(), _ error) {
+	if o.Memory != nil {
+		return func() {}, nil
+	}
+	path, err := filepath.Abs(o.Config.DataDir)
+	if err != nil {
+		return nil, err
+	}
+	existing, _ := o.OpenFS.existingPart(path) // makeDirectory reports the error
+	if err := o.OpenFS.makeDirectory(path, fileModes(o.Config)); err != nil {
+		return nil, explainAccess(fmt.Errorf("open %s: %w", o.Config.DataDir, err), o.Config)
+	}
+	return func() {
+		for ; path != existing; path = filepath.Dir(path) {
+			if parent, err := o.OpenFS.Dir(filepath.Dir(path), "."); err == nil {
+				_ = parent.Rmdir(filepath.Base(path))
+				_ = parent.Close()
+			}
+		}
+	}, nil
 }

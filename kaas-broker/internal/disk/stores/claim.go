@@ -26,8 +26,10 @@ type Claim struct {
 func (c *Claim) Epoch() storage.Epoch { return c.epoch }
 
 // Take claims the directory, which fences the previous holder.
-func (c *Claim) Take(ctx context.Context) (err error) {
-	c.epoch, err = c.dir.Claim(ctx)
+func (c *Claim) Take(ctx context.Context) error { return c.takeAbove(ctx, storage.NoEpoch) }
+
+func (c *Claim) takeAbove(ctx context.Context, epoch storage.Epoch) (err error) {
+	c.epoch, err = c.dir.ClaimAbove(ctx, epoch)
 	if errors.Is(err, clusterdir.ErrFenced) {
 		return fmt.Errorf("%w: %w", ErrFenced, err)
 	}

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -38,7 +39,27 @@ func (open Opener) MoveClusterDir(ctx context.Context, from, to string) error {
 		return err
 	}
 	defer target.Close()
-	return clusterdir.Move(ctx, source, target)
+	lock, err := open.lockBoth(ctx, from, to)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	if err := lock.Fence(); err != nil {
+		return err
+	}
+	return lock.While(ctx, func(ctx context.Context) error { return clusterdir.Move(ctx, source, target) })
+}
+
+func (open Opener) lockBoth(ctx context.Context, from, to string) (*dirlock.Lock, error) {
+	source, err := open.Dir(from, ".")
+	if err != nil {
+		return nil, err
+	}
+	target, err := open.Dir(to, ".")
+	if err != nil {
+		return nil, errors.Join(err, source.Close())
+	}
+	return dirlock.Exclusive(ctx, "move-cluster-dir", dirlock.Directory{Path: from, Root: source}, dirlock.Directory{Path: to, Root: target})
 }
 
 // refuseSnapshots keeps a move from leaving snapshots behind, where no controller would list or
@@ -80,7 +101,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, fmt.Errorf("data directory %s: %w", c.DataDir, err)
 	}
 	if o.Rebuild != nil {
-		if err := rebuildIdentity(ctx, o, data, cluster, path); err != nil {
+		if err := rebuildIdentity(o, data, cluster, path); err != nil {
 			return nil, fmt.Errorf("rebuild cluster directory %s: %w", c.ClusterDir, err)
 		}
 	}
@@ -95,7 +116,7 @@ func openClusterDir(ctx context.Context, o Options, data, cluster vfs.FS, path s
 		return nil, fmt.Errorf("cluster directory %s: %w: %s", c.ClusterDir, err, clusterDirAdvice)
 	case errors.Is(err, clusterdir.ErrSnapshot):
 		return nil, fmt.Errorf("cluster directory %s: %w: restore a snapshot into empty directories with kaas snapshots restore, "+
-			"or run that command again", c.ClusterDir, err)
+			"or run that command again; to keep the records of the data directory, empty only this one, and add --cluster-dir-only", c.ClusterDir, err)
 	case errors.Is(err, clusterdir.ErrForeignCluster):
 		return nil, fmt.Errorf("cluster directory %s: %w: correct or remove kaas.cluster.id", c.ClusterDir, err)
 	case err != nil:
@@ -109,7 +130,8 @@ const clusterDirAdvice = "set --cluster-dir (in the chart: storage.controlPlane.
 
 func otherClusterDir(c *config.Config, err error) error {
 	return fmt.Errorf("data directory %s was used with another cluster directory; %s: %w: %s; if it is lost for good, "+
-		"stop all brokers and run kaas repair-volumes --rebuild-cluster-dir, which keeps the topics",
+		"stop all brokers and run kaas snapshots restore --cluster-dir-only, or without a backup "+
+		"run kaas repair-volumes --rebuild-cluster-dir; both keep the records",
 		c.DataDir, c.ClusterDir, err, clusterDirAdvice)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
@@ -96,7 +97,8 @@ func refuseEmpty(data vfs.FS, cluster vfs.Dir) error {
 		return err
 	}
 	defer root.Close()
-	if entries, err := root.List(); err != nil || len(entries) > 0 {
+	entries, err := root.List()
+	if err != nil || slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.Name != dirlock.DirName }) {
 		return err
 	}
 	return refuseTopics(cluster)

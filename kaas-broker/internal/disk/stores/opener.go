@@ -52,16 +52,8 @@ func (open Opener) makeDirectory(path string, modes vfs.Modes) error {
 	if err != nil {
 		return err
 	}
-	existing := path
-	for {
-		err := open.stat(existing)
-		if err == nil {
-			break
-		}
-		if above := filepath.Dir(existing); errors.Is(err, fs.ErrNotExist) && above != existing {
-			existing = above
-			continue
-		}
+	existing, err := open.existingPart(path)
+	if err != nil {
 		return err
 	}
 	missing, err := filepath.Rel(existing, path)
@@ -73,4 +65,13 @@ func (open Opener) makeDirectory(path string, modes vfs.Modes) error {
 		return err
 	}
 	return errors.Join(parent.MkdirAll(filepath.ToSlash(missing)), parent.Close())
+}
+
+// existingPart returns the longest prefix of an absolute path that exists.
+func (open Opener) existingPart(path string) (string, error) {
+	err := open.stat(path)
+	if above := filepath.Dir(path); errors.Is(err, fs.ErrNotExist) && above != path {
+		return open.existingPart(above)
+	}
+	return path, err
 }

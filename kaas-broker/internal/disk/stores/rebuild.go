@@ -1,40 +1,24 @@
 package stores
 
 import (
-	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
-	"io/fs"
-	"maps"
 	"path/filepath"
-	"strings"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// probePrefix begins the name of the file that a running broker rewrites on each volume.
-const probePrefix = ".kaas-latency."
-
 // rebuildIdentity gives a cluster directory that has lost its id the one of the data directory.
-func rebuildIdentity(ctx context.Context, o Options, data, cluster vfs.FS, path string) error {
+func rebuildIdentity(o Options, data, cluster vfs.FS, path string) error {
 	volume, err := data.OpenDir(".")
 	if err != nil {
 		return err
 	}
 	defer volume.Close()
-	id, err := stampedID(volume)
+	id, err := o.CheckReplacement(volume)
 	if err != nil {
-		return fmt.Errorf("read the cluster id from .kaas-volume.json in the data directory: %w", err)
-	}
-	if err := o.OpenFS.refuseForeign(o.Config.ClusterDir, id); err != nil {
-		return err
-	}
-	if err := refuseRunning(ctx, volume); err != nil {
 		return err
 	}
 	if err := cluster.MkdirAll(path); err != nil {
@@ -48,10 +32,40 @@ func rebuildIdentity(ctx context.Context, o Options, data, cluster vfs.FS, path 
 	rebuilt, err := clusterdir.RebuildIdentity(root, id)
 	if rebuilt {
 		o.Rebuild(fmt.Sprintf("%s: is rebuilt with the cluster id %s and format level %d", clusterdir.IdentityName, id, clusterdir.MaxLevel()))
-		o.Rebuild(fmt.Sprintf("WARNING: the cluster directory is now %s; if the brokers have another one, that is unchanged: "+
-			"start no broker, and run kaas repair-volumes with their --cluster-dir", o.Config.ClusterDir))
+		o.Rebuild(fmt.Sprintf("WARNING: the cluster directory is now %s; brokers with another one do not start "+
+			"until you run kaas repair-volumes with their --cluster-dir", o.Config.ClusterDir))
 	}
 	return err
+}
+
+// CheckReplacement refuses to put a new cluster directory at a path that is evidently wrong. It returns
+// the cluster id of the data directory.
+func (o Options) CheckReplacement(dataDir vfs.Dir) (clusterID string, _ error) {
+	id, err := stampedID(dataDir)
+	if err != nil {
+		return "", fmt.Errorf("read the cluster id from .kaas-volume.json in the data directory: %w", err)
+	}
+	c := o.Config
+	if used := readClusterRecord(dataDir).ClusterDir; used != "" && !isSeparate(c) && o.OpenFS.isClusterDir(used, id) {
+		return "", fmt.Errorf("the brokers have used the cluster directory %s, which still exists: add --cluster-dir %[1]s, "+
+			"or if it belongs to another copy of the cluster, remove %s", used, filepath.Join(c.DataDir, assignmentVersionName))
+	}
+	return id, o.OpenFS.refuseForeign(c.ClusterDir, id)
+}
+
+// isClusterDir reports whether a path has a cluster directory that brokers of this cluster would use.
+func (open Opener) isClusterDir(path, id string) bool {
+	root, err := open.Dir(path, ".")
+	if err != nil {
+		return false
+	}
+	defer root.Close()
+	var identity struct {
+		ClusterID string `json:"clusterId"`
+		State     string `json:"state"`
+	}
+	text, err := vfs.ReadFile(root, clusterdir.IdentityName, 64<<10)
+	return err == nil && json.Unmarshal(text, &identity) == nil && identity.ClusterID == id && identity.State == ""
 }
 
 func stampedID(volume vfs.Dir) (string, error) {
@@ -79,36 +93,4 @@ func (open Opener) refuseForeign(path, id string) error {
 		}
 	}
 	return nil
-}
-
-// refuseRunning looks for brokers in the data directory, because they leave no trace in a cluster
-// directory that is not theirs. It waits only if a broker has not shut down cleanly.
-func refuseRunning(ctx context.Context, volume vfs.Dir) error {
-	before, err := readProbes(volume)
-	if err != nil || len(before) == 0 {
-		return err
-	}
-	if err := retry.Sleep(ctx, office.ProbeInterval*3/2); err != nil {
-		return err
-	}
-	after, err := readProbes(volume)
-	if err == nil && !maps.Equal(before, after) {
-		return errors.New("a broker is running on the data directory; stop all brokers, and check that --cluster-dir is theirs")
-	}
-	return err
-}
-
-func readProbes(volume vfs.Dir) (map[string]string, error) {
-	entries, err := volume.List()
-	probes := make(map[string]string)
-	for _, e := range entries {
-		if strings.HasPrefix(e.Name, probePrefix) {
-			content, err := vfs.ReadFile(volume, e.Name, 64<<10)
-			if err != nil && !errors.Is(err, fs.ErrNotExist) {
-				return nil, err
-			}
-			probes[e.Name] = string(content)
-		}
-	}
-	return probes, err
 }

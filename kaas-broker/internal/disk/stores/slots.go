@@ -23,6 +23,10 @@ const slotsName = "__coordinator"
 // layoutName is the file in which package slot records the number of slots.
 const layoutName = "coordinator.json"
 
+// ClusterSlots is the number of coordinator slots in a new cluster: enough for several brokers to
+// share them evenly.
+const ClusterSlots = 16
+
 // SlotPath is the path of a slot in the cluster directory.
 func SlotPath(number int) string { return path.Join(slotsName, slot.DirName(number)) }
 
@@ -37,6 +41,8 @@ type Slots struct {
 	dir     vfs.Dir
 	rebuild func(loss string) // see Options.Rebuild
 	count   atomic.Int32      // a controller's term may read it before Open
+	// recorded is the number that the data directory keeps for a rebuild; 0 while it is unknown.
+	recorded atomic.Int32
 }
 
 // Create creates the slots unless they exist, and returns their number: a directory keeps the
@@ -71,6 +77,7 @@ func (s *Slots) Create(count int) (int, error) {
 		}
 		return s.Create(count)
 	}
+	s.recorded.Store(int32(created))
 	return created, err
 }
 
@@ -96,7 +103,10 @@ func (s *Slots) existing(root, dir vfs.Dir, count int) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	count = cmp.Or(len(a.Slots), slot.DefaultCount) // a single broker lists none
+	count = cmp.Or(len(a.Slots), int(s.recorded.Load()), slot.DefaultCount) // a single broker lists none
+	if s.rebuild != nil && !slices.ContainsFunc(entries, func(e vfs.Entry) bool { return e.IsDir }) {
+		count = cmp.Or(len(a.Slots), int(s.recorded.Load()), ClusterSlots) // which suits a single broker too
+	}
 	for number := count; number < slot.MaxCount; number++ {
 		if has(slot.DirName(number)) {
 			count = number + 1

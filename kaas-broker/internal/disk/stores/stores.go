@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/dirlock"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -28,6 +29,8 @@ type Options struct {
 	Logger     zerolog.Logger
 	// OpenFS opens the configured paths that Memory and OpenVolume do not provide.
 	OpenFS Opener
+	// Lock is that of an offline command, see Exclusively. Without it, Open locks as a broker.
+	Lock *dirlock.Lock
 	// Repair opens directories that are refused until they are repaired.
 	Repair bool
 	// Restore opens the target of a restore that has not finished.
@@ -46,6 +49,7 @@ type Stores struct {
 	Slots   *Slots // in Cluster
 
 	options     Options
+	lock        *dirlock.Lock // of a broker; nil in dev mode
 	fileSystems fileSystems
 	// reopenCluster opens a new handle to the cluster directory.
 	reopenCluster func() (vfs.Dir, error)
@@ -76,7 +80,11 @@ func (s *Stores) open(ctx context.Context) error {
 		return err
 	}
 	s.reopenCluster = func() (vfs.Dir, error) { return cluster.OpenDir(path) }
-	if s.Cluster, err = openClusterDir(ctx, o, data, reserveFS{cluster, s.retryWhenFull(data, cluster)}, path); err != nil {
+	withReserve := reserveFS{cluster, s.retryWhenFull(data, cluster)}
+	if err := s.lockAsBroker(ctx, data, withReserve, path); err != nil {
+		return err
+	}
+	if s.Cluster, err = openClusterDir(ctx, o, data, withReserve, path); err != nil {
 		return err
 	}
 	s.Claim = &Claim{dir: s.Cluster, private: c.Mode == config.ModeDev, renewing: make(chan struct{}, 1)}
@@ -103,7 +111,7 @@ func (s *Stores) open(ctx context.Context) error {
 		s.Volumes = volumes.New(pool)
 		return nil
 	}
-	pool.ProbeFile = fmt.Sprint(probePrefix, c.BrokerID)
+	pool.ProbeFile = fmt.Sprint(dirlock.ProbePrefix, c.BrokerID)
 	s.Volumes = volumes.New(pool)
 	if err := probeSpace(s.Cluster.Root(), c.BrokerID); err != nil {
 		return s.ClusterDirError(err)
@@ -214,6 +222,9 @@ func (s *Stores) Close() error {
 	}
 	if s.Volumes != nil {
 		errs = append(errs, s.Volumes.Close())
+	}
+	if s.lock != nil {
+		s.lock.Close()
 	}
 	return errors.Join(append(errs, s.fileSystems.close())...)
 }

@@ -7,7 +7,6 @@ import (
 	"os"
 
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // errNew means that the volume is new, and another broker has to stamp it first.
@@ -34,7 +33,7 @@ func (m *monitor) explainStamp(err error, known bool) error {
 		return explain(err)
 	case known:
 		return fmt.Errorf("its file system is probably not mounted: mount it. If it is lost for good and this is its replacement, "+
-			"stop all brokers, remove %s/%s from the cluster directory, and run kaas repair-volumes: %w", clusterdir.VolumesName, m.member.Name, err)
+			"stop all brokers, and run kaas repair-volumes --lost-volume %s (in the chart: storage.lostVolumes): %w", m.member.Name, err)
 	default:
 		return fmt.Errorf("%w %w", errNew, err)
 	}

@@ -1,0 +1,97 @@
+package offlinetest
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func TestRestoreOnlyTheClusterDirectory(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, testcluster.Options{Brokers: 2, Volumes: []string{"bulk"}})
+		s.start()
+		s.expect("topics create orders -c kaas.volumes=bulk", 0)
+		s.expect("produce -t orders one two", 0)
+		s.expect("groups reset-offsets billing -t orders --to 1", 0)
+		s.expect("users add ada", 0)
+		s.expect("snapshots create nightly", 0)
+		s.expect("produce -t orders three", 0)
+		s.expect("topics create later", 0)
+		s.expect("produce -t later four", 0)
+		s.stop()
+
+		const restore = "snapshots restore /data/.kaas-snapshots/nightly --cluster-dir-only --data-dir /data"
+		s.expect(restore+" --log-dirs bulk=/bulk", 1, "/data/__cluster is not empty")
+		s.empty("/data/__cluster")
+		s.expect(restore+" --log-dirs bulk=/bulk --new-cluster-id", 1, "belongs to the cluster")
+		s.expect(restore, 1, "needs the volume bulk")
+		for range 2 {
+			s.expect(restore+" --log-dirs bulk=/bulk", 0, "repeat later deletions and changes: ada", "The snapshot is restored", "!EMPTY")
+		}
+		s.start()
+		s.expect("consume -t orders -g billing --max-messages 2", 0, "two three", "!one")
+		s.expect("consume -t later --until-end", 0, "four")
+		s.expect("topics describe orders", 0, "kaas.cleanup.paused")
+		s.expect("users list", 0, "ada")
+	})
+}
+
+func TestARestoreListsItsUsers(t *testing.T) {
+	inBothModes(t, "", func(t *testing.T, s *site) {
+		s.expect("users add bob", 0)
+		s.expect("users add ada", 0)
+		s.expect("snapshots create nightly", 0)
+		s.expect("snapshots restore /data/.kaas-snapshots/nightly --data-dir /other/new", 0, "users are back", ": ada, bob")
+	})
+}
+
+func TestReplaceALostVolume(t *testing.T) {
+	for _, command := range []string{repair, rebuild} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, testcluster.Options{Brokers: 1, Volumes: []string{"bulk", "fast"}})
+			s.start()
+			for _, volume := range []string{"bulk", "fast"} {
+				s.expect(fmt.Sprintf("topics create %s -c kaas.volumes=%[1]s", volume), 0)
+				s.expect("produce -t "+volume+" old", 0)
+			}
+			s.stop()
+			s.empty("/bulk")
+			line := command + " --log-dirs bulk=/bulk,fast=/fast"
+			s.expect(line, 1, "--lost-volume bulk")
+			s.expect(line+" --lost-volume default", 2, "needs the name")
+			s.expect(line+" --lost-volume blk", 1, "volume blk: the cluster directory does not list it")
+			s.expect(line+" --lost-volume bulk --lost-volume=fast", 0, "bulk-0: is on no volume, and starts EMPTY", "!fast-0")
+			s.start()
+			s.expect("produce -t bulk new", 0)
+			s.expect("consume -t bulk --until-end", 0, "new", "!old")
+			s.expect("consume -t fast --until-end", 0, "old")
+		})
+	}
+}
+
+func TestARebuildKeepsTheNumberOfCoordinatorPartitions(t *testing.T) {
+	for _, test := range []struct {
+		single, earlierRelease bool
+		want                   string
+	}{{true, false, " 3]"}, {false, false, " 15]"}, {false, true, " 15]"}} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, testcluster.Options{Brokers: 1, Single: test.single})
+			s.start()
+			s.expect("topics create orders", 0)
+			s.stop()
+			s.empty("/data/__cluster")
+			if test.earlierRelease {
+				root, err := s.Volume(testcluster.Data).Direct.OpenDir(".")
+				s.must(err)
+				defer root.Close()
+				s.must(vfs.WriteFileAtomic(root, ".kaas-assignment", []byte(`{"epoch":0,"generation":2}`)))
+			}
+			s.expect(rebuild, 0, test.want+": are missing")
+			s.start()
+			s.expect("groups reset-offsets billing -t orders --to 0", 0)
+		})
+	}
+}

@@ -1,0 +1,9 @@
+//go:build !linux
+
+package dirlock
+
+import "github.com/kaas-rs/kaas/kaas-storage/vfs"
+
+func holdAdvisoryLock(vfs.File) {}
+
+func hasAdvisoryLock(vfs.File) bool { return false }

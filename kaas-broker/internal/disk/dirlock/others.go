@@ -1,0 +1,160 @@
+package dirlock
+
+import (
+	"errors"
+	"fmt"
+	"path"
+	"path/filepath"
+	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Brokers of earlier releases take no lock. These are their heartbeats: a file that each overwrites in
+// the data directory, and the names of the election in the cluster directory.
+const (
+	// ProbePrefix begins the name of a broker's latency probe.
+	ProbePrefix = ".kaas-latency."
+	electionDir = "signs"
+)
+
+// inUseError names a holder that is alive.
+type inUseError struct {
+	directory string
+	file      string // below directory
+	locked    bool   // it has the advisory lock, and may be frozen
+}
+
+func (*inUseError) Unwrap() error { return clusterdir.ErrInUse }
+
+func (e *inUseError) Error() string {
+	who, advice := "a broker", "stop all brokers first"
+	if n, is := parseName(path.Base(e.file)); is {
+		who = strings.ReplaceAll(n.holder, "_", " ")
+		if !strings.HasPrefix(who, "broker") {
+			who, advice = "kaas "+who, "wait until it has ended"
+		}
+	}
+	if e.locked {
+		advice += fmt.Sprintf(" (a frozen process counts too; if its machine has failed, remove %s/*)", filepath.Join(e.directory, DirName))
+	}
+	return fmt.Sprintf("%s is in use by %s: %s", e.directory, who, advice)
+}
+
+// observe reports whether there are conflicting holders. It fails if one has an advisory lock, or has
+// sent a heartbeat since the first call.
+func (e *entry) observe(first bool) (found bool, _ error) {
+	now, err := e.heartbeats()
+	if err != nil {
+		return false, err
+	}
+	if first {
+		e.seen = now
+	}
+	for file, content := range now {
+		if before, known := e.seen[file]; !known || before != content {
+			return true, &inUseError{directory: e.Path, file: file}
+		}
+		if first && path.Dir(file) == DirName && e.isLocked(path.Base(file)) {
+			return true, &inUseError{directory: e.Path, file: file, locked: true}
+		}
+	}
+	return len(now) > 0, nil
+}
+
+// heartbeats returns those of the conflicting holders by their paths, with the content of each.
+func (e *entry) heartbeats() (map[string]string, error) {
+	l, err := e.list()
+	all := make(map[string]string)
+	for _, n := range l.holders {
+		if e.own.conflicts(n) {
+			all[path.Join(DirName, n.String())] = ""
+		}
+	}
+	if err != nil || e.own.mode == shared {
+		return all, err
+	}
+	return all, e.addEarlierReleases(all)
+}
+
+func (e *entry) addEarlierReleases(all map[string]string) error {
+	files, err := e.Root.List()
+	isClusterDir := false // a topic may have the name of the election's directory
+	for _, f := range files {
+		isClusterDir = isClusterDir || f.Name == clusterdir.IdentityName && !f.IsDir
+		if strings.HasPrefix(f.Name, ProbePrefix) {
+			content, _ := vfs.ReadFile(e.Root, f.Name, 64<<10) // a damaged probe must not prevent a repair
+			all[f.Name] = string(content)
+		}
+	}
+	if err != nil || !isClusterDir {
+		return err
+	}
+	election, err := e.Root.OpenDir(electionDir)
+	if err != nil {
+		return unlessGone(err)
+	}
+	defer election.Close()
+	files, err = election.List()
+	for _, f := range files {
+		all[path.Join(electionDir, f.Name)] = ""
+	}
+	return err
+}
+
+func (e *entry) isLocked(name string) (locked bool) {
+	_ = e.within(func(dir vfs.Dir) error { // without an answer, the heartbeats decide
+		file, err := dir.Open(name)
+		if err != nil {
+			return err
+		}
+		locked = hasAdvisoryLock(file)
+		return file.Close()
+	})
+	return locked
+}
+
+// evict removes the files that observe has found silent. A holder that has woken up has another name.
+func (e *entry) evict() error {
+	if len(e.seen) == 0 && e.own.mode == shared {
+		return nil
+	}
+	err := e.remove(func(n name) bool {
+		_, silent := e.seen[path.Join(DirName, n.String())]
+		return silent
+	})
+	if unlessGone(err) != nil {
+		return err
+	}
+	_, err = e.observe(false)
+	return err
+}
+
+// fence also leaves a trace for a holder that wakes up after this command has ended.
+func (e *entry) fence() error {
+	if _, err := e.verify(); err != nil {
+		return err
+	}
+	if err := e.evict(); err != nil {
+		return err
+	}
+	return e.within(func(dir vfs.Dir) error {
+		if err := vfs.WriteFileAtomic(dir, fencePrefix+e.own.token, nil); err != nil {
+			return err
+		}
+		var errs []error
+		for _, earlier := range e.fences {
+			errs = append(errs, unlessGone(dir.Remove(earlier)))
+		}
+		return errors.Join(append(errs, e.Root.Sync())...)
+	})
+}
+
+// removePredecessors removes what killed processes of the same holder have left. One that is alive
+// creates its file again.
+func (e *entry) removePredecessors() {
+	_ = e.remove(func(n name) bool {
+		return n.holder == e.own.holder && n.token != e.own.token && !e.isLocked(n.String())
+	})
+}
