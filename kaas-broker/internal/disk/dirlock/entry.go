@@ -1,6 +1,7 @@
 package dirlock
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -228,7 +229,7 @@ func (e *entry) describe(err error) error {
 	if _, is := errors.AsType[*inUseError](err); is {
 		return err
 	}
-	return fmt.Errorf("lock %s: %w", e.Path, err)
+	return fmt.Errorf("%s %s: lock: %w", cmp.Or(e.Kind, "directory"), e.Path, err)
 }
 
 func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }

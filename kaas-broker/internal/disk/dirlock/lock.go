@@ -32,8 +32,8 @@ var ErrLost = errors.New("another process has taken the lock of the directory wh
 
 // Directory is a directory to lock. The lock closes Root.
 type Directory struct {
-	Path string // for messages
-	Root vfs.Dir
+	Kind, Path string // for messages, such as "data directory" and "/data"
+	Root       vfs.Dir
 }
 
 // Lock is held in one or more directories, until Close.

@@ -34,7 +34,8 @@ func (s *Stores) lockAsBroker(ctx context.Context, data, cluster vfs.FS, path st
 		return errors.Join(fmt.Errorf("data directory %s: %w", c.DataDir, err), clusterRoot.Close())
 	}
 	s.lock, err = dirlock.Shared(ctx, fmt.Sprint("broker_", c.BrokerID),
-		dirlock.Directory{Path: c.ClusterDir, Root: clusterRoot}, dirlock.Directory{Path: c.DataDir, Root: dataRoot})
+		dirlock.Directory{Kind: "cluster directory", Path: c.ClusterDir, Root: clusterRoot},
+		dirlock.Directory{Kind: "data directory", Path: c.DataDir, Root: dataRoot})
 	return err
 }
 
