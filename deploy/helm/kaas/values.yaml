@@ -44,6 +44,8 @@ storage:
   rebuildAssignment: false
   # With repair: also replace other lost files of the cluster directory, without their users, ACLs and committed offsets.
   rebuildClusterDir: false
+  # With repair: the names of volumes in pool that are lost, and are replaced with empty ones.
+  lostVolumes: []
   # No broker starts, and a Job replaces the cluster's keys. Then set it to false again. See docs/security/authentication.md.
   rotateKeys: false
   # A separate volume for the cluster directory, so that a full data volume cannot stop the active

@@ -34,6 +34,7 @@
 {{- with include "kaas.logDirs" . }}{{ $args = concat $args (list "--log-dirs" .) }}{{ end }}
 {{- if $storage.rebuildAssignment }}{{ $args = append $args "--rebuild-assignment" }}{{ end }}
 {{- if $storage.rebuildClusterDir }}{{ $args = append $args "--rebuild-cluster-dir" }}{{ end }}
+{{- if $storage.repair }}{{ range $storage.lostVolumes }}{{ $args = append $args (printf "--lost-volume=%s" .) }}{{ end }}{{ end }}
 {{- $remote := include "kaas.remoteStorage" . | fromYaml }}
 {{- with $remote.url }}{{ $args = concat $args (list "--remote-storage" .) }}{{ end }}
 {{- with $remote.onRepair }}{{ $args = append $args (printf "--%s-remote" .) }}{{ end }}
