@@ -16,6 +16,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth/printable"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remotestore"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
@@ -40,6 +41,8 @@ type Process struct {
 	Dial clientconfig.Dialer
 	// OpenFS replaces the directories of the operating system, for volumes in memory. It may be nil.
 	OpenFS stores.Opener
+	// Restic replaces the program restic. It may be nil.
+	Restic restic.Program
 
 	command *cobra.Command // the one that Run executes
 }
@@ -153,6 +156,9 @@ func (p *Process) variable(name string) (value string) {
 	}
 	return value
 }
+
+// restic returns a client for the repository that the environment names.
+func (p *Process) restic() restic.Client { return restic.Client{Program: p.Restic, Environ: p.Environ} }
 
 // interruptible returns a context that the first SIGINT or SIGTERM ends. A second one ends the
 // process.

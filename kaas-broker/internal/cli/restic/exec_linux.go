@@ -1,0 +1,6 @@
+package restic
+
+import "syscall"
+
+// stopWithParent keeps restic from continuing unsupervised after kaas was killed.
+func stopWithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Pdeathsig: syscall.SIGINT} }

@@ -1,0 +1,90 @@
+// Package restic runs the backup program restic, 0.14 or later, as a child process. The repository and
+// its password come from restic's own environment variables.
+package restic
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+)
+
+// Invocation is one run of restic.
+type Invocation struct {
+	// Args begin with restic's command, such as "backup".
+	Args []string
+	// Environ has the form of os.Environ.
+	Environ        []string
+	Stdout, Stderr io.Writer
+}
+
+// Program runs restic until it exits, and stops it when ctx ends. An error means that restic did not
+// start. Tests replace Exec with a fake.
+type Program func(ctx context.Context, run Invocation) (exitCode int, err error)
+
+// Client runs restic on the repository that its environment names.
+type Client struct {
+	// Program is Exec if nil.
+	Program Program
+	// Environ has the form of os.Environ.
+	Environ []string
+}
+
+// Run runs one command of restic, and writes its output to stdout, which may be nil. If restic fails,
+// the error is an *ExitError. If ctx has ended, the error is its cause.
+func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error {
+	program := c.Program
+	if program == nil {
+		program = Exec
+	}
+	if stdout == nil {
+		stdout = io.Discard
+	}
+	var stderr tail
+	code, err := program(ctx, Invocation{Args: args, Environ: c.Environ, Stdout: stdout, Stderr: &stderr})
+	switch {
+	case err == nil && code == 0:
+		return nil
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	case err != nil:
+		return err
+	default:
+		return &ExitError{Command: args[0], Code: code, Message: stderr.message()}
+	}
+}
+
+// Backup is what restic calls a snapshot. In kaas, that word means a snapshot of the cluster.
+type Backup struct {
+	// ID has 64 hexadecimal digits.
+	ID    string    `json:"id"`
+	Time  time.Time `json:"time"`
+	Host  string    `json:"hostname"`
+	Paths []string  `json:"paths"`
+	Tags  []string  `json:"tags"`
+}
+
+// ShortID is the form of the ID that restic prints.
+func (b Backup) ShortID() string { return b.ID[:min(len(b.ID), 8)] }
+
+// Backups lists the backups of a host, or of all hosts if host is empty. The oldest comes first. It
+// takes no lock, so it also works during a prune and with read-only credentials.
+func (c Client) Backups(ctx context.Context, host string) ([]Backup, error) {
+	args := []string{"snapshots", "--json", "--no-lock"}
+	if host != "" {
+		args = append(args, "--host="+host)
+	}
+	var output bytes.Buffer
+	if err := c.Run(ctx, &output, args...); err != nil {
+		return nil, err
+	}
+	var all []Backup
+	if err := json.Unmarshal(output.Bytes(), &all); err != nil {
+		return nil, fmt.Errorf("read the output of restic snapshots: %w", err)
+	}
+	slices.SortStableFunc(all, func(a, b Backup) int { return a.Time.Compare(b.Time) })
+	return all, nil
+}
