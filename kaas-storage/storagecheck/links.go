@@ -24,6 +24,30 @@ func (t *taker) links(ctx context.Context, s *step) error {
 	if err := linkAndMove(t.dir, name); err != nil {
 		s.Warning, s.Detail = true, err.Error()
 		t.report.advise("Snapshots and clones will fail on this volume: they need hard links, and renames between directories.")
+		return nil
+	}
+	return t.linkCost(ctx, s)
+}
+
+// linkCost names the value of kaas.storage.links for this volume.
+func (t *taker) linkCost(ctx context.Context, s *step) error {
+	usage, err := t.side.disk.Usage()
+	cost := LinksFree
+	if err == nil && !t.side.info.Description.Mount.Local() {
+		cost, err = MeasureLinks(ctx, t.side.disk, t.dir, usage.Free/4)
+	}
+	if err != nil {
+		cost, s.Detail = LinksUnclear, "their cost cannot be measured: "+err.Error()
+	}
+	switch t.report.Links = cost; cost {
+	case LinksCharged:
+		t.report.advise("This volume's quota counts each hard link as a copy: set kaas.storage.links=charged. " +
+			"Snapshots then need a quota of 2.5 times the data.")
+	case LinksUnclear:
+		t.report.advise("It is unclear whether this volume's quota counts hard links: leave kaas.storage.links=auto, " +
+			"or repeat the check while nothing else writes.")
+	default:
+		s.Detail = "they take no space: kaas.storage.links=free"
 	}
 	return nil
 }

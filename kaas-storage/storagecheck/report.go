@@ -53,6 +53,7 @@ type report struct {
 	Fences      bool     `json:"fences"`           // the verdict is safe
 	Unsafe      []string `json:"unsafe,omitempty"` // known reasons why the mounts are unsafe
 	Advice      []string `json:"advice,omitempty"`
+	Links       LinkCost `json:"links,omitempty"`
 	SyncMillis  float64  `json:"syncMs"` // means
 	CheckMillis float64  `json:"checkMs"`
 	Steps       []*step  `json:"steps"`
