@@ -270,6 +270,7 @@ func (b *builder) storage() Storage {
 		FilesPerPartition:  b.integer(keyPartitionFiles),
 		MinFreePercent:     b.integer(keyMinFreePercent),
 		ClaimCheck:         b.text(keyClaimCheck),
+		Links:              b.text(keyLinks),
 		AllowUnsafe:        b.values.value(keyAllowUnsafe).Bool(),
 		GroupAccess:        b.values.value(keyGroupAccess).Bool(),
 		MoveBytesPerSecond: b.values.value(keyMoveBytes).Int64(),

@@ -210,6 +210,8 @@ type Storage struct {
 	FilesPerPartition int
 	// ClaimCheck names the claim check of all volumes; empty or "auto" chooses one for each.
 	ClaimCheck string
+	// Links says whether quotas count hard links: "charged" or "free". Empty or "auto" measures it.
+	Links string
 	// AllowUnsafe uses volumes on which acknowledged records can be lost.
 	AllowUnsafe bool
 	// GroupAccess gives the files' group access to them. A program that embeds the broker must also

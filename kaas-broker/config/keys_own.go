@@ -36,6 +36,7 @@ const (
 	keyMinFreePercent  = "kaas.storage.min.free.percent"
 	keyPartitionFiles  = "kaas.open.files.per.partition"
 	keyClaimCheck      = "kaas.storage.claim.check"
+	keyLinks           = "kaas.storage.links"
 	keyAllowUnsafe     = "kaas.storage.allow.unsafe"
 	keyGroupAccess     = "kaas.storage.group.access"
 	keyMoveBytes       = "kaas.volume.move.bytes.per.second"
@@ -106,6 +107,8 @@ var ownKeys = append([]Key{
 		"Open files to plan for each partition. Topics that would exceed ulimit -n are refused. With less than the default, partitions go offline if too many are in use at once."),
 	served(keyClaimCheck, configdef.TypeString, "auto", static, configdef.OneOf("auto", "statx", "setattr", "setxattr"),
 		"System call with which a leader checks its claim (fencing token). The value auto chooses by each volume's mount. A weaker check than a volume needs is refused unless kaas.storage.allow.unsafe is set."),
+	served(keyLinks, configdef.TypeString, "auto", static, configdef.OneOf("auto", "charged", "free"),
+		"Whether the volumes' quotas count each hard link as a copy, as JuiceFS's directory quotas do. If they are charged, a snapshot, clone or restore is refused unless its links fit. The value auto measures FUSE volumes once a day, and takes others for free."),
 	served(keyAllowUnsafe, configdef.TypeBoolean, "false", static, nil,
 		"Allows volumes that do not fence a replaced leader, such as SMB, SeaweedFS and object stores. Acknowledged records can be lost."),
 	served(keyGroupAccess, configdef.TypeBoolean, "false", static, nil,
