@@ -72,6 +72,9 @@ func NewMonitor(o Options) *Monitor {
 	}
 }
 
+// Store is nil without a URL.
+func (m *Monitor) Store() remote.Store { return m.site.Store }
+
 // Run checks the ownership until ctx ends. Without a store it returns at once.
 func (m *Monitor) Run(ctx context.Context) {
 	for m.site.Store != nil && ctx.Err() == nil {

@@ -25,7 +25,12 @@ type NewClone struct {
 	Volumes []string
 	// Request is as in WithRequest, so Made finds the clone.
 	Request string
+	// ID is a result of NewTopicID that no earlier attempt has had, or uuid.Nil for a new one.
+	ID uuid.UUID
 }
+
+// NewTopicID returns a random id that a topic can have.
+func NewTopicID() (uuid.UUID, error) { return newTopicID() }
 
 // Clone is a NewClone with an id, and without a row yet.
 type Clone struct {
@@ -102,7 +107,11 @@ func (s *Store) PlanClone(ctx context.Context, n NewClone) (*Clone, error) {
 		return nil, fmt.Errorf("read the floor of epochs: %w", err)
 	}
 	c.MinEpoch, c.Storage = floor+1, effective.Storage()
-	c.Dirs.ID, err = newTopicID()
+	if c.Dirs.ID = n.ID; n.ID == uuid.Nil {
+		c.Dirs.ID, err = newTopicID()
+	} else if _, taken := c.before.Topic(n.ID); taken {
+		err = &CloneRefusedError{fmt.Errorf("%w: another topic has the id %s", ErrTopicExists, n.ID)}
+	}
 	return c, err
 }
 
