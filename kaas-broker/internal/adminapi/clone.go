@@ -11,6 +11,8 @@ type CloneTopic struct {
 	Snapshot string `json:"snapshot,omitempty"`
 	// Groups asks for CloneState.Groups.
 	Groups bool `json:"groups,omitzero"`
+	// Import is set if Snapshot names an import.
+	Import *ImportedTopic `json:"import,omitempty"`
 	// DryRun only checks the request.
 	DryRun bool `json:"dryRun,omitzero"`
 }
@@ -42,6 +44,8 @@ type CloneState struct {
 type GroupOffsets struct {
 	Group   string            `json:"group"`
 	Offsets []CommittedOffset `json:"offsets"`
+	// Share marks the start offsets of a share group. Only a clone from an import has them.
+	Share bool `json:"share,omitzero"`
 }
 
 // CommittedOffset is a group's position in a partition.

@@ -31,6 +31,8 @@ type CreateSnapshot struct {
 	Replace bool `json:"replace,omitzero"`
 	// AllowIncomplete leaves out offline partitions instead of failing.
 	AllowIncomplete bool `json:"allowIncomplete,omitzero"`
+	// Import asks for an import instead. The other options do not apply.
+	Import *NewImport `json:"import,omitempty"`
 }
 
 // DeleteSnapshot deletes a snapshot, or cancels its creation. An unknown name is RESOURCE_NOT_FOUND.
@@ -78,6 +80,8 @@ type Snapshot struct {
 	// those outlive their deletion.
 	RemoteTopics        []string `json:"remoteTopics,omitempty"`
 	RemoteDeleteDelayMs int64    `json:"remoteDeleteDelayMs,omitempty"`
+	// Import means that it holds the files of a running or killed kaas topics restore.
+	Import bool `json:"import,omitzero"`
 	// Directories has one path for each volume, as the active controller sees it.
 	Directories []string `json:"directories"`
 	// Error says why the snapshot cannot be read. Only Name and Directories are set then.

@@ -17,7 +17,8 @@ func (t *Term) renewRemoteOwner(ctx context.Context) {
 		return
 	}
 	tiered := func() bool {
-		return slices.ContainsFunc(t.Assignment().Topics(), func(row *assignment.Topic) bool { return topicconfig.Tiered(row.Config) })
+		return t.snapshots.NeedsRemoteStore() ||
+			slices.ContainsFunc(t.Assignment().Topics(), func(row *assignment.Topic) bool { return topicconfig.Tiered(row.Config) })
 	}
 	t.RemoteOwner.Renew(ctx, tiered, t.Stores.Claim.Check)
 }

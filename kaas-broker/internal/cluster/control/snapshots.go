@@ -11,7 +11,7 @@ import (
 func (t *Term) snapshotOptions() snapshot.Options {
 	return snapshot.Options{
 		Config: t.Config, Stores: t.Stores, Assignments: t.assignments, Policies: t.policies, DataPlane: t.DataPlane,
-		Topics: t.store, Peers: t.controller.node.PeerClient, Now: t.Now, Logger: t.Logger,
+		Topics: t.store, Peers: t.controller.node.PeerClient, RemoteOwner: t.RemoteOwner, Now: t.Now, Logger: t.Logger,
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
 const (
@@ -47,6 +48,7 @@ type attempt struct {
 	offline map[assignment.Key]bool // what an incomplete snapshot may lack
 
 	format clusterdir.Format // read by prepare
+	watch  spaceWatch        // set before the first link
 
 	// Set by cut, as of the instant.
 	instant    time.Time
@@ -57,7 +59,7 @@ type attempt struct {
 	missing    []string
 }
 
-func (m *Manager) attempt(ctx context.Context, c *creation, try int) error {
+func (m *Manager) attempt(ctx, term context.Context, c *creation, try int) error {
 	m.attempts++
 	a := &attempt{Manager: m, creation: c, try: try, id: snapshotpart.Attempt{
 		ID: c.Request + idSeparator + snapshots.NewID(), Epoch: m.Assignments.Current().Epoch, Number: m.attempts,
@@ -68,22 +70,36 @@ func (m *Manager) attempt(ctx context.Context, c *creation, try int) error {
 	if c.clone != nil {
 		return a.clone(ctx, *c.clone)
 	}
-	parts, err := a.capture(ctx)
-	if err != nil {
-		return err
+	if c.Import != nil {
+		return a.publishImport(ctx, *c.Import)
 	}
-	return a.publish(ctx, parts)
+	parts, err := a.capture(ctx)
+	if err == nil {
+		err = a.publish(ctx, parts)
+	}
+	if err == nil && len(a.watch) > 0 {
+		m.watches.Go(func() { a.watchPublished(term) })
+	}
+	return err
 }
 
 // capture fills the attempt's directories, and returns each broker's last response to Link.
-func (a *attempt) capture(ctx context.Context) (reports, error) {
+func (a *attempt) capture(ctx context.Context) (parts reports, _ error) {
+	a.online = a.volumes()
+	if err := a.measureSpace(ctx); err != nil { // first, because leaders may change meanwhile
+		return nil, err
+	}
 	if err := a.awaitLeaders(ctx); err != nil {
 		return nil, err
 	}
 	if err := a.prepare(ctx); err != nil {
 		return nil, err
 	}
-	return a.cutAndLink(ctx)
+	err := a.watched(ctx, func(ctx context.Context) (err error) {
+		parts, err = a.cutAndLink(ctx)
+		return err
+	})
+	return parts, err
 }
 
 func (m *Manager) setAttemptID(id string) {
@@ -123,12 +139,26 @@ func (a *attempt) prepare(ctx context.Context) error {
 			return err
 		}
 		for _, v := range a.online {
-			if err := a.admit(v, partitions[v.ID()]); err != nil {
+			d, err := a.demandOn(ctx, v)
+			if err == nil {
+				err = a.admit(v, d, partitions[v.ID()])
+			}
+			if err != nil {
 				return err
 			}
 		}
 		return roots.Prepare(a.id.ID)
 	})
+}
+
+// demandOn counts a live topic twice, because its clone is made from a temporary snapshot.
+func (a *attempt) demandOn(ctx context.Context, v *storage.Volume) (demand, error) {
+	row, isClone := a.Assignments.Current().Topic(a.only)
+	if !isClone || !a.chargesLinks(v) {
+		return snapshotDemand(v), nil
+	}
+	size, err := topicdir.Size(ctx, v, topicdir.Topic{Name: row.Name, ID: row.ID, Partitions: int32(len(row.Partitions))})
+	return demand{what: "the clone", linked: 2 * size}, err
 }
 
 // cutAndLink returns each broker's last response to Link.

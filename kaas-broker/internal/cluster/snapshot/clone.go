@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/google/uuid"
@@ -13,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
 
@@ -44,7 +46,7 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	// The whole request must match, because the client's ACLs were checked for its names.
-	if i := slices.IndexFunc(m.creations, func(c *creation) bool { return c.clone != nil && *c.clone == request }); i >= 0 {
+	if i := slices.IndexFunc(m.creations, func(c *creation) bool { return c.clone != nil && reflect.DeepEqual(*c.clone, request) }); i >= 0 {
 		c := m.creations[i]
 		if c.activity != "" || c.failure != nil {
 			return adminapi.CloneState{Activity: c.activity, Ended: c.activity == ""}, true, c.failure
@@ -65,6 +67,9 @@ func (m *Manager) advanceClone(request adminapi.CloneTopic, admit func() error) 
 // checkClone refuses what the attempts would refuse before they link. A dry run links nothing, so it
 // checks the snapshot's files here.
 func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (partitions int32, _ error) {
+	if request.Import != nil && request.Snapshot == "" {
+		return 0, adminapi.Refuse(kerr.InvalidRequest, "the request names no import")
+	}
 	if request.Snapshot == "" {
 		row, err := findSource(m.Assignments.Current(), request)
 		if err != nil {
@@ -78,6 +83,12 @@ func (m *Manager) checkClone(ctx context.Context, request adminapi.CloneTopic) (
 	}
 	if err := snapshots.CheckName(request.Snapshot); err != nil {
 		return 0, adminapi.Refuse(kerr.InvalidRequest, "%v", err)
+	}
+	if described := request.Import; described != nil && described.GroupsOnly {
+		return 0, nil
+	} else if described != nil && request.DryRun {
+		source := &assignment.Topic{Name: request.Source, Config: described.Config}
+		return 0, m.checkTarget(metastore.NewClone{Name: request.Target, Source: source, Volumes: described.Volumes, Request: request.Request})
 	}
 	var planned metastore.NewClone
 	err := m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
@@ -112,18 +123,24 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	read := func(roots snapshots.Roots, work func(*source) error) error {
 		return readPublished(roots, request, work)
 	}
+	var err error
 	if a.online = a.volumes(); request.Snapshot == "" {
-		var err error
-		if read, err = a.snapshotSource(ctx, request); err != nil {
-			return err
-		}
+		read, err = a.snapshotSource(ctx, request)
+	} else {
+		err = a.measureSpace(ctx)
+	}
+	if err != nil {
+		return err
 	}
 	b := &cloneBuilder{attempt: a, request: request}
 	if err := b.run(ctx, read); err != nil {
 		return err
 	}
+	if a.creation.result = b.result; b.clone == nil {
+		return nil // only the groups were wanted
+	}
 	a.reportf("adding the topic")
-	err := a.onRoots(ctx, func(roots snapshots.Roots) error {
+	err = a.onRoots(ctx, func(roots snapshots.Roots) error {
 		// After this check, a successor finds the staged partitions either complete or in place.
 		err := roots[0].Claim()
 		for _, root := range roots {
@@ -136,7 +153,6 @@ func (a *attempt) clone(ctx context.Context, request adminapi.CloneTopic) error 
 	if err != nil {
 		return err
 	}
-	a.creation.result = b.result
 	return a.Topics.AddClone(ctx, b.clone)
 }
 
@@ -160,23 +176,31 @@ func (m *Manager) sweepClones(ctx context.Context, roots snapshots.Roots) error 
 	return errors.Join(errs...)
 }
 
-// sweepClone checks the claim after the listing, so the clone is not a successor's. If it is not under
-// way either, no controller can add its row any more.
-//
-// Atomic? No. Repeatable? Yes: the directory that names the clone goes last. Other writers? A late
-// rename fails after AbortClone. Names again? No.
-func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.UUID) error {
+// hasEnded checks the claim after the caller's listing, so the clone is not a successor's. If it is not
+// under way either, no controller can add its row any more, and added is final.
+func (m *Manager) hasEnded(ctx context.Context, id uuid.UUID, claim func() error) (ended, added bool, err error) {
 	m.mu.Lock()
 	underWay := id == m.cloneID
 	m.mu.Unlock()
 	if underWay {
-		return nil
+		return false, false, nil
 	}
-	if err := root.Claim(); err != nil {
+	if err = claim(); err == nil {
+		added, err = m.Topics.HasRow(ctx, id)
+	}
+	return err == nil, added, err
+}
+
+// sweepClone removes the remains of a clone that has ended.
+//
+// Atomic? No. Repeatable? Yes: the directory that names the clone goes last. Other writers? A late
+// rename fails after AbortClone. Names again? No.
+func (m *Manager) sweepClone(ctx context.Context, root snapshots.Root, id uuid.UUID) error {
+	ended, added, err := m.hasEnded(ctx, id, root.Claim)
+	if !ended {
 		return err
 	}
-	added, err := m.Topics.HasRow(ctx, id)
-	if err == nil && !added {
+	if !added {
 		if err = root.AbortClone(ctx, id); err == nil {
 			err = m.removeUnlisted(ctx, root.Volume, id)
 		}

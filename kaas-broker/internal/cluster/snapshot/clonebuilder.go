@@ -5,11 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"golang.org/x/sync/errgroup"
 
@@ -17,7 +17,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/slotreplay"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
-	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -69,20 +68,23 @@ func (b *cloneBuilder) run(ctx context.Context, read sourceReader) error {
 }
 
 func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err error) {
-	if b.clone, err = b.Topics.PlanClone(ctx, b.source.newClone(b.request)); err != nil {
+	id, err := b.plan(ctx, roots[0])
+	if err != nil {
 		return err
 	}
-	b.setCloneID(b.clone.Dirs.ID)
 	b.stages = map[string]*snapshots.Stage{}
 	for i, root := range roots {
-		partitions := b.source.count(root.Volume)
+		partitions, bytes := b.source.count(root.Volume)
 		if partitions == 0 {
 			continue
 		}
-		if err := refuseIfFull(cmp.Or(b.online[i].FullError(), b.online[i].AdmitPartitions(partitions))); err != nil {
+		if b.clone == nil {
+			bytes = 0
+		}
+		if err := cmp.Or(b.checkCloneSpace(b.online[i], bytes), refuseIfFull(b.online[i].AdmitPartitions(partitions))); err != nil {
 			return err
 		}
-		staged, err := root.StageClone(b.clone.Dirs.ID)
+		staged, err := root.StageClone(id)
 		if err != nil {
 			return err
 		}
@@ -98,10 +100,30 @@ func (b *cloneBuilder) build(ctx context.Context, roots snapshots.Roots) (err er
 	}
 	defer func() { err = errors.Join(err, b.engine.Close()) }()
 	commits, err := b.replaySlots(ctx)
-	if err != nil {
+	if err != nil || b.clone == nil {
 		return err
 	}
 	return b.each(ctx, "cloning", b.source.partitions, func(ctx context.Context, p snapshots.Located) error { return b.settle(ctx, p, commits) })
+}
+
+// plan returns the id that names the stages. It leaves b.clone nil if only the groups are wanted.
+func (b *cloneBuilder) plan(ctx context.Context, first snapshots.Root) (id uuid.UUID, err error) {
+	imported := b.request.Import
+	if imported != nil {
+		level, err := b.source.snapshot.FormatLevel()
+		if err = cmp.Or(err, b.checkLevel(level)); err != nil {
+			return id, err
+		}
+	}
+	if imported != nil && imported.GroupsOnly {
+		id = uuid.New()
+	} else if b.clone, err = b.Topics.PlanClone(ctx, b.source.newClone(b.request)); err == nil {
+		id = b.clone.Dirs.ID
+	}
+	if b.setCloneID(id); err == nil && b.clone != nil && b.clone.ID != uuid.Nil {
+		err = b.useReservation(ctx, first)
+	}
+	return id, err
 }
 
 func (b *cloneBuilder) each(ctx context.Context, activity string, all []snapshots.Located, do func(context.Context, snapshots.Located) error) error {
@@ -148,9 +170,9 @@ func (b *cloneBuilder) take(ctx context.Context, p snapshots.Located, o storage.
 // replaySlots finds the decided commits. They were acknowledged before their markers were written, so
 // aborting every open transaction would tear them.
 func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, error) {
-	states := make(map[int32]slotreplay.State)
+	states := make(map[int32]replayed)
 	for _, p := range b.source.slots {
-		states[p.Index] = slotreplay.New()
+		states[p.Index] = b.newReplayed()
 	}
 	err := b.each(ctx, "reading the coordinator's decisions", b.source.slots, func(ctx context.Context, p snapshots.Located) error {
 		partition, err := b.take(ctx, p, storage.TakeOptions{Config: slot.Config()})
@@ -158,7 +180,7 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 			return err
 		}
 		defer partition.Abandon()
-		log, err := slot.Open(ctx, partition, states[p.Index].Apply, slot.Options{TrimBytes: neverTrim})
+		log, err := slot.Open(ctx, partition, states[p.Index].apply, slot.Options{TrimBytes: neverTrim})
 		if err == nil {
 			log.Close()
 		}
@@ -173,30 +195,12 @@ func (b *cloneBuilder) replaySlots(ctx context.Context) (slotreplay.Commits, err
 	}
 	commits := slotreplay.Commits{}
 	for _, state := range states {
-		commits.Add(state)
+		commits.Add(state.State)
 	}
 	if b.request.Groups {
-		for _, state := range states {
-			b.addGroups(state, commits)
-		}
-		slices.SortFunc(b.result.Groups, func(a, b adminapi.GroupOffsets) int { return cmp.Compare(a.Group, b.Group) })
+		b.result.Groups = b.source.groups(states, commits)
 	}
 	return commits, nil
-}
-
-func (b *cloneBuilder) addGroups(state slotreplay.State, commits slotreplay.Commits) {
-	for group, offsets := range state.Offsets {
-		commits.CompleteStaged(group, offsets)
-		g := adminapi.GroupOffsets{Group: group}
-		for _, p := range b.source.partitions {
-			if c, found := offsets.Get(offset.Partition{Topic: b.source.row.Name, Partition: p.Index}, p.TopicID); found {
-				g.Offsets = append(g.Offsets, adminapi.CommittedOffset{Partition: p.Index, Offset: c.Offset, LeaderEpoch: c.LeaderEpoch, Metadata: []byte(c.Metadata)})
-			}
-		}
-		if len(g.Offsets) > 0 {
-			b.result.Groups = append(b.result.Groups, g)
-		}
-	}
 }
 
 // settle ends a partition's open transactions: no coordinator knows the clone's id.
@@ -210,7 +214,7 @@ func (b *cloneBuilder) settle(ctx context.Context, p snapshots.Located, commits 
 	}
 	decided := func(open storage.ProducerState) bool { return commits.Include(open, p.TopicID, p.Index) }
 	if err = partition.SettleTransactions(ctx, decided, func(storage.ProducerState) {}); err == nil {
-		err = partition.Detach(ctx)
+		err = b.detach(ctx, p, partition)
 	}
 	if err == nil {
 		return partition.Handover(ctx)
@@ -220,4 +224,22 @@ func (b *cloneBuilder) settle(ctx context.Context, p snapshots.Located, commits 
 		return adminapi.Refuse(kerr.PolicyViolation, "%v", err)
 	}
 	return err
+}
+
+// detach lets an imported partition keep the remote segments that the client has copied.
+func (b *cloneBuilder) detach(ctx context.Context, p snapshots.Located, partition *storage.Partition) error {
+	if b.request.Import == nil || !partition.Tiers().Remote {
+		return partition.Detach(ctx)
+	}
+	start, tiered, err := b.checkRemote(ctx, p)
+	if err == nil {
+		_, err = partition.DeleteRecords(ctx, start)
+	}
+	switch {
+	case err != nil:
+		return err
+	case tiered:
+		return partition.DetachTiered(ctx)
+	}
+	return partition.Detach(ctx)
 }

@@ -57,6 +57,10 @@ func newSource(snapshot *snapshots.Snapshot, row *assignment.Topic) (*source, er
 
 func (s *source) newClone(request adminapi.CloneTopic) metastore.NewClone {
 	n := metastore.NewClone{Name: request.Target, Source: s.row, Request: request.Request}
+	if request.Import != nil {
+		n.Source, n.ID = s.row.Clone(), request.Import.ID
+		n.Source.Config = request.Import.Config
+	}
 	for _, p := range s.partitions {
 		n.Volumes = append(n.Volumes, p.Volume)
 	}
@@ -85,7 +89,7 @@ func (s *source) refuseDamagedSlots(ctx context.Context, name string) error {
 
 // readPublished is the sourceReader for a clone from a snapshot.
 func readPublished(roots snapshots.Roots, request adminapi.CloneTopic, work func(*source) error) error {
-	err := roots.Read(request.Snapshot, func(snapshot *snapshots.Snapshot) error {
+	read := func(snapshot *snapshots.Snapshot) error {
 		stored, err := readAssignment(snapshot)
 		if err != nil {
 			return err
@@ -99,7 +103,8 @@ func readPublished(roots snapshots.Roots, request adminapi.CloneTopic, work func
 			return adminapi.Refuse(kerr.InvalidRequest, "snapshot %s is incomplete: %v", request.Snapshot, err)
 		}
 		return work(s)
-	})
+	}
+	err := roots.Read(request.Snapshot, func(published *snapshots.Snapshot) error { return readContent(published, request, read) })
 	if errors.Is(err, snapshots.ErrNotFound) {
 		return adminapi.Refuse(kerr.ResourceNotFound, "there is no snapshot %s; kaas snapshots lists all", request.Snapshot)
 	}
@@ -115,12 +120,7 @@ func readAssignment(s *snapshots.Snapshot) (*assignment.Assignment, error) {
 			return nil, err
 		}
 	}
-	dir, err := snapshots.OpenPath(s.Dir(s.Inventory.Volumes[0].Name), snapshots.ClusterPath)
-	if err != nil {
-		return nil, err
-	}
-	defer dir.Close()
-	return assignment.Read(dir)
+	return s.Assignment()
 }
 
 // snapshotSource makes a snapshot of only the live source and the coordinator partitions. It is never
@@ -151,12 +151,15 @@ func (a *attempt) snapshotSource(ctx context.Context, request adminapi.CloneTopi
 	}, nil
 }
 
-// count is the number of its partitions on a volume, with the coordinator's.
-func (s *source) count(volume string) (n int) {
+// count returns the number and the size of its partitions on a volume, with the coordinator's.
+func (s *source) count(volume string) (n int, bytes int64) {
 	for _, p := range slices.Concat(s.slots, s.partitions) {
 		if p.Volume == volume {
 			n++
+			for _, f := range p.Files {
+				bytes += f.Size
+			}
 		}
 	}
-	return n
+	return n, bytes
 }

@@ -45,12 +45,15 @@ func (c *creation) kind() string {
 	if c.clone != nil {
 		return "clone"
 	}
+	if c.Import != nil {
+		return "import"
+	}
 	return "snapshot"
 }
 
 // start checks a request, and hands it to Run.
 func (m *Manager) start(ctx context.Context, name string, request adminapi.CreateSnapshot, dryRun bool) error {
-	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request || request.Keep <= 0 {
+	if id, err := uuid.Parse(request.Request); err != nil || id.String() != request.Request || request.Keep <= 0 && request.Import == nil {
 		return adminapi.Refuse(kerr.InvalidRequest, "a snapshot needs a UUID for its request, and a time above 0 until its expiry")
 	}
 	list, err := m.read(ctx)
@@ -58,10 +61,8 @@ func (m *Manager) start(ctx context.Context, name string, request adminapi.Creat
 		return err
 	}
 	if dryRun {
-		for _, v := range m.volumes() {
-			if err := m.checkSpace(v); err != nil {
-				return err
-			}
+		if err := m.checkCreation(ctx, request); err != nil {
+			return err
 		}
 	}
 	m.mu.Lock()
@@ -80,6 +81,20 @@ func (m *Manager) start(ctx context.Context, name string, request adminapi.Creat
 		return nil
 	}
 	m.startLocked(&creation{CreateSnapshot: request, name: name})
+	return nil
+}
+
+// checkCreation is the part of a dry run that an attempt checks otherwise.
+func (m *Manager) checkCreation(ctx context.Context, request adminapi.CreateSnapshot) error {
+	m.refreshUsage(ctx, m.volumes())
+	if request.Import != nil {
+		return m.checkImport(*request.Import)
+	}
+	for _, v := range m.volumes() {
+		if err := m.checkSpace(v, snapshotDemand(v)); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
@@ -118,7 +133,7 @@ func (m *Manager) create(term context.Context, c *creation) {
 	began, log := time.Now(), m.Logger.With().Str(c.kind(), c.name).Logger()
 	var err error
 	for try := 1; ; try++ {
-		err = m.attempt(ctx, c, try)
+		err = m.attempt(ctx, term, c, try)
 		if err == nil || isRefusal(err) {
 			break
 		}
@@ -126,7 +141,7 @@ func (m *Manager) create(term context.Context, c *creation) {
 			err = fmt.Errorf("%d attempts have failed, the last because %w", try, err)
 			break
 		}
-		log.Info().Err(err).Msg("attempt to create a " + c.kind() + " has failed")
+		log.Info().Err(err).Msg("attempt to create the " + c.kind() + " has failed")
 		if err = retry.Sleep(ctx, retry.Delay(firstBackoff, maxBackoff, try)); err != nil {
 			break
 		}

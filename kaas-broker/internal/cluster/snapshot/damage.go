@@ -51,6 +51,9 @@ func (m *Manager) checkDamage(ctx context.Context) error {
 
 // inheritDamage repeats the reports about the source's files for the clone, which links those files.
 func (b *cloneBuilder) inheritDamage(root snapshots.Root) error {
+	if b.request.Import != nil { // its files are verified copies
+		return nil
+	}
 	reports, err := snapshots.ListDamage(root.Dir)
 	for _, d := range reports {
 		if slices.ContainsFunc(b.source.partitions, d.IsIn) {

@@ -14,10 +14,14 @@
 // coordinator partitions. It links them a second time, takes the links over, ends their transactions,
 // renames the topic's directories into place, and adds its row last.
 //
+// An import is an empty snapshot that kaas topics restore fills with a part of a backup. Its topics are
+// cloned in the same way. Where a quota counts hard links, all of these need space for their links.
+//
 // The manager also removes expired snapshots and the remains of attempts, stores the time of the last
 // backup, and turns the reports of a scrub into problems.
 //
 // The tests of this package need whole brokers. Run them in kaas-broker:
 //
 //	go test . -run 'Snapshot|Clone'
+//	go test ./internal/cli/topicrestore
 package snapshot

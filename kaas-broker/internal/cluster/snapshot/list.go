@@ -61,6 +61,7 @@ func (m *Manager) describe(l snapshots.Listed) adminapi.Snapshot {
 	s := adminapi.Snapshot{
 		Name: l.Name, Created: i.Created, Expires: i.Expires, Partitions: i.Partitions, Bytes: i.Bytes, Missing: i.Missing,
 		RemoteTopics: i.RemoteTopics, RemoteDeleteDelayMs: i.RemoteDeleteDelayMs,
+		Import: i.Import,
 	}
 	s.Request, _, _ = strings.Cut(i.ID, idSeparator)
 	for _, v := range i.Volumes {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/dataplane"
@@ -32,6 +33,7 @@ type Options struct {
 	Policies    *policy.Ledger
 	Topics      *metastore.Store
 	DataPlane   *dataplane.Ref
+	RemoteOwner *remoteowner.Monitor // may be nil
 	// Peers returns the client for the other brokers. A single broker never calls it.
 	Peers func() *http.Client
 	// Now is the wall clock.
@@ -46,8 +48,8 @@ type Manager struct {
 	// turn lets one change of the snapshots' directories run at a time. changes also counts those that
 	// were abandoned on a volume that hangs.
 	turn, changes chan struct{}
-	// reading needs only the first volume. checking needs all, and may hang on any of them.
-	reading, checking vfs.BoundedCall
+	// reading needs only the first volume. checking needs all, and may hang on any of them, as may refreshing.
+	reading, checking, refreshing vfs.BoundedCall
 	// requestChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
 	requestChecks vfs.BoundedCall
 	cloning       chan struct{}
@@ -55,7 +57,8 @@ type Manager struct {
 	started   chan *creation // to Run, which takes it at once
 	toMeasure chan *measurement
 	sweepDue  chan struct{}
-	attempts  int64 // only the goroutine of the creations uses it
+	attempts  int64          // only the goroutine of the creations uses it
+	watches   sync.WaitGroup // of new snapshots
 
 	mu          sync.Mutex // never held across a file call
 	creations   []*creation
@@ -63,7 +66,8 @@ type Manager struct {
 	cloneID     uuid.UUID // of the clone under way, likewise
 	known       *adminapi.SnapshotList
 	damage      []snapshots.Damage
-	measurement *measurement // nil once a client has its result
+	measurement *measurement        // nil once a client has its result
+	linkCosts   map[string]linkCost // by volume
 }
 
 // maxReads bounds the calls of one kind that can hang on a dead file server.
@@ -76,6 +80,7 @@ func New(o Options) *Manager {
 		started: make(chan *creation, 1), toMeasure: make(chan *measurement, 1), sweepDue: make(chan struct{}, 1),
 		checking:      vfs.BoundedCall{Slots: make(chan struct{}, 1)},
 		requestChecks: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, cloning: make(chan struct{}, 1),
+		refreshing: vfs.BoundedCall{Slots: make(chan struct{}, maxReads)}, linkCosts: map[string]linkCost{},
 	}
 }
 
@@ -88,6 +93,8 @@ func (m *Manager) Run(ctx context.Context) {
 	defer upkeep.Wait()
 	upkeep.Go(func() { m.maintain(ctx) })
 	upkeep.Go(func() { m.measure(ctx) })
+	upkeep.Go(func() { m.purge(ctx) })
+	defer m.watches.Wait()
 	for {
 		select {
 		case <-ctx.Done():

@@ -75,6 +75,9 @@ func findBackedUp(roots snapshots.Roots, list adminapi.SnapshotList, name string
 	if !found {
 		return s, adminapi.Refuse(kerr.ResourceNotFound, "it has expired or was deleted, so its backup may be incomplete")
 	}
+	if s.Import {
+		return s, errImport()
+	}
 	err := roots.Read(name, func(*snapshots.Snapshot) error { return nil })
 	if mismatch, damaged := errors.AsType[*snapshots.MismatchError](err); damaged && s.Error == "" {
 		s.Error = mismatch.Error()

@@ -94,7 +94,7 @@ func withSizes(all []adminapi.Snapshot, exclusive map[string]int64) []adminapi.S
 	sized := make([]adminapi.Snapshot, len(all))
 	for i, s := range all {
 		if bytes, measured := exclusive[s.Name]; measured {
-			if s.Error == "" {
+			if s.Error == "" && !s.Import {
 				bytes = min(bytes, s.Bytes) // an inventory cannot count itself
 			}
 			s.ExclusiveBytes = &bytes

@@ -37,6 +37,9 @@ func OpenAttempt(root vfs.Dir, id string) (*Attempt, error) {
 	return &Attempt{dir}, nil
 }
 
+// Dir is the directory, for temporary files.
+func (a *Attempt) Dir() vfs.Dir { return a.dir }
+
 // Close releases the directory.
 func (a *Attempt) Close() error { return a.dir.Close() }
 

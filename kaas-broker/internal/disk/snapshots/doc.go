@@ -10,6 +10,13 @@
 //	    TOPIC/ID/PARTITION/        a partition; PARTITION.epoch-EPOCH/ while a leadership fills it
 //	    __cluster/                 the cluster directory, on the volume that holds it
 //
+// An import is a snapshot without partitions, from which topics of a backup are cloned. It has:
+//
+//	    fetch/                     what kaas topics restore is downloading
+//	    copy/N/                    the verified part of the backup's directory of one volume
+//	    used.TOPIC_ID              an attempt has used this reserved id
+//	.kaas-snapshots/.reserved.TOPIC_ID  a Reservation
+//
 // Only what the inventory names counts, so the files of a replaced leader do no harm. A snapshot
 // exists if the volume of the cluster directory has it: it appears there last, and disappears there
 // first. Most of its files are hard links to live segments, and must never be changed.

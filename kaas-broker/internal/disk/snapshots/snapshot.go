@@ -26,6 +26,7 @@ type Located struct {
 	Partition
 
 	Volume string
+	origin string // the volume that the inventory names, if an import has put the files on another
 }
 
 // Open reads the inventory of a snapshot from its directory on each volume, in any order. It fails
@@ -91,7 +92,7 @@ func (s *Snapshot) addPart(volume string, part File) error {
 	err = decode(data, &stored)
 	for _, p := range stored.Partitions {
 		err = cmp.Or(err, p.validate())
-		s.Partitions = append(s.Partitions, Located{p, volume})
+		s.Partitions = append(s.Partitions, Located{Partition: p, Volume: volume})
 	}
 	if err != nil {
 		return fmt.Errorf("%s %w", part.Name, err)
@@ -104,7 +105,7 @@ func (s *Snapshot) Dir(volume string) vfs.Dir { return s.dirs[volume] }
 
 // OpenPartition opens the directory with the files of a partition.
 func (s *Snapshot) OpenPartition(p Located) (vfs.Dir, error) {
-	dir, err := OpenPath(s.dirs[p.Volume], p.path())
+	dir, err := OpenPath(s.dirs[cmp.Or(p.origin, p.Volume)], p.path())
 	if err != nil {
 		return nil, err
 	}

@@ -21,5 +21,8 @@ func (c changes) cloneTopic(request *kmsg.CreateTopicsRequest, response *kmsg.Cr
 	if clone.Snapshot != "" {
 		details += "; snapshot=" + clone.Snapshot
 	}
+	if clone.Import != nil && clone.Import.GroupsOnly {
+		details += "; groups_only=true"
+	}
 	c.add(Topic(clone.Target), fmt.Sprintf("%s; groups=%t", details, clone.Groups), state.ErrorCode)
 }

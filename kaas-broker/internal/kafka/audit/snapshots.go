@@ -18,6 +18,8 @@ func (c changes) changeSnapshot(request *kmsg.AlterPartitionAssignmentsRequest, 
 	switch create := change.Create; {
 	case change.DryRun:
 		return
+	case create != nil && create.Import != nil:
+		c.operation, details = "CreateSnapshot", "import=true"
 	case create != nil:
 		c.operation = "CreateSnapshot"
 		details = fmt.Sprintf("keep=%v; replace=%t; allow_incomplete=%t", create.Keep, create.Replace, create.AllowIncomplete)

@@ -1,0 +1,185 @@
+package snapshot
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const (
+	// linkCostValid is a little less than a day, so that each daily backup notices a new quota.
+	linkCostValid = 23 * time.Hour
+	// watchTime is for how long after its creation a snapshot is blamed for a loss of free space.
+	watchTime     = time.Minute
+	watchInterval = 500 * time.Millisecond
+)
+
+// linkCost is what a measurement has shown of a volume.
+type linkCost struct {
+	cost storagecheck.LinkCost
+	at   time.Time
+}
+
+// chargesLinks reports whether a volume is known to count each hard link as a copy.
+func (m *Manager) chargesLinks(v *storage.Volume) bool {
+	if setting := storagecheck.LinkCost(m.Config.Storage.Links); setting == storagecheck.LinksCharged || setting == storagecheck.LinksFree {
+		return setting == storagecheck.LinksCharged
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.linkCosts[v.ID()].cost == storagecheck.LinksCharged
+}
+
+// mayChargeLinks is true on FUSE, unless the setting says otherwise. No kernel file system is known to do it.
+func (m *Manager) mayChargeLinks(v *storage.Volume) bool {
+	return storagecheck.LinkCost(m.Config.Storage.Links) != storagecheck.LinksFree &&
+		slices.ContainsFunc(m.Stores.FileSystems(), func(f health.FileSystem) bool { return f.Volume == v.ID() && strings.HasPrefix(f.Type, "fuse") })
+}
+
+// measureSpace finds the free space of the attempt's volumes, and the cost of their links unless that is set
+// or known. Quotas report too late to measure links before each snapshot.
+func (a *attempt) measureSpace(ctx context.Context) error {
+	a.refreshUsage(ctx, a.online)
+	due := slices.DeleteFunc(slices.Clone(a.online), func(v *storage.Volume) bool {
+		if storagecheck.LinkCost(a.Config.Storage.Links) == storagecheck.LinksCharged || !a.mayChargeLinks(v) {
+			return true
+		}
+		a.mu.Lock()
+		defer a.mu.Unlock()
+		known, measured := a.linkCosts[v.ID()]
+		return measured && time.Since(known.at) < linkCostValid
+	})
+	if len(due) == 0 {
+		return nil
+	}
+	a.reportf("measuring whether hard links take space")
+	// In the attempt's directory, a sweep removes what a crash leaves of the probe.
+	if err := a.onRoots(ctx, func(roots snapshots.Roots) error { return roots.Prepare(a.id.ID) }); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, fileTimeout)
+	defer cancel()
+	// Volumes may share a quota, so each uses only its share of the free space.
+	var work errgroup.Group
+	for _, v := range due {
+		work.Go(func() error { return a.measureVolume(ctx, v, (v.Usage().Free-a.floor(v))/4/int64(len(due))) })
+	}
+	defer a.refreshUsage(ctx, due) // or the space checks would count the probes
+	return work.Wait()
+}
+
+func (a *attempt) measureVolume(ctx context.Context, v *storage.Volume, budget int64) error {
+	var cost storagecheck.LinkCost
+	err := a.onVolumes(ctx, vfs.BoundedCall{}, []*storage.Volume{v}, func(roots snapshots.Roots) error {
+		attempt, err := snapshots.OpenAttempt(roots[0].Dir, a.id.ID)
+		if err != nil {
+			return err
+		}
+		defer attempt.Close()
+		if cost, err = storagecheck.MeasureLinks(ctx, v.FS(), attempt.Dir(), budget); err != nil && ctx.Err() == nil {
+			a.Logger.Warn().Err(err).Str("volume", v.ID()).Msg("cannot measure whether hard links take space")
+		}
+		return ctx.Err()
+	})
+	if err != nil {
+		return fmt.Errorf("measure the links of volume %s: %w", v.ID(), err)
+	}
+	a.Logger.Info().Str("volume", v.ID()).Str("links", string(cost)).Msg("measured whether hard links take space")
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	known := a.linkCosts[v.ID()]
+	if cost != storagecheck.LinksUnclear || known.cost != storagecheck.LinksCharged { // a busy day does not end a quota
+		known.cost = cost
+	}
+	known.at = time.Now()
+	a.linkCosts[v.ID()] = known
+	return nil
+}
+
+// spaceWatch has the free space below which a new snapshot is abandoned, by volume.
+type spaceWatch map[*storage.Volume]int64
+
+// newWatch allows each volume that may charge links to lose half of the margin above its floor. A volume
+// with less than that margin keeps half of what it has.
+func (m *Manager) newWatch(all []*storage.Volume) spaceWatch {
+	w := spaceWatch{}
+	for _, v := range all {
+		if usage, floor := v.Usage(), m.floor(v); usage.Total > 0 && m.mayChargeLinks(v) {
+			w[v] = floor + min(usage.Total/marginShare, usage.Free-floor)/2
+		}
+	}
+	return w
+}
+
+// awaitShortage returns a refusal as soon as a volume is short of space, and nil when ctx ends.
+func (m *Manager) awaitShortage(ctx context.Context, w spaceWatch) error {
+	for len(w) > 0 && retry.Sleep(ctx, watchInterval) == nil {
+		m.refreshUsage(ctx, slices.Collect(maps.Keys(w)))
+		for v, limit := range w {
+			if free := v.Usage().Free; free < limit {
+				m.mu.Lock()
+				known := m.linkCosts[v.ID()]
+				m.linkCosts[v.ID()] = linkCost{cost: known.cost} // the next attempt measures again
+				m.mu.Unlock()
+				return adminapi.Refuse(kerr.PolicyViolation, "the free space of volume %s has fallen to %s; "+
+					"if its quota counts hard links, as kaas check-storage shows, raise it to 2.5 times the data", v.ID(), display.Bytes(free))
+			}
+		}
+	}
+	return nil
+}
+
+// watched runs work, and cancels it if a volume gets short of space.
+func (a *attempt) watched(ctx context.Context, work func(context.Context) error) error {
+	a.watch = a.newWatch(a.online)
+	ctx, cancel := context.WithCancel(ctx)
+	shortage := make(chan error, 1)
+	go func() { // ends with ctx
+		err := a.awaitShortage(ctx, a.watch)
+		if shortage <- err; err != nil {
+			cancel()
+		}
+	}()
+	err := work(ctx)
+	cancel()
+	if refusal := <-shortage; refusal != nil {
+		return refusal
+	}
+	return err
+}
+
+// watchPublished removes the attempt's snapshot if a quota reports its links late.
+func (a *attempt) watchPublished(term context.Context) {
+	ctx, cancel := context.WithTimeout(term, watchTime)
+	defer cancel()
+	shortage := a.awaitShortage(ctx, a.watch)
+	if shortage == nil {
+		return
+	}
+	err := a.change(term, func(roots snapshots.Roots) error {
+		list, err := a.read(term)
+		if s, found := find(list, a.creation.name); err != nil || !found || s.Request != a.creation.Request {
+			return err
+		}
+		a.Logger.Warn().Str("snapshot", a.creation.name).AnErr("reason", shortage).Msg("new snapshot is removed, so that producers go on")
+		return a.remove(term, roots, a.creation.name)
+	})
+	if err != nil && term.Err() == nil {
+		a.Logger.Warn().Err(err).Str("snapshot", a.creation.name).Msg("cannot remove a new snapshot from a volume that is short of space")
+	}
+}
