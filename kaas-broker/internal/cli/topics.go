@@ -23,7 +23,7 @@ func topicsCommand(p *Process) *cobra.Command {
 	}
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listTopics(c))
-	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), deleteRecords(c), restoreTopic(c), cloneTopic(c, p))
+	cmd.AddCommand(describeTopics(c), createTopics(c), alterTopics(c), deleteTopics(c), deleteRecords(c), restoreTopics(c, p), cloneTopic(c, p))
 	return cmd
 }
 

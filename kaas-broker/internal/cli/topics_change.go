@@ -4,7 +4,6 @@ import (
 	"context"
 	"math"
 
-	"github.com/google/uuid"
 	"github.com/spf13/cobra"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -72,41 +71,6 @@ kaas.topic.soft.delete.ms: for that time, kaas topics restore brings a topic bac
 	return topicVerb(cmd, c.complete((*admin.Client).TopicNames), func(names []string) error {
 		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
 			return client.DeleteTopics(ctx, names, ifExists, dryRun)
-		})
-	})
-}
-
-func restoreTopic(c *connection) *cobra.Command {
-	var (
-		idText string
-		dryRun bool
-	)
-	cmd := &cobra.Command{
-		Use: "restore TOPIC", Short: "Bring back a soft-deleted topic (kaas only)", SuggestFor: []string{"undelete"},
-		Long: `kaas topics restore brings back a soft-deleted topic, with its records and settings.
-
-kaas soft-deletes a topic when its KafkaTopic resource is deleted. A deletion through Kafka's API, as by
-kaas topics delete, is final unless the brokers set kaas.topic.soft.delete.ms. The name must be free.
-The client needs Create on the topic, and Alter and DescribeConfigs on the cluster.`,
-		Example: `See what can be restored, and restore it:
-  kaas topics list --deleted
-  kaas topics restore orders`,
-	}
-	cmd.Flags().StringVar(&idText, "id", "", "choose the topic with this `ID`, if several had the name")
-	addDryRun(cmd.Flags(), &dryRun)
-	return topicVerb(cmd, firstArgument(c.complete((*admin.Client).DeletedTopicNames)), func(names []string) error {
-		if err := noArguments(cmd, names[1:]); err != nil {
-			return err
-		}
-		var id uuid.UUID
-		if cmd.Flags().Changed("id") {
-			var err error
-			if id, err = admin.ParseTopicID(idText); err != nil {
-				return usagef("--id %s: want an id as kaas topics list --deleted prints it", idText)
-			}
-		}
-		return change(cmd, c, func(ctx context.Context, client *admin.Client) ([]admin.Outcome, error) {
-			return client.RestoreTopic(ctx, names[0], id, dryRun)
 		})
 	})
 }

@@ -32,8 +32,7 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	if topic.finish(request.DryRun, err); !topic.Done {
 		return []Outcome{topic}
 	}
-	topic.Warnings = append(topic.Warnings, fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the cloned records; turn them on with: %s",
-		request.Target, topicconfig.ResumeCommand(request.Target)))
+	topic.Warnings = append(topic.Warnings, pausedWarning(request.Target, "cloned"))
 	for _, p := range state.Damaged {
 		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s shares a damaged file with its source; see what a repair would lose with: "+
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))
@@ -45,13 +44,21 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	}
 	switch others := (Outcome{Name: "groups", Action: Altered}); {
 	case state.DeniedGroups > 0:
-		others.Error = fmt.Sprintf("the client lacks an ACL for Read on %d of them, whose offsets are not copied", state.DeniedGroups)
-		return append(outcomes, others)
+		return append(outcomes, deniedGroups(state.DeniedGroups))
 	case state.GroupsUnknown:
 		others.Error = "their offsets are not copied, because the active controller has changed; delete the clone, and repeat the command"
 		return append(outcomes, others)
 	}
 	return outcomes
+}
+
+func pausedWarning(topic, how string) string {
+	return fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the %s records; turn them on with: %s",
+		topic, how, topicconfig.ResumeCommand(topic))
+}
+
+func deniedGroups(count int) Outcome {
+	return Outcome{Name: "groups", Action: Altered, Error: fmt.Sprintf("the client lacks an ACL for Read on %d of them, whose offsets are not copied", count)}
 }
 
 func (c *Client) awaitClone(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (state adminapi.CloneState, _ error) {
@@ -106,17 +113,27 @@ func (c *Client) commitCloned(ctx context.Context, topic string, g adminapi.Grou
 		o.Action, o.Warnings = Unchanged, []string{fmt.Sprintf("the offsets of group %s are not copied, because it has members", g.Group)}
 		return o
 	}
+	if err != nil {
+		o.finish(false, err)
+		return o
+	}
+	return c.commitOffsets(ctx, topic, g)
+}
+
+func (c *Client) commitOffsets(ctx context.Context, topic string, g adminapi.GroupOffsets) Outcome {
+	o := Outcome{Name: "group " + g.Group, Action: Altered}
 	var offsets kadm.Offsets
 	for _, at := range g.Offsets {
 		offsets.Add(kadm.Offset{Topic: topic, Partition: at.Partition, At: at.Offset, LeaderEpoch: at.LeaderEpoch, Metadata: string(at.Metadata)})
 		o.Changes = append(o.Changes, Change{Key: partitionName(topic, at.Partition), To: text(at.Offset)})
 	}
-	if err == nil {
-		err = retry(ctx, func() error {
-			responses, err := c.adm.CommitOffsets(ctx, g.Group, offsets)
-			return cmp.Or(err, responses.Error())
-		}, kerr.UnknownTopicOrPartition)
+	commit := c.adm.CommitOffsets
+	if g.Share {
+		commit = c.alterShareOffsets
 	}
-	o.finish(false, err)
+	o.finish(false, retry(ctx, func() error {
+		responses, err := commit(ctx, g.Group, offsets)
+		return cmp.Or(err, responses.Error())
+	}, kerr.UnknownTopicOrPartition))
 	return o
 }
