@@ -96,6 +96,8 @@ const (
 	// SettingsDiffer means that brokers have different values of a setting that must agree. It is a
 	// warning, because every rolling change of such a setting causes it.
 	SettingsDiffer ProblemKind = "SettingsDiffer"
+	// BackupFailed means that a backup has failed or was refused, and that none has succeeded since.
+	BackupFailed ProblemKind = "BackupFailed"
 )
 
 // Severity says how urgent a problem is.
@@ -159,6 +161,7 @@ var problemClasses = [...]ProblemClass{
 	{MirrorStalled, SeverityError, ScopeCluster, "KaasMirrorStalled"},
 	{OtherProblem, SeverityError, ScopeBroker, "KaasProblem"},
 	{VolumeAlmostFull, SeverityWarning, ScopeSubject, "KaasVolumeAlmostFull"},
+	{BackupFailed, SeverityWarning, ScopeCluster, "KaasBackupFailed"},
 	{CommitsSlow, SeverityWarning, ScopeSubject, "KaasCommitsSlow"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},

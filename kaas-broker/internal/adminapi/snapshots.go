@@ -11,13 +11,15 @@ import (
 // controller. A response without the field thus means that the controller has no snapshots.
 
 // SnapshotChange is the tagged field of an AlterPartitionReassignments request that names no
-// topics. The response has an Outcome. Exactly one of Create and Delete is set.
+// topics. The response has an Outcome. Exactly one of Create, Delete and Backup is set.
 type SnapshotChange struct {
 	Name   string          `json:"name"`
 	Create *CreateSnapshot `json:"create,omitempty"`
 	Delete *DeleteSnapshot `json:"delete,omitempty"`
 	// DryRun only checks the request.
 	DryRun bool `json:"dryRun,omitzero"`
+	// Backup needs no Name, and has no dry run.
+	Backup *BackupChange `json:"backup,omitempty"`
 }
 
 // CreateSnapshot starts a snapshot, whose progress SnapshotList.Creations shows. It is refused with
@@ -39,6 +41,9 @@ type CreateSnapshot struct {
 type DeleteSnapshot struct {
 	// BackedUp first stores the snapshot's time as that of the last backup.
 	BackedUp bool `json:"backedUp,omitzero"`
+	// ID makes a snapshot with another id count as unknown. A controller without SnapshotList.Backup
+	// ignores it.
+	ID string `json:"id,omitempty"`
 }
 
 // SnapshotQuery is the tagged field of a DescribeQuorum request that names no topics. The response
@@ -60,11 +65,15 @@ type SnapshotList struct {
 	Measuring bool `json:"measuring,omitzero"`
 	// LastBackup is the time of the newest snapshot that was deleted as backed up.
 	LastBackup time.Time `json:"lastBackup,omitzero"`
+	// Backup is nil if the controller runs v0.0.6.
+	Backup *BackupState `json:"backup,omitempty"`
 }
 
 // Snapshot describes a complete snapshot.
 type Snapshot struct {
 	Name string `json:"name"`
+	// ID tells the snapshot from others that had its name. v0.0.6 does not report it.
+	ID string `json:"id,omitempty"`
 	// Request is that of CreateSnapshot.
 	Request    string    `json:"request,omitempty"`
 	Created    time.Time `json:"created,omitzero"`

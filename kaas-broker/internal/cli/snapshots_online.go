@@ -145,11 +145,15 @@ has: deleting the snapshot frees that space.`,
 
 func writeSnapshotList(p *page, list adminapi.SnapshotList) {
 	writeSnapshots(p, list.Snapshots)
-	if len(list.Creations) > 0 || !list.LastBackup.IsZero() {
+	running := list.Backup != nil && !list.Backup.RunningSince.IsZero()
+	if len(list.Creations) > 0 || !list.LastBackup.IsZero() || running {
 		p.paragraph()
 	}
 	for _, c := range list.Creations {
 		p.linef("Snapshot %s is being created: %s.", c.Name, c.Activity)
+	}
+	if running {
+		p.linef("A backup is running since %s.", cell(list.Backup.RunningSince))
 	}
 	writeLastBackup(p, list.LastBackup)
 }
@@ -180,19 +184,27 @@ func snapshotsDeleteCommand(p *Process) *cobra.Command {
 		Use: "delete NAME", Aliases: []string{"rm"}, Short: "Delete a snapshot, or cancel its creation",
 		Long: `kaas snapshots delete removes a snapshot from all volumes. It changes no live record, and needs Alter on the cluster.
 
-End a backup with --backed-up. The command then fails if the snapshot has expired during the copy.
-Otherwise the snapshot's time becomes that of the last backup, which kaas status and a metric show.`,
+End a backup of your own with --backed-up, and the --id that kaas snapshots create -o json has printed. The
+command then fails if the snapshot has expired or was replaced during the copy. Otherwise the snapshot's
+time becomes that of the last backup, which kaas status and a metric show.`,
 		Args: snapshotName, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	c := newConnection(cmd, p)
 	var o adminapi.DeleteSnapshot
 	var ifExists, dryRun bool
 	cmd.Flags().BoolVar(&o.BackedUp, "backed-up", false, "record that the snapshot has been backed up")
+	cmd.Flags().StringVar(&o.ID, "id", "", "fail unless the snapshot has this `ID`")
 	cmd.Flags().BoolVar(&ifExists, "if-exists", false, "succeed if there is no such snapshot")
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, args []string) error {
 		if o.BackedUp && ifExists {
 			return usagef("--backed-up needs the snapshot, so it cannot go with --if-exists")
+		}
+		if o.ID == "" && cmd.Flags().Changed("id") {
+			return usagef("--id is empty: want the id that kaas snapshots create -o json has printed")
+		}
+		if o.BackedUp && o.ID == "" {
+			p.notice(cmd)("warning: without --id, a backup also counts if the snapshot was replaced during the copy")
 		}
 		return changeSnapshot(cmd, c, adminapi.SnapshotChange{Name: args[0], Delete: &o, DryRun: dryRun}, ifExists)
 	}

@@ -49,6 +49,7 @@ const (
 	Trimmed      Action = "trimmed"
 	Raised       Action = "raised"
 	Lowered      Action = "lowered"
+	Adopted      Action = "adopted"
 	Unchanged    Action = "unchanged"
 )
 

@@ -126,7 +126,7 @@ func (r *relay) ask(ctx context.Context, request func(context.Context, kmsg.Requ
 		if err != nil {
 			r.broker = nil
 		}
-		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) {
+		if _, answered := errors.AsType[*kerr.Error](err); err == nil || answered || errors.Is(err, errNoSnapshots) || errors.Is(err, errEarlierController) {
 			return err
 		}
 		return fmt.Errorf("%w: %w", errConnectionLost, err)
@@ -142,6 +142,11 @@ func (r *relay) snapshots(ctx context.Context, query adminapi.SnapshotQuery) (li
 }
 
 func (c *Client) requestSnapshotChange(ctx context.Context, broker kmsg.Requestor, change adminapi.SnapshotChange) error {
+	if change.Delete != nil && change.Delete.ID != "" {
+		if err := requireSnapshotIDs(ctx, broker); err != nil {
+			return err
+		}
+	}
 	request := kmsg.NewPtrAlterPartitionAssignmentsRequest()
 	request.TimeoutMillis = c.timeoutMillis
 	adminapi.Put(&request.UnknownTags, change)

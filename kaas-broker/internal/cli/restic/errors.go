@@ -28,6 +28,11 @@ func (e *ExitError) Error() string {
 	return text + ": " + e.Message
 }
 
+// Locked reports whether another client's lock has made restic fail.
+func (e *ExitError) Locked() bool {
+	return e.Code == 11 || e.Code == 1 && strings.Contains(e.Message, "repository is already locked")
+}
+
 // meaning explains the exit code. Before 0.17, restic exits with 1 instead of 10 to 12.
 func (e *ExitError) meaning() string {
 	switch e.Code {

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -44,7 +45,7 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 		stdout = io.Discard
 	}
 	var stderr tail
-	code, err := program(ctx, Invocation{Args: args, Environ: c.Environ, Stdout: stdout, Stderr: &stderr})
+	code, err := program(ctx, Invocation{Args: args, Environ: environOf(c.Environ), Stdout: stdout, Stderr: &stderr})
 	switch {
 	case err == nil && code == 0:
 		return nil
@@ -55,6 +56,28 @@ func (c Client) Run(ctx context.Context, stdout io.Writer, args ...string) error
 	default:
 		return &ExitError{Command: args[0], Code: code, Message: stderr.message()}
 	}
+}
+
+// ownPrefix marks a variable that is only for restic, such as RESTIC_ENV_AWS_ACCESS_KEY_ID. A command
+// that also opens the remote store needs that if the repository has other credentials.
+const ownPrefix = "RESTIC_ENV_"
+
+// environOf removes ownPrefix. If it occurs, the AWS keys without it are those of the remote store.
+func environOf(environ []string) []string {
+	var shared, own []string
+	for _, entry := range environ {
+		if variable, is := strings.CutPrefix(entry, ownPrefix); is {
+			own = append(own, variable)
+		} else {
+			shared = append(shared, entry)
+		}
+	}
+	shared = slices.DeleteFunc(shared, func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		isKey := name == "AWS_ACCESS_KEY_ID" || name == "AWS_SECRET_ACCESS_KEY" || name == "AWS_SESSION_TOKEN"
+		return isKey && len(own) > 0 || slices.ContainsFunc(own, func(other string) bool { return strings.HasPrefix(other, name+"=") })
+	})
+	return append(shared, own...)
 }
 
 // Backup is what restic calls a snapshot. In kaas, that word means a snapshot of the cluster.

@@ -17,8 +17,8 @@
 // An import is an empty snapshot that kaas topics restore fills with a part of a backup. Its topics are
 // cloned in the same way. Where a quota counts hard links, all of these need space for their links.
 //
-// The manager also removes expired snapshots and the remains of attempts, stores the time of the last
-// backup, and turns the reports of a scrub into problems.
+// The manager also removes expired snapshots and the remains of attempts, stores the state of
+// backups, and turns the reports of a scrub into problems.
 //
 // The tests of this package need whole brokers. Run them in kaas-broker:
 //

@@ -5,9 +5,9 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/backupstate"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 )
 
@@ -31,10 +31,10 @@ func (m *Manager) List(ctx context.Context, query adminapi.SnapshotQuery) (admin
 // read also updates Known. It needs no other volume, so a hanging one does not delay it.
 func (m *Manager) read(ctx context.Context) (adminapi.SnapshotList, error) {
 	list := adminapi.SnapshotList{Snapshots: []adminapi.Snapshot{}}
-	var lastBackup time.Time
+	var backups backupstate.State
 	var listed []snapshots.Listed
 	err := m.onVolumes(ctx, m.reading, m.volumes()[:1], func(roots snapshots.Roots) (err error) {
-		if lastBackup, err = readLastBackup(m.Stores.Cluster.Root()); err == nil {
+		if backups, err = backupstate.Read(m.Stores.Cluster.Root()); err == nil {
 			listed, err = snapshots.List(roots[0].Dir)
 		}
 		return err
@@ -46,7 +46,7 @@ func (m *Manager) read(ctx context.Context) (adminapi.SnapshotList, error) {
 		list.Snapshots = append(list.Snapshots, m.describe(l))
 	}
 	slices.SortStableFunc(list.Snapshots, func(a, b adminapi.Snapshot) int { return a.Created.Compare(b.Created) })
-	list.LastBackup = lastBackup
+	list.LastBackup, list.Backup = backups.LastBackup, m.describeBackups(backups)
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.known = new(list)
@@ -59,9 +59,8 @@ func (m *Manager) describe(l snapshots.Listed) adminapi.Snapshot {
 	}
 	i := l.Inventory
 	s := adminapi.Snapshot{
-		Name: l.Name, Created: i.Created, Expires: i.Expires, Partitions: i.Partitions, Bytes: i.Bytes, Missing: i.Missing,
-		RemoteTopics: i.RemoteTopics, RemoteDeleteDelayMs: i.RemoteDeleteDelayMs,
-		Import: i.Import,
+		Name: l.Name, ID: i.ID, Created: i.Created, Expires: i.Expires, Partitions: i.Partitions, Bytes: i.Bytes, Missing: i.Missing,
+		RemoteTopics: i.RemoteTopics, RemoteDeleteDelayMs: i.RemoteDeleteDelayMs, Import: i.Import,
 	}
 	s.Request, _, _ = strings.Cut(i.ID, idSeparator)
 	for _, v := range i.Volumes {

@@ -60,6 +60,8 @@ type Manager struct {
 	attempts  int64          // only the goroutine of the creations uses it
 	watches   sync.WaitGroup // of new snapshots
 
+	backupLease backupLease
+
 	mu          sync.Mutex // never held across a file call
 	creations   []*creation
 	attemptID   string    // of the attempt under way, which sweeps spare
@@ -107,15 +109,20 @@ func (m *Manager) Run(ctx context.Context) {
 
 func (m *Manager) inMemory() bool { return m.Config.Mode == config.ModeDev }
 
-// Change starts a creation, or deletes a snapshot. An error of the request wraps a *kerr.Error.
+// Change starts a creation, deletes a snapshot, or takes a step of a backup. An error of the request
+// wraps a *kerr.Error.
 func (m *Manager) Change(ctx context.Context, change adminapi.SnapshotChange) error {
 	switch err := snapshots.CheckName(change.Name); {
+	case change.Backup != nil && (change.DryRun || change.Create != nil || change.Delete != nil):
+		return adminapi.Refuse(kerr.InvalidRequest, "a step of a backup must come alone, and has no dry run")
+	case change.Backup != nil:
+		return m.changeBackup(ctx, *change.Backup)
 	case err != nil:
 		return adminapi.Refuse(kerr.InvalidRequest, "%v", err)
 	case change.Create == nil && change.DryRun:
-		return m.checkDeletion(ctx, change.Name, change.Delete.BackedUp)
+		return m.checkDeletion(ctx, change.Name, *change.Delete)
 	case change.Create == nil:
-		return m.delete(ctx, change.Name, change.Delete.BackedUp)
+		return m.delete(ctx, change.Name, *change.Delete)
 	case m.inMemory():
 		return adminapi.Refuse(kerr.InvalidRequest, "this broker keeps its records in memory; a snapshot needs --data-dir")
 	default:

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -25,13 +26,12 @@ const (
 
 // delete cancels the creation of a snapshot, and removes the published one. A large snapshot is gone
 // when it returns, but its files are unlinked later.
-func (m *Manager) delete(ctx context.Context, name string, backedUp bool) error {
-	canceled := !backedUp && m.cancelCreation(ctx, name)
+func (m *Manager) delete(ctx context.Context, name string, o adminapi.DeleteSnapshot) error {
+	checked := o.BackedUp || o.ID != ""
+	canceled := !checked && m.cancelCreation(ctx, name)
 	err := m.change(ctx, func(roots snapshots.Roots) error {
-		if backedUp {
-			if err := m.recordBackup(ctx, roots, name); err != nil {
-				return err
-			}
+		if checked {
+			return m.deleteChecked(ctx, roots, name, o)
 		}
 		return m.remove(ctx, roots, name)
 	})
@@ -51,12 +51,12 @@ func errNotFound() error {
 }
 
 // checkDeletion is the dry run of delete.
-func (m *Manager) checkDeletion(ctx context.Context, name string, backedUp bool) error {
+func (m *Manager) checkDeletion(ctx context.Context, name string, o adminapi.DeleteSnapshot) error {
 	list, err := m.List(ctx, adminapi.SnapshotQuery{})
-	if err != nil {
+	if err = cmp.Or(err, checkID(list, name, o.ID)); err != nil {
 		return err
 	}
-	if backedUp {
+	if o.BackedUp {
 		return m.withRoots(ctx, m.requestChecks, func(roots snapshots.Roots) error {
 			_, err := findBackedUp(roots, list, name)
 			return err
@@ -88,19 +88,38 @@ func findBackedUp(roots snapshots.Roots, list adminapi.SnapshotList, name string
 	return s, nil
 }
 
-func (m *Manager) recordBackup(ctx context.Context, roots snapshots.Roots, name string) error {
+// checkID refuses a snapshot that has replaced the one that the client means.
+func checkID(list adminapi.SnapshotList, name, id string) error {
+	if s, found := find(list, name); found && id != "" && s.ID != id {
+		return adminapi.Refuse(kerr.ResourceNotFound, "another snapshot has replaced the one with this id, so a copy may be a mix of both")
+	}
+	return nil
+}
+
+// deleteChecked is the part of delete that runs in turn, for a request with an id or a backup.
+func (m *Manager) deleteChecked(ctx context.Context, roots snapshots.Roots, name string, o adminapi.DeleteSnapshot) error {
 	list, err := m.read(ctx)
 	if err != nil {
 		return err
 	}
-	s, err := findBackedUp(roots, list, name)
-	if err != nil {
+	if s, _ := find(list, name); s.ID != o.ID {
+		if repeated, err := m.isConfirmed(o); repeated || err != nil {
+			return err
+		}
+	}
+	if err := checkID(list, name, o.ID); err != nil {
 		return err
 	}
-	if s.Created.Before(list.LastBackup) && !list.LastBackup.After(m.earlier()) {
-		return nil // a later snapshot has been backed up, and no wrong clock has dated it
+	if o.BackedUp {
+		s, err := findBackedUp(roots, list, name)
+		if err == nil {
+			err = m.recordBackup(roots, s)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return writeLastBackup(m.Stores.Cluster.Root(), s.Created)
+	return m.remove(ctx, roots, name)
 }
 
 // remove leaves the files that it cannot unlink in time to a sweep.
@@ -137,7 +156,7 @@ func (m *Manager) maintain(ctx context.Context) {
 	var swept []*storage.Volume
 	began := time.Now()
 	for failing := false; ctx.Err() == nil; {
-		err := errors.Join(m.expire(ctx, time.Since(began)), m.checkDamage(ctx))
+		err := errors.Join(m.expire(ctx, time.Since(began)), m.expireBackup(ctx), m.checkDamage(ctx))
 		if online := m.volumes(); !slices.Equal(online, swept) {
 			unswept := m.sweep(ctx)
 			if err = errors.Join(err, unswept); unswept == nil {

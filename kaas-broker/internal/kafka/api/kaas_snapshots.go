@@ -23,7 +23,7 @@ func (h *Handlers) answerSnapshotChange(ctx context.Context, request, response *
 	if !found || h.Snapshots == nil {
 		return
 	}
-	if err != nil || (change.Create == nil) == (change.Delete == nil) {
+	if err != nil || change.Backup == nil && (change.Create == nil) == (change.Delete == nil) {
 		err = refuse(kerr.InvalidRequest, "the request must either create or delete a snapshot")
 	} else {
 		err = h.Snapshots.Change(ctx, change)

@@ -31,6 +31,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		connectionProblems(b.Server.Overloads()),
 		b.Waits.problems(),
 		b.tieringProblems(),
+		b.backupProblems(),
 		mirrorProblems(b.Cluster.Mirrors().Statuses()),
 	)
 	if sampled := b.sampled.Load(); sampled != nil {

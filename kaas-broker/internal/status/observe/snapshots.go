@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"go.opentelemetry.io/otel/metric"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -23,6 +25,14 @@ func (g *Gauges) observeSnapshots(o metric.Observer) {
 	if !known.LastBackup.IsZero() {
 		o.ObserveInt64(g.lastBackup, known.LastBackup.Unix())
 	}
+}
+
+// backupProblems is known only to the active controller.
+func (b *Broker) backupProblems() (f findings) {
+	if known, _ := b.Cluster.Snapshots().Known(); known != nil && known.Backup.Failure != "" {
+		f.addf(declare.BackupFailed, "the backup of %s has failed: %s", known.Backup.FailedAt.UTC().Format(time.RFC3339), known.Backup.Failure)
+	}
+	return f
 }
 
 // scrubbedDamage is what `kaas snapshots verify --records` has found in files of live partitions. Only

@@ -1,0 +1,74 @@
+package admin
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+)
+
+var errEarlierController = errors.New("the active controller runs an earlier release of kaas; finish the upgrade first")
+
+// Backups returns the backup state, and the time of the last backup.
+func (c *Client) Backups(ctx context.Context) (state adminapi.BackupState, last time.Time, _ error) {
+	list, err := c.Snapshots(ctx, adminapi.SnapshotQuery{})
+	if err != nil || list.Backup == nil {
+		return state, last, cmp.Or(err, errEarlierController)
+	}
+	return *list.Backup, list.LastBackup, nil
+}
+
+// ChangeBackup sends a step of a backup, and repeats it for at most the client's timeout.
+func (c *Client) ChangeBackup(ctx context.Context, change adminapi.BackupChange) error {
+	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+		return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Backup: &change})
+	})
+}
+
+// DeleteSnapshot deletes the snapshot that has o.ID, and repeats that for at most the client's timeout.
+func (c *Client) DeleteSnapshot(ctx context.Context, name string, o adminapi.DeleteSnapshot) error {
+	return (&relay{client: c}).ask(ctx, func(ctx context.Context, broker kmsg.Requestor) error {
+		return c.requestSnapshotChange(ctx, broker, adminapi.SnapshotChange{Name: name, Delete: &o})
+	})
+}
+
+// requireSnapshotIDs refuses a controller that would ignore DeleteSnapshot.ID.
+func requireSnapshotIDs(ctx context.Context, broker kmsg.Requestor) error {
+	list, err := listSnapshots(ctx, broker, adminapi.SnapshotQuery{})
+	if err == nil && list.Backup == nil {
+		return errEarlierController
+	}
+	return err
+}
+
+// RemoteDeleteDelayKey is the broker setting for how long deleted remote objects stay.
+const RemoteDeleteDelayKey = "kaas.remote.delete.delay.ms"
+
+// RemoteDeleteDelay reports whether the cluster has tiered partitions, and if so, the value of
+// RemoteDeleteDelayKey. That is 0 for a broker that lacks the setting.
+func (c *Client) RemoteDeleteDelay(ctx context.Context) (delay time.Duration, tiered bool, _ error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
+	defer cancel()
+	brokers, err := c.liveBrokers(ctx)
+	if err != nil || c.tieredStatus(ctx, brokers) == nil {
+		return 0, false, err
+	}
+	settings, err := c.settings(ctx, BrokerResource(strconv.Itoa(int(slices.Min(brokers)))), RemoteDeleteDelayKey)
+	i := slices.IndexFunc(settings, func(s Setting) bool { return s.Key == RemoteDeleteDelayKey && s.Value != nil })
+	if i < 0 {
+		return 0, true, err
+	}
+	millis, err := strconv.ParseInt(*settings[i].Value, 10, 64)
+	if err != nil {
+		return 0, true, fmt.Errorf("read %s: %w", RemoteDeleteDelayKey, err)
+	}
+	return time.Duration(min(millis, math.MaxInt64/int64(time.Millisecond))) * time.Millisecond, true, nil
+}

@@ -1,0 +1,149 @@
+package backups
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+)
+
+// The tags of a backup. Those of v0.0.6, and those that users make with restic, have none.
+const (
+	clusterTag  = "kaas-cluster="
+	snapshotTag = "kaas-snapshot="
+)
+
+// Series is the backups of one host in restic's repository.
+type Series struct {
+	Restic restic.Client
+	Host   string
+}
+
+// Adopt makes the newest backup of a series the cluster's own. Without force, that backup must have the
+// cluster's id. The outcome is Unchanged if the series is empty or the cluster owns it already.
+func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun bool) (admin.Outcome, error) {
+	outcome := admin.Outcome{Name: "backups of host " + s.Host, Action: admin.Unchanged}
+	state, _, err := cluster.Backups(ctx)
+	if err != nil {
+		return outcome, err
+	}
+	newest, exists, err := s.newest(ctx)
+	if err == nil && !exists {
+		outcome.Warnings = []string{fmt.Sprintf("the repository has no backup of host %s; check --host and RESTIC_REPOSITORY", s.Host)}
+	}
+	if !exists || slices.Contains(state.Own, ownerKey(newest)) {
+		return outcome, err
+	}
+	if !force {
+		if id, err := s.clusterOf(ctx, newest); err != nil {
+			return outcome, fmt.Errorf("%w; --force adopts it all the same", err)
+		} else if id != state.ClusterID {
+			return outcome, fmt.Errorf("%s is of cluster %s, and this is cluster %s; use another --host, or add --force "+
+				"to let this cluster's backups replace those", s.describe(newest), id, state.ClusterID)
+		}
+	}
+	outcome.Action, outcome.Changes = admin.Adopted, []admin.Change{{Key: "newest backup", To: new(label(newest))}}
+	name, err := s.name(ctx)
+	if err == nil && !dryRun {
+		err = cluster.ChangeBackup(ctx, adminapi.BackupChange{Step: adminapi.BackupAdopt, Series: name, Own: []string{ownerKey(newest)}})
+		outcome.Done = err == nil
+	}
+	return outcome, err
+}
+
+// refusal means that the series belongs to another cluster.
+type refusal string
+
+func (r refusal) Error() string { return string(r) }
+
+// checkOwner returns a refusal unless the newest backup is the cluster's own. A cluster that has made
+// backups also owns the untagged ones with its id, so that existing repositories continue.
+func (s Series) checkOwner(ctx context.Context, newest restic.Backup, state adminapi.BackupState, last time.Time) error {
+	if slices.Contains(state.Own, ownerKey(newest)) {
+		return nil
+	}
+	switch id, err := s.clusterOf(ctx, newest); {
+	case err != nil:
+		return err
+	case id != state.ClusterID:
+		return refusal(fmt.Sprintf("%s is of cluster %s, and this is cluster %s. If the data was lost, restore that backup. "+
+			"Otherwise choose another host, or run kaas backups adopt --force", s.describe(newest), id, state.ClusterID))
+	case tag(newest, snapshotTag) != "" || last.IsZero():
+		return refusal(s.describe(newest) + " was made before this cluster was restored or repaired, or by another copy of it. " +
+			"If no other copy is in use, run kaas backups adopt")
+	default:
+		return nil
+	}
+}
+
+// ownerKey identifies a backup in the cluster's backup state. The snapshot's id is known before restic
+// starts, so a run that is killed still owns what it has saved.
+func ownerKey(b restic.Backup) string { return cmp.Or(tag(b, snapshotTag), b.ID) }
+
+func tag(b restic.Backup, prefix string) string {
+	for _, t := range b.Tags {
+		if value, found := strings.CutPrefix(t, prefix); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// clusterOf reads the cluster id from a backup's tag, or else from its inventory.
+func (s Series) clusterOf(ctx context.Context, b restic.Backup) (string, error) {
+	if id := tag(b, clusterTag); id != "" {
+		return id, nil
+	}
+	var failure error
+	for _, dir := range b.Paths {
+		var inventory struct{ ClusterID string }
+		err := s.readJSON(ctx, &inventory, "dump", "--no-lock", b.ID, path.Join(dir, "inventory.json"))
+		if err == nil && inventory.ClusterID != "" {
+			return inventory.ClusterID, nil
+		}
+		failure = cmp.Or(failure, err)
+	}
+	return "", fmt.Errorf("cannot tell which cluster has made %s: %w", s.describe(b), cmp.Or(failure, errors.New("it has no inventory")))
+}
+
+// name tells this series from others to which the cluster backs up.
+func (s Series) name(ctx context.Context) (string, error) {
+	var repository struct{ ID string }
+	err := s.readJSON(ctx, &repository, "cat", "--no-lock", "config")
+	return repository.ID + "/" + s.Host, err
+}
+
+func (s Series) readJSON(ctx context.Context, into any, args ...string) error {
+	var output bytes.Buffer
+	if err := s.Restic.Run(ctx, &output, append(args, "--quiet")...); err != nil {
+		return err
+	}
+	if err := json.Unmarshal(output.Bytes(), into); err != nil {
+		return fmt.Errorf("read the output of restic %s: %w", args[0], err)
+	}
+	return nil
+}
+
+func (s Series) newest(ctx context.Context) (_ restic.Backup, exists bool, _ error) {
+	all, err := s.Restic.Backups(ctx, s.Host)
+	if len(all) == 0 {
+		return restic.Backup{}, false, err
+	}
+	return all[len(all)-1], true, nil
+}
+
+func (s Series) describe(newest restic.Backup) string {
+	return fmt.Sprintf("the newest backup of host %s (%s)", s.Host, label(newest))
+}
+
+func label(b restic.Backup) string { return b.ShortID() + " of " + b.Time.UTC().Format(time.RFC3339) }

@@ -1,0 +1,153 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
+)
+
+const backupsCreateHelp = `kaas backups create takes a snapshot, verifies it, saves it with restic, deletes it, and removes the
+backups that the --keep flags do not keep. Without such a flag, all backups stay.
+
+Run it as the brokers' user, with all volumes mounted at the brokers' paths. It needs Alter on the cluster.
+A COMMAND runs after the snapshot is taken, and can write the files that --include names.
+
+One backup runs at a time. If it fails or is killed, kaas status warns until a backup succeeds.`
+
+// keepPeriods are those of restic's flags --keep-PERIOD.
+var keepPeriods = [...]struct{ name, usage string }{
+	{"last", "keep the `N` latest backups"},
+	{"hourly", "keep the last backup of `N` hours"},
+	{"daily", "keep the last backup of `N` days"},
+	{"weekly", "keep the last backup of `N` weeks"},
+	{"monthly", "keep the last backup of `N` months"},
+	{"yearly", "keep the last backup of `N` years"},
+}
+
+type backupFlags struct {
+	backups.Options
+
+	scrub verifyFlags
+	keep  [len(keepPeriods)]uint16
+}
+
+func backupsCreateCommand(c *connection, series func() (backups.Series, error)) *cobra.Command {
+	cmd := &cobra.Command{
+		Use: "create [-- COMMAND...]", Short: "Take a snapshot, save it with restic, and remove old backups", Long: backupsCreateHelp,
+		Example: "  kaas backups create --keep-daily 7 --keep-weekly 4 --share 10% --rate 50MB",
+		Args: func(cmd *cobra.Command, args []string) error {
+			if dash := cmd.ArgsLenAtDash(); dash >= 0 {
+				args = args[:dash]
+			}
+			return noArguments(cmd, args)
+		},
+	}
+	var f backupFlags
+	flags := cmd.Flags()
+	for i, period := range keepPeriods {
+		flags.Uint16Var(&f.keep[i], "keep-"+period.name, 0, period.usage)
+	}
+	flags.StringVar(&f.scrub.share, "share", "", "first read this `PERCENT` of the records to find damage, such as 10%, and the next part next time")
+	flags.StringVar(&f.scrub.rate, "rate", "", "read those records at no more than `BYTES` a second, such as 50MB")
+	flags.StringVar(&f.Snapshot, "snapshot", "backup", "the `NAME` of the snapshot, which is part of the saved paths")
+	flags.DurationVar(&f.TimeLimit, "time-limit", defaultKeep, "fail if the whole backup takes longer than `TIME`")
+	flags.StringArrayVar(&f.Include, "include", nil, "also save this `PATH`; may be repeated")
+	cmd.RunE = func(cmd *cobra.Command, command []string) error {
+		o, err := f.options(cmd, c.process, command)
+		if err != nil {
+			return err
+		}
+		if o.Series, err = series(); err != nil {
+			return err
+		}
+		var result backups.Result
+		err = c.session(func(ctx context.Context, client *admin.Client) (err error) {
+			result, err = backups.Create(ctx, client, o)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		return printResult(cmd, c, "backup", writeBackup, result)
+	}
+	return cmd
+}
+
+func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) (backups.Options, error) {
+	o := f.Options
+	share, meter, err := f.scrub.parse(cmd)
+	if err != nil {
+		return o, err
+	}
+	if err := snapshots.CheckName(o.Snapshot); err != nil {
+		return o, usagef("--snapshot: %v", err)
+	}
+	if o.TimeLimit <= 0 {
+		return o, usagef("--time-limit %v: want a time above 0, such as 24h", o.TimeLimit)
+	}
+	for i, count := range f.keep {
+		if count > 0 {
+			o.Keep = append(o.Keep, fmt.Sprintf("--keep-%s=%d", keepPeriods[i].name, count))
+		}
+	}
+	o.Progress = func(activity string) func() { return showProgress(p.Stderr, cmd.CommandPath()+": "+activity) }
+	o.Verify = func(ctx context.Context, taken adminapi.Snapshot) error {
+		logging := *p
+		logging.Stdout = p.Stderr // standard output has only the result
+		return logging.verifyTaken(ctx, cmd, taken, share, meter)
+	}
+	if len(command) > 0 {
+		o.Prepare = func(ctx context.Context) error {
+			child := exec.CommandContext(ctx, command[0], command[1:]...)
+			child.Env, child.Stdout, child.Stderr, child.WaitDelay = p.Environ, p.Stderr, p.Stderr, time.Second
+			if err := child.Run(); err != nil {
+				return fmt.Errorf("%s: %w", command[0], err)
+			}
+			return nil
+		}
+	}
+	return o, nil
+}
+
+// verifyTaken also proves that this machine has the cluster's volumes at the controller's paths.
+func (p *Process) verifyTaken(ctx context.Context, cmd *cobra.Command, taken adminapi.Snapshot, share float64, meter *snapshots.Meter) error {
+	const advice = "mount all volumes at the brokers' paths, and run as their user"
+	dirs, closeAll, err := openSnapshotDirs(taken.Directories)
+	if err != nil {
+		return fmt.Errorf("%w; %s", err, advice)
+	}
+	defer closeAll()
+	snapshot, err := snapshots.Open(dirs)
+	if err != nil {
+		return err
+	}
+	if snapshot.Inventory.ID != taken.ID {
+		return fmt.Errorf("%s has another snapshot than the one just taken; %s", taken.Directories[0], advice)
+	}
+	live := liveRoots(snapshot, dirs, taken.Directories)
+	defer func() {
+		for _, root := range live {
+			_ = root.Close()
+		}
+	}()
+	scrub := new(snapshots.Scrub)
+	if share > 0 {
+		scrub = snapshot.PlanScrub(share, live, time.Now())
+	}
+	return p.verifySnapshot(ctx, cmd, snapshot, scrub, meter)
+}
+
+func writeBackup(p *page, r backups.Result) {
+	p.linef("Saved backup %.8s of host %s: %s, %s.", r.ID, r.Host, counted(r.Snapshot.Partitions, "partition"), display.Bytes(r.Snapshot.Bytes))
+	p.linef("Kept %s, and removed %d.", counted(r.Kept, "backup"), r.Removed)
+	p.warnings = append(p.warnings, r.Warnings...)
+}

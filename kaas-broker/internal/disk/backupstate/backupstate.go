@@ -1,0 +1,102 @@
+// Package backupstate stores what a cluster knows about its backups, in the cluster directory.
+// Snapshots leave the file out, so a restored cluster owns no backups.
+package backupstate
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-storage/jsonsum"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+const (
+	fileName = "backup.json"
+	maxBytes = 1 << 20
+	// maxSeries bounds the file. The series that was used longest ago is dropped.
+	maxSeries = 16
+)
+
+// State is the content of the file. v0.0.6 reads only LastBackup, and drops the rest when it writes.
+type State struct {
+	// LastBackup is the time of the newest snapshot that was deleted as backed up.
+	LastBackup time.Time `json:"lastBackup"`
+	// Confirmed is the id of the snapshot that was last deleted as backed up.
+	Confirmed string `json:"confirmed,omitempty"`
+	// Series lists the backups that count as this cluster's own.
+	Series []Series `json:"series,omitempty"`
+	// Run is the id of the run that holds the lease, and Started its start time.
+	Run     string    `json:"run,omitempty"`
+	Started time.Time `json:"started,omitzero"`
+	// Failure says why the run at FailedAt has failed. The next successful backup clears both.
+	Failure  string    `json:"failure,omitempty"`
+	FailedAt time.Time `json:"failedAt,omitzero"`
+}
+
+// Series is the backups of one host in one repository.
+type Series struct {
+	Name string   `json:"name"`
+	Own  []string `json:"own"`
+}
+
+// Own returns the ids of the cluster's own backups in a series.
+func (s *State) Own(series string) []string {
+	if i := slices.IndexFunc(s.Series, func(other Series) bool { return other.Name == series }); i >= 0 {
+		return s.Series[i].Own
+	}
+	return nil
+}
+
+// SetOwn replaces the ids of the cluster's own backups in a series.
+func (s *State) SetOwn(series string, ids []string) {
+	others := slices.DeleteFunc(s.Series, func(other Series) bool { return other.Name == series })
+	s.Series = append(others[max(len(others)+1-maxSeries, 0):], Series{series, ids})
+}
+
+type stored struct {
+	Version int `json:"version"`
+	State
+}
+
+// Read returns the zero State for a missing or damaged file. The cluster then owns no backups.
+func Read(cluster vfs.Dir) (State, error) {
+	data, err := vfs.ReadFile(cluster, fileName, maxBytes)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return State{}, fmt.Errorf("read %s: %w", fileName, err)
+	}
+	var file stored
+	if cmp.Or(jsonsum.Check(data), json.Unmarshal(data, &file)) != nil {
+		file = stored{}
+	}
+	return file.State, nil
+}
+
+// Write replaces the file. The caller holds the claim on the cluster directory, and checks it afterwards.
+//
+// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? A replaced controller may write
+// an earlier state. The last backup then looks older than it is, or a run fails visibly because its
+// lease or its ownership is gone. Names again? Yes, with that result.
+func Write(cluster vfs.Dir, s State) error {
+	data, err := json.Marshal(stored{Version: 1, State: s})
+	if err == nil {
+		err = vfs.WriteFileAtomic(cluster, fileName, append(jsonsum.Add(data), '\n'))
+	}
+	if err != nil {
+		return fmt.Errorf("write %s: %w", fileName, err)
+	}
+	return nil
+}
+
+// Clear makes the cluster disown all backups. It also drops LastBackup, by which a cluster owns the
+// backups that have no tags.
+func Clear(cluster vfs.Dir) error {
+	if _, err := cluster.Stat(fileName); errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return Write(cluster, State{})
+}
