@@ -152,6 +152,9 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 	if err := s.Cluster.SkipProducerIDs(time.Now()); err != nil {
 		return err
 	}
+	if err := r.disownBackups(s); err != nil {
+		return err
+	}
 	if r.Floor, err = s.Cluster.EpochFloor(); err != nil {
 		return err
 	}
