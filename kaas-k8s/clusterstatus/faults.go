@@ -29,7 +29,8 @@ const (
 // each change of their message is an event.
 func isImmediate(condition string) bool {
 	switch condition {
-	case v1alpha1.ConditionDataMissing, v1alpha1.ConditionVolumeFull, v1alpha1.ConditionCoordinatorDamaged, v1alpha1.ConditionRevocationPending:
+	case v1alpha1.ConditionDataMissing, v1alpha1.ConditionVolumeFull, v1alpha1.ConditionCoordinatorDamaged, v1alpha1.ConditionRevocationPending,
+		v1alpha1.ConditionBackupFailed:
 		return true
 	}
 	return false
@@ -68,14 +69,19 @@ func (w *writer) describeFaults(ctx context.Context, c *v1alpha1.KafkaCluster) {
 	if w.Problems == nil {
 		return
 	}
+	jobFailed := w.relayBackupJob(c)
 	problems, complete := w.Problems(ctx)
 	lines := map[string][]string{}
 	for _, p := range problems {
 		lines[conditionOf(p)] = append(lines[conditionOf(p)], p.Line())
 	}
+	lines[v1alpha1.ConditionBackupFailed] = w.withoutRelayed(lines[v1alpha1.ConditionBackupFailed])
 	pending := map[string]time.Time{}
 	for _, condition := range problemConditions() {
 		message := fmt.Sprintf("%.4000s", abridged(lines[condition], " | "))
+		if message == "" && condition == v1alpha1.ConditionBackupFailed && jobFailed {
+			continue // the operator removes it
+		}
 		shown := meta.FindStatusCondition(c.Status.Conditions, condition)
 		if message != "" && !isImmediate(condition) && (shown == nil || shown.Message != message) {
 			if since := cmp.Or(w.pending[condition], time.Now()); time.Since(since) < faultGrace {

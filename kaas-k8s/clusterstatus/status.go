@@ -55,6 +55,9 @@ type Options struct {
 	LastBackup func() time.Time
 	// OperatorDown is called every 5 s with whether no operator has renewed its Lease for 30 s.
 	OperatorDown func(bool)
+	// BackupJobFailed is called every 5 s with the operator's message about a backup's Job, or with "".
+	// Problems may list that message. May be nil.
+	BackupJobFailed func(message string)
 	// Pruning is shown the KafkaCluster, so that its Problem includes it. May be nil.
 	Pruning *pruning.Detector
 }
@@ -95,6 +98,7 @@ type writer struct {
 	levelDropped   time.Time            // when an old CRD last dropped status.formatLevel
 	backupDropped  time.Time            // the same for status.lastBackupTime
 	pending        map[string]time.Time // since when a condition waits for faultGrace
+	relayed        [2]string            // the last two arguments of BackupJobFailed
 }
 
 // write updates the status, and returns the delay until the next call.

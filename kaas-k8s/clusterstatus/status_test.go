@@ -41,6 +41,7 @@ type world struct {
 	formatLevel        atomic.Int32
 	lastBackup         atomic.Value // a time.Time
 	oldCRD             atomic.Bool  // it lacks status.formatLevel and status.lastBackupTime
+	relayed            atomic.Value // the last argument of BackupJobFailed
 	faults             atomic.Pointer[faults]
 }
 
@@ -82,6 +83,8 @@ func playOn(t *testing.T, topics *assignment.Assignment, test func(w *world)) {
 			LastBackup:  func() time.Time { last, _ := w.lastBackup.Load().(time.Time); return last },
 			MissingData: func() ([]string, bool) { f := w.faults.Load(); return f.missing, f.complete },
 			Problems:    func(context.Context) ([]declare.Problem, bool) { f := w.faults.Load(); return f.problems, f.complete },
+
+			BackupJobFailed: func(message string) { w.relayed.Store(message) },
 		}, w)
 		synctest.Wait()
 		test(w)
@@ -302,5 +305,47 @@ func TestLastBackup(t *testing.T) {
 		if got := w.after(5 * time.Second).LastBackupTime; got == nil || !got.Time.Equal(backup) {
 			w.t.Errorf("the time is %v, want %v", got, backup)
 		}
+	})
+}
+
+func TestTheOperatorsBackupConditionIsRelayed(t *testing.T) {
+	play(t, func(w *world) {
+		edit := func(change func(*[]metav1.Condition)) {
+			c := &v1alpha1.KafkaCluster{}
+			w.must(w.api.Get(w.t.Context(), client.ObjectKey{Namespace: "ns", Name: "kaas"}, c))
+			change(&c.Status.Conditions)
+			w.must(w.api.Status().Update(w.t.Context(), c))
+		}
+		list := func(messages ...string) {
+			f := &faults{complete: true}
+			for _, m := range messages {
+				f.problems = append(f.problems, declare.Problem{Kind: declare.BackupFailed, Message: m})
+			}
+			w.faults.Store(f)
+		}
+		expect := func(want string) {
+			w.t.Helper()
+			got := ""
+			if c := meta.FindStatusCondition(w.after(5*time.Second).Conditions, v1alpha1.ConditionBackupFailed); c != nil {
+				got = c.Reason + ": " + c.Message
+			}
+			if got += fmt.Sprintf(" (%s)", w.relayed.Load()); got != want {
+				w.t.Errorf("got %q, want %q", got, want)
+			}
+		}
+		ofOperator := func(all *[]metav1.Condition) {
+			meta.SetStatusCondition(all, metav1.Condition{Type: v1alpha1.ConditionBackupFailed, Reason: v1alpha1.ReasonBackupJobFailed, Message: "no pod"})
+		}
+		list("no pod")
+		edit(ofOperator)
+		expect("BackupJobFailed: no pod (no pod)")
+		edit(func(all *[]metav1.Condition) { meta.RemoveStatusCondition(all, v1alpha1.ConditionBackupFailed) })
+		expect(" ()")
+
+		edit(ofOperator)
+		list("no pod", "refused")
+		expect("BackupFailed: refused (no pod)")
+		list()
+		expect(" ()")
 	})
 }

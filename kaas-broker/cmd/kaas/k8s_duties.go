@@ -97,12 +97,22 @@ func (p *pod) reportStatus(ctx context.Context, term *broker.Term) {
 		return // there is no KafkaCluster
 	}
 	defer p.reportOperator(term, false)
+	defer p.reportBackupJob("")
 	clusterstatus.Run(ctx, clusterstatus.Options{
 		Client: p.api, Cluster: client.ObjectKey{Namespace: p.Namespace, Name: p.Cluster},
 		Pod: p.Name, Version: p.version, Logger: p.log, MissingData: p.missingData, Problems: p.problems,
 		OperatorDown: func(down bool) { p.reportOperator(term, down) },
-		FormatLevel:  p.formatLevel, LastBackup: term.LastBackup, Pruning: p.pruning,
+		FormatLevel:  p.formatLevel, LastBackup: term.LastBackup, Pruning: p.pruning, BackupJobFailed: p.reportBackupJob,
 	}, term)
+}
+
+// reportBackupJob lists what only the operator knows, so that it reaches kaas status and the alert.
+func (p *pod) reportBackupJob(message string) {
+	var problems []declare.Problem
+	if message != "" {
+		problems = []declare.Problem{{Kind: declare.BackupFailed, Message: message}}
+	}
+	p.setProblems("backup", problems)
 }
 
 // elected shows this broker as the controller, and runs its duties.

@@ -41,6 +41,15 @@ const (
 // also the reason of events.
 const ConditionRevocationPending = "RevocationPending"
 
+// ConditionBackupFailed is True on a KafkaCluster from a failed or refused backup until a backup
+// succeeds, and absent otherwise. It does not change ConditionReady. The active controller sets it with
+// the same reason.
+const ConditionBackupFailed = "BackupFailed"
+
+// ReasonBackupJobFailed is the reason with which the operator sets ConditionBackupFailed: a backup's Job
+// has failed or has not begun, and the brokers have not heard from it.
+const ReasonBackupJobFailed = "BackupJobFailed"
+
 // FaultConditions lists the conditions that make a KafkaCluster not ready, the gravest first.
 func FaultConditions() []string {
 	return []string{ConditionDataMissing, ConditionVolumeFull, ConditionCoordinatorDamaged, ConditionTieringStopped}

@@ -27,7 +27,9 @@ func main() {
 		fmt.Print(usage)
 		return
 	}
-	if len(arguments) > 0 {
+	if len(arguments) == 2 && arguments[0] == "copy-programs" {
+		command = func() error { return copyPrograms(arguments[1]) }
+	} else if len(arguments) > 0 {
 		request, ok := parseExport(arguments[1:])
 		if arguments[0] != "export" || !ok {
 			fmt.Print(usage)

@@ -44,6 +44,10 @@ For a backup, this writes the Secrets, KafkaUsers, KafkaTopics and KafkaMirrors 
 and the users, their Secrets and the topics of each team, to a file that kubectl create -f restores:
 
   kaas-operator export FILE [--skip-secrets]
+
+This copies kaas and kaas-operator to a directory, for a container with restic's image:
+
+  kaas-operator copy-programs DIRECTORY
 `
 
 var errNoNamespace = errors.New("set POD_NAMESPACE to the namespace of the brokers")

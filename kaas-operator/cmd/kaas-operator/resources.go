@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -59,6 +60,9 @@ func (r exportRequest) run() error {
 		return err
 	}
 	api.Timeout = exportCallTimeout
+	if os.Getenv("KUBERNETES_SERVICE_HOST") != "" {
+		api.Proxy = http.ProxyURL(nil) // in a backup's pod, HTTPS_PROXY is meant for restic
+	}
 	reader, err := client.New(api, client.Options{})
 	if err != nil {
 		return err

@@ -119,6 +119,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, request reconcile.Request) (
 		return reconcile.Result{RequeueAfter: retryStale}, nil
 	}
 	conditions = append(conditions, p.announceSwitch(&changed.Status)...)
+	conditions = append(conditions, p.checkBackups(ctx, &changed.Status)...)
 	conditions = append(conditions, summarize(changed, p.problems))
 	switch err := r.Reporter.Report(ctx, cluster, changed, &changed.Status.Conditions, conditions...); {
 	case owned.IsStale(err):

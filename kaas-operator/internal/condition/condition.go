@@ -10,6 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/events"
 	"sigs.k8s.io/controller-runtime/pkg/client"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
 // The types of the conditions that are warnings while they hold.
@@ -60,7 +62,7 @@ func (r Reporter) Report(
 	}
 	for _, c := range transitions {
 		severity := corev1.EventTypeWarning
-		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring && c.Type != CAChanging {
+		if c.Status == metav1.ConditionTrue && c.Type != CAExpiring && c.Type != CAChanging && c.Type != v1alpha1.ConditionBackupFailed {
 			severity = corev1.EventTypeNormal
 		}
 		// The API server refuses an event whose note is longer than 1 KiB.
