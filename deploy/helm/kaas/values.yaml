@@ -322,6 +322,8 @@ backup:
   # A Secret with restic's variables: RESTIC_REPOSITORY, RESTIC_PASSWORD, and the credentials of the
   # repository. Initialize the repository yourself.
   existingSecret: ""
+  # Name of this cluster's backups in the repository, which restic calls a host. Empty: RELEASE.NAMESPACE.
+  host: ""
   # Whether a backup has the namespace's Secrets, which the CronJob may then list. Without them, a
   # restored cluster generates new passwords and CAs.
   exportSecrets: true
@@ -350,7 +352,10 @@ backup:
   restore: ""
   # Further flags of `kaas snapshots restore`, such as [--allow-damage].
   restoreFlags: []
-  # The image of restic 0.17 or later. Its entrypoint must be restic.
+  # Arguments of `kaas topics restore`, such as [orders, --groups]. Set it only for `helm template
+  # --show-only templates/restore-topics.yaml`, which prints a Job for `kubectl create`.
+  restoreTopics: []
+  # The image of restic 0.17 or later. Its entrypoint must be restic, which must also be in its PATH.
   image:
     # Registry and name of the image.
     repository: docker.io/restic/restic
@@ -358,7 +363,7 @@ backup:
     tag: 0.18.1
     # Digest of the image, as sha256:…, instead of the tag.
     digest: ""
-  # Resources of each container of a backup, and of restic in a restore.
+  # Resources of a backup, and of restic in a restore.
   resources:
     requests:
       cpu: 100m

@@ -38,8 +38,8 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 		}},
 		{"teams", []string{"teams.md"}, 16, []string{"--install", "kind: Job", "kubectl wait --as bob", "kubectl get --as bob"}},
 		{"users", []string{"users.md"}, 10, []string{"--install", "kind: KafkaUser", "kind: Job", "kaas.rs/rotate"}},
-		{"backup", scheduledBackup, 15, []string{
-			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status",
+		{"backup", scheduledBackup, 18, []string{
+			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status", ".data.adopt",
 		}},
 		{"volume snapshots", csiBackup, 9, []string{
 			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",

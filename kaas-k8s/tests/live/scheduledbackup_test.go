@@ -11,7 +11,7 @@ import (
 )
 
 // TestScheduledBackup follows the manual for two brokers with three volumes. Between
-// its two procedures, the schedule takes a second backup and the namespace is deleted.
+// the backup and the restore, the schedule takes a second backup and the namespace is deleted.
 func TestScheduledBackup(t *testing.T) {
 	needRig(t, "keeps restic's repository in a folder of the node")
 	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
@@ -66,6 +66,19 @@ func TestScheduledBackup(t *testing.T) {
 	n.eventually("the resource shows that retention is paused", func() bool {
 		return n.get("kafkatopic/letters", `{.spec.config.kaas\.cleanup\.paused}`) == "true"
 	})
+
+	const failure = `{.status.conditions[?(@.type=="BackupFailed")].message}`
+	n.kubectl("create", "job", "refused", "--from", "cronjob/kaas-backup")
+	n.eventually("the restored cluster's backup is refused", func() bool {
+		return strings.Contains(n.get("kafkacluster/kaas", failure), "kaas backups adopt") &&
+			n.kubectl("get", "events", "--field-selector", "reason=BackupFailed", "-o", "name") != ""
+	})
+	n.kubectl("delete", "job/refused", "--cascade=foreground")
+	n.kubectl("wait", "--for=condition=Ready", "kafkacluster/kaas", "--timeout", waitTimeout.String())
+	page.followThrough("kubectl delete")
+	n.kubectl("create", "job", "adopted", "--from", "cronjob/kaas-backup")
+	n.awaitBackupAfter("")
+	n.eventually("the condition ends", func() bool { return n.get("kafkacluster/kaas", failure) == "" })
 }
 
 func (n *namespace) awaitBackupAfter(earlier string) (stamp string) {

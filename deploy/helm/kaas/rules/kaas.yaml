@@ -282,6 +282,12 @@ groups:
         annotations:
           summary: '{{ if $labels.operation }}{{ $value | humanizePercentage }} of the {{ $labels.operation }}{{ else }}Some{{ end }} requests to the remote store fail'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasremoterequestsfailing
+      - alert: KaasBackupFailed
+        expr: max by (job, namespace) (kaas_problems{kind="BackupFailed"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The last backup has failed, or was refused. kaas status says why'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasbackupfailed
       - alert: KaasBackupOld
         # 26 hours allow for a daily backup. The metric is absent before the first backup.
         expr: time() - max by (job, namespace) (kaas_backup_last_timestamp_seconds) > 93600

@@ -9,7 +9,7 @@ backup gives those values, with the name of the account and the host in restic's
 {{- $backup := mergeOverwrite $defaults (deepCopy (default dict .Values.backup)) -}}
 {{- $_ := set $backup "resources" (default .Values.broker.resources $backup.resources) -}}
 {{- $_ = set $backup "account" (default (printf "%s-backup" (include "kaas.fullname" .)) $backup.serviceAccount.name) -}}
-{{- set $backup "host" (printf "%s.%s" (include "kaas.fullname" .) .Release.Namespace) | toYaml -}}
+{{- set $backup "host" (default (printf "%s.%s" (include "kaas.fullname" .) .Release.Namespace) $backup.host) | toYaml -}}
 {{- end -}}
 
 {{/* A Job's name has 11 characters more than its CronJob's. */}}
@@ -78,7 +78,7 @@ authenticates it on a listener with passwords. Otherwise it needs an open listen
 
 {{- define "kaas.checkBackup" -}}
 {{- $backup := include "kaas.backup" . | fromYaml -}}
-{{- if or $backup.schedule $backup.restore -}}
+{{- if or $backup.schedule $backup.restore $backup.restoreTopics -}}
 {{- if not $backup.existingSecret }}
 backup.existingSecret is missing. Name a Secret with RESTIC_REPOSITORY and RESTIC_PASSWORD.
 {{ end -}}

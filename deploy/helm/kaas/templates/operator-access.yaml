@@ -44,6 +44,9 @@ rules:
   - apiGroups: [""]
     resources: [pods]
     verbs: [list, watch] # which brokers exist, and their nodes for node ports
+  - apiGroups: [batch]
+    resources: [jobs]
+    verbs: [list] # notice a backup that fails before it reaches the brokers
   - apiGroups: [apps]
     resources: [statefulsets]
     resourceNames: [{{ include "kaas.fullname" . | quote }}]

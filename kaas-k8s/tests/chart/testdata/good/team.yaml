@@ -1,6 +1,6 @@
+# expect CronJob/kaas-backup {{ with .spec.jobTemplate.spec.template.spec }}{{ (index (index .containers 0).env 2).name }}{{ end }} = KAAS_TEAMS
 # expect ConfigMap/kaas-teams {{ index .data "teams.json" }} = {"principalMappingRules":true,"teams":[{"maxPartitions":2000000,"namespace":"shop","prefix":"shop.","quotas":{"producerByteRate":10485760}}]}
 # expect Deployment/kaas-operator {{ range (index .spec.template.spec.containers 0).env }}{{ if eq .name "KAAS_TEAMS" }}{{ slice .value 0 29 }}{{ end }}{{ end }} = {"principalMappingRules":true
-# expect CronJob/kaas-backup {{ range .spec.jobTemplate.spec.template.spec.initContainers }}{{ if eq .name "export" }}{{ (index .env 1).name }}{{ end }}{{ end }} = KAAS_TEAMS
 # expect StatefulSet/kaas {{ range (index .spec.template.spec.containers 0).volumeMounts }}{{ if eq .name "kaas-teams" }}{{ .mountPath }}{{ end }}{{ end }} = /var/run/kaas-teams
 # expect Role/shop/kaas-broker {{ range .rules }}{{ .resources }}{{ end }} = [kafkatopics][kafkausers][kafkatopics/status kafkausers/status][events]
 # expect Role/kaas-team-backup {{ .metadata.namespace }}{{ range .rules }} {{ .resources }}{{ end }} = shop [kafkatopics kafkausers] [secrets]

@@ -1,0 +1,86 @@
+package live
+
+import (
+	"context"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+)
+
+// TestTopicReturnsFromABackup follows the manual for a deleted topic, while another one is written.
+func TestTopicReturnsFromABackup(t *testing.T) {
+	needRig(t, "keeps restic's repository in a folder of the node")
+	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
+		t.Skip("the rig has no image of restic")
+	}
+	inParallel(t)
+	n := newNamespace(t, "returning")
+	page := n.openResticPage()
+	page.enter("helm install kaas deploy/helm/kaas -n kafka --values values.yaml --wait")
+	n.apply(onBulk("orders"))
+	n.ready("orders")
+	n.write("orders", "a", "b")
+	n.consumeNext("orders")
+	n.write("visits", "first")
+	page.followThrough("kubectl delete")
+	n.write("orders", "after the backup")
+	n.kubectl("exec", "kaas-0", "--", "/kaas", "topics", "delete", "orders")
+	n.kubectl("wait", "--for=delete", "kafkatopic/orders", "--timeout", waitTimeout.String())
+	history := func() string {
+		text, err := n.run("", "helm", "history", "kaas", "--namespace", n.name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return text
+	}
+	before, stop := history(), n.keepWriting("visits")
+
+	page.commands = slices.DeleteFunc(commandsOfPages(t, checkout(t), "../operate/restore.md"), func(c command) bool {
+		return !strings.Contains(c.text, "restore-topics")
+	})
+	page.followThrough("kubectl delete")
+
+	n.expect("visits", append([]string{"first"}, stop()...)...)
+	n.ready("orders")
+	if next := n.consumeNext("orders"); next != "b" {
+		t.Errorf("the group continues with %q", next)
+	}
+	n.write("orders", "c")
+	n.expect("orders", "a", "b", "c")
+	if after := history(); after != before {
+		t.Errorf("the release has changed from\n%s\nto\n%s", before, after)
+	}
+}
+
+// keepWriting fails the test at the first error, because its producer does not retry. stop returns the
+// acknowledged values.
+func (n *namespace) keepWriting(topic string) (stop func() []string) {
+	client := n.client(kgo.DefaultProduceTopic(topic), kgo.RecordRetries(0))
+	ctx, cancel := context.WithCancel(context.Background())
+	var values []string
+	ended := make(chan struct{})
+	go func() {
+		defer close(ended)
+		defer client.Close()
+		for ; ctx.Err() == nil; time.Sleep(100 * time.Millisecond) {
+			value := strconv.Itoa(len(values))
+			if err := client.ProduceSync(n.t.Context(), kgo.StringRecord(value)).FirstErr(); err != nil {
+				n.t.Errorf("write to %s: %v", topic, err)
+				return
+			}
+			values = append(values, value)
+		}
+	}()
+	stop = func() []string {
+		cancel()
+		<-ended
+		return values
+	}
+	n.t.Cleanup(func() { stop() })
+	return stop
+}
