@@ -38,11 +38,13 @@ func TestCreateListAndDeleteSnapshots(t *testing.T) {
 		}
 	}
 	sh.Expect("snapshots create nightly", 1, "snapshot nightly: a snapshot of this name exists; delete it, or add --replace")
-	sh.Expect("snapshots create nightly --replace -o json", 0, `"name": "nightly"`, `"partitions": 2`)
+	sh.Expect("snapshots create nightly --replace -o json", 0, `"name": "nightly", "id": "`, `"partitions": 2`)
 	sh.Expect("snapshots create nightly --dry-run", 1, "add --replace")
 	sh.Expect("snapshots create nightly --replace --dry-run", 0, "would be created", "snapshot of this name: created 2", "removed")
 	sh.Expect("snapshots create other --replace --dry-run", 0, "would be created", "!removed")
-	sh.Expect("snapshots delete nightly --backed-up --dry-run", 0, "would be deleted")
+	sh.Expect("snapshots delete nightly --backed-up --dry-run", 0, "would be deleted", "warning: without --id")
+	sh.Expect("snapshots delete nightly --backed-up --id earlier --dry-run", 1, "has replaced the one with this id")
+	sh.Expect("snapshots delete nightly --backed-up --id earlier", 1, "has replaced the one with this id", "!warning")
 	sh.Expect("snapshots", 0, "SNAPSHOT CREATED EXPIRES PARTITIONS SIZE nightly 20", "!EXCLUSIVE", "!Last backup")
 	sh.Expect("snapshots --sizes", 0, "SIZE EXCLUSIVE nightly")
 	sh.Expect("snapshots list --sizes -o json", 0, `"exclusiveBytes"`, "!creations")

@@ -120,16 +120,22 @@ func TestBackupToADirectory(t *testing.T) {
 // It is not parallel, because the rig sets this process's variables.
 func TestBackupToS3(t *testing.T) {
 	testtier.Nightly(t)
+	backupUnderLoad(t, restic.Init(t, startS3(t)))
+}
+
+// startS3 returns the location of a repository, in restic's syntax.
+func startS3(t *testing.T) string {
+	t.Helper()
 	harness.NeedKaas(t)
 	harness.Find(t, "restic")
 	server, err := s3rig.Start(harness.Root(t), "seaweedfs")
 	if err != nil {
 		harness.Missing(t, err.Error())
 	}
-	defer server.Close()
+	t.Cleanup(func() { server.Close() })
 	location, err := url.Parse(server.URL("restic"))
 	must(t, err)
-	backupUnderLoad(t, restic.Init(t, "s3:"+location.Query().Get("endpoint")+"/"+location.Host+location.Path))
+	return "s3:" + location.Query().Get("endpoint") + "/" + location.Host + location.Path
 }
 
 func backupUnderLoad(t *testing.T, repository *restic.Repository) {

@@ -43,7 +43,7 @@ func TestBackupAndRestorePages(t *testing.T) {
 	lost := start("kaas --data-dir "+data, live)
 	restore.shell("kaas produce -t orders one two -b " + live).Run(t)
 	restore.shell("kaas groups reset-offsets billing -t orders --to 1 -b " + live).Run(t)
-	backup.run("restic init", "snapshots create", "snapshots verify", "restic backup", "snapshots delete", "restic forget")
+	backup.run("restic init", "backups create")
 	lost.Kill()
 	if err := os.RemoveAll(data); err != nil {
 		t.Fatal(err)

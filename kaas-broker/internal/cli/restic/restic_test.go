@@ -60,3 +60,20 @@ func TestAMissingProgramIsNamed(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestResticGetsItsOwnCredentials(t *testing.T) {
+	for environ, want := range map[string]string{
+		"AWS_ACCESS_KEY_ID=shared A=1": "AWS_ACCESS_KEY_ID=shared A=1",
+		"RESTIC_ENV_AWS_ACCESS_KEY_ID=own AWS_ACCESS_KEY_ID=store AWS_SESSION_TOKEN=store A=1 B=1 RESTIC_ENV_B=2": "A=1 AWS_ACCESS_KEY_ID=own B=2",
+	} {
+		client := restic.Client{Environ: strings.Fields(environ), Program: func(_ context.Context, run restic.Invocation) (int, error) {
+			if got := strings.Join(run.Environ, " "); got != want {
+				t.Errorf("got %q, want %q", got, want)
+			}
+			return 0, nil
+		}}
+		if err := client.Run(t.Context(), nil, "unlock"); err != nil {
+			t.Error(err)
+		}
+	}
+}

@@ -1,0 +1,209 @@
+package backups_test
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
+)
+
+var (
+	single = testcluster.Options{Seed: 1, Brokers: 1, Single: true}
+	pair   = testcluster.Options{Seed: 1, Brokers: 2}
+)
+
+func (s *site) addForeign(cluster string, at time.Time) {
+	s.all = append(s.all, restic.Backup{ID: "foreign", Time: at, Tags: []string{"kaas-cluster=" + cluster, "kaas-snapshot=of-" + cluster}})
+}
+
+func (s *site) clusterID() string {
+	state, _, err := s.admin.Backups(s.t.Context())
+	s.must(err)
+	return state.ClusterID
+}
+
+func TestOnlyTheOwnerBacksUp(t *testing.T) {
+	play(t, single, func(s *site) {
+		adopt := func(force, dryRun bool, want admin.Action) {
+			s.t.Helper()
+			if outcome, err := backups.Adopt(s.t.Context(), s.admin, s.series(), force, dryRun); err != nil || outcome.Action != want {
+				s.t.Fatalf("got %+v, %v, want %s", outcome, err, want)
+			}
+		}
+		adopt(false, false, admin.Unchanged)
+		s.addForeign("lost", time.Now())
+		s.fail("is of cluster lost", "foreign")
+		if _, err := backups.Adopt(s.t.Context(), s.admin, s.series(), false, false); err == nil || !strings.Contains(err.Error(), "--force") {
+			s.t.Errorf("adopting another cluster's backup: %v", err)
+		}
+		adopt(true, true, admin.Adopted)
+		s.fail("is of cluster lost", "foreign")
+		adopt(true, false, admin.Adopted)
+		adopt(false, false, admin.Unchanged)
+		s.succeed()
+
+		s.addForeign(s.clusterID(), time.Now().Add(time.Millisecond))
+		s.fail("run kaas backups adopt", "1", "foreign")
+		adopt(false, false, admin.Adopted)
+		if result := s.succeed(); result.Kept != 1 || result.Removed != 2 {
+			s.t.Errorf("got %+v", result)
+		}
+	})
+}
+
+func TestAnAdoptionDuringARunStopsItsRemovals(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		s.on("backup", func(context.Context) int {
+			s.addForeign(s.clusterID(), time.Now().Add(time.Second))
+			return 0
+		})
+		s.fail("added by another cluster during this run", "1", "foreign", "2")
+	})
+}
+
+func TestABackupFromTheFutureDoesNotDisplaceNewOnes(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		s.all[0].Time = time.Now().Add(time.Hour)
+		s.fail("Correct the clock", "1", "2")
+	})
+}
+
+func TestAClusterOwnsSeveralRepositories(t *testing.T) {
+	play(t, single, func(s *site) {
+		first := s.repository
+		s.succeed()
+		s.repository = &repository{id: "second"}
+		s.succeed()
+		s.succeed()
+		s.repository = first
+		s.succeed()
+	})
+}
+
+func TestAFailedRunLeavesNoBackupAndNoSnapshot(t *testing.T) {
+	play(t, single, func(s *site) {
+		good := s.succeed()
+		for text, code := range map[string]int{"exit code 1": 1, "could not process all files": 3, "password is wrong": 12} {
+			s.on("backup", func(context.Context) int { return code })
+			s.fail(text, "1")
+		}
+		s.on("backup", func(context.Context) int {
+			s.must(s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{}))
+			return 0
+		})
+		s.fail("was replaced, deleted or damaged", "1")
+		list, err := s.admin.Snapshots(s.t.Context(), adminapi.SnapshotQuery{})
+		if err != nil || len(list.Snapshots) > 0 || !list.LastBackup.Equal(good.Snapshot.Created) {
+			s.t.Errorf("got %+v, %v", list, err)
+		}
+		s.succeed()
+	})
+}
+
+func TestAReplacedSnapshotDoesNotCount(t *testing.T) {
+	play(t, single, func(s *site) {
+		var next adminapi.Snapshot
+		s.on("backup", func(ctx context.Context) int {
+			var err error
+			next, err = s.admin.CreateSnapshot(ctx, "backup", adminapi.CreateSnapshot{Keep: time.Hour, Replace: true}, func(string) {})
+			s.must(err)
+			return 0
+		})
+		s.fail("was replaced")
+		for range 2 { // the other snapshot is still there, and a repeat after a lost response succeeds
+			s.must(s.admin.DeleteSnapshot(s.t.Context(), "backup", adminapi.DeleteSnapshot{ID: next.ID, BackedUp: true}))
+		}
+		s.expectProblem("")
+	})
+}
+
+func TestAnInterruptedRunReportsItsFailure(t *testing.T) {
+	play(t, single, func(s *site) {
+		ctx, cancel := context.WithCancelCause(s.t.Context())
+		s.on("backup", func(context.Context) int {
+			cancel(errors.New("terminated signal received"))
+			return 130
+		})
+		if _, err := s.create(ctx); !errors.Is(err, context.Canceled) {
+			s.t.Errorf("got %v", err)
+		}
+		s.expectProblem("while saving the snapshot, it was interrupted")
+	})
+}
+
+func TestALockOfAKilledResticIsAwaited(t *testing.T) {
+	play(t, single, func(s *site) {
+		stale := time.Now().Add(time.Minute)
+		s.during = func(_ context.Context, command string) int {
+			if command == "forget" && time.Now().Before(stale) {
+				return 11
+			}
+			return 0
+		}
+		s.succeed()
+	})
+}
+
+func (s *site) begin(run string) {
+	s.must(s.admin.ChangeBackup(s.t.Context(), adminapi.BackupChange{Step: adminapi.BackupBegin, Run: run}))
+}
+
+func TestAKilledRunIsReportedAndFollowed(t *testing.T) {
+	play(t, pair, func(s *site) {
+		s.begin("killed")
+		s.Process(s.Controller()).Kill()
+		time.Sleep(adminapi.BackupLapse - time.Second)
+		s.expectProblem("")
+		time.Sleep(time.Minute)
+		s.expectProblem("it was killed")
+		s.succeed()
+
+		s.begin("killed again")
+		s.succeed()
+		err := s.admin.ChangeBackup(s.t.Context(), adminapi.BackupChange{Step: adminapi.BackupOwn, Run: "killed again", Series: "x", Own: []string{"y"}})
+		if !errors.Is(err, kerr.ResourceNotFound) {
+			s.t.Errorf("a step of the replaced run: %v", err)
+		}
+	})
+}
+
+func TestARunKeepsItsLeaseThroughAFailover(t *testing.T) {
+	play(t, pair, func(s *site) {
+		s.on("backup", func(ctx context.Context) int {
+			s.Process(s.Controller()).Kill()
+			if _, err := s.create(ctx); err == nil || !strings.Contains(err.Error(), "another backup is running") {
+				s.t.Errorf("a second run: %v", err)
+			}
+			s.expectProblem("")
+			return 0
+		})
+		s.succeed()
+	})
+}
+
+func TestARunThatHasLostItsLeaseStops(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.on("backup", func(ctx context.Context) int {
+			heal := s.Inject(s.CutLinks(func(from, to testcluster.Host) bool { return from.Node != to.Node }))
+			time.Sleep(adminapi.BackupLapse + time.Minute)
+			heal()
+			<-ctx.Done()
+			return 130
+		})
+		if _, err := s.create(s.t.Context()); err == nil || !strings.Contains(err.Error(), "lost its lease") {
+			s.t.Errorf("got %v", err)
+		}
+		s.expectProblem("cannot reach the brokers")
+	})
+}
