@@ -2,7 +2,9 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"io/fs"
 	"os/exec"
 	"time"
 
@@ -103,7 +105,11 @@ func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) 
 	o.Verify = func(ctx context.Context, taken adminapi.Snapshot) error {
 		logging := *p
 		logging.Stdout = p.Stderr // standard output has only the result
-		return logging.verifyTaken(ctx, cmd, taken, share, meter)
+		err := logging.verifyDirs(ctx, cmd, taken.Directories, taken.ID, share, meter)
+		if errors.Is(err, fs.ErrNotExist) || errors.Is(err, fs.ErrPermission) {
+			return fmt.Errorf("%w; mount all volumes at the brokers' paths, and run as their user", err)
+		}
+		return err
 	}
 	if len(command) > 0 {
 		o.Prepare = func(ctx context.Context) error {
@@ -116,34 +122,6 @@ func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) 
 		}
 	}
 	return o, nil
-}
-
-// verifyTaken also proves that this machine has the cluster's volumes at the controller's paths.
-func (p *Process) verifyTaken(ctx context.Context, cmd *cobra.Command, taken adminapi.Snapshot, share float64, meter *snapshots.Meter) error {
-	const advice = "mount all volumes at the brokers' paths, and run as their user"
-	dirs, closeAll, err := openSnapshotDirs(taken.Directories)
-	if err != nil {
-		return fmt.Errorf("%w; %s", err, advice)
-	}
-	defer closeAll()
-	snapshot, err := snapshots.Open(dirs)
-	if err != nil {
-		return err
-	}
-	if snapshot.Inventory.ID != taken.ID {
-		return fmt.Errorf("%s has another snapshot than the one just taken; %s", taken.Directories[0], advice)
-	}
-	live := liveRoots(snapshot, dirs, taken.Directories)
-	defer func() {
-		for _, root := range live {
-			_ = root.Close()
-		}
-	}()
-	scrub := new(snapshots.Scrub)
-	if share > 0 {
-		scrub = snapshot.PlanScrub(share, live, time.Now())
-	}
-	return p.verifySnapshot(ctx, cmd, snapshot, scrub, meter)
 }
 
 func writeBackup(p *page, r backups.Result) {

@@ -52,34 +52,42 @@ func snapshotsVerifyCommand(p *Process) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			dirs, closeAll, err := p.openSnapshotDirs(paths)
-			if err != nil {
-				return err
-			}
-			defer closeAll()
-			snapshot, err := snapshots.Open(dirs)
-			if err != nil {
-				return err
-			}
-			live := p.liveRoots(snapshot, dirs, paths)
-			defer func() {
-				for _, root := range live {
-					_ = root.Close()
-				}
-			}()
-			scrub := new(snapshots.Scrub)
-			if share > 0 {
-				scrub = snapshot.PlanScrub(share, live, time.Now())
-			}
 			ctx, stop := p.interruptible()
 			defer stop()
-			return p.verifySnapshot(ctx, cmd, snapshot, scrub, meter)
+			return p.verifyDirs(ctx, cmd, paths, "", share, meter)
 		},
 	}
 	cmd.Flags().BoolVar(&f.records, "records", false, "also read every batch, and check its checksum and offsets")
 	cmd.Flags().StringVar(&f.share, "share", "", "read only this `PERCENT` of the records, such as 10%, and the next part next time")
 	cmd.Flags().StringVar(&f.rate, "rate", "", "read records at no more than `BYTES` a second, such as 50MB")
 	return cmd
+}
+
+// verifyDirs verifies the snapshot in these directories, which must have the id unless that is empty.
+func (p *Process) verifyDirs(ctx context.Context, cmd *cobra.Command, paths []string, id string, share float64, meter *snapshots.Meter) error {
+	dirs, closeAll, err := p.openSnapshotDirs(paths)
+	if err != nil {
+		return err
+	}
+	defer closeAll()
+	snapshot, err := snapshots.Open(dirs)
+	if err != nil {
+		return err
+	}
+	if id != "" && snapshot.Inventory.ID != id {
+		return fmt.Errorf("%s has another snapshot than the one just taken: it was replaced, or this is another volume", paths[0])
+	}
+	live := p.liveRoots(snapshot, dirs, paths)
+	defer func() {
+		for _, root := range live {
+			_ = root.Close()
+		}
+	}()
+	scrub := new(snapshots.Scrub)
+	if share > 0 {
+		scrub = snapshot.PlanScrub(share, live, time.Now())
+	}
+	return p.verifySnapshot(ctx, cmd, snapshot, scrub, meter)
 }
 
 // parse returns the share of the records to read, from 0 to 1.
