@@ -105,6 +105,9 @@ func (f *fixture) fill(t *testing.T, binary, dir string) (cluster *harness.Clust
 	if f.isCluster() {
 		w.administer(dir)
 	}
+	if f.Release.HasSnapshots() {
+		w.useSnapshots()
+	}
 	w.kafka.Close()
 	for _, b := range cluster.Brokers {
 		b.Stop(t)

@@ -20,10 +20,11 @@ type section struct {
 	// read may use the earlier sections of the recorded observation.
 	read func(c *client, recorded observation) lines
 	// merged sections combine responses of several brokers, which miss what is changing its leader.
-	merged      bool
-	clusterOnly bool
-	level3Only  bool
-	level4Only  bool
+	merged        bool
+	clusterOnly   bool
+	level3Only    bool
+	level4Only    bool
+	snapshotsOnly bool
 }
 
 const (
@@ -54,12 +55,14 @@ var sections = []section{
 	{name: "local start", read: (*client).localStart, level4Only: true},
 	{name: "mirror", read: (*client).mirror, level4Only: true, merged: true},
 	{name: "share group", read: (*client).shareGroup, level4Only: true, merged: true},
+	{name: "snapshots", read: (*client).snapshots, snapshotsOnly: true, merged: true},
 }
 
 func (c *client) observe(f *fixture) observation {
 	seen := observation{}
 	for _, s := range sections {
-		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() || s.level4Only && !f.Release.HasLevel4() {
+		if s.clusterOnly && !f.isCluster() || s.level3Only && !f.Release.HasLevel3() || s.level4Only && !f.Release.HasLevel4() ||
+			s.snapshotsOnly && !f.Release.HasSnapshots() {
 			continue
 		}
 		if seen[s.name] = s.read(c, seen); len(seen[s.name]) == 0 {

@@ -82,6 +82,9 @@ func (f *fixture) continueClients(c *client) {
 	if f.Release.HasLevel4() {
 		f.continueLevel4(c)
 	}
+	if f.Release.HasSnapshots() {
+		f.continueSnapshots(c)
+	}
 }
 
 func (f *fixture) continueProducer(c *client) {
