@@ -2,9 +2,9 @@ package group
 
 import (
 	"errors"
-	"sync"
 	"math"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
