@@ -2,6 +2,7 @@ package damage
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -14,11 +15,13 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/rs/zerolog"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
-	broker "github.com/kaas-rs/kaas/kaas-broker"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -151,19 +154,17 @@ func (o *operator) run(work func(*running)) string {
 // repair runs the kaas repair-volumes that a message names.
 func (o *operator) repair(message string, arguments ...string) (report string, err error) {
 	o.Helper()
-	command := broker.RepairTieredVolumes
-	switch o.advice(message, `run kaas repair-volumes( --rebuild-[a-z-]+)?`)[1] {
-	case " --rebuild-assignment":
-		command = broker.RebuildAssignment
-	case " --rebuild-cluster-dir":
-		command = broker.RebuildClusterDir
-	}
-	settings, err := config.Load(config.Input{Args: append(arguments, "--data-dir", "/data", "--override", "kaas.storage.reserve.bytes=8192")})
-	must(o.T, err)
+	line := strings.Fields(o.advice(message, `run kaas (repair-volumes(?: --rebuild-[a-z-]+| --lost-volume \w+)?)`)[1])
 	on := o.now.inMemory(o.T)
-	err = command(o.Context(), broker.Options{
-		Config: settings, Memory: vfs.NewFault(on[dataVolume], o.hook), OpenVolume: func(v config.Volume) (vfs.FS, error) { return on[v.Name], nil },
-	}, "", func(line string) { report += line + "\n" })
+	var stdout, stderr strings.Builder
+	code := cli.Run(slices.Concat(line, arguments, []string{"--data-dir", "/data", "--override", "kaas.storage.reserve.bytes=8192"}), cli.Process{
+		Stdout: &stdout, Stderr: &stderr, Context: o.Context(),
+		ActAsBroker: func(*config.Config) (zerolog.Logger, error) { return zerolog.Nop(), nil },
+		OpenFS:      testcluster.Machine{"/data": vfs.NewFault(on[dataVolume], o.hook), "/bulk": on[bulkVolume]}.OpenFS,
+	})
+	if report = stdout.String(); code != 0 {
+		err = errors.New(stderr.String())
+	}
 	o.now = capture(o.T, on)
 	return report, err
 }
@@ -258,8 +259,7 @@ func TestAdviceOnTheAssignment(t *testing.T) {
 		o.flipBit(assignmentFile)
 		_, refused := o.repair("run kaas repair-volumes", bothVolumes)
 		_, err := o.repair(fmt.Sprint(refused))
-		o.remove(cluster + o.advice(err, `needs the volume bulk.* remove (\S+) from`)[1])
-		report, err := o.repair(fmt.Sprint(refused))
+		report, err := o.repair(fmt.Sprint(refused), o.advice(err, `needs the volume bulk.* add (--lost-volume) (\S+)`)[1:]...)
 		must(o.T, err)
 		o.advice(report, `topic clicks: .* add it to --log-dirs and run this command again`)
 		o.mustRepair(fmt.Sprint(refused))
@@ -369,7 +369,6 @@ func TestAdviceOnOtherFiles(t *testing.T) {
 	play("replaced volume", func(o *operator) {
 		o.remove(`bulk/.+`)
 		_, said := o.repair("run kaas repair-volumes", bothVolumes)
-		o.remove(cluster + o.advice(said, `remove (\S+) from the cluster directory`)[1])
 		o.advice(o.mustRepair(said.Error()), `clicks-0: .*EMPTY`)
 		o.run(func(r *running) {
 			(&workload{running: r, history: &history{}, t: o.T}).write(clicks, 1, 10)
