@@ -20,15 +20,15 @@ import (
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (p *Partition) Detach(ctx context.Context) error { return p.detach(ctx, false) }
 
-// DetachTiered is Detach for a partition that keeps its remote segments. The caller has copied those of
-// Inspection.ReadableWith to the partition's own prefix, under their old names.
+// DetachTiered is Detach for a partition that keeps its remote segments. The caller has copied
+// those of Inspection.ReadableWith to the partition's own prefix, under their old names.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (p *Partition) DetachTiered(ctx context.Context) error { return p.detach(ctx, true) }
 
-// ReadableWith returns the offset from which the local files and a listing of remote segments have every
-// record. It is above LogStart if a segment is missing or truncated. segments are those that the log has
-// from that offset on, or nil if the local files suffice.
+// ReadableWith returns the offset from which the local files and a listing of remote segments have
+// every record. It is above LogStart if a segment is missing or truncated. segments are those that
+// the log has from that offset on, or nil if the local files suffice.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (i *Inspection) ReadableWith(listed []RemoteSegment) (start int64, segments []RemoteSegment) {

@@ -11,8 +11,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// LinkCost says whether a hard link takes as much of a volume's free space as a copy does. JuiceFS's
-// directory quotas count links in that way.
+// LinkCost says whether a hard link takes as much of a volume's free space as a copy does.
+// JuiceFS's directory quotas count links in that way.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 type LinkCost string
@@ -35,8 +35,8 @@ const (
 	quotaPoll  = 100 * time.Millisecond
 )
 
-// MeasureLinks makes and removes hard links in dir, and watches the free space of disk. It uses at most
-// budget bytes. It takes 10 seconds if links are free, and at most 40.
+// MeasureLinks makes and removes hard links in dir, and watches the free space of disk. It uses at
+// most budget bytes. It takes 10 seconds if links are free, and at most 40.
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func MeasureLinks(ctx context.Context, disk vfs.FS, dir vfs.Dir, budget int64) (LinkCost, error) {
@@ -72,8 +72,8 @@ func MeasureLinks(ctx context.Context, disk vfs.FS, dir vfs.Dir, budget int64) (
 	return LinksCharged, nil
 }
 
-// changesFreeSpace calls change for each link, and reports whether the free space follows by at least half
-// of the expected bytes for each.
+// changesFreeSpace calls change for each link, and reports whether the free space follows by at
+// least half of the expected bytes for each.
 func changesFreeSpace(ctx context.Context, disk vfs.FS, change func(name string) error, expected int64) (bool, error) {
 	before, err := disk.Usage()
 	if err != nil {

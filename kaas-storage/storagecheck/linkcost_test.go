@@ -12,7 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// quota reports 64 MiB of free space, less what links and other writers have taken. It reports links late.
+// quota reports 64 MiB of free space, less what links and other writers have taken. It reports
+// links late.
 type quota struct {
 	vfs.FS
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -196,7 +195,7 @@ func (f *restoreFlags) open(ctx context.Context, p *Process, o topicrestore.Opti
 	if stop(); err != nil {
 		return nil, nil, err
 	}
-	o.Report(fmt.Sprintf("backup %s has the %s", repository.ID(), repository.Index().Inventory.Label()))
+	o.Report("using restic's backup " + repository.ID())
 	return repository, repository.Close, nil
 }
 

@@ -17,8 +17,8 @@ import (
 
 var errNoImports = errors.New("the active controller cannot restore topics from a backup: it runs an earlier release of kaas")
 
-// In this file, the client's timeout bounds each request, and a request outlasts a change of the active
-// controller.
+// In this file, the client's timeout bounds each request, and a request outlasts a change of the
+// active controller.
 
 // CheckImport is the dry run of an import's creation.
 func (c *Client) CheckImport(ctx context.Context, name string, request adminapi.NewImport) error {
@@ -40,7 +40,8 @@ func (c *Client) changeImport(ctx context.Context, change adminapi.SnapshotChang
 	})
 }
 
-// CheckImportedTopic checks the client's ACLs, and whether the topic can be created. It needs no import.
+// CheckImportedTopic checks the client's ACLs, and whether the topic can be created. It needs no
+// import.
 func (c *Client) CheckImportedTopic(ctx context.Context, request adminapi.CloneTopic) error {
 	request.Request, request.DryRun = uuid.NewString(), true
 	_, err := c.awaitClone(ctx, request, func(string) {})
@@ -50,8 +51,8 @@ func (c *Client) CheckImportedTopic(ctx context.Context, request adminapi.CloneT
 	return err
 }
 
-// RestoreImported makes a topic from an import. It returns the topic's outcome, and then one for each
-// group. The error means that the topic is not known to exist.
+// RestoreImported makes a topic from an import. It returns the topic's outcome, and then one for
+// each group. The error means that the topic is not known to exist.
 func (c *Client) RestoreImported(ctx context.Context, request adminapi.CloneTopic, progress func(string)) ([]Outcome, error) {
 	request.Request = uuid.NewString()
 	state, err := c.awaitClone(ctx, request, progress)
@@ -73,8 +74,8 @@ func (c *Client) RestoreImported(ctx context.Context, request adminapi.CloneTopi
 
 const groupsOnlyAdvice = "repeat the command with --groups-only"
 
-// RestoreGroups gives groups the offsets of an import, in those partitions of an existing topic where
-// they have none.
+// RestoreGroups gives groups the offsets of an import, in those partitions of an existing topic
+// where they have none.
 func (c *Client) RestoreGroups(ctx context.Context, request adminapi.CloneTopic, progress func(string)) ([]Outcome, error) {
 	state, err := c.importedGroups(ctx, request, progress)
 	if err != nil {
@@ -107,7 +108,8 @@ func (c *Client) importedGroups(ctx context.Context, request adminapi.CloneTopic
 	return c.awaitClone(ctx, request, progress)
 }
 
-// restoreGroups sets all offsets in a topic that it has just restored, and only missing ones in an existing one.
+// restoreGroups sets all offsets in a topic that it has just restored, and only missing ones in an
+// existing one.
 func (c *Client) restoreGroups(ctx context.Context, topic string, state adminapi.CloneState, existing *Topic, progress func(string)) (outcomes []Outcome) {
 	for i, g := range state.Groups {
 		progress(fmt.Sprintf("committing offsets, %d of %d groups left", len(state.Groups)-i, len(state.Groups)))

@@ -25,8 +25,8 @@ type Choice struct {
 	before time.Time // zero for the latest
 }
 
-// ParseChoice reads "latest", an ID, or a time as admin.ParseTime does. host may be empty if the repository
-// has the backups of only one.
+// ParseChoice reads "latest", an ID, or a time as admin.ParseTime does. host may be empty if the
+// repository has the backups of only one.
 func ParseChoice(text, host string, now time.Time) (Choice, error) {
 	const digitsOfMillis = 13
 	isMillis := len(text) == digitsOfMillis && strings.Trim(text, "0123456789") == ""

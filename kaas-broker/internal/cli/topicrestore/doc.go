@@ -1,5 +1,5 @@
-// Package topicrestore brings topics of a backup into a running cluster. It moves the bytes itself, so no
-// request contains a path.
+// Package topicrestore brings topics of a backup into a running cluster. It moves the bytes itself,
+// so no request contains a path.
 //
 //  1. It reads the backup's index, and asks the active controller whether the topics can be created.
 //  2. The controller publishes an import: an empty snapshot with a random name.

@@ -97,8 +97,8 @@ func (r *restore) closeTargets() {
 	}
 }
 
-// whileImportExists stops work when the import has expired or been deleted. Otherwise a download would go on
-// to fill a directory that nothing lists or removes.
+// whileImportExists stops work when the import has expired or been deleted. Otherwise a download
+// would go on to fill a directory that nothing lists or removes.
 func (r *restore) whileImportExists(ctx context.Context, work func(context.Context) error) error {
 	watched, cancel := context.WithCancel(ctx)
 	var watch sync.WaitGroup
@@ -113,7 +113,8 @@ func (r *restore) whileImportExists(ctx context.Context, work func(context.Conte
 	cancel()
 	watch.Wait()
 	if err != nil && r.importIsGone() {
-		return fmt.Errorf("%s, which held the fetched files, has expired or was deleted", r.name)
+		return fmt.Errorf("%s, which held the fetched files, has expired or was deleted, "+
+			"perhaps because a volume was almost full; the active controller's log says why", r.name)
 	} else if err != nil {
 		return cmp.Or(ctx.Err(), err)
 	}
@@ -145,7 +146,7 @@ func (r *restore) fetch(ctx context.Context) error {
 	for _, bytes := range r.request.Bytes {
 		total += bytes
 	}
-	r.Report(fmt.Sprintf("fetching %s of the %s", display.Bytes(total), r.part.Inventory.Label()))
+	r.Report(fmt.Sprintf("fetching %s from the %s", display.Bytes(total), r.part.Inventory.Label()))
 	var done atomic.Int64
 	defer r.Progress(func() string {
 		if done.Load() == 0 { // restic reports its progress only from 0.16 on

@@ -157,8 +157,8 @@ func (r *restore) checkMapping(index *snapshots.Snapshot) error {
 	return nil
 }
 
-// place chooses the files and their volumes. A volume of the backup without a chosen partition has few
-// files, and need not exist in the cluster.
+// place chooses the files and their volumes. A volume of the backup without a chosen partition has
+// few files, and need not exist in the cluster.
 func (r *restore) place(index *snapshots.Snapshot) {
 	r.part = index.Only(r.isChosen)
 	r.places, r.request = map[string]string{}, adminapi.NewImport{Bytes: map[string]int64{}}

@@ -15,8 +15,8 @@ import (
 
 const megabyte = 1 << 20
 
-// quota is a FUSE mount whose free space is reported late. Like a directory quota of JuiceFS, it can count
-// each name of a file.
+// quota is a FUSE mount whose free space is reported late. Like a directory quota of JuiceFS, it
+// can count each name of a file.
 type quota struct {
 	vfs.FS
 

@@ -125,8 +125,8 @@ func (r *restore) sourcePrefix(t *topic, partition int) string {
 	return storage.RemotePrefix(r.part.Inventory.ClusterID, t.Source, t.row.ID.String(), int32(partition))
 }
 
-// withStore refuses a store without any object of the cluster. With a wrong URL, all records would count as
-// missing, and copies would never be purged.
+// withStore refuses a store without any object of the cluster. With a wrong URL, all records would
+// count as missing, and copies would never be purged.
 func (r *restore) withStore(ctx context.Context, shared bool, clusterID string, work func(remote.Store) error) error {
 	store, err := r.OpenStore(ctx, shared)
 	if err != nil {
@@ -149,11 +149,11 @@ func (r *restore) withStore(ctx context.Context, shared bool, clusterID string, 
 	return work(store)
 }
 
-// copyRemote reserves a topic id for the request, and copies the remote segments to its prefix. They keep
-// their names, which the manifests hold.
+// copyRemote reserves a topic id for the request, and copies the remote segments to its prefix.
+// They keep their names, which the manifests hold.
 //
-// Atomic? Nothing counts before the topic has its row. Repeatable? With a new id. Other writers? The controller
-// purges the prefix after the import's removal. Names again? No: the id is random.
+// Atomic? Nothing counts before the topic has its row. Repeatable? With a new id. Other writers?
+// The controller purges the prefix after the import's removal. Names again? No: the id is random.
 func (r *restore) copyRemote(ctx context.Context, t *topic, request *adminapi.ImportedTopic) (err error) {
 	if t.remote, err = r.planRemote(ctx, t); err != nil { // retention may have run during the download
 		return err
@@ -188,7 +188,8 @@ func (r *restore) copyRemote(ctx context.Context, t *topic, request *adminapi.Im
 	})
 }
 
-// copyObject reads the object twice, because a PUT begins with the checksum. So no object is held in memory.
+// copyObject reads the object twice, because a PUT begins with the checksum. So no object is held
+// in memory.
 func copyObject(ctx context.Context, store remote.Store, from, to string, size int64) error {
 	read := func(use func(io.Reader) error) error {
 		content, err := store.Get(ctx, from, 0, size)

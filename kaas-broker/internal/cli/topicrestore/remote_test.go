@@ -17,7 +17,8 @@ import (
 
 const withStore = fromNightly + " --remote-storage test://store"
 
-// playTiered leaves a snapshot in which one, two and three are in an object each, and four is local.
+// playTiered leaves a snapshot in which one, two and three are in an object each, and four is
+// local.
 func playTiered(t *testing.T, o testcluster.Options, test func(s *site, store *remotetest.Fault)) {
 	t.Helper()
 	synctest.Test(t, func(t *testing.T) {

@@ -24,8 +24,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Repository is one backup in restic's repository. It takes no lock there, so it works with read-only
-// credentials and never stops a backup. A prune at the same time can make it fail.
+// Repository is one backup in restic's repository. It takes no lock there, so it works with
+// read-only credentials and never stops a backup. A prune at the same time can make it fail.
 type Repository struct {
 	restic    restic.Client
 	backup    restic.Backup
@@ -46,8 +46,8 @@ func OpenRepository(ctx context.Context, client restic.Client, choice Choice, to
 			r.Close()
 		}
 	}()
-	// Each start of restic derives its key for half a second, so both run at once where restic can make the
-	// same choice. The verification notices if a new backup has come between them.
+	// Each start of restic derives its key for half a second, so both run at once where restic can
+	// make the same choice. The verification notices if a new backup has come between them.
 	var early errgroup.Group
 	fetching, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -146,8 +146,8 @@ func (r *Repository) restore(ctx context.Context, backup, patterns []string, tar
 	return errors.Join(err, makeRemovable(target))
 }
 
-// makeRemovable undoes the permissions that restic gives to the parents of a snapshot, such as a read-only
-// /mnt. The directory above the target limits the access.
+// makeRemovable undoes the permissions that restic gives to the parents of a snapshot, such as a
+// read-only /mnt. The directory above the target limits the access.
 func makeRemovable(target string) error {
 	return unlessMissing(filepath.WalkDir(target, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.IsDir() {

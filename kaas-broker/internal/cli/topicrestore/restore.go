@@ -49,8 +49,9 @@ type Options struct {
 type Backup interface {
 	// Index has the files of snapshots.IndexPatterns, and the manifests of the chosen topics.
 	Index() *snapshots.Snapshot
-	// fetch stores the files that part has on some of its volumes below the target's snapshots.FetchPath.
-	// It returns each volume's directory relative to that, and adds the bytes to done.
+	// fetch stores the files that part has on some of its volumes below the target's
+	// snapshots.FetchPath. It returns each volume's directory relative to that, and adds the bytes
+	// to done.
 	fetch(ctx context.Context, part *snapshots.Snapshot, volumes []string, to *target, done *atomic.Int64) ([]string, error)
 }
 
@@ -61,16 +62,16 @@ type restore struct {
 	backup Backup
 	name   string // of the import
 	topics []*topic
-	// part has the partitions to fetch. places has the cluster's volume for each of the backup's, which is
-	// empty for the volume of the cluster directory.
+	// part has the partitions to fetch. places has the cluster's volume for each of the backup's,
+	// which is empty for the volume of the cluster directory.
 	part    *snapshots.Snapshot
 	places  map[string]string
 	request adminapi.NewImport
 	targets []*target // the first holds the cluster directory
 }
 
-// Run restores the topics. It returns an outcome for each topic and each of its groups. After an error,
-// only the topics of those outcomes are known to exist.
+// Run restores the topics. It returns an outcome for each topic and each of its groups. After an
+// error, only the topics of those outcomes are known to exist.
 func Run(ctx context.Context, client *admin.Client, backup Backup, o Options) (outcomes []admin.Outcome, err error) {
 	r := &restore{Options: o, client: client, backup: backup, name: snapshots.NewImportName()}
 	stop := r.Progress(func() string { return "checking the topics" })

@@ -2,7 +2,9 @@ package topicrestore_test
 
 import (
 	"context"
+	"os"
 	"path"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -209,6 +211,40 @@ func TestImportIsNoBackupAndItsRemovalStopsTheCommand(t *testing.T) {
 		})
 		s.expect("topics restore orders=copy"+fromNightly, 1, "has expired or was deleted")
 		s.expectStored(testcluster.Data, "nightly")
+	})
+}
+
+func TestImportGivesWayToProducers(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.backUp()
+		server := s.Volume(testcluster.Data).Server
+		server.SetLimits(vfs.Limits{Bytes: 32 << 20})
+		s.duringFetch(func() {
+			time.Sleep(2 * time.Minute)
+			root, _ := s.Volume(testcluster.Data).Direct.OpenDir(".")
+			defer root.Close()
+			usage, _ := s.Volume(testcluster.Data).Direct.Usage()
+			if err := vfs.WriteFileAtomic(root, ".other", make([]byte, usage.Free-usage.Total/50)); err != nil {
+				s.t.Error(err)
+			}
+			time.Sleep(5 * time.Second)
+		})
+		s.expect("topics restore orders=copy"+fromNightly, 1, "a volume was almost full")
+		s.expectStored(testcluster.Data, "nightly")
+	})
+}
+
+func TestTopicThatFollowsAMirrorIsRefused(t *testing.T) {
+	properties := filepath.Join(t.TempDir(), "source.properties")
+	play(t, single, func(source *site) {
+		source.do("produce -t orders one")
+		succeed(source.t, os.WriteFile(properties, []byte("bootstrap.servers="+source.Process(1).Address()), 0o600))
+		o := testcluster.Options{Brokers: 1, Single: true, Beside: source.Cluster, Settings: []string{"kaas.mirror.allowed.networks=10.1.0.0/24"}}
+		s := start(source.t, o, nil)
+		s.do("mirror create source --topics orders --source-config " + properties)
+		time.Sleep(30 * time.Second)
+		s.do("snapshots create nightly")
+		s.expect("topics restore orders=copy"+fromNightly, 1, "follows the mirror source", "!fetching")
 	})
 }
 

@@ -120,7 +120,8 @@ func (s *site) list(volume, path string) (names []string) {
 	return names
 }
 
-// expectStored compares all that is in a volume's directory of snapshots, once the removals have ended.
+// expectStored compares all that is in a volume's directory of snapshots, once the removals have
+// ended.
 func (s *site) expectStored(volume, want string) {
 	s.t.Helper()
 	time.Sleep(15 * time.Second)
@@ -144,7 +145,8 @@ func (s *site) duringFetch(do func()) {
 	})
 }
 
-// killControllerAt kills the active controller at its first matching file call, and starts it again later.
+// killControllerAt kills the active controller at its first matching file call, and starts it again
+// later.
 func (s *site) killControllerAt(match func(vfs.Op) bool) (killed func() bool) {
 	p, done := s.Process(s.Controller()), make(chan struct{})
 	var once sync.Once

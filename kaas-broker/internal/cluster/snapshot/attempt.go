@@ -70,17 +70,22 @@ func (m *Manager) attempt(ctx, term context.Context, c *creation, try int) error
 	if c.clone != nil {
 		return a.clone(ctx, *c.clone)
 	}
-	if c.Import != nil {
-		return a.publishImport(ctx, *c.Import)
-	}
-	parts, err := a.capture(ctx)
-	if err == nil {
-		err = a.publish(ctx, parts)
-	}
+	err := a.snapshot(ctx)
 	if err == nil && len(a.watch) > 0 {
 		m.watches.Go(func() { a.watchPublished(term) })
 	}
 	return err
+}
+
+func (a *attempt) snapshot(ctx context.Context) error {
+	if request := a.creation.Import; request != nil {
+		return a.publishImport(ctx, *request)
+	}
+	parts, err := a.capture(ctx)
+	if err != nil {
+		return err
+	}
+	return a.publish(ctx, parts)
 }
 
 // capture fills the attempt's directories, and returns each broker's last response to Link.

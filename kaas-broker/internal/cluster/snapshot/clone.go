@@ -176,8 +176,8 @@ func (m *Manager) sweepClones(ctx context.Context, roots snapshots.Roots) error 
 	return errors.Join(errs...)
 }
 
-// hasEnded checks the claim after the caller's listing, so the clone is not a successor's. If it is not
-// under way either, no controller can add its row any more, and added is final.
+// hasEnded checks the claim after the caller's listing, so the clone is not a successor's. If it is
+// not under way either, no controller can add its row any more, and added is final.
 func (m *Manager) hasEnded(ctx context.Context, id uuid.UUID, claim func() error) (ended, added bool, err error) {
 	m.mu.Lock()
 	underWay := id == m.cloneID

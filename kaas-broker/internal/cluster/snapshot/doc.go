@@ -14,8 +14,9 @@
 // coordinator partitions. It links them a second time, takes the links over, ends their transactions,
 // renames the topic's directories into place, and adds its row last.
 //
-// An import is an empty snapshot that kaas topics restore fills with a part of a backup. Its topics are
-// cloned in the same way. Where a quota counts hard links, all of these need space for their links.
+// An import is an empty snapshot that kaas topics restore fills with a part of a backup. Its topics
+// are cloned in the same way. Where a quota counts hard links, all of these need space for their
+// links.
 //
 // The manager also removes expired snapshots and the remains of attempts, stores the state of
 // backups, and turns the reports of a scrub into problems.

@@ -26,8 +26,8 @@ const (
 	latePuts = time.Hour
 )
 
-// NeedsRemoteStore reports whether an import waits for the ownership of the store. A cluster without
-// tiered topics would otherwise never acquire it.
+// NeedsRemoteStore reports whether an import waits for the ownership of the store. A cluster
+// without tiered topics would otherwise never acquire it.
 func (m *Manager) NeedsRemoteStore() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -60,7 +60,8 @@ func (a *attempt) awaitOwnership(ctx context.Context) error {
 	return adminapi.Refuse(kerr.PolicyViolation, "this cluster does not own its remote store; see kaas status")
 }
 
-// useReservation follows setCloneID, so a purge either sees that id or has seen the import's removal.
+// useReservation follows setCloneID, so a purge either sees that id or has seen the import's
+// removal.
 func (b *cloneBuilder) useReservation(ctx context.Context, root snapshots.Root) error {
 	if err := b.awaitOwnership(ctx); err != nil {
 		return err
@@ -72,8 +73,9 @@ func (b *cloneBuilder) useReservation(ctx context.Context, root snapshots.Root) 
 	return err
 }
 
-// checkRemote compares an imported partition with the listing of its new prefix. It returns the log start
-// that the client has accepted, and whether the partition needs remote segments from there on.
+// checkRemote compares an imported partition with the listing of its new prefix. It returns the log
+// start that the client has accepted, and whether the partition needs remote segments from there
+// on.
 func (b *cloneBuilder) checkRemote(ctx context.Context, p snapshots.Located) (start int64, tiered bool, _ error) {
 	dir, err := b.source.snapshot.OpenPartition(p)
 	if err != nil {
@@ -99,8 +101,8 @@ func (b *cloneBuilder) checkRemote(ctx context.Context, p snapshots.Located) (st
 	return start, len(segments) > 0, nil
 }
 
-// purge deletes the objects of reserved ids that have become no topic, until ctx ends. It has its own
-// goroutine, so that an outage of the store delays no removal of a snapshot.
+// purge deletes the objects of reserved ids that have become no topic, until ctx ends. It has its
+// own goroutine, so that an outage of the store delays no removal of a snapshot.
 func (m *Manager) purge(ctx context.Context) {
 	if m.RemoteOwner == nil || m.Config.RemoteStorage.URL == "" {
 		return
@@ -127,8 +129,8 @@ func (m *Manager) purge(ctx context.Context) {
 
 // purgeReserved purges a prefix at once, and again after latePuts. Then it forgets the id.
 //
-// Atomic? No. Repeatable? Yes: the reservation goes last. Other writers? See hasEnded: no controller can add
-// the row any more. Names again? No.
+// Atomic? No. Repeatable? Yes: the reservation goes last. Other writers? See hasEnded: no
+// controller can add the row any more. Names again? No.
 func (m *Manager) purgeReserved(ctx context.Context, r snapshots.Reservation, purged map[snapshots.Reservation]time.Time) error {
 	first, again := purged[r]
 	if again && time.Since(first) < latePuts {

@@ -15,7 +15,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
-// An import expires after a day, plus the time for a slow download. Only a killed command leaves it so long.
+// An import expires after a day, plus the time for a slow download. Only a killed command leaves it
+// so long.
 const (
 	importLifetime     = 24 * time.Hour
 	slowBytesPerSecond = 5e6
@@ -23,8 +24,8 @@ const (
 	maxImportBytes = 1 << 50
 )
 
-// publishImport is an attempt to publish an import. It is a snapshot without partitions, so every release
-// with snapshots lists, expires and deletes it.
+// publishImport is an attempt to publish an import. It is a snapshot without partitions, so every
+// release with snapshots lists, expires and deletes it.
 func (a *attempt) publishImport(ctx context.Context, request adminapi.NewImport) (err error) {
 	if a.online, err = a.importVolumes(request); err != nil {
 		return err
@@ -48,6 +49,7 @@ func (a *attempt) publishImport(ctx context.Context, request adminapi.NewImport)
 		inventory.Bytes += a.importBytes(request, v)
 	}
 	inventory.Expires = a.later().Add(importLifetime + time.Duration(inventory.Bytes/slowBytesPerSecond)*time.Second).UTC()
+	a.watch = a.newImportWatch(a.online)
 	return a.onRoots(ctx, func(roots snapshots.Roots) error {
 		if err := roots.Prepare(a.id.ID); err != nil {
 			return err

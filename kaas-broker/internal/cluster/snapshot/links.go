@@ -3,31 +3,21 @@ package snapshot
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/twmb/franz-go/pkg/kerr"
 	"golang.org/x/sync/errgroup"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/health"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-storage"
-	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/storagecheck"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const (
-	// linkCostValid is a little less than a day, so that each daily backup notices a new quota.
-	linkCostValid = 23 * time.Hour
-	// watchTime is for how long after its creation a snapshot is blamed for a loss of free space.
-	watchTime     = time.Minute
-	watchInterval = 500 * time.Millisecond
-)
+// linkCostValid is a little less than a day, so that each daily backup notices a new quota.
+const linkCostValid = 23 * time.Hour
 
 // linkCost is what a measurement has shown of a volume.
 type linkCost struct {
@@ -45,14 +35,15 @@ func (m *Manager) chargesLinks(v *storage.Volume) bool {
 	return m.linkCosts[v.ID()].cost == storagecheck.LinksCharged
 }
 
-// mayChargeLinks is true on FUSE, unless the setting says otherwise. No kernel file system is known to do it.
+// mayChargeLinks is true on FUSE, unless the setting says otherwise. No kernel file system is known
+// to do it.
 func (m *Manager) mayChargeLinks(v *storage.Volume) bool {
 	return storagecheck.LinkCost(m.Config.Storage.Links) != storagecheck.LinksFree &&
 		slices.ContainsFunc(m.Stores.FileSystems(), func(f health.FileSystem) bool { return f.Volume == v.ID() && strings.HasPrefix(f.Type, "fuse") })
 }
 
-// measureSpace finds the free space of the attempt's volumes, and the cost of their links unless that is set
-// or known. Quotas report too late to measure links before each snapshot.
+// measureSpace finds the free space of the attempt's volumes, and the cost of their links unless
+// that is set or known. Quotas report too late to measure links before each snapshot.
 func (a *attempt) measureSpace(ctx context.Context) error {
 	a.refreshUsage(ctx, a.online)
 	due := slices.DeleteFunc(slices.Clone(a.online), func(v *storage.Volume) bool {
@@ -109,77 +100,4 @@ func (a *attempt) measureVolume(ctx context.Context, v *storage.Volume, budget i
 	known.at = time.Now()
 	a.linkCosts[v.ID()] = known
 	return nil
-}
-
-// spaceWatch has the free space below which a new snapshot is abandoned, by volume.
-type spaceWatch map[*storage.Volume]int64
-
-// newWatch allows each volume that may charge links to lose half of the margin above its floor. A volume
-// with less than that margin keeps half of what it has.
-func (m *Manager) newWatch(all []*storage.Volume) spaceWatch {
-	w := spaceWatch{}
-	for _, v := range all {
-		if usage, floor := v.Usage(), m.floor(v); usage.Total > 0 && m.mayChargeLinks(v) {
-			w[v] = floor + min(usage.Total/marginShare, usage.Free-floor)/2
-		}
-	}
-	return w
-}
-
-// awaitShortage returns a refusal as soon as a volume is short of space, and nil when ctx ends.
-func (m *Manager) awaitShortage(ctx context.Context, w spaceWatch) error {
-	for len(w) > 0 && retry.Sleep(ctx, watchInterval) == nil {
-		m.refreshUsage(ctx, slices.Collect(maps.Keys(w)))
-		for v, limit := range w {
-			if free := v.Usage().Free; free < limit {
-				m.mu.Lock()
-				known := m.linkCosts[v.ID()]
-				m.linkCosts[v.ID()] = linkCost{cost: known.cost} // the next attempt measures again
-				m.mu.Unlock()
-				return adminapi.Refuse(kerr.PolicyViolation, "the free space of volume %s has fallen to %s; "+
-					"if its quota counts hard links, as kaas check-storage shows, raise it to 2.5 times the data", v.ID(), display.Bytes(free))
-			}
-		}
-	}
-	return nil
-}
-
-// watched runs work, and cancels it if a volume gets short of space.
-func (a *attempt) watched(ctx context.Context, work func(context.Context) error) error {
-	a.watch = a.newWatch(a.online)
-	ctx, cancel := context.WithCancel(ctx)
-	shortage := make(chan error, 1)
-	go func() { // ends with ctx
-		err := a.awaitShortage(ctx, a.watch)
-		if shortage <- err; err != nil {
-			cancel()
-		}
-	}()
-	err := work(ctx)
-	cancel()
-	if refusal := <-shortage; refusal != nil {
-		return refusal
-	}
-	return err
-}
-
-// watchPublished removes the attempt's snapshot if a quota reports its links late.
-func (a *attempt) watchPublished(term context.Context) {
-	ctx, cancel := context.WithTimeout(term, watchTime)
-	defer cancel()
-	shortage := a.awaitShortage(ctx, a.watch)
-	if shortage == nil {
-		return
-	}
-	err := a.change(term, func(roots snapshots.Roots) error {
-		list, err := a.read(term)
-		if s, found := find(list, a.creation.name); err != nil || !found || s.Request != a.creation.Request {
-			return err
-		}
-		a.Logger.Warn().Str("snapshot", a.creation.name).AnErr("reason", shortage).Msg("new snapshot is removed, so that producers go on")
-		return a.remove(term, roots, a.creation.name)
-	})
-	if err != nil && term.Err() == nil {
-		a.Logger.Warn().Err(err).Str("snapshot", a.creation.name).Msg("cannot remove a new snapshot from a volume that is short of space")
-	}
 }

@@ -48,7 +48,8 @@ type Manager struct {
 	// turn lets one change of the snapshots' directories run at a time. changes also counts those that
 	// were abandoned on a volume that hangs.
 	turn, changes chan struct{}
-	// reading needs only the first volume. checking needs all, and may hang on any of them, as may refreshing.
+	// reading needs only the first volume. checking needs all, and may hang on any of them, as may
+	// refreshing.
 	reading, checking, refreshing vfs.BoundedCall
 	// requestChecks read snapshots for requests. cloning is the semaphore of the clone that is being built.
 	requestChecks vfs.BoundedCall

@@ -13,8 +13,9 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// A snapshot keeps deleted segments on the volume. So it needs a twentieth of the volume, but at most
-// 10 GB, above the free space at which producers stop. Where links are charged, it needs a tenth.
+// A snapshot keeps deleted segments on the volume. So it needs a twentieth of the volume, but at
+// most 10 GB, above the free space at which producers stop. Where links are charged, it needs a
+// tenth.
 const (
 	headroomShare = 20
 	maxHeadroom   = 10e9
@@ -32,14 +33,15 @@ type demand struct {
 	written, linked int64 // bytes
 }
 
-// snapshotDemand counts all that the volume has, because finding the sizes would take a call for each file.
+// snapshotDemand counts all that the volume has, because finding the sizes would take a call for
+// each file.
 func snapshotDemand(v *storage.Volume) demand {
 	usage := v.Usage()
 	return demand{what: "a snapshot", linked: usage.Total - usage.Free}
 }
 
-// refreshUsage measures the free space, which the engine does only on volumes where it leads partitions. A
-// volume that does not answer keeps its last figures.
+// refreshUsage measures the free space, which the engine does only on volumes where it leads
+// partitions. A volume that does not answer keeps its last figures.
 func (m *Manager) refreshUsage(ctx context.Context, all []*storage.Volume) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
@@ -57,13 +59,15 @@ func (m *Manager) floor(v *storage.Volume) int64 {
 	return min(max(c.MinFreeBytes, v.Usage().Total/100*int64(c.MinFreePercent)), math.MaxInt64/4)
 }
 
+func headroom(v *storage.Volume) int64 { return min(v.Usage().Total/headroomShare, maxHeadroom) }
+
 // checkSpace refuses a volume that would be almost full. It makes no file call.
 func (m *Manager) checkSpace(v *storage.Volume, d demand) error {
 	if err := v.FullError(); err != nil {
 		return refuseIfFull(err)
 	}
 	usage := v.Usage()
-	needed, advice := min(usage.Total/headroomShare, maxHeadroom), spaceAdvice
+	needed, advice := headroom(v), spaceAdvice
 	if m.chargesLinks(v) {
 		needed, advice = usage.Total/marginShare+d.linked, quotaAdvice
 	}
@@ -74,7 +78,8 @@ func (m *Manager) checkSpace(v *storage.Volume, d demand) error {
 	return nil
 }
 
-// admit is checkSpace that also counts the directories and manifests of that many partitions as used.
+// admit is checkSpace that also counts the directories and manifests of that many partitions as
+// used.
 func (m *Manager) admit(v *storage.Volume, d demand, partitions int) error {
 	if err := m.checkSpace(v, d); err != nil {
 		return err

@@ -19,7 +19,8 @@ import (
 const (
 	// FetchPath is the directory in an import that receives files. The controller never reads it.
 	FetchPath = "fetch"
-	// copyPath has a directory for each volume of the backup, with files that are verified and durable.
+	// copyPath has a directory for each volume of the backup, with files that are verified and
+	// durable.
 	copyPath = "copy"
 )
 
@@ -29,8 +30,9 @@ func NewImportName() string { return "import-" + strings.ToLower(NewID()) }
 // Import is one volume's directory of an import, as the restoring command writes it.
 //
 // Atomic? Nothing in it counts before Commit's rename. Repeatable? No: each run has its own import,
-// because a resumed download could write to files that have become live segments. Other writers? The
-// controller may remove it at any time, which Check notices. Names again? No: the name is random.
+// because a resumed download could write to files that have become live segments. Other writers?
+// The controller may remove it at any time, which Check notices. Names again? No: the name is
+// random.
 type Import struct {
 	Inventory Inventory
 
@@ -38,7 +40,8 @@ type Import struct {
 	dir  vfs.Dir
 }
 
-// OpenImport opens a published import in the root of a volume. It returns ErrNotFound if there is none.
+// OpenImport opens a published import in the root of a volume. It returns ErrNotFound if there is
+// none.
 func OpenImport(root vfs.Dir, name string) (*Import, error) {
 	i := &Import{root: Root{Dir: root}}
 	err := i.root.inPublished(name, func(dir vfs.Dir) (err error) {
@@ -93,8 +96,8 @@ func (i *Import) Shared() bool {
 	return info != nil && info.Mode()&0o020 != 0
 }
 
-// CheckWriter fails if this process's files get another owner than the controller's, which could then
-// neither link nor remove them. It creates a file, because a file server may map users.
+// CheckWriter fails if this process's files get another owner than the controller's, which could
+// then neither link nor remove them. It creates a file, because a file server may map users.
 func (i *Import) CheckWriter() error {
 	probe, err := i.dir.Create("writer")
 	if err != nil && !errors.Is(err, fs.ErrExist) {
@@ -159,8 +162,8 @@ func (i *Import) Commit(fetched string) error {
 // VolumePath is the inverse of Path.
 func VolumePath(snapshotPath string) string { return filepath.Dir(filepath.Dir(snapshotPath)) }
 
-// ReadImported runs work on the copy of a backup that this import holds. Each Located.Volume of that
-// snapshot names the volume that has the files now.
+// ReadImported runs work on the copy of a backup that this import holds. Each Located.Volume of
+// that snapshot names the volume that has the files now.
 func (s *Snapshot) ReadImported(work func(*Snapshot) error) error {
 	var dirs []vfs.Dir
 	holders := make(map[vfs.Dir]string)
@@ -209,8 +212,8 @@ func (s *Snapshot) Only(keep func(Located) bool) *Snapshot {
 	return &part
 }
 
-// Files returns the files of one volume by their directories, relative to the snapshot's. The inventory
-// has no known size.
+// Files returns the files of one volume by their directories, relative to the snapshot's. The
+// inventory has no known size.
 func (s *Snapshot) Files(volume string) map[string][]File {
 	files := map[string][]File{".": {{Name: inventoryName, Size: -1}}}
 	for n, v := range s.Inventory.Volumes {
@@ -233,7 +236,8 @@ func (s *Snapshot) Files(volume string) map[string][]File {
 	return files
 }
 
-// IndexPatterns match the files that Open, Assignment and FormatLevel read, relative to a snapshot's directory.
+// IndexPatterns match the files that Open, Assignment and FormatLevel read, relative to a
+// snapshot's directory.
 func IndexPatterns() []string {
 	return []string{inventoryName, "part.*.json", path.Join(ClusterPath, clusterdir.IdentityName), path.Join(ClusterPath, "assignment.*")}
 }

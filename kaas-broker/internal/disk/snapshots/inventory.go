@@ -49,7 +49,8 @@ type Inventory struct {
 	// of kaas.remote.delete.delay.ms. Earlier releases write and read neither.
 	RemoteTopics        []string `json:"remoteTopics,omitempty"`
 	RemoteDeleteDelayMs int64    `json:"remoteDeleteDelayMs,omitempty"`
-	// Import marks a snapshot without partitions, which holds a part of a backup. Earlier releases ignore it.
+	// Import marks a snapshot without partitions, which holds a part of a backup. Earlier releases
+	// ignore it.
 	Import bool `json:"import,omitempty"`
 	// Volume names the volume of this copy.
 	Volume string `json:"volume"`

@@ -22,8 +22,9 @@ const (
 // earlier attempt has used it.
 var ErrReservation = errors.New("the topic id is not reserved, or has been used")
 
-// Reservation is the id of a topic that does not exist yet, and whose prefix in remote storage receives
-// objects. Its file lies beside the import on the first root, and outlasts it until the prefix is purged.
+// Reservation is the id of a topic that does not exist yet, and whose prefix in remote storage
+// receives objects. Its file lies beside the import on the first root, and outlasts it until the
+// prefix is purged.
 type Reservation struct {
 	Import string    `json:"import"`
 	Topic  string    `json:"topic"`
@@ -34,8 +35,8 @@ func (r Reservation) name() string { return reservedPrefix + r.ID.String() }
 
 // Reserve stores a reservation. It must precede the first upload.
 //
-// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? The controller removes it after
-// the import. Names again? No: the id is random.
+// Atomic? The file appears by a rename. Repeatable? Yes. Other writers? The controller removes it
+// after the import. Names again? No: the id is random.
 func (i *Import) Reserve(topic string, id uuid.UUID) error {
 	r := Reservation{i.Inventory.Name, topic, id}
 	data, err := json.Marshal(r)
@@ -45,11 +46,12 @@ func (i *Import) Reserve(topic string, id uuid.UUID) error {
 	return i.root.do(func(all vfs.Dir) error { return vfs.WriteFileAtomic(all, r.name(), append(data, '\n')) })
 }
 
-// UseReservation gives a reserved id to one attempt. A second attempt would meet the late renames of the
-// first, and the removal of its remains. It returns ErrReservation or, without the import, ErrNotFound.
+// UseReservation gives a reserved id to one attempt. A second attempt would meet the late renames
+// of the first, and the removal of its remains. It returns ErrReservation or, without the import,
+// ErrNotFound.
 //
-// Atomic? The exclusive creation decides. Repeatable? No, on purpose. Other writers? Controllers of any
-// term. Names again? No.
+// Atomic? The exclusive creation decides. Repeatable? No, on purpose. Other writers? Controllers of
+// any term. Names again? No.
 func (r Root) UseReservation(wanted Reservation) error {
 	reserved, _, err := r.Reservations()
 	if err != nil {
@@ -92,7 +94,8 @@ func (r Root) Reservations() (current map[Reservation]bool, ended []Reservation,
 	})
 	current = make(map[Reservation]bool)
 	for _, one := range found {
-		// A reservation is written after its import's publication, so this lookup cannot be too early.
+		// A reservation is written after its import's publication, so this lookup cannot be too
+		// early.
 		switch exists, failure := r.has(one.Import); {
 		case failure != nil:
 			return nil, nil, failure
