@@ -13,20 +13,20 @@ func TestBackupAndRestorePages(t *testing.T) {
 	t.Parallel()
 	harness.NeedKaas(t)
 	harness.Find(t, "restic")
-	root, live, scratch := t.TempDir(), harness.FreeAddress(t), harness.FreeAddress(t)
+	root, live := t.TempDir(), harness.FreeAddress(t)
 	data, password := filepath.Join(root, "data"), filepath.Join(root, "password")
 	if err := os.WriteFile(password, []byte("secret\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	open := func(page string) *recipe {
-		r := openPage(t, page, "127.0.0.1:9092", live, "127.0.0.1:9192", scratch, "127.0.0.1:9194", harness.FreeAddress(t),
+		r := openPage(t, page, "127.0.0.1:9092", live,
 			"/mnt/kaas", data, "/mnt/backup/kaas", filepath.Join(root, "repository"), "/etc/kaas/restic-password", password)
 		// Each command has a shell of its own.
-		r.env = append(strings.Fields(r.find("export ").command)[1:], "RESTIC_CACHE_DIR="+filepath.Join(root, "cache"))
+		r.env = append(strings.Fields(r.find("export ").command)[1:], "RESTIC_CACHE_DIR="+filepath.Join(root, "cache"), "KAAS_TOPIC_SOFT_DELETE_MS=3600000")
 		return r
 	}
 	backup := open("operate/backup.md")
-	restore := open("operate/restore.md#Without Kubernetes#After a restore#Get back a single topic#Get back a topic from a backup")
+	restore := open("operate/restore.md#Without Kubernetes#After a restore#Undelete a topic#Get back a single topic#Get back a topic from a backup")
 	expect := func(command, want string) {
 		t.Helper()
 		harness.Eventually(t, recipeTimeout, func() error {
@@ -42,6 +42,7 @@ func TestBackupAndRestorePages(t *testing.T) {
 
 	lost := start("kaas --data-dir "+data, live)
 	restore.shell("kaas produce -t orders one two -b " + live).Run(t)
+	restore.shell("kaas produce -t visits home -b " + live).Run(t)
 	restore.shell("kaas groups reset-offsets billing -t orders --to 1 -b " + live).Run(t)
 	backup.run("restic init", "backups create")
 	lost.Kill()
@@ -55,23 +56,26 @@ func TestBackupAndRestorePages(t *testing.T) {
 
 	restore.shell("kaas snapshots create nightly --replace -b " + live).Run(t)
 	restore.shell("kaas produce -t orders mistake -b " + live).Run(t)
-	restore.run("clone orders yesterday", "-t yesterday", "delete yesterday", "clone orders orders")
-	restore.shell("kaas produce -t orders again -b " + live).Run(t)
-	if got := restore.shell("kaas consume -t orders -g billing --max-messages 2 -b " + live).Run(t); got != "two\nagain\n" {
-		t.Errorf("in the clone, the group goes on with %q", got)
+	restore.run("clone orders yesterday")
+	expectRead := func(topic, want string) {
+		t.Helper()
+		restore.shell("kaas produce -t " + topic + " again -b " + live).Run(t)
+		if got := restore.shell("kaas consume -t " + topic + " -g billing --max-messages 2 -b " + live).Run(t); got != want {
+			t.Errorf("in %s, the group goes on with %q", topic, got)
+		}
 	}
+	expectRead("yesterday", "two\nagain\n")
 
-	restore.shell("kaas produce -t orders wrong -b " + live).Run(t)
-	restore.run("--target fetched", "--new-cluster-id")
-	beside := start("kaas --data-dir scratch", scratch)
-	expect("kaas topics describe orders -b "+scratch, "orders")
-	restore.run("topics delete orders", "> scratch.properties", "mirror create")
-	restore.repeat("mirror promote")
-	restore.run("mirror delete")
-	beside.Kill()
-	restore.shell("kaas produce -t orders three -b " + live).Run(t)
-	if got := restore.shell("kaas consume -t orders -g billing --max-messages 2 -b " + live).Run(t); got != "two\nthree\n" {
-		t.Errorf("the group goes on with %q", got)
-	}
+	restore.shell("kaas topics delete orders -b " + live).Run(t)
+	restore.run("restore orders -b")
+	expect("kaas consume -e -t orders -b "+live, "mistake")
+
+	restore.shell("kaas topics delete orders -b " + live).Run(t)
+	restore.run("--backup latest")
+	expectRead("orders", "two\nagain\n")
+	expect("kaas consume -e -t visits-old -b "+live, "home")
 	expect("kaas topics describe orders -b "+live, "kaas.cleanup.paused=true")
+	for _, onKubernetes := range []string{"helm template", "kubectl wait", "kubectl logs", "kubectl delete"} {
+		restore.find(onKubernetes) // kaas-k8s/tests/live runs them
+	}
 }
