@@ -222,3 +222,25 @@ spec:
 	page.followThrough("kubectl delete")
 	n.awaitBackupAfter("")
 }
+
+// TestBackupThatNeverStartsIsReported lets a Job wait in vain for its Secret, so only the operator sees it.
+func TestBackupThatNeverStartsIsReported(t *testing.T) {
+	testtier.Nightly(t)
+	needRig(t, "keeps restic's repository in a folder of the node")
+	inParallel(t)
+	n := newNamespace(t, "unstarted")
+	n.openResticPage().enter("helm install kaas deploy/helm/kaas -n kafka --set backup.schedule=@yearly,backup.existingSecret=missing --wait")
+	n.kubectl("create", "job", "stuck", "--from", "cronjob/kaas-backup")
+	n.kubectl("patch", "job/stuck", "--patch", `{"spec": {"activeDeadlineSeconds": 1}}`)
+	shown := func() (places int) {
+		status, _ := n.tryKubectl("exec", "kaas-0", "--", "/kaas", "status")
+		for _, text := range []string{status, n.get("kafkacluster/kaas", `{.status.conditions[?(@.type=="BackupFailed")].message}`)} {
+			places += strings.Count(text, "the Job stuck has failed")
+		}
+		return places
+	}
+	n.eventually("the condition and kaas status name the Job", func() bool { return shown() == 2 })
+	n.kubectl("wait", "--for=condition=Ready", "kafkacluster/kaas", "--timeout", waitTimeout.String())
+	n.kubectl("delete", "job/stuck")
+	n.eventually("neither names it", func() bool { return shown() == 0 })
+}
