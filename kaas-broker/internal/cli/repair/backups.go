@@ -6,9 +6,12 @@ import (
 )
 
 // disownBackups keeps a drill, or a cluster that has lost a volume, from replacing the original's
-// backups. The advice is unconditional, because these volumes may predate the first backup.
-func (r *repair) disownBackups(s *stores.Stores) error {
-	r.advisef("with kaas backups create, further backups are refused; unless this is a copy beside the original, " +
-		"check the records and then run: kaas backups adopt")
-	return backupstate.Clear(s.Cluster.Root())
+// backups. A cluster directory that is restored or rebuilt cannot tell whether there are any.
+func (r *repair) disownBackups(s *stores.Stores, choices Choices) error {
+	hadState, err := backupstate.Clear(s.Cluster.Root())
+	if hadState || choices.Restore != nil || choices.RebuildClusterDir {
+		r.advisef("with kaas backups create, further backups are refused; unless this is a copy beside the original, " +
+			"check the records and then run: kaas backups adopt")
+	}
+	return err
 }

@@ -80,6 +80,9 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 		return err
 	}
 	r.adviseRestored()
+	if err := r.disownBackups(s, choices); err != nil {
+		return err
+	}
 	// The store is released first and adopted last, so a repair that fails gains no ownership.
 	if remote.Mode == Release {
 		if err := (remoteowner.Site{Dir: s.Cluster}).Release(ctx); err != nil {
@@ -150,9 +153,6 @@ func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) e
 
 func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.Logger) (err error) {
 	if err := s.Cluster.SkipProducerIDs(time.Now()); err != nil {
-		return err
-	}
-	if err := r.disownBackups(s); err != nil {
 		return err
 	}
 	if r.Floor, err = s.Cluster.EpochFloor(); err != nil {

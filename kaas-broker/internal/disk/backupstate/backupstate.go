@@ -93,10 +93,10 @@ func Write(cluster vfs.Dir, s State) error {
 }
 
 // Clear makes the cluster disown all backups. It also drops LastBackup, by which a cluster owns the
-// backups that have no tags.
-func Clear(cluster vfs.Dir) error {
+// backups that have no tags. An existing file stays, so that a repeated call has the same result.
+func Clear(cluster vfs.Dir) (existed bool, _ error) {
 	if _, err := cluster.Stat(fileName); errors.Is(err, fs.ErrNotExist) {
-		return nil
+		return false, nil
 	}
-	return Write(cluster, State{})
+	return true, Write(cluster, State{})
 }
