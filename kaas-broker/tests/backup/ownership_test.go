@@ -206,9 +206,13 @@ func disturbedRuns(t *testing.T, repository string) {
 }
 
 func TestABackupWarnsOfRemoteRecords(t *testing.T) {
+	testtier.Change(t)
 	t.Parallel()
-	c, b := newConsole(t, t.TempDir()), harness.Start(t, harness.Options{Flags: []string{"--remote-storage", "file://" + t.TempDir()}})
-	c.expect(b, "topics create orders -c remote.storage.enable=true", 0)
-	c.expect(b, "produce -t orders one", 0)
-	c.expect(b, create, 0, "warning: backups lack the records of tiered topics", "without a delay")
+	c := newConsole(t, t.TempDir())
+	for delay, want := range map[string]string{"0": "deleted without a delay", "1": "is older than the 1ms", "86400000": "\"removed\": 0\n"} {
+		b := harness.Start(t, harness.Options{Flags: []string{"--remote-storage", "file://" + t.TempDir(), "--override", "kaas.remote.delete.delay.ms=" + delay}})
+		c.expect(b, "topics create orders -c remote.storage.enable=true", 0)
+		c.expect(b, "produce -t orders one", 0)
+		c.expect(b, "backups create -o json --host "+delay, 0, want) // warnings would follow the field removed
+	}
 }

@@ -120,7 +120,7 @@ type command struct {
 var heredoc = regexp.MustCompile(`<<'?(\w+)'?`)
 
 // commandsOf reads the console blocks of a Markdown text. A command starts behind "$ " and ends
-// with its line, or with its here-document.
+// with a line that has no final backslash, or with its here-document.
 func commandsOf(markdown string) []command {
 	var all []command
 	inside, end := false, ""
@@ -135,6 +135,8 @@ func commandsOf(markdown string) []command {
 			if line == end {
 				end = ""
 			}
+		case len(all) > 0 && strings.HasSuffix(all[len(all)-1].text, `\`):
+			all[len(all)-1].text += "\n" + line
 		case strings.HasPrefix(line, "$ "):
 			all = append(all, command{text: line[2:]})
 			if found := heredoc.FindStringSubmatch(line); found != nil {

@@ -46,6 +46,7 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	page.followThrough("kubectl delete")
 
 	n.expect("visits", append([]string{"first"}, stop()...)...)
+	n.expect("visits-old", "first")
 	n.ready("orders")
 	if next := n.consumeNext("orders"); next != "b" {
 		t.Errorf("the group continues with %q", next)

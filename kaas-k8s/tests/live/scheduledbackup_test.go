@@ -171,8 +171,9 @@ func (p *resticPage) enter(text string) {
 	).Replace(text)
 	switch {
 	case strings.HasPrefix(text, "helm "):
-		text += fmt.Sprintf(" --values rig.yaml --set-string %q --set %q --set %q",
-			imageValues(os.Getenv("KAAS_LIVE_IMAGE")), smallRequests, sharedStorage())
+		helm, _, _ := strings.Cut(text, " | ")
+		text = fmt.Sprintf("%s --values rig.yaml --set-string %q --set %q --set %q%s",
+			helm, imageValues(os.Getenv("KAAS_LIVE_IMAGE")), smallRequests, sharedStorage(), text[len(helm):])
 	case strings.HasSuffix(text, " init"): // the pods have another user
 		text += fmt.Sprintf(" && chmod -R a+rwX %q", p.repository)
 	}
