@@ -23,6 +23,8 @@ func TestTopicReturnsFromABackup(t *testing.T) {
 	page := n.openResticPage()
 	page.enter("helm install kaas deploy/helm/kaas -n kafka --values values.yaml --wait")
 	n.apply(onBulk("orders"))
+	n.apply(onBulk("visits"))
+	n.ready("visits")
 	n.ready("orders")
 	n.write("orders", "a", "b")
 	n.consumeNext("orders")
