@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -166,7 +167,12 @@ func (r *repair) addStored(ctx context.Context, topics []*topic, stored []*store
 func (r *repair) addTopic(s *storedTopic, names map[string]*topic) *topic {
 	const replace = "topic %s: to get the one with id %s instead, start the brokers, copy the records that you need out of the other topic, " +
 		"delete the other topic, stop the brokers, and run --recover-remote"
-	switch other := names[catalog.Fold(s.name)]; {
+	other := names[catalog.Fold(s.name)]
+	if other != nil || r.Remote.Mode != Recover {
+		r.advisef("topic %s: no broker will remove the objects of the id %s from remote storage; if you do not need them, "+
+			"delete the prefix %s/ there", s.name, s.id, path.Join(r.ClusterID, s.name, s.id.String()))
+	}
+	switch {
 	case other != nil: // as a soft-deleted topic it would expire, with its objects
 		r.reportf("topic %s: with id %s is NOT recovered, because another topic has its name; its objects stay in remote storage", s.name, s.id)
 		// If the other topic has later objects, this one is its deleted predecessor.
