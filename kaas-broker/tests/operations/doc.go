@@ -1,0 +1,29 @@
+// Package operations mixes kaas's features one step at a time, because most faults lie where two of
+// them meet. Races are the job of package simulation.
+//
+// A seed enables a few features, and draws a script of command lines, client requests and events,
+// which replays alone. Package model predicts each line. One line in ten is cancelled or loses a
+// broker, and is then repeated. After each line, these rules must hold:
+//
+//	outcome, state  The exit code, and everything that clients can list or read, match the model.
+//	refusal         A refused change alters nothing.
+//	dry-run         A dry run alters nothing, predicts the real run, and names what that deletes.
+//	copy            A copy keeps everything that the manual does not exclude.
+//	deadline        Nothing goes before its deadline, and whatever is deleted frees its space in time.
+//	problems        A quiet cluster lists no unexpected problem.
+//
+// Each script ends by restoring a new snapshot, deleting everything, and waiting. The volumes and the
+// remote store must then hold only what an empty cluster has.
+//
+//	go test -run TestOperations -v                           ten seeds, and the scripts in testdata
+//	KAAS_FIRST_SEED=1000 KAAS_SEEDS=500 go test -run ...     new seeds
+//	KAAS_SEED=17 KAAS_VERBOSE=1 go test -run ...             one seed, with the brokers' logs
+//	KAAS_SCRIPT=FILE go test -run ...                        one script
+//
+// A failing script is shrunk and printed. Once its fault is fixed, it belongs in testdata.
+//
+// To add a command, a flag, a request or a topic setting, give it a rule in package model, and draw it
+// in steps_test.go. TestNothingIsLeftOut fails until it has that, or an exemption with a reason.
+//
+// The test sees neither Kubernetes nor the quirks of a real file system.
+package operations

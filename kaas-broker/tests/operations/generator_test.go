@@ -1,0 +1,251 @@
+package operations
+
+import (
+	"fmt"
+	"iter"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
+)
+
+const (
+	stepsPerScript    = 100
+	featuresPerScript = 7
+	mirrorName        = "old"
+	brokerSetting     = "max.connections"
+)
+
+var (
+	// The last of each is the longest legal name.
+	groupNames       = []string{"billing", "queue", "jobs", strings.Repeat("g", 32767)}
+	snapshotNames    = []string{"nightly", "__cluster", strings.Repeat("s", 64)}
+	transactionalIDs = []string{"slow", "quick", strings.Repeat("t", 32767)}
+	clientIDs        = []string{"app", strings.Repeat("c", 32767)}
+)
+
+// generator draws lines that mostly succeed in the model's present state.
+type generator struct {
+	*rand.Rand
+	seed     uint64
+	features map[string]bool
+	world    *world
+	topics   []string
+	values   int
+}
+
+func newGenerator(seed uint64) *generator {
+	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1)), seed: seed, features: map[string]bool{"": true}}
+	all := allFeatures()
+	for _, i := range g.Perm(len(all))[:featuresPerScript] {
+		g.features[all[i]] = true
+	}
+	return g
+}
+
+func (g *generator) header() string {
+	header := fmt.Sprintf("cluster: seed=%d %s", g.seed, g.pick("brokers=3", "brokers=3", "brokers=3", "brokers=1", "single"))
+	if g.features["brokers"] {
+		header = fmt.Sprintf("cluster: seed=%d brokers=3", g.seed)
+	}
+	for _, option := range []struct{ feature, text string }{
+		{"", g.pick("", "", " cluster-dir")},
+		{"soft-deletion", " soft-deletion=" + g.pick("3s", "20s", "60s")},
+		{"groups", g.pick("", " offsets-retention=1m")},
+		{"acls", " authorizer"},
+		{"moves", " volumes"},
+		{"tiering", " remote" + g.pick("", " remote-delay=2d", " remote-delay=2d")},
+		{"mirror", " source"},
+		{"level", g.pick("", "", " level=3", " level=2", " level=1")},
+	} {
+		if g.features[option.feature] {
+			header += option.text
+		}
+	}
+	return header
+}
+
+// lines draws each line when the one before it has been played.
+func (g *generator) lines(w *world) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		g.world = w
+		g.topics = []string{"orders", g.pick("or.ders", "visits", "visits"), g.pick("or_ders", strings.Repeat("x", 249)), g.pick(w.namesOnVolumes()...)}
+		enabled := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !g.features[s.feature] })
+		for _, line := range g.firstLines() {
+			if !yield(line) {
+				return
+			}
+		}
+		for range stepsPerScript {
+			if !yield(g.line(enabled)) {
+				return
+			}
+		}
+	}
+}
+
+func (g *generator) firstLines() (lines []string) {
+	if g.features["acls"] {
+		lines = append(lines,
+			"admin: kaas acls create ada --allow='all topic *' --allow='all group *' --allow='all transactional-id *' --allow='alter cluster'",
+			"admin: kaas acls create bob --allow='read,create,delete topic *' --allow='write topic or*' --allow='read group *'")
+	}
+	return append(lines, "admin: kaas topics create orders --partitions=2"+g.configFlags())
+}
+
+// line prefers lines that succeed, but keeps some that the model expects to be refused.
+func (g *generator) line(enabled []step) string {
+	for {
+		s := g.weighted(enabled)
+		if len(g.here().Topics) == 0 && g.IntN(3) == 0 {
+			s = topicSteps[0] // few lines succeed without a topic
+		}
+		for range 3 {
+			text := s.draw(g)
+			l, err := model.Parse(text)
+			must(g.world.t, err)
+			if p := g.world.model.Predict(l); p.Undefined || p.Refusal != nil && g.IntN(8) > 0 {
+				continue
+			}
+			if slices.Contains(s.flagNames(), "dry-run") && g.IntN(2) == 0 {
+				text += " --dry-run"
+			}
+			// An interrupted clone cannot get its groups, as its error says.
+			if s.repeatable && !(l.Verb == "kaas topics clone" && l.Has("groups")) && g.IntN(6) == 0 {
+				text += g.fault(l)
+			}
+			return text
+		}
+	}
+}
+
+func (g *generator) weighted(steps []step) step {
+	total := 0
+	for _, s := range steps {
+		total += s.weight
+	}
+	n := g.IntN(total)
+	return steps[slices.IndexFunc(steps, func(s step) bool { n -= s.weight; return n < 0 })]
+}
+
+// fault comes within the time that most lines of its kind take.
+func (g *generator) fault(l model.Line) string {
+	longest := 40.0
+	if l.Actor == model.Offline || strings.Contains(l.Verb, "snapshots") || strings.Contains(l.Verb, "clone") || strings.Contains(l.Verb, "volumes") || l.Has("from") {
+		longest = 1000
+	}
+	after := (time.Duration(2*math.Pow(longest/2, g.Float64())*1000) * time.Microsecond).String()
+	switch {
+	case l.Actor == model.Source:
+		return ""
+	case l.Actor == model.Offline || strings.HasPrefix(l.Verb, "kaas") && g.IntN(2) == 0:
+		return " ! cancel " + after
+	}
+	return " ! kill " + after + " " + g.pick("controller", "controller", "1", "2", "3")
+}
+
+func (g *generator) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
+
+// maybe returns a text once in n times.
+func (g *generator) maybe(n int, text string) string {
+	if g.IntN(n) > 0 {
+		return ""
+	}
+	return text
+}
+
+// existing prefers a name that is in use.
+func (g *generator) existing(used, all []string) string {
+	if len(used) == 0 || g.IntN(10) == 0 {
+		return g.pick(all...)
+	}
+	return g.pick(used...)
+}
+
+func (g *generator) here() *model.Cluster { return g.world.model.Here }
+
+func (g *generator) user() string {
+	if g.features["acls"] {
+		return g.pick(model.Admin, "ada", "ada", "bob")
+	}
+	return model.Admin
+}
+
+func (g *generator) anyTopic() string { return g.pick(g.topics...) }
+
+func (g *generator) topic() string { return g.existing(keys(g.here().Topics), g.topics) }
+
+// partition returns TOPIC PARTITION, of either cluster.
+func (g *generator) partitionIn(c *model.Cluster) string {
+	topic, count := g.existing(keys(c.Topics), g.topics), 1
+	if t := c.Topics[topic]; t != nil {
+		count = len(t.Partitions)
+	}
+	return fmt.Sprint(topic, " ", g.IntN(count))
+}
+
+func (g *generator) partition() string { return g.partitionIn(g.here()) }
+
+// record returns KEY VALUE.
+func (g *generator) record() string {
+	g.values++
+	if g.features["compaction"] && g.IntN(5) == 0 {
+		return g.pick("k1", "k2") + " " + model.Tombstone
+	}
+	return fmt.Sprintf("%s v%d", g.pick("k1", "k2"), g.values)
+}
+
+func (g *generator) group() string {
+	return g.pick(groupNames[0], groupNames[0], groupNames[0], groupNames[2], groupNames[3])
+}
+
+func (g *generator) shareGroup() string { return g.pick(groupNames[1], groupNames[1], groupNames[2]) }
+
+func (g *generator) knownGroup() string { return g.existing(keys(g.here().Groups), groupNames) }
+
+func (g *generator) snapshot() string { return g.existing(keys(g.here().Snapshots), snapshotNames) }
+
+// copyOfCluster returns snapshot:NAME or backup:NAME.
+func (g *generator) copyOfCluster() string {
+	if backups := keys(g.world.model.Backups); len(backups) > 0 && g.IntN(2) == 0 {
+		return "backup:" + g.pick(backups...)
+	}
+	return "snapshot:" + g.snapshot()
+}
+
+func (g *generator) transaction() string {
+	return g.existing(keys(g.here().Transactions), transactionalIDs)
+}
+
+func (g *generator) node() int { return 1 + g.IntN(g.here().Brokers) }
+
+func (g *generator) remoteFlag() string {
+	if g.here().Remote {
+		return " --adopt-remote"
+	}
+	return ""
+}
+
+// config returns KEY=VALUE pairs that belong together.
+func (g *generator) config(feature string) []string {
+	return strings.Fields(g.pick(topicSettings[feature]...))
+}
+
+func (g *generator) anyConfig() []string {
+	return g.config(g.pick(slices.DeleteFunc(keys(topicSettings), func(feature string) bool { return !g.features[feature] })...))
+}
+
+func asFlags(pairs []string) string { return " --config=" + strings.Join(pairs, " --config=") }
+
+func (g *generator) configFlags() string { return g.maybe(2, asFlags(g.anyConfig())) }
+
+// setKey returns a topic, and a setting that it probably has.
+func (g *generator) setKey() (topic, key string) {
+	if topic = g.topic(); g.here().Topics[topic] != nil && len(g.here().Topics[topic].Config) > 0 {
+		return topic, g.pick(keys(g.here().Topics[topic].Config)...)
+	}
+	return topic, "retention.ms"
+}

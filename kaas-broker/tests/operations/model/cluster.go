@@ -1,0 +1,206 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+)
+
+var clusterRules = map[string]rule{
+	"wait":                       (*step).touchAll,
+	"days":                       (*step).restartAll,
+	"stop":                       (*step).restartAll,
+	"restart":                    (*step).restart,
+	"reassign":                   (*step).reassign,
+	"kaas brokers drain":         func(s *step) error { return s.drainBroker(true) },
+	"kaas brokers undrain":       func(s *step) error { return s.drainBroker(false) },
+	"kaas brokers unregister":    (*step).unregister,
+	"kaas brokers list":          changesNothing,
+	"kaas volumes move":          (*step).move,
+	"kaas volumes drain":         (*step).drainVolume,
+	"kaas volumes list":          func(s *step) error { s.prints(s.Volumes...); return nil },
+	"kaas format-level set":      (*step).setLevel,
+	"kaas format-level describe": func(s *step) error { s.prints(fmt.Sprint("Format level: ", s.Level)); return nil },
+	"kaas status":                func(s *step) error { s.mayFailIf(s.Mirror != nil); return nil },
+	"kaas repair-partition":      func(s *step) error { _, _, err := s.partition(s.Args[0], s.Number(1)); return err },
+	"kaas repair-volumes":        offline((*step).repairVolumes),
+	"kaas rotate-keys":           offline(changesNothing),
+	"kaas free-space":            (*step).freeSpace,
+}
+
+// offline is for commands that refuse to run beside a broker.
+func offline(r rule) rule {
+	return func(s *step) error {
+		return cmp.Or(refuseIf(s.Actor != Offline, "brokers are running"), s.restartAll(), r(s))
+	}
+}
+
+func (s *step) touchAll() error {
+	s.touch(s.stored()...)
+	return nil
+}
+
+func (s *step) restartAll() error {
+	clear(s.drained)
+	return s.touchAll()
+}
+
+// restart is: restart NODE stop|kill|power-off
+func (s *step) restart() error {
+	delete(s.drained, s.Number(0))
+	return cmp.Or(undefinedIf(s.Number(0) > s.Brokers), s.touchAll())
+}
+
+// reassign is: reassign TOPIC PARTITION NODE
+func (s *step) reassign() error {
+	_, p, err := s.partition(s.Args[0], s.Number(1))
+	if err != nil {
+		return err
+	}
+	p.leader = s.Number(2)
+	return undefinedIf(p.leader > s.Brokers || s.drained[p.leader])
+}
+
+func (s *step) drainBroker(drain bool) error {
+	node := s.Number(0)
+	if delete(s.drained, node); drain {
+		s.drained[node] = true
+	}
+	return cmp.Or(undefinedIf(node > s.Brokers || len(s.drained) == s.Brokers), s.touchAll())
+}
+
+// unregister is played while that broker is stopped.
+func (s *step) unregister() error {
+	delete(s.drained, s.Number(0))
+	return undefinedIf(s.Number(0) > s.Brokers || s.Brokers == 1)
+}
+
+func (s *step) move() error {
+	name, index, single := strings.Cut(s.Args[0], ":")
+	t, chosen, err := s.partition(name, number(index))
+	if err != nil || !slices.Contains(s.Volumes, s.Args[1]) {
+		return cmp.Or(err, errors.New("there is no such volume"))
+	}
+	for _, p := range t.Partitions {
+		if !single || p == chosen {
+			p.volumes = []string{s.Args[1]}
+		}
+	}
+	return nil
+}
+
+func (s *step) drainVolume() (err error) {
+	from, to := s.Args[0], s.Value("to")
+	s.eachPartition(func(t *Topic, p *Partition) {
+		if slices.Contains(p.volumes, from) {
+			p.volumes = []string{to}
+			err = cmp.Or(err, undefinedIf(t.deletion != nil)) // it would move the others, and then fail
+			s.touch(t)
+		}
+	})
+	return cmp.Or(err, undefinedIf(len(s.Volumes) == 1 || from == to))
+}
+
+func (s *step) setLevel() error {
+	level := s.Number(0)
+	var err error
+	if level < highestLevel && s.Level == highestLevel {
+		err = s.leaveHighestLevel()
+	}
+	if level < newerProtocolsLevel && s.Level >= newerProtocolsLevel {
+		err = cmp.Or(err, s.leaveNewerProtocols())
+	}
+	s.Level = level
+	return cmp.Or(s.needs("cluster", "", "alter"), err, s.touchAll())
+}
+
+func (s *step) leaveHighestLevel() error {
+	err := refuseIf(s.Mirror != nil, "a mirror exists")
+	for _, t := range s.stored() {
+		if used := t.is(tiered) || t.mirrored; used && t.deletion == nil {
+			err = cmp.Or(err, fmt.Errorf("%s is tiered or mirrored", t.Name))
+		} else if used {
+			err = cmp.Or(err, s.refuseUnlessGone(t.deletion.expiry, "a soft-deleted topic is tiered or mirrored"))
+		}
+	}
+	s.mayFailIf(s.everTiered) // remote records may still be being deleted
+	for _, name := range sorted(s.Groups) {
+		if g := s.Groups[name]; g.Share {
+			err = cmp.Or(err, refuseIf(!s.Has("unsafe"), "share groups exist"), undefinedIf(g.Protocol != ""))
+			s.dropGroup(name)
+		}
+	}
+	return err
+}
+
+func (s *step) leaveNewerProtocols() (err error) {
+	inUse := refuseIf(!s.Has("unsafe"), "a feature of level 3 is in use")
+	for _, g := range s.Groups {
+		if g.Protocol == "consumer" {
+			return cmp.Or(inUse, errUndefined) // it would wait for the session timeout
+		}
+	}
+	for owner, settings := range s.Settings {
+		if strings.HasPrefix(owner, "group ") && len(settings) > 0 {
+			delete(s.Settings, owner)
+			err = inUse
+		}
+	}
+	for _, t := range s.Topics {
+		if slices.ContainsFunc(sorted(t.Config), isNewer) {
+			maps.DeleteFunc(t.Config, func(key, _ string) bool { return isNewer(key) })
+			err = inUse
+		}
+	}
+	return err
+}
+
+// repairVolumes is played after the files that its flag replaces have been removed.
+func (s *step) repairVolumes() error {
+	s.repair(s.Cluster)
+	if !s.Has("rebuild-assignment") && !s.Has("rebuild-cluster-dir") {
+		return nil
+	}
+	if s.everTiered || s.Mirror != nil || len(s.Deleted) > 0 || len(s.garbage) > 0 || len(s.following()) > 0 {
+		return errUndefined
+	}
+	for _, t := range s.Topics {
+		t.Config[cleanupPaused] = "true"
+	}
+	if s.Has("rebuild-cluster-dir") {
+		for name := range s.Groups {
+			s.dropGroup(name)
+		}
+		clear(s.ACLs)
+		clear(s.Passwords)
+		clear(s.Settings)
+		s.Level = highestLevel
+		return undefinedIf(len(s.Snapshots) > 0)
+	}
+	return nil
+}
+
+// freeSpace takes a topic as NAME, or a soft-deleted one as NAME@INDEX.
+func (s *step) freeSpace() error {
+	if name := s.Value("delete-snapshot"); name != "" {
+		_, err := s.directories("snapshot:" + name)
+		delete(s.Snapshots, name)
+		return err
+	}
+	name, index, deleted := strings.Cut(s.Value("delete-topic"), "@")
+	t, namesakes := s.Topics[name], s.Namesakes(name)
+	switch {
+	case deleted && number(index) < len(namesakes):
+		t = namesakes[number(index)]
+		s.mayFailIf(t.deletion.optional)
+		s.purge(t)
+	case deleted || t == nil || len(namesakes) > 0:
+		return errUndefined
+	default:
+		s.remove(s.Cluster, t, 0)
+	}
+	return refuseIf(t.is(tiered) && !s.Has("force"), "the topic is tiered")
+}

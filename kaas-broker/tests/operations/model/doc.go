@@ -1,0 +1,7 @@
+// Package model predicts what a cluster does with each line of a script, and checks what its clients
+// then see. It follows the manual, and imports no code of the broker.
+//
+// [Model.Predict] applies a line to a copy of the model. [Model.Check] compares a [View] with it,
+// and learns what the manual leaves open: topic ids, the offsets of transaction markers, and the
+// instant at which something expires. Whatever can expire first becomes optional, and later forbidden.
+package model

@@ -1,0 +1,185 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+var groupRules = map[string]rule{
+	"commit":                    (*step).commit,
+	"join":                      (*step).join,
+	"leave":                     (*step).leave,
+	"acknowledge":               (*step).acknowledge,
+	"delete-offsets":            (*step).deleteOffsets,
+	"kaas groups reset-offsets": (*step).resetOffsets,
+	"kaas groups delete":        (*step).deleteGroup,
+	"kaas groups describe":      func(s *step) error { return undefinedIf(!s.isListed(s.Args[0])) },
+	"kaas groups list":          (*step).listGroups,
+}
+
+func (c *Cluster) group(name string) *Group {
+	if c.Groups[name] == nil {
+		c.Groups[name] = &Group{}
+	}
+	return c.Groups[name]
+}
+
+// isListed reports whether a group certainly exists. One without members and offsets may be gone.
+func (c *Cluster) isListed(name string) (listed bool) {
+	g := c.Groups[name]
+	c.eachPartition(func(t *Topic, p *Partition) {
+		listed = listed || t.deletion == nil && p.positions[name] != nil && !p.positions[name].optional
+	})
+	return g != nil && (listed || g.Share || g.Protocol != "")
+}
+
+// groupOfType finds or creates a group without members.
+func (s *step) groupOfType(name string, share bool) (*Group, error) {
+	if g := s.Groups[name]; g != nil && g.Share != share {
+		return nil, cmp.Or(undefinedIf(!s.isListed(name)), fmt.Errorf("%.40s is a group of another type", name))
+	}
+	g := s.group(name)
+	g.Share = share
+	return g, cmp.Or(refuseIf(share && s.Level < highestLevel, "share groups need format level 4"), refuseIf(g.Protocol != "", "the group has members"))
+}
+
+// hasStaged reports whether an open transaction has offsets for a group.
+func (c *Cluster) hasStaged(group string) bool {
+	for _, t := range c.Transactions {
+		if slices.ContainsFunc(t.staged, func(o stagedOffset) bool { return o.group == group }) {
+			return true
+		}
+	}
+	return false
+}
+
+// commit is: commit GROUP TOPIC PARTITION OFFSET
+func (s *step) commit() error {
+	name, offset := s.Args[0], int64(s.Number(3))
+	t, p, err := s.partition(s.Args[1], s.Number(2), "read")
+	if err = cmp.Or(undefinedIf(s.hasStaged(name)), s.needs("group", name, "read", "describe"), err); err != nil {
+		return err
+	}
+	_, err = s.groupOfType(name, false)
+	p.positions[name] = &position{low: offset, high: offset, time: s.began}
+	return cmp.Or(err, undefinedIf(t.follows))
+}
+
+// join is: join GROUP TOPIC classic|consumer|share CLIENT-ID
+func (s *step) join() error {
+	name, protocol := s.Args[0], s.Args[2]
+	if g := s.Groups[name]; g != nil && g.Protocol != "" || s.hasStaged(name) {
+		return errUndefined
+	}
+	g, err := s.groupOfType(name, protocol == "share")
+	if err != nil {
+		return err
+	}
+	g.Protocol, g.Topic = protocol, s.Args[1]
+	return refuseIf(protocol == "consumer" && s.Level < newerProtocolsLevel, "the consumer protocol needs format level 3")
+}
+
+func (s *step) leave() error {
+	g := s.Groups[s.Args[0]]
+	if g == nil || g.Protocol == "" {
+		return errUndefined
+	}
+	g.Protocol, g.Topic, g.left = "", "", s.began
+	return nil
+}
+
+// acknowledge fetches and accepts shared records: acknowledge GROUP TOPIC PARTITION COUNT
+func (s *step) acknowledge() error {
+	name := s.Args[0]
+	t := s.Topics[s.Args[1]]
+	if g := s.Groups[name]; g == nil || !g.Share || t == nil || s.Number(2) >= len(t.Partitions) {
+		return errUndefined
+	}
+	p := t.Partitions[s.Number(2)]
+	at := p.positions[name]
+	if at == nil || at.low > p.end {
+		return errUndefined
+	}
+	next := slices.DeleteFunc(slices.Clone(p.records), func(r *record) bool { return r.Offset < at.low })
+	at.high = p.end
+	if len(next) > 0 && !slices.ContainsFunc(next, func(r *record) bool { return r.optional }) {
+		count := min(s.Number(3), len(next))
+		for _, r := range next[:count] {
+			s.prints(fmt.Sprintf("%d=%s ", r.Offset, r.Value))
+		}
+		if at.low = next[count-1].Offset + 1; count < len(next) {
+			at.high = next[count].Offset
+		}
+	}
+	_, err := s.topic(t.Name, "read")
+	return cmp.Or(err, s.needs("group", name, "read"))
+}
+
+// deleteOffsets is: delete-offsets GROUP TOPIC
+func (s *step) deleteOffsets() error {
+	name := s.Args[0]
+	t, err := s.topic(s.Args[1])
+	if err != nil || !s.isListed(name) || s.hasStaged(name) || t.follows {
+		return errUndefined
+	}
+	g := s.Groups[name]
+	if g.Share && !slices.ContainsFunc(t.Partitions, func(p *Partition) bool { return p.positions[name] != nil }) {
+		return errUndefined // a member's subscription may have given it a state
+	}
+	for _, p := range t.Partitions {
+		delete(p.positions, name)
+	}
+	return refuseIf(g.Topic == t.Name || g.Share && g.Protocol != "", "the group has members")
+}
+
+func (s *step) resetOffsets() error {
+	name := s.Args[0]
+	topic, index, single := strings.Cut(s.Value("topic"), ":")
+	t, p, err := s.partition(topic, number(index))
+	if err != nil {
+		return err
+	}
+	if _, err := s.groupOfType(name, s.Has("share") || s.Groups[name] != nil && s.Groups[name].Share); err != nil {
+		return err
+	}
+	chosen := t.Partitions
+	if single {
+		chosen = []*Partition{p}
+	}
+	for _, p := range chosen {
+		offset := min(max(int64(number(s.Value("to"))), p.start), p.end) // earliest reads as 0
+		if s.Value("to") == "latest" {
+			offset = p.end
+		}
+		at := &position{low: offset, high: offset, time: s.began}
+		if p.trimmed || slices.ContainsFunc(sorted(s.Transactions), func(id string) bool { return s.Transactions[id].optional }) {
+			at.high = p.end + int64(len(s.Transactions))
+		}
+		p.positions[name] = at
+	}
+	return undefinedIf(s.hasStaged(name) || t.follows)
+}
+
+func (s *step) deleteGroup() error {
+	name := s.Args[0]
+	g := s.Groups[name]
+	if g == nil {
+		return errors.New("there is no such group")
+	}
+	s.mayFailIf(!s.isListed(name))
+	s.dropGroup(name)
+	return cmp.Or(undefinedIf(s.hasStaged(name)), refuseIf(g.Protocol != "", "the group has members"))
+}
+
+func (c *Cluster) dropGroup(name string) {
+	delete(c.Groups, name)
+	c.eachPartition(func(_ *Topic, p *Partition) { delete(p.positions, name) })
+}
+
+func (s *step) listGroups() error {
+	s.prints(slices.DeleteFunc(sorted(s.Groups), func(name string) bool { return !s.isListed(name) })...)
+	return nil
+}

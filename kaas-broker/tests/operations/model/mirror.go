@@ -1,0 +1,152 @@
+package model
+
+import (
+	"cmp"
+	"errors"
+	"maps"
+	"regexp"
+	"slices"
+	"time"
+)
+
+// Mirror copies the source, whose topics only grow.
+type Mirror struct {
+	name, topics  string
+	paused, final bool
+	promoted      map[string]bool
+}
+
+const resyncKeep = 7 * 24 * time.Hour
+
+var mirrorRules = map[string]rule{
+	"kaas mirror create":    (*step).createMirror,
+	"kaas mirror alter":     onMirror(func(s *step) error { s.Mirror.topics = s.Value("topics"); return nil }),
+	"kaas mirror pause":     onMirror(func(s *step) error { s.Mirror.paused = true; return nil }),
+	"kaas mirror resume":    onMirror(func(s *step) error { s.Mirror.paused = false; return nil }),
+	"kaas mirror promote":   onMirror((*step).promote),
+	"kaas mirror resync":    onMirror((*step).resync),
+	"kaas mirror delete":    onMirror((*step).deleteMirror),
+	"kaas mirror describe":  onMirror(changesNothing),
+	"kaas mirror check":     onMirror(func(s *step) error { s.mayFailIf(true); return nil }), // its exit code is a finding
+	"kaas mirror list":      changesNothing,
+	"kaas mirror copy-acls": changesNothing, // the source has none
+}
+
+func onMirror(r rule) rule {
+	return func(s *step) error {
+		if s.Mirror == nil || s.Mirror.name != s.Args[0] {
+			return errors.New("there is no such mirror")
+		}
+		return r(s)
+	}
+}
+
+func (s *step) createMirror() error {
+	if s.Mirror != nil {
+		return errUndefined
+	}
+	s.Mirror = &Mirror{name: s.Args[0], topics: cmp.Or(s.Value("topics"), ".*"), promoted: map[string]bool{}}
+	return refuseIf(s.Level < highestLevel, "mirrors need format level 4")
+}
+
+func (m *Mirror) selects(topic string) bool {
+	return !m.final && !m.promoted[topic] && regexp.MustCompile("^("+m.topics+")$").MatchString(topic) && !regexp.MustCompile("^__").MatchString(topic)
+}
+
+// follow brings the mirror's topics up to date.
+func (m *Model) follow() {
+	c := m.Here
+	if c.Mirror == nil || c.Mirror.paused {
+		return
+	}
+	for _, source := range m.Source.stored() {
+		if c.Mirror.selects(source.Name) && c.checkFree(source.Name) == nil {
+			m.add(c, source.Name, &Topic{Config: map[string]string{}, follows: true, mirrored: true})
+		}
+		if t := c.Topics[source.Name]; t != nil && t.follows {
+			m.copyFrom(source, t)
+		}
+	}
+}
+
+func (m *Model) copyFrom(source, t *Topic) {
+	t.Met["mirror"] = true
+	maps.Copy(t.Config, source.Config)
+	m.Here.grow(t, len(source.Partitions))
+	for i, original := range source.Partitions {
+		p, original := t.Partitions[i], deepCopy(original)
+		p.records, p.end, p.marked, p.newest = original.records, original.end, original.marked, original.newest
+		for _, r := range p.records {
+			if r.closed = false; r.transaction != "" {
+				r.transaction = "source " + r.transaction
+			}
+		}
+		for group, at := range original.positions {
+			m.Here.group(group)
+			p.positions[group] = at
+		}
+	}
+}
+
+func (c *Cluster) following() []*Topic {
+	return slices.DeleteFunc(c.stored(), func(t *Topic) bool { return !t.follows || t.deletion != nil })
+}
+
+// isBlocked reports whether the mirror cannot create a topic, because its name is taken.
+func (m *Model) isBlocked() bool {
+	return m.Here.Mirror != nil && slices.ContainsFunc(m.Source.stored(), func(source *Topic) bool {
+		t := m.Here.Topics[source.Name]
+		return m.Here.Mirror.selects(source.Name) && (t == nil || !t.mirrored)
+	})
+}
+
+func (s *step) promote() error {
+	topics := s.following()
+	if !s.Has("all") {
+		t := s.Topics[s.Args[1]]
+		if t == nil || !t.follows {
+			return errUndefined
+		}
+		topics = []*Topic{t}
+	}
+	// A planned promotion would wait for these.
+	if len(topics) == 0 || !s.Has("force") && (s.Mirror.paused || len(s.Model.Source.Transactions) > 0 || s.Has("all") && s.isBlocked()) {
+		return errUndefined
+	}
+	for _, t := range topics {
+		t.follows, s.Mirror.promoted[t.Name] = false, true
+		s.abortAll(t)
+		for _, p := range t.Partitions {
+			for _, at := range p.positions {
+				at.time = s.began
+			}
+		}
+	}
+	s.touch(topics...)
+	s.Mirror.final = s.Mirror.final || s.Has("all")
+	return nil
+}
+
+func (s *step) resync() error {
+	t := s.Topics[s.Args[1]]
+	if t == nil || s.Model.Source.Topics[t.Name] == nil || s.Mirror.paused || !s.Mirror.selects(t.Name) {
+		return errUndefined
+	}
+	s.touch(t)
+	s.remove(s.Cluster, t, resyncKeep)
+	config := maps.Clone(t.Config)
+	maps.DeleteFunc(config, func(key, _ string) bool { return isMirrored(key) })
+	s.add(s.Cluster, t.Name, &Topic{Config: config, follows: true, mirrored: true})
+	return nil
+}
+
+func (s *step) deleteMirror() error {
+	s.Mirror = nil
+	for _, t := range s.stored() {
+		if t.follows && t.deletion == nil {
+			return errors.New("topics still follow the mirror")
+		}
+		t.mirrored = t.follows
+	}
+	return nil
+}

@@ -1,0 +1,149 @@
+package operations
+
+import (
+	"errors"
+	"fmt"
+	"iter"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testtier"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
+)
+
+// A process that plays a script reports to its parent in lines with these prefixes.
+const (
+	scriptPrefix = "> "
+	endPrefix    = "end> "
+	brokenPrefix = "broken: "
+	usedPrefix   = "used: "
+)
+
+// seedsForCoverage is how many seeds are enough for every step to succeed, and for all features to meet.
+const seedsForCoverage = 300
+
+func TestOperations(t *testing.T) {
+	testtier.Nightly(t)
+	if bubble.Inside(t, playScript) {
+		return
+	}
+	program := bubble.Build(t)
+	if file := os.Getenv("KAAS_SCRIPT"); file != "" {
+		t.Logf("%s", replayFile(t, program, file).Output)
+		return
+	}
+	results := program.Seeds(t, 10)
+	shrunk := false // it takes minutes, and further failures often have the same cause
+	for _, r := range results {
+		switch {
+		case r.Err == nil && len(results) == 1:
+			t.Logf("%s", r.Output)
+		case r.Err != nil && !shrunk:
+			short := shrink(r, func(script string) bubble.Result { return program.Run(t, 1, script) })
+			t.Errorf("seed %d: %v; shrunk from %d lines:\n%s", r.Seed, r.Err, len(scriptOf(r)), short.Output)
+			shrunk = true
+		case r.Err != nil:
+			t.Errorf("seed %d: %v: %s", r.Seed, r.Err, reported(r, brokenPrefix))
+		}
+	}
+	if len(results) >= seedsForCoverage {
+		checkCoverage(t, results)
+	}
+	if os.Getenv("KAAS_SEED")+os.Getenv("KAAS_FIRST_SEED") != "" {
+		return
+	}
+	files, _ := filepath.Glob("testdata/*.script")
+	for _, file := range files {
+		t.Run(filepath.Base(file), func(t *testing.T) {
+			t.Parallel()
+			replayFile(t, program, file)
+		})
+	}
+}
+
+func replayFile(t *testing.T, program bubble.Program, file string) bubble.Result {
+	script, err := os.ReadFile(file)
+	must(t, err)
+	r := program.Run(t, 1, string(script))
+	if r.Err != nil {
+		t.Fatalf("%v\n%s", r.Err, r.Output)
+	}
+	return r
+}
+
+func reported(r bubble.Result, prefix string) (texts []string) {
+	for line := range strings.Lines(string(r.Output)) {
+		if text, is := strings.CutPrefix(strings.TrimSpace(line), prefix); is {
+			texts = append(texts, text)
+		}
+	}
+	return texts
+}
+
+func scriptOf(r bubble.Result) []string { return reported(r, scriptPrefix) }
+
+// playScript draws a script from the seed, unless it is given one.
+func playScript(t *testing.T, seed uint64, script string) {
+	given := slices.DeleteFunc(strings.Split(script, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
+	g := newGenerator(seed)
+	header := g.header()
+	if len(given) > 0 {
+		header = given[0]
+	}
+	fmt.Println(scriptPrefix + header)
+	w := newWorld(t, header)
+	defer w.end()
+	must(t, w.settle(model.RuleState, w.model))
+	w.empty = w.listing()
+	lines := g.lines(w)
+	if len(given) > 0 {
+		lines = slices.Values(given[1:])
+	}
+	err := w.playAll(scriptPrefix, lines)
+	if err == nil {
+		err = w.playAll(endPrefix, w.lastLines)
+	}
+	if err == nil {
+		err = w.checkEmpty()
+	}
+	if f, broken := errors.AsType[*failure](err); broken {
+		fmt.Println(brokenPrefix + f.signature())
+		t.Error(abbreviate(err.Error()))
+		return
+	} else if err != nil {
+		t.Log(err)
+	}
+	fmt.Println(usedPrefix + strings.Join(keys(w.used), ","))
+}
+
+func (w *world) playAll(prefix string, lines iter.Seq[string]) error {
+	for text := range lines {
+		fmt.Println(prefix + abbreviate(text))
+		l, err := model.Parse(text)
+		must(w.t, err)
+		if err := w.play(l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// abbreviate is the reverse of model.Expand.
+func abbreviate(text string) string {
+	var short strings.Builder
+	for text != "" {
+		count := len(text) - len(strings.TrimLeft(text, text[:1]))
+		if count > 20 && text[0] != ' ' {
+			fmt.Fprintf(&short, "%c{%d}", text[0], count)
+		} else {
+			count = max(count, 1)
+			short.WriteString(text[:count])
+		}
+		text = text[count:]
+	}
+	return short.String()
+}

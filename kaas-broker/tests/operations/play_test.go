@@ -1,0 +1,259 @@
+package operations
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
+)
+
+// settleTimeout is how long a cluster may take to match the model. A mirror needs most of it.
+const settleTimeout = 150 * time.Second
+
+// failure is a broken rule. The first word of its subject is the kind of thing that is wrong.
+type failure struct{ rule, subject, text string }
+
+func (f *failure) Error() string { return fmt.Sprintf("rule %s: %s: %s", f.rule, f.subject, f.text) }
+
+// signature stays the same while a script is shrunk.
+func (f *failure) signature() string { return f.rule + " " + strings.Fields(f.subject)[0] }
+
+// play plays a line, and checks all rules.
+func (w *world) play(l model.Line) error {
+	w.model.Begin(time.Now())
+	if w.model.Predict(l).Undefined || l.Actor == model.Source && w.source == nil || l.Has("source-config") && w.source == nil {
+		return nil
+	}
+	var dry *outcome
+	if l.Has("dry-run") {
+		dry = new(w.execute(context.Background(), l, true))
+		if err := w.settle("dry-run", w.model); err != nil {
+			return err
+		}
+		if w.model.Begin(time.Now()); w.model.Predict(l).Undefined {
+			return nil
+		}
+	}
+	o, interrupted := w.executeWithFault(l)
+	w.model.Tick(time.Now())
+	p := w.model.Predict(l)
+	switch {
+	case p.Undefined: // something has expired meanwhile, so nothing more can be judged
+		return errOutrun
+	case interrupted && o.err != nil && p.After != nil:
+		return w.finish(l, p)
+	case o.err == nil && p.Refusal != nil:
+		return &failure{"outcome", "success", fmt.Sprintf("it must be refused: %v\n%s", p.Refusal, o.output)}
+	case o.err != nil && p.Refusal == nil && !p.MayFail:
+		return &failure{"outcome", "failure", o.err.Error()}
+	}
+	if dry != nil && !p.MayFail {
+		if err := w.checkDryRun(l, *dry, o, p); err != nil {
+			return err
+		}
+	}
+	if o.err != nil {
+		return w.settle("refusal", w.model)
+	}
+	for _, text := range p.Prints {
+		if !strings.Contains(o.output, text) {
+			return &failure{"outcome", "output", fmt.Sprintf("it lacks %q:\n%s", text, o.output)}
+		}
+	}
+	return w.accept(l, p, interrupted)
+}
+
+var errOutrun = fmt.Errorf("the model has lost track")
+
+func (w *world) checkDryRun(l model.Line, dry, actual outcome, p model.Prediction) error {
+	if (dry.err == nil) != (actual.err == nil) {
+		if dry.err == nil && l.Verb == "kaas topics clone" && strings.Contains(actual.output, "only in remote storage") {
+			return nil // its help says that it opens no partition
+		}
+		return &failure{"dry-run", "prediction", fmt.Sprintf("the dry run says:\n%sand the real run:\n%s", dry.output, actual.output)}
+	}
+	if actual.err != nil {
+		return nil
+	}
+	for _, name := range model.Losses(w.model, p.After) {
+		if name = strings.TrimSuffix(name, "*"); !strings.Contains(dry.output, name[:min(len(name), 30)]) {
+			return &failure{"dry-run", "deletion", fmt.Sprintf("the real run deletes %s, and the dry run says:\n%s", name, dry.output)}
+		}
+	}
+	return nil
+}
+
+// accept checks the state after a success.
+func (w *world) accept(l model.Line, p model.Prediction, interrupted bool) error {
+	features := featuresOf(l)
+	if interrupted {
+		features = append(features, "faults")
+	}
+	for _, t := range p.Touched {
+		for _, feature := range features {
+			t.Met[feature] = true
+		}
+		for a := range t.Met {
+			for b := range t.Met {
+				w.use(meeting(a, b))
+			}
+		}
+	}
+	w.use(namesIn(l)...)
+	if slices.ContainsFunc(features, func(f string) bool { return f == "clones" || f == "restores" || f == "imports" || f == "mirror" }) {
+		return w.settle("copy", p.After)
+	}
+	return w.settle(model.RuleState, p.After)
+}
+
+// executeWithFault is for lines that end in "! cancel TIME", or in "! kill TIME NODE|controller".
+func (w *world) executeWithFault(l model.Line) (o outcome, interrupted bool) {
+	if len(l.Fault) == 0 || l.Actor == model.Offline {
+		return w.execute(context.Background(), l, false), false
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	defer cancel()
+	over := make(chan struct{})
+	fault := time.AfterFunc(model.Duration(l.Fault[1]), func() {
+		defer close(over)
+		if l.Fault[0] == "cancel" {
+			cancel()
+			return
+		}
+		node := w.here.Controller()
+		if l.Fault[2] != "controller" {
+			node = int(l.Fault[2][0] - '0')
+		}
+		w.here.Process(min(max(node, 1), w.here.Size())).Kill()
+		time.Sleep(time.Second)
+		w.here.Revive()
+	})
+	o = w.execute(ctx, l, false)
+	if interrupted = !fault.Stop(); interrupted {
+		<-over
+		w.start()
+	}
+	return o, interrupted
+}
+
+// finish follows a line that a fault has ended. Each thing must be as before or as after the line,
+// and a repeat must complete it.
+func (w *world) finish(l model.Line, p model.Prediction) error {
+	w.wait(3 * time.Second) // a change may still begin after its client has left
+	var done bool
+	err := w.await(func(here, source *model.View) *failure {
+		w.model.Tick(time.Now())
+		p.After.Tick(time.Now())
+		before, after := w.model.Check(here, source).Findings, p.After.Check(here, source).Findings
+		done = len(after) == 0 && len(before) > 0
+		for _, f := range after {
+			if slices.ContainsFunc(before, func(other model.Finding) bool { return other.Subject == f.Subject }) {
+				return &failure{"interruption", f.Subject, f.Text}
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if !done {
+		o := w.execute(context.Background(), l, false)
+		if o.err != nil && l.Has("groups") && strings.Contains(o.output, "--groups-only") { // follow its advice
+			again := l
+			again.Flags = append(slices.DeleteFunc(slices.Clone(l.Flags), func(flag string) bool { return flag == "groups" }), "groups-only")
+			o = w.execute(context.Background(), again, false)
+		}
+		if o.err != nil && p.MayFail {
+			return errOutrun
+		}
+		w.model.Tick(time.Now())
+		if p = w.model.Predict(l); p.After == nil {
+			return errOutrun
+		}
+		if err := w.accept(l, p, true); err != nil {
+			return fmt.Errorf("%w\nthe repeat has said:\n%s", err, o.output)
+		}
+		return nil
+	}
+	return w.accept(l, p, true)
+}
+
+// settle waits until the clusters match a model, which then becomes the world's.
+func (w *world) settle(rule string, m *model.Model) error {
+	m.Restarted(w.model.Started())
+	missed := map[string]*failure{}
+	return w.await(func(here, source *model.View) *failure {
+		m.Tick(time.Now())
+		result := m.Check(here, source)
+		var first *failure
+		for _, f := range slices.Backward(result.Findings) {
+			if first = (&failure{f.Rule, f.Subject, f.Text}); f.Rule == model.RuleState {
+				first.rule = rule
+			}
+			if missed[f.Subject] == nil {
+				missed[f.Subject] = first
+			}
+		}
+		for _, subject := range result.Expired { // waiting must not turn an early loss into a timely one
+			if f := missed[subject]; f != nil && f.text == model.Missing {
+				return &failure{model.RuleDeadline, subject, "it was gone before its deadline"}
+			}
+		}
+		if first == nil {
+			w.model = result.Model
+		}
+		return first
+	})
+}
+
+// await observes the clusters until a check passes.
+func (w *world) await(check func(here, source *model.View) *failure) error {
+	deadline := time.Now().Add(settleTimeout)
+	for backoff := 100 * time.Millisecond; ; backoff = min(3*backoff, 5*time.Second) {
+		time.Sleep(backoff)
+		var source *model.View
+		here, err := w.here.observe((*observer).access, (*observer).extensions)
+		if err == nil && w.source != nil {
+			source, err = w.source.observe()
+		}
+		f := &failure{model.RuleState, "service", fmt.Sprint(err)}
+		if err == nil {
+			here.Stored = w.stored()
+			if f = check(here, source); f == nil {
+				return nil
+			}
+		}
+		if time.Now().After(deadline) || f.rule == model.RuleDeadline {
+			return f
+		}
+	}
+}
+
+// lastLines restores a new snapshot, deletes everything, and waits. It yields each line when the one
+// before it has been played.
+func (w *world) lastLines(yield func(string) bool) {
+	linef := func(format string, arguments ...any) bool { return yield(fmt.Sprintf(format, arguments...)) }
+	each := func(format string, names []string) bool {
+		return !slices.ContainsFunc(names, func(name string) bool { return !linef(format, name) })
+	}
+	here, remoteFlag := func() *model.Cluster { return w.model.Here }, ""
+	if here().Remote {
+		remoteFlag = " --adopt-remote"
+	}
+	// The restore would hide what has leaked until now.
+	ok := (!here().HasGarbage() || linef("env: wait %v", 4*model.Grace)) &&
+		linef("admin: kaas snapshots create last --replace") && linef("offline: kaas snapshots restore snapshot:last%s", remoteFlag) &&
+		each("admin: kaas snapshots delete %s --if-exists", keys(here().Snapshots)) &&
+		(here().Mirror == nil || linef("admin: kaas mirror pause %s", mirrorName)) &&
+		each("admin: kaas topics delete %s", keys(here().Topics))
+	if ok && len(here().Deleted) > 0 {
+		ok = linef("env: wait %v", here().SoftDeletion+model.Grace+5*time.Second)
+	}
+	_ = ok && linef("env: wait 5s") && linef("env: days %d", 1+int(here().RemoteDelay/day)*2)
+}
+
+func keys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

@@ -1,0 +1,256 @@
+package operations
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/rawconn"
+	"github.com/kaas-rs/kaas/kaas-broker/tests/operations/model"
+)
+
+// request plays a line of a client. Package model describes the arguments of each.
+type request struct {
+	model.Line
+	*site
+	*client
+	state *model.Cluster // before the line
+}
+
+var requests = map[string]func(*request) (output string, _ error){
+	"produce": (*request).produce, "send": (*request).send, "stage": (*request).stage, "end": (*request).end,
+	"commit": (*request).commit, "join": (*request).join, "leave": (*request).leave, "acknowledge": (*request).acknowledge,
+	"delete-offsets": (*request).deleteOffsets, "reassign": (*request).reassign, "replace-config": (*request).replaceConfig,
+	"inspect": (*request).inspect,
+}
+
+func (r *request) admin() *client { return r.site.client(model.Admin) }
+
+func (r *request) toGroup() route { return r.admin().coordinator(groupKey, r.Args[0]) }
+
+func (r *request) commit() (string, error) {
+	return "", tell(r.client, r.toGroup(), &kmsg.OffsetCommitRequest{
+		Version: 8, Group: r.Args[0], Generation: -1,
+		Topics: []kmsg.OffsetCommitRequestTopic{{Topic: r.Args[1], Partitions: []kmsg.OffsetCommitRequestTopicPartition{
+			{Partition: int32(r.Number(2)), Offset: int64(r.Number(3)), LeaderEpoch: -1},
+		}}},
+	})
+}
+
+func (r *request) join() (string, error) {
+	member := &client{site: r.site, user: r.user, id: r.Args[3], conns: map[int32]*rawconn.Conn{}}
+	defer member.close()
+	group, topics := r.Args[0], r.Args[1:2]
+	switch r.Args[2] {
+	case "consumer":
+		if r.state.Level < 3 {
+			return "", r.offered(kmsg.ConsumerGroupHeartbeat)
+		}
+		return "", tell(member, r.toGroup(), &kmsg.ConsumerGroupHeartbeatRequest{
+			Version: 1, Group: group, MemberID: uuid.NewString(), RebalanceTimeoutMillis: 2e9, SubscribedTopicNames: topics,
+			Topics: []kmsg.ConsumerGroupHeartbeatRequestTopic{},
+		})
+	case "share":
+		if r.state.Level < 4 {
+			return "", r.offered(kmsg.ShareGroupHeartbeat)
+		}
+		return "", tell(member, r.toGroup(), &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: group, MemberID: uuid.NewString(), SubscribedTopicNames: topics})
+	}
+	join := &kmsg.JoinGroupRequest{
+		Version: 5, Group: group, SessionTimeoutMillis: 2e9, RebalanceTimeoutMillis: 10_000, ProtocolType: "consumer",
+		Protocols: []kmsg.JoinGroupRequestProtocol{{Name: "range", Metadata: (&kmsg.ConsumerMemberMetadata{Topics: topics}).AppendTo(nil)}},
+	}
+	joined, err := ask[*kmsg.JoinGroupResponse](member, r.toGroup(), join)
+	if errors.Is(err, kerr.MemberIDRequired) {
+		join.MemberID = joined.MemberID
+		joined, err = ask[*kmsg.JoinGroupResponse](member, r.toGroup(), join)
+	}
+	if err != nil {
+		return "", err
+	}
+	assignment := kmsg.SyncGroupRequestGroupAssignment{MemberID: joined.MemberID, MemberAssignment: new(kmsg.ConsumerMemberAssignment).AppendTo(nil)}
+	return "", cmp.Or(
+		tell(member, r.toGroup(), &kmsg.SyncGroupRequest{
+			Version: 3, Group: group, Generation: joined.Generation, MemberID: joined.MemberID, GroupAssignment: []kmsg.SyncGroupRequestGroupAssignment{assignment},
+		}),
+		tell(member, r.toGroup(), &kmsg.HeartbeatRequest{Version: 3, Group: group, Generation: joined.Generation, MemberID: joined.MemberID}),
+	)
+}
+
+// offered is what a client checks before it uses a protocol.
+func (r *request) offered(key kmsg.Key) error {
+	response, err := ask[*kmsg.ApiVersionsResponse](r.client, r.anyBroker, &kmsg.ApiVersionsRequest{})
+	if err != nil {
+		return err
+	}
+	for _, api := range response.ApiKeys {
+		if api.ApiKey == key.Int16() {
+			return nil
+		}
+	}
+	return kerr.UnsupportedVersion
+}
+
+// leave asks for the member's id, because the member may be one that a restore has brought back.
+func (r *request) leave() (string, error) {
+	group := r.Args[0]
+	switch r.state.Groups[group].Protocol {
+	case "consumer":
+		described, err := ask[*kmsg.ConsumerGroupDescribeResponse](r.client, r.toGroup(), &kmsg.ConsumerGroupDescribeRequest{Groups: r.Args[:1]})
+		if err != nil {
+			return "", err
+		}
+		return "", tell(r.client, r.toGroup(), &kmsg.ConsumerGroupHeartbeatRequest{
+			Version: 1, Group: group, MemberID: described.Groups[0].Members[0].MemberID, MemberEpoch: -1, RebalanceTimeoutMillis: -1,
+		})
+	case "share":
+		described, err := ask[*kmsg.ShareGroupDescribeResponse](r.client, r.toGroup(), &kmsg.ShareGroupDescribeRequest{Version: 1, GroupIDs: r.Args[:1]})
+		if err != nil {
+			return "", err
+		}
+		return "", tell(r.client, r.toGroup(), &kmsg.ShareGroupHeartbeatRequest{Version: 1, GroupID: group, MemberID: described.Groups[0].Members[0].MemberID, MemberEpoch: -1})
+	}
+	described, err := ask[*kmsg.DescribeGroupsResponse](r.client, r.toGroup(), &kmsg.DescribeGroupsRequest{Version: 4, Groups: r.Args[:1]})
+	if err != nil {
+		return "", err
+	}
+	return "", tell(r.client, r.toGroup(), &kmsg.LeaveGroupRequest{Version: 2, Group: group, MemberID: described.Groups[0].Members[0].MemberID})
+}
+
+// acknowledge accepts records until it has as many as the line says, or none come.
+func (r *request) acknowledge() (output string, _ error) {
+	id, partition, member := r.ids[r.Args[1]], int32(r.Number(2)), uuid.NewString()
+	leader := r.admin().leader(r.Args[1], partition)
+	for left, empty := int32(r.Number(3)), 0; left > 0 && empty < 3; member = uuid.NewString() {
+		fetched, err := ask[*kmsg.ShareFetchResponse](r.client, leader, &kmsg.ShareFetchRequest{
+			Version: 2, GroupID: &r.Args[0], MemberID: &member, MaxWaitMillis: 500, MinBytes: 1, MaxBytes: 1 << 20, MaxRecords: left, ShareAcquireMode: 1,
+			Topics: []kmsg.ShareFetchRequestTopic{{TopicID: id, Partitions: []kmsg.ShareFetchRequestTopicPartition{{Partition: partition}}}},
+		})
+		if err != nil {
+			return output, err
+		}
+		accepted := kmsg.ShareAcknowledgeRequestTopicPartition{Partition: partition}
+		for _, row := range partitionsOf(fetched) {
+			records, _, err := decode(&kmsg.FetchResponseTopicPartition{RecordBatches: row.Records}, 0, kgo.ReadUncommitted())
+			if err != nil {
+				return output, err
+			}
+			for _, acquired := range row.AcquiredRecords {
+				accepted.AcknowledgementBatches = append(accepted.AcknowledgementBatches, kmsg.ShareAcknowledgeRequestTopicPartitionAcknowledgementBatch{
+					FirstOffset: acquired.FirstOffset, LastOffset: acquired.LastOffset, AcknowledgeTypes: []int8{int8(kgo.AckAccept)},
+				})
+				for _, record := range records {
+					if record.Offset >= acquired.FirstOffset && record.Offset <= acquired.LastOffset {
+						output, left = output+fmt.Sprintf("%d=%s ", record.Offset, record.Value), left-1
+					}
+				}
+			}
+		}
+		closing := &kmsg.ShareAcknowledgeRequest{Version: 2, GroupID: &r.Args[0], MemberID: &member, ShareSessionEpoch: -1}
+		if len(accepted.AcknowledgementBatches) == 0 {
+			empty++
+		} else {
+			closing.Topics = []kmsg.ShareAcknowledgeRequestTopic{{TopicID: id, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{accepted}}}
+		}
+		if err := tell(r.client, leader, closing); err != nil {
+			return output, err
+		}
+	}
+	return output, nil
+}
+
+func partitionsOf(fetched *kmsg.ShareFetchResponse) (rows []kmsg.ShareFetchResponseTopicPartition) {
+	for _, topic := range fetched.Topics {
+		rows = append(rows, topic.Partitions...)
+	}
+	return rows
+}
+
+func (r *request) deleteOffsets() (string, error) {
+	group, topic := r.Args[0], kmsg.OffsetDeleteRequestTopic{Topic: r.Args[1]}
+	if r.state.Groups[group].Share {
+		return "", tell(r.client, r.toGroup(), &kmsg.DeleteShareGroupOffsetsRequest{GroupID: group, Topics: []kmsg.DeleteShareGroupOffsetsRequestTopic{{Topic: topic.Topic}}})
+	}
+	for i := range r.state.Topics[topic.Topic].Partitions {
+		topic.Partitions = append(topic.Partitions, kmsg.OffsetDeleteRequestTopicPartition{Partition: int32(i)})
+	}
+	return "", tell(r.client, r.toGroup(), &kmsg.OffsetDeleteRequest{Group: group, Topics: []kmsg.OffsetDeleteRequestTopic{topic}})
+}
+
+func (r *request) reassign() (string, error) {
+	topic, partition := r.Args[0], int32(r.Number(1))
+	err := tell(r.client, r.anyBroker, &kmsg.AlterPartitionAssignmentsRequest{
+		TimeoutMillis: 30_000, Topics: []kmsg.AlterPartitionAssignmentsRequestTopic{{Topic: topic, Partitions: []kmsg.AlterPartitionAssignmentsRequestTopicPartition{
+			{Partition: partition, Replicas: []int32{int32(r.Number(2))}},
+		}}},
+	})
+	if err != nil {
+		return "", err
+	}
+	elected := tell(r.client, r.anyBroker, &kmsg.ElectLeadersRequest{
+		Version: 2, TimeoutMillis: 30_000, Topics: []kmsg.ElectLeadersRequestTopic{{Topic: topic, Partitions: []int32{partition}}},
+	})
+	if errors.Is(elected, kerr.ElectionNotNeeded) {
+		elected = nil
+	}
+	return "", cmp.Or(elected, tell(r.client, r.anyBroker, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: 30_000}))
+}
+
+func (r *request) replaceConfig() (string, error) {
+	resource := kmsg.AlterConfigsRequestResource{ResourceType: kmsg.ConfigResourceTypeTopic, ResourceName: r.Args[0]}
+	for _, pair := range r.Args[1:] {
+		key, value, _ := strings.Cut(pair, "=")
+		resource.Configs = append(resource.Configs, kmsg.AlterConfigsRequestResourceConfig{Name: key, Value: &value})
+	}
+	return "", tell(r.client, r.anyBroker, &kmsg.AlterConfigsRequest{Version: 2, Resources: []kmsg.AlterConfigsRequestResource{resource}})
+}
+
+func (r *request) inspect() (string, error) {
+	topic, index := r.Args[0], int32(r.Number(1))
+	described, err := ask[*kmsg.DescribeTopicPartitionsResponse](r.client, r.anyBroker,
+		&kmsg.DescribeTopicPartitionsRequest{Topics: []kmsg.DescribeTopicPartitionsRequestTopic{{Topic: topic}}, ResponsePartitionLimit: 100})
+	if err != nil {
+		return "", err
+	}
+	epoch := kmsg.OffsetForLeaderEpochRequestTopicPartition{Partition: index, CurrentLeaderEpoch: -1, LeaderEpoch: described.Topics[0].Partitions[index].LeaderEpoch}
+	ends, err := ask[*kmsg.OffsetForLeaderEpochResponse](r.client, r.leader(topic, index), &kmsg.OffsetForLeaderEpochRequest{
+		Version: 4, ReplicaID: -1, Topics: []kmsg.OffsetForLeaderEpochRequestTopic{{Topic: topic, Partitions: []kmsg.OffsetForLeaderEpochRequestTopicPartition{epoch}}},
+	})
+	if err != nil {
+		return "", err
+	}
+	producers, err := ask[*kmsg.DescribeProducersResponse](r.client, r.leader(topic, index),
+		&kmsg.DescribeProducersRequest{Topics: []kmsg.DescribeProducersRequestTopic{{Topic: topic, Partitions: []int32{index}}}})
+	if err != nil {
+		return "", err
+	}
+	open := 0
+	for _, p := range producers.Topics[0].Partitions[0].ActiveProducers {
+		if p.CurrentTxnStartOffset >= 0 {
+			open++
+		}
+	}
+	return fmt.Sprintf("the epoch ends at %d; %d open transactions", ends.Topics[0].Partitions[0].EndOffset, open),
+		tell(r.client, r.anyBroker, &kmsg.DescribeClusterRequest{})
+}
+
+// restart is an event of the environment: restart NODE stop|kill|power-off
+func (w *world) restart(l model.Line) {
+	switch p := w.here.Process(l.Number(0)); l.Args[1] {
+	case "stop":
+		_ = p.Stop() // the cluster reports an error
+	case "kill":
+		p.Kill()
+	default:
+		p.PowerOff()
+	}
+	time.Sleep(time.Second)
+	w.start()
+}
