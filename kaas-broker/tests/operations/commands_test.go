@@ -177,6 +177,10 @@ func (w *world) execute(ctx context.Context, l model.Line, dryRun bool) (o outco
 func (w *world) runOffline(ctx context.Context, l model.Line, args []string) outcome {
 	w.stop()
 	switch cluster, clusterDir := w.here.Volume(testcluster.ClusterDir).Direct, w.here.ClusterPath("."); {
+	case l.Has("cluster-dir-only"):
+		w.remove(cluster, clusterDir, func(name string) bool { return name != snapshotsDir })
+	case l.Has("lost-volume"):
+		w.remove(w.here.Volume(l.Value("lost-volume")).Direct, ".", everything)
 	case l.Verb == "kaas snapshots restore":
 		for _, volume := range w.here.volumes {
 			w.remove(w.here.Volume(volume).Direct, ".", func(name string) bool { return name != snapshotsDir || strings.HasPrefix(l.Args[0], "backup:") })

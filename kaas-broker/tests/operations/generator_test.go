@@ -37,11 +37,16 @@ type generator struct {
 	values   int
 }
 
-func newGenerator(seed uint64) *generator {
+// newGenerator draws the features, unless it is given some.
+func newGenerator(seed uint64, features ...string) *generator {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 1)), seed: seed, features: map[string]bool{"": true}}
-	all := allFeatures()
-	for _, i := range g.Perm(len(all))[:featuresPerScript] {
-		g.features[all[i]] = true
+	if len(features) == 0 {
+		features = allFeatures()
+		g.Shuffle(len(features), func(i, j int) { features[i], features[j] = features[j], features[i] })
+		features = features[:featuresPerScript]
+	}
+	for _, feature := range features {
+		g.features[feature] = true
 	}
 	return g
 }
@@ -114,7 +119,7 @@ func (g *generator) line(enabled []step) string {
 				text += " --dry-run"
 			}
 			// An interrupted clone cannot get its groups, as its error says.
-			if s.repeatable && !(l.Verb == "kaas topics clone" && l.Has("groups")) && g.IntN(6) == 0 {
+			if s.repeatable && !(l.Verb == "kaas topics clone" && l.Has("groups")) && g.IntN(5) == 0 || l.Verb == "create" && g.here().Brokers > 1 {
 				text += g.fault(l)
 			}
 			return text
@@ -141,6 +146,8 @@ func (g *generator) fault(l model.Line) string {
 	switch {
 	case l.Actor == model.Source:
 		return ""
+	case l.Verb == "create":
+		return " ! kill " + after + " controller"
 	case l.Actor == model.Offline || strings.HasPrefix(l.Verb, "kaas") && g.IntN(2) == 0:
 		return " ! cancel " + after
 	}

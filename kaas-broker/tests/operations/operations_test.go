@@ -87,9 +87,10 @@ func reported(r bubble.Result, prefix string) (texts []string) {
 func scriptOf(r bubble.Result) []string { return reported(r, scriptPrefix) }
 
 // playScript draws a script from the seed, unless it is given one.
-func playScript(t *testing.T, seed uint64, script string) {
+func playScript(t *testing.T, seed uint64, script string) { playWith(t, newGenerator(seed), script) }
+
+func playWith(t *testing.T, g *generator, script string) {
 	given := slices.DeleteFunc(strings.Split(script, "\n"), func(line string) bool { return line == "" || line[0] == '#' })
-	g := newGenerator(seed)
 	header := g.header()
 	if len(given) > 0 {
 		header = given[0]
@@ -114,8 +115,6 @@ func playScript(t *testing.T, seed uint64, script string) {
 		fmt.Println(brokenPrefix + f.signature())
 		t.Error(abbreviate(err.Error()))
 		return
-	} else if err != nil {
-		t.Log(err)
 	}
 	fmt.Println(usedPrefix + strings.Join(keys(w.used), ","))
 }

@@ -25,7 +25,8 @@ func (f *failure) signature() string { return f.rule + " " + strings.Fields(f.su
 // play plays a line, and checks all rules.
 func (w *world) play(l model.Line) error {
 	w.model.Begin(time.Now())
-	if w.model.Predict(l).Undefined || l.Actor == model.Source && w.source == nil || l.Has("source-config") && w.source == nil {
+	early := w.model.Predict(l)
+	if early.Undefined || w.source == nil && (l.Actor == model.Source || l.Has("source-config")) {
 		return nil
 	}
 	var dry *outcome
@@ -34,17 +35,15 @@ func (w *world) play(l model.Line) error {
 		if err := w.settle("dry-run", w.model); err != nil {
 			return err
 		}
-		if w.model.Begin(time.Now()); w.model.Predict(l).Undefined {
+		w.model.Begin(time.Now())
+		if early = w.model.Predict(l); early.Undefined {
 			return nil
 		}
 	}
 	o, interrupted := w.executeWithFault(l)
-	w.model.Tick(time.Now())
-	p := w.model.Predict(l)
+	p := w.predictAgain(l, early)
 	switch {
-	case p.Undefined: // something has expired meanwhile, so nothing more can be judged
-		return errOutrun
-	case interrupted && o.err != nil && p.After != nil:
+	case interrupted && o.err != nil && p.After != nil && requests[l.Verb] == nil: // clients retry by themselves
 		return w.finish(l, p)
 	case o.err == nil && p.Refusal != nil:
 		return &failure{"outcome", "success", fmt.Sprintf("it must be refused: %v\n%s", p.Refusal, o.output)}
@@ -67,7 +66,15 @@ func (w *world) play(l model.Line) error {
 	return w.accept(l, p, interrupted)
 }
 
-var errOutrun = fmt.Errorf("the model has lost track")
+// predictAgain allows for what may have expired while a line was played.
+func (w *world) predictAgain(l model.Line, early model.Prediction) model.Prediction {
+	w.model.Tick(time.Now())
+	if p := w.model.Predict(l); !p.Undefined {
+		return p
+	}
+	early.MayFail = true
+	return early
+}
 
 func (w *world) checkDryRun(l model.Line, dry, actual outcome, p model.Prediction) error {
 	if (dry.err == nil) != (actual.err == nil) {
@@ -167,14 +174,10 @@ func (w *world) finish(l model.Line, p model.Prediction) error {
 			again.Flags = append(slices.DeleteFunc(slices.Clone(l.Flags), func(flag string) bool { return flag == "groups" }), "groups-only")
 			o = w.execute(context.Background(), again, false)
 		}
-		if o.err != nil && p.MayFail {
-			return errOutrun
+		if o.err != nil && w.predictAgain(l, p).MayFail {
+			return w.settle("refusal", w.model)
 		}
-		w.model.Tick(time.Now())
-		if p = w.model.Predict(l); p.After == nil {
-			return errOutrun
-		}
-		if err := w.accept(l, p, true); err != nil {
+		if err := w.accept(l, w.predictAgain(l, p), true); err != nil {
 			return fmt.Errorf("%w\nthe repeat has said:\n%s", err, o.output)
 		}
 		return nil
@@ -246,6 +249,7 @@ func (w *world) lastLines(yield func(string) bool) {
 	}
 	// The restore would hide what has leaked until now.
 	ok := (!here().HasGarbage() || linef("env: wait %v", 4*model.Grace)) &&
+		(!here().Remote || linef("admin: kaas format-level set 4")) &&
 		linef("admin: kaas snapshots create last --replace") && linef("offline: kaas snapshots restore snapshot:last%s", remoteFlag) &&
 		each("admin: kaas snapshots delete %s --if-exists", keys(here().Snapshots)) &&
 		(here().Mirror == nil || linef("admin: kaas mirror pause %s", mirrorName)) &&

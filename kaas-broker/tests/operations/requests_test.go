@@ -28,7 +28,7 @@ var requests = map[string]func(*request) (output string, _ error){
 	"produce": (*request).produce, "send": (*request).send, "stage": (*request).stage, "end": (*request).end,
 	"commit": (*request).commit, "join": (*request).join, "leave": (*request).leave, "acknowledge": (*request).acknowledge,
 	"delete-offsets": (*request).deleteOffsets, "reassign": (*request).reassign, "replace-config": (*request).replaceConfig,
-	"inspect": (*request).inspect,
+	"inspect": (*request).inspect, "create": (*request).create,
 }
 
 func (r *request) admin() *client { return r.site.client(model.Admin) }
@@ -201,6 +201,13 @@ func (r *request) reassign() (string, error) {
 		elected = nil
 	}
 	return "", cmp.Or(elected, tell(r.client, r.anyBroker, &kmsg.ListPartitionReassignmentsRequest{TimeoutMillis: 30_000}))
+}
+
+// create asks a broker that forwards the request, and so must learn its outcome also from the next controller.
+func (r *request) create() (string, error) {
+	return "", tell(r.client, toNode(int32(r.Controller()%r.Size()+1)), &kmsg.CreateTopicsRequest{
+		Version: 7, TimeoutMillis: 30_000, Topics: []kmsg.CreateTopicsRequestTopic{{Topic: r.Args[0], NumPartitions: 1, ReplicationFactor: 1}},
+	})
 }
 
 func (r *request) replaceConfig() (string, error) {

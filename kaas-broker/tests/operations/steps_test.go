@@ -82,6 +82,7 @@ var topicSteps = []step{
 	{"", 4, "kaas topics create --partitions --replication-factor --config --if-not-exists --dry-run", repeatable, func(g *generator) string {
 		return line("%s: kaas topics create %s%s%s%s", g.user(), g.anyTopic(), g.pick("", " --partitions=2", " --replication-factor=2"), g.configFlags(), g.maybe(8, " --if-not-exists"))
 	}},
+	{"", 1, "create", once, func(g *generator) string { return "admin: create " + g.anyTopic() }},
 	{"", 2, "kaas topics delete --if-exists --dry-run", repeatable, func(g *generator) string {
 		return line("%s: kaas topics delete %s%s", g.user(), g.topic(), g.maybe(6, " --if-exists"))
 	}},
@@ -189,6 +190,9 @@ var copySteps = []step{
 	{"restores", 3, "kaas snapshots restore --skip-records --adopt-remote", repeatable, func(g *generator) string {
 		return line("%s: kaas snapshots restore %s%s%s", g.pick(model.Offline, model.Offline, model.Admin), g.copyOfCluster(), g.maybe(4, " --skip-records"), g.remoteFlag())
 	}},
+	{"restores", 1, "kaas snapshots restore --cluster-dir-only", repeatable, func(g *generator) string {
+		return line("offline: kaas snapshots restore %s --cluster-dir-only", g.copyOfCluster())
+	}},
 	{"restores", 1, "kaas snapshots verify --records --share", once, func(g *generator) string {
 		return line("admin: kaas snapshots verify %s%s", g.copyOfCluster(), g.pick("", " --records", " --share=50%"))
 	}},
@@ -282,6 +286,7 @@ var clusterSteps = []step{
 	{"repairs", 3, "kaas repair-volumes --rebuild-assignment --rebuild-cluster-dir --adopt-remote", repeatable, func(g *generator) string {
 		return g.pick("offline", "offline", "admin") + ": kaas repair-volumes" + g.pick(g.remoteFlag(), g.remoteFlag(), " --rebuild-assignment", " --rebuild-cluster-dir")
 	}},
+	{"repairs", 1, "kaas repair-volumes --lost-volume", repeatable, always("offline: kaas repair-volumes --lost-volume=bulk")},
 	{"repairs", 1, "kaas rotate-keys --dry-run", repeatable, func(g *generator) string { return g.pick("offline", "admin") + ": kaas rotate-keys" }},
 	{"repairs", 1, "kaas free-space --delete-topic --delete-snapshot --force --dry-run", once, func(g *generator) string {
 		return "admin: kaas free-space " + g.pick("--delete-snapshot="+g.snapshot(), "--delete-topic="+g.topic()+g.pick("", "@0", " --force"))

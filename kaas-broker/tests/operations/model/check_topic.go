@@ -23,7 +23,10 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		}
 		t.Config["retention.ms"], t.Config["retention.bytes"] = "-1", "-1"
 	}
-	t.adopted = false
+	if t.mayPause && seen.Config[cleanupPaused] == "true" {
+		t.Config[cleanupPaused] = "true"
+	}
+	t.adopted, t.mayPause = false, false
 	c.expect("config of "+t.Name, seen.Config, t.Config)
 	c.expect("partitions of "+t.Name, len(seen.Partitions), len(t.Partitions))
 	for i := range min(len(seen.Partitions), len(t.Partitions)) {
@@ -37,7 +40,7 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		p.volumes, p.leader, p.evicted, p.localStart = []string{got.Volume}, 0, false, got.LocalStart
 		c.checkBounds(name, p, got)
 		c.checkRecords(name, p, got)
-		c.checkPositions(name, p, got)
+		c.checkPositions(name, p, got, i == 0)
 	}
 }
 
@@ -79,7 +82,7 @@ func (c *checker) checkRecords(name string, p *Partition, got *PartitionView) {
 	c.expect("committed records of "+name, got.Committed, committed)
 }
 
-func (c *checker) checkPositions(name string, p *Partition, got *PartitionView) {
+func (c *checker) checkPositions(name string, p *Partition, got *PartitionView, first bool) {
 	for _, group := range sorted(p.positions) {
 		at, subject := p.positions[group], "offset of "+group+" in "+name
 		offset, present := got.Positions[group]
@@ -94,7 +97,12 @@ func (c *checker) checkPositions(name string, p *Partition, got *PartitionView) 
 		at.low, at.high = offset, offset
 	}
 	for _, group := range missing(setOf(got.Positions), setOf(p.positions)) {
-		c.refuseOthers("offset of ", []string{group + " in " + name})
+		// A share group reads a partition that is added later from its first record.
+		if g, offset := c.Groups[group], got.Positions[group]; g != nil && g.Share && !first && offset <= p.start {
+			p.positions[group] = &position{low: offset, high: offset}
+		} else {
+			c.refuseOthers("offset of ", []string{group + " in " + name})
+		}
 	}
 }
 

@@ -158,13 +158,28 @@ func (s *step) leaveNewerProtocols() (err error) {
 	return err
 }
 
+// isPlain reports whether the volumes hold only live topics. For others, the outcome of a repair
+// depends on what it finds.
+func (s *step) isPlain() bool {
+	return !s.everTiered && s.Mirror == nil && len(s.Deleted)+len(s.garbage)+len(s.following()) == 0
+}
+
 // repairVolumes is played after the files that its flag replaces have been removed.
 func (s *step) repairVolumes() error {
-	s.repair(s.Cluster)
-	if !s.Has("rebuild-assignment") && !s.Has("rebuild-cluster-dir") {
-		return nil
+	if s.Has("lost-volume") {
+		if !s.isPlain() || len(s.Snapshots) > 0 || len(s.Volumes) == 1 {
+			return errUndefined
+		}
+		s.eachPartition(func(t *Topic, p *Partition) {
+			if p.volumes[0] == s.Value("lost-volume") {
+				*p, t.mayPause = Partition{positions: p.positions, volumes: s.Volumes}, true
+			}
+		})
 	}
-	if s.everTiered || s.Mirror != nil || len(s.Deleted) > 0 || len(s.garbage) > 0 || len(s.following()) > 0 {
+	if err := s.repair(s.Cluster); err != nil || !s.Has("rebuild-assignment") && !s.Has("rebuild-cluster-dir") {
+		return err
+	}
+	if !s.isPlain() {
 		return errUndefined
 	}
 	for _, t := range s.Topics {

@@ -113,6 +113,9 @@ func (s *step) restoreCluster() error {
 	if s.Actor != Offline {
 		return errors.New("the directories are not empty")
 	}
+	if s.Has("cluster-dir-only") {
+		return s.restoreClusterDir(snapshot)
+	}
 	restored := snapshot.content()
 	restored.Snapshots, restored.garbage = s.Snapshots, map[string]*expiry{}
 	if strings.HasPrefix(s.Args[0], "backup:") { // the volumes are lost
@@ -128,8 +131,31 @@ func (s *step) restoreCluster() error {
 	restored.postponeExpiry(s.began.Sub(snapshot.taken))
 	s.Here = restored
 	s.restores++
-	s.repair(restored)
-	return nil
+	return s.repair(restored)
+}
+
+// restoreClusterDir keeps the topics and their records, and takes everything else from a snapshot.
+func (s *step) restoreClusterDir(snapshot *Snapshot) error {
+	old := snapshot.content()
+	old.postponeExpiry(s.began.Sub(snapshot.taken))
+	for _, was := range old.Topics {
+		if t := s.Topics[was.Name]; t == nil || t.Serial != was.Serial || !maps.Equal(t.Config, was.Config) {
+			return errUndefined
+		}
+	}
+	if !s.isPlain() || old.Mirror != nil || old.Level != s.Level || snapshot.restores != s.restores {
+		return errUndefined
+	}
+	s.Groups, s.ACLs, s.Passwords, s.Settings = old.Groups, old.ACLs, old.Passwords, old.Settings
+	for _, t := range s.Topics {
+		t.mayPause = true
+		for i, p := range t.Partitions {
+			if clear(p.positions); old.Topics[t.Name] != nil && i < len(old.Topics[t.Name].Partitions) {
+				p.positions = old.Topics[t.Name].Partitions[i].positions
+			}
+		}
+	}
+	return cmp.Or(undefinedIf(len(old.Transactions) > 0), s.repair(s.Cluster))
 }
 
 // lostRemotely returns the records of a snapshot's topic that the remote store may have deleted since.
@@ -150,7 +176,7 @@ func (s *step) lostRemotely(snapshot *Snapshot, t *Topic) (lost []*record) {
 }
 
 // repair is what kaas repair-volumes does to a sound cluster, and the last step of a restore.
-func (s *step) repair(c *Cluster) {
+func (s *step) repair(c *Cluster) error {
 	s.disowned = s.backedUp
 	for _, id := range sorted(c.Transactions) {
 		s.settle(c, id, false)
@@ -162,6 +188,7 @@ func (s *step) repair(c *Cluster) {
 		t.adopted = s.everTiered
 		s.touch(t)
 	})
+	return undefinedIf(s.everTiered && c.Level < highestLevel) // the store cannot be adopted
 }
 
 func (t *Topic) label(partition int) string { return fmt.Sprintf("%s/%d", t.Name, partition) }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // Prediction is the outcome of a line.
@@ -91,7 +92,10 @@ func (s *step) touch(topics ...*Topic) {
 
 // topic finds a live topic, on which the actor needs some operations.
 func (s *step) topic(name string, operations ...string) (*Topic, error) {
-	if err := s.needs("topic", name, append(operations, "describe")...); err != nil {
+	if strings.HasPrefix(s.Verb, "kaas ") { // a command first looks the topic up
+		operations = append(operations, "describe")
+	}
+	if err := s.needs("topic", name, operations...); err != nil {
 		return nil, err
 	}
 	t := s.Topics[name]

@@ -66,6 +66,8 @@ type Topic struct {
 	deletion *deletion
 	// adopted means that an adoption of the remote store may just have protected its objects.
 	adopted bool
+	// mayPause means that a repair may just have paused its cleanup.
+	mayPause bool
 }
 
 type deletion struct {

@@ -20,6 +20,7 @@ var topicRules = map[string]rule{
 	"kaas config unset":          func(s *step) error { return s.configure(nil, s.Args) },
 	"kaas config describe":       (*step).describeConfig,
 	"kaas apply":                 (*step).apply,
+	"create":                     (*step).createTopic,
 	"replace-config":             (*step).replaceConfig,
 }
 

@@ -1,0 +1,66 @@
+package operations
+
+import (
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-broker/tests/bubble"
+)
+
+const internal = "../../internal/"
+
+// finds wants a seed with some features to fail for each mistake. Most of them have no other test.
+func finds(t *testing.T, features []string, mistakes map[string]bubble.Change) {
+	bubble.Finds(t, 100, mistakes, func(t *testing.T, seed uint64) { playWith(t, newGenerator(seed, features...), "") })
+}
+
+func TestCloneMistakesAreFound(t *testing.T) {
+	finds(t, []string{"clones", "transactions", "mirror", "tiering"}, map[string]bubble.Change{
+		"a clone keeps the producers of its source": {
+			File: "../../../kaas-storage/detach.go",
+			Old:  "	p.transactions.Forget(p.producers.Trim(0))\n",
+		},
+		"a clone commits open transactions": {
+			File: internal + "cluster/snapshot/clonebuilder.go",
+			Old:  "return commits.Include(open, p.TopicID, p.Index)",
+			New:  "return true",
+		},
+		"a topic is cloned without its remote records": {
+			File: internal + "cluster/snapshot/clonebuilder.go",
+			Old:  "!partition.Tiers().Remote {\n		return partition.Detach(ctx)",
+			New:  "!partition.Tiers().Remote {\n		_ = partition.Detach(ctx)\n		return nil",
+		},
+		"a topic is cloned while it follows a mirror": {
+			File: internal + "metadata/metastore/clone.go",
+			Old:  "case n.Source.Mirror.Follows():",
+			New:  "case false:",
+		},
+	})
+}
+
+func TestAccessMistakesAreFound(t *testing.T) {
+	finds(t, []string{"acls", "clones", "level"}, map[string]bubble.Change{
+		"a snapshot never expires": {
+			File: internal + "cluster/snapshot/remove.go",
+			Old:  "!m.earlier().Before(s.Expires)",
+			New:  "false",
+		},
+		"any user may change the format level": {
+			File: internal + "kafka/api/update_features.go",
+			Old:  "!h.mayCluster(r.Conn, auth.Alter)",
+			New:  "!h.mayCluster(r.Conn, auth.Alter) && false",
+		},
+	})
+}
+
+func TestInterruptionMistakesAreFound(t *testing.T) {
+	finds(t, []string{"brokers"}, map[string]bubble.Change{
+		"a creation is not repeated at the next controller": {
+			File: internal + "kafka/api/table.go",
+			Old:  "Repeatable: true, // a topic remembers the request that created it",
+		},
+		"a creation stops when its client leaves": {
+			File: internal + "metadata/metastore/create.go",
+			Old:  "	ctx = context.WithoutCancel(ctx)\n",
+		},
+	})
+}
