@@ -42,6 +42,7 @@ type partition struct {
 	key   assignment.Key
 	topic *assignment.Topic // nil for a slot
 	row   assignment.Partition
+	use   func(context.Context, *storage.Partition) error // nil except in Borrow
 }
 
 func (p partition) softDeleted() bool { return p.topic != nil && p.topic.State == assignment.Kept }
@@ -130,7 +131,7 @@ func partitionsIn(a *assignment.Assignment, state assignment.TopicState) []parti
 			continue
 		}
 		for i, row := range t.Partitions {
-			all = append(all, partition{assignment.Key{Topic: t.ID, Partition: int32(i)}, t, row})
+			all = append(all, partition{key: assignment.Key{Topic: t.ID, Partition: int32(i)}, topic: t, row: row})
 		}
 	}
 	return all
@@ -203,11 +204,10 @@ func (u *Unbinder) unbindIn(ctx context.Context, p partition, home assignment.Ho
 	} else if err != nil {
 		return err
 	}
-	if err := taken.Handover(ctx); err != nil {
-		taken.Abandon()
-		return err
+	if p.use != nil {
+		err = p.use(ctx, taken)
 	}
-	return nil
+	return errors.Join(err, taken.Handover(ctx)) // which abandons the partition if it fails
 }
 
 func isUnbound(v *storage.Volume, location string) bool {
