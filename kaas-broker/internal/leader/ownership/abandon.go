@@ -30,6 +30,13 @@ func (m *Manager) Abandon(ctx context.Context, id uuid.UUID) error {
 	}
 }
 
+// HasTopic reports whether partitions of a topic may be open here, or are still being closed.
+func (m *Manager) HasTopic(id uuid.UUID) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.topics[id] != nil || m.departing[id] != nil
+}
+
 // dropLocked forgets a topic and begins to close what is open of it.
 func (m *Manager) dropLocked(topic *catalog.Topic) {
 	delete(m.topics, topic.ID)

@@ -81,6 +81,13 @@ func (f *Follower) Applied() assignment.Version {
 	return f.applied.Version
 }
 
+// Assignment is the one that the catalog shows. It also has the topics that are not live.
+func (f *Follower) Assignment() *assignment.Assignment {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	return f.applied
+}
+
 // differ reports whether there is a difference beside the leaders.
 func differ(before, now *assignment.Topic) bool {
 	return before != now &&
