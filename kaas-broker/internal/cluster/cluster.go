@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
@@ -32,6 +33,7 @@ type Options struct {
 
 	Follower   *catalog.Follower
 	Advertised *listeners.Advertised
+	Journals   *journals.Store
 	// Listen and Dial are for the connections between brokers. nil: TCP.
 	Listen listeners.ListenFunc
 	Dial   func(ctx context.Context, network, address string) (net.Conn, error)
@@ -196,6 +198,18 @@ func (o *Options) readMetadata() (*assignment.Assignment, error) {
 // localMarkers writes transaction markers into the partitions that this broker leads.
 func (o *Options) localMarkers() delivery.Local {
 	return delivery.Local{Partitions: ledPartitions{o.Catalog, o.DataPlane}, Logger: o.Logger}
+}
+
+// deletedMarkers writes transaction markers into soft-deleted topics. confirm is that of
+// delivery.Deleted.
+func (o *Options) deletedMarkers(confirm func(context.Context) error) *delivery.Deleted {
+	return &delivery.Deleted{
+		Store: o.Journals, Current: o.Follower.Assignment, Confirm: confirm, Logger: o.Logger,
+		IsOpen: func(id uuid.UUID) bool {
+			plane, err := o.DataPlane.Get()
+			return err != nil || plane.Partitions.HasTopic(id)
+		},
+	}
 }
 
 // ledPartitions finds partitions by the ids of their topics.

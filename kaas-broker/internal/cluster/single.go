@@ -65,7 +65,8 @@ func (s *Single) ConfigureOwnership(o *ownership.Options) {
 // ConfigureCoordinator implements Lifecycle.
 func (s *Single) ConfigureCoordinator(o *coordinator.Options) {
 	node := s.options.Config.BrokerID
-	o.Delivery = delivery.Markers{Self: node, Leaders: soleLeader{node, s.options.Catalog}, Local: s.options.localMarkers()}
+	deleted := s.options.deletedMarkers(func(context.Context) error { return s.options.Stores.Claim.Check() })
+	o.Delivery = delivery.Markers{Self: node, Leaders: soleLeader{node, s.options.Catalog}, Local: s.options.localMarkers(), Deleted: deleted}
 }
 
 // Attach implements Lifecycle. It begins the first term, which reads the topics.

@@ -22,8 +22,8 @@ type Leaders interface {
 	// Leader returns false for a partition that this broker does not know. A partition whose claim
 	// this broker holds is its own, whatever the assignment says. Leader never blocks.
 	Leader(key peer.Key) (Leader, bool)
-	// TopicGone asks the controller about a topic that this broker does not know. True is final:
-	// the topic is deleted for good. An error means that the answer is unknown.
+	// TopicGone asks the controller about a topic that this broker does not know. True means
+	// that it is deleted or soft-deleted. An error means that the answer is unknown.
 	TopicGone(ctx context.Context, id uuid.UUID) (bool, error)
 }
 

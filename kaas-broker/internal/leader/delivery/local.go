@@ -46,12 +46,18 @@ func (l Local) WriteMarkers(ctx context.Context, m coordinator.Marker, to []coor
 	return errs
 }
 
-// mark begins to write one marker, and returns how to wait for what its answer rests on.
 func (l Local) mark(m coordinator.Marker, at coordinator.TransactionPartition) (func(context.Context) error, error) {
 	p, err := l.Partitions.Partition(at.TopicID, at.Partition)
 	if err != nil {
 		return nil, err
 	}
+	return appendMarker(p, m, at, l.Logger)
+}
+
+// appendMarker begins to write one marker, and returns how to wait for what its answer rests on.
+func appendMarker(
+	p *storage.Partition, m coordinator.Marker, at coordinator.TransactionPartition, logger zerolog.Logger,
+) (func(context.Context) error, error) {
 	ticket, err := p.AppendMarker(storage.MarkerAppend{
 		ProducerID: m.ProducerID, Epoch: m.ProducerEpoch,
 		Marker: batch.Marker{Commit: m.Commit, CoordinatorEpoch: m.CoordinatorEpoch, Identity: m.Identity, HasIdentity: true},
@@ -62,7 +68,7 @@ func (l Local) mark(m coordinator.Marker, at coordinator.TransactionPartition) (
 	case errors.Is(err, storage.ErrProducerEpoch) && !isOpen(p, m.ProducerID):
 		// An administrator has ended the transaction with a later epoch. The marker would be
 		// refused for ever.
-		l.Logger.Warn().Err(err).Str("transactional_id", m.TransactionalID).Str("topic", at.Topic).Int32("partition", at.Partition).
+		logger.Warn().Err(err).Str("transactional_id", m.TransactionalID).Str("topic", at.Topic).Int32("partition", at.Partition).
 			Msg("transaction had been ended by an administrator")
 		end := p.Offsets().LogEnd
 		return func(ctx context.Context) error { return awaitWatermark(ctx, p, end) }, nil

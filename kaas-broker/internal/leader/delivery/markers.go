@@ -11,7 +11,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
-// Writer writes markers into partitions that it leads, with one error for each: a Local, or a peer.
+// Writer writes markers into partitions, with one error for each: a Local, a Deleted, or a peer.
 type Writer interface {
 	WriteMarkers(ctx context.Context, m coordinator.Marker, to []coordinator.TransactionPartition) []error
 }
@@ -22,6 +22,7 @@ type Markers struct {
 	Leaders Leaders
 	Local   Writer
 	Remote  Remote
+	Deleted Writer // for the topics that Leaders.TopicGone reports
 }
 
 var _ coordinator.Delivery = Markers{}
@@ -36,7 +37,11 @@ func (d Markers) Deliver(ctx context.Context, m coordinator.Marker, to []coordin
 	}
 	for id, places := range routes.unknown {
 		work.Go(func() {
-			err := d.resolve(ctx, id)
+			err := d.checkDeleted(ctx, id)
+			if err == nil {
+				(&route{to: d.Deleted, places: places}).write(ctx, m, to, errs)
+				return
+			}
 			for _, i := range places {
 				errs[i] = err
 			}
@@ -104,10 +109,9 @@ func (r *route) write(ctx context.Context, m coordinator.Marker, to []coordinato
 	}
 }
 
-// resolve says what becomes of the markers for a topic that is not known here. That alone does not
-// mean that it was deleted: this broker may be behind, and a marker that counts as placed and is
-// not tears a committed transaction.
-func (d Markers) resolve(ctx context.Context, id uuid.UUID) error {
+// checkDeleted returns nil if a topic that is not known here has been deleted. This broker may only
+// be behind, and a marker that counts as placed and is not tears a committed transaction.
+func (d Markers) checkDeleted(ctx context.Context, id uuid.UUID) error {
 	ctx, cancel := context.WithTimeout(ctx, peerTimeout)
 	defer cancel()
 	gone, err := d.Leaders.TopicGone(ctx, id)

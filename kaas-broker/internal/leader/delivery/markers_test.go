@@ -23,7 +23,7 @@ func routed(topics ...uuid.UUID) (delivery.Markers, *leaders, *network) {
 			know.lead(peer.Key{Topic: id, Partition: int32(index)}, delivery.Leader{Node: int32(index + 1), Address: address})
 		}
 	}
-	return delivery.Markers{Self: 1, Leaders: know, Local: net.at("here"), Remote: net.at}, know, net
+	return delivery.Markers{Self: 1, Leaders: know, Local: net.at("here"), Remote: net.at, Deleted: net.at("deleted")}, know, net
 }
 
 func in(topic string, id uuid.UUID, index int32) coordinator.TransactionPartition {
@@ -55,7 +55,7 @@ func TestMarkersGoToTheLeaders(t *testing.T) {
 // Only the controller's word that a topic is gone makes its marker count as placed.
 func TestMarkersForUnknownTopics(t *testing.T) {
 	known, gone, behind := uuid.New(), uuid.New(), uuid.New()
-	d, know, _ := routed(known)
+	d, know, net := routed(known)
 	know.gone[gone] = true
 	to := []coordinator.TransactionPartition{in("gone", gone, 0), in("gone", gone, 1), in("behind", behind, 0), in("grown", known, 50), in("known", known, 1)}
 	errs := d.Deliver(t.Context(), coordinator.Marker{}, to)
@@ -63,6 +63,9 @@ func TestMarkersForUnknownTopics(t *testing.T) {
 		if (errs[i] == nil) != placed {
 			t.Errorf("%s: %v", to[i].Topic, errs[i])
 		}
+	}
+	if want := []string{"deleted gone-0 gone-1", "two:1 known-1"}; !slices.Equal(net.noted(), want) {
+		t.Errorf("asked %q, want %q", net.noted(), want)
 	}
 	if know.asked != 3 {
 		t.Errorf("%d questions about 3 topics", know.asked)
