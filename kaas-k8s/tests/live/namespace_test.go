@@ -196,7 +196,7 @@ func (n *namespace) describe() {
 		{"get", "events", "--sort-by=.lastTimestamp"},
 		{"logs", "-l", "app.kubernetes.io/component=broker", "--prefix", "--tail=60"},
 		{"logs", "-l", "app.kubernetes.io/component=operator", "--prefix", "--tail=60"},
-		{"logs", "-l", "app.kubernetes.io/component in (backup, restore)", "--all-containers", "--ignore-errors", "--prefix", "--tail=20"},
+		{"logs", "-l", "app.kubernetes.io/component in (backup, restore, restore-topics, adopt-backups)", "--all-containers", "--ignore-errors", "--prefix", "--tail=20"},
 	} {
 		out, err := n.tryKubectl(arguments...)
 		fmt.Fprintf(&text, "kubectl %s\n%s\n", strings.Join(arguments, " "), out)

@@ -91,7 +91,7 @@ func Create(ctx context.Context, cluster *admin.Client, o Options) (Result, erro
 	unreported := cleanUp(ctx, func(ctx context.Context) error {
 		return r.lease.send(ctx, adminapi.BackupChange{Step: adminapi.BackupEnd, Failure: failure})
 	})
-	if _, refused := errors.AsType[refusal](err); refused && !r.counted {
+	if _, refused := errors.AsType[refusalError](err); refused && !r.counted {
 		err = fmt.Errorf("refused, because %w", err)
 	} else if err != nil && r.counted {
 		err = fmt.Errorf("the backup is saved, but %w", err)
@@ -129,7 +129,7 @@ func (r *run) takeSteps(ctx, held context.Context) (summary string, _ error) {
 	} {
 		r.activity = step.activity
 		err := step.take(held)
-		if _, refused := errors.AsType[refusal](err); refused {
+		if _, refused := errors.AsType[refusalError](err); refused {
 			return err.Error(), err
 		} else if err != nil {
 			if err = cmp.Or(context.Cause(held), err); errors.Is(ctx.Err(), context.Canceled) {
@@ -220,12 +220,12 @@ func (r *run) save(ctx, held context.Context) error {
 // discard forgets what restic has saved of this run's snapshot, and returns the cause.
 func (r *run) discard(ctx context.Context, cause error) error {
 	all, err := r.Restic.Backups(ctx, r.Host)
-	i := slices.IndexFunc(all, r.isOfThisRun)
-	if err != nil || i < 0 {
-		return cause
+	if i := slices.IndexFunc(all, r.isOfThisRun); i >= 0 {
+		err = r.runLocking(ctx, nil, "forget", "--quiet", all[i].ID)
 	}
-	if err := r.runLocking(ctx, nil, "forget", "--quiet", all[i].ID); err != nil {
-		return fmt.Errorf("%w; remove the incomplete backup with restic forget %s, because this run could not: %w", cause, all[i].ShortID(), err)
+	if err != nil {
+		return fmt.Errorf("%w; if restic lists a backup with the tag %s, it is incomplete: forget it, which this run could not: %w",
+			cause, snapshotTag+r.taken.ID, err)
 	}
 	return cause
 }

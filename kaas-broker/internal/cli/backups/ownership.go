@@ -61,12 +61,12 @@ func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun b
 	return outcome, err
 }
 
-// refusal means that the series belongs to another cluster.
-type refusal string
+// refusalError means that the series belongs to another cluster.
+type refusalError string
 
-func (r refusal) Error() string { return string(r) }
+func (r refusalError) Error() string { return string(r) }
 
-// checkOwner returns a refusal unless the newest backup is the cluster's own. A cluster that has made
+// checkOwner returns a refusalError unless the newest backup is the cluster's own. A cluster that has made
 // backups also owns the untagged ones with its id, so that existing repositories continue.
 func (s Series) checkOwner(ctx context.Context, newest restic.Backup, state adminapi.BackupState, last time.Time) error {
 	if slices.Contains(state.Own, ownerKey(newest)) {
@@ -76,10 +76,10 @@ func (s Series) checkOwner(ctx context.Context, newest restic.Backup, state admi
 	case err != nil:
 		return err
 	case id != state.ClusterID:
-		return refusal(fmt.Sprintf("%s is of cluster %s, and this is cluster %s. If the data was lost, restore that backup. "+
+		return refusalError(fmt.Sprintf("%s is of cluster %s, and this is cluster %s. If the data was lost, restore that backup. "+
 			"Otherwise choose another host, or run kaas backups adopt --force", s.describe(newest), id, state.ClusterID))
 	case tag(newest, snapshotTag) != "" || last.IsZero():
-		return refusal(s.describe(newest) + " was made before this cluster was restored or repaired, or by another copy of it. " +
+		return refusalError(s.describe(newest) + " was made before this cluster was restored or repaired, or by another copy of it. " +
 			"If no other copy is in use, run kaas backups adopt")
 	default:
 		return nil

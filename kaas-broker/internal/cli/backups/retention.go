@@ -50,9 +50,9 @@ func (r *run) checkNewest(ctx context.Context) error {
 	case !exists:
 		return cmp.Or(err, errors.New("the repository does not list the new backup"))
 	case newest.ID == r.parent.ID:
-		return refusal(r.describe(newest) + " is dated after this run's. Correct the clock, or remove that backup with restic forget")
+		return refusalError(r.describe(newest) + " is dated after this run's. Correct the clock, or remove that backup with restic forget")
 	case !r.isOfThisRun(newest):
-		return refusal(r.describe(newest) + " was added by another cluster during this run. Stop its backups, and run kaas backups adopt")
+		return refusalError(r.describe(newest) + " was added by another cluster during this run. Stop its backups, and run kaas backups adopt")
 	default:
 		return r.lease.send(ctx, adminapi.BackupChange{Step: adminapi.BackupRenew})
 	}
