@@ -48,6 +48,8 @@ CLUSTER_TIME ?= 1h
 SIMULATION ?= 90s
 # The same for `make soak`.
 SIMULATED ?= 50000
+# How many scripts the operations suite draws, or for how long.
+OPERATIONS ?= 10
 # How many seeds of share groups, and how many of mirrors, `make soak` simulates, or for how long.
 FEATURE_SEEDS ?= 1000
 # Flags of the benchmark in `make bench`, for example BENCH='-quick'.
@@ -148,6 +150,7 @@ SUITES := $(shell sed -n 's/^suite-\([a-z-]*\):.* \#\# .*/\1/p' Makefile)
 
 suite-unit: dependencies ## The unit tests; MODULES=kaas-storage selects
 	scripts/each-module.sh $(if $(filter-out quick,$(TIER))$(MODULES),units,core) test
+	$(if $(filter kaas-broker,$(or $(MODULES),kaas-broker)),GOWORK=auto go test -vet off -run 'NothingIsLeftOut|Shrink' ./kaas-broker/tests/operations)
 	$(if $(filter-out quick,$(TIER))$(MODULES),,@echo "TIER=change also tests these modules, which take long to compile:" $$(scripts/modules.sh large))
 
 suite-race: dependencies ## The unit tests with the race detector, which needs a C compiler
@@ -166,6 +169,10 @@ suite-apache: $(APACHE)/tests.txt build ## Apache Kafka's integration tests agai
 suite-simulation: dependencies ## Simulates clusters with injected faults for 3 minutes; KAAS_SEED=17 repeats one seed
 	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(SIMULATION) GOWORK=off ../../$(TIMED) "simulated clusters" \
 		go test -count 1 -p 1 -timeout 24h -run 'TestCluster$$|TestExactlyOnceOverBrokers$$' -v ./simulation ./exactlyonce
+
+suite-operations: dependencies ## Mixes all features in seeded scripts; OPERATIONS=20m plays more, and KAAS_FIRST_SEED others
+	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(OPERATIONS) GOWORK=off ../../$(TIMED) "scripts of operations" \
+		go test -count 1 -timeout 24h -run 'TestOperations$$' ./operations
 
 # In the workspace, this reuses what the race suite has compiled.
 suite-cluster-race: client-suites ## Kills the brokers of a cluster under load, with the race detector
@@ -280,7 +287,7 @@ soak: client-suites build ## Repeats the failure tests many times; takes a night
 		go test -count 1 -timeout 0 -parallel 8 -v ./tiering
 	$(MAKE) suite-hostile suite-damage suite-mutations
 	cd kaas-broker/tests && TIER=soak GOWORK=off ../../$(TIMED) "mistakes in simulated clusters" \
-		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce
+		go test -count 1 -p 1 -timeout 3h -run 'Found$$' -v ./simulation ./exactlyonce ./operations
 	cd kaas-broker/tests && TIER=nightly KAAS_SEEDS=$(FEATURE_SEEDS) GOWORK=off ../../$(TIMED) "simulated share groups, mirrors and snapshots" \
 		go test -count 1 -timeout 24h -run '^Test(ShareGroup|Mirror|Snapshots)$$' -v ./simulation
 	$(MAKE) suite-simulation SIMULATION=$(SIMULATED)

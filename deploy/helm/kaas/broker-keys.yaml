@@ -163,6 +163,7 @@ keys:
   - kaas.storage.allow.unsafe
   - kaas.storage.claim.check
   - kaas.storage.group.access
+  - kaas.storage.links
   - kaas.storage.min.free.bytes
   - kaas.storage.min.free.percent
   - kaas.storage.reserve.bytes

@@ -15,10 +15,11 @@
 // Each script ends by restoring a new snapshot, deleting everything, and waiting. The volumes and the
 // remote store must then hold only what an empty cluster has.
 //
-//	go test -run TestOperations -v                           ten seeds, and the scripts in testdata
-//	KAAS_FIRST_SEED=1000 KAAS_SEEDS=500 go test -run ...     new seeds
-//	KAAS_SEED=17 KAAS_VERBOSE=1 go test -run ...             one seed, with the brokers' logs
-//	KAAS_SCRIPT=FILE go test -run ...                        one script
+// make test SUITE=operations plays ten seeds, and the scripts in testdata. These variables change that:
+//
+//	OPERATIONS=500 KAAS_FIRST_SEED=1000   other seeds; from 300 on, all features must have met
+//	KAAS_SEED=17 KAAS_VERBOSE=1           one seed, with the brokers' logs
+//	KAAS_SCRIPT=testdata/NAME.script      one script
 //
 // A failing script is shrunk and printed. Once its fault is fixed, it belongs in testdata.
 //

@@ -26,8 +26,8 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 	request.Request = uuid.NewString()
 	state, err := c.awaitClone(ctx, request, progress)
 	topic := Outcome{Name: request.Target, Action: Created}
-	if err == nil && state.EscapesDeny {
-		topic.Warnings = []string{fmt.Sprintf("an ACL denies access to %s, but does not cover its clone %s; see kaas acls list", request.Source, request.Target)}
+	if err == nil {
+		topic.Warnings = denyWarnings(request, state)
 	}
 	if topic.finish(request.DryRun, err); !topic.Done {
 		return []Outcome{topic}
@@ -55,6 +55,13 @@ func (c *Client) CloneTopic(ctx context.Context, request adminapi.CloneTopic, pr
 func pausedWarning(topic, how string) string {
 	return fmt.Sprintf("retention and compaction of %s are OFF, or they could delete the %s records; turn them on with: %s",
 		topic, how, topicconfig.ResumeCommand(topic))
+}
+
+func denyWarnings(request adminapi.CloneTopic, state adminapi.CloneState) []string {
+	if !state.EscapesDeny {
+		return nil
+	}
+	return []string{fmt.Sprintf("an ACL denies access to %s, but does not cover its clone %s; see kaas acls list", request.Source, request.Target)}
 }
 
 func deniedGroups(count int) Outcome {

@@ -59,7 +59,7 @@ func (c *Client) RestoreImported(ctx context.Context, request adminapi.CloneTopi
 	if err != nil {
 		return nil, err
 	}
-	topic := Outcome{Name: request.Target, Action: Restored, Done: true, Warnings: []string{pausedWarning(request.Target, "restored")}}
+	topic := Outcome{Name: request.Target, Action: Restored, Done: true, Warnings: append(denyWarnings(request, state), pausedWarning(request.Target, "restored"))}
 	for _, p := range state.Damaged {
 		topic.Warnings = append(topic.Warnings, fmt.Sprintf("partition %s was damaged before its backup; see what a repair would lose with: "+
 			"kaas repair-partition --dry-run -- %s %d", partitionName(request.Target, p), request.Target, p))

@@ -130,7 +130,7 @@ func (s *step) restoreCluster() error {
 	}
 	restored.postponeExpiry(s.began.Sub(snapshot.taken))
 	s.Here = restored
-	s.restores++
+	s.restores, s.distrusted = s.restores+1, false
 	return s.repair(restored)
 }
 

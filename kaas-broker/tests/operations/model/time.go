@@ -12,7 +12,7 @@ const Grace = 30 * time.Second
 const (
 	// ownershipTime is how long a broker may wait after its start before it changes the remote store.
 	ownershipTime = 2 * time.Minute
-	// After a longer stop than maxStop, brokers distrust the clock for an hour.
+	// After a longer stop, brokers distrust the date until they have run for an hour, which no script does.
 	maxStop = 24 * time.Hour
 )
 
@@ -20,7 +20,8 @@ type clock struct {
 	now     time.Time
 	began   time.Time     // of the present step
 	uptime  time.Duration // at least the time for which a controller has run
-	started time.Time     // since then, all brokers run and trust their clocks
+	started time.Time     // since then, all brokers run
+	distrusted bool // see maxStop
 }
 
 // expiry is the state of something that goes by itself.
@@ -62,9 +63,7 @@ func (m *Model) Tick(now time.Time) {
 
 // Stopped lets time pass without brokers.
 func (m *Model) Stopped(until time.Time) {
-	if until.Sub(m.now) > maxStop {
-		m.Restarted(until.Add(time.Hour))
-	}
+	m.distrusted = m.distrusted || until.Sub(m.now) > maxStop
 	m.Here.postponeExpiry(until.Sub(m.now))
 	m.now = until
 	m.Restarted(until)
@@ -98,7 +97,7 @@ func (m *Model) age(c *Cluster) {
 	for _, s := range c.Snapshots {
 		// A snapshot whose date has passed during a stop stays for an hour.
 		end := s.taken.Add(s.keep)
-		m.expire(&s.expiry, m.since(end) >= 0, m.since(end) > time.Minute && (end.After(m.started) || m.since(m.started) > time.Hour))
+		m.expire(&s.expiry, m.since(end) >= 0, m.since(end) > time.Minute && end.After(m.started) && !m.distrusted)
 	}
 	for _, t := range c.Transactions {
 		m.expire(&t.expiry, false, !m.now.Before(t.deadline))
@@ -113,7 +112,7 @@ func (m *Model) age(c *Cluster) {
 			old := !kept && m.since(at.time, g.left) >= c.OffsetsRetention
 			idle := g.Protocol == "" && len(c.Transactions) == 0 && t.deletion == nil
 			m.expire(&at.expiry, old || !kept && g.Protocol != "" && m.since(at.time) >= c.OffsetsRetention,
-				old && idle && m.since(m.started) > c.OffsetsRetention)
+				old && idle && !m.distrusted && m.since(m.started) > c.OffsetsRetention)
 		}
 	})
 }
@@ -125,8 +124,8 @@ func (m *Model) ageRecords(c *Cluster, t *Topic, p *Partition) {
 	expired := func(at time.Time) bool { return deletes && retention >= 0 && m.since(at) >= retention }
 	sized := deletes && t.setting("retention.bytes") != "-1"
 	owner := m.since(m.started) > ownershipTime
-	allDue := expired(p.newest) && !open && (!t.is(tiered) || owner)
-	thorough := compacts && !open && t.setting("min.cleanable.dirty.ratio") == "0.0" && t.duration("min.compaction.lag.ms") == 0
+	allDue := expired(p.newest) && !m.distrusted && !open && (!t.is(tiered) || owner)
+	thorough := compacts && !m.distrusted && !open && t.setting("min.cleanable.dirty.ratio") == "0.0" && t.duration("min.compaction.lag.ms") == 0
 
 	p.trimmed = p.trimmed || sized || !t.is(tiered) && p.localStart > p.start || deletes && retention >= 0 && (len(p.records) == 0 || expired(p.records[0].time))
 	p.evicted = p.evicted || t.is(tiered) && (t.setting("local.retention.ms") != "-2" || t.setting("local.retention.bytes") != "-2")
