@@ -112,10 +112,12 @@ func (g *generator) line(enabled []step) string {
 			text := s.draw(g)
 			l, err := model.Parse(text)
 			must(g.world.t, err)
-			if p := g.world.model.Predict(l); p.Undefined || p.Refusal != nil && g.IntN(8) > 0 {
+			p := g.world.model.Predict(l)
+			if p.Undefined || p.Refusal != nil && g.IntN(8) > 0 {
 				continue
 			}
-			if slices.Contains(s.flagNames(), "dry-run") && g.IntN(2) == 0 {
+			deletes := p.After != nil && len(model.Losses(g.world.model, p.After)) > 0
+			if slices.Contains(s.flagNames(), "dry-run") && (deletes || g.IntN(3) == 0) {
 				text += " --dry-run"
 			}
 			// An interrupted clone cannot get its groups, as its error says.

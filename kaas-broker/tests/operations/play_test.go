@@ -188,23 +188,22 @@ func (w *world) finish(l model.Line, p model.Prediction) error {
 // settle waits until the clusters match a model, which then becomes the world's.
 func (w *world) settle(rule string, m *model.Model) error {
 	m.Restarted(w.model.Started())
-	missed := map[string]*failure{}
+	missed := map[string]bool{}
 	return w.await(func(here, source *model.View) *failure {
 		m.Tick(time.Now())
 		result := m.Check(here, source)
+		for _, subject := range result.Expired { // waiting must not turn an early loss into a timely one
+			if missed[subject] {
+				return &failure{model.RuleDeadline, subject, "it was gone before its deadline"}
+			}
+		}
+		clear(missed)
 		var first *failure
 		for _, f := range slices.Backward(result.Findings) {
 			if first = (&failure{f.Rule, f.Subject, f.Text}); f.Rule == model.RuleState {
 				first.rule = rule
 			}
-			if missed[f.Subject] == nil {
-				missed[f.Subject] = first
-			}
-		}
-		for _, subject := range result.Expired { // waiting must not turn an early loss into a timely one
-			if f := missed[subject]; f != nil && f.text == model.Missing {
-				return &failure{model.RuleDeadline, subject, "it was gone before its deadline"}
-			}
+			missed[f.Subject] = f.Text == model.Missing
 		}
 		if first == nil {
 			w.model = result.Model

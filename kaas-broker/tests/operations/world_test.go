@@ -113,6 +113,7 @@ func newWorld(t *testing.T, header string) *world {
 	}
 	w.start()
 	if setup.Level != 4 { // the setting would keep the level from changing
+		w.wait(5 * time.Second)
 		if r := w.run(context.Background(), w.here, model.Admin, "", "format-level", "set", strconv.Itoa(setup.Level)); r.err != nil {
 			t.Fatal(r.err)
 		}

@@ -99,7 +99,7 @@ func (c *checker) checkPositions(name string, p *Partition, got *PartitionView, 
 	for _, group := range missing(setOf(got.Positions), setOf(p.positions)) {
 		// A share group reads a partition that is added later from its first record.
 		if g, offset := c.Groups[group], got.Positions[group]; g != nil && g.Share && !first && offset <= p.start {
-			p.positions[group] = &position{low: offset, high: offset}
+			p.positions[group] = &position{low: offset, high: offset, implied: true}
 		} else {
 			c.refuseOthers("offset of ", []string{group + " in " + name})
 		}

@@ -100,11 +100,11 @@ func (s *step) acknowledge() error {
 	}
 	p := t.Partitions[s.Number(2)]
 	at := p.positions[name]
-	if at == nil || at.low > p.end {
+	if at == nil || at.low > p.end || at.implied && s.Groups[name].Topic != t.Name {
 		return errUndefined
 	}
 	next := slices.DeleteFunc(slices.Clone(p.records), func(r *record) bool { return r.Offset < at.low })
-	at.high = p.end
+	at.high, at.implied = p.end, false
 	if len(next) > 0 && !slices.ContainsFunc(next, func(r *record) bool { return r.optional }) {
 		count := min(s.Number(3), len(next))
 		for _, r := range next[:count] {

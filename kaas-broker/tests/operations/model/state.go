@@ -106,6 +106,8 @@ type record struct {
 type position struct {
 	low, high int64
 	time      time.Time
+	// implied means that it is only shown, for a partition that was added later and never fetched.
+	implied bool
 	expiry
 }
 

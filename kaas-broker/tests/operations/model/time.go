@@ -111,7 +111,7 @@ func (m *Model) age(c *Cluster) {
 			kept := g.Share || g.Topic == t.Name || t.follows
 			old := !kept && m.since(at.time, g.left) >= c.OffsetsRetention
 			idle := g.Protocol == "" && len(c.Transactions) == 0 && t.deletion == nil
-			m.expire(&at.expiry, old || !kept && g.Protocol != "" && m.since(at.time) >= c.OffsetsRetention,
+			m.expire(&at.expiry, old || at.implied || !kept && g.Protocol != "" && m.since(at.time) >= c.OffsetsRetention,
 				old && idle && !m.distrusted && m.since(m.started) > c.OffsetsRetention)
 		}
 	})
