@@ -33,12 +33,14 @@ func (b *Broker) HealthAddr() (addr net.Addr, moved bool) {
 // Report describes the broker for /healthz. It takes no lock that is held during a file operation.
 func (b *Broker) Report() health.Report { return b.observed.Report() }
 
-// Ready returns nil once every partition and every slot of the coordinator was taken over or has
-// failed to be, until the broker drains. One that cannot be taken does not hold the broker back. If
-// most cannot, the fault is the broker's: an upgrade must not go on to the next one. What is
-// damaged, or lies on an offline volume, does not count, as no broker may be able to serve it. In a
-// cluster this one must have joined once, and the controller must not have fenced it; that there is
-// no controller later does not keep it from serving.
+// Ready returns nil once the broker has tried to open every partition and coordinator partition
+// that it had at its start, until it drains. It stays ready while it opens further ones.
+//
+// A partition that cannot be opened does not hold the broker back. If most cannot, the fault is the
+// broker's: an upgrade must not go on to the next one. What is damaged, or lies on an offline
+// volume, does not count, as no broker may be able to serve it. In a cluster this one must have
+// joined once, and the controller must not have fenced it; that there is no controller later does
+// not keep it from serving.
 //
 // It also asks the broker something, as a client would, and returns within two seconds, whatever
 // hangs.

@@ -64,6 +64,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"mirror fetcher":  b.fetcher.Run,
 		"share groups":    b.sharePartitions.Run,
 		"listeners":       b.server.Serve,
+		"readiness":       b.readiness.Run,
 		"open files":      b.followOpenFiles,
 		"remote store":    b.monitorRemoteStore,
 		"format level":    b.format.Run,

@@ -170,8 +170,12 @@ func (c *Cluster) awaitJoined(brokers ...*Broker) {
 	c.t.Helper()
 	for _, b := range brokers {
 		await(c.t, fmt.Sprintf("start broker %d", b.id), func(ctx context.Context) error {
-			if err := b.running.Load().broker.Ready(); err != nil {
+			started := b.running.Load().broker
+			if err := started.Ready(); err != nil {
 				return err
+			}
+			if opening := started.Report().PartitionsRecovering; opening > 0 {
+				return fmt.Errorf("it still opens %d partitions", opening)
 			}
 			views, err := c.metadata(ctx)
 			for _, view := range views {

@@ -21,8 +21,8 @@ const MinReadyAnnotation = "kaas.rs/min-ready-seconds"
 const (
 	// unknownDelay is how long readiness is delayed while the StatefulSet cannot be read.
 	unknownDelay = 10 * time.Second
-	// aloneDelay is how long it is delayed while no other broker is ready. The others are unready
-	// for a moment whenever they take partitions over.
+	// aloneDelay is how long it is delayed while no other broker is ready. Brokers of older
+	// releases are unready for a moment whenever they take partitions over.
 	aloneDelay = 10 * time.Second
 )
 

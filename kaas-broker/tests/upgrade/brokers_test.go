@@ -3,6 +3,7 @@ package upgrade
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/url"
 	"path/filepath"
@@ -136,7 +137,13 @@ func (f *fixture) start(t *testing.T, dir string, nodes []node) *running {
 		})
 	}
 	for _, b := range r.brokers {
-		harness.Eventually(t, timeout, b.Ready)
+		harness.Eventually(t, timeout, func() error {
+			// A ready broker may still open the partitions that it got after it had joined.
+			if report := b.Report(); report.PartitionsRecovering > 0 || report.SlotsLed < report.SlotsAssigned {
+				return errors.New("the broker still opens partitions")
+			}
+			return b.Ready()
+		})
 	}
 	return r
 }

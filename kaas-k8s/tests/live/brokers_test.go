@@ -43,12 +43,15 @@ func TestThreeBrokers(t *testing.T) {
 	n.allReady(3)
 	n.nothingIsForbidden() // before the logs go with their pods
 
+	endWatch := n.watchBootstrapEndpoints()
+	n.createWideTopic()
 	n.evictWithinBudget(l)
 
 	t.Log("upgrading")
 	n.install(sharedStorage(), "broker.replicaCount=3", "broker.minReadySeconds=1", "broker.podAnnotations.upgraded=yes")
 	n.allReady(3)
 	l.goesOn()
+	endWatch()
 	l.end()
 	n.nothingIsForbidden()
 	awaitOthers() // a broker without processor time rightly reports that it is not ready

@@ -114,7 +114,7 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 5
             failureThreshold: 300
-          # /readyz says whether requests are answered and no partition is still being taken over. An upgrade waits
+          # /readyz says whether requests are answered and the broker has opened its first partitions. An upgrade waits
           # for that. A partition that cannot be taken over does not count: /healthz names it.
           readinessProbe:
             httpGet:

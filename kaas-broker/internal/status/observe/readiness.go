@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 // Why a broker is not ready.
@@ -29,10 +30,14 @@ var (
 // microseconds.
 const readyTimeout = 2 * time.Second
 
+// startPoll is how often Run checks whether the broker has started.
+const startPoll = 100 * time.Millisecond
+
 // Readiness decides whether a broker should get traffic. It is safe for concurrent use.
 type Readiness struct {
 	broker   *Broker
 	describe protocol.StartFunc // the handler of DescribeCluster
+	started  atomic.Bool        // see checkStarted
 	draining atomic.Bool
 	checks   sharedCheck
 }
@@ -41,6 +46,17 @@ type Readiness struct {
 func NewReadiness(b *Broker, apis []protocol.API) *Readiness {
 	i := slices.IndexFunc(apis, func(api protocol.API) bool { return api.Key == kmsg.DescribeCluster.Int16() })
 	return &Readiness{broker: b, describe: apis[i].Start}
+}
+
+// Run returns once the broker has started, or ctx has ended. Without it, a broker that is first
+// probed during a later takeover would seem to be starting.
+func (r *Readiness) Run(ctx context.Context) error {
+	for retry.Sleep(ctx, startPoll) == nil {
+		if r.broker.Cluster.Ready() == nil && r.checkStarted(r.broker.partitionHealth()) == nil {
+			break
+		}
+	}
+	return nil
 }
 
 // Drain makes Ready fail from now on.
@@ -68,13 +84,25 @@ func (r *Readiness) check(ctx context.Context) error {
 		return err
 	}
 	h := r.broker.partitionHealth()
-	if n := h.Recovering + h.Slots.Recovering; n > 0 {
-		return fmt.Errorf("%w: %d to go", errRecovering, n)
+	if err := r.checkStarted(h); err != nil {
+		return err
 	}
+	working := h.Served + h.Recovering + h.Slots.Served + h.Slots.Recovering
 	damaged := slices.DeleteFunc(h.Damaged, func(d ownership.Damage) bool { return !d.Offline })
-	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Offline-len(damaged) > h.Served+h.Slots.Served {
+	if failed := slices.Concat(h.Failed, h.Slots.Failed); len(failed)-h.Offline-len(damaged) > working {
 		return fmt.Errorf("%w, %d of them: %s", errFailing, len(failed), failed[0].Reason)
 	}
+	return nil
+}
+
+// checkStarted fails until the broker has opened the partitions that it had when it joined, so that
+// a rolling restart waits for it. Later takeovers do not count: a new topic or a failover gives
+// them to all brokers at once, and clients would have no broker to bootstrap from.
+func (r *Readiness) checkStarted(h ownership.Health) error {
+	if n := h.Recovering + h.Slots.Recovering; n > 0 && !r.started.Load() {
+		return fmt.Errorf("%w: %d to go", errRecovering, n)
+	}
+	r.started.Store(true)
 	return nil
 }
 
