@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/listeners"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
@@ -70,7 +69,8 @@ func (b *Broker) handlerDeps() api.Deps {
 		Silent:   b.cluster.Silent,
 		Mirrors:  b.cluster.Mirrors(),
 
-		Snapshots: b.cluster.Snapshots(),
+		Snapshots:     b.cluster.Snapshots(),
+		AwaitUnfenced: b.cluster.AwaitUnfenced,
 
 		Partitions:   b.partitions,
 		Moves:        b.partitions,
@@ -79,11 +79,9 @@ func (b *Broker) handlerDeps() api.Deps {
 		Groups:       throttle.Groups(b.groups),
 		LogBounds:    b.cluster.Shares().LogBounds,
 		Transactions: throttle.Transactions(b.groups),
-		Coverage: func() adminapi.Coverage {
-			return adminapi.Coverage{Served: b.groups.ServedSlots(), Total: b.stores.Slots.Count()}
-		},
-		ProducerIDs: b.producerIDs,
-		ExpiryClock: b.options.now,
+		Coverage:     coverage{b},
+		ProducerIDs:  b.producerIDs,
+		ExpiryClock:  b.options.now,
 
 		SharePartitions: b.sharePartitions,
 		ShareSessions:   b.shareSessions,

@@ -107,12 +107,14 @@ type Topics interface {
 	Problems() []metastore.Problem
 }
 
-// State describes the cluster as this broker knows it. Only Neighbors blocks.
+// State describes the cluster as this broker knows it. Only the methods with a context block.
 type State interface {
 	control.Node
 
 	// Ready returns nil if the cluster lets this broker lead partitions.
 	Ready() error
+	// AwaitUnfenced waits while a broker that has just started is missing from its own Metadata.
+	AwaitUnfenced(context.Context)
 	// Assigned counts the partitions and coordinator slots that this broker should lead.
 	Assigned() (partitions, slots int)
 	// Leaderless counts the partitions of the cluster without a leader.

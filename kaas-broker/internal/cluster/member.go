@@ -3,6 +3,7 @@ package cluster
 import (
 	"cmp"
 	"context"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
@@ -53,6 +54,7 @@ func (m *Member) ConfigureCoordinator(o *coordinator.Options) {
 
 // Attach implements Lifecycle.
 func (m *Member) Attach(p dataplane.Plane) error {
+	m.attached = time.Now()
 	m.options.DataPlane.Set(p)
 	return nil
 }

@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"net/http"
 	"time"
@@ -45,6 +46,24 @@ func (m *membership) Ready() error {
 		return errFenced
 	}
 	return nil
+}
+
+// unfenceTimeout is how long after its start a fenced broker holds requests. Later it answers at
+// once: kaas status must work without a controller, and the clients of a broker that was fenced
+// while it ran need the new leaders.
+const unfenceTimeout = 3 * time.Second
+
+func (m *membership) AwaitUnfenced(ctx context.Context) {
+	left := unfenceTimeout - time.Since(m.attached)
+	if left <= 0 {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, left)
+	defer cancel()
+	_ = m.placement.Await(ctx, func(a *assignment.Assignment) bool {
+		self, known := a.Broker(m.options.Config.BrokerID)
+		return known && self.Incarnation == m.incarnation && self.State != assignment.Fenced
+	})
 }
 
 func (m *membership) Assigned() (partitions, slots int) {

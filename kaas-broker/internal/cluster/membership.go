@@ -23,6 +23,7 @@ import (
 type membership struct {
 	options     *Options
 	started     time.Time
+	attached    time.Time // when Attach was called, just before clients are served
 	incarnation int64
 	listener    net.Listener // for peers
 	address     string       // of listener, as the peers reach it

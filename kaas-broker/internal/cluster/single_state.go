@@ -31,6 +31,8 @@ func (s *singleState) View() api.Cluster { return s.view }
 
 func (*singleState) Ready() error { return nil }
 
+func (*singleState) AwaitUnfenced(context.Context) {}
+
 func (s *singleState) Assigned() (partitions, slots int) {
 	return s.options.Catalog.Snapshot().Partitions(), s.options.Stores.Slots.Count()
 }

@@ -96,8 +96,24 @@ func (c *Client) ListGroups(ctx context.Context) ([]GroupSummary, error) {
 
 // GroupNames lists the groups of the brokers that answer, in order.
 func (c *Client) GroupNames(ctx context.Context) ([]string, error) {
-	groups, err := c.adm.ListGroups(ctx)
-	return groups.Groups(), err
+	groups, err := c.servedGroups(ctx)
+	names := make([]string, len(groups))
+	for i := range groups {
+		names[i] = groups[i].Group
+	}
+	return unique(names), err
+}
+
+// servedGroups lists the groups that are served now. It asks for the coverage, because franz-go
+// would retry the error of an incomplete list until the timeout.
+func (c *Client) servedGroups(ctx context.Context) ([]kmsg.ListGroupsResponseGroup, error) {
+	request := kmsg.NewPtrListGroupsRequest()
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{})
+	response, err := request.RequestWith(ctx, c.raw)
+	if response == nil {
+		return nil, err
+	}
+	return response.Groups, cmp.Or(err, kerr.ErrorForCode(response.ErrorCode))
 }
 
 // DescribeGroups describes groups. With a topic, it leaves out the partitions of other topics.
@@ -260,9 +276,11 @@ func (c *Client) consumerGroup(ctx context.Context, name string) (*kadm.Describe
 
 // checkKnownType refuses an active streams group, which the other requests call unknown.
 func (c *Client) checkKnownType(ctx context.Context, name string) error {
-	listed, _ := c.adm.ListGroups(ctx) // a group that is not listed is unknown
-	if g, found := listed[name]; found && g.State != stateDead && g.State != stateEmpty {
-		return fmt.Errorf("the group is %s, but this command cannot describe it (type: %s)", g.State, cmp.Or(g.GroupType, "unknown"))
+	listed, _ := c.servedGroups(ctx) // a group that is not listed is unknown
+	for _, g := range listed {
+		if g.Group == name && g.GroupState != stateDead && g.GroupState != stateEmpty {
+			return fmt.Errorf("the group is %s, but this command cannot describe it (type: %s)", g.GroupState, cmp.Or(g.GroupType, "unknown"))
+		}
 	}
 	return nil
 }

@@ -60,8 +60,17 @@ func (c *Client) ListTransactions(ctx context.Context, onlyOpen bool) ([]Transac
 
 // TransactionalIDs lists the ids of the brokers that answer, in order.
 func (c *Client) TransactionalIDs(ctx context.Context) ([]string, error) {
-	listed, err := c.adm.ListTransactions(ctx, nil, nil)
-	return listed.TransactionalIDs(), err
+	request := kmsg.NewPtrListTransactionsRequest()
+	adminapi.Put(&request.UnknownTags, adminapi.Coverage{}) // see servedGroups
+	response, err := request.RequestWith(ctx, c.raw)
+	if response == nil {
+		return nil, err
+	}
+	ids := make([]string, len(response.TransactionStates))
+	for i := range ids {
+		ids[i] = response.TransactionStates[i].TransactionalID
+	}
+	return unique(ids), cmp.Or(err, kerr.ErrorForCode(response.ErrorCode))
 }
 
 // DescribeTransactions describes transactional ids.

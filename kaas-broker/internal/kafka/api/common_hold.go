@@ -19,6 +19,14 @@ import (
 // maxHold is the longest that takeovers delay a request.
 const maxHold = 2 * time.Second
 
+// awaitUnfenced holds a request for the list of brokers, which may still be empty or outdated.
+func (h *Handlers) awaitUnfenced(ctx context.Context) {
+	if h.AwaitUnfenced != nil {
+		defer worktime.Pause(ctx)()
+		h.AwaitUnfenced(ctx)
+	}
+}
+
 // awaitPartition is partition, but holds the request during a takeover.
 func (h *Handlers) awaitPartition(ctx context.Context, r *protocol.Request, topic *catalog.Topic, index int32) (*storage.Partition, error) {
 	p, err := h.partition(topic, index)

@@ -24,7 +24,7 @@ const (
 	endpointControllers int8 = 2
 )
 
-func (h *Handlers) describeCluster(_ context.Context, r *protocol.Request, request *kmsg.DescribeClusterRequest) (kmsg.Response, error) {
+func (h *Handlers) describeCluster(ctx context.Context, r *protocol.Request, request *kmsg.DescribeClusterRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.DescribeClusterResponse](request)
 	response.ClusterAuthorizedOperations = notAsked
 	if request.Version >= 1 && request.EndpointType != endpointBrokers {
@@ -35,6 +35,7 @@ func (h *Handlers) describeCluster(_ context.Context, r *protocol.Request, reque
 		response.ErrorCode, response.ErrorMessage = refused.Code, &message
 		return response, nil
 	}
+	h.awaitUnfenced(ctx)
 	response.ClusterID = h.Broker.ClusterID
 	living := h.viewFor(r.Conn.Listener(), true)
 	response.ControllerID = living.controller()

@@ -101,8 +101,10 @@ type Deps struct {
 	ProducerIDs  ProducerIDs
 	Broker       Identity
 	Config       *config.Config
-	// Coverage lists the coordinator partitions that this broker serves. It may be nil.
-	Coverage func() adminapi.Coverage
+	// Coverage tells what the lists of groups and transactions leave out; nil: nothing.
+	Coverage Coverage
+	// AwaitUnfenced waits briefly while a starting broker would not list itself. It may be nil.
+	AwaitUnfenced func(context.Context)
 	// Volumes is required by the APIs for log directories.
 	Volumes Volumes
 	// Moves are the running copies to other volumes; nil: there are none.

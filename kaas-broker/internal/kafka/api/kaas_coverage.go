@@ -1,23 +1,64 @@
 package api
 
 import (
+	"context"
+	"errors"
 	"slices"
 
+	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/worktime"
+	"github.com/kaas-rs/kaas/kaas-protocol"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
-// answerCoverage serves the tagged field of a request for a list. Call it before the listing, and its
-// result afterwards. It reports what was served at both times, because leaderships may change.
-func (h *Handlers) answerCoverage(request, response *kmsg.Tags) (finish func()) {
-	if h.Coverage == nil || !adminapi.Has(request) {
-		return func() {}
+// Coverage knows the state of the coordinator partitions. Its methods never block.
+type Coverage interface {
+	// Served returns those that this broker serves.
+	Served() adminapi.Coverage
+	// Missing returns nil if the others are assigned to other live brokers. Otherwise it returns
+	// COORDINATOR_LOAD_IN_PROGRESS, or COORDINATOR_NOT_AVAILABLE if waiting would not help.
+	Missing(served adminapi.Coverage) error
+}
+
+// listCovered calls list, which lists groups or transactions, and returns why its result is
+// incomplete. A request with the tagged field gets the coverage instead, and judges for itself.
+func (h *Handlers) listCovered(ctx context.Context, r *protocol.Request, request, response *kmsg.Tags, list func()) error {
+	if h.Coverage == nil {
+		list()
+		return nil
 	}
-	coverage := h.Coverage()
-	return func() {
-		after := h.Coverage().Served
-		coverage.Served = slices.DeleteFunc(coverage.Served, func(partition int) bool { return !slices.Contains(after, partition) })
+	tagged := adminapi.Has(request)
+	if !tagged {
+		h.awaitCoordinators(ctx, r)
+	}
+	coverage := h.Coverage.Served()
+	list()
+	// Leaderships may change during the listing, so only what was served throughout counts.
+	before, after := len(coverage.Served), h.Coverage.Served().Served
+	coverage.Served = slices.DeleteFunc(coverage.Served, func(partition int) bool { return !slices.Contains(after, partition) })
+	switch {
+	case tagged:
 		adminapi.Put(response, coverage)
+		return nil
+	case len(coverage.Served) < before:
+		return kerr.CoordinatorLoadInProgress
+	default:
+		return h.Coverage.Missing(coverage)
+	}
+}
+
+// awaitCoordinators holds a request while coordinator partitions load, because librdkafka does not
+// retry COORDINATOR_LOAD_IN_PROGRESS in a list.
+func (h *Handlers) awaitCoordinators(ctx context.Context, r *protocol.Request) {
+	defer worktime.Pause(ctx)()
+	ctx, cancel := context.WithDeadline(ctx, r.Received.Add(maxHold))
+	defer cancel()
+	for errors.Is(h.Coverage.Missing(h.Coverage.Served()), kerr.CoordinatorLoadInProgress) {
+		if retry.Sleep(ctx, metadataHoldRecheck) != nil {
+			return
+		}
 	}
 }

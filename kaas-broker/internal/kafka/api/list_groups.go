@@ -7,8 +7,11 @@ package api
 //
 // Deviations:
 //   - In v4 the state filter is case-sensitive, as in Kafka 3.7.
-//   - Coordinator partitions that are loading are left out without an error (Kafka adds
-//     COORDINATOR_LOAD_IN_PROGRESS), because tools ask every broker and fail on any error.
+//   - While a coordinator partition is loading here, or is assigned to no live broker, a request
+//     waits up to 2 s. Then the other groups come with COORDINATOR_LOAD_IN_PROGRESS (Kafka: at once,
+//     and only while it loads).
+//   - If this broker cannot open a coordinator partition, the other groups come with
+//     COORDINATOR_NOT_AVAILABLE (Kafka leaves an offline partition out without an error).
 
 import (
 	"context"
@@ -17,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
+	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -26,11 +30,13 @@ const listWithTypes = 5
 func (h *Handlers) listGroups(ctx context.Context, r *protocol.Request, request *kmsg.ListGroupsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListGroupsResponse](request)
 	response.Groups = []kmsg.ListGroupsResponseGroup{}
-	defer h.answerCoverage(&request.UnknownTags, &response.UnknownTags)()
-	all, err := h.Groups.List(ctx)
+	var all []coordinator.Listed
+	var err error
+	incomplete := h.listCovered(ctx, r, &request.UnknownTags, &response.UnknownTags, func() { all, err = h.Groups.List(ctx) })
 	if err != nil {
 		return nil, err
 	}
+	response.ErrorCode = codeOf(incomplete)
 	states, types := filterOf(request.StatesFilter, strings.Clone), filterOf(request.TypesFilter, strings.ToLower)
 	if request.Version >= listWithTypes {
 		states = filterOf(request.StatesFilter, func(state string) string { return strings.ToLower(strings.TrimSpace(state)) })

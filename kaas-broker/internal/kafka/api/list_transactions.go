@@ -7,13 +7,13 @@ package api
 // states in the filter are returned as such.
 //
 // Deviations:
-//   - While a coordinator partition is loading, no transactions are listed (Kafka lists the others
-//     beside COORDINATOR_LOAD_IN_PROGRESS), because tools take an unlisted transaction for a
-//     hanging one.
+//   - An incomplete list waits and fails as that of ListGroups does, but has no transactions (Kafka
+//     lists the others), because tools take an unlisted transaction for a hanging one.
 //   - The pattern may have 1,024 bytes and compile to about 4,096 instructions. A larger one gets
 //     INVALID_REGULAR_EXPRESSION.
 
 import (
+	"cmp"
 	"context"
 	"math"
 	"time"
@@ -28,12 +28,15 @@ import (
 func (h *Handlers) listTransactions(ctx context.Context, r *protocol.Request, request *kmsg.ListTransactionsRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.ListTransactionsResponse](request)
 	response.UnknownStateFilters, response.TransactionStates = []string{}, []kmsg.ListTransactionsResponseTransactionState{}
-	defer h.answerCoverage(&request.UnknownTags, &response.UnknownTags)()
-	list, err := h.Transactions.ListTransactions(ctx, transactionFilter(request))
+	var list coordinator.TransactionList
+	var err error
+	incomplete := h.listCovered(ctx, r, &request.UnknownTags, &response.UnknownTags, func() {
+		list, err = h.Transactions.ListTransactions(ctx, transactionFilter(request))
+	})
 	if ctx.Err() != nil {
 		return nil, context.Cause(ctx)
 	}
-	if err != nil {
+	if err = cmp.Or(incomplete, err); err != nil {
 		response.ErrorCode = codeOf(err)
 		return response, nil
 	}

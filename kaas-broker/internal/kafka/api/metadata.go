@@ -9,6 +9,8 @@ package api
 // LEADER_NOT_AVAILABLE before. The top-level error code of v13 (KIP-1102) is always 0, as in Kafka.
 //
 // Deviations:
+//   - A broker that has just started answers once it is unfenced, or 3 s after its start (Kafka
+//     reads no request until it is unfenced). So does DescribeCluster.
 //   - An auto-created topic is returned once its partitions are served (Kafka:
 //     UNKNOWN_TOPIC_OR_PARTITION at first).
 //   - If auto-creation fails, the error says why (Kafka: UNKNOWN_TOPIC_OR_PARTITION forever, even
@@ -57,6 +59,7 @@ type metadataCall struct {
 
 func (h *Handlers) metadata(ctx context.Context, r *protocol.Request, request *kmsg.MetadataRequest) (kmsg.Response, error) {
 	response := responseTo[*kmsg.MetadataResponse](request)
+	h.awaitUnfenced(ctx)
 	if err := countAnswer(ctx, r, h.metadataBytes(request)); err != nil {
 		return nil, err
 	}
