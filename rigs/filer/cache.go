@@ -5,6 +5,7 @@ import (
 	"os"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/hanwen/go-fuse/v2/fuse"
 )
@@ -27,8 +28,9 @@ type write struct {
 }
 
 type file struct {
-	ownFrom int64 // from this position on, the file is cached because this mount has written it
-	dirty   int64 // bytes not yet sent
+	ownFrom int64     // from this position on, the file is cached because this mount has written it
+	dirty   int64     // bytes not yet sent
+	dirtied time.Time // when the first of them was written
 	opens   int
 	// passthrough means that the kernel reads and writes the store without asking the filer. All
 	// open handles of a file must agree on it.
@@ -99,6 +101,9 @@ func (c *cache) add(f *file, position, bytes int64) {
 	if f.ownFrom == nothingOwn {
 		f.ownFrom = position &^ int64(os.Getpagesize()-1)
 	}
+	if f.dirty == 0 {
+		f.dirtied = time.Now()
+	}
 	f.dirty += bytes
 	c.writes, c.held = append(c.writes, write{f, position + bytes, bytes}), c.held+bytes
 	for ; c.held > c.limit; c.writes = c.writes[1:] {
@@ -124,6 +129,18 @@ func (c *cache) clean(node uint64) (bytes int64) {
 	}
 	bytes, f.dirty = f.dirty, 0
 	return bytes
+}
+
+// expired returns the files that have been dirty for at least age.
+func (c *cache) expired(age time.Duration) (nodes []uint64) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for node, f := range c.files {
+		if c.catchUp(node, f); f.dirty > 0 && time.Since(f.dirtied) >= age {
+			nodes = append(nodes, node)
+		}
+	}
+	return nodes
 }
 
 // setAttr runs a change of a file's size or times, which is no write.

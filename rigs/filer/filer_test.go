@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/hanwen/go-fuse/v2/fuse"
 )
 
 // Passthrough hides writes from the filer, and must still give the same counts.
@@ -104,6 +106,32 @@ func mountForTest(t *testing.T, s *server, store string, passthrough bool) strin
 		}
 	})
 	return point
+}
+
+func TestOldWritesAreWrittenBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := &server{calls: map[string]int64{}}
+		c, stop := newClient(fuse.NewDefaultRawFileSystem(), s, 1<<20), make(chan struct{})
+		defer close(stop)
+		go c.writeBack(stop)
+		expect := func(after time.Duration, writes, bytes int64) {
+			t.Helper()
+			time.Sleep(after)
+			synctest.Wait()
+			if s.calls["write"] != writes || s.calls["bytes"] != bytes {
+				t.Errorf("%v; want %d writes of %d bytes", s.calls, writes, bytes)
+			}
+		}
+		c.cache.wrote(1, 0, 100)
+		expect(20*time.Second, 0, 0)
+		c.cache.wrote(1, 100, 100) // the age is that of the first write
+		c.cache.wrote(2, 0, 7)
+		expect(9*time.Second, 0, 0)
+		expect(time.Second, 1, 200)
+		c.Flush(nil, &fuse.FlushIn{InHeader: fuse.InHeader{NodeId: 1}}) // nothing is left for a close
+		expect(0, 1, 200)
+		expect(time.Minute, 2, 207)
+	})
 }
 
 func TestTransfersShareTheBandwidth(t *testing.T) {

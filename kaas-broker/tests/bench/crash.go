@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
@@ -13,13 +14,13 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/canary"
 )
 
-// The workloads in which a broker is killed while applications run. kaas is on the filer, and
+// The workloads in which a broker is killed or frozen while applications run. kaas is on the filer, and
 // Apache Kafka, which needs replicas for a failover, on the local disk.
 const (
-	workCrash      = "crash"
-	workCreateIdle = "crash-create"
-	workCrashIdle  = "crash-idle"
-	workCrashClean = "crash-clean"
+	workCrash       = "crash"
+	workCreateIdle  = "crash-create"
+	workCrashIdle   = "crash-idle"
+	workCrashFrozen = "crash-frozen"
 
 	busyPartitions = 30
 	busyRate       = 300
@@ -31,9 +32,9 @@ func crashStages(filer []string) []stage {
 		{clusterSize, filer, []workload{{name: workCrash, title: "one of three brokers killed, 30 partitions and 300 records/s for each client", run: runCrash}}},
 		{clusterSize, filer, []workload{
 			{name: workCreateIdle, title: "a new topic of idle partitions, until each has 1 kB", run: runCreateIdle},
-			{name: workCrashIdle, title: "`crash` beside those partitions", run: runCrashIdle},
+			{name: workCrashIdle, title: "`crash`, 15 s after each of those partitions got a second record", run: runCrashIdle},
 		}},
-		{clusterSize, filer, []workload{{name: workCrashClean, title: "the same after their checkpoints, as after some idle minutes", run: runCrashClean}}},
+		{clusterSize, filer, []workload{{name: workCrashFrozen, title: "`crash`, but the broker is frozen", run: runCrashFrozen}}},
 	}
 }
 
@@ -41,8 +42,17 @@ func isCrash(workload string) bool { return strings.HasPrefix(workload, workCras
 
 func runCreateIdle(ctx context.Context, b *testbed, m *measurement) error {
 	b.idlePartitions, m.Partitions = b.flags.idlePartitions(), b.flags.idlePartitions()
-	first := b.cluster.brokers[0]
-	producer, err := kgo.NewClient(append(producerOptions(first.address, true, bulkLinger), kgo.UnknownTopicRetries(-1),
+	return b.measure(ctx, m, func() error {
+		if err := b.cluster.brokers[0].try(func(w *wire) error { return w.createTopics([]string{crashIdleTopic}, b.idlePartitions) }); err != nil {
+			return err
+		}
+		return b.writeIdle(ctx)
+	})
+}
+
+// writeIdle writes one record to each idle partition.
+func (b *testbed) writeIdle(ctx context.Context) error {
+	producer, err := kgo.NewClient(append(producerOptions(b.cluster.brokers[0].address, true, bulkLinger), kgo.UnknownTopicRetries(-1),
 		kgo.MetadataMinAge(time.Second), kgo.RetryBackoffFn(func(int) time.Duration { return trafficRetry }))...)
 	if err != nil {
 		return err
@@ -54,12 +64,15 @@ func runCreateIdle(ctx context.Context, b *testbed, m *measurement) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*drainTimeout)
 	defer cancel()
-	return b.measure(ctx, m, func() error {
-		if err := first.try(func(w *wire) error { return w.createTopics([]string{crashIdleTopic}, b.idlePartitions) }); err != nil {
-			return err
-		}
-		return producer.ProduceSync(ctx, records...).FirstErr()
-	})
+	return producer.ProduceSync(ctx, records...).FirstErr()
+}
+
+func runCrash(ctx context.Context, b *testbed, m *measurement) error {
+	return b.failOver(ctx, m, syscall.SIGKILL)
+}
+
+func runCrashFrozen(ctx context.Context, b *testbed, m *measurement) error {
+	return b.failOver(ctx, m, syscall.SIGSTOP)
 }
 
 func runCrashIdle(ctx context.Context, b *testbed, m *measurement) error {
@@ -71,21 +84,8 @@ func runCrashIdle(ctx context.Context, b *testbed, m *measurement) error {
 	return runCrash(ctx, b, m)
 }
 
-// runCrashClean waits for kaas's checkpoints of the idle partitions: each broker begins them after
-// two minutes, eight a second.
-func runCrashClean(ctx context.Context, b *testbed, m *measurement) error {
-	err := runCreateIdle(ctx, b, &measurement{})
-	if err == nil && !b.kind.kafka {
-		err = sleep(ctx, 2*time.Minute+time.Duration(b.idlePartitions/clusterSize/8)*time.Second)
-	}
-	if err != nil {
-		return err
-	}
-	return runCrash(ctx, b, m)
-}
-
-// runCrash measures the longest waits of each client, and the time until all partitions are served.
-func runCrash(ctx context.Context, b *testbed, m *measurement) error {
+// failOver measures the longest waits of each client, and the time until all partitions are served.
+func (b *testbed) failOver(ctx context.Context, m *measurement, signal syscall.Signal) error {
 	home, err := kafkaHome(ctx, b.flags.root)
 	if err != nil {
 		return err
@@ -102,23 +102,29 @@ func runCrash(ctx context.Context, b *testbed, m *measurement) error {
 	if _, err := run.observe(ctx); err != nil { // the clients' start does not count
 		return err
 	}
-	if err := b.killUnderLoad(ctx, run, m); err != nil {
+	// A partition's first record is synced with its new segment. The second is still in the page cache
+	// at the kill, and the broker's sockets stay open until the kernel has written it back.
+	if err := b.writeIdle(ctx); err != nil {
+		return err
+	}
+	if err := b.failUnderLoad(ctx, run, m, signal); err != nil {
 		return err
 	}
 	observations, err := run.observe(ctx)
 	m.Waits = map[string]longestWaits{}
 	for i, observed := range observations {
-		m.Waits[b.flags.clients[i]] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds()}
-		if len(observed.Errors) > 0 {
+		m.Waits[b.flags.clients[i]] = longestWaits{observed.Acknowledged.Seconds(), observed.Read.Seconds(), len(observed.Errors)}
+		// A consumer whose coordinator is frozen may lose its session, and read records again.
+		if len(observed.Errors) > 0 && signal != syscall.SIGSTOP {
 			err = errors.Join(err, fmt.Errorf("%s: %d errors, the first: %s", b.flags.clients[i], len(observed.Errors), observed.Errors[0]))
 		}
 	}
 	return err
 }
 
-// killUnderLoad kills a broker that is not the controller. The file calls of the load, which it
-// measures before, do not count for the failover.
-func (b *testbed) killUnderLoad(ctx context.Context, run *restartRun, m *measurement) error {
+// failUnderLoad kills or freezes a broker that is not the controller. The file calls of the load,
+// which it measures before, do not count for the failover.
+func (b *testbed) failUnderLoad(ctx context.Context, run *restartRun, m *measurement, signal syscall.Signal) error {
 	var load measurement
 	if err := errors.Join(sleep(ctx, b.flags.duration), b.measure(ctx, &load, func() error { return sleep(ctx, b.flags.duration/2) })); err != nil {
 		return err
@@ -135,6 +141,9 @@ func (b *testbed) killUnderLoad(ctx context.Context, run *restartRun, m *measure
 		return err
 	}
 	err = b.measure(ctx, m, func() error {
+		if signal == syscall.SIGSTOP {
+			return errors.Join(b.cluster.brokers[victim-1].process.Signal(signal), survivor.awaitServed(ctx, victim))
+		}
 		ended := make(chan error, 1) // a killed process may take seconds to close its files
 		go func() { ended <- b.cluster.brokers[victim-1].kill(ctx) }()
 		return errors.Join(survivor.awaitServed(ctx, victim), <-ended)
@@ -183,6 +192,7 @@ func (s *server) unserved(victim int) (count int, err error) {
 type longestWaits struct {
 	Acknowledgment float64 `json:"acknowledgment"`
 	Consumer       float64 `json:"consumer"`
+	Errors         int     `json:"errors,omitempty"` // including records that were read again
 }
 
 func producerWait(client string) figure {
@@ -207,26 +217,26 @@ func crashFigures(workload string) []titledFigure {
 		figures = append(figures,
 			titledFigure{client + ", longest wait for an acknowledgment, s", producerWait(client)},
 			titledFigure{client + ", longest wait of a consumer, s", consumerWait(client)})
+		if workload == workCrashFrozen {
+			failures := func(m *measurement) float64 { return float64(m.Waits[client].Errors) }
+			figures = append(figures, titledFigure{client + ", errors and repeated records", failures})
+		}
 	}
 	return figures
 }
 
 // crashTargets compare with the baseline, if there is one, where the aim is to halve a time.
 func crashTargets() []filerTarget {
-	targets := []filerTarget{{workload: workCreateIdle, server: nameKaas, what: "s", figure: seconds, limit: 0.5, refWorkload: workCreateIdle, refServer: nameBaseline}}
-	for _, work := range []string{workCrashIdle, workCrashClean} {
+	targets := []filerTarget{
+		{workload: workCreateIdle, server: nameKaas, what: "s", figure: seconds, limit: 0.5, refWorkload: workCreateIdle, refServer: nameBaseline},
+		{workload: workCrashIdle, server: nameKaas, what: "all served, s", figure: seconds, limit: 0.5, refWorkload: workCrashIdle, refServer: nameBaseline},
+		{workload: workCrashIdle, server: nameKaas, what: "calls for each partition", figure: callsPerPartition, limit: 20},
+	}
+	for _, client := range canary.Libraries() {
+		lag := func(m *measurement) float64 { return consumerWait(client)(m) - producerWait(client)(m) }
 		targets = append(targets,
-			filerTarget{workload: work, server: nameKaas, what: "all served, s", figure: seconds, limit: 0.5, refWorkload: work, refServer: nameBaseline},
-			filerTarget{workload: work, server: nameKaas, what: "calls for each partition", figure: callsPerPartition, limit: 20})
-		for _, client := range canary.Libraries() {
-			lag := func(m *measurement) float64 { return consumerWait(client)(m) - producerWait(client)(m) }
-			targets = append(targets,
-				filerTarget{
-					workload: work, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client),
-					limit: 1.5, refWorkload: workCrash, refServer: nameKaas, atLeast: 1,
-				},
-				filerTarget{workload: work, server: nameKaas, client: client, what: client + ", consumer after producer, s", figure: lag, limit: 1})
-		}
+			filerTarget{workload: workCrashIdle, server: nameKaas, client: client, what: client + ", acknowledgment, s", figure: producerWait(client), limit: 1.5},
+			filerTarget{workload: workCrashIdle, server: nameKaas, client: client, what: client + ", consumer after producer, s", figure: lag, limit: 1})
 	}
 	return targets
 }

@@ -108,7 +108,7 @@ func comparedFigures(workload string) []titledFigure {
 	switch workload {
 	case workCreate, workFailover, workFailoverBusy:
 		return []titledFigure{{"s", seconds}, {"calls", func(m *measurement) float64 { return float64(m.Calls["all"]) }}}
-	case workCrash, workCreateIdle, workCrashIdle, workCrashClean:
+	case workCrash, workCreateIdle, workCrashIdle, workCrashFrozen:
 		return crashFigures(workload)
 	case workJava:
 		return []titledFigure{{"floor, ms", floor}, {"records/s", recordsPerSecond}, {"share of the limit", shareOfLimit}, calls}
@@ -215,7 +215,7 @@ func (r *filerReport) method() string {
   ~kaas-interval~ adds ~kaas.commit.interval.ms=20~, and ~kaas-direct~ ~kaas.journal.enable=false~.
 - Apache Kafka has its logs on the same mounts, with one replica, so it has no failover.
   ~kafka-fsync~ has ~log.flush.interval.messages=1~. ~kafka-cache~ has the defaults and
-  acknowledges from the page cache, whose background write-back the filer does not charge for.
+  acknowledges from the page cache, which the filer writes back after 30 s.
 - One franz-go producer (idempotent, ~acks=all~, no linger) spreads records of %d bytes evenly, on
   a schedule that does not wait for acknowledgments. Latency counts from the time at which a record
   was due. One consumer reads the tail, and must receive as many records as were acknowledged.

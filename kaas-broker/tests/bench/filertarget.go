@@ -42,8 +42,6 @@ type filerTarget struct {
 	lower bool
 	// With a reference, limit is a multiple of the same figure of that workload and server.
 	refWorkload, refServer string
-	// atLeast is the lowest limit that a reference can set.
-	atLeast float64
 	// trimmed demands a run in which each journal was trimmed.
 	trimmed bool
 	// client demands a run with this one among -clients.
@@ -85,10 +83,8 @@ func (t filerTarget) judge(r *filerReport) (value, limit, verdict string) {
 	if t.refWorkload != "" {
 		bound, limit = math.NaN(), limit+" x `"+t.refWorkload+"` of "+t.refServer
 		if reference, ok := r.median(t.refWorkload, t.refServer, t.figure); ok {
-			limit += " = " + number(t.limit*reference)
-			if bound = max(t.limit*reference, t.atLeast); bound == t.atLeast {
-				limit += ", or " + number(bound)
-			}
+			bound = t.limit * reference
+			limit += " = " + number(bound)
 		}
 	}
 	measured, ok := r.median(t.workload, t.server, t.figure)

@@ -37,7 +37,7 @@ func TestPerformancePageOfFailovers(t *testing.T) {
 	var run filerReport
 	readRun(t, "failover.json", &run)
 	page := newTable("workload", "what", "kaas", "Kafka")
-	for _, workload := range []string{workCrash, workCrashIdle, workCrashClean, workCreateIdle} {
+	for _, workload := range []string{workCrash, workCrashIdle, workCrashFrozen, workCreateIdle} {
 		for _, line := range crashFigures(workload) {
 			cells := []string{"`" + workload + "`", line.title}
 			for _, server := range []string{nameKaas, nameKafkaCache} {
