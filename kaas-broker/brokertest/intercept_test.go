@@ -76,6 +76,10 @@ func TestDropLosesTheRequest(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
 	client := newClient(t, broker, kgo.DisableIdempotentWrite())
+	// franz-go takes closed connections for a wrong configuration until a broker has answered.
+	if err := client.Ping(t.Context()); err != nil {
+		t.Fatal(err)
+	}
 	dropped := broker.Intercept(brokertest.AnyKey, 3, brokertest.Drop())
 	produce(t, client, "orders", "x")
 	if end := latest(t, client, "orders"); end != 1 || dropped.Hits() != 3 {
