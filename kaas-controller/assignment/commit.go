@@ -1,10 +1,12 @@
 package assignment
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // startLocked starts the goroutine that writes pending changes. It runs only while there are any.
@@ -33,7 +35,7 @@ func (l *Ledger) commit() {
 
 		next := edited(base, batch)
 		err := l.settle(next, unsaved || next != base)
-		if nospace.Untouched(err) {
+		if nospace.Untouched(err) || len(batch) == 0 && errors.Is(err, vfs.ErrNotReplaced) {
 			l.postpone(unsaved)
 			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
 			continue
@@ -43,8 +45,9 @@ func (l *Ledger) commit() {
 	}
 }
 
-// postpone handles a write that found the volume full. The epoch continues, because no successor
-// could write either, and brokers need a controller for sessions and revocations.
+// postpone handles a write that has left the file as it was, because the volume is full, or for any
+// reason if no client waits for it. The epoch continues, because a successor may not be able to write
+// either, and brokers need a controller for sessions and revocations.
 func (l *Ledger) postpone(unsaved bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -181,7 +181,7 @@ func (l *Ledger) Change(ctx context.Context, edit func(*Draft) error) (*Assignme
 }
 
 // Tell publishes a change of brokers, slots, leaders or the policy's version at once. It writes the
-// change within about a second or, on a full volume, when space is free. Use Change to create,
+// change within about a second or, if that fails, when the volume takes it. Use Change to create,
 // grow, configure or delete topics, unless another file makes that durable. edit may run more than
 // once.
 func (l *Ledger) Tell(edit func(*Draft)) *Assignment {

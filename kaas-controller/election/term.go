@@ -94,19 +94,22 @@ func (e *Election) show(ctx context.Context, own *heartbeater, renewed chan<- st
 	}
 }
 
-// guard ends the term when another broker has become the active controller, or the mount is dead.
+// guard ends the term when another broker has become the active controller, or only this broker's
+// mount is dead. As in awaitIsolation, a fault of all mounts leaves no successor.
 func (e *Election) guard(ctx context.Context, end context.CancelCauseFunc) {
-	checks := e.calls.newLane()
-	for retry.Sleep(ctx, claimCheckInterval) == nil {
+	checks, peer := e.calls.newLane(), e.options.PeerHeartbeat
+	for checked := time.Now(); retry.Sleep(ctx, claimCheckInterval) == nil; {
 		err := checks.run(ctx, silence, e.options.Dir.CheckClaim)
 		switch {
+		case err == nil:
+			checked = time.Now()
 		case errors.Is(err, clusterdir.ErrFenced), errors.Is(err, clusterdir.ErrNotClaimed):
 			end(fmt.Errorf("another broker has become the active controller: %w", err))
 			return
-		case errors.Is(err, vfs.ErrMountLost):
+		case errors.Is(err, vfs.ErrMountLost) && (peer == nil || peer().IsZero() || peer().After(checked.Add(stallSkew))):
 			end(err)
 			return
-		case err != nil && ctx.Err() == nil:
+		case ctx.Err() == nil:
 			e.options.Logger.Warn().Err(err).Msg("the controller's claim could not be checked")
 		}
 	}
