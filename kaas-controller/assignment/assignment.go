@@ -57,9 +57,9 @@ type Broker struct {
 	Peer        string      `json:"peer,omitempty"`      // host:port for other brokers
 	// Standby is not a state, because older releases compare State with Alive. They drop this field.
 	Standby Standby `json:"standby,omitempty"`
-	// Failures counts how often the broker has recently lost its partitions, and Quarantines how
-	// often its process was quarantined for bad storage. Each count doubles a backoff, which the
-	// next controller continues. They are not sent to brokers, and older releases drop them.
+	// Failures counts how often the broker has recently lost its partitions. Each time doubles a
+	// backoff, which the next controller continues. It is not sent to brokers, and older releases drop
+	// it. Only v0.0.6 writes Quarantines, a separate count for bad storage.
 	Failures    int `json:"failures,omitempty"`
 	Quarantines int `json:"quarantines,omitempty"`
 }

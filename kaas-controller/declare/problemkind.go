@@ -162,7 +162,7 @@ var problemClasses = [...]ProblemClass{
 	{OtherProblem, SeverityError, ScopeBroker, "KaasProblem"},
 	{VolumeAlmostFull, SeverityWarning, ScopeSubject, "KaasVolumeAlmostFull"},
 	{BackupFailed, SeverityWarning, ScopeCluster, "KaasBackupFailed"},
-	{CommitsSlow, SeverityWarning, ScopeSubject, "KaasCommitsSlow"},
+	{CommitsSlow, SeverityWarning, ScopeCluster, "KaasCommitsSlow"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{MoveFailing, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{CleanupPaused, SeverityWarning, ScopeCluster, "KaasProblem"},

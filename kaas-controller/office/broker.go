@@ -32,11 +32,13 @@ type broker struct {
 
 	suspectUntil time.Time // while it is fenced, it may still serve clients until then
 
-	failures   failures
-	erraticAt  time.Time // when it last had write errors that were too short for a quarantine
+	losses     map[subject]loss // of its last report
+	peaks      map[subject]peak
+	worseSince time.Time          // since when findSuspects names it; else zero
+	fault      assignment.Standby // the reason of findSuspects, once that is confirmed
+	backoff    backoff
+	failedAt   time.Time // when it last reported write errors
 	erratic    bool      // that was recently: it is one of balancer.Cluster.Suspects
-	quarantine quarantine
-	slowSince  time.Time // zero unless its latency is above the thresholds
 	load       brokerLoad
 
 	heartbeats []Heartbeat   // the most recent ones, for operators; no decision uses them
@@ -147,7 +149,7 @@ func (o *Office) judge(b *broker) (assignment.BrokerState, string) {
 		return b.State, b.why
 	case b.said.Stalled && o.desk.dirHeartbeats.liveness(b.ID) == still:
 		return assignment.Fenced, "one of its file calls hangs"
-	case b.said.Draining:
+	case b.said.Draining && !o.sharesLostMount(b, o.desk.looked):
 		return assignment.Draining, "it is shutting down"
 	default:
 		return assignment.Alive, "it has joined"
@@ -176,7 +178,7 @@ func (o *Office) finishedShutdown(b *broker) bool {
 	if b.session == nil && !b.reported {
 		return b.State == assignment.Draining && o.desk.dirHeartbeats.liveness(b.ID) == gone
 	}
-	return b.left && b.said.Draining
+	return b.left && b.said.Draining && !o.sharesLostMount(b, o.desk.looked)
 }
 
 // judgeSilent decides about a broker that has stopped reporting on its session. Its directory

@@ -41,7 +41,7 @@ func (o *Office) difference(a *assignment.Assignment, all []table) change {
 	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
 		b := o.brokers[id]
 		if _, known := a.Broker(id); known || b.leads() {
-			b.Failures, b.Quarantines = b.failures.count, b.quarantine.count
+			b.Failures, b.Quarantines = b.backoff.count, 0
 			brokers = append(brokers, b.Broker)
 		}
 	}

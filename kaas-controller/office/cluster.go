@@ -57,7 +57,7 @@ func (o *Office) describeBrokers() balancer.Cluster {
 		case b.State == assignment.Alive && !b.available():
 			c.Away = append(c.Away, id)
 		case b.rank() == rankFailing: // its partitions are offline, so all move at once
-		case b.rank() >= rankSlow || b.rank() == rankUnstable: // it will not be back soon, and its rack may share the cause
+		case b.rank() >= rankRecovered || b.rank() == rankUnstable: // it will not be back soon, and its rack may share the cause
 			delete(c.Racks, id)
 			fallthrough
 		default:

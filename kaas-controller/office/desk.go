@@ -37,9 +37,8 @@ type desk struct {
 	// followed are the administrators' choices that are not in the assignment yet.
 	followed []*choice
 
-	partitions           int       // in the last plan, including slots
-	stableSince          time.Time // when a broker's state or standby reason last changed
-	slowBegan, slowEnded time.Time // when a slow broker's quarantine last began, and ended
+	partitions  int       // in the last plan, including slots
+	stableSince time.Time // when a broker's state or standby reason last changed
 
 	weights    map[uuid.UUID][]partitionWeight // by topic and partition
 	sampled    time.Time                       // when weights were updated

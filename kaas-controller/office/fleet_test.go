@@ -47,6 +47,8 @@ type node struct {
 	session office.Member
 	changed bool
 	sent    time.Time
+
+	incarnation int64
 }
 
 // playFleet starts one broker for each letter of racks.
@@ -181,7 +183,7 @@ func (f *fleet) takeOver() {
 func (f *fleet) report(id int32, n *node) {
 	if n.session == nil {
 		var err error
-		if n.session, err = f.office.Join(office.Hello{Node: id, Rack: n.rack}); err != nil {
+		if n.session, err = f.office.Join(office.Hello{Node: id, Rack: n.rack, Incarnation: n.incarnation}); err != nil {
 			f.t.Fatal(err)
 		}
 	}

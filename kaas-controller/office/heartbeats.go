@@ -44,7 +44,8 @@ type BrokerStatus struct {
 	assignment.Broker
 	Reason string    // for its state
 	Last   Heartbeat // zero if this controller has received none
-	// Slow is set while its writes are slow, whether or not that has made it a standby.
+	// Slow is set while it waits for a volume far longer than another broker. It may stay a standby
+	// for longer.
 	Slow bool
 }
 
@@ -82,7 +83,7 @@ func (o *Office) History(node int32) (BrokerHistory, bool) {
 }
 
 func (b *broker) status() BrokerStatus {
-	return BrokerStatus{Broker: b.Broker, Reason: b.reason(), Last: b.lastHeartbeat(), Slow: b.isSlow(time.Now())}
+	return BrokerStatus{Broker: b.Broker, Reason: b.reason(), Last: b.lastHeartbeat(), Slow: b.fault == assignment.Slow}
 }
 
 // reason explains the present state. b.why explains only the last change, which does not say why a

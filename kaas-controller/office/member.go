@@ -64,6 +64,9 @@ type Report struct {
 	Standby assignment.Standby
 	// Probes has an entry for each online volume. A broker without any is never found slow or failing.
 	Probes []Probe
+	// Evidence is nil for a broker that does not measure its losses. While there is one, the volumes of
+	// all brokers are compared by Probe.Latency, Probe.Failing and Probe.Streak.
+	Evidence *Evidence
 	// Load is the latest measurement; a session sends it only when the pointer changes. While an
 	// available broker reports nil, no partition moves for load.
 	Load *Load

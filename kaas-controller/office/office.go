@@ -5,8 +5,6 @@ import (
 	"errors"
 	"sync"
 	"time"
-
-	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 // ErrCutOff means that this controller should resign. Either more than half of the other brokers
@@ -65,13 +63,7 @@ func New(o Options) *Office {
 		return office
 	}
 	for _, row := range o.Ledger.Current().Brokers {
-		office.brokers[row.ID] = &broker{
-			Broker: row, heard: now, why: "an earlier controller said so", quarantine: inheritQuarantine(row, now),
-			failures: inheritFailures(row, now),
-		}
-		if row.Standby == assignment.Slow {
-			office.desk.slowBegan = now
-		}
+		office.brokers[row.ID] = &broker{Broker: row, heard: now, why: "an earlier controller said so", backoff: inheritBackoff(row, now)}
 	}
 	for _, id := range o.Dead {
 		if b := office.brokers[id]; b != nil && id != o.Node {

@@ -35,7 +35,8 @@ func (o *Office) Join(h Hello) (Member, error) {
 	}
 	if h.Incarnation > b.Incarnation {
 		b.end(ErrReplaced)
-		b.reported, b.said, b.Standby, b.quarantine = false, Report{}, "", quarantine{}
+		b.peaks = o.presumedPeaks(time.Now())
+		b.reported, b.said, b.losses, b.Standby, b.fault, b.worseSince = false, Report{}, nil, "", "", time.Time{}
 	} else {
 		b.end(ErrRejoined)
 	}
@@ -59,6 +60,7 @@ func (s *session) Report(r Report) {
 	slices.SortFunc(r.Led, compareLed)
 	b.heard = time.Now()
 	b.recordHeartbeat(r, b.heard)
+	b.recordLosses(&r, b.heard)
 	if wrote := b.heard.Add(-r.HeartbeatAge); b.ID != s.office.options.Node && wrote.After(s.office.peerWrote) {
 		s.office.peerWrote = wrote
 	}

@@ -1,13 +1,15 @@
 package office
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
+
+// confirmTime is how long findSuspects must name a broker. The others report a common fault meanwhile.
+const confirmTime = 3 * time.Second
 
 // rank orders brokers by their fitness to lead. Only those of the lowest available rank lead.
 type rank int
@@ -17,9 +19,9 @@ const (
 	rankOutsideRacks
 	rankUnstable
 	rankNoAddress
-	rankDrained // from here on, pinned partitions leave too
+	rankDrained   // from here on, pinned partitions leave too
+	rankRecovered // from a fault of its storage, but still in its backoff
 	rankSlow
-	rankRecovered // from write errors, but still in quarantine
 	rankFailing
 )
 
@@ -33,13 +35,15 @@ func (b *broker) rank() rank {
 		return rankUnstable
 	case assignment.NoAddress:
 		return rankNoAddress
-	case assignment.Slow:
-		return rankSlow
-	case assignment.WriteErrors:
-		if b.said.failing() {
+	case assignment.Slow, assignment.WriteErrors:
+		switch {
+		case b.fault == "":
+			return rankRecovered
+		case b.said.failing():
 			return rankFailing
+		default:
+			return rankSlow
 		}
-		return rankRecovered
 	case assignment.Drained, assignment.Unreachable:
 	}
 	return rankDrained // also for the reasons of later releases
@@ -72,33 +76,54 @@ func (o *Office) eligible(volume string) (ids []int32) {
 	return ids
 }
 
-// updateStandbys decides which brokers are standbys. A broker that has not reported keeps the reason
-// that the assignment has.
+// updateStandbys decides which brokers are standbys. One that is not available keeps its reason.
 func (o *Office) updateStandbys(now time.Time) {
-	for _, id := range slices.Sorted(maps.Keys(o.brokers)) {
+	ids := slices.DeleteFunc(slices.Sorted(maps.Keys(o.brokers)), func(id int32) bool { return !o.brokers[id].available() })
+	suspects := findSuspects(o.witnesses(ids))
+	for _, id := range ids {
 		b := o.brokers[id]
-		if !b.available() {
-			b.slowSince = time.Time{}
-			continue
+		rank, count, erratic := b.rank(), b.backoff.count, b.erratic
+		// A controller that could not write may have made itself a standby without storing that.
+		known := b.backoff.reason != "" || suspects[id] == assignment.WriteErrors && now.Sub(o.began) < confirmTime
+		if b.confirm(suspects[id], known, now); b.fault != "" || o.start(now) { // a new controller awaits all evidence
+			b.backoff.observe(b.fault, now)
 		}
-		o.checkWrites(b, now)
-		o.checkLatency(b, now)
-		o.changed = b.failures.observe(b.said.Standby, now) || o.changed
-		if erratic := now.Sub(b.erraticAt) < failingBackoff; erratic != b.erratic {
-			b.erratic, o.changed = erratic, true
+		b.erratic = now.Sub(b.failedAt) < peakTime
+		if standby := b.standby(); standby != b.Standby {
+			o.options.Logger.Info().Int32("broker", id).Str("from", string(b.Standby)).Str("to", string(standby)).
+				Msg("a broker's standby reason changes")
+			b.Standby, o.changed = standby, true
+			if b.backoff.reason == "" {
+				o.desk.brokersChanged(now, standby == "")
+			}
 		}
-		standby := cmp.Or(b.quarantine.reason, b.said.Standby)
-		if b.failures.unstable && (standby == "" || standby == assignment.OutsideRacks) {
-			standby = assignment.Unstable
-		}
-		if standby == b.Standby {
-			continue
-		}
-		o.options.Logger.Info().Int32("broker", id).Str("from", string(b.Standby)).Str("to", string(standby)).
-			Msg("a broker's standby reason changes")
-		b.Standby, o.changed = standby, true
-		if !b.leftOut() {
-			o.desk.brokersChanged(now, standby == "")
-		}
+		o.changed = o.changed || rank != b.rank() || count != b.backoff.count || erratic != b.erratic
 	}
+}
+
+// confirm sets the broker's fault from the result of findSuspects. A known suspect needs no confirmTime.
+func (b *broker) confirm(reason assignment.Standby, known bool, now time.Time) {
+	if reason == "" {
+		b.worseSince = time.Time{}
+	} else if b.worseSince.IsZero() {
+		b.worseSince = now
+	}
+	switch {
+	case reason != "" && (known || now.Sub(b.worseSince) >= confirmTime):
+		b.fault = reason
+	case isFault(b.said.Standby): // older releases judge their network themselves
+		b.fault = b.said.Standby
+	default:
+		b.fault = ""
+	}
+}
+
+// standby returns the graver of the backoff's reason and the broker's own.
+func (b *broker) standby() assignment.Standby {
+	own, reason := b.said.Standby, b.backoff.reason
+	if reason == "" || reason == assignment.Unstable && own != "" && own != assignment.OutsideRacks ||
+		reason == assignment.Unreachable && own == assignment.Drained {
+		return own
+	}
+	return reason
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/internal/testtier"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 func TestOnlyTheMildestStandbysLead(t *testing.T) {
@@ -57,9 +58,9 @@ func TestPinnedPartitionLeavesOnlyForAGraveReason(t *testing.T) {
 func TestSlowBrokerReturnsLaterAfterARelapse(t *testing.T) {
 	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
 		f.create(1, 12, "")
-		for i, backoff := range []time.Duration{5 * time.Minute, 10 * time.Minute} {
+		for i, backoff := range []time.Duration{5 * time.Second, 10 * time.Second, 20 * time.Second} {
 			f.setLatency(100*time.Millisecond, 0)
-			f.expectNoMoves(14 * time.Second)
+			f.expectNoMoves(2 * time.Second)
 			f.expectAfter(4*time.Second, 0, 6, 6)
 			f.setLatency(30*time.Millisecond, 0) // below the threshold, but not below half of it
 			if i == 0 {
@@ -67,7 +68,7 @@ func TestSlowBrokerReturnsLaterAfterARelapse(t *testing.T) {
 			}
 			f.expectNoMoves(11 * time.Minute)
 			f.setLatency(time.Millisecond, 0)
-			f.expectNoMoves(backoff)
+			f.expectNoMoves(backoff - time.Second)
 			f.expectAfter(10*time.Second, 4, 4, 4)
 		}
 	})
@@ -76,13 +77,13 @@ func TestSlowBrokerReturnsLaterAfterARelapse(t *testing.T) {
 func TestStorageTroubleThatMovesNothing(t *testing.T) {
 	for name, trouble := range map[string]func(*fleet){
 		"all are slow":       func(f *fleet) { f.setLatency(time.Second, 0, 1, 2) },
-		"a noisy disk":       func(f *fleet) { f.setLatency(time.Second, 0); f.setLatency(time.Second/2, 1) },
+		"a noisy disk":       func(f *fleet) { f.setLatency(time.Second, 0); f.setLatency(time.Second/2, 1, 2) },
 		"below 50 ms":        func(f *fleet) { f.setLatency(49*time.Millisecond, 0) },
 		"four times as slow": func(f *fleet) { f.setLatency(4*time.Second, 0); f.setLatency(time.Second, 1, 2) },
 		"older peers":        func(f *fleet) { f.setLatency(time.Second, 0); f.nodes[1].older, f.nodes[2].older = true, true },
 		"brief errors":       func(f *fleet) { f.setFailing(3*time.Second, 0) },
 		"a new one fails":    func(f *fleet) { f.start(3, "a"); f.setFailing(3*time.Second, 3) },
-		"all fail":           func(f *fleet) { f.setFailing(time.Minute, 0); f.setFailing(0, 1, 2) },
+		"all fail":           func(f *fleet) { f.setFailing(time.Minute, 0); f.setFailing(55*time.Second, 1, 2) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
@@ -94,24 +95,42 @@ func TestStorageTroubleThatMovesNothing(t *testing.T) {
 	}
 }
 
-func TestAThirdOfTheBrokersIsDrainedAtMost(t *testing.T) {
-	playFleet(t, "aaaaaaa", func(_ *testing.T, f *fleet) {
-		f.create(1, 35, "")
-		f.setLatency(time.Second, 0, 1, 2)
-		f.expectAfter(time.Minute, 0, 0, 7, 7, 7, 7, 7)
+func (f *fleet) setLost(lost time.Duration, ids ...int32) {
+	for _, id := range ids {
+		f.setLatency(time.Millisecond, id)
+		f.nodes[id].Probes[0].Lost, f.nodes[id].Evidence = lost, &office.Evidence{}
+	}
+}
+
+func TestCommonFaultStartsNoBackoff(t *testing.T) {
+	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		f.setLost(time.Minute, 0, 1, 2)
+		f.expectNoMoves(time.Minute)
+		f.nodes[2].session, f.nodes[2].incarnation = nil, 1 // a new process has an empty window
+		f.setLost(0, 2)
+		f.expectNoMoves(time.Minute)
+		f.setLost(0, 1) // the brokers see the end one after the other
+		f.expectNoMoves(8 * time.Second)
+		f.setLost(0, 0)
+		f.expectNoMoves(time.Minute)
+		for _, b := range f.ledger.Current().Brokers {
+			if b.Failures > 0 {
+				t.Errorf("%+v", b)
+			}
+		}
 	})
 }
 
-func TestSlownessAfterADrainIsOnlyReported(t *testing.T) {
-	playFleet(t, "aaaaaa", func(t *testing.T, f *fleet) {
-		f.create(1, 30, "")
-		f.setLatency(time.Second, 0)
-		f.expectAfter(time.Minute, 0, 6, 6, 6, 6, 6)
-		f.setLatency(time.Second, 1)
-		f.expectNoMoves(10 * time.Minute)
-		if b := f.office.Brokers()[1]; !b.Slow || b.Standby != "" {
-			t.Errorf("the second slow broker: %+v", b)
-		}
+func TestOlderBrokerIsComparedByWhatItReports(t *testing.T) {
+	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
+		f.create(1, 12, "")
+		f.setLost(10*time.Second, 0, 1)
+		f.nodes[0].Probes[0].Latency, f.nodes[1].Probes[0].Latency = 10*time.Second, 10*time.Second
+		f.setLatency(10*time.Second, 2)
+		f.expectNoMoves(time.Minute)
+		f.setLost(0, 0, 1)
+		f.expectAfter(20*time.Second, 6, 6, 0)
 	})
 }
 
@@ -119,12 +138,12 @@ func TestFailingBrokerLosesAllPartitionsAtOnce(t *testing.T) {
 	playFleet(t, "aa", func(_ *testing.T, f *fleet) {
 		first := f.create(1, 200, "")
 		f.setFailing(7*time.Second, 0)
-		f.expectAfter(2*time.Second, 0, 200)
+		f.expectAfter(5*time.Second, 0, 200)
 		f.expectReason(first, "broker 0 is a standby: write errors")
-		// A broker in quarantine is better than one that fails now.
+		// A broker that has recovered is better than one that fails now.
 		f.setLatency(time.Millisecond, 0)
 		f.setFailing(7*time.Second, 1)
-		f.expectAfter(2*time.Second, 200, 0)
+		f.expectAfter(15*time.Second, 200, 0)
 		f.setLatency(time.Millisecond, 1)
 		f.expectAfter(time.Minute, 100, 100)
 	})
@@ -182,6 +201,6 @@ func TestPeerWithoutALatencyCountsOnlyForWriteErrors(t *testing.T) {
 		f.setLatency(0, 1)
 		f.expectNoMoves(time.Minute)
 		f.setFailing(7*time.Second, 0)
-		f.expectAfter(2*time.Second, 0, 4)
+		f.expectAfter(5*time.Second, 0, 4)
 	})
 }

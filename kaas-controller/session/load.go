@@ -11,14 +11,38 @@ import (
 )
 
 func encodeProbe(p office.Probe) *controllerv1.Probe {
-	return &controllerv1.Probe{Volume: p.Volume, LatencyNs: int64(p.Latency), Failing: p.Failing, StreakMs: p.Streak.Milliseconds()}
+	return &controllerv1.Probe{
+		Volume: p.Volume, LostMs: p.Lost.Milliseconds(), LatencyNs: int64(p.Latency), Failing: p.Failing, StreakMs: p.Streak.Milliseconds(),
+	}
 }
 
 func decodeProbe(m *controllerv1.Probe) office.Probe {
 	return office.Probe{
-		Volume: m.GetVolume(), Latency: time.Duration(m.GetLatencyNs()),
+		Volume: m.GetVolume(), Lost: time.Duration(m.GetLostMs()) * time.Millisecond, Latency: time.Duration(m.GetLatencyNs()),
 		Failing: m.GetFailing(), Streak: time.Duration(m.GetStreakMs()) * time.Millisecond,
 	}
+}
+
+func encodeEvidence(e *office.Evidence) *controllerv1.Evidence {
+	if e == nil {
+		return nil
+	}
+	m := &controllerv1.Evidence{PausedMs: e.Paused.Milliseconds(), LinksMs: map[int32]int64{}, MountLost: e.MountLost}
+	for node, lost := range e.Links {
+		m.LinksMs[node] = lost.Milliseconds()
+	}
+	return m
+}
+
+func decodeEvidence(m *controllerv1.Evidence) *office.Evidence {
+	if m == nil {
+		return nil
+	}
+	e := &office.Evidence{Paused: time.Duration(m.GetPausedMs()) * time.Millisecond, Links: map[int32]time.Duration{}, MountLost: m.GetMountLost()}
+	for node, lost := range m.GetLinksMs() {
+		e.Links[node] = time.Duration(lost) * time.Millisecond
+	}
+	return e
 }
 
 func encodeLoad(l *office.Load) *controllerv1.Load {

@@ -37,7 +37,7 @@ func (known led) encode(r office.Report) *controllerv1.Report {
 		Applied: encodeVersion(r.Applied), Reached: r.Reached, Stalled: r.Stalled, Draining: r.Draining, Volumes: r.Volumes,
 		HeartbeatAgeMs: uint32(min(max(r.HeartbeatAge.Milliseconds(), 0), math.MaxUint32)),
 		RoundTripNs:    int64(r.RoundTrip),
-		Standby:        string(r.Standby), Probes: mapAll(r.Probes, encodeProbe),
+		Standby:        string(r.Standby), Probes: mapAll(r.Probes, encodeProbe), Evidence: encodeEvidence(r.Evidence),
 	}
 	for _, l := range r.Led {
 		now := leadership{l.Epoch, l.Home}
@@ -133,7 +133,8 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 		Volumes: m.GetVolumes(), HeartbeatAge: time.Duration(m.GetHeartbeatAgeMs()) * time.Millisecond,
 		RoundTrip: time.Duration(m.GetRoundTripNs()),
 		Standby:   assignment.Standby(m.GetStandby()), Probes: mapAll(m.GetProbes(), decodeProbe), Load: r.load,
-		Led: slices.Clone(r.all), // the controller keeps the slice
+		Evidence: decodeEvidence(m.GetEvidence()),
+		Led:      slices.Clone(r.all), // the controller keeps the slice
 	}, nil
 }
 

@@ -314,7 +314,8 @@ type Report struct {
 	RoundTripNs    int64                  `protobuf:"varint,9,opt,name=round_trip_ns,json=roundTripNs,proto3" json:"round_trip_ns,omitempty"`          // to the controller and back, as last measured; 0: not measured
 	Standby        string                 `protobuf:"bytes,10,opt,name=standby,proto3" json:"standby,omitempty"`                                       // why it asks to lead nothing; empty: it does not
 	Probes         []*Probe               `protobuf:"bytes,11,rep,name=probes,proto3" json:"probes,omitempty"`
-	Load           *Load                  `protobuf:"bytes,12,opt,name=load,proto3" json:"load,omitempty"` // missing: as before
+	Load           *Load                  `protobuf:"bytes,12,opt,name=load,proto3" json:"load,omitempty"`         // missing: as before
+	Evidence       *Evidence              `protobuf:"bytes,13,opt,name=evidence,proto3" json:"evidence,omitempty"` // missing: the broker measures no losses
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -433,6 +434,74 @@ func (x *Report) GetLoad() *Load {
 	return nil
 }
 
+func (x *Report) GetEvidence() *Evidence {
+	if x != nil {
+		return x.Evidence
+	}
+	return nil
+}
+
+// Evidence is how much of the last five minutes a broker has lost, apart from its volumes.
+type Evidence struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	PausedMs      int64                  `protobuf:"varint,1,opt,name=paused_ms,json=pausedMs,proto3" json:"paused_ms,omitempty"`                                                                         // by its own timer
+	LinksMs       map[int32]int64        `protobuf:"bytes,2,rep,name=links_ms,json=linksMs,proto3" json:"links_ms,omitempty" protobuf_key:"varint,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"` // by its connections to these brokers
+	MountLost     bool                   `protobuf:"varint,3,opt,name=mount_lost,json=mountLost,proto3" json:"mount_lost,omitempty"`                                                                      // it is draining only because a mount has stopped working
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Evidence) Reset() {
+	*x = Evidence{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Evidence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Evidence) ProtoMessage() {}
+
+func (x *Evidence) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
+func (*Evidence) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Evidence) GetPausedMs() int64 {
+	if x != nil {
+		return x.PausedMs
+	}
+	return 0
+}
+
+func (x *Evidence) GetLinksMs() map[int32]int64 {
+	if x != nil {
+		return x.LinksMs
+	}
+	return nil
+}
+
+func (x *Evidence) GetMountLost() bool {
+	if x != nil {
+		return x.MountLost
+	}
+	return false
+}
+
 // Probe describes a broker's writes to one volume.
 type Probe struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -440,13 +509,14 @@ type Probe struct {
 	LatencyNs     int64                  `protobuf:"varint,2,opt,name=latency_ns,json=latencyNs,proto3" json:"latency_ns,omitempty"` // of a small write with its sync; 0: unknown
 	Failing       bool                   `protobuf:"varint,3,opt,name=failing,proto3" json:"failing,omitempty"`
 	StreakMs      int64                  `protobuf:"varint,4,opt,name=streak_ms,json=streakMs,proto3" json:"streak_ms,omitempty"` // for how long writes have been failing, or else succeeding
+	LostMs        int64                  `protobuf:"varint,5,opt,name=lost_ms,json=lostMs,proto3" json:"lost_ms,omitempty"`       // of the last five minutes, to waits and errors
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -458,7 +528,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -471,7 +541,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{4}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Probe) GetVolume() string {
@@ -502,6 +572,13 @@ func (x *Probe) GetStreakMs() int64 {
 	return 0
 }
 
+func (x *Probe) GetLostMs() int64 {
+	if x != nil {
+		return x.LostMs
+	}
+	return 0
+}
+
 // Load is a broker's traffic in the last 10 seconds, in weighted bytes a second.
 type Load struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -513,7 +590,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -525,7 +602,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -538,7 +615,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{5}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Load) GetTotal() int64 {
@@ -566,7 +643,7 @@ type PartitionLoad struct {
 
 func (x *PartitionLoad) Reset() {
 	*x = PartitionLoad{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -578,7 +655,7 @@ func (x *PartitionLoad) String() string {
 func (*PartitionLoad) ProtoMessage() {}
 
 func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -591,7 +668,7 @@ func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLoad.ProtoReflect.Descriptor instead.
 func (*PartitionLoad) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{6}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PartitionLoad) GetTopic() []byte {
@@ -628,7 +705,7 @@ type Led struct {
 
 func (x *Led) Reset() {
 	*x = Led{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -640,7 +717,7 @@ func (x *Led) String() string {
 func (*Led) ProtoMessage() {}
 
 func (x *Led) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -653,7 +730,7 @@ func (x *Led) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Led.ProtoReflect.Descriptor instead.
 func (*Led) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{7}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Led) GetTopic() []byte {
@@ -696,7 +773,7 @@ type Home struct {
 
 func (x *Home) Reset() {
 	*x = Home{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +785,7 @@ func (x *Home) String() string {
 func (*Home) ProtoMessage() {}
 
 func (x *Home) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +798,7 @@ func (x *Home) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Home.ProtoReflect.Descriptor instead.
 func (*Home) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Home) GetPartition() int32 {
@@ -756,7 +833,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -768,7 +845,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -781,7 +858,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Version) GetEpoch() int32 {
@@ -813,7 +890,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -825,7 +902,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -838,7 +915,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Assignment) GetVersion() *Version {
@@ -899,7 +976,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -911,7 +988,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -924,7 +1001,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Change) GetVersion() *Version {
@@ -985,7 +1062,7 @@ type Brokers struct {
 
 func (x *Brokers) Reset() {
 	*x = Brokers{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -997,7 +1074,7 @@ func (x *Brokers) String() string {
 func (*Brokers) ProtoMessage() {}
 
 func (x *Brokers) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1010,7 +1087,7 @@ func (x *Brokers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brokers.ProtoReflect.Descriptor instead.
 func (*Brokers) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Brokers) GetBrokers() []*Broker {
@@ -1029,7 +1106,7 @@ type Slots struct {
 
 func (x *Slots) Reset() {
 	*x = Slots{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1041,7 +1118,7 @@ func (x *Slots) String() string {
 func (*Slots) ProtoMessage() {}
 
 func (x *Slots) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1054,7 +1131,7 @@ func (x *Slots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slots.ProtoReflect.Descriptor instead.
 func (*Slots) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Slots) GetSlots() []*Partition {
@@ -1084,7 +1161,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1173,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1186,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Broker) GetId() int32 {
@@ -1207,7 +1284,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1219,7 +1296,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1232,7 +1309,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Endpoint) GetName() string {
@@ -1274,7 +1351,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1286,7 +1363,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1299,7 +1376,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Topic) GetName() string {
@@ -1384,7 +1461,7 @@ type Mirror struct {
 
 func (x *Mirror) Reset() {
 	*x = Mirror{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1396,7 +1473,7 @@ func (x *Mirror) String() string {
 func (*Mirror) ProtoMessage() {}
 
 func (x *Mirror) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1409,7 +1486,7 @@ func (x *Mirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mirror.ProtoReflect.Descriptor instead.
 func (*Mirror) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Mirror) GetName() string {
@@ -1442,7 +1519,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1454,7 +1531,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1467,7 +1544,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Replicas) GetNodes() []int32 {
@@ -1492,7 +1569,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1504,7 +1581,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1517,7 +1594,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Partition) GetVolume() string {
@@ -1579,7 +1656,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1591,7 +1668,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1604,7 +1681,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *ConfirmRequest) GetNode() int32 {
@@ -1630,7 +1707,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1642,7 +1719,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1655,7 +1732,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ConfirmResponse) GetVersion() *Version {
@@ -1676,7 +1753,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1688,7 +1765,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1701,7 +1778,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *GetTopicRequest) GetNode() int32 {
@@ -1734,7 +1811,7 @@ type GetTopicResponse struct {
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1746,7 +1823,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1759,7 +1836,7 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
@@ -1777,7 +1854,7 @@ type DescribeClusterRequest struct {
 
 func (x *DescribeClusterRequest) Reset() {
 	*x = DescribeClusterRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1789,7 +1866,7 @@ func (x *DescribeClusterRequest) String() string {
 func (*DescribeClusterRequest) ProtoMessage() {}
 
 func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1802,7 +1879,7 @@ func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterRequest.ProtoReflect.Descriptor instead.
 func (*DescribeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
 }
 
 type DescribeClusterResponse struct {
@@ -1822,7 +1899,7 @@ type DescribeClusterResponse struct {
 
 func (x *DescribeClusterResponse) Reset() {
 	*x = DescribeClusterResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1834,7 +1911,7 @@ func (x *DescribeClusterResponse) String() string {
 func (*DescribeClusterResponse) ProtoMessage() {}
 
 func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1847,7 +1924,7 @@ func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterResponse.ProtoReflect.Descriptor instead.
 func (*DescribeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *DescribeClusterResponse) GetClusterId() string {
@@ -1922,7 +1999,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2011,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2024,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ListBrokersRequest) GetForwarded() bool {
@@ -1967,7 +2044,7 @@ type ListBrokersResponse struct {
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2056,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2069,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -2017,7 +2094,7 @@ type GetAssignmentRequest struct {
 
 func (x *GetAssignmentRequest) Reset() {
 	*x = GetAssignmentRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2029,7 +2106,7 @@ func (x *GetAssignmentRequest) String() string {
 func (*GetAssignmentRequest) ProtoMessage() {}
 
 func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2042,7 +2119,7 @@ func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentRequest.ProtoReflect.Descriptor instead.
 func (*GetAssignmentRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
 }
 
 type GetAssignmentResponse struct {
@@ -2054,7 +2131,7 @@ type GetAssignmentResponse struct {
 
 func (x *GetAssignmentResponse) Reset() {
 	*x = GetAssignmentResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +2143,7 @@ func (x *GetAssignmentResponse) String() string {
 func (*GetAssignmentResponse) ProtoMessage() {}
 
 func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +2156,7 @@ func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentResponse.ProtoReflect.Descriptor instead.
 func (*GetAssignmentResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *GetAssignmentResponse) GetAssignment() *Assignment {
@@ -2101,7 +2178,7 @@ type GetPartitionRequest struct {
 
 func (x *GetPartitionRequest) Reset() {
 	*x = GetPartitionRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2190,7 @@ func (x *GetPartitionRequest) String() string {
 func (*GetPartitionRequest) ProtoMessage() {}
 
 func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2203,7 @@ func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionRequest.ProtoReflect.Descriptor instead.
 func (*GetPartitionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *GetPartitionRequest) GetTopic() string {
@@ -2161,7 +2238,7 @@ type GetPartitionResponse struct {
 
 func (x *GetPartitionResponse) Reset() {
 	*x = GetPartitionResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2173,7 +2250,7 @@ func (x *GetPartitionResponse) String() string {
 func (*GetPartitionResponse) ProtoMessage() {}
 
 func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2186,7 +2263,7 @@ func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionResponse.ProtoReflect.Descriptor instead.
 func (*GetPartitionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *GetPartitionResponse) GetPartition() *Partition {
@@ -2223,7 +2300,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2235,7 +2312,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2248,7 +2325,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Move) GetTime() *timestamppb.Timestamp {
@@ -2304,7 +2381,7 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x04 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xca\x03\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\"\x84\x04\n" +
 	"\x06Report\x125\n" +
 	"\aapplied\x18\x01 \x01(\v2\x1b.kaas.controller.v1.VersionR\aapplied\x12\x18\n" +
 	"\areached\x18\x02 \x01(\bR\areached\x12\x18\n" +
@@ -2318,13 +2395,23 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\astandby\x18\n" +
 	" \x01(\tR\astandby\x121\n" +
 	"\x06probes\x18\v \x03(\v2\x19.kaas.controller.v1.ProbeR\x06probes\x12,\n" +
-	"\x04load\x18\f \x01(\v2\x18.kaas.controller.v1.LoadR\x04load\"u\n" +
+	"\x04load\x18\f \x01(\v2\x18.kaas.controller.v1.LoadR\x04load\x128\n" +
+	"\bevidence\x18\r \x01(\v2\x1c.kaas.controller.v1.EvidenceR\bevidence\"\xc8\x01\n" +
+	"\bEvidence\x12\x1b\n" +
+	"\tpaused_ms\x18\x01 \x01(\x03R\bpausedMs\x12D\n" +
+	"\blinks_ms\x18\x02 \x03(\v2).kaas.controller.v1.Evidence.LinksMsEntryR\alinksMs\x12\x1d\n" +
+	"\n" +
+	"mount_lost\x18\x03 \x01(\bR\tmountLost\x1a:\n" +
+	"\fLinksMsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\x05R\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\x8e\x01\n" +
 	"\x05Probe\x12\x16\n" +
 	"\x06volume\x18\x01 \x01(\tR\x06volume\x12\x1d\n" +
 	"\n" +
 	"latency_ns\x18\x02 \x01(\x03R\tlatencyNs\x12\x18\n" +
 	"\afailing\x18\x03 \x01(\bR\afailing\x12\x1b\n" +
-	"\tstreak_ms\x18\x04 \x01(\x03R\bstreakMs\"[\n" +
+	"\tstreak_ms\x18\x04 \x01(\x03R\bstreakMs\x12\x17\n" +
+	"\alost_ms\x18\x05 \x01(\x03R\x06lostMs\"[\n" +
 	"\x04Load\x12\x14\n" +
 	"\x05total\x18\x01 \x01(\x03R\x05total\x12=\n" +
 	"\bheaviest\x18\x02 \x03(\v2!.kaas.controller.v1.PartitionLoadR\bheaviest\"[\n" +
@@ -2498,109 +2585,113 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
 var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
 	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
 	(*Hello)(nil),                   // 2: kaas.controller.v1.Hello
 	(*Report)(nil),                  // 3: kaas.controller.v1.Report
-	(*Probe)(nil),                   // 4: kaas.controller.v1.Probe
-	(*Load)(nil),                    // 5: kaas.controller.v1.Load
-	(*PartitionLoad)(nil),           // 6: kaas.controller.v1.PartitionLoad
-	(*Led)(nil),                     // 7: kaas.controller.v1.Led
-	(*Home)(nil),                    // 8: kaas.controller.v1.Home
-	(*Version)(nil),                 // 9: kaas.controller.v1.Version
-	(*Assignment)(nil),              // 10: kaas.controller.v1.Assignment
-	(*Change)(nil),                  // 11: kaas.controller.v1.Change
-	(*Brokers)(nil),                 // 12: kaas.controller.v1.Brokers
-	(*Slots)(nil),                   // 13: kaas.controller.v1.Slots
-	(*Broker)(nil),                  // 14: kaas.controller.v1.Broker
-	(*Endpoint)(nil),                // 15: kaas.controller.v1.Endpoint
-	(*Topic)(nil),                   // 16: kaas.controller.v1.Topic
-	(*Mirror)(nil),                  // 17: kaas.controller.v1.Mirror
-	(*Replicas)(nil),                // 18: kaas.controller.v1.Replicas
-	(*Partition)(nil),               // 19: kaas.controller.v1.Partition
-	(*ConfirmRequest)(nil),          // 20: kaas.controller.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),         // 21: kaas.controller.v1.ConfirmResponse
-	(*GetTopicRequest)(nil),         // 22: kaas.controller.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),        // 23: kaas.controller.v1.GetTopicResponse
-	(*DescribeClusterRequest)(nil),  // 24: kaas.controller.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 25: kaas.controller.v1.DescribeClusterResponse
-	(*ListBrokersRequest)(nil),      // 26: kaas.controller.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),     // 27: kaas.controller.v1.ListBrokersResponse
-	(*GetAssignmentRequest)(nil),    // 28: kaas.controller.v1.GetAssignmentRequest
-	(*GetAssignmentResponse)(nil),   // 29: kaas.controller.v1.GetAssignmentResponse
-	(*GetPartitionRequest)(nil),     // 30: kaas.controller.v1.GetPartitionRequest
-	(*GetPartitionResponse)(nil),    // 31: kaas.controller.v1.GetPartitionResponse
-	(*Move)(nil),                    // 32: kaas.controller.v1.Move
-	nil,                             // 33: kaas.controller.v1.Topic.ConfigEntry
-	nil,                             // 34: kaas.controller.v1.Topic.ReplicasEntry
-	(*timestamppb.Timestamp)(nil),   // 35: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),     // 36: google.protobuf.Duration
+	(*Evidence)(nil),                // 4: kaas.controller.v1.Evidence
+	(*Probe)(nil),                   // 5: kaas.controller.v1.Probe
+	(*Load)(nil),                    // 6: kaas.controller.v1.Load
+	(*PartitionLoad)(nil),           // 7: kaas.controller.v1.PartitionLoad
+	(*Led)(nil),                     // 8: kaas.controller.v1.Led
+	(*Home)(nil),                    // 9: kaas.controller.v1.Home
+	(*Version)(nil),                 // 10: kaas.controller.v1.Version
+	(*Assignment)(nil),              // 11: kaas.controller.v1.Assignment
+	(*Change)(nil),                  // 12: kaas.controller.v1.Change
+	(*Brokers)(nil),                 // 13: kaas.controller.v1.Brokers
+	(*Slots)(nil),                   // 14: kaas.controller.v1.Slots
+	(*Broker)(nil),                  // 15: kaas.controller.v1.Broker
+	(*Endpoint)(nil),                // 16: kaas.controller.v1.Endpoint
+	(*Topic)(nil),                   // 17: kaas.controller.v1.Topic
+	(*Mirror)(nil),                  // 18: kaas.controller.v1.Mirror
+	(*Replicas)(nil),                // 19: kaas.controller.v1.Replicas
+	(*Partition)(nil),               // 20: kaas.controller.v1.Partition
+	(*ConfirmRequest)(nil),          // 21: kaas.controller.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),         // 22: kaas.controller.v1.ConfirmResponse
+	(*GetTopicRequest)(nil),         // 23: kaas.controller.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),        // 24: kaas.controller.v1.GetTopicResponse
+	(*DescribeClusterRequest)(nil),  // 25: kaas.controller.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 26: kaas.controller.v1.DescribeClusterResponse
+	(*ListBrokersRequest)(nil),      // 27: kaas.controller.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),     // 28: kaas.controller.v1.ListBrokersResponse
+	(*GetAssignmentRequest)(nil),    // 29: kaas.controller.v1.GetAssignmentRequest
+	(*GetAssignmentResponse)(nil),   // 30: kaas.controller.v1.GetAssignmentResponse
+	(*GetPartitionRequest)(nil),     // 31: kaas.controller.v1.GetPartitionRequest
+	(*GetPartitionResponse)(nil),    // 32: kaas.controller.v1.GetPartitionResponse
+	(*Move)(nil),                    // 33: kaas.controller.v1.Move
+	nil,                             // 34: kaas.controller.v1.Evidence.LinksMsEntry
+	nil,                             // 35: kaas.controller.v1.Topic.ConfigEntry
+	nil,                             // 36: kaas.controller.v1.Topic.ReplicasEntry
+	(*timestamppb.Timestamp)(nil),   // 37: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 38: google.protobuf.Duration
 }
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
 	2,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
 	3,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
-	10, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	11, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
-	15, // 4: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
-	9,  // 5: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
-	7,  // 6: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
-	7,  // 7: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
-	4,  // 8: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
-	5,  // 9: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
-	6,  // 10: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
-	8,  // 11: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
-	9,  // 12: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
-	14, // 13: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
-	19, // 14: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
-	16, // 15: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
-	9,  // 16: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
-	9,  // 17: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
-	12, // 18: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
-	13, // 19: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
-	16, // 20: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
-	9,  // 21: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
-	14, // 22: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
-	19, // 23: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
-	15, // 24: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
-	35, // 25: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
-	36, // 26: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
-	36, // 27: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
-	9,  // 28: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
-	33, // 29: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
-	19, // 30: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
-	35, // 31: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
-	34, // 32: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
-	17, // 33: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
-	9,  // 34: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
-	16, // 35: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
-	9,  // 36: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
-	14, // 37: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
-	10, // 38: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	19, // 39: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
-	32, // 40: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
-	35, // 41: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
-	18, // 42: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
-	0,  // 43: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
-	20, // 44: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
-	22, // 45: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
-	24, // 46: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
-	26, // 47: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
-	28, // 48: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
-	30, // 49: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
-	1,  // 50: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
-	21, // 51: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
-	23, // 52: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
-	25, // 53: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
-	27, // 54: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
-	29, // 55: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
-	31, // 56: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
-	50, // [50:57] is the sub-list for method output_type
-	43, // [43:50] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	11, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	12, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
+	16, // 4: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
+	10, // 5: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
+	8,  // 6: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
+	8,  // 7: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
+	5,  // 8: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
+	6,  // 9: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
+	4,  // 10: kaas.controller.v1.Report.evidence:type_name -> kaas.controller.v1.Evidence
+	34, // 11: kaas.controller.v1.Evidence.links_ms:type_name -> kaas.controller.v1.Evidence.LinksMsEntry
+	7,  // 12: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
+	9,  // 13: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
+	10, // 14: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
+	15, // 15: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
+	20, // 16: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
+	17, // 17: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
+	10, // 18: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
+	10, // 19: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
+	13, // 20: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
+	14, // 21: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
+	17, // 22: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
+	10, // 23: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
+	15, // 24: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
+	20, // 25: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
+	16, // 26: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
+	37, // 27: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
+	38, // 28: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
+	38, // 29: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
+	10, // 30: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
+	35, // 31: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
+	20, // 32: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
+	37, // 33: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
+	36, // 34: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
+	18, // 35: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
+	10, // 36: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
+	17, // 37: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
+	10, // 38: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
+	15, // 39: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
+	11, // 40: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	20, // 41: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
+	33, // 42: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
+	37, // 43: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
+	19, // 44: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
+	0,  // 45: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
+	21, // 46: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
+	23, // 47: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
+	25, // 48: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
+	27, // 49: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
+	29, // 50: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
+	31, // 51: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
+	1,  // 52: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
+	22, // 53: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
+	24, // 54: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
+	26, // 55: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
+	28, // 56: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
+	30, // 57: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
+	32, // 58: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
+	52, // [52:59] is the sub-list for method output_type
+	45, // [45:52] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_kaas_controller_v1_controller_proto_init() }
@@ -2617,15 +2708,15 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Change)(nil),
 		(*SessionResponse_Policy)(nil),
 	}
-	file_kaas_controller_v1_controller_proto_msgTypes[14].OneofWrappers = []any{}
-	file_kaas_controller_v1_controller_proto_msgTypes[19].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[15].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[20].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_controller_v1_controller_proto_rawDesc), len(file_kaas_controller_v1_controller_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   35,
+			NumMessages:   37,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

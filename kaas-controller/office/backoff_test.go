@@ -152,19 +152,19 @@ func TestWaitKeepsDoublingAcrossControllerFailovers(t *testing.T) {
 	})
 }
 
-func TestQuarantineKeepsDoublingAcrossControllerFailovers(t *testing.T) {
-	playFleet(t, "aaa", func(t *testing.T, f *fleet) {
+func TestCrashesAndFaultsShareOneBackoff(t *testing.T) {
+	playFleet(t, "aaa", func(_ *testing.T, f *fleet) {
 		f.create(1, 12, "")
-		for wait := 30 * time.Second; wait < 3*time.Minute; wait *= 2 {
+		for wait := 5 * time.Second; wait < 3*time.Minute; wait *= 4 {
+			f.kill(0)
+			f.expectReturn(0, wait)
 			f.setFailing(time.Minute, 0)
-			f.run(2 * time.Second)
+			f.run(5 * time.Second)
 			f.failOver()
 			f.run(time.Second)
 			f.setLatency(time.Millisecond, 0)
-			f.expectAfter(wait, 0, 6, 6)
+			f.expectAfter(2*wait-time.Second, 0, 6, 6)
 			f.expectAfter(10*time.Second, 4, 4, 4)
-			f.failOver()
-			f.run(time.Second)
 		}
 	})
 }
