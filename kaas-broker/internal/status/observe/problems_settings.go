@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/brokerconfig"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 )
@@ -39,18 +40,12 @@ func ServeSettings(values func() config.Values) http.Handler {
 func (b *Broker) CompareSettings(ctx context.Context, values func() config.Values) {
 	var differing onsets[string]
 	for wait := settingsGrace; retry.Sleep(ctx, wait) == nil; {
-		all := map[int32]sharedSettings{}
-		for _, a := range peerjson.GetAll[sharedSettings](ctx, b.Cluster.PeerClient(), b.Config.BrokerID, b.Cluster.Assignment().Brokers, SettingsPath) {
-			all[a.Broker.ID] = a.Value
-		}
-		messages := map[string]string{}
-		if len(all) > 0 {
-			all[b.Config.BrokerID] = brokerconfig.Shared(values())
-		}
-		for name := range all[b.Config.BrokerID] {
-			if difference := differenceIn(name, all); difference != "" {
-				messages[name] = difference
-			}
+		// Only the controller always asks all brokers, so that the traffic does not grow with their square.
+		a := b.Cluster.Assignment()
+		controller, known := a.Broker(a.Controller)
+		var messages map[string]string
+		if !known || b.Cluster.IsController() || len(b.differences(ctx, values(), controller)) > 0 {
+			messages = b.differences(ctx, values(), a.Brokers...)
 		}
 		var f findings
 		for _, name := range differing.lasting(slices.Collect(maps.Keys(messages)), settingsGrace) {
@@ -61,6 +56,23 @@ func (b *Broker) CompareSettings(ctx context.Context, values func() config.Value
 			wait = settingsGrace
 		}
 	}
+}
+
+// differences describes the settings in which this broker and some others differ, by name.
+func (b *Broker) differences(ctx context.Context, own config.Values, others ...assignment.Broker) map[string]string {
+	all, messages := map[int32]sharedSettings{}, map[string]string{}
+	for _, a := range peerjson.GetAll[sharedSettings](ctx, b.Cluster.PeerClient(), b.Config.BrokerID, others, SettingsPath) {
+		all[a.Broker.ID] = a.Value
+	}
+	if len(all) > 0 {
+		all[b.Config.BrokerID] = brokerconfig.Shared(own)
+	}
+	for name := range all[b.Config.BrokerID] {
+		if difference := differenceIn(name, all); difference != "" {
+			messages[name] = difference
+		}
+	}
+	return messages
 }
 
 // differenceIn says which brokers have which value, in the same words on every broker. It is empty

@@ -66,7 +66,7 @@ func (p *Page) Run(ctx context.Context, source Source, peers func() *http.Client
 		c := &cluster{Metadata: source.Metadata(), self: own.Node}
 		c.parts, c.missing = gather(ctx, peers(), c.self, c.Brokers)
 		c.parts[c.self] = own
-		c.addHistories(samples.cluster.history())
+		c.addHistories(samples.history(ctx))
 		return newSnapshot(c)
 	})
 	p.running.Store(&caches{recorder: samples, part: local, snapshot: merged, querying: make(chan struct{}, 1)})

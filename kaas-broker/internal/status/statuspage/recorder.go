@@ -3,11 +3,16 @@ package statuspage
 import (
 	"context"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
+
+// keepers is how many brokers record the cluster's history. If all did, the traffic between them
+// would grow with the square of their number.
+const keepers = 3
 
 // recorder samples the counters of all brokers, also without viewers: a broker that has been killed
 // cannot be asked for its history.
@@ -34,6 +39,10 @@ func (r *recorder) sample(ctx context.Context) {
 	if client == nil {
 		brokers = nil
 	}
+	if len(otherKeepers(own.Node, brokers)) == keepers {
+		r.cluster.reset()
+		return
+	}
 	readings, longest := []reading{own}, own.Samples+1 // another broker may be one sample ahead
 	var donor []assignment.Broker
 	for _, a := range peerjson.GetAll[reading](ctx, client, own.Node, brokers, countersPath) {
@@ -50,4 +59,26 @@ func (r *recorder) sample(ctx context.Context) {
 			r.cluster.adopt(a.Value)
 		}
 	}
+}
+
+// otherKeepers returns the live brokers with the lowest ids, as far as those are below self.
+func otherKeepers(self int32, brokers []assignment.Broker) []assignment.Broker {
+	lower := slices.DeleteFunc(slices.Clone(brokers), func(b assignment.Broker) bool { return b.ID >= self || b.State == assignment.Fenced })
+	return lower[:min(len(lower), keepers)]
+}
+
+// history is this broker's record of the cluster, or else the longest of a keeper.
+func (r *recorder) history(ctx context.Context) History {
+	self, brokers := r.source.Brokers()
+	client, others := r.peers(), otherKeepers(self, brokers)
+	if client == nil || len(others) < keepers {
+		return r.cluster.history()
+	}
+	var longest sampler
+	for _, a := range peerjson.GetAll[[]sample](ctx, client, self, others, samplesPath) {
+		if len(a.Value) > longest.length() {
+			longest.adopt(a.Value)
+		}
+	}
+	return longest.history()
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/peerjson"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 )
 
 // produce gives each broker so many bytes a second in the topic orders, for a number of samples.
@@ -109,5 +110,12 @@ func TestPageThatIsOffWithholdsItsCounters(t *testing.T) {
 	_, handler := (&Page{Off: true}).PeerHandler()
 	for _, path := range []string{partPath, countersPath, samplesPath} {
 		equal(t, path, request(handler, path).Code, http.StatusNotFound)
+	}
+}
+
+func TestOnlyTheLowestLiveBrokersKeepTheHistory(t *testing.T) {
+	brokers := []assignment.Broker{{ID: 1}, {ID: 2, State: assignment.Fenced}, {ID: 3}, {ID: 4}, {ID: 5}, {ID: 6}}
+	for self, want := range map[int32]int{1: 0, 4: 2, 5: keepers, 6: keepers} {
+		equal(t, fmt.Sprint("keepers below broker ", self), len(otherKeepers(self, brokers)), want)
 	}
 }

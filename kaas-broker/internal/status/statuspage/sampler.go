@@ -127,6 +127,12 @@ func growth(before, after Counters) Counters {
 	return grown
 }
 
+func (s *sampler) reset() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.baselines, s.samples = nil, nil
+}
+
 func (s *sampler) length() int {
 	s.mu.Lock()
 	defer s.mu.Unlock()
