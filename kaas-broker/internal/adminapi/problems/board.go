@@ -90,7 +90,17 @@ func compareSubjects(a, b declare.Problem) int {
 	if a.Kind.Class().Scope == declare.ScopeSubject {
 		return order
 	}
-	return cmp.Or(order, cmp.Compare(a.Message, b.Message))
+	if order = cmp.Or(order, cmp.Compare(a.Message, b.Message)); order == 0 && isOfMachine(a.Kind) {
+		return cmp.Compare(a.Broker, b.Broker)
+	}
+	return order
+}
+
+// isOfMachine reports whether the same message of two brokers means two faults, each with its remedy.
+func isOfMachine(kind declare.ProblemKind) bool {
+	return slices.Contains([]declare.ProblemKind{
+		declare.StorageStalled, declare.MountDead, declare.VolumeOffline, declare.WritesFailing, declare.BrokerUnreachable,
+	}, kind)
 }
 
 // Abridge keeps the first limit problems of each kind. The last of them counts the others.
