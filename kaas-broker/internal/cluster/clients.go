@@ -78,14 +78,6 @@ func (c *clientActivity) record(at time.Time) {
 
 func (c *clientActivity) needPeers() bool { return time.Since(c.dependent.load()) < dependenceTime }
 
-// lastIndependent is the time of the last request, unless clients need this broker's peers too.
-func (c *clientActivity) lastIndependent() time.Time {
-	if c.needPeers() {
-		return time.Time{}
-	}
-	return c.last.load()
-}
-
 func (c *clientActivity) recent() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -18,7 +18,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/delivery"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peer"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
@@ -134,11 +133,11 @@ type State interface {
 	PolicyAge() time.Duration
 	// Session describes the session with the active controller, if brokers have one.
 	Session() (Session, bool)
-	// BrokenLinks are the links to other brokers that keep failing.
-	BrokenLinks() []peerlink.Fault
+	// BrokenLinks lists the brokers to which the link keeps failing.
+	BrokenLinks() []int32
 	// Silent probes brokers, and returns those that have just stopped answering.
 	Silent(ctx context.Context, nodes []int32) []int32
-	// DropsOut reports whether this broker keeps losing contact with all brokers and clients.
+	// DropsOut reports whether this broker keeps freezing, or losing its links to several others.
 	DropsOut() bool
 	// Neighbors connects to the other live brokers, if there can be any.
 	Neighbors(context.Context) (Neighborhood, bool)

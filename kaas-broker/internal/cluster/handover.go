@@ -42,7 +42,7 @@ const (
 var (
 	errUnfit        = errors.New("this broker is not fit to be the active controller")
 	errPlatformLost = errors.New("it cannot reach the platform's API server")
-	errQuarantined  = errors.New("its storage is slow or failing, and another broker's is not")
+	errSuspect      = errors.New("it is a standby, because it is slow or keeps failing")
 )
 
 // handover moves the controller role to a broker of a lower fitness.Rank. While all brokers have the
@@ -77,7 +77,8 @@ func (h *handover) run(ctx context.Context) {
 		case slices.Max(ranks) == fitness.Fit, h.InSession() && h.Assignment().Controller != h.options.Config.BrokerID:
 			backoff.Reset()
 			notBefore = time.Time{}
-		case outranked >= platformStreak && time.Now().After(notBefore):
+		// The controller has compared the brokers before it made one a standby.
+		case (outranked >= platformStreak || outranked > 0 && errors.Is(fit.Cause, errSuspect)) && time.Now().After(notBefore):
 			select {
 			case h.resign <- fit.Cause:
 				notBefore = time.Now().Add(backoff.Next())
@@ -114,8 +115,9 @@ func (h *handover) awaitResignation(ctx context.Context) error {
 func (h *handover) check(ctx context.Context) fitness.Fitness {
 	fit := h.options.Stores.Volumes.Fitness()
 	self, _ := h.Assignment().Broker(h.options.Config.BrokerID)
-	if self.Incarnation == h.incarnation && (self.Standby == assignment.Slow || self.Standby == assignment.WriteErrors) {
-		fit.Demote(fitness.Impaired, errQuarantined)
+	faults := []assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}
+	if self.Incarnation == h.incarnation && slices.Contains(faults, self.Standby) {
+		fit.Demote(fitness.Impaired, errSuspect)
 	}
 	ctx, cancel := context.WithTimeout(ctx, platformTimeout)
 	defer cancel()

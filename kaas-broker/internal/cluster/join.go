@@ -29,7 +29,7 @@ func join(ctx context.Context, o Options) (*Member, error) {
 		return nil, err
 	}
 	m.connect()
-	m.peers.route(peerlink.Options{Peers: m.livePeers, ClientHeard: m.clients.lastIndependent, Logger: o.Logger})
+	m.peers.measure(peerlink.Options{Peers: m.livePeers})
 	m.forwarder = &forwarder{
 		node: o.Config.BrokerID, listener: o.Config.Listeners[0].Name, cluster: m.membership, peers: m.peers, log: o.Logger,
 		incumbent: newIncumbency(m.IsController, o.Stores.Claim.Check),
@@ -70,6 +70,7 @@ func (m *Member) enter(ctx context.Context) error {
 	m.tasks.start("session", m.session.Run)
 	m.tasks.start("assignment", m.placement.Run)
 	m.tasks.start("links", infallible(m.peers.links.Run))
+	m.tasks.start("pauses", infallible(m.pauses.WatchTimer))
 	m.tasks.start("controller hints", infallible(m.hint.follow))
 	m.tasks.start("stalls", infallible(m.outages.watch))
 	m.tasks.start("reach", infallible(m.watchReach))

@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 	"sync"
 	"testing"
@@ -53,7 +54,10 @@ func (s *scene) longestTransaction(d time.Duration, meanwhile func()) time.Durat
 	ctx, longest := s.within(d), make([]time.Duration, s.Size())
 	var producers sync.WaitGroup
 	for i := range longest {
-		id := s.coordinatedBy(i + 1)
+		id := fmt.Sprint("standby-", i)
+		if s.leads(i + 1) {
+			id = s.coordinatedBy(i + 1)
+		}
 		producers.Go(func() {
 			began := time.Now()
 			for ctx.Err() == nil {
@@ -83,20 +87,19 @@ func TestTransactionsOutlastABrokenLink(t *testing.T) {
 	type fault = testcluster.Fault
 	for name, test := range map[string]struct {
 		brokers int
-		moves   bool // no broker can relay
 		cut     func(s *scene) fault
 	}{
-		"between two brokers":      {3, false, func(s *scene) fault { return s.Cut(s.others[0], s.others[1]) }},
-		"to the controller":        {3, false, func(s *scene) fault { return s.Cut(s.others[0], s.controller) }},
-		"from the controller":      {3, false, func(s *scene) fault { return s.Cut(s.controller, s.others[0]) }},
-		"to a controller of two":   {2, true, func(s *scene) fault { return s.Cut(s.others[0], s.controller) }},
-		"from a controller of two": {2, true, func(s *scene) fault { return s.Cut(s.controller, s.others[0]) }},
-		"all of a broker":          {3, true, func(s *scene) fault { return s.isolate(s.others[0]) }},
-		"all of the controller":    {3, true, func(s *scene) fault { return s.isolate(s.controller) }},
-		"all to a broker": {3, true, func(s *scene) fault {
+		"between two brokers":      {3, func(s *scene) fault { return s.Cut(s.others[0], s.others[1]) }},
+		"to the controller":        {3, func(s *scene) fault { return s.Cut(s.others[0], s.controller) }},
+		"from the controller":      {3, func(s *scene) fault { return s.Cut(s.controller, s.others[0]) }},
+		"to a controller of two":   {2, func(s *scene) fault { return s.Cut(s.others[0], s.controller) }},
+		"from a controller of two": {2, func(s *scene) fault { return s.Cut(s.controller, s.others[0]) }},
+		"all of a broker":          {3, func(s *scene) fault { return s.isolate(s.others[0]) }},
+		"all of the controller":    {3, func(s *scene) fault { return s.isolate(s.controller) }},
+		"all to a broker": {3, func(s *scene) fault {
 			return testcluster.All(s.Cut(s.controller, s.others[0]), s.Cut(s.others[1], s.others[0]))
 		}},
-		"all from the controller": {3, true, func(s *scene) fault {
+		"all from the controller": {3, func(s *scene) fault {
 			return testcluster.All(s.Cut(s.controller, s.others[0]), s.Cut(s.controller, s.others[1]))
 		}},
 	} {
@@ -111,7 +114,7 @@ func TestTransactionsOutlastABrokenLink(t *testing.T) {
 					heal = s.Inject(test.cut(s))
 				})
 				s.t.Log(longest)
-				if moved := !slices.Equal(before, s.leaders()); longest > 30*time.Second || moved != test.moves {
+				if longest > 30*time.Second {
 					s.t.Errorf("a transaction took %v; leaders %v, before %v", longest, s.leaders(), before)
 				}
 				if !s.lists(declare.BrokerUnreachable) {
@@ -132,9 +135,9 @@ func TestFlappingLinkIsAvoidedAndStaysListed(t *testing.T) {
 	testtier.NightlyWithRace(t)
 	for _, cycle := range [][2]time.Duration{{14 * time.Second, 8 * time.Second}, {7 * time.Second, 3500 * time.Millisecond}} {
 		play(t, testcluster.Options{Brokers: 3}, func(s *scene) {
-			before := s.leaders()
 			heal := s.Cycle(testcluster.All(s.Cut(s.others[0], s.others[1]), s.Cut(s.others[1], s.others[0])), cycle[0], cycle[1])
 			time.Sleep(time.Minute)
+			before := s.leaders()
 			longest := s.longestTransaction(30*time.Second, func() {
 				for range 30 {
 					if time.Sleep(time.Second); !s.lists(declare.BrokerUnreachable) {
@@ -188,10 +191,10 @@ func TestBrokerThatKeepsDroppingOutLosesItsPartitions(t *testing.T) {
 						s.t.Fatalf("at %v, broker %d is sick, and the leaders are %v, before %v", s.Elapsed(), sick, s.leaders(), before)
 					}
 				}
-				if heal(); test.on >= 5*time.Second {
-					return // its mounts have hung too, which a quarantine of minutes follows
+				if heal(); test.period != 6*time.Second {
+					return // one case shows the return, which takes a whole window
 				}
-				if time.Sleep(70 * time.Second); !s.leads(sick) {
+				if time.Sleep(6 * time.Minute); !s.leads(sick) {
 					s.t.Errorf("the broker has recovered, and leads nothing: %+v", s.assignment().Brokers)
 				}
 			})

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/mirror"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/journals"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/stores"
@@ -21,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
+	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
 // DefaultSlots is the number of coordinator slots in a new cluster.
@@ -38,7 +41,7 @@ func (m *membership) serveTerm(ctx context.Context, elected election.Term) error
 	if err != nil {
 		return err
 	}
-	brokers := &clusterBrokers{self: m, elected: elected, slots: slots}
+	brokers := &clusterBrokers{self: m, elected: elected, slots: slots, stopped: make(chan struct{})}
 	term, err := m.controller.Begin(ctx, elected.Epoch, m.options.withFullVolume(brokers))
 	if err != nil {
 		return err
@@ -53,6 +56,7 @@ type clusterBrokers struct {
 	self    *membership
 	elected election.Term
 	slots   int
+	stopped chan struct{} // closed when the context of Run has ended
 
 	// Set by Open.
 	assignments   *assignment.Ledger
@@ -87,12 +91,30 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	}
 	b.assignments = assignments
 	b.office = office.New(office.Options{
-		Node: o.Config.BrokerID, Ledger: assignments, Check: o.Stores.Claim.Check, Signs: b.heartbeats, Dead: dead,
+		Node: o.Config.BrokerID, Ledger: assignments, Check: b.checkClaim, Signs: b.heartbeats, Dead: dead,
 		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived,
 		MinLoad: o.Config.Balance.MinLoad, Logger: o.Logger,
 	})
 	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)
 	b.self.office.current.Store(b.office)
+}
+
+// checkClaim repeats an inconclusive check while no other broker can write to the cluster directory
+// either. An error would end the term, and a successor would have the same fault.
+func (b *clusterBrokers) checkClaim() error {
+	for began := time.Now(); ; {
+		peerWrote := b.office.PeerHeartbeat()
+		err := b.self.options.Stores.Claim.Check()
+		if err == nil || errors.Is(err, clusterdir.ErrFenced) || errors.Is(err, clusterdir.ErrNotClaimed) ||
+			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) {
+			return err
+		}
+		select {
+		case <-b.stopped:
+			return err
+		case <-time.After(evidence.Late):
+		}
+	}
 }
 
 // heartbeats are those that all brokers write to the cluster directory.
@@ -148,6 +170,7 @@ func (b *clusterBrokers) Run(ctx context.Context) error {
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)
+	context.AfterFunc(ctx, func() { close(b.stopped) })
 	watching.Go(func() { cancel(b.self.handover.awaitResignation(ctx)) })
 	err := b.office.Run(ctx)
 	if reason := context.Cause(ctx); errors.Is(reason, errUnfit) {

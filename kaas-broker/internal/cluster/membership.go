@@ -8,6 +8,7 @@ import (
 
 	"github.com/google/uuid"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/volumes"
@@ -43,7 +44,7 @@ type membership struct {
 	handover   *handover
 	tasks      *taskGroup
 
-	cutOff   atomic.Bool               // see watchReach
+	pauses   evidence.Meter            // of this process
 	joined   atomic.Bool               // an assignment has named this process
 	lastRead atomic.Pointer[time.Time] // when the last successful readMetadata began
 }

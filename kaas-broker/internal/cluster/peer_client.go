@@ -24,8 +24,7 @@ const handshakeTimeout = 5 * time.Second
 
 // peerClient connects to other brokers with this broker's certificate. It is safe for concurrent use.
 type peerClient struct {
-	dial func(ctx context.Context, network, address string) (net.Conn, error) // nil: TCP
-	// links choose the route of each connection. Only the probes of one direct link use dial.
+	dial  func(ctx context.Context, network, address string) (net.Conn, error) // nil: TCP
 	links *peerlink.Links
 
 	// nil before open.
@@ -34,16 +33,18 @@ type peerClient struct {
 	client atomic.Pointer[peer.Client]
 }
 
-// route must precede open.
-func (p *peerClient) route(o peerlink.Options) {
-	if o.Dial, o.NewHTTP = p.dial, p.newHTTP; o.Dial == nil {
+// measure must precede open.
+func (p *peerClient) measure(o peerlink.Options) {
+	if o.Dial = p.dial; o.Dial == nil {
 		o.Dial = new(net.Dialer).DialContext
 	}
+	o.DialTLS = p.dialTLS("http/1.1")
 	p.links = peerlink.New(o)
 }
 
 func (p *peerClient) open(certificates *trust.Trust) {
-	client := p.newHTTP(p.connect)
+	client := session.NewHTTPClient(new(tls.Config), nil)
+	client.Transport.(*http.Transport).DialTLSContext = p.dialTLS("h2")
 	p.http.Store(client)
 	p.client.Store(peer.NewClient(peer.ClientOptions{HTTP: client}))
 	p.trust.Store(certificates)
@@ -56,29 +57,24 @@ func (p *peerClient) connect(ctx context.Context, network, address string) (net.
 	return p.links.Dial(ctx, network, address)
 }
 
-func (p *peerClient) newHTTP(dial peerlink.DialFunc) *http.Client {
-	client := session.NewHTTPClient(new(tls.Config), nil)
-	client.Transport.(*http.Transport).DialTLSContext = func(ctx context.Context, network, address string) (net.Conn, error) {
-		// Each connection takes the current keys and certificate, which change while a broker runs.
-		return dialTLS(ctx, dial, network, address, p.clientTLS(trust.Anyone))
+// dialTLS gives each connection the current keys and certificate, which change while a broker runs.
+func (p *peerClient) dialTLS(protocol string) peerlink.DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		plain, err := p.connect(ctx, network, address)
+		if err != nil {
+			return nil, err
+		}
+		ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
+		defer cancel()
+		config := p.clientTLS(trust.Anyone)
+		config.NextProtos = []string{protocol}
+		conn := tls.Client(plain, config)
+		if err := conn.HandshakeContext(ctx); err != nil {
+			_ = plain.Close()
+			return nil, fmt.Errorf("TLS handshake: %w", err)
+		}
+		return conn, nil
 	}
-	return client
-}
-
-func dialTLS(ctx context.Context, dial peerlink.DialFunc, network, address string, config *tls.Config) (net.Conn, error) {
-	plain, err := dial(ctx, network, address)
-	if err != nil {
-		return nil, err
-	}
-	ctx, cancel := context.WithTimeout(ctx, handshakeTimeout)
-	defer cancel()
-	config.NextProtos = []string{"h2"}
-	conn := tls.Client(plain, config)
-	if err := conn.HandshakeContext(ctx); err != nil {
-		_ = plain.Close()
-		return nil, fmt.Errorf("TLS handshake: %w", err)
-	}
-	return conn, nil
 }
 
 // clientTLS requires the server to prove that node id.

@@ -33,7 +33,7 @@ func TestPeerCallsFollowTheKeys(t *testing.T) {
 	certificates, err := trust.Open(t.Context(), trust.Options{Root: root, ClusterID: "c", Now: func() time.Time { return time.Unix(2e9, 0) }})
 	must(err)
 	var peers peerClient
-	peers.route(peerlink.Options{Peers: func() []peerlink.Peer { return nil }})
+	peers.measure(peerlink.Options{Peers: func() []peerlink.Peer { return nil }})
 	peers.open(certificates)
 
 	must(errors.Join(root.Remove("peer.00000001.key"), trust.MakeKey(root, 2)))

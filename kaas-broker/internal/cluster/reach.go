@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
@@ -20,9 +21,7 @@ const (
 	reachInterval = 2 * time.Second
 	reachWarning  = 10 * time.Second
 	reachBackoff  = time.Minute
-	// relapseTime is how long routes must work before they are trusted after a second outage.
-	relapseTime = 5 * time.Minute
-	// sessionGrace is longer than a controller failover, or the change to a relay.
+	// sessionGrace is longer than a controller failover.
 	sessionGrace = 8 * time.Second
 	// noAnswer is the problem that peerService.Reach reports for a timeout.
 	noAnswer = "no answer in time"
@@ -61,16 +60,30 @@ func (m *membership) livePeers() (peers []peerlink.Peer) {
 	return peers
 }
 
-// BrokenLinks implements State.
-func (m *membership) BrokenLinks() []peerlink.Fault { return m.peers.links.Faults() }
+// BrokenLinks implements State. A broker that freezes times its own pauses when it probes a link.
+func (m *membership) BrokenLinks() (nodes []int32) {
+	self, _ := m.Assignment().Broker(m.options.Config.BrokerID)
+	if self.Standby == assignment.Slow || self.Standby == assignment.Unstable {
+		return nil
+	}
+	for _, link := range m.peers.links.Losses() {
+		if link.Acute() && link.Lost > 2*m.pauses.Read().Lost {
+			nodes = append(nodes, link.Node)
+		}
+	}
+	return nodes
+}
 
 // Silent implements State.
 func (m *membership) Silent(ctx context.Context, nodes []int32) []int32 {
 	return m.peers.links.Silent(ctx, nodes)
 }
 
-// DropsOut implements State.
-func (m *membership) DropsOut() bool { return m.peers.links.Unstable() }
+// DropsOut implements State. Only the controller can tell whether the links fail at this end.
+func (m *membership) DropsOut() bool {
+	self, _ := m.Assignment().Broker(m.options.Config.BrokerID)
+	return m.pauses.Read().Acute() || self.Standby == assignment.Unreachable && len(m.BrokenLinks()) > 1
+}
 
 // Neighbors takes pingTimeout at most.
 func (m *membership) Neighbors(ctx context.Context) (Neighborhood, bool) {
@@ -87,80 +100,57 @@ func (m *membership) Neighbors(ctx context.Context) (Neighborhood, bool) {
 }
 
 // reached tells the controller, through the cluster directory, whether this broker is of use to
-// clients. Without a session it has no route to the controller's broker either, so it is of no use
-// to transactions and share groups, and asks to be fenced.
+// clients. Without a session it can report no evidence. It cannot reach the controller's broker
+// either, so it is of no use to transactions and share groups, and asks to be fenced.
 func (m *membership) reached() bool {
 	heard, _ := m.session.Heard()
 	return m.clients.recent() && (!m.clients.needPeers() || time.Since(heard) < sessionGrace)
 }
 
-// networkStandby is the reason for which the network makes this broker a standby, if any.
-func (m *membership) networkStandby() assignment.Standby {
-	switch {
-	case m.peers.links.Unstable():
-		return assignment.Unstable
-	case m.cutOff.Load():
-		return assignment.Unreachable
-	default:
+// standbyForOlderController is the reason that a controller of v0.0.6 or earlier expects a broker to
+// find for itself, because it compares only volumes. It is empty under any other controller.
+func (m *membership) standbyForOlderController() assignment.Standby {
+	a := m.Assignment()
+	if !m.peers.links.IsOlder(a.Controller) {
 		return ""
 	}
+	if m.pauses.Read().Lost >= evidence.Tolerated {
+		return assignment.Unstable
+	}
+	for _, link := range m.peers.links.Losses() {
+		peer, _ := a.Broker(link.Node)
+		if link.Lost >= evidence.Tolerated && m.clients.needPeers() && (peer.Standby == "" || peer.Standby == assignment.Unreachable) {
+			return assignment.Unreachable
+		}
+	}
+	return ""
 }
 
-// watchReach finds out whether this broker has a session and yet no route to or from its peers,
-// until ctx ends. It then keeps its partitions only while no client needs those routes.
+// watchReach has the controller connect back to this broker while no probe of a peer arrives, until
+// ctx ends. Its only result is a warning that names the likely mistake.
 func (m *membership) watchReach(ctx context.Context) {
-	check := reachCheck{membership: m}
-	var wasBroken bool
-	var brokenAt time.Time
-	var hold time.Duration // after brokenAt
+	var failingSince, warned time.Time
 	for retry.Sleep(ctx, reachInterval) == nil {
-		check.advance(ctx)
-		broken := check.outages.Persist(peerlink.RerouteAfter) || m.peers.links.ReachesNoPeer()
-		if broken && !wasBroken {
-			if hold = 0; time.Since(brokenAt) < relapseTime {
-				hold = relapseTime
-			}
+		controller, known := m.activeController()
+		if !known || controller.Node == m.options.Config.BrokerID || !m.InSession() || time.Since(m.peers.links.Probed()) <= reachInterval {
+			failingSince, warned = time.Time{}, time.Time{}
+			continue
 		}
-		if wasBroken = broken; broken {
-			brokenAt = time.Now()
+		if time.Since(warned) < reachBackoff {
+			continue
 		}
-		m.cutOff.Store((broken || time.Since(brokenAt) < hold) && (m.cutOff.Load() || m.clients.needPeers()))
-	}
-}
-
-// reachCheck has the controller connect back to this broker while no probe of a peer arrives. A
-// broker that its peers cannot reach still joins and serves, so nothing else would show it.
-type reachCheck struct {
-	membership *membership
-	outages    peerlink.Outages
-	warned     time.Time // zero unless the current outage was logged
-}
-
-// advance makes the next attempt, if one is due.
-func (c *reachCheck) advance(ctx context.Context) {
-	m, node, began := c.membership, c.membership.options.Config.BrokerID, time.Now()
-	controller, known := m.activeController()
-	problem := ""
-	if known && controller.Node != node && m.InSession() && time.Since(m.peers.links.Probed()) > reachInterval {
-		if time.Since(c.warned) < reachBackoff {
-			return
+		began := time.Now()
+		asking, cancel := context.WithTimeout(ctx, 2*pingTimeout)
+		problem, err := m.peers.at(controller.Address).Reach(asking, m.options.Config.BrokerID, m.address)
+		if cancel(); err != nil || problem == "" {
+			failingSince = time.Time{}
+			continue
 		}
-		ctx, cancel := context.WithTimeout(ctx, 2*pingTimeout)
-		defer cancel()
-		var err error
-		if problem, err = m.peers.at(controller.Address).Reach(ctx, node, m.address); err != nil {
-			return // the controller has other problems
+		// This broker or the controller may have been frozen during one timeout.
+		if failingSince = cmp.Or(failingSince, began); problem != noAnswer || time.Since(failingSince) >= reachWarning {
+			warned = time.Now()
+			m.options.Logger.Warn().Str("address", m.address).Int32("asked", controller.Node).Str("problem", problem).
+				Msg("other brokers cannot reach this one; --peer-listener HOST:PORT must give an address that they can connect to")
 		}
-	}
-	if problem == "" {
-		c.outages.End(began)
-		c.warned = time.Time{}
-		return
-	}
-	// This broker or the controller may have been frozen during one timeout.
-	if c.outages.Fail(began); problem != noAnswer || c.outages.Current() >= reachWarning {
-		c.warned = time.Now()
-		m.options.Logger.Warn().Str("address", m.address).Int32("asked", controller.Node).Str("problem", problem).
-			Msg("other brokers cannot reach this one; --peer-listener HOST:PORT must give an address that they can connect to")
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/rs/zerolog"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/control"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-controller/memnet"
 	"github.com/kaas-rs/kaas/kaas-controller/trust"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -31,6 +32,7 @@ func TestAdviceAboutAPeer(t *testing.T) {
 		network := memnet.New()
 		self, silent := network.Host("10.0.0.1"), network.Host("10.0.0.8")
 		peers := &peerClient{dial: self.Dial}
+		peers.measure(peerlink.Options{})
 		peers.open(certificates)
 		defer time.Sleep(time.Minute) // lets abandoned connection attempts end
 		network.Cut(self, silent)

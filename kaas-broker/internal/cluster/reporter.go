@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"sync/atomic"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
@@ -20,12 +21,16 @@ func (r *reporter) report() office.Report {
 	if plane, err := o.DataPlane.Get(); err == nil {
 		r.pacer.wait(plane.Partitions.TakingOver)
 	}
-	fit := o.Stores.Volumes.Fitness()
+	fit, leaving := o.Stores.Volumes.Fitness(), r.draining.Load() || m.hint.inUse()
+	losses := &office.Evidence{Paused: m.pauses.Read().Lost, Links: map[int32]time.Duration{}, MountLost: fit.Fault != nil && !leaving}
+	for _, link := range m.peers.links.Losses() {
+		losses.Links[link.Node] = link.Lost
+	}
 	report := office.Report{
 		Applied: m.Assignment().Version, Reached: m.reached(), Volumes: fit.Volumes,
-		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Load: o.Load(),
+		HeartbeatAge: m.election.HeartbeatAge(), Standby: r.standby(), Probes: fit.Probes, Evidence: losses, Load: o.Load(),
 		// Controllers of every release move all partitions away from a draining broker.
-		Draining: r.draining.Load() || fit.Fault != nil || m.hint.inUse(),
+		Draining: leaving || fit.Fault != nil,
 	}
 	if plane, err := o.DataPlane.Get(); err == nil {
 		health := plane.Partitions.Health()

@@ -8,7 +8,6 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/trial"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/api"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/peerlink"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
@@ -70,7 +69,7 @@ func (*singleState) PolicyAge() time.Duration { return 0 }
 
 func (*singleState) Session() (Session, bool) { return Session{}, false }
 
-func (*singleState) BrokenLinks() []peerlink.Fault { return nil }
+func (*singleState) BrokenLinks() []int32 { return nil }
 
 func (*singleState) Silent(context.Context, []int32) []int32 { return nil }
 

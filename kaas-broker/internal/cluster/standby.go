@@ -12,7 +12,7 @@ var errSingleBroker = errors.New("a single broker has no other broker to take it
 // standby returns the most severe reason for which this broker asks to lead nothing.
 func (r *reporter) standby() assignment.Standby {
 	o := r.membership.options
-	switch racks, network := o.Config.Balance.LeaderRacks, r.membership.networkStandby(); {
+	switch racks, network := o.Config.Balance.LeaderRacks, r.membership.standbyForOlderController(); {
 	case r.drained.Load():
 		return assignment.Drained
 	case network != "":

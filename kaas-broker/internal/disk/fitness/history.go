@@ -4,31 +4,26 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const (
-	slowWrite = 200 * time.Millisecond
 	// SlowSync is the mean time of the partitions' syncs above which a volume is slow.
 	SlowSync = time.Second
-	// errorGap is the longest gap within a streak of errors. It spans the first backoffs of a
-	// partition's takeover.
-	errorGap = 5 * time.Second
 	// deadAfter outlasts the restart of a file server, which can fail calls with the same errors.
 	deadAfter = 4 * time.Second
-	// hangWeight converts recurring hangs into latency, so that controllers of every release compare
-	// them. The tolerated time equals the controller's threshold of 50 ms. There is no step at which
-	// brokers with nearly the same hangs would differ.
-	hangWeight = tolerated / (50 * time.Millisecond)
+	// latencyWeight converts a loss into Probe.Latency, which older controllers compare. The tolerated
+	// loss equals their threshold of 50 ms.
+	latencyWeight = 120
 )
 
 var (
-	errSlowWrites = fmt.Errorf("a small write with its sync takes over %v", slowWrite)
+	errSlowWrites = fmt.Errorf("a small write with its sync takes over %v", 2*evidence.Late)
 	errSlowSyncs  = fmt.Errorf("syncs take over %v on average", SlowSync)
 	errHangs      = errors.New("a file call hangs")
 	errHangsOften = errors.New("file calls have hung repeatedly in the last five minutes")
@@ -39,8 +34,7 @@ type History struct {
 	mu            sync.Mutex
 	writes, syncs samples
 	waited        time.Duration // by the call under way
-	hangs         episodes
-	outages       episodes // the confirmed streaks
+	waits, errors evidence.Meter
 	streak        errorStreak
 	healthy       time.Time // since when writes succeed without a confirmed streak; else zero
 	lost          time.Time // since when every check finds the mount lost; else zero
@@ -56,9 +50,12 @@ type errorStreak struct {
 	confirmed bool
 	// open joins errors until a check succeeds: a soft mount reports each only after its timeout.
 	open bool
+	// probed is set if the monitor has had one of the errors.
+	probed bool
 }
 
-func (s *errorStreak) ongoing() bool { return s.open || time.Since(s.last) < errorGap }
+// ongoing spans the first backoffs of a partition's takeover.
+func (s *errorStreak) ongoing() bool { return s.open || time.Since(s.last) < office.ProbeInterval }
 
 func (s *errorStreak) failing() bool { return s.confirmed && s.ongoing() }
 
@@ -67,7 +64,7 @@ type Check struct {
 	// Offline is why the volume could not be opened by its path, Mount is the error of opening a file
 	// that always exists, and Write is that of the write. The first error ends a round.
 	Offline, Mount, Write error
-	// Sampled is set once in each office.ProbeInterval. Latency is then that of the write, or 0
+	// Sampled is set about once in each office.ProbeInterval. Latency is then that of the write, or 0
 	// without one, and Sync is the mean time of the partitions' syncs since the last sample.
 	Sampled       bool
 	Latency, Sync time.Duration
@@ -82,7 +79,9 @@ func (h *History) Checked(c Check) {
 	if cause = cmp.Or(c.Offline, cause); cause != nil {
 		h.addErrorLocked(cause, nil)
 	}
-	h.streak.open = cause != nil
+	if h.streak.open = cause != nil; h.streak.failing() && !h.streak.probed {
+		h.errors.Add(now.Add(-evidence.Round)) // the probe is blind to this fault, so its success says nothing
+	}
 	if c.Offline == nil && (c.Mount == nil || state != Dead) {
 		h.lost = time.Time{}
 	} else if h.lost = cmp.Or(h.lost, now); c.Offline != nil || h.deadLocked() || now.Sub(h.lost) >= deadAfter {
@@ -98,22 +97,16 @@ func (h *History) Checked(c Check) {
 	if h.writes.add(c.Latency); c.Latency == 0 {
 		h.writes = nil
 	}
-	// The first slow calls of a volume that has become slow were taken for hangs.
-	shortest := h.shortestHangLocked()
-	h.hangs = slices.DeleteFunc(h.hangs, func(e episode) bool { return e.length < shortest })
 }
 
-// Waited says for how long the call that began at that time has waited, and 0 when it has returned.
-func (h *History) Waited(began time.Time, d time.Duration) {
+// Waited says for how long the call under way has waited, and 0 when it has returned.
+func (h *History) Waited(d time.Duration) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.waited = d; d >= h.shortestHangLocked() {
-		h.hangs.note(began, d)
+	// The usual time of a slow volume is no hang. Describe counts it by the median.
+	if h.waited = d; d >= evidence.Late+4*h.writes.median() {
+		h.waits.Add(time.Now().Add(-d))
 	}
-}
-
-func (h *History) shortestHangLocked() time.Duration {
-	return (time.Second + 4*h.writes.median()).Truncate(time.Second)
 }
 
 // PartitionFailed takes the error that has ended a leadership, or prevents its renewal.
@@ -131,64 +124,84 @@ func (h *History) addErrorLocked(err error, partition *assignment.Key) {
 	if !s.ongoing() {
 		*s = errorStreak{first: time.Now()}
 	}
-	s.last, s.err, s.partition = time.Now(), err, cmp.Or(s.partition, partition)
+	// A failed check stands for its round. Errors that no success separates lose the time between them.
+	from := time.Now().Add(-evidence.Round)
+	if s.open {
+		from = s.last
+	}
+	s.last, s.err, s.partition, s.probed = time.Now(), err, cmp.Or(s.partition, partition), s.probed || partition == nil
 	if s.confirmed = s.confirmed || partition == nil || *partition != *s.partition; s.confirmed {
 		h.healthy = time.Time{}
-		h.outages.note(s.first, s.last.Sub(s.first)+time.Second) // the time between two checks
+		h.errors.Add(from)
 	}
 }
 
 // deadLocked lasts as long as the streak of errors, so a mount that is back does not count as failing.
 func (h *History) deadLocked() bool {
-	return !h.lost.IsZero() && !h.deadAt.Before(h.lost) || time.Since(h.deadAt) < errorGap
+	return !h.lost.IsZero() && !h.deadAt.Before(h.lost) || time.Since(h.deadAt) < office.ProbeInterval
 }
 
-// Suspect reports whether a recent fault calls for a check every second, which measures its share of
+// Suspect reports whether a recent fault calls for a write in each round, which measures its share of
 // the time whatever its period is.
 func (h *History) Suspect() bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return h.streak.ongoing() || h.hangs.recent() || h.outages.recent()
+	return h.streak.ongoing() || !h.waits.Read().Last.IsZero() || !h.errors.Read().Last.IsZero()
 }
 
-// Describe returns the volume's State, Cause and Probe. offline is why it cannot be used now, or nil.
-// The caller knows whether it is full or refused.
-func (h *History) Describe(name string, offline error) Volume {
+// Describe returns the state of a volume. offline is why it cannot be used now, or nil. The caller
+// knows whether it is full or refused.
+func (h *History) Describe(name string, role Role, offline error) Volume {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	hung, failed, latency := h.hangs.recurring(), h.outages.recurring(), h.writes.median()
-	v := Volume{Name: name, Probe: office.Probe{Volume: name}}
-	p, hangsNow := &v.Probe, h.waited > max(office.ProbeInterval, h.shortestHangLocked())
-	if hangsNow {
-		p.Latency = h.waited
+	waits, errs, latency := h.waits.Read(), h.errors.Read(), h.writes.median()
+	if role == Other && h.waited > 0 {
+		waits.Lost = waits.Recurring // a long hang takes only this volume offline
 	}
-	if latency > 0 {
-		p.Latency = max(p.Latency, latency+hung/hangWeight)
-	}
-	switch {
-	case failed >= tolerated:
-		p.Failing, p.Streak = true, h.streak.last.Sub(h.outages[0].began)
-	case h.streak.failing():
-		p.Failing, p.Streak = true, h.streak.last.Sub(h.streak.first)
-	case !hangsNow && !h.healthy.IsZero() && len(h.writes) > 0 && failed < tolerated/2:
-		// A broker with nearly as many errors as another is no evidence against that one.
-		p.Streak = time.Since(h.healthy)
-	}
+	v := Volume{Name: name, Role: role, Recurs: max(waits.Recurring, errs.Recurring) >= evidence.Tolerated}
+	v.Probe = h.probeLocked(name, waits, errs)
 	switch {
 	case offline != nil || h.deadLocked():
-		if v.State, v.Cause = Dead, cmp.Or(offline, h.deadBy); max(failed, hung) < tolerated {
-			*p = office.Probe{} // only this volume's partitions should leave
+		if v.State, v.Cause = Dead, cmp.Or(offline, h.deadBy); role == Other && !v.Recurs {
+			v.Probe = office.Probe{} // only this volume's partitions should leave
 		}
-	case p.Failing:
+	case v.Probe.Failing:
 		v.State, v.Cause = Failing, h.streak.err
-	case hung >= tolerated:
-		v.State, v.Cause = Hanging, errHangsOften
-	case hangsNow:
+	case h.hangsLocked():
 		v.State, v.Cause = Hanging, errHangs
-	case latency >= slowWrite:
+	case latency >= 2*evidence.Late:
 		v.State, v.Cause = Slow, errSlowWrites
+	case waits.Lost >= evidence.Tolerated:
+		v.State, v.Cause = Hanging, errHangsOften
 	case h.syncs.median() > SlowSync:
 		v.State, v.Cause = Slow, errSlowSyncs
 	}
 	return v
+}
+
+func (h *History) hangsLocked() bool {
+	return h.waited > max(office.ProbeInterval, 4*h.writes.median())
+}
+
+func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.Probe {
+	// A steadily slow volume loses the median time of a write in each probe interval.
+	latency := h.writes.median()
+	steady := time.Duration(float64(latency) * office.EvidenceWindow.Seconds() / office.ProbeInterval.Seconds())
+	p := office.Probe{Volume: name, Lost: min(waits.Lost+errs.Lost+steady, office.EvidenceWindow)}
+	if h.hangsLocked() {
+		p.Latency = h.waited
+	}
+	if latency > 0 {
+		p.Latency = max(p.Latency, latency+waits.Lost/latencyWeight)
+	}
+	switch {
+	case errs.Recurring >= evidence.Tolerated:
+		p.Failing, p.Streak = true, errs.Last.Sub(errs.First)
+	case h.streak.failing():
+		p.Failing, p.Streak = true, h.streak.last.Sub(h.streak.first)
+	case !h.hangsLocked() && !h.healthy.IsZero() && len(h.writes) > 0 && errs.Lost < evidence.Tolerated/2:
+		// A broker with nearly as many errors as another is no evidence against that one.
+		p.Streak = time.Since(h.healthy)
+	}
+	return p
 }

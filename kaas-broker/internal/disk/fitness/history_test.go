@@ -18,7 +18,7 @@ func write(h *fitness.History, took time.Duration, err error) office.Probe {
 		c.Latency = took
 	}
 	h.Checked(c)
-	return h.Describe("v", nil).Probe
+	return h.Describe("v", fitness.Data, nil).Probe
 }
 
 func TestErrorsAfterATimeoutFormOneStreak(t *testing.T) {
@@ -81,7 +81,7 @@ func TestSlowSyncsOfPartitionsMakeAVolumeSlow(t *testing.T) {
 	var h fitness.History
 	for i, sync := range []time.Duration{0, time.Minute, 0, 2 * time.Second, 2 * time.Second, 0, 2 * time.Second} {
 		h.Checked(fitness.Check{Sampled: true, Latency: time.Millisecond, Sync: sync})
-		if slow := h.Describe("v", nil).State == fitness.Slow; slow != (i == 4 || i == 6) {
+		if slow := h.Describe("v", fitness.Data, nil).State == fitness.Slow; slow != (i == 4 || i == 6) {
 			t.Errorf("sample %d: slow is %t", i, slow)
 		}
 	}

@@ -13,7 +13,7 @@ import (
 // State is the condition of a volume on this broker. Of two that apply, the higher one counts.
 type State int
 
-// The states. docs/operate/fitness.md has their thresholds.
+// The states. History.Describe has their thresholds.
 const (
 	Healthy State = iota
 	Slow
@@ -42,7 +42,7 @@ type Rank int32
 const (
 	Fit      Rank = iota
 	Degraded      // some of a controller's work may wait or fail
-	Impaired      // it is in quarantine, or has lost its platform; no volume's state causes this
+	Impaired      // it is a standby for a fault, or has lost its platform; no volume's state causes this
 	Unable        // it stands for election only if no other broker is better
 	Barred        // it never stands, and resigns without a successor
 )
@@ -56,7 +56,7 @@ type rule struct {
 	successor bool // an active controller may resign for this broker
 }
 
-// table lets a slow, hanging or failing volume lead: only the active controller can tell a bad mount
+// table ignores a slow, hanging or failing volume: only the active controller can tell a bad mount
 // from a bad file server, by comparing Fitness.Probes. A term begins with writes to the data and the
 // cluster directory, so a successor needs space there.
 var table = [...][3]rule{
@@ -64,8 +64,8 @@ var table = [...][3]rule{
 	Healthy: {{true, Fit, true}, {true, Fit, true}, {true, Fit, true}},
 	Slow:    {{true, Fit, true}, {true, Fit, true}, {true, Fit, true}},
 	Full:    {{true, Fit, false}, {true, Fit, false}, {true, Fit, true}},
-	Hanging: {{true, Degraded, true}, {true, Degraded, true}, {true, Degraded, true}},
-	Failing: {{true, Degraded, true}, {true, Degraded, true}, {true, Degraded, true}},
+	Hanging: {{true, Fit, true}, {true, Fit, true}, {true, Fit, true}},
+	Failing: {{true, Fit, true}, {true, Fit, true}, {true, Fit, true}},
 	Dead:    {{false, Unable, false}, {false, Unable, false}, {false, Degraded, true}},
 	Refused: {{false, Unable, false}, {false, Barred, false}, {false, Degraded, true}},
 }
@@ -76,6 +76,8 @@ type Volume struct {
 	Role  Role
 	State State
 	Cause error // of the State; nil while it is Healthy
+	// Recurs is set if it has lost too much time even without its longest outage.
+	Recurs bool
 	// Probe is empty if the active controller should not compare the volume.
 	Probe office.Probe
 }

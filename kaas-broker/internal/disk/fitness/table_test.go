@@ -18,7 +18,7 @@ var (
 	roles = map[string]fitness.Role{"data": fitness.Data, "cluster": fitness.Cluster, "other": fitness.Other}
 )
 
-// decide returns a row of the manual's table: leads, ready, stands, resigns and successor.
+// decide returns a row of the design's table: leads, ready, stands, resigns and successor.
 func decide(f fitness.Fitness) []string {
 	choose := func(first bool, a, b string) string {
 		if first {
@@ -35,13 +35,13 @@ func decide(f fitness.Fitness) []string {
 	}
 }
 
-func TestEveryCellIsAsInTheManual(t *testing.T) {
-	manual, err := os.ReadFile("../../../../docs/operate/fitness.md")
+func TestEveryCellIsAsInTheDesign(t *testing.T) {
+	manual, err := os.ReadFile("../../../DESIGN.md")
 	if err != nil {
-		t.Skip("needs the whole repository")
+		t.Fatal(err)
 	}
-	_, section, _ := strings.Cut(string(manual), "## What a broker may do")
-	section, _, _ = strings.Cut(section, "\n## ")
+	_, section, _ := strings.Cut(string(manual), "| state | volume | leads partitions |")
+	section, _, _ = strings.Cut(section, "\n\n")
 	type cell struct{ state, role string }
 	want := map[cell][]string{}
 	for line := range strings.Lines(section) {
@@ -61,7 +61,7 @@ func TestEveryCellIsAsInTheManual(t *testing.T) {
 			volumes[r].State, volumes[r].Cause = s, cause
 			f := fitness.Judge(volumes)
 			if got := decide(f); !slices.Equal(got, want[cell{state, role}]) || (f.Cause != nil) != (f.Rank > fitness.Fit) {
-				t.Errorf("%s %s volume: %q because of %v; the manual says %q", state, role, got, f.Cause, want[cell{state, role}])
+				t.Errorf("%s %s volume: %q because of %v; DESIGN.md says %q", state, role, got, f.Cause, want[cell{state, role}])
 			}
 		}
 	}

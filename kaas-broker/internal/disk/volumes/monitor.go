@@ -9,8 +9,8 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
-	"github.com/kaas-rs/kaas/kaas-controller/office"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/retry"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -56,13 +56,16 @@ func (m *monitor) run(ctx context.Context) {
 	if m.role == fitness.Other {
 		m.history.Checked(m.check(ctx, true, false))
 	}
-	for last := time.Now(); retry.Sleep(ctx, time.Until(time.Now().Truncate(time.Second).Add(time.Second))) == nil; {
+	const round = evidence.Round
+	for last := time.Now(); retry.Sleep(ctx, time.Until(time.Now().Truncate(round).Add(round))) == nil; {
 		now := time.Now()
-		due := func(interval time.Duration) bool { return !now.Truncate(interval).Equal(last.Truncate(interval)) }
+		due := func(rounds time.Duration) bool {
+			return !now.Truncate(rounds * round).Equal(last.Truncate(rounds * round))
+		}
 		_, offline := m.pool.Mounted(m.member.Name)
-		sample := due(office.ProbeInterval)
-		reopen, write := sample || errors.Is(offline, ErrOffline), sample || m.history.Suspect() || due(strayInterval)
-		if reopen || write || due(checkInterval) {
+		sample := due(sampleRounds)
+		reopen, write := sample || errors.Is(offline, ErrOffline), sample || m.history.Suspect()
+		if reopen || write || due(checkRounds) {
 			c := m.check(ctx, reopen, write)
 			if c.Sampled = sample; sample {
 				c.Sync = m.meanSync()
@@ -112,16 +115,16 @@ func (m *monitor) check(ctx context.Context, reopen, write bool) (c fitness.Chec
 // call counts its wait in ticks of a timer, so that a pause of this process is no hang. measured is
 // false for many file calls in a row, whose time says little.
 func (m *monitor) call(ctx context.Context, measured bool, do func() error) error {
-	began, waited := time.Now(), time.Duration(0)
-	defer m.history.Waited(began, 0)
-	return vfs.BoundedCall{Slots: m.calls, OverdueAfter: waitTick, Overdue: func() (time.Duration, error) {
-		if waited += waitTick; measured {
-			m.history.Waited(began, waited)
+	var waited time.Duration
+	defer m.history.Waited(0)
+	return vfs.BoundedCall{Slots: m.calls, OverdueAfter: evidence.Late, Overdue: func() (time.Duration, error) {
+		if waited += evidence.Late; measured {
+			m.history.Waited(waited)
 		}
 		if m.role == fitness.Other && waited >= hangTimeout {
 			m.replace(nil, errHangs)
 		}
-		return waitTick, nil
+		return evidence.Late, nil
 	}}.Run(ctx, do)
 }
 
@@ -175,7 +178,7 @@ func (m *monitor) replace(volume *storage.Volume, err error) {
 }
 
 func (m *monitor) logDead() {
-	v, log := m.history.Describe(m.member.Name, nil), m.pool.options.Logger
+	v, log := m.history.Describe(m.member.Name, m.role, nil), m.pool.options.Logger
 	if m.role == fitness.Other || m.warned == (v.State == fitness.Dead) {
 		return
 	}

@@ -3,13 +3,13 @@ package volumes_test
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -124,11 +124,8 @@ func TestRecurringFaultCountsByItsShareOfTheTime(t *testing.T) {
 					time.Sleep(2 * time.Minute)
 					for range 120 {
 						v := state()
-						reported := v.State == fitness.Dead || v.Probe.Failing && v.Probe.Streak >= 7*time.Second
-						if strings.HasPrefix(name, "hang") {
-							reported = v.Probe.Latency >= 50*time.Millisecond
-						}
-						if v.State < fitness.Hanging || !reported {
+						reported := v.State == fitness.Dead || v.Probe.Lost >= evidence.Tolerated
+						if v.State == fitness.Healthy || !reported {
 							t.Fatalf("a good moment has cleared it: %+v", v)
 						}
 						time.Sleep(time.Second)
@@ -165,13 +162,13 @@ func TestBrokersWriteAtTheSameTimes(t *testing.T) {
 		_, cycle := monitored(t, "default")
 		var writes atomic.Int32
 		cycle(onSyncs(func(vfs.Op, time.Duration) error {
-			if now := time.Now(); now.Truncate(5 * time.Second).Equal(now) {
+			if now := time.Now(); now.Truncate(5 * evidence.Round).Equal(now) {
 				writes.Add(1)
 			}
 			return nil
 		}), time.Hour, time.Hour, time.Hour)
-		if time.Sleep(time.Minute); writes.Load() != 12 {
-			t.Errorf("%d writes at multiples of five seconds", writes.Load())
+		if time.Sleep(60 * evidence.Round); writes.Load() != 12 {
+			t.Errorf("%d writes at multiples of five rounds", writes.Load())
 		}
 	})
 }

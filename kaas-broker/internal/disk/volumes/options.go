@@ -35,13 +35,8 @@ type Options struct {
 }
 
 const (
-	// checkInterval is the longest time between two checks of a mount.
-	checkInterval = 2 * time.Second
-	// strayInterval adds writes out of phase with the samples, to detect a periodic fault that the
-	// samples would always miss.
-	strayInterval = 17 * time.Second
-	// waitTick is the resolution at which hangs are measured.
-	waitTick = 250 * time.Millisecond
+	// A mount is checked in every second evidence.Round, and written to in every fifth.
+	checkRounds, sampleRounds = 2, 5
 	// hangTimeout is how long a volume may be unresponsive before it counts as offline.
 	hangTimeout = 10 * time.Second
 	// tellAgain is the minimum time between two warnings about one volume.

@@ -18,14 +18,13 @@ func (p *Pool) States() []fitness.Volume {
 		if m.role != fitness.Other || isUnopened(offline) {
 			offline = nil
 		}
-		v := m.history.Describe(m.member.Name, offline)
+		v := m.history.Describe(m.member.Name, m.role, offline)
 		if volume := m.volume(); volume != nil && v.State < fitness.Full && volume.Full() {
 			v.State, v.Cause = fitness.Full, volume.FullError()
 		}
 		if err := p.Refusal(v.Name); err != nil {
 			v.State, v.Cause, v.Probe = fitness.Refused, err, office.Probe{}
 		}
-		v.Role = m.role
 		all = append(all, v)
 	}
 	if err := p.Refusal(ClusterDir); err != nil && p.options.ClusterVolume == nil {

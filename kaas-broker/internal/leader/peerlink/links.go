@@ -3,26 +3,22 @@ package peerlink
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net"
 	"net/http"
 	"slices"
 	"sync"
 	"time"
 
-	"github.com/rs/zerolog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
-const (
-	// probeInterval does not divide a second, so that probes do not keep missing a periodic fault.
-	probeInterval = 900 * time.Millisecond
-	probeTimeout  = time.Second
-	// reportAfter is longer than the controller takes to fence a dead broker.
-	reportAfter = 15 * time.Second
-	// RerouteAfter is how long a link fails before the broker acts on it.
-	RerouteAfter = 5 * time.Second
-	// detourTime is how long a link must work before connections return to it.
-	detourTime = 5 * time.Minute
-)
+// Path is where a broker answers probes.
+const Path = "/kaas.peer.v1/link"
+
+// comparesHeader is in the answers of a broker that, as the active controller, compares links.
+const comparesHeader = "Kaas-Compares"
 
 // DialFunc connects to host:port, as net.Dialer.DialContext does.
 type DialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
@@ -34,55 +30,61 @@ type Peer struct {
 	Address     string
 }
 
-// Options are what Links works with. All but Logger are needed, and none may block except Dial.
+// Options are what Links works with. All are needed.
 type Options struct {
-	Dial DialFunc // without a relay
-	// NewHTTP returns an HTTP/2 client that has this broker's certificate.
-	NewHTTP func(DialFunc) *http.Client
-	// Peers are the other brokers that are not fenced. Connections are relayed only to them.
+	Dial DialFunc
+	// DialTLS is Links.Dial with this broker's certificate, and without HTTP/2.
+	DialTLS DialFunc
+	// Peers are the other brokers that are not fenced. It must not block.
 	Peers func() []Peer
-	// ClientHeard is when a client last showed that this broker is of use without its peers.
-	ClientHeard func() time.Time
-	Logger      zerolog.Logger
 }
 
 // Links are this broker's links to its peers. It is safe for concurrent use.
 type Links struct {
-	options         Options
-	direct, relayed *http.Client
+	options Options
+	client  *http.Client
 
-	mu      sync.Mutex
-	links   []*link // in the order in which they are probed
-	conns   map[*conn]struct{}
-	contact contact
-	probed  time.Time // when a peer's probe last arrived
+	mu     sync.Mutex
+	links  []*link   // in the order in which they are probed
+	probed time.Time // when a peer's probe last arrived
 }
 
 // link is the direction from this broker to one peer.
 type link struct {
 	Peer
 
-	direct   Outages
-	anyRoute Outages // of both the direct link and the relays
-	probing  bool
-	detourAt time.Time // when it last failed while a relay worked
+	meter    evidence.Meter
+	failures int  // of its last probes, in a row
+	older    bool // the peer has answered without comparesHeader
 }
+
+// down is not caused by one lost packet.
+func (k *link) down() bool { return k.failures > 1 }
 
 // New returns links that are not probed before Run.
 func New(o Options) *Links {
-	l := &Links{options: o, conns: map[*conn]struct{}{}}
-	l.direct, l.relayed = o.NewHTTP(l.dialDirect), o.NewHTTP(l.dialRelayed)
-	return l
+	// HTTP/2 would ping the idle connection of each pair of brokers, which is quadratic traffic.
+	return &Links{options: o, client: &http.Client{Transport: &http.Transport{DialTLSContext: o.DialTLS}}}
 }
 
-// Run probes the links until ctx ends. It then closes the relayed connections.
+// Dial connects to a peer port. It always fails with a *net.OpError, which tells callers that nothing
+// was sent.
+func (l *Links) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(ctx, office.ProbeInterval)
+	defer cancel()
+	c, err := l.options.Dial(ctx, network, address)
+	if _, is := errors.AsType[*net.OpError](err); err != nil && !is {
+		err = &net.OpError{Op: "dial", Net: network, Err: err}
+	}
+	return c, err
+}
+
+// Run probes the links until ctx ends.
 func (l *Links) Run(ctx context.Context) {
 	var probes sync.WaitGroup
-	defer l.direct.CloseIdleConnections()
-	defer l.closeConns(func(c *conn) bool { return c.relayed })
-	defer l.relayed.CloseIdleConnections()
+	defer l.client.CloseIdleConnections()
 	defer probes.Wait()
-	tick := time.NewTicker(probeInterval)
+	tick := time.NewTicker(evidence.Round)
 	defer tick.Stop()
 	for {
 		select {
@@ -96,26 +98,23 @@ func (l *Links) Run(ctx context.Context) {
 	}
 }
 
-// due returns the links that fail, and the next of the others. The number of probes in a healthy
-// cluster thus grows with the brokers, and not with their square.
+// due returns the links that have lost time, and the next of the others. The number of probes in a
+// healthy cluster thus grows with the brokers, and not with their square.
 func (l *Links) due() (due []*link) {
-	peers, clientHeard := l.options.Peers(), l.options.ClientHeard()
+	peers := l.options.Peers()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.follow(peers)
-	l.contact.hear(clientHeard)
 	next := -1
 	for i, k := range l.links {
-		if k.probing || !slices.Contains(peers, k.Peer) {
-			continue
+		switch {
+		case !slices.Contains(peers, k.Peer):
+			k.failures = 0
+		case !k.meter.Read().Last.IsZero():
+			due = append(due, k)
+		case next < 0:
+			next, due = i, append(due, k)
 		}
-		if k.direct.Current() == 0 {
-			if next >= 0 {
-				continue
-			}
-			next = i
-		}
-		k.probing, due = true, append(due, k)
 	}
 	if next >= 0 {
 		last := l.links[next]
@@ -124,8 +123,8 @@ func (l *Links) due() (due []*link) {
 	return due
 }
 
-// follow keeps one link for each node id. The history of a fenced process stays, because it may
-// return and fail again.
+// follow keeps one link for each node id. The losses of a fenced process stay, because it may return
+// and fail again.
 func (l *Links) follow(peers []Peer) {
 	for _, p := range peers {
 		if i := slices.IndexFunc(l.links, func(k *link) bool { return k.Node == p.Node }); i < 0 {
@@ -134,105 +133,85 @@ func (l *Links) follow(peers []Peer) {
 			l.links[i] = &link{Peer: p}
 		}
 	}
-	for _, k := range l.links {
-		if !slices.Contains(peers, k.Peer) {
-			k.direct.End(time.Now())
-			k.anyRoute.End(time.Now())
-		}
-	}
-	l.contact.peers = len(peers)
 }
 
-// probe tests a link, and the relays too while the link is in doubt.
 func (l *Links) probe(ctx context.Context, k *link) {
-	l.mu.Lock()
-	began, doubted := time.Now(), k.direct.Current() > 0 || k.direct.recur()
-	l.mu.Unlock()
-	var relays sync.WaitGroup
-	relayed := false
-	if doubted {
-		relays.Go(func() { relayed = l.ping(ctx, l.relayed, k.Address) })
-	}
-	direct := l.ping(ctx, l.direct, k.Address)
-	relays.Wait()
+	began := time.Now()
+	header, answered := l.ping(ctx, k.Address)
 	if ctx.Err() != nil {
 		return
 	}
 	l.mu.Lock()
-	before := k.detour()
-	k.record(began, direct, relayed)
-	detour := k.detour()
-	l.mu.Unlock()
-	if detour && !before {
-		l.options.Logger.Warn().Int32("broker", k.Node).Str("address", k.Address).
-			Msg("the link to a broker fails; connections to it go through another broker")
-		l.closeConns(func(c *conn) bool { return c.address == k.Address && !c.relayed })
+	defer l.mu.Unlock()
+	// A round trip waits for the CPU at both ends, so a probe's first part is no loss of the link.
+	lostFrom := began.Add(3 * evidence.Late)
+	if answered {
+		k.failures, k.older = 0, header.Get(comparesHeader) == ""
+	} else if k.failures++; k.down() {
+		lostFrom = time.Now().Add(-evidence.Round)
 	}
-	if direct && !detour {
-		l.closeConns(func(c *conn) bool { return c.address == k.Address && c.relayed && time.Since(c.opened) >= detourTime })
-	}
-}
-
-func (k *link) record(began time.Time, direct, relayed bool) {
-	k.probing = false
-	if direct {
-		k.direct.End(time.Now())
-	} else {
-		k.direct.Fail(began)
-	}
-	if direct || relayed {
-		k.anyRoute.End(time.Now())
-	} else {
-		k.anyRoute.Fail(began)
-	}
-	if !direct && relayed && k.direct.Persist(RerouteAfter) {
-		k.detourAt = time.Now()
+	if time.Since(lostFrom) > 0 || !answered {
+		k.meter.Add(lostFrom)
 	}
 }
-
-// detour reports whether connections avoid the link.
-func (k *link) detour() bool { return time.Since(k.detourAt) < detourTime }
 
 // ping takes any response for success, because older releases do not know the path.
-func (l *Links) ping(ctx context.Context, client *http.Client, address string) bool {
-	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+func (l *Links) ping(ctx context.Context, address string) (_ http.Header, answered bool) {
+	ctx, cancel := context.WithTimeout(ctx, evidence.Round)
 	defer cancel()
 	request, err := http.NewRequestWithContext(ctx, http.MethodHead, "https://"+address+Path, nil)
 	if err != nil {
-		return false
+		return nil, false
 	}
-	response, err := client.Do(request)
+	response, err := l.client.Do(request)
 	if err != nil {
-		return false
+		return nil, false
 	}
 	_ = response.Body.Close()
+	return response.Header, true
+}
+
+// ServeHTTP serves Path. Its caller must authenticate the other broker.
+func (l *Links) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodPost {
+		l.serveTunnel(w, r)
+		return
+	}
+	w.Header().Set(comparesHeader, "1")
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.contact.hearPeer()
-	return true
+	l.probed = time.Now()
 }
 
-// Fault is a link that keeps failing.
-type Fault struct {
-	Node    int32
-	Relayed bool // another broker carries its connections
+// Loss is what the link to a broker has lost.
+type Loss struct {
+	evidence.Reading
+
+	Node int32
 }
 
-// Faults lists the links to brokers that are not fenced, by node id.
-func (l *Links) Faults() (faults []Fault) {
+// Losses lists the links with a loss that lead to brokers that are not fenced, by node id.
+func (l *Links) Losses() (losses []Loss) {
 	peers := l.options.Peers()
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for _, k := range l.links {
-		if slices.Contains(peers, k.Peer) && k.direct.Persist(reportAfter) {
-			faults = append(faults, Fault{Node: k.Node, Relayed: k.detour() && !k.anyRoute.Persist(RerouteAfter)})
+		if r := k.meter.Read(); r.Lost > 0 && slices.Contains(peers, k.Peer) {
+			losses = append(losses, Loss{r, k.Node})
 		}
 	}
-	slices.SortFunc(faults, func(a, b Fault) int { return cmp.Compare(a.Node, b.Node) })
-	return faults
+	slices.SortFunc(losses, func(a, b Loss) int { return cmp.Compare(a.Node, b.Node) })
+	return losses
 }
 
-// Address returns the peer address of a broker, unless it is fenced or no route to it works now.
+// IsOlder reports whether a broker runs v0.0.6 or earlier, whose controller ignores Losses.
+func (l *Links) IsOlder(node int32) bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return slices.ContainsFunc(l.links, func(k *link) bool { return k.Node == node && k.older })
+}
+
+// Address returns the peer address of a broker, unless it is fenced or its link is down.
 func (l *Links) Address(node int32) (address string, reachable bool) {
 	peers := l.options.Peers()
 	i := slices.IndexFunc(peers, func(p Peer) bool { return p.Node == node })
@@ -241,29 +220,7 @@ func (l *Links) Address(node int32) (address string, reachable bool) {
 	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return peers[i].Address, !slices.ContainsFunc(l.links, func(k *link) bool { return k.Peer == peers[i] && k.anyRoute.Current() >= minOutage })
-}
-
-// ReachesNoPeer reports whether this broker keeps failing to reach each of several peers. With one
-// peer, the fault may as well be that peer's.
-func (l *Links) ReachesNoPeer() bool {
-	peers := l.options.Peers()
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	failing := 0
-	for _, k := range l.links {
-		if slices.Contains(peers, k.Peer) && k.anyRoute.Persist(RerouteAfter) {
-			failing++
-		}
-	}
-	return failing > 1 && failing == len(peers)
-}
-
-// Unstable reports whether this broker keeps losing contact with all peers and clients at once.
-func (l *Links) Unstable() bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.contact.outages.recur()
+	return peers[i].Address, !slices.ContainsFunc(l.links, func(k *link) bool { return k.Peer == peers[i] && k.down() })
 }
 
 // Probed is when a peer last showed that it reaches this broker.

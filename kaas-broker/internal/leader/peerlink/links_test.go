@@ -25,13 +25,12 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-const caller, target, relay = 0, 1, 2
+const caller, target, third = 0, 1, 2
 
 func ip(node int) string      { return fmt.Sprint("10.0.0.", node+1) }
 func address(node int) string { return ip(node) + ":9094" }
 
-// mesh is three brokers, whose peer ports answer with the address of the connection and the caller's
-// node id.
+// mesh is three brokers.
 type mesh struct {
 	*memnet.Network
 
@@ -60,17 +59,12 @@ func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
 			}
 			o := optionsOf(node, m.Host(ip(node)), certificates.ClientTLS(trust.Anyone))
 			links, mux := peerlink.New(o), http.NewServeMux()
-			mux.HandleFunc("/who", func(w http.ResponseWriter, r *http.Request) {
-				proved, _ := trust.Peer(r.TLS)
-				host, _, _ := net.SplitHostPort(r.RemoteAddr)
-				fmt.Fprint(w, host, " ", proved)
-			})
 			if node != older {
 				mux.Handle(peerlink.Path, links)
 				running.Go(func() { links.Run(ctx) })
 			}
 			if node == caller {
-				m.links, m.client = links, o.NewHTTP(links.Dial)
+				m.links, m.client = links, session.NewHTTPClient(certificates.ClientTLS(trust.Anyone), links.Dial)
 			}
 			running.Go(func() { _ = session.Serve(ctx, listener, mux, certificates.ServerTLS(), zerolog.Nop()) })
 		}
@@ -80,9 +74,16 @@ func playMesh(t *testing.T, older int, test func(t *testing.T, m *mesh)) {
 
 func optionsOf(node int, host *memnet.Host, config *tls.Config) peerlink.Options {
 	return peerlink.Options{
-		Dial:        host.Dial,
-		NewHTTP:     func(dial peerlink.DialFunc) *http.Client { return session.NewHTTPClient(config.Clone(), dial) },
-		ClientHeard: func() time.Time { return time.Time{} },
+		Dial: host.Dial,
+		DialTLS: func(ctx context.Context, network, address string) (net.Conn, error) {
+			plain, err := host.Dial(ctx, network, address)
+			if err != nil {
+				return nil, err
+			}
+			config := config.Clone()
+			config.NextProtos = []string{"http/1.1"}
+			return tls.Client(plain, config), nil
+		},
 		Peers: func() (peers []peerlink.Peer) {
 			for other := range 3 {
 				if other != node {
@@ -96,44 +97,43 @@ func optionsOf(node int, host *memnet.Host, config *tls.Config) peerlink.Options
 
 func (m *mesh) cut(on bool) { m.Block(m.Host(ip(caller)), m.Host(ip(target)), on) }
 
-// who returns what the target sees of the caller.
-func (m *mesh) who() string {
-	response, err := m.client.Get("https://" + address(target) + "/who")
-	if err != nil {
-		return err.Error()
-	}
-	body, _ := io.ReadAll(response.Body)
-	return string(body)
-}
-
-func TestConnectionsLeaveAFailingLinkAndReturn(t *testing.T) {
-	playMesh(t, target, func(t *testing.T, m *mesh) {
-		expect := func(after time.Duration, from int, faults ...peerlink.Fault) {
-			t.Helper()
-			for began := time.Now(); time.Since(began) < after; time.Sleep(10 * time.Second) {
-				m.who() // keeps the connection in use
-			}
-			if got, want := m.who(), fmt.Sprint(ip(from), " ", caller); got != want || !slices.Equal(m.links.Faults(), faults) {
-				t.Errorf("the target sees %q, want %q; faults %v", got, want, m.links.Faults())
-			}
+func TestLinkLosesTheTimeOfItsOutages(t *testing.T) {
+	playMesh(t, third, func(t *testing.T, m *mesh) {
+		time.Sleep(10 * time.Second)
+		if losses := m.links.Losses(); len(losses) > 0 || m.links.IsOlder(target) || !m.links.IsOlder(third) {
+			t.Errorf("healthy links: %+v", losses)
 		}
-		expect(10*time.Second, caller)
-		m.cut(true)
-		expect(20*time.Second, relay, peerlink.Fault{Node: target, Relayed: true})
-		m.cut(false)
-		expect(time.Minute, relay)
-		expect(250*time.Second, caller)
+		for range 5 {
+			m.cut(true)
+			time.Sleep(8 * time.Second)
+			if _, reachable := m.links.Address(target); reachable {
+				t.Error("the link is down, and the broker counts as reachable")
+			}
+			m.cut(false)
+			time.Sleep(6 * time.Second)
+		}
+		if losses := m.links.Losses(); len(losses) != 1 || losses[0].Node != target || (losses[0].Lost-32*time.Second).Abs() > 4*time.Second {
+			t.Errorf("five outages of 8 s, without the longest: %+v", losses)
+		}
+		if time.Sleep(5 * time.Minute); len(m.links.Losses()) > 0 {
+			t.Errorf("after the window: %+v", m.links.Losses())
+		}
 	})
 }
 
-func TestOlderReleaseRelaysNothing(t *testing.T) {
-	playMesh(t, relay, func(t *testing.T, m *mesh) {
-		m.cut(true)
-		defer m.cut(false)
-		time.Sleep(20 * time.Second)
-		_, err := m.links.Dial(t.Context(), "tcp", address(target))
-		if dialing, is := errors.AsType[*net.OpError](err); !is || dialing.Op != "dial" || !slices.Equal(m.links.Faults(), []peerlink.Fault{{Node: target}}) {
-			t.Errorf("%v; faults %v", err, m.links.Faults())
+func TestOlderBrokerGetsItsTunnel(t *testing.T) {
+	playMesh(t, -1, func(t *testing.T, m *mesh) {
+		// The target answers a request without TLS in plain text.
+		out, send := io.Pipe()
+		defer send.Close()
+		response, err := m.client.Post("https://"+address(third)+peerlink.Path+"?to="+address(target), "", out)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		fmt.Fprint(send, "GET / HTTP/1.0\r\n\r\n")
+		if back, _ := io.ReadAll(response.Body); !strings.Contains(string(back), "HTTPS server") {
+			t.Errorf("%q", back)
 		}
 	})
 }
@@ -147,10 +147,10 @@ func TestDeadBrokerStillRefuses(t *testing.T) {
 	})
 }
 
-func TestRelayConnectsOnlyToBrokers(t *testing.T) {
+func TestTunnelConnectsOnlyToBrokers(t *testing.T) {
 	playMesh(t, -1, func(t *testing.T, m *mesh) {
-		for _, to := range []string{ip(target) + ":9092", address(7), address(relay), ""} {
-			response, err := m.client.Post("https://"+address(relay)+peerlink.Path+"?to="+to, "", strings.NewReader(""))
+		for _, to := range []string{ip(target) + ":9092", address(7), address(third), ""} {
+			response, err := m.client.Post("https://"+address(third)+peerlink.Path+"?to="+to, "", strings.NewReader(""))
 			if err != nil || response.StatusCode != http.StatusForbidden {
 				t.Fatalf("%q: %+v, %v", to, response, err)
 			}
@@ -159,42 +159,11 @@ func TestRelayConnectsOnlyToBrokers(t *testing.T) {
 	})
 }
 
-func TestOutagesCountByTheirShare(t *testing.T) {
-	for name, test := range map[string]struct {
-		count      int
-		period, on time.Duration
-		recur      bool
-	}{
-		"8 s of 14":     {3, 14 * time.Second, 8 * time.Second, true},
-		"twice":         {2, 14 * time.Second, 8 * time.Second, false},
-		"short hiccups": {100, 2 * time.Second, time.Second, false},
-		"a small share": {10, 48 * time.Second, 2 * time.Second, false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				var o peerlink.Outages
-				for range test.count {
-					o.Fail(time.Now())
-					time.Sleep(test.on)
-					o.End(time.Now())
-					time.Sleep(test.period - test.on)
-				}
-				if o.Persist(time.Minute) != test.recur {
-					t.Errorf("want %t", test.recur)
-				}
-				if time.Sleep(time.Minute); o.Persist(time.Minute) {
-					t.Error("a minute after the last outage")
-				}
-			})
-		})
-	}
-}
-
 func TestSilentNamesOnlyABrokerThatHasJustStoppedAnswering(t *testing.T) {
 	playMesh(t, -1, func(t *testing.T, m *mesh) {
 		expect := func(when string, want ...int32) {
 			t.Helper()
-			if got := m.links.Silent(t.Context(), []int32{caller, target, relay}); !slices.Equal(got, want) {
+			if got := m.links.Silent(t.Context(), []int32{caller, target, third}); !slices.Equal(got, want) {
 				t.Errorf("%s: %v, want %v", when, got, want)
 			}
 		}

@@ -4,6 +4,8 @@ import (
 	"context"
 	"slices"
 	"sync"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 )
 
 // Silent probes these brokers now, and returns those that have just stopped answering. The
@@ -12,7 +14,7 @@ func (l *Links) Silent(ctx context.Context, nodes []int32) (silent []int32) {
 	var asked []Peer
 	l.mu.Lock()
 	for _, k := range l.links {
-		if slices.Contains(nodes, k.Node) && k.direct.Current() < minOutage && !k.detour() {
+		if slices.Contains(nodes, k.Node) && k.failures <= 2 && k.meter.Read().Recurring < evidence.Tolerated {
 			asked = append(asked, k.Peer)
 		}
 	}
@@ -20,7 +22,7 @@ func (l *Links) Silent(ctx context.Context, nodes []int32) (silent []int32) {
 	answered := make([]bool, len(asked))
 	var pings sync.WaitGroup
 	for i, p := range asked {
-		pings.Go(func() { answered[i] = l.ping(ctx, l.direct, p.Address) })
+		pings.Go(func() { _, answered[i] = l.ping(ctx, p.Address) })
 	}
 	pings.Wait()
 	for i, p := range asked {

@@ -92,16 +92,12 @@ func (b *Broker) clusterProblems() (f findings) {
 			f = append(f, problems.Fenced(other.ID, b.Cluster.FencingReason(other.ID)))
 		}
 	}
-	for _, link := range b.Cluster.BrokenLinks() {
-		consequence := "which stops transactions and share groups"
-		if link.Relayed {
-			consequence = "so another broker relays the connections"
+	if b.Cluster.DropsOut() {
+		f.addf(declare.BrokerUnreachable, "this broker keeps freezing or losing its network: check its machine's CPU, memory and network")
+	} else {
+		for _, node := range b.Cluster.BrokenLinks() {
+			f.addf(declare.BrokerUnreachable, "the peer port of broker %d does not answer, or not always: check the network and its --peer-listener", node)
 		}
-		f.addf(declare.BrokerUnreachable, "the peer port of broker %d does not answer, or not always, %s: "+
-			"check the network and its --peer-listener", link.Node, consequence)
-	}
-	if b.Cluster.DropsOut() { // its peers do not time the outages of a fenced broker
-		f.addf(declare.BrokerUnreachable, "this broker keeps freezing or losing its network for seconds: check its machine's CPU, memory and network")
 	}
 	if age := b.Cluster.PolicyAge(); age >= StalePolicy {
 		f.addf(declare.ACLsStale, "ACLs and users have not been refreshed for %v, and may be out of date: "+

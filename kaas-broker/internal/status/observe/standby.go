@@ -1,18 +1,14 @@
 package observe
 
 import (
-	"time"
-
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/metric"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/fitness"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
-
-// writeErrorGrace hides the single errors that a restart of a file server causes.
-const writeErrorGrace = 3 * time.Second
 
 // deadMount says which of the data and cluster directories has lost its mount, or is nil.
 func (b *Broker) deadMount() error {
@@ -28,18 +24,15 @@ func (b *Broker) deadMount() error {
 func (b *Broker) mountProblems() (f findings) {
 	for _, v := range b.Stores.Volumes.States() {
 		switch {
-		case v.Probe.Failing && v.Probe.Streak >= writeErrorGrace:
+		// The restart of a file server causes single errors.
+		case v.Probe.Failing && v.Probe.Streak >= evidence.Tolerated/2 && (v.State != fitness.Dead || v.Recurs):
 			f.volumef(declare.WritesFailing, v.Name, "writes to volume %s fail: %v", v.Name, v.Cause)
 		case v.State == fitness.Slow || v.State == fitness.Hanging:
 			f.volumef(declare.CommitsSlow, v.Name, "volume %s is slow on broker %d: %v", b.volumeName(v.Name), b.Config.BrokerID, v.Cause)
 		}
 	}
 	for _, id := range b.Cluster.SlowBrokers() {
-		consequence := "it keeps its partitions, because another broker became slow first and load may be the cause"
-		if slow, _ := b.Cluster.Assignment().Broker(id); slow.Standby == assignment.Slow {
-			consequence = "it is a standby until its mount has recovered"
-		}
-		f.addf(declare.BrokerSlow, "broker %d writes over five times more slowly than the other brokers: %s", id, consequence)
+		f.addf(declare.BrokerSlow, "broker %d waits for its storage far longer than another broker: it is a standby until it has recovered", id)
 	}
 	return f
 }

@@ -9,30 +9,22 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/evidence"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
-const (
-	// longWait is above the hold of a request during a takeover, and below the timeout of a commit.
-	longWait = 4 * time.Second
-	// retryGap joins a wait with that of its retry, so that one outage is one episode.
-	retryGap = longWait + time.Second
-	// lastingWait is after how long a single episode is a problem.
-	lastingWait = 10 * time.Second
-	// Waits that recur within maxWaitMemory are listed for twice their distance, within these bounds.
-	minWaitMemory, maxWaitMemory = time.Minute, 5 * time.Minute
-)
+// longWait is above the hold of a request during a takeover, and below the timeout of a commit.
+const longWait = 4 * time.Second
 
-// RequestWaits notices requests that wait for seconds, whatever the cause. It counts episodes: times
-// in which any request is overdue. Throttled clients do not count, because they wait between their
-// requests. The zero value is ready to use.
+// RequestWaits notices requests that wait for seconds, whatever the cause. Throttled clients do not
+// count, because they wait between their requests. The zero value is ready to use.
 type RequestWaits struct {
-	mu           sync.Mutex
-	overdue      int
-	began, ended time.Time     // the last episode
-	memory       time.Duration // for how long after its end it is listed; 0 unless it has recurred
-	apis         []string      // that were overdue since the last calm, in order
+	mu      sync.Mutex
+	overdue int
+	since   time.Time // from when the overdue requests have waited
+	meter   evidence.Meter
+	apis    []string // that were overdue since the last calm, in order
 }
 
 // Watch wraps the APIs of producers and consumers, before any is served. JoinGroup and SyncGroup wait
@@ -89,13 +81,10 @@ func maxWait(request kmsg.Request) time.Duration {
 func (w *RequestWaits) begin(api string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.overdue++
-	switch gap := time.Since(w.ended); {
-	case w.overdue != 1 || gap <= retryGap:
-	case gap < maxWaitMemory:
-		w.began, w.memory = time.Now(), max(w.memory, min(max(2*gap, minWaitMemory), maxWaitMemory))
-	default:
-		w.began, w.memory, w.apis = time.Now(), 0, nil
+	if w.overdue++; w.overdue == 1 {
+		if w.since = time.Now().Add(-longWait); w.meter.Read().Last.IsZero() {
+			w.apis = nil
+		}
 	}
 	if i, found := slices.BinarySearch(w.apis, api); !found {
 		w.apis = slices.Insert(w.apis, i, api)
@@ -105,17 +94,22 @@ func (w *RequestWaits) begin(api string) {
 func (w *RequestWaits) end() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	w.overdue, w.ended = w.overdue-1, time.Now()
+	w.measureLocked()
+	w.overdue--
+}
+
+// measureLocked joins a wait with that of its retry, which is noticed only when it is overdue too.
+func (w *RequestWaits) measureLocked() {
+	if w.overdue > 0 {
+		w.meter.AddWithin(w.since, longWait+evidence.Round)
+	}
 }
 
 func (w *RequestWaits) problems() (f findings) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	last := w.ended
-	if w.overdue > 0 {
-		last = time.Now()
-	}
-	if quiet := time.Since(last); quiet < w.memory || quiet <= retryGap && longWait+last.Sub(w.began) >= lastingWait {
+	w.measureLocked()
+	if r := w.meter.Read(); r.Recurring > 0 || r.Lost >= longWait+evidence.Tolerated {
 		f.addf(declare.RequestsSlow, "requests wait for over %v: %s. Check this broker's mounts, network and CPU.", longWait, strings.Join(w.apis, ", "))
 	}
 	return f

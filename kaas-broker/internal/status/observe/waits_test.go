@@ -44,7 +44,7 @@ func TestRequestsThatWaitAreListed(t *testing.T) {
 						t.Fatalf("after request %d: %+v", i, f)
 					}
 				}
-				if time.Sleep(maxWaitMemory); len(w.problems()) > 0 {
+				if time.Sleep(5 * time.Minute); len(w.problems()) > 0 {
 					t.Errorf("after the last wait: %+v", w.problems())
 				}
 			})
@@ -74,7 +74,7 @@ func TestRetriesDuringOneOutageEndWithIt(t *testing.T) {
 			serve()
 			time.Sleep(100 * time.Millisecond)
 		}
-		if time.Sleep(retryGap); len(w.problems()) > 0 {
+		if time.Sleep(5 * time.Second); len(w.problems()) > 0 {
 			t.Errorf("%+v", w.problems())
 		}
 	})
