@@ -130,6 +130,8 @@ func TestFailedReplayIsNoProblemAfterTheSlotHasMoved(t *testing.T) {
 		if problems := p.Problems(); len(problems) != 0 {
 			t.Errorf("problems of the former leader: %v", problems)
 		}
+		_, err := p.ListTransactions(t.Context(), coordinator.TransactionFilter{})
+		must(t, err)
 	})
 }
 

@@ -136,7 +136,7 @@ func (c *Coordinator) ListTransactions(ctx context.Context, f TransactionFilter)
 // isLoading reports whether a slot is this process's to serve but is not served.
 func (c *Coordinator) isLoading() bool {
 	for i := range c.seats {
-		if s := c.seats[i].Load(); s != nil && s.led == nil {
+		if s := c.seats[i].Load(); s != nil && s.led == nil && (s.failure == nil || s.failing()) {
 			return true
 		}
 	}
