@@ -17,11 +17,11 @@ const (
 )
 
 type clock struct {
-	now     time.Time
-	began   time.Time     // of the present step
-	uptime  time.Duration // at least the time for which a controller has run
-	started time.Time     // since then, all brokers run
-	distrusted bool // see maxStop
+	now        time.Time
+	began      time.Time     // of the present step
+	uptime     time.Duration // at least the time for which a controller has run
+	started    time.Time     // since then, all brokers run
+	distrusted bool          // see maxStop
 }
 
 // expiry is the state of something that goes by itself.
