@@ -79,9 +79,7 @@ func (h *History) Checked(c Check) {
 	if cause = cmp.Or(c.Offline, cause); cause != nil {
 		h.addErrorLocked(cause, nil)
 	}
-	if h.streak.open = cause != nil; h.streak.failing() && !h.streak.probed {
-		h.errors.Add(now.Add(-evidence.Round)) // the probe is blind to this fault, so its success says nothing
-	}
+	h.streak.open = cause != nil
 	if c.Offline == nil && (c.Mount == nil || state != Dead) {
 		h.lost = time.Time{}
 	} else if h.lost = cmp.Or(h.lost, now); c.Offline != nil || h.deadLocked() || now.Sub(h.lost) >= deadAfter {
@@ -124,15 +122,19 @@ func (h *History) addErrorLocked(err error, partition *assignment.Key) {
 	if !s.ongoing() {
 		*s = errorStreak{first: time.Now()}
 	}
-	// A failed check stands for its round. Errors that no success separates lose the time between them.
-	from := time.Now().Add(-evidence.Round)
-	if s.open {
+	// An error stands for one round, and errors that no success separates for the time between them.
+	from, gap := time.Now().Add(-evidence.Round), 2*evidence.Round
+	blind := partition != nil && !s.probed // the probe succeeds, so only takeovers show the fault
+	if blind {
+		gap = 2 * office.ProbeInterval
+	}
+	if s.open || blind && !s.last.IsZero() {
 		from = s.last
 	}
 	s.last, s.err, s.partition, s.probed = time.Now(), err, cmp.Or(s.partition, partition), s.probed || partition == nil
 	if s.confirmed = s.confirmed || partition == nil || *partition != *s.partition; s.confirmed {
 		h.healthy = time.Time{}
-		h.errors.Add(from)
+		h.errors.AddWithin(from, gap)
 	}
 }
 
@@ -195,7 +197,7 @@ func (h *History) probeLocked(name string, waits, errs evidence.Reading) office.
 		p.Latency = max(p.Latency, latency+waits.Lost/latencyWeight)
 	}
 	switch {
-	case errs.Recurring >= evidence.Tolerated:
+	case errs.Recurring >= evidence.Tolerated, errs.Lost >= evidence.Tolerated && !h.streak.failing():
 		p.Failing, p.Streak = true, errs.Last.Sub(errs.First)
 	case h.streak.failing():
 		p.Failing, p.Streak = true, h.streak.last.Sub(h.streak.first)
