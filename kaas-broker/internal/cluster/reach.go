@@ -132,7 +132,9 @@ func (m *membership) watchReach(ctx context.Context) {
 	var failingSince, warned time.Time
 	for retry.Sleep(ctx, reachInterval) == nil {
 		controller, known := m.activeController()
-		if !known || controller.Node == m.options.Config.BrokerID || !m.InSession() || time.Since(m.peers.links.Probed()) <= reachInterval {
+		// Each peer probes one broker in a round, and all may probe the same one.
+		probed := time.Since(m.peers.links.Probed()) <= max(reachInterval, time.Duration(len(m.livePeers())+1)*evidence.Round)
+		if !known || controller.Node == m.options.Config.BrokerID || !m.InSession() || probed {
 			failingSince, warned = time.Time{}, time.Time{}
 			continue
 		}

@@ -188,7 +188,6 @@ func TestIdleTrafficGrowsLinearly(t *testing.T) {
 			}
 		}
 		play(t, fmt.Sprint(brokers), false, testcluster.Options{Seed: 7, Brokers: brokers, Adjust: count}, func(c cluster) {
-			time.Sleep(40 * second) // until the connections of the start have been closed
 			bytes.Store(0)
 			time.Sleep(30 * second)
 			c.t.Logf("%d bytes a second", bytes.Load()/30)
