@@ -112,8 +112,8 @@ func TestLinkLosesTheTimeOfItsOutages(t *testing.T) {
 			m.cut(false)
 			time.Sleep(6 * time.Second)
 		}
-		if losses := m.links.Losses(); len(losses) != 1 || losses[0].Node != target || (losses[0].Lost-32*time.Second).Abs() > 4*time.Second {
-			t.Errorf("five outages of 8 s, without the longest: %+v", losses)
+		if losses := m.links.Losses(); len(losses) != 1 || losses[0].Node != target || losses[0].Lost < 26*time.Second || losses[0].Lost > 32*time.Second {
+			t.Errorf("five outages of 8 s, without the longest and the first probe of each: %+v", losses)
 		}
 		if time.Sleep(5 * time.Minute); len(m.links.Losses()) > 0 {
 			t.Errorf("after the window: %+v", m.links.Losses())
