@@ -1,9 +1,11 @@
 package codec_test
 
 import (
+	"encoding/binary"
 	"errors"
 	"math/rand/v2"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -32,8 +34,8 @@ func TestGuardBoundsEveryText(t *testing.T) {
 			resize(longestText)
 			withLongest := request.AppendTo(nil)
 			_, longestErr := latest.DecodeRequest(h, withLongest)
-			resize(longestText + 1)
-			withLonger := request.AppendTo(nil)
+			resize(longestText - 1)
+			withLonger := lengthen(request.AppendTo(nil), withLongest)
 			_, longerErr := latest.DecodeRequest(h, withLonger)
 			resize(3)
 			isText := !strings.HasSuffix(path, "[]byte")
@@ -43,6 +45,24 @@ func TestGuardBoundsEveryText(t *testing.T) {
 			}
 		})
 	})
+}
+
+// lengthen adds a byte to the longest text of a request, which kmsg refuses to encode. The request with
+// a text that is one byte shorter shows where the lengths are: that of the text, and of a tagged field.
+func lengthen(shorter, longest []byte) []byte {
+	longer := slices.Clone(longest)
+	for i := 0; i < len(shorter) && len(longest) > longestText; i++ {
+		if shorter[i] == longest[i] {
+			continue
+		}
+		length, size := binary.Uvarint(longest[i:])
+		binary.PutUvarint(longer[i:], length+1)
+		if length == longestText+1 {
+			return slices.Insert(longer, i+size, longest[i+size])
+		}
+		i += size - 1
+	}
+	return longer
 }
 
 // complete gives a message one element in each list and a value to each string.
