@@ -16,6 +16,9 @@ import (
 // client has in flight.
 const producerWindow = 5
 
+// lostSequence is the first sequence of no valid batch.
+const lostSequence = -1
+
 // ProducerState is what a partition knows of one idempotent producer (Kafka's ProducerStateEntry).
 type ProducerState struct {
 	ID           int64
@@ -32,7 +35,7 @@ type ProducerState struct {
 // BatchMark identifies one appended batch, so that a retry of it can be distinguished from a new
 // one.
 type BatchMark struct {
-	FirstSequence int32 `json:"s"`
+	FirstSequence int32 `json:"s"` // lostSequence if a repair has given up the batch
 	LastSequence  int32 `json:"e"`
 	BaseOffset    int64 `json:"b"`
 	LastOffset    int64 `json:"o"`
@@ -271,6 +274,18 @@ func (t Table) ForgetBelow(offset int64) {
 		p.Batches = slices.DeleteFunc(p.Batches, func(m BatchMark) bool { return m.BaseOffset < from })
 		if len(p.Batches) == 0 && state.Start < 0 && !onlyMarker {
 			delete(t, id)
+		}
+	}
+}
+
+// MarkLost makes Classify refuse the retries of the batches from first to last, instead of
+// acknowledging them. Their last sequences stay, so that each producer can continue with its next.
+func (t Table) MarkLost(first, last int64) {
+	for _, p := range t {
+		for i, m := range p.Batches {
+			if m.BaseOffset <= last && m.LastOffset >= first {
+				p.Batches[i].FirstSequence = lostSequence
+			}
 		}
 	}
 }

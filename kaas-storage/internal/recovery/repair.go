@@ -28,6 +28,11 @@ type Repair struct {
 	NextOffset int64 `json:"nextOffset"` // of the next append
 	// Aborted are the transactions that the repair aborts, because their marker may be lost.
 	Aborted []segment.AbortedTransaction `json:"aborted"`
+	// Incomplete are the producers whose open transaction began at or before a lost offset. The
+	// caller must keep those from committing. Unless IncompleteKnown is set, the loss may have hidden
+	// where a transaction began, and that applies to each open transaction that includes the partition.
+	Incomplete      []int64 `json:"incomplete,omitempty"`
+	IncompleteKnown bool    `json:"incompleteKnown,omitempty"`
 	// Saved are the files in the partition's directory that preserve the damaged bytes.
 	Saved []string `json:"saved"`
 	// MissingBytes is how much more free space the repair needs. Only PlanRepair sets it.
@@ -121,7 +126,26 @@ func planRepair(ctx context.Context, dir vfs.Dir, o Options, c *claim.Claim) (*r
 		return nil, err
 	}
 	r.useRemoteCopies(o.stored)
+	r.findIncomplete()
 	return r, nil
+}
+
+// findIncomplete relies on the manifest, which has the producers of all batches below the recovery
+// point.
+func (r *repairPlan) findIncomplete() {
+	last := int64(-1)
+	for _, lost := range r.report.Lost {
+		last = max(last, lost.Last)
+	}
+	if last < 0 || last >= r.old.RecoveryPoint || r.rebuilt || r.report.EndUnknown {
+		return
+	}
+	r.report.IncompleteKnown = true
+	for _, open := range producers.NewTransactions(r.scanned.producers).Ongoing {
+		if open.First <= last {
+			r.report.Incomplete = append(r.report.Incomplete, open.ProducerID)
+		}
+	}
 }
 
 // checkSpace sets MissingBytes, by the limit at which Volume.Spare would stop the repair.
@@ -165,18 +189,25 @@ func (r *repairPlan) readManifest() error {
 	damage := (*logdir.CorruptionError)(nil)
 	switch {
 	case errors.As(err, &damage):
-		r.damagedf(damage.File, -1, "%s; it is rebuilt from the segments", damage.Cause)
+		r.damagedf(damage.File, -1, "%s; %s", damage.Cause, rebuildNote(names))
 		r.save(FilePart{damage.File, 0, maxExamined})
 		r.old, r.rebuilt = &manifest.Manifest{Epoch: names.Manifests[len(names.Manifests)-1]}, true
 	case err != nil:
 		return err
 	case m == nil:
-		r.damagedf(logdir.ManifestPrefix+"*", -1, "the manifest is missing; it is rebuilt from the segments")
+		r.damagedf(logdir.ManifestPrefix+"*", -1, "the manifest is missing; %s", rebuildNote(names))
 		r.old, r.rebuilt = &manifest.Manifest{Epoch: max(names.Highest, 0)}, true
 	default:
 		r.old = m
 	}
 	return nil
+}
+
+func rebuildNote(names *logdir.Listing) string {
+	if slices.ContainsFunc(names.Segments, func(s logdir.SegmentName) bool { return s.Suffix == logdir.LogSuffix }) {
+		return "it is rebuilt from the segments"
+	}
+	return "no segment is left in the directory"
 }
 
 // readJournals reads the journal that the manifest names. Without a manifest that can be any.

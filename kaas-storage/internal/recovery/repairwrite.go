@@ -162,6 +162,9 @@ func (t *Takeover) closeRepaired(dir vfs.Dir, r *repairPlan) error {
 	if r.rebuilt {
 		o.producers.ForgetBelow(r.firstOwnOffset())
 	}
+	for _, lost := range r.report.Lost {
+		o.producers.MarkLost(lost.First, lost.Last)
+	}
 	t.Tail = newTail(&manifest.Manifest{RecoveryPoint: r.next, LeaderEpochs: r.epochs, Producers: o.producers.Snapshot()}, m.Epoch, r.config)
 	r.mirror.Seal() // these batches take offsets that a mirror's source uses too
 	m.Mirror, t.Tail.Mirror = r.mirror, r.mirror
