@@ -103,30 +103,36 @@ func writeRepair(p *page, name string, r admin.Repair) {
 	for _, lost := range r.Lost {
 		rows = append(rows, []any{"Lost offsets:", fmt.Sprintf("%d to %d", lost.First, lost.Last)})
 	}
-	loses := r.EndUnknown || len(r.Lost) > 0
 	if r.EndUnknown {
 		rows = append(rows, []any{"Lost offsets:", "possibly some after the last intact record, so the offsets jump"})
-	} else if !loses {
+	} else if !r.Loses() {
 		rows = append(rows, []any{"Lost offsets:", "none"})
 	}
 	rows = append(rows, []any{"Next offset:", r.NextOffset})
 	for _, t := range r.Aborted {
-		text := "transaction of " + describeTransaction(t)
+		label, text := "Aborted:", "transaction of "+describeTransaction(t)
+		if r.Done && !t.Done {
+			label = "Not aborted:"
+			text += "; if it is still open, run kaas transactions abort"
+		}
 		if t.Fenced {
 			text += "; its producer is fenced, and needs a restart"
 		} else if t.ID == "" {
 			text += "; no coordinator lists the producer: restart it if it still runs"
 		}
-		rows = append(rows, []any{"Aborted:", text})
+		rows = append(rows, []any{label, text})
 	}
 	for _, file := range r.Saved {
 		rows = append(rows, []any{"Saved bytes:", file})
 	}
-	p.table("", append(rows, []any{"Next step:", nextStep(r, loses || len(r.Aborted) > 0)}))
+	p.table("", append(rows, []any{"Next step:", nextStep(r, r.Loses() || len(r.Aborted) > 0)}))
 }
 
 func describeTransaction(t admin.RepairedTransaction) string {
-	text := fmt.Sprintf("producer %d from offset %d", t.ProducerID, t.FirstOffset)
+	text := fmt.Sprint("producer ", t.ProducerID)
+	if t.FirstOffset >= 0 {
+		text += fmt.Sprint(" from offset ", t.FirstOffset)
+	}
 	if t.ID != "" {
 		text += " (transactional id " + t.ID + ")"
 	}

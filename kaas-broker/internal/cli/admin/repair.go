@@ -41,6 +41,18 @@ type Repair struct {
 	Saved        []string              `json:"saved,omitempty"`
 	MissingBytes int64                 `json:"missingBytes,omitempty"`
 	Error        string                `json:"error,omitempty"`
+
+	incomplete      []int64
+	incompleteKnown bool
+}
+
+// Loses reports whether the repair gives up offsets, or may have.
+func (r *Repair) Loses() bool { return r.EndUnknown || len(r.Lost) > 0 }
+
+func (all *Repairs) note(what string, err error) {
+	if err != nil {
+		all.Errors = append(all.Errors, what+": "+err.Error())
+	}
 }
 
 // assignmentTimeout is how long a partition may be assigned to no broker that answers.
@@ -61,7 +73,7 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 	if err != nil {
 		return Repairs{}, err
 	}
-	var requests []adminapi.RepairRequest
+	var coordinators, others []adminapi.RepairRequest
 	var unchecked []string
 	reported, errs := c.reportedProblems(checking, brokers)
 	for i, err := range errs {
@@ -70,18 +82,23 @@ func (c *Client) RepairDamaged(ctx context.Context, dryRun bool) (Repairs, error
 		}
 	}
 	for _, p := range reported {
-		if p.Kind == declare.PartitionDamaged {
-			requests = append(requests, adminapi.RepairRequest{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun})
+		switch request := (adminapi.RepairRequest{Topic: p.Topic, Partition: p.Partition, DryRun: dryRun}); {
+		case p.Kind != declare.PartitionDamaged:
+		case p.Topic == declare.CoordinatorTopic:
+			coordinators = append(coordinators, request)
+		default:
+			others = append(others, request)
 		}
 	}
-	all := c.repair(ctx, requests)
+	all := c.repair(ctx, append(coordinators, others...)) // fencing needs the coordinators
 	all.Errors = append(all.Errors, unchecked...)
 	return all, nil
 }
 
-// repair looks at transactions last, because they need the coordinator partitions.
+// repair fences producers after each partition, because they could commit during the next repair.
 func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) Repairs {
 	all, coordinator := Repairs{Partitions: []Repair{}}, false
+	fencing, settled := repairFencing{client: c, all: &all}, 0
 	for _, request := range requests {
 		report, err := c.requestRepair(ctx, request)
 		r := Repair{
@@ -89,6 +106,7 @@ func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) 
 			Findings: report.Findings, Lost: report.Lost, EndUnknown: report.EndUnknown, NextOffset: report.NextOffset, Saved: report.Saved,
 			MissingBytes: report.MissingBytes,
 			Error:        errorText(err),
+			incomplete:   report.Incomplete, incompleteKnown: report.IncompleteKnown,
 		}
 		if err != nil && ctx.Err() != nil {
 			r.Error = "stopped waiting for the broker. A repair that has begun continues: its report is in the broker's log"
@@ -100,8 +118,15 @@ func (c *Client) repair(ctx context.Context, requests []adminapi.RepairRequest) 
 		}
 		all.Partitions = append(all.Partitions, r)
 		coordinator = coordinator || err == nil && !request.DryRun && request.Topic == declare.CoordinatorTopic
+		if r.Done && !fencing.listFailed { // or each partition would wait for the same coordinator
+			fencing.settle(ctx, all.Partitions[settled:])
+			settled = len(all.Partitions)
+		}
 	}
-	c.settleTransactions(ctx, &all, coordinator)
+	fencing.settle(ctx, all.Partitions[settled:])
+	if coordinator {
+		c.abortRetired(ctx, &all)
+	}
 	return all
 }
 

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -9,6 +10,9 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
 )
 
 // RepairedTransaction is a transaction in one partition that a repair aborts, or has to leave open.
@@ -16,7 +20,7 @@ type RepairedTransaction struct {
 	Topic       string `json:"topic"`
 	Partition   int32  `json:"partition"`
 	ProducerID  int64  `json:"producerId"`
-	FirstOffset int64  `json:"firstOffset"`
+	FirstOffset int64  `json:"firstOffset"`               // -1 if only its coordinator has named it
 	ID          string `json:"transactionalId,omitempty"` // empty if no coordinator lists the producer
 	Done        bool   `json:"done"`                      // it is aborted in this partition
 	// Fenced says that the producer had a transaction open there, which was aborted as a whole.
@@ -30,68 +34,133 @@ const (
 	searchTimeout = 10 * time.Second
 )
 
-// settleTransactions does what a single broker cannot: it names and fences the producers of the
-// aborted transactions, and after the repair of a coordinator partition ends those that hang.
-func (c *Client) settleTransactions(ctx context.Context, all *Repairs, coordinator bool) {
-	if !coordinator && !slices.ContainsFunc(all.Partitions, func(r Repair) bool { return len(r.Aborted) > 0 }) {
+// repairFencing does what a single broker cannot: it names the transactions that repairs have broken,
+// and fences their producers, so that they cannot commit the rest.
+type repairFencing struct {
+	client     *Client
+	all        *Repairs
+	fenced     []Transaction // as they were before; a later repair may concern them too
+	listFailed bool
+}
+
+// settle changes nothing for a dry run.
+func (f *repairFencing) settle(ctx context.Context, repairs []Repair) {
+	if !slices.ContainsFunc(repairs, func(r Repair) bool { return len(r.Aborted) > 0 || r.Loses() && r.Topic != declare.CoordinatorTopic }) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
 	defer cancel()
-	note := func(what string, err error) {
-		if err != nil {
-			all.Errors = append(all.Errors, what+": "+err.Error())
+	listed, err := f.client.listForRepair(ctx)
+	f.all.note("find the open transactions, which must not commit if they have lost records", err)
+	f.listFailed = err != nil
+	var open []Transaction
+	for _, summary := range listed {
+		if summary.State != stateOngoing {
+			continue
+		}
+		t, err := f.client.transaction(ctx, summary.ID)
+		if f.all.note("describe the transaction of "+summary.ID, err); err == nil && t.State == stateOngoing {
+			open = append(open, t)
 		}
 	}
-	var open []kadm.DescribedProducer
-	if coordinator { // before the ids are listed, or a new producer would seem to have none
-		waiting, cancel := context.WithTimeout(ctx, searchTimeout)
-		defer cancel()
-		note("find hanging transactions", retry(waiting, func() (err error) {
-			open, err = c.openTransactions(ctx)
-			return err
-		}))
-	}
-	listing, stop := withPartOf(ctx, settleTimeout)
-	defer stop()
-	listed, err := c.ListTransactions(listing, false)
-	if note("find the transactional ids", err); err != nil {
-		open = nil // a producer without a listed id may still have one
-	}
-	ids := map[int64]string{}
-	for _, t := range listed {
-		ids[t.ProducerID] = t.ID
-	}
-	for _, r := range all.Partitions {
-		for i := range r.Aborted {
-			t := &r.Aborted[i]
-			if t.ID = ids[t.ProducerID]; t.ID != "" && t.Done {
-				note("fence the producer of "+t.ID, c.fenceIfOpen(ctx, t))
+	for i := range repairs {
+		r := &repairs[i]
+		for j, t := range r.Aborted {
+			r.Aborted[j].ID = transactionalID(listed, t.ProducerID)
+		}
+		for _, t := range slices.Concat(f.fenced, open) {
+			if broken := r.addIfBroken(&t); broken != nil && r.Done && f.fence(ctx, &t) {
+				broken.Done, broken.Fenced = true, true
 			}
 		}
 	}
+}
+
+// addIfBroken returns the entry of Aborted for an open transaction, or nil if the repair has neither
+// aborted it nor can have lost its records.
+func (r *Repair) addIfBroken(t *Transaction) *RepairedTransaction {
+	if !slices.Contains(t.Partitions[r.Topic], r.Partition) {
+		return nil
+	}
+	if i := slices.IndexFunc(r.Aborted, func(a RepairedTransaction) bool { return a.ProducerID == t.ProducerID }); i >= 0 {
+		return &r.Aborted[i]
+	}
+	if !r.Loses() || r.incompleteKnown && !slices.Contains(r.incomplete, t.ProducerID) {
+		return nil
+	}
+	r.Aborted = append(r.Aborted, RepairedTransaction{Topic: r.Topic, Partition: r.Partition, ProducerID: t.ProducerID, FirstOffset: -1, ID: t.ID})
+	return &r.Aborted[len(r.Aborted)-1]
+}
+
+// fence reports whether the coordinator has decided to abort. It does not wait for the markers,
+// because another partition of the transaction may still be offline.
+func (f *repairFencing) fence(ctx context.Context, t *Transaction) bool {
+	if slices.ContainsFunc(f.fenced, func(done Transaction) bool {
+		return done.ProducerID == t.ProducerID && done.ProducerEpoch == t.ProducerEpoch
+	}) {
+		return true
+	}
+	var decided bool
+	err := retry(ctx, func() error {
+		err := f.client.requestFence(ctx, t)
+		if decided = errors.Is(err, kerr.ConcurrentTransactions); decided {
+			return nil
+		}
+		return err
+	})
+	var after Transaction
+	if decided {
+		after, err = f.client.transaction(ctx, t.ID)
+	}
+	if err == nil && (!decided || strings.HasSuffix(after.State, "Commit")) {
+		err = errors.New("its transaction has ended first, and may be committed without its lost records")
+	}
+	if f.all.note("fence the producer of "+t.ID, err); err == nil {
+		f.fenced = append(f.fenced, *t)
+	}
+	return err == nil
+}
+
+// listForRepair leaves time to act on an incomplete list.
+func (c *Client) listForRepair(ctx context.Context) ([]TransactionSummary, error) {
+	ctx, cancel := withPartOf(ctx, settleTimeout)
+	defer cancel()
+	return c.ListTransactions(ctx, false)
+}
+
+func transactionalID(listed []TransactionSummary, producerID int64) string {
+	if i := slices.IndexFunc(listed, func(t TransactionSummary) bool { return t.ProducerID == producerID }); i >= 0 {
+		return listed[i].ID
+	}
+	return ""
+}
+
+// abortRetired ends the transactions that hang after the repair of a coordinator partition.
+func (c *Client) abortRetired(ctx context.Context, all *Repairs) {
+	ctx, cancel := context.WithTimeout(ctx, settleTimeout)
+	defer cancel()
+	// Before the ids are listed, or a new producer would seem to have none.
+	var open []kadm.DescribedProducer
+	waiting, stop := context.WithTimeout(ctx, searchTimeout)
+	defer stop()
+	all.note("find hanging transactions", retry(waiting, func() (err error) {
+		open, err = c.openTransactions(ctx)
+		return err
+	}))
+	listed, err := c.listForRepair(ctx)
+	if all.note("find the transactional ids", err); err != nil {
+		return // a producer without a listed id may still have one
+	}
 	for _, p := range open {
-		t := RepairedTransaction{Topic: p.Topic, Partition: p.Partition, ProducerID: p.ProducerID, FirstOffset: p.CurrentTxnStartOffset, ID: ids[p.ProducerID]}
-		if t.ID != "" {
+		t := RepairedTransaction{Topic: p.Topic, Partition: p.Partition, ProducerID: p.ProducerID, FirstOffset: p.CurrentTxnStartOffset}
+		if t.ID = transactionalID(listed, p.ProducerID); t.ID != "" {
 			t.Done, err = c.abortIfRetired(ctx, t.ID, p)
-			note("abort the transaction of "+t.ID, err)
+			all.note("abort the transaction of "+t.ID, err)
 		}
 		if t.ID == "" || t.Done {
 			all.Hanging = append(all.Hanging, t)
 		}
 	}
-}
-
-// fenceIfOpen keeps a producer from committing the rest of a transaction that the repair has aborted
-// in one partition.
-func (c *Client) fenceIfOpen(ctx context.Context, aborted *RepairedTransaction) error {
-	t, err := c.transaction(ctx, aborted.ID)
-	if err != nil || t.State != stateOngoing || !slices.Contains(t.Partitions[aborted.Topic], aborted.Partition) {
-		return err
-	}
-	err = c.fence(ctx, &t)
-	aborted.Fenced = err == nil
-	return err
 }
 
 // openTransactions asks the partitions of all topics, and returns what it has found beside an error.

@@ -129,15 +129,18 @@ func (c *Client) AbortTransactions(ctx context.Context, ids []string, dryRun boo
 
 // fence returns when the coordinator has completed the abort.
 func (c *Client) fence(ctx context.Context, t *Transaction) error {
+	return retry(ctx, func() error { return c.requestFence(ctx, t) })
+}
+
+// requestFence fails with CONCURRENT_TRANSACTIONS from the decision until all markers are written.
+func (c *Client) requestFence(ctx context.Context, t *Transaction) error {
 	request := kmsg.NewPtrInitProducerIDRequest()
 	request.TransactionalID, request.TransactionTimeoutMillis = &t.ID, t.TimeoutMillis
-	return retry(ctx, func() error {
-		response, err := request.RequestWith(ctx, c.raw)
-		if err != nil {
-			return err
-		}
-		return kerr.ErrorForCode(response.ErrorCode)
-	})
+	response, err := request.RequestWith(ctx, c.raw)
+	if err != nil {
+		return err
+	}
+	return kerr.ErrorForCode(response.ErrorCode)
 }
 
 // OpenTransaction names a transaction by its first record in one partition.

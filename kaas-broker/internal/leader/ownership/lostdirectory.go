@@ -22,6 +22,10 @@ var (
 // damage. Until then, the catalog or a cached lookup may be out of date.
 const lostAttempts = 5
 
+func lostFinding() storage.Finding {
+	return storage.Finding{File: "*", Offset: -1, What: errNoDirectory.Error() + "; an empty one replaces it", Damage: true}
+}
+
 // planLost plans the repair of a partition without a directory.
 func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.TakeOptions) (adminapi.RepairReport, error) {
 	empty, err := vfs.NewMem(0).OpenDir(".")
@@ -32,7 +36,7 @@ func (m *Manager) planLost(ctx context.Context, home assignment.Home, o storage.
 	if err != nil {
 		return adminapi.RepairReport{}, err
 	}
-	plan.Findings = []storage.Finding{{File: "*", Offset: -1, What: errNoDirectory.Error(), Damage: true}}
+	plan.Findings = []storage.Finding{lostFinding()}
 	return adminapi.RepairReport{Repair: *plan, Volume: home.Volume, Directory: o.Path}, nil
 }
 

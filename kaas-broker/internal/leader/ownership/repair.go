@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
@@ -45,6 +46,9 @@ func (m *Manager) Repair(ctx context.Context, k assignment.Key, dryRun bool) (ad
 	planned := report.Findings
 	if report.Repair = *p.Repaired(); len(report.Findings) == 0 {
 		report.Findings = planned // the rewrite or the handover has removed the damage
+	} else if slices.Contains(planned, lostFinding()) {
+		// The engine has seen the new directory, and its first finding is the missing manifest.
+		report.Findings = slices.Concat(planned, report.Findings[1:])
 	}
 	report.Done = len(report.Findings) > 0
 	if report.Done {
@@ -110,12 +114,14 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	}
 	m.mu.Unlock()
 	dir, o, err := openToTake(ctx, e, at, home)
+	lost := false
 	if errors.Is(err, errNoDirectory) {
 		switch err = m.locate(ctx, at, home, err); {
 		case !errors.Is(err, errLostDirectory):
 		case dryRun:
 			return m.planLost(ctx, home, o)
 		default:
+			lost = true
 			dir, err = m.replaceLost(ctx, e.key, at, home)
 		}
 	}
@@ -126,6 +132,9 @@ func (m *Manager) planRepair(ctx context.Context, e *entry, dryRun bool) (admina
 	plan, err := m.options.Engine.PlanRepair(ctx, dir, o)
 	if err != nil {
 		return adminapi.RepairReport{}, err
+	}
+	if lost {
+		plan.Findings = []storage.Finding{lostFinding()}
 	}
 	// To the engine a short tail looks like a crash. The handover before the repair records its end.
 	if len(plan.Findings) == 0 && plan.NextOffset < served {
