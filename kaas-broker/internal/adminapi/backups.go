@@ -37,7 +37,8 @@ type BackupChange struct {
 	// Series names a repository and a host in it, and Own one or two of their backups.
 	Series string   `json:"series,omitempty"`
 	Own    []string `json:"own,omitempty"`
-	// Failure is empty if the run has succeeded. It becomes a problem, so it must name no topic.
+	// Failure is empty if the run has succeeded. It becomes a problem, so it must name no topic. With
+	// BackupAdopt, it replaces the text of a stored failure.
 	Failure string `json:"failure,omitempty"`
 }
 
@@ -46,6 +47,10 @@ type BackupState struct {
 	ClusterID string `json:"clusterId"`
 	// Own has the ids of the backups that count as this cluster's, in all series.
 	Own []string `json:"own,omitempty"`
+	// Series names the series that those are in.
+	Series []string `json:"series,omitempty"`
+	// Repaired means that the cluster has been restored or repaired.
+	Repaired bool `json:"repaired,omitzero"`
 	// RunningSince is zero while no run holds the lease.
 	RunningSince time.Time `json:"runningSince,omitzero"`
 	// Failure says why the run at FailedAt has failed. It is empty if a backup has succeeded since.
