@@ -43,7 +43,7 @@ beside the original, whose backups would be refused from then on.`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 	}
 	var force, dryRun bool
-	cmd.Flags().BoolVar(&force, "force", false, "also adopt the backups of a cluster with another id")
+	cmd.Flags().BoolVar(&force, "force", false, "also adopt the backups of another cluster id, or in a cluster that was never restored or repaired")
 	addDryRun(cmd.Flags(), &dryRun)
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		s, err := series()

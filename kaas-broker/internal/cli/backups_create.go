@@ -18,7 +18,8 @@ import (
 )
 
 const backupsCreateHelp = `kaas backups create takes a snapshot, verifies it, saves it with restic, deletes it, and removes the
-backups that the --keep flags do not keep. Without such a flag, all backups stay.
+backups that the --keep flags do not keep. Without such a flag, all backups stay. They also stay
+while kaas topics restore fetches from a backup.
 
 Run it as the brokers' user, with all volumes mounted at the brokers' paths. It needs Alter on the cluster.
 A COMMAND runs after the snapshot is taken, and can write the files that --include names.
@@ -62,7 +63,7 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 	flags.StringVar(&f.scrub.rate, "rate", "", "read those records at no more than `BYTES` a second, such as 50MB")
 	flags.StringVar(&f.Snapshot, "snapshot", "backup", "the `NAME` of the snapshot, which is part of the saved paths")
 	flags.DurationVar(&f.TimeLimit, "time-limit", defaultKeep, "fail if the whole backup takes longer than `TIME`")
-	flags.StringArrayVar(&f.Include, "include", nil, "also save this `PATH`; may be repeated")
+	flags.StringArrayVar(&f.Include, "include", nil, "also save this `PATH`, which must exist; may be repeated")
 	cmd.RunE = func(cmd *cobra.Command, command []string) error {
 		o, err := f.options(cmd, c.process, command)
 		if err != nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"slices"
 	"time"
 
@@ -33,7 +34,7 @@ type Options struct {
 	Verify func(context.Context, adminapi.Snapshot) error
 	// Prepare runs after the snapshot, and may write the files of Include. It may be nil.
 	Prepare func(context.Context) error
-	// Include has further paths to save.
+	// Include has further paths to save, which must exist after Prepare.
 	Include []string
 	// Keep has restic's flags for the backups to keep, such as --keep-daily=7. Without any, all stay.
 	Keep []string
@@ -169,7 +170,7 @@ func (r *run) checkRepository(ctx context.Context) (err error) {
 		return err
 	}
 	r.parent = newest
-	return r.checkOwner(ctx, newest, r.state, r.last)
+	return r.checkOwner(ctx, newest)
 }
 
 func (r *run) createSnapshot(ctx context.Context) (err error) {
@@ -188,10 +189,17 @@ func (r *run) createSnapshot(ctx context.Context) (err error) {
 func (r *run) verifySnapshot(ctx context.Context) error { return r.Verify(ctx, r.taken) }
 
 func (r *run) prepare(ctx context.Context) error {
-	if r.Prepare == nil {
-		return nil
+	if r.Prepare != nil {
+		if err := r.Prepare(ctx); err != nil {
+			return err
+		}
 	}
-	return r.Prepare(ctx)
+	for _, path := range r.Include { // restic would skip a missing one, and succeed
+		if _, err := os.Stat(path); err != nil {
+			return fmt.Errorf("--include: %w", err)
+		}
+	}
+	return nil
 }
 
 var errSnapshotChanged = errors.New("the snapshot was replaced, deleted or damaged while restic read it")

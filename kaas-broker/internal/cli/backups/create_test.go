@@ -3,6 +3,7 @@ package backups_test
 import (
 	"context"
 	"errors"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -13,6 +14,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/backups"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/restic"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/backupstate"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 )
 
@@ -52,11 +55,87 @@ func TestOnlyTheOwnerBacksUp(t *testing.T) {
 		s.succeed()
 
 		s.addForeign(s.clusterID(), time.Now().Add(time.Millisecond))
-		s.fail("run kaas backups adopt", "1", "foreign")
+		s.fail("was made by another copy of this cluster", "1", "foreign")
+		s.expectProblem("run kaas backups adopt")
 		adopt(false, false, admin.Adopted)
+		s.expectProblem("has adopted the backups since")
 		if result := s.succeed(); result.Kept != 1 || result.Removed != 2 {
 			s.t.Errorf("got %+v", result)
 		}
+	})
+}
+
+func TestAnEmptyClusterWithTheSameIDAdoptsOnlyByForce(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.addForeign(s.clusterID(), time.Now())
+		refused := func() {
+			s.fail("If the data was lost, restore that backup", "foreign")
+			if _, err := backups.Adopt(s.t.Context(), s.admin, s.series(), false, false); err == nil || !strings.Contains(err.Error(), "--force") {
+				s.t.Fatalf("the adoption: %v", err)
+			}
+		}
+		refused()
+		first := s.repository
+		s.repository = &repository{id: "second"}
+		s.succeed()
+		s.repository = first
+		refused()
+		_, err := backups.Adopt(s.t.Context(), s.admin, s.series(), true, false)
+		s.must(err)
+		s.succeed()
+	})
+}
+
+func TestARepairedClusterAdoptsWithoutForce(t *testing.T) {
+	play(t, single, func(s *site) {
+		dir, err := s.Volume(testcluster.Data).Direct.OpenDir("__cluster")
+		s.must(err)
+		defer dir.Close()
+		repairTwice := func(want bool) {
+			for range 2 {
+				if hadState, err := backupstate.Clear(dir); err != nil || hadState != want {
+					s.t.Fatalf("got %t, %v, want %t", hadState, err, want)
+				}
+			}
+		}
+		repairTwice(false)
+		s.addForeign(s.clusterID(), time.Now())
+		s.fail("before this cluster was restored or repaired", "foreign")
+		_, err = backups.Adopt(s.t.Context(), s.admin, s.series(), false, false)
+		s.must(err)
+		s.succeed()
+		s.succeed()
+		s.addForeign(s.clusterID(), time.Now().Add(time.Millisecond))
+		s.fail("was made by another copy of this cluster", "2", "foreign")
+		repairTwice(true)
+	})
+}
+
+func TestNoBackupIsRemovedDuringARestoreOfTopics(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.succeed()
+		name := snapshots.NewImportName()
+		s.on("backup", func(ctx context.Context) int {
+			_, err := s.admin.CreateSnapshot(ctx, name, adminapi.CreateSnapshot{Import: &adminapi.NewImport{}}, func(string) {})
+			s.must(err)
+			return 0
+		})
+		if result := s.succeed(); result.Kept != 2 || !strings.Contains(strings.Join(result.Warnings, " "), name) {
+			s.t.Errorf("during the restore: %+v", result)
+		}
+		s.must(s.admin.DeleteImport(s.t.Context(), name))
+		if result := s.succeed(); result.Kept != 1 || len(result.Warnings) > 0 {
+			s.t.Errorf("after the restore: %+v", result)
+		}
+	})
+}
+
+func TestAMissingIncludedPathFailsTheRun(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.include = []string{s.t.TempDir()}
+		s.succeed()
+		s.include = append(s.include, filepath.Join(s.include[0], "private"))
+		s.fail("preparing the included files", "1")
 	})
 }
 

@@ -29,11 +29,12 @@ type Series struct {
 	Host   string
 }
 
-// Adopt makes the newest backup of a series the cluster's own. Without force, that backup must have the
-// cluster's id. The outcome is Unchanged if the series is empty or the cluster owns it already.
+// Adopt makes the newest backup of a series the cluster's own. Without force, the cluster must have that
+// backup's id, and must not be a new one. The outcome is Unchanged if the series is empty or the cluster
+// owns it already.
 func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun bool) (admin.Outcome, error) {
 	outcome := admin.Outcome{Name: "backups of host " + s.Host, Action: admin.Unchanged}
-	state, _, err := cluster.Backups(ctx)
+	state, last, err := cluster.Backups(ctx)
 	if err != nil {
 		return outcome, err
 	}
@@ -44,22 +45,61 @@ func Adopt(ctx context.Context, cluster *admin.Client, s Series, force, dryRun b
 	if !exists || slices.Contains(state.Own, ownerKey(newest)) {
 		return outcome, err
 	}
+	name, err := s.name(ctx)
+	if err != nil {
+		return outcome, err
+	}
 	if !force {
-		if id, err := s.clusterOf(ctx, newest); err != nil {
+		switch id, err := s.clusterOf(ctx, newest); {
+		case err != nil:
 			return outcome, fmt.Errorf("%w; --force adopts it all the same", err)
-		} else if id != state.ClusterID {
+		case id != state.ClusterID:
 			return outcome, fmt.Errorf("%s is of cluster %s, and this is cluster %s; use another --host, or add --force "+
 				"to let this cluster's backups replace those", s.describe(newest), id, state.ClusterID)
+		case historyOf(state, last, name) == unrelated:
+			return outcome, errors.New(s.describe(newest) + notRestored + "Otherwise add --force to let this cluster's backups replace those")
 		}
 	}
 	outcome.Action, outcome.Changes = admin.Adopted, []admin.Change{{Key: "newest backup", To: new(label(newest))}}
-	name, err := s.name(ctx)
-	if err == nil && !dryRun {
-		err = cluster.ChangeBackup(ctx, adminapi.BackupChange{Step: adminapi.BackupAdopt, Series: name, Own: []string{ownerKey(newest)}})
-		outcome.Done = err == nil
+	if dryRun {
+		return outcome, nil
 	}
+	change := adminapi.BackupChange{Step: adminapi.BackupAdopt, Series: name, Own: []string{ownerKey(newest)}}
+	if strings.HasPrefix(state.Failure, s.subject()) && strings.Contains(state.Failure, runAdopt) {
+		change.Failure = "it was refused. The cluster has adopted the backups since, so run the backup again"
+	}
+	err = cluster.ChangeBackup(ctx, change)
+	outcome.Done = err == nil
 	return outcome, err
 }
+
+// history is what links a cluster to a series whose newest backup has its id, but is not its own.
+type history int
+
+const (
+	unrelated history = iota // such as an empty cluster with a fixed id
+	repaired                 // since it has last owned the series
+	displaced                // it has owned the series, and another copy has continued it
+)
+
+func historyOf(state adminapi.BackupState, last time.Time, series string) history {
+	switch {
+	case slices.Contains(state.Series, series):
+		return displaced
+	case state.Repaired:
+		return repaired
+	case len(state.Series) == 0 && !last.IsZero(): // v0.0.6 stores no series
+		return displaced
+	default:
+		return unrelated
+	}
+}
+
+const (
+	runAdopt    = "run kaas backups adopt"
+	notRestored = " has this cluster's id, but nothing shows that this cluster has made it, or was restored or repaired. " +
+		"If the data was lost, restore that backup. "
+)
 
 // refusalError means that the series belongs to another cluster.
 type refusalError string
@@ -68,21 +108,27 @@ func (r refusalError) Error() string { return string(r) }
 
 // checkOwner returns a refusalError unless the newest backup is the cluster's own. A cluster that has made
 // backups also owns the untagged ones with its id, so that existing repositories continue.
-func (s Series) checkOwner(ctx context.Context, newest restic.Backup, state adminapi.BackupState, last time.Time) error {
-	if slices.Contains(state.Own, ownerKey(newest)) {
+func (r *run) checkOwner(ctx context.Context, newest restic.Backup) error {
+	if slices.Contains(r.state.Own, ownerKey(newest)) {
 		return nil
 	}
-	switch id, err := s.clusterOf(ctx, newest); {
+	id, err := r.clusterOf(ctx, newest)
+	switch past := historyOf(r.state, r.last, r.series); {
 	case err != nil:
 		return err
-	case id != state.ClusterID:
+	case id != r.state.ClusterID:
 		return refusalError(fmt.Sprintf("%s is of cluster %s, and this is cluster %s. If the data was lost, restore that backup. "+
-			"Otherwise choose another host, or run kaas backups adopt --force", s.describe(newest), id, state.ClusterID))
-	case tag(newest, snapshotTag) != "" || last.IsZero():
-		return refusalError(s.describe(newest) + " was made before this cluster was restored or repaired, or by another copy of it. " +
-			"If no other copy is in use, run kaas backups adopt")
-	default:
+			"Otherwise choose another host, or %s --force", r.describe(newest), id, r.state.ClusterID, runAdopt))
+	case tag(newest, snapshotTag) == "" && !r.last.IsZero():
 		return nil
+	case past == displaced:
+		return refusalError(r.describe(newest) + " was made by another copy of this cluster, such as a drill that has adopted the backups, " +
+			"or this cluster's files were put back. If this is the cluster in use, stop the backups of any other copy, and " + runAdopt)
+	case past == repaired:
+		return refusalError(r.describe(newest) + " was made before this cluster was restored or repaired, or by another copy of it. " +
+			"If no other copy is in use, " + runAdopt)
+	default:
+		return refusalError(r.describe(newest) + notRestored + "If this cluster has the records, " + runAdopt + " --force")
 	}
 }
 
@@ -142,8 +188,9 @@ func (s Series) newest(ctx context.Context) (_ restic.Backup, exists bool, _ err
 	return all[len(all)-1], true, nil
 }
 
-func (s Series) describe(newest restic.Backup) string {
-	return fmt.Sprintf("the newest backup of host %s (%s)", s.Host, label(newest))
-}
+// subject begins every refusal.
+func (s Series) subject() string { return "the newest backup of host " + s.Host + " " }
+
+func (s Series) describe(newest restic.Backup) string { return s.subject() + "(" + label(newest) + ")" }
 
 func label(b restic.Backup) string { return b.ShortID() + " of " + b.Time.UTC().Format(time.RFC3339) }

@@ -20,13 +20,16 @@ func (r *run) removeOld(ctx context.Context) error {
 		return err
 	}
 	kept := before
+	var warnings []string
 	if len(r.Keep) == 0 {
 		err = r.checkNewest(ctx)
 	} else {
 		// By default restic would also group by the paths, which a new volume changes.
 		args := append([]string{"forget", "--quiet", "--prune", "--host=" + r.Host, "--group-by=host"}, r.Keep...)
-		if err = r.runLocking(ctx, r.checkNewest, args...); err == nil {
+		if err = r.runLocking(ctx, r.checkRemoval, args...); err == nil {
 			kept, err = r.Restic.Backups(ctx, r.Host)
+		} else if errors.Is(err, errRestoring) {
+			warnings, err = []string{err.Error()}, nil
 		}
 	}
 	if err != nil {
@@ -38,9 +41,23 @@ func (r *run) removeOld(ctx context.Context) error {
 	}
 	r.result = Result{
 		ID: kept[saved].ID, Host: r.Host, Snapshot: r.taken, Kept: len(kept), Removed: max(len(before)-len(kept), 0),
-		Warnings: r.checkRemoteDelay(ctx, kept[0]),
+		Warnings: append(warnings, r.checkRemoteDelay(ctx, kept[0])...),
 	}
 	return nil
+}
+
+var errRestoring = errors.New("no old backup was removed, because kaas topics restore may be reading one")
+
+// checkRemoval adds to checkNewest that no import exists. A restore takes no lock in the repository.
+func (r *run) checkRemoval(ctx context.Context) error {
+	if err := r.checkNewest(ctx); err != nil {
+		return err
+	}
+	list, err := r.cluster.Snapshots(ctx, adminapi.SnapshotQuery{})
+	if i := slices.IndexFunc(list.Snapshots, func(s adminapi.Snapshot) bool { return s.Import }); i >= 0 {
+		return fmt.Errorf("%w; if that command was killed, run kaas snapshots delete %s", errRestoring, list.Snapshots[i].Name)
+	}
+	return err
 }
 
 // checkNewest requires that a restore would take this run's backup, and that the run has the lease.
@@ -52,7 +69,7 @@ func (r *run) checkNewest(ctx context.Context) error {
 	case newest.ID == r.parent.ID:
 		return refusalError(r.describe(newest) + " is dated after this run's. Correct the clock, or remove that backup with restic forget")
 	case !r.isOfThisRun(newest):
-		return refusalError(r.describe(newest) + " was added by another cluster during this run. Stop its backups, and run kaas backups adopt")
+		return refusalError(r.describe(newest) + " was added by another cluster during this run. Stop its backups, and " + runAdopt)
 	default:
 		return r.lease.send(ctx, adminapi.BackupChange{Step: adminapi.BackupRenew})
 	}

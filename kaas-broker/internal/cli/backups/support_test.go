@@ -84,8 +84,9 @@ type site struct {
 	*testcluster.Cluster
 	*repository
 
-	t     *testing.T
-	admin *admin.Client
+	t       *testing.T
+	admin   *admin.Client
+	include []string
 }
 
 func play(t *testing.T, o testcluster.Options, test func(s *site)) {
@@ -112,7 +113,7 @@ func (s *site) must(err error) {
 
 func (s *site) create(ctx context.Context) (backups.Result, error) {
 	return backups.Create(ctx, s.admin, backups.Options{
-		Series: s.series(), Snapshot: "backup", TimeLimit: time.Hour, Keep: []string{"--keep-last=1"},
+		Series: s.series(), Snapshot: "backup", TimeLimit: time.Hour, Keep: []string{"--keep-last=1"}, Include: s.include,
 		Verify:   func(context.Context, adminapi.Snapshot) error { return nil },
 		Progress: func(string) func() { return func() {} },
 	})

@@ -25,7 +25,8 @@ import (
 )
 
 // Repository is one backup in restic's repository. It takes no lock there, so it works with
-// read-only credentials and never stops a backup. A prune at the same time can make it fail.
+// read-only credentials and never stops a backup. kaas backups create prunes nothing while the import
+// exists, but another prune can make the restore fail.
 type Repository struct {
 	restic    restic.Client
 	backup    restic.Backup

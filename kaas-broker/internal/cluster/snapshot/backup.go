@@ -90,6 +90,9 @@ func (m *Manager) applyBackupChange(s *backupstate.State, c adminapi.BackupChang
 	case adminapi.BackupAdopt: // it keeps the ids of a run that is under way
 		own := slices.DeleteFunc(s.Own(c.Series), func(id string) bool { return slices.Contains(c.Own, id) })
 		s.SetOwn(c.Series, slices.Concat(own[max(len(own)-maxOwn, 0):], c.Own))
+		if s.Failure != "" && c.Failure != "" {
+			s.Failure = storedText(c.Failure)
+		}
 	default:
 		if s.Run == c.Run {
 			m.endBackup(s, c.Failure)
@@ -124,10 +127,14 @@ const silentRun = "it has stopped renewing its lease: it was killed, or cannot r
 func (m *Manager) endBackup(s *backupstate.State, failure string) {
 	s.Failure, s.FailedAt = "", time.Time{}
 	if failure != "" {
-		s.Failure, s.FailedAt = fmt.Sprintf("%.*s", maxBackupText, strings.Join(strings.Fields(failure), " ")), s.Started
+		s.Failure, s.FailedAt = storedText(failure), s.Started
 		m.Logger.Warn().Str("reason", s.Failure).Msg("backup has failed")
 	}
 	s.Run, s.Started = "", time.Time{}
+}
+
+func storedText(text string) string {
+	return fmt.Sprintf("%.*s", maxBackupText, strings.Join(strings.Fields(text), " "))
 }
 
 // expireBackup stores the failure of a run that has been silent for too long.
@@ -198,9 +205,11 @@ func (m *Manager) isConfirmed(o adminapi.DeleteSnapshot) (bool, error) {
 }
 
 func (m *Manager) describeBackups(s backupstate.State) *adminapi.BackupState {
-	described := &adminapi.BackupState{ClusterID: m.Stores.Cluster.ClusterID(), RunningSince: s.Started, Failure: s.Failure, FailedAt: s.FailedAt}
+	described := &adminapi.BackupState{
+		ClusterID: m.Stores.Cluster.ClusterID(), Repaired: s.Repaired, RunningSince: s.Started, Failure: s.Failure, FailedAt: s.FailedAt,
+	}
 	for _, series := range s.Series {
-		described.Own = append(described.Own, series.Own...)
+		described.Series, described.Own = append(described.Series, series.Name), append(described.Own, series.Own...)
 	}
 	return described
 }

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"reflect"
 	"slices"
 	"time"
 
@@ -30,6 +31,10 @@ type State struct {
 	Confirmed string `json:"confirmed,omitempty"`
 	// Series lists the backups that count as this cluster's own.
 	Series []Series `json:"series,omitempty"`
+	// Repaired tells a restored or repaired cluster from an empty one with the same id. Disowned means
+	// that it had tried to back up before.
+	Repaired bool `json:"repaired,omitzero"`
+	Disowned bool `json:"disowned,omitzero"`
 	// Run is the id of the run that holds the lease, and Started its start time.
 	Run     string    `json:"run,omitempty"`
 	Started time.Time `json:"started,omitzero"`
@@ -92,11 +97,12 @@ func Write(cluster vfs.Dir, s State) error {
 	return nil
 }
 
-// Clear makes the cluster disown all backups. It also drops LastBackup, by which a cluster owns the
-// backups that have no tags. An existing file stays, so that a repeated call has the same result.
-func Clear(cluster vfs.Dir) (existed bool, _ error) {
-	if _, err := cluster.Stat(fileName); errors.Is(err, fs.ErrNotExist) {
-		return false, nil
+// Clear makes the cluster disown all backups, and marks it as repaired. It also drops LastBackup, by
+// which a cluster owns the backups that have no tags. A repeated call has the same result.
+func Clear(cluster vfs.Dir) (usedBackups bool, _ error) {
+	if _, err := cluster.Stat(fileName); !errors.Is(err, fs.ErrNotExist) {
+		s, _ := Read(cluster) // an unreadable file is replaced too
+		usedBackups = !reflect.DeepEqual(s, State{Repaired: true})
 	}
-	return true, Write(cluster, State{})
+	return usedBackups, Write(cluster, State{Repaired: true, Disowned: usedBackups})
 }
