@@ -7,11 +7,14 @@ import (
 	"strings"
 )
 
+// exitInterrupted is restic's exit code after SIGINT or SIGTERM.
+const exitInterrupted = 130
+
 // ExitError means that restic has run and failed.
 type ExitError struct {
 	// Command is restic's, such as "backup".
 	Command string
-	// Code is the exit code, or -1 if a signal has ended restic.
+	// Code is the exit code, or -1 if a signal has killed restic.
 	Code int
 	// Message is the end of restic's standard error, in one line.
 	Message string
@@ -46,6 +49,8 @@ func (e *ExitError) meaning() string {
 		return "another client has locked the repository"
 	case 12:
 		return "the repository's password is wrong"
+	case exitInterrupted:
+		return "it was interrupted"
 	default:
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"runtime"
+	"syscall"
 	"time"
 )
 
@@ -25,6 +26,10 @@ func Exec(ctx context.Context, run Invocation) (exitCode int, err error) {
 	defer runtime.UnlockOSThread()
 	err = cmd.Run()
 	if exit, exited := errors.AsType[*exec.ExitError](err); exited {
+		// A signal to the process group can come before restic has installed its handler.
+		if status, is := exit.Sys().(syscall.WaitStatus); is && (status.Signal() == syscall.SIGINT || status.Signal() == syscall.SIGTERM) {
+			return exitInterrupted, nil
+		}
 		return exit.ExitCode(), nil
 	}
 	switch {
