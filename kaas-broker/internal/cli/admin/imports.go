@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
@@ -101,6 +102,21 @@ func (c *Client) ExistingTopic(ctx context.Context, name string) (*Topic, error)
 		c.addOffsets(ctx, &found[0].Topic)
 	}
 	return &found[0].Topic, found[0].err
+}
+
+// EpochEnds returns, for each partition, the offset at which a leader epoch ends. That is -1 if the
+// partition has not reached the epoch.
+func (c *Client) EpochEnds(ctx context.Context, topic string, epochs map[int32]int32) (map[int32]int64, error) {
+	ctx, cancel := context.WithTimeout(ctx, time.Duration(c.timeoutMillis)*time.Millisecond)
+	defer cancel()
+	ends := map[int32]int64{}
+	return ends, retry(ctx, func() error {
+		answers, err := c.adm.OffsetForLeaderEpoch(ctx, kadm.OffsetForLeaderEpochRequest{topic: epochs})
+		for partition, answer := range answers[topic] {
+			ends[partition], err = answer.EndOffset, cmp.Or(err, answer.Err)
+		}
+		return err
+	}, kerr.UnknownTopicOrPartition)
 }
 
 func (c *Client) importedGroups(ctx context.Context, request adminapi.CloneTopic, progress func(string)) (adminapi.CloneState, error) {

@@ -192,10 +192,7 @@ func (r *restore) checkTopic(ctx context.Context, t *topic) (err error) {
 	case err != nil:
 		return err
 	case r.GroupsOnly:
-		if _, err = r.client.ExistingTopic(ctx, t.Target); errors.Is(err, kerr.UnknownTopicOrPartition) {
-			return errors.New("there is no such topic; restore it with --groups in place of --groups-only")
-		}
-		return err
+		return r.checkOrigin(ctx, t)
 	}
 	t.remote, err = r.planRemote(ctx, t)
 	return err

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
@@ -175,8 +176,28 @@ func TestGroupsOnlyFillsWhatIsMissing(t *testing.T) {
 		s.do("groups reset-offsets billing -t orders:0 --to 2")
 		s.expect("topics restore orders --groups-only"+fromNightly, 0, "group billing: altered orders-1: 1", "!orders-0")
 		s.expect("topics restore orders --groups-only"+fromNightly, 0, "group billing: unchanged")
-		s.expect("topics restore orders=empty --groups-only"+fromNightly, 1, "above the end of empty-0")
+		s.expect("topics restore orders=empty --groups-only"+fromNightly, 1, "was not restored from orders")
 		s.expectStored(testcluster.Data, "nightly")
+	})
+}
+
+func TestGroupsOnlyRefusesAnUnrelatedTopic(t *testing.T) {
+	play(t, single, func(s *site) {
+		s.do("topics create big -p 2", "produce -t big -p 0 a b c")
+		s.backUp()
+		s.expect("topics restore orders=big --groups-only"+fromNightly, 1, "was not restored from", "!altered")
+		s.do("groups delete billing", "topics restore orders=copy"+fromNightly, "produce -t copy -p 0 three", "topics clone big later")
+		s.expect("topics restore orders=later --groups-only"+fromNightly, 1, "was not restored from", "!altered")
+		s.expect("topics restore orders orders=copy --groups-only"+fromNightly, 0, "altered orders-0: 1", "altered copy-0: 1")
+
+		var ahead kadm.Offsets
+		ahead.AddOffset("orders", 0, 9, -1)
+		succeed(s.t, kadm.NewClient(s.client()).CommitAllOffsets(s.t.Context(), "ahead", ahead))
+		s.do("snapshots create nightly --replace", "groups delete ahead")
+		s.expect("topics restore orders --groups-only"+fromNightly, 1, "above the end of orders-0")
+
+		s.do("topics delete orders", "topics create orders -p 2", "produce -t orders -p 0 a b c")
+		s.expect("topics restore orders --groups-only"+fromNightly, 1, "was not restored from", "!altered")
 	})
 }
 
