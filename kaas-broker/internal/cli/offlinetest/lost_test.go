@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/testcluster"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
@@ -62,7 +63,7 @@ func TestReplaceALostVolume(t *testing.T) {
 			line := command + " --log-dirs bulk=/bulk,fast=/fast"
 			s.expect(line, 1, "--lost-volume bulk")
 			s.expect(line+" --lost-volume default", 2, "needs the name")
-			s.expect(line+" --lost-volume blk", 1, "volume blk: the cluster directory does not list it")
+			s.expect(line+" --lost-volume blk", 1, "--lost-volume blk: the cluster has no such volume")
 			s.expect(line+" --lost-volume bulk --lost-volume=fast", 0, "bulk-0: is on no volume, and starts EMPTY", "!fast-0")
 			s.start()
 			s.expect("produce -t bulk new", 0)
@@ -70,6 +71,38 @@ func TestReplaceALostVolume(t *testing.T) {
 			s.expect("consume -t fast --until-end", 0, "old")
 		})
 	}
+}
+
+func TestALostVolumeMustBeKnown(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, testcluster.Options{Brokers: 1, Volumes: []string{"bulk"}})
+		s.start()
+		s.expect("snapshots create nightly", 0)
+		s.stop()
+		s.expect(repair+" --log-dirs bulk=/bulk --lost-volume typo", 1, "--lost-volume typo: the cluster has no such volume")
+		s.expect(repair+" --lost-volume bulk --lost-volume typo", 1, "--lost-volume typo")
+		s.expect(rebuild, 1, "needs the volume bulk")
+		for range 2 {
+			s.expect(repair+" --lost-volume bulk", 0, "The volumes agree", "!kaas backups adopt")
+		}
+		s.expect(rebuild+" --lost-volume bulk", 0, "The volumes agree")
+	})
+}
+
+func TestAnEmptyPartitionOfAReplacedTopicIsNamedByItsID(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, testcluster.Options{Brokers: 1})
+		s.start()
+		for _, line := range []string{"produce -t re old", "snapshots create nightly", "topics delete re", "produce -t re new"} {
+			s.expect(line, 0)
+		}
+		time.Sleep(time.Minute)
+		s.stop()
+		s.empty("/data/__cluster")
+		const restore = "snapshots restore /data/.kaas-snapshots/nightly --cluster-dir-only --data-dir /data"
+		s.expect(restore+" --lost-volume typo", 1, "--lost-volume typo: the cluster has no such volume")
+		s.expect(restore, 0, "partition re-0 of the soft-deleted topic with id ", "starts EMPTY", "!partition re-0: is on no volume")
+	})
 }
 
 func TestARebuildKeepsTheNumberOfCoordinatorPartitions(t *testing.T) {

@@ -9,32 +9,48 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 )
 
+// lostPrefix marks a volume that was given up. Lists of the known volumes skip names with a dot.
+const lostPrefix = ".lost-"
+
 // forgetVolumes lets empty directories take the place of lost volumes. A volume that still has its
 // identity file is recorded again when it is opened, and loses nothing.
 //
-// Atomic? Each removal is. Repeatable? Yes. Other writers? The lock excludes brokers, which only add
-// the name of a volume that they have open. Name again? Yes, for the replacement.
+// Atomic? Each removal is. Repeatable? Yes, a mark precedes it. Other writers? The lock excludes brokers,
+// which only add the name of a volume that they have open. Name again? Yes, for the replacement.
 func (r *repair) forgetVolumes(s *stores.Stores, lost []string) error {
 	known, err := s.Cluster.KnownVolumes()
 	if err != nil {
-		return err
+		return s.ClusterDirError(err)
 	}
 	for _, name := range lost {
-		if !slices.Contains(known, name) {
-			if _, configured := s.Volumes.Member(name); !configured && r.restore == nil {
-				r.reportf("volume %s: the cluster directory does not list it, so there is nothing to give up", name)
-			}
-			continue
-		}
-		dir, err := s.Cluster.Root().OpenDir(clusterdir.VolumesName)
-		if err == nil {
-			err = errors.Join(dir.Rmdir(name), dir.Sync(), dir.Close())
-		}
+		marked, err := s.Cluster.VolumeKnown(lostPrefix + name)
 		if err != nil {
-			return fmt.Errorf("give up the volume %s: %w", name, err)
+			return s.ClusterDirError(err)
+		}
+		_, configured := s.Volumes.Member(name)
+		if !configured && !marked && !slices.Contains(known, name) && (r.restore == nil || !r.restore.HasVolume(name)) {
+			return fmt.Errorf("--lost-volume %s: the cluster has no such volume; correct the name, or leave the flag out", name)
+		}
+	}
+	for _, name := range known {
+		if slices.Contains(lost, name) {
+			if err := forgetVolume(s.Cluster, name); err != nil {
+				return s.ClusterDirError(fmt.Errorf("give up the volume %s: %w", name, err))
+			}
 		}
 	}
 	return nil
+}
+
+func forgetVolume(cluster *clusterdir.Dir, name string) error {
+	if err := cluster.KnowVolume(lostPrefix + name); err != nil {
+		return err
+	}
+	dir, err := cluster.Root().OpenDir(clusterdir.VolumesName)
+	if err != nil {
+		return err
+	}
+	return errors.Join(dir.Rmdir(name), dir.Sync(), dir.Close())
 }
 
 // requireAllVolumes keeps a rebuild from dropping the topics of a volume that is not mounted.

@@ -96,6 +96,9 @@ func (r *repair) locate(ctx context.Context, t *topic, index int32, label string
 	if err := topicdir.CreateAll(ctx, volume, []topicdir.Growth{growth}, r.Floor)[0]; err != nil {
 		return home, err
 	}
+	if t.row.State == assignment.Kept { // a live topic may have its name
+		label += " of the soft-deleted topic with id " + t.row.ID.String()
+	}
 	switch recovers := r.Remote.Mode == Recover; {
 	case recovers && t.stored[index], t.row.State == assignment.Making:
 	case recovers && topicconfig.Tiered(t.row.Config):

@@ -19,6 +19,8 @@ type Restore struct {
 	Fill func(ctx context.Context, s *stores.Stores, volumes map[string]*storage.Volume) error
 	// ClusterDirOnly keeps the volumes, which are later than the snapshot. Fill then gets none.
 	ClusterDirOnly bool
+	// HasVolume reports whether the snapshot names a volume. ClusterDirOnly needs it.
+	HasVolume func(name string) bool
 	// AllowDamage lets brokers start even if partitions are damaged, because only they repair those.
 	AllowDamage bool
 	// Steps are added to what is left to do.

@@ -117,7 +117,7 @@ func openUnclaimed(ctx context.Context, o stores.Options) (*stores.Stores, error
 // refused before the claim, and a new one gets its identity file after it.
 func (r *repair) claim(ctx context.Context, s *stores.Stores, choices Choices) error {
 	if err := r.forgetVolumes(s, choices.LostVolumes); err != nil {
-		return s.ClusterDirError(err)
+		return err
 	}
 	_, unstamped, err := s.Volumes.OpenAll(ctx)
 	if err == nil && choices.RebuildAssignment {

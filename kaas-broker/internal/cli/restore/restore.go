@@ -164,6 +164,9 @@ func (r *restore) prepare(ctx context.Context) (err error) {
 func (r *restore) finish(ctx context.Context) error {
 	r.warn()
 	last := &repair.Restore{Fill: r.fill, AllowDamage: r.AllowDamage, ClusterDirOnly: r.ClusterDirOnly}
+	last.HasVolume = func(name string) bool {
+		return slices.ContainsFunc(r.snapshot.Inventory.Volumes, func(v snapshots.Volume) bool { return v.Name == name })
+	}
 	for _, f := range r.findings {
 		r.Report(f.String())
 		last.Steps = append(last.Steps, fmt.Sprintf("partition %s is damaged; when the brokers run, repair it with: kaas repair-partition -- %s %d",
