@@ -28,8 +28,8 @@ type deletedTopics struct {
 	countdown map[uuid.UUID]countdown
 }
 
-// countdown is the time left that a topic's row had when it was first seen so. The row is only
-// updated every ten minutes.
+// countdown is the time left that a topic's row had when it was first seen so. The row can
+// be ten minutes behind.
 type countdown struct {
 	keepFor time.Duration
 	seen    time.Time

@@ -19,7 +19,7 @@ type DeletedTopic struct {
 	Name       string    `json:"name"`
 	ID         uuid.UUID `json:"id"`
 	Partitions int       `json:"partitions"`
-	// SecondsLeft is how much longer the records are retained. It may be ten minutes too high.
+	// SecondsLeft is how much longer the records are retained.
 	SecondsLeft int64 `json:"secondsLeft"`
 	// Paused means that a repair has stopped SecondsLeft, so the topic does not expire.
 	Paused bool `json:"paused,omitzero"`

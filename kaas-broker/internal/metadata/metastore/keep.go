@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// countdownInterval is how often the time that is left to soft-deleted topics is written down.
-	countdownInterval = 10 * time.Minute
+	// The time that is left to soft-deleted topics is stored in steps between these two.
+	minCountdownStep, maxCountdownStep = 5 * time.Second, 10 * time.Minute
 	// fullInterval is how often a volume with soft-deleted topics on it is asked whether it is
 	// full.
 	fullInterval = 10 * time.Second
@@ -151,25 +151,50 @@ func (s *Store) isFull(ctx context.Context, volume string) bool {
 	return err == nil && full
 }
 
+// countdown is the KeepFor of a topic's row, and the time since which this controller counts it down.
+type countdown struct {
+	keepFor time.Duration
+	since   time.Time
+}
+
+// countdownOf begins a new countdown for a row that has changed.
+func (s *Store) countdownOf(t *assignment.Topic, now time.Time) countdown {
+	if all := s.countdowns.Load(); all != nil && expires(t) {
+		if c, known := (*all)[t.ID]; known && c.keepFor == t.KeepFor {
+			return c
+		}
+	}
+	return countdown{t.KeepFor, now}
+}
+
+// timeLeft includes the time that is not stored yet.
+func (c countdown) timeLeft(now time.Time) time.Duration {
+	return max(c.keepFor-max(now.Sub(c.since), 0), 0)
+}
+
+// step is how much time may pass before it is stored, which is what a restart loses. It is short
+// near the end, and in a controller's first minutes, so that frequent restarts stop no countdown.
+func (c countdown) step(termStart time.Time) time.Duration {
+	step := min(c.keepFor/10, c.since.Sub(termStart), maxCountdownStep)
+	return min(max(step, minCountdownStep), c.keepFor)
+}
+
 // expireSoftDeleted takes the time that has passed from that of the soft-deleted topics, and
 // deletes those that have none left. It returns when it is to be called again.
 func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment, now time.Time) time.Duration {
 	next, due := clearedAge, false
-	countedAt := make(map[uuid.UUID]time.Time)
+	countdowns := make(map[uuid.UUID]countdown)
 	for _, t := range a.Topics() {
 		if !expires(t) {
 			continue
 		}
-		since, known := s.countedAt[t.ID]
-		if !known {
-			since = now
-		}
-		countedAt[t.ID] = since
-		passed := now.Sub(since)
-		due = due || passed >= countdownInterval || passed >= t.KeepFor
-		next = min(next, fullInterval, max(t.KeepFor-passed, time.Second))
+		c := s.countdownOf(t, now)
+		countdowns[t.ID] = c
+		wait := c.step(s.began) - now.Sub(c.since)
+		due = due || wait <= 0
+		next = min(next, fullInterval, max(wait, time.Second))
 	}
-	s.countedAt = countedAt
+	s.countdowns.Store(&countdowns)
 	early := s.firstToGo(ctx, a)
 	if early != nil {
 		s.options.Logger.Warn().Str("topic", early.Name).Stringer("id", early.ID).Dur("left", early.KeepFor).
@@ -179,13 +204,13 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 		return next
 	}
 	_, err := s.options.Ledger.Change(ctx, func(draft *assignment.Draft) error {
-		for id, since := range countedAt {
+		for id, c := range countdowns {
 			t, found := draft.Topic(id)
 			if !found || t.State != assignment.Kept {
 				continue
 			}
 			row := t.Clone()
-			if row.KeepFor -= now.Sub(since); row.KeepFor <= 0 || early != nil && id == early.ID {
+			if row.KeepFor -= now.Sub(c.since); row.KeepFor <= 0 || early != nil && id == early.ID {
 				row.State, row.KeepFor = assignment.Deleting, 0
 			}
 			draft.Put(row)
@@ -195,10 +220,11 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 	if err != nil {
 		return next // the next call, or the next controller, counts again
 	}
-	s.countedAt = make(map[uuid.UUID]time.Time, len(countedAt))
-	for id := range countedAt {
-		s.countedAt[id] = now
+	stored := make(map[uuid.UUID]countdown, len(countdowns))
+	for id, c := range countdowns {
+		stored[id] = countdown{c.timeLeft(now), now}
 	}
+	s.countdowns.Store(&stored)
 	s.notify()
 	return next
 }

@@ -122,3 +122,52 @@ func TestSoftDeletedTopicGoesWhenTheVolumeIsFull(t *testing.T) {
 		}
 	})
 }
+
+func TestRestartsDoNotKeepASoftDeletedTopic(t *testing.T) {
+	for _, c := range []struct{ keep, term time.Duration }{
+		{30 * time.Second, 12 * time.Second}, {5 * time.Minute, 12 * time.Second}, {2 * time.Hour, 5 * time.Minute},
+	} {
+		t.Run(c.keep.String(), func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				files := vfs.NewMem(64 << 20)
+				p := start(t, files)
+				made, err := p.create("orders", 1, nil)
+				must(t, err)
+				must(t, p.Keep(t.Context(), made.ID, c.keep))
+				for served := c.term; ; served += c.term {
+					stop := p.run(t)
+					time.Sleep(c.term)
+					left, _ := p.SoftDeleted()
+					stop()
+					p.ledger.Close()
+					if len(left) == 0 && served >= c.keep {
+						return
+					} else if len(left) == 0 || served > 2*c.keep {
+						t.Fatalf("soft-deleted after %v: %+v", served, left)
+					}
+					p = start(t, files)
+				}
+			})
+		})
+	}
+}
+
+func TestTimeLeftIsExactWithFewWrites(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := start(t, vfs.NewMem(64<<20))
+		defer p.run(t)()
+		made, err := p.create("orders", 1, nil)
+		must(t, err)
+		must(t, p.Keep(t.Context(), made.ID, time.Hour))
+		before := p.ledger.Current().Generation
+		for want := int64(3600 - 7); want > 0; want -= 7 {
+			time.Sleep(7 * time.Second)
+			if left, _ := p.SoftDeleted(); len(left) != 1 || left[0].SecondsLeft != want {
+				t.Fatalf("want %d seconds left, got %+v", want, left)
+			}
+		}
+		if writes := p.ledger.Current().Generation - before; writes > 60 {
+			t.Errorf("the assignment was written %d times", writes)
+		}
+	})
+}

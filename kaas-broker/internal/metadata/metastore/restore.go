@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"github.com/google/uuid"
 
@@ -86,10 +87,12 @@ func (a *Access) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 // SoftDeleted lists the topics that can be restored, by name. known is always true.
 func (s *Store) SoftDeleted() (topics []adminapi.DeletedTopic, known bool) {
 	topics = []adminapi.DeletedTopic{}
+	now := time.Now()
 	for _, t := range s.options.Ledger.Current().Topics() {
 		if t.State == assignment.Kept {
+			left := s.countdownOf(t, now).timeLeft(now).Round(time.Second)
 			topics = append(topics, adminapi.DeletedTopic{
-				Name: t.Name, ID: t.ID, Partitions: len(t.Partitions), SecondsLeft: int64(t.KeepFor.Seconds()), Paused: !expires(t),
+				Name: t.Name, ID: t.ID, Partitions: len(t.Partitions), SecondsLeft: int64(left.Seconds()), Paused: !expires(t),
 			})
 		}
 	}

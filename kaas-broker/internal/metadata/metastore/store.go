@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/google/uuid"
@@ -92,8 +93,9 @@ type Store struct {
 	troubles map[chore]Problem
 	// files are the configurations that the topics' directories show; only Run uses it.
 	files map[uuid.UUID]shown
-	// countedAt is when the time of each soft-deleted topic was counted last; only Run uses it.
-	countedAt map[uuid.UUID]time.Time
+	// countdowns are those of the soft-deleted topics; only Run replaces the map.
+	countdowns atomic.Pointer[map[uuid.UUID]countdown]
+	began      time.Time
 	// floored are the deleted topics whose epochs are below the floor.
 	floored sync.Map
 	// guessed are the unreadable volumes whose epochs are below the floor.
@@ -112,7 +114,7 @@ func New(o Options) *Store {
 	return &Store{
 		options: o, wake: make(chan struct{}, 1), interrupted: interrupted{wake: make(chan struct{}, 1)},
 		retryAt: map[chore]attempt{}, troubles: map[chore]Problem{}, files: map[uuid.UUID]shown{},
-		countedAt: map[uuid.UUID]time.Time{}, purges: purges{wake: make(chan struct{}, 1)},
+		began: time.Now(), purges: purges{wake: make(chan struct{}, 1)},
 	}
 }
 
