@@ -25,7 +25,8 @@ brokers' flags, variables and configuration file. After a failure, run it again.
 
 It finds topics and partitions on all volumes, creates missing partitions empty, ends open
 transactions, moves committed offsets back to the log end, and has all producers get new ids.
-Where a topic's settings may be outdated, it turns retention and compaction off until you confirm them.
+It turns a topic's retention and compaction off until you confirm them, if its settings may be
+outdated, or if a tenth of its retention has passed without brokers.
 
 A cluster with tiered storage needs one of the three remote flags. To adopt or recover, add
 --remote-storage; the command then waits 90 seconds to see that the original has stopped.`

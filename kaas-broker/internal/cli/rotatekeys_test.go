@@ -67,3 +67,28 @@ func TestRotateKeysRefusesOutdatedUsers(t *testing.T) {
 	}
 	s.Expect("rotate-keys --data-dir "+t.TempDir(), 1, "data directory")
 }
+
+func TestClusterWithANewIDHasNewKeys(t *testing.T) {
+	testtier.Change(t)
+	data, drill := t.TempDir(), t.TempDir()
+	const flags = " --override kaas.storage.reserve.bytes=0 --data-dir "
+	start := func(dir string) *clitest.Shell {
+		b, _ := serve(t, nil, config.Input{Args: strings.Fields(flags + dir + " --node-id 0 --peer-listener 127.0.0.1:0")})
+		return clitest.NewShell(t, b.Addr("SASL_PLAINTEXT").String())
+	}
+	original := start(data)
+	original.Await("users add ada --data-dir "+data, 0)
+	snapshot := strings.TrimSpace(original.Await("snapshots create nightly --replace --data-dir "+data, 0).Stdout)
+	for range 2 {
+		original.Expect("snapshots restore "+snapshot+" --new-cluster-id"+flags+drill, 0)
+		original.Expect("users add eve --data-dir "+drill, 1, "SASL_AUTHENTICATION_FAILED")
+		users, _ := filepath.Glob(filepath.Join(drill, "__cluster", "users.*"))
+		peers, _ := filepath.Glob(filepath.Join(drill, "__cluster", "peer.*"))
+		if len(users) != 1 || len(peers) != 0 {
+			t.Errorf("the original's keys remain in %v or %v", users, peers)
+		}
+	}
+	restored := start(drill)
+	restored.Await("users list --data-dir "+drill, 0, "ada")
+	restored.Expect("users list --data-dir "+data, 1, "SASL_AUTHENTICATION_FAILED")
+}

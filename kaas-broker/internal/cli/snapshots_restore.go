@@ -73,7 +73,7 @@ func snapshotsRestoreCommand(p *Process) *cobra.Command {
 	// For help and completion only: RunE parses them.
 	cmd.Flags().Bool(skipRecordsFlag[2:], false, "do not read the records to verify them; check only the lengths of segments")
 	cmd.Flags().Bool(allowDamageFlag[2:], false, "restore what is left of damaged partitions, for kaas repair-partition")
-	cmd.Flags().Bool(newIDFlag[2:], false, "give the restored cluster its own id, so that the original can mirror topics from it")
+	cmd.Flags().Bool(newIDFlag[2:], false, "give the restored cluster its own id and keys, so that the original can mirror topics from it")
 	cmd.Flags().Bool(clusterOnlyFlag[2:], false, "restore only a lost cluster directory, and keep the topics and records that the volumes have")
 	cmd.Flags().StringArray(lostVolumeFlag[2:], nil, "with "+clusterOnlyFlag+": give up the lost volume `NAME`, as kaas repair-volumes does")
 	describeRemoteRepair(cmd)

@@ -25,7 +25,8 @@ import (
 type metadata struct {
 	assignment *assignment.Assignment // empty if it is lost
 	mirrors    map[string]policy.Mirror
-	users      []string // sorted
+	users      []string          // sorted
+	defaults   map[string]string // the dynamic settings of all brokers
 	// outdated: the volumes are later than the assignment, so their topics count even without records.
 	outdated bool
 	// oldDefaults: the dynamic settings, which include the default retention, have gone back.
@@ -88,7 +89,7 @@ func (m *metadata) readPolicy(root vfs.Dir) error {
 		return err
 	}
 	m.mirrors, m.oldDefaults = p.Mirrors, p.Compare(head.Policy) < 0
-	m.users = slices.Sorted(maps.Keys(p.Users))
+	m.users, m.defaults = slices.Sorted(maps.Keys(p.Users)), p.Settings[policy.AllBrokers]
 	head.Policy, m.assignment = p.Version, &head
 	return nil
 }

@@ -7,6 +7,7 @@
 //	the assignment is damaged or missing             it is rebuilt from the directories, on request
 //	other files of the cluster directory are lost    they are replaced with empty ones, on request
 //	a topic's settings may be outdated               its retention and compaction are paused
+//	records have aged without brokers                the same
 //	a partition is not in its recorded directory     its newest directory counts, or an empty one
 //	a transaction is open in a partition             it ends as the coordinator had decided, or aborts
 //	a mirror topic is promoted only in part          all of it is promoted
@@ -81,6 +82,7 @@ type repair struct {
 
 	restore  *Restore                      // nil unless the volumes were filled from a snapshot
 	before   metadata                      // zero if the caller has opened the ledger
+	downtime downtime                      // zero if the caller has opened the ledger, and in a restore
 	loadedBy map[partitionID]storage.Epoch // the highest leader epochs that share groups know
 
 	mutex    sync.Mutex

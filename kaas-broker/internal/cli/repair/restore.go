@@ -23,6 +23,8 @@ type Restore struct {
 	HasVolume func(name string) bool
 	// AllowDamage lets brokers start even if partitions are damaged, because only they repair those.
 	AllowDamage bool
+	// NewKeys replaces the keys, which give access to the snapshot's cluster, as RotateKeys does.
+	NewKeys bool
 	// Steps are added to what is left to do.
 	Steps []string
 }
@@ -80,6 +82,17 @@ func (r *repair) prepareRestored(draft *assignment.Draft) {
 		default:
 		}
 	}
+}
+
+func (r *repair) replaceRestoredKeys(ctx context.Context, s *stores.Stores) error {
+	if r.restore == nil || !r.restore.NewKeys {
+		return nil
+	}
+	p, err := readLatestPolicy(ctx, s)
+	if err != nil {
+		return err
+	}
+	return replaceKeys(s, p)
 }
 
 // finishRestore lets brokers start, unless the repair has failed. It returns that failure.

@@ -49,11 +49,17 @@ func rotateKeys(ctx context.Context, o stores.Options, dryRun bool) (err error) 
 	if err := fenceLeaders(ctx, o, s); err != nil {
 		return err
 	}
-	if err := replaceSalt(ctx, s); err != nil {
+	p, err := readLatestPolicy(ctx, s)
+	if err != nil {
 		return s.ClusterDirError(err)
 	}
-	if err := removePeerKeys(s.Cluster.Root()); err != nil {
-		return s.ClusterDirError(fmt.Errorf("remove the peer keys: %w", err))
+	ledger, err := assignment.Open(s.Cluster.Root(), assignment.Options{Epoch: int32(s.Claim.Epoch()), Controller: assignment.NoBroker, Check: s.Claim.Check})
+	if err != nil {
+		return s.ClusterDirError(fmt.Errorf("write the list of topics: %w", err))
+	}
+	ledger.Close()
+	if err := replaceKeys(s, p); err != nil {
+		return s.ClusterDirError(err)
 	}
 	return s.Claim.Check()
 }
@@ -72,24 +78,22 @@ func readLatestPolicy(ctx context.Context, s *stores.Stores) (*policy.Policy, er
 	return p, nil
 }
 
-func replaceSalt(ctx context.Context, s *stores.Stores) error {
-	root, epoch := s.Cluster.Root(), int32(s.Claim.Epoch())
-	p, err := readLatestPolicy(ctx, s)
-	if err != nil {
-		return err
-	}
+// replaceKeys must follow a write of the assignment under this claim: a policy without an assignment of
+// its epoch would mean that the assignment is lost.
+func replaceKeys(s *stores.Stores, p *policy.Policy) error {
+	root, files, epoch := s.Cluster.Root(), epochfile.Kind("users"), int32(s.Claim.Epoch())
 	p.Salt = policy.New().Salt
 	data, err := p.Encode()
 	if err != nil {
 		return err
 	}
-	// A policy without an assignment of its epoch would mean that the assignment is lost.
-	ledger, err := assignment.Open(root, assignment.Options{Epoch: epoch, Controller: assignment.NoBroker, Check: s.Claim.Check})
-	if err != nil {
-		return fmt.Errorf("write the list of topics: %w", err)
+	if err := vfs.WriteFileAtomic(root, files.Name(epoch), data); err != nil {
+		return err
 	}
-	ledger.Close()
-	return vfs.WriteFileAtomic(root, epochfile.Kind("users").Name(epoch), data)
+	if err := errors.Join(files.RemoveOlder(root, epoch), removePeerKeys(root)); err != nil {
+		return fmt.Errorf("remove the old keys: %w", err)
+	}
+	return nil
 }
 
 func removePeerKeys(root vfs.Dir) error {

@@ -64,15 +64,13 @@ func mayDeleteMore(config, other map[string]string) bool {
 
 // pauseCleanup turns retention and compaction off until the operator confirms the settings.
 func (r *repair) pauseCleanup(t *topic) {
-	config := make(map[string]string)
 	var settings []string
 	for _, key := range slices.Sorted(maps.Keys(t.row.Config)) {
-		if config[key] = t.row.Config[key]; key != topicconfig.CleanupPaused {
-			settings = append(settings, key+"="+config[key])
+		if key != topicconfig.CleanupPaused {
+			settings = append(settings, key+"="+t.row.Config[key])
 		}
 	}
-	config[topicconfig.CleanupPaused], t.row.Config = "true", config
-	t.row.PausedBeforeDeletion = false
+	t.pause()
 	if t.row.State == assignment.Kept {
 		r.advisef("topic %s: with id %s is soft-deleted, and does not expire; to use or delete it, first run kaas topics restore --id %[2]s -- %[1]s "+
 			"while no other topic has its name", t.row.Name, t.row.ID)
@@ -80,4 +78,11 @@ func (r *repair) pauseCleanup(t *topic) {
 	}
 	r.advisef("topic %s: retention and compaction are OFF, because its settings may be outdated (%s); correct them, and confirm with: %s",
 		t.row.Name, cmp.Or(strings.Join(settings, ", "), "all defaults"), topicconfig.ResumeCommand(t.row.Name))
+}
+
+func (t *topic) pause() {
+	config := make(map[string]string)
+	maps.Copy(config, t.row.Config)
+	config[topicconfig.CleanupPaused] = "true"
+	t.row.Config, t.row.PausedBeforeDeletion = config, false
 }

@@ -79,6 +79,7 @@ func (r *repair) survey() ([]*topic, error) {
 		}
 		r.repairMirror(t)
 		r.repairTiering(t)
+		r.reviewDowntime(t)
 	}
 	return topics, nil
 }

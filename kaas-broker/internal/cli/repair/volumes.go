@@ -76,6 +76,9 @@ func runLocked(ctx context.Context, o stores.Options, choices Choices, report fu
 	} else {
 		err = r.claim(ctx, s, choices)
 	}
+	if err == nil && r.restore == nil { // a restore pauses all topics
+		err = r.measureDowntime(s, o.Config.Values)
+	}
 	if err != nil {
 		return err
 	}
@@ -163,6 +166,9 @@ func (r *repair) runClaimed(ctx context.Context, s *stores.Stores, log zerolog.L
 		return err
 	}
 	defer r.Ledger.Close()
+	if err := r.replaceRestoredKeys(ctx, s); err != nil {
+		return s.ClusterDirError(err)
+	}
 	if r.Engine, err = storage.NewEngine(storage.Options{Logger: log, RetentionInterval: -1, CompactionInterval: -1}); err != nil {
 		return err
 	}

@@ -42,7 +42,7 @@ type Options struct {
 	SkipRecords bool
 	// AllowDamage restores what is left of damaged partitions, instead of refusing the snapshot.
 	AllowDamage bool
-	// NewClusterID gives the restored cluster an id of its own, so that the original can mirror it.
+	// NewClusterID gives the restored cluster its own id and keys, so that the original can mirror it.
 	NewClusterID bool
 	// ClusterDirOnly restores only the cluster directory, beside volumes that keep their records.
 	ClusterDirOnly bool
@@ -163,7 +163,7 @@ func (r *restore) prepare(ctx context.Context) (err error) {
 
 func (r *restore) finish(ctx context.Context) error {
 	r.warn()
-	last := &repair.Restore{Fill: r.fill, AllowDamage: r.AllowDamage, ClusterDirOnly: r.ClusterDirOnly}
+	last := &repair.Restore{Fill: r.fill, AllowDamage: r.AllowDamage, ClusterDirOnly: r.ClusterDirOnly, NewKeys: r.NewClusterID}
 	last.HasVolume = func(name string) bool {
 		return slices.ContainsFunc(r.snapshot.Inventory.Volumes, func(v snapshots.Volume) bool { return v.Name == name })
 	}

@@ -186,6 +186,7 @@ func (s *step) repair(c *Cluster) error {
 			at.low = min(at.low, p.end)
 		}
 		t.adopted = s.everTiered
+		t.mayPause = t.mayPause || t.deletion == nil && t.setting("retention.ms") != "-1" // after a long stop
 		s.touch(t)
 	})
 	return undefinedIf(s.everTiered && c.Level < highestLevel) // the store cannot be adopted
