@@ -10,6 +10,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
@@ -174,7 +176,10 @@ func charging(bytes int, now, most *atomic.Int32) protocol.API {
 		for present, seen := now.Add(1), most.Load(); present > seen && !most.CompareAndSwap(seen, present); seen = most.Load() {
 		}
 		answer := metadataAnswer(r)
-		*answer.ClusterID = strings.Repeat("c", bytes)
+		const longest = 1 << 14 // a string has at most 32,767 bytes
+		for range bytes / longest {
+			answer.Brokers = append(answer.Brokers, kmsg.MetadataResponseBroker{Host: strings.Repeat("c", longest)})
+		}
 		return protocol.Reply{Message: answer, Settle: func() bool { now.Add(-1); return false }}, nil
 	})
 }
