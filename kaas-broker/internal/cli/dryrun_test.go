@@ -68,3 +68,24 @@ func TestDryRunNeedsTheACLsOfTheChange(t *testing.T) {
 		sh.Expect(line, 1, "Alter on the cluster")
 	}
 }
+
+func TestDisablingTieringNamesTheRemoteRecords(t *testing.T) {
+	t.Parallel()
+	sh := clitest.NewShell(t, brokertest.Start(t, brokertest.RemoteStorage()).Addr())
+	for topic, line := range map[string]string{
+		"altered": "topics alter altered -c remote.storage.enable=false -c remote.log.delete.on.disable=true",
+		"unset":   "topics alter unset --delete-config remote.storage.enable -c remote.log.delete.on.disable=true",
+		"set":     "config set -t set remote.storage.enable=FALSE remote.log.delete.on.disable=true",
+		"applied": "apply -f -",
+	} {
+		sh.Expect("topics create "+topic+" -c remote.storage.enable=true", 0)
+		sh.Expect("produce -t "+topic+" one two", 0)
+		sh.Expect("topics alter "+topic+" -c local.retention.ms=1 -c remote.log.delete.on.disable=false", 0, "!warning")
+		sh.Expect("topics alter "+topic+" -c remote.storage.enable=false", 1, "!warning")
+		for _, flag := range []string{" --dry-run", ""} {
+			sh.Await("topics describe "+topic, 0, "COPY-LAG 0 2 1 0 B")
+			sh.Stdin = "apiVersion: kaas.rs/v1alpha1\nkind: KafkaTopic\nmetadata: {name: applied}\nspec: {config: {remote.log.delete.on.disable: true}}\n"
+			sh.Expect(line+flag, 0, "warning", "only in remote storage", "offsets 0 to 1 of partition 0")
+		}
+	}
+}

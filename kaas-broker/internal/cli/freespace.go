@@ -21,7 +21,7 @@ import (
 
 const freeSpaceHelp = `Deletes a topic or a snapshot from a volume that is too full for brokers to start, or to delete it
 themselves. Without a flag it lists the topics and snapshots, and the space that deleting each frees.
-A file that a topic shares with a snapshot stays until both are deleted.
+A file that a topic shares with a snapshot or a clone stays until both are deleted.
 
 It works on the directories, as the brokers' user, and needs no free space. Brokers may be running.
 The records are gone at once and cannot be restored; the active controller, or the next one,
@@ -195,8 +195,15 @@ func (f *freeSpaceFlags) deleteTopic(ctx context.Context, c *config.Config, dire
 	} else {
 		text.linef("Deleted topic %s with id %s, and freed %v.", t.Name, admin.FormatTopicID(t.ID), known(t.Exclusive))
 	}
+	switch {
+	case t.State == assignment.Deleting:
+	case f.dryRun:
+		text.linef("Groups would lose their offsets in it.")
+	default:
+		text.linef("Groups lose their offsets in it.")
+	}
 	if shared := t.Bytes - t.Exclusive; shared > 0 {
-		text.linef("Snapshots keep the other %v: kaas free-space lists them, and --delete-snapshot deletes one.", known(shared))
+		text.linef("Snapshots or cloned topics share the other %v, and keep them until they are deleted too; kaas free-space lists both.", known(shared))
 	}
 	return nil
 }

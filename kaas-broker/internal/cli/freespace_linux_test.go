@@ -63,6 +63,7 @@ func TestFreeSpaceDeletesOnlyWhatIsMeant(t *testing.T) {
 		"by UUID":        {"--delete-topic " + topics[1].ID.String(), exitOK, 1, "Deleted topic orders"},
 		"protected":      {"--delete-topic ledger", exitFailed, none, "KafkaTopic a/b forbids"},
 		"dry run":        {"--delete-topic ledger --force --dry-run", exitOK, none, "Would delete"},
+		"offsets":        {"--delete-topic ledger --force --dry-run", exitOK, none, "Groups would lose their offsets in it"},
 		"forced":         {"--delete-topic ledger --force", exitOK, 2, "Deleted topic ledger"},
 		"tiered":         {"--delete-topic archive", exitFailed, none, "records in remote storage"},
 		"forced tiered":  {"--delete-topic archive --force", exitOK, 4, "Deleted topic archive"},

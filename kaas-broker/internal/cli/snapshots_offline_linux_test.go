@@ -488,7 +488,7 @@ func TestOfflineCommandsKnowSnapshots(t *testing.T) {
 				t.Error("the directories have changed")
 			}
 
-			sh.Expect("free-space --delete-topic videos"+live.flags(), 0, "!freed 1.5 MB", "Snapshots keep the other 1.5 MB")
+			sh.Expect("free-space --delete-topic videos"+live.flags(), 0, "!freed 1.5 MB", "Snapshots or cloned topics share the other 1.5 MB")
 			sh.Expect("snapshots verify --records "+strings.Join(dirs, " "), 0)
 			sh.Expect("free-space --delete-snapshot nightly"+live.flags(), 0, "freed 1.5 MB", "!keep")
 			for _, dir := range dirs {

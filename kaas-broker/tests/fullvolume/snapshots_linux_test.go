@@ -33,7 +33,7 @@ func TestSnapshotsOnExhaustedVolumes(t *testing.T) {
 			c.bootstrap = harness.Start(t, options(target)).Bootstrap()
 			c.expectRecords("orders")
 
-			must(t, contains(kaas(t, "free-space", "--data-dir", source.data(), "--delete-topic", "orders").Run(t), "Snapshots keep the other 2"))
+			must(t, contains(kaas(t, "free-space", "--data-dir", source.data(), "--delete-topic", "orders").Run(t), "Snapshots or cloned topics share the other 2"))
 			source.takeBytes(t)
 			must(t, contains(kaas(t, "free-space", "--data-dir", source.data(), "--delete-snapshot", "nightly").Run(t), "and freed 2"))
 			if free, _ := source.usage(t); free < 16*mib {

@@ -214,6 +214,15 @@ type ConfigEdit struct {
 	Unset []string
 }
 
+func (e ConfigEdit) applyTo(before map[string]string) map[string]string {
+	after := maps.Clone(before)
+	maps.Copy(after, e.Set)
+	for _, key := range e.Unset {
+		delete(after, key)
+	}
+	return after
+}
+
 // AlterConfig changes a resource in one request. In a dry run the broker only validates it.
 func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, dryRun bool) Outcome {
 	o := Outcome{Name: r.String(), Action: Unchanged}
@@ -224,12 +233,19 @@ func (c *Client) AlterConfig(ctx context.Context, r Resource, edit ConfigEdit, d
 	if err == nil {
 		err = c.checkKnown(ctx, r, before, withoutTopicKeys(r, edit.Unset))
 	}
+	var warnings []string
+	if old := overrides(before); err == nil && r.kind == kmsg.ConfigResourceTypeTopic {
+		warnings = c.RemoteDeletionWarnings(ctx, r.name, old, edit.applyTo(old))
+	}
 	if err == nil {
 		// The request is sent even if nothing seems to change: a broker's view may be behind.
 		err = c.alterConfig(ctx, r, edit, dryRun)
 	}
 	if o.Changes = edit.changes(r, before); len(o.Changes) > 0 || err != nil {
 		o.Action = Altered
+	}
+	if err == nil {
+		o.Warnings = warnings
 	}
 	o.finish(dryRun, err)
 	return o

@@ -2,13 +2,17 @@ package admin
 
 import (
 	"context"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 )
 
 // PartitionTiers describes a partition of a tiered topic. -1 stands for an unknown number. Only kaas
@@ -49,6 +53,30 @@ func (c *Client) addTiers(ctx context.Context, t *Topic) {
 			p.TierSizes = reported.TierSizes
 		}
 	}
+}
+
+// RemoteDeletionWarnings names the records that a topic loses if its own settings change from before to
+// after. Call it before the change. Brokers that do not answer only leave offsets unnamed.
+func (c *Client) RemoteDeletionWarnings(ctx context.Context, topic string, before, after map[string]string) []string {
+	if !topicconfig.Tiered(before) || topicconfig.Tiered(after) {
+		return nil
+	}
+	ctx, cancel := withPartOf(ctx, checkTimeout)
+	defer cancel()
+	starts, _ := c.adm.ListStartOffsets(ctx, topic)
+	locals, localErr := c.adm.ListLocalLogStartOffsets(ctx, topic)
+	var ranges []string
+	for _, partition := range slices.Sorted(maps.Keys(starts[topic])) {
+		start := starts[topic][partition]
+		if local, _ := offsetOf(locals, localErr, topic, partition); start.Err == nil && local > start.Offset {
+			ranges = append(ranges, fmt.Sprintf("offsets %d to %d of partition %d", start.Offset, local-1, partition))
+		}
+	}
+	warning := fmt.Sprintf("disabling tiered storage deletes all records of %s that are only in remote storage", topic)
+	if len(ranges) > 0 {
+		warning += ": " + strings.Join(ranges, ", ")
+	}
+	return []string{warning}
 }
 
 // tieredStatus returns nil if no broker reports a tiered partition.

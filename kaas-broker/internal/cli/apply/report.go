@@ -76,6 +76,7 @@ func (c *Change) print(table io.Writer) {
 		printRow(table, "  "+s.Key, value)
 	}
 	printEach(table, "note", c.Notes)
+	printEach(table, "warning", c.Warnings)
 	printEach(table, "error", c.Errors)
 }
 

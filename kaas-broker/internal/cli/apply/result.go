@@ -54,6 +54,8 @@ type Change struct {
 	Config []Setting `json:"config,omitempty"`
 	// Notes tell what of the manifest has no effect.
 	Notes []string `json:"notes,omitempty"`
+	// Warnings name the records that the change deletes.
+	Warnings []string `json:"warnings,omitempty"`
 	// Errors are why the topic cannot be what its manifest says.
 	Errors []string `json:"errors,omitempty"`
 

@@ -3,6 +3,7 @@ package apply
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
@@ -63,6 +64,9 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 	}
 	r.Users = lookAtUsers(ctx, client, objects.Users)
 	request(ctx, client, r.Topics, true)
+	for i := range r.Topics {
+		r.Topics[i].warn(ctx, admin.New(client, time.Minute))
+	}
 	if r.refused() || o.DryRun {
 		return nil
 	}
@@ -77,4 +81,21 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 		r.Users[i].execute(ctx, steps)
 	}
 	return steps.Unconfirmed
+}
+
+// warn names the records that an accepted change deletes.
+func (c *Change) warn(ctx context.Context, cluster *admin.Client) {
+	if len(c.Errors) > 0 {
+		return
+	}
+	before, after := map[string]string{}, map[string]string{}
+	for _, s := range c.Config {
+		if s.From != nil {
+			before[s.Key] = *s.From
+		}
+		if s.To != nil {
+			after[s.Key] = *s.To
+		}
+	}
+	c.Warnings = cluster.RemoteDeletionWarnings(ctx, c.Topic, before, after)
 }

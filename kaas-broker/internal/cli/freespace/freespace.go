@@ -46,7 +46,7 @@ type Directories struct {
 type Topic struct {
 	*assignment.Topic
 
-	// Size counts all volumes. Deleting the topic frees only what no snapshot keeps.
+	// Size counts all volumes. Deleting the topic frees only what no snapshot or clone keeps.
 	snapshots.Size
 }
 
