@@ -53,3 +53,14 @@ func TestLongNamesBreakNoResponse(t *testing.T) {
 	sh.Await("groups reset-offsets billing -t orders --to 0", 0)
 	sh.Expect("groups list", 0, "billing")
 }
+
+func TestLongGroupNameIsNotBlamedOnTheServer(t *testing.T) {
+	t.Parallel()
+	b := brokertest.Start(t)
+	b.CreateTopic("orders", 1, nil)
+	sh := clitest.NewShell(t, b.Addr())
+	for _, flag := range []string{"--group ", "--share-group "} {
+		sh.Expect("consume -t orders "+flag+strings.Repeat("g", 40_000), 1, "group length 40000", "!--bootstrap-server")
+	}
+	sh.Expect("consume -t orders -b 127.0.0.1:port", 1, "--bootstrap-server")
+}

@@ -64,9 +64,12 @@ func (c Cluster) connect(ctx context.Context, topic string, partition int32, opt
 		return nil, err
 	}
 	options = append(append(secured, kgo.SeedBrokers(c.Servers...), kgo.ClientID("kaas"), kgo.DisableClientMetrics()), options...)
+	if err := kgo.ValidateOpts(kgo.SeedBrokers(c.Servers...)); err != nil {
+		return nil, fmt.Errorf("--bootstrap-server: %w", err)
+	}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
-		return nil, fmt.Errorf("--bootstrap-server: %w", err)
+		return nil, err
 	}
 	return &connection{Client: client, cluster: c, topic: topic, partition: partition}, nil
 }
