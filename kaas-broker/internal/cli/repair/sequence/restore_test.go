@@ -15,9 +15,9 @@ import (
 
 // What an operator reads in the output of kaas repair-volumes.
 var (
-	abortedLine  = regexp.MustCompile(`aborted the transaction that was open from offset (\d+) \(producer (\d+)\)`)
-	deleteAdvice = regexp.MustCompile(`delete the records before offset (\d+)`)
-	moveAdvice   = regexp.MustCompile(`move its directory .*off the volume`)
+	abortedLine = regexp.MustCompile(`aborted the transaction that was open from offset (\d+) \(producer (\d+)\)`)
+	missingLine = regexp.MustCompile(`offsets \d+ to (\d+) are MISSING`)
+	moveAdvice  = regexp.MustCompile(`move its directory .*off the volume`)
 )
 
 type backup struct {
@@ -63,8 +63,8 @@ func (w *world) restore(interrupted bool, modes ...repair.RemoteMode) {
 	} else {
 		w.promote()
 	}
-	for _, match := range deleteAdvice.FindAllStringSubmatch(output, -1) {
-		w.moveLogStart(w.number(match[1])) // the ledger must know these records as deleted already
+	for _, match := range missingLine.FindAllStringSubmatch(output, -1) {
+		w.moveLogStart(w.number(match[1]) + 1) // the ledger must know these records as deleted already
 	}
 	w.backup.diverged = w.backup.diverged || last == repair.Adopt
 	w.takeBackup()
@@ -108,7 +108,7 @@ func (w *world) repairVolumes(mode repair.RemoteMode) (output string) {
 	})
 	synctest.Wait()
 	w.Logf("repair-volumes %s:\n%s", mode, output)
-	if incomplete := deleteAdvice.MatchString(output) || mode == repair.Recover && moveAdvice.MatchString(output); !incomplete {
+	if incomplete := missingLine.MatchString(output) || mode == repair.Recover && moveAdvice.MatchString(output); !incomplete {
 		w.must(err)
 	} else if !errors.Is(err, repair.ErrIncomplete) {
 		w.Fatalf("an incomplete repair returns %v", err)
