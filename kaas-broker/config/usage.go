@@ -31,6 +31,7 @@ Usage: kaas [flags]
        kaas apply -f FILE                      make topics and users what manifests say
        kaas volumes                            show volumes, and move topics between them
        kaas snapshots                          create, list, verify, restore and delete snapshots for backups
+       kaas backups                            back up the cluster with restic
        kaas format-level                       show, raise and lower the format level
        kaas move-cluster-dir FROM TO           move the cluster directory
        kaas repair-partition TOPIC PARTITION   repair a damaged partition

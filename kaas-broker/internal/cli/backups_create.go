@@ -39,8 +39,9 @@ var keepPeriods = [...]struct{ name, usage string }{
 type backupFlags struct {
 	backups.Options
 
-	scrub verifyFlags
-	keep  [len(keepPeriods)]uint16
+	scrub  verifyFlags
+	keep   [len(keepPeriods)]uint16
+	dryRun bool
 }
 
 func backupsCreateCommand(c *connection, series func() (backups.Series, error)) *cobra.Command {
@@ -64,6 +65,7 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 	flags.StringVar(&f.Snapshot, "snapshot", "backup", "the `NAME` of the snapshot, which is part of the saved paths")
 	flags.DurationVar(&f.TimeLimit, "time-limit", defaultKeep, "fail if the whole backup takes longer than `TIME`")
 	flags.StringArrayVar(&f.Include, "include", nil, "also save this `PATH`, which must exist; may be repeated")
+	flags.BoolVar(&f.dryRun, "dry-run", false, "only check that this cluster may back up to the repository")
 	cmd.RunE = func(cmd *cobra.Command, command []string) error {
 		o, err := f.options(cmd, c.process, command)
 		if err != nil {
@@ -71,6 +73,9 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 		}
 		if o.Series, err = series(); err != nil {
 			return err
+		}
+		if f.dryRun {
+			return checkBackup(cmd, c, o)
 		}
 		var result backups.Result
 		err = c.session(func(ctx context.Context, client *admin.Client) (err error) {
@@ -83,6 +88,18 @@ func backupsCreateCommand(c *connection, series func() (backups.Series, error)) 
 		return printResult(cmd, c, "backup", writeBackup, result)
 	}
 	return cmd
+}
+
+func checkBackup(cmd *cobra.Command, c *connection, o backups.Options) error {
+	var outcome admin.Outcome
+	err := c.session(func(ctx context.Context, client *admin.Client) (err error) {
+		outcome, err = backups.Check(ctx, client, o)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return printResult(cmd, c, "results", writeOutcomes, []admin.Outcome{outcome})
 }
 
 func (f *backupFlags) options(cmd *cobra.Command, p *Process, command []string) (backups.Options, error) {

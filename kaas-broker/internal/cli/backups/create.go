@@ -100,6 +100,16 @@ func Create(ctx context.Context, cluster *admin.Client, o Options) (Result, erro
 	return r.result, cmp.Or(err, unreported)
 }
 
+// Check returns the error with which Create would refuse the repository, and changes nothing.
+func Check(ctx context.Context, cluster *admin.Client, o Options) (admin.Outcome, error) {
+	r := &run{Options: o, cluster: cluster, activity: "checking the repository"}
+	err := r.checkRepository(ctx)
+	if _, refused := errors.AsType[refusalError](err); refused {
+		err = fmt.Errorf("refused, because %w", err)
+	}
+	return admin.Outcome{Name: "backup of host " + o.Host, Action: admin.Created}, err
+}
+
 func cleanUp(ctx context.Context, request func(context.Context) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()

@@ -65,6 +65,20 @@ func TestOnlyTheOwnerBacksUp(t *testing.T) {
 	})
 }
 
+func TestCheckPredictsARefusalAndStoresNothing(t *testing.T) {
+	play(t, single, func(s *site) {
+		o := backups.Options{Series: s.series(), Progress: func(string) func() { return func() {} }}
+		if outcome, err := backups.Check(s.t.Context(), s.admin, o); err != nil || outcome.Done || len(s.all) > 0 {
+			s.t.Errorf("got %+v, %v, and the backups %v", outcome, err, s.all)
+		}
+		s.addForeign("lost", time.Now())
+		if _, err := backups.Check(s.t.Context(), s.admin, o); err == nil || !strings.Contains(err.Error(), "is of cluster lost") {
+			s.t.Errorf("with another cluster's backup: %v", err)
+		}
+		s.expectProblem("")
+	})
+}
+
 func TestAnEmptyClusterWithTheSameIDAdoptsOnlyByForce(t *testing.T) {
 	play(t, single, func(s *site) {
 		s.addForeign(s.clusterID(), time.Now())
