@@ -75,11 +75,8 @@ func TestLostAnswer(t *testing.T) {
 func TestDropLosesTheRequest(t *testing.T) {
 	broker := brokertest.Start(t)
 	broker.CreateTopic("orders", 1, nil)
-	client := newClient(t, broker, kgo.DisableIdempotentWrite())
-	// franz-go takes closed connections for a wrong configuration until a broker has answered.
-	if err := client.Ping(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	// By default franz-go takes a closed connection for a wrong configuration until a broker has answered.
+	client := newClient(t, broker, kgo.DisableIdempotentWrite(), kgo.AlwaysRetryEOF())
 	dropped := broker.Intercept(brokertest.AnyKey, 3, brokertest.Drop())
 	produce(t, client, "orders", "x")
 	if end := latest(t, client, "orders"); end != 1 || dropped.Hits() != 3 {
