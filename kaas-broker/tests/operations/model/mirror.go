@@ -16,7 +16,11 @@ type Mirror struct {
 	promoted      map[string]bool
 }
 
-const resyncKeep = 7 * 24 * time.Hour
+const (
+	resyncKeep = 7 * 24 * time.Hour
+	// discoveryTime is the interval in which a mirror lists the source's topics, and time for the listing.
+	discoveryTime = 35 * time.Second
+)
 
 var mirrorRules = map[string]rule{
 	"kaas mirror create":    (*step).createMirror,
@@ -132,6 +136,7 @@ func (s *step) resync() error {
 	if t == nil || s.Model.Source.Topics[t.Name] == nil || s.Mirror.paused || !s.Mirror.selects(t.Name) {
 		return errUndefined
 	}
+	s.mayFailIf(!t.mirrored && s.began.Sub(s.Model.Source.Topics[t.Name].created) < discoveryTime)
 	s.touch(t)
 	s.remove(s.Cluster, t, resyncKeep)
 	config := maps.Clone(t.Config)

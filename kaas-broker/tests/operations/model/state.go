@@ -61,6 +61,7 @@ type Topic struct {
 	// Met are the features that have been used on the topic, or on the source of its copy.
 	Met map[string]bool
 
+	created  time.Time
 	follows  bool // a mirror
 	mirrored bool // it follows, or was promoted by the present mirror
 	deletion *deletion

@@ -38,7 +38,7 @@ func (t *Topic) checkWritable() error { return refuseIf(t.follows, "%s follows a
 // add gives a topic a new identity and a name.
 func (m *Model) add(c *Cluster, name string, t *Topic) *Topic {
 	m.serial++
-	t.Serial, t.Name, t.ID = m.serial, name, ""
+	t.Serial, t.Name, t.ID, t.created = m.serial, name, "", m.began
 	if t.Met == nil {
 		t.Met = map[string]bool{}
 	}
