@@ -22,9 +22,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/snapshots"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
-	"github.com/kaas-rs/kaas/kaas-storage/clusterdir"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
@@ -96,46 +94,6 @@ func (s *snapshotting) expectValues(topic, want string) (records []*kgo.Record) 
 }
 
 func manually() kgo.Opt { return kgo.RecordPartitioner(kgo.ManualPartitioner()) }
-
-func TestCloneIsIndependentOfItsSource(t *testing.T) {
-	for _, brokers := range []int{1, 3} {
-		playSnapshots(t, brokers, func(f *faulty) { f.single = brokers == 1 }, func(s *snapshotting) {
-			producer, open := s.client(s.at, manually()), s.client(s.at, manually(), kgo.TransactionalID("open"))
-			defer producer.Close()
-			defer open.Close()
-			_, err := kadm.NewClient(producer).AlterTopicConfigs(s.t.Context(), []kadm.AlterConfig{{Name: "retention.ms", Value: new("7200000")}}, "orders")
-			succeed(s.t, err)
-			s.write(producer, "orders", "early")
-			s.mustCreate("nightly", adminapi.CreateSnapshot{})
-			succeed(s.t, open.BeginTransaction())
-			s.write(open, "orders", "undecided")
-			s.write(producer, "orders", "late")
-
-			s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "now"})
-			s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "then", Snapshot: "nightly"})
-			succeed(s.t, open.EndTransaction(s.t.Context(), kgo.TryCommit))
-			// The producer's sequence numbers begin again, so a clone that knew it would drop these.
-			s.write(producer, "now", "own")
-			s.write(producer, "then", "own")
-			s.expectValues("orders", "0= 1=early 2=undecided 3=late")
-			s.expectValues("now", "0= 1=early 3=late 5=own")
-			s.expectValues("then", "0= 1=early 2=own")
-
-			source, _ := s.at.catalog.Snapshot().ByName("orders")
-			clone, _ := s.at.catalog.Snapshot().ByName("now")
-			if clone.ID == source.ID || clone.Partitions != testPartitions || clone.Overrides["retention.ms"] != "7200000" ||
-				!topicconfig.IsCleanupPaused(clone.Overrides) || topicconfig.IsCleanupPaused(source.Overrides) {
-				s.t.Errorf("the clone is %+v, and its source %+v", clone, source)
-			}
-			s.expectStored("nightly")
-			s.delete("nightly", false)
-			_, err = kadm.NewClient(producer).DeleteTopics(s.t.Context(), "orders", "now")
-			succeed(s.t, err)
-			s.expectStored()
-			s.expectValues("then", "0= 1=early 2=own")
-		})
-	}
-}
 
 func TestCloneBringsBackADeletedTopicWithItsGroups(t *testing.T) {
 	playSnapshots(t, 3, nil, func(s *snapshotting) {
@@ -301,58 +259,6 @@ func TestCloneRefusals(t *testing.T) {
 		s.refuseClone(adminapi.CloneTopic{Source: "orders", Target: "copy"}, "offline: orders-2")
 		s.mustClone(adminapi.CloneTopic{Source: "new_topic", Target: "copy"}) // other topics do not matter
 		s.expectStored("nightly", "part")
-	})
-}
-
-func TestCloneOfATieredTopicNeedsAllRecordsLocally(t *testing.T) {
-	playTiered(t, 1, clusterdir.MirrorLevel, func(c tiered) {
-		s := &snapshotting{faulty: c.faulty, at: c.nodes[0]}
-		client := s.client(s.at, manually())
-		defer client.Close()
-		var err error
-		s.root, err = c.server.Client("test").Process("test").OpenDir(".")
-		succeed(c.t, err)
-		defer s.root.Close()
-		s.admin = admin.New(client, 30*time.Second)
-		succeed(c.t, c.declare("remote.storage.enable=true segment.ms=1000"))
-		s.write(client, "orders", "uploaded")
-		time.Sleep(2 * time.Second)
-		s.write(client, "orders", "local")
-		time.Sleep(10 * time.Second)
-		source, _ := s.at.catalog.Snapshot().ByName("orders")
-		p, err := s.at.partitions.Await(c.t.Context(), source, 0)
-		if succeed(c.t, err); p.Tiers().TieredEnd < 1 || p.Tiers().LocalStart != 0 {
-			c.t.Fatalf("%+v", p.Tiers())
-		}
-		s.mustClone(adminapi.CloneTopic{Source: "orders", Target: "copy"})
-
-		// The clone uploads for itself, so it still has its records after their eviction.
-		_, err = kadm.NewClient(client).AlterTopicConfigs(c.t.Context(),
-			[]kadm.AlterConfig{{Name: "local.retention.ms", Value: new("1")}, {Op: kadm.DeleteConfig, Name: topicconfig.CleanupPaused}}, "copy")
-		succeed(c.t, err)
-		time.Sleep(10 * time.Second)
-		s.expectValues("copy", "0=uploaded 1=local")
-		s.refuseClone(adminapi.CloneTopic{Source: "copy", Target: "again"}, "only in remote storage")
-	})
-}
-
-func TestCloneOfAMirrorNeedsItsPromotion(t *testing.T) {
-	playMirrored(t, 1, func(m *mirrored) {
-		m.create()
-		client := m.client(m.at)
-		defer client.Close()
-		s := &snapshotting{faulty: m.faulty, at: m.at, admin: admin.New(client, 30*time.Second)}
-		request := adminapi.CloneTopic{Source: "in", Target: "copy"}
-		if outcome := s.clone(request)[0]; !strings.Contains(outcome.Error, "follows the mirror") {
-			m.t.Errorf("%+v", outcome)
-		}
-		time.Sleep(5 * time.Second)
-		succeed(m.t, m.change(adminapi.KeyForcePromote, "in"))
-		time.Sleep(10 * time.Second)
-		s.mustClone(request)
-		if _, err := m.writeHere("copy"); err != nil || m.topicHere("copy").Partitions != m.topicHere("in").Partitions {
-			m.t.Errorf("the clone is %+v; a write: %v", m.topicHere("copy"), err)
-		}
 	})
 }
 

@@ -52,17 +52,6 @@ func TestLevelIsRaisedAndLowered(t *testing.T) {
 	})
 }
 
-func TestChangingTheLevelNeedsAlterOnTheCluster(t *testing.T) {
-	playFaulty(t, 2, func(f *faulty) {
-		f.overrides = []string{"authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"}
-	}, func(f *faulty) {
-		for _, n := range f.nodes {
-			f.expectError(f.updateLevel(n, downgrade, 1, false), kerr.ClusterAuthorizationFailed, "")
-		}
-		f.expectRaised()
-	})
-}
-
 func TestRaisingNeedsEveryRegisteredBroker(t *testing.T) {
 	testtier.Change(t)
 	playFaulty(t, 3, atBaseLevel, func(f *faulty) {

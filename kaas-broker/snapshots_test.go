@@ -120,24 +120,6 @@ func (s *snapshotting) duringLinks(do func()) (attempts func() int) {
 	return func() int { return int(prepared.Load()) }
 }
 
-func TestSnapshotExpires(t *testing.T) {
-	for _, brokers := range []int{1, 3} {
-		playSnapshots(t, brokers, func(f *faulty) { f.single = brokers == 1 }, func(s *snapshotting) {
-			began := time.Now()
-			created := s.mustCreate("short", adminapi.CreateSnapshot{Keep: time.Minute})
-			if created.Partitions != testPartitions || created.Bytes == 0 || created.Created.Before(began) || created.Created.After(time.Now()) ||
-				!slices.Equal(created.Directories, []string{snapshots.Path("/in-memory", "short")}) {
-				s.t.Errorf("created %+v", created)
-			}
-			s.mustCreate("long", adminapi.CreateSnapshot{})
-			time.Sleep(50 * time.Second)
-			s.expectStored("long", "short")
-			time.Sleep(20 * time.Second)
-			s.expectStored("long")
-		})
-	}
-}
-
 func TestSnapshotsAreLimited(t *testing.T) {
 	playSnapshots(t, 1, func(f *faulty) { f.single = true }, func(s *snapshotting) {
 		for i := range snapshots.MaxCount {

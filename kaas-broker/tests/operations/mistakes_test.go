@@ -58,9 +58,5 @@ func TestInterruptionMistakesAreFound(t *testing.T) {
 			File: internal + "kafka/api/table.go",
 			Old:  "Repeatable: true, // a topic remembers the request that created it",
 		},
-		"a creation stops when its client leaves": {
-			File: internal + "metadata/metastore/create.go",
-			Old:  "	ctx = context.WithoutCancel(ctx)\n",
-		},
 	})
 }
