@@ -47,7 +47,7 @@ func TestBackupOutlivesTheDeletionOfRemoteRecords(t *testing.T) {
 		b.stop()
 
 		d.mustRepair(volume, broker.RecoverRemote, "topic deleted: with id", "DELETED after kaas.remote.delete.delay.ms")
-		b = d.startDelayed(volume)
+		d.startDelayed(volume)
 		d.expect("the store before the delay has passed", d.segments(), before)
 		time.Sleep(25 * time.Minute)
 		d.expect("the store after it", d.segments(), before[len(before)-1:])

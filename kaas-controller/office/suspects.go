@@ -52,13 +52,13 @@ func findSuspects(all []witness) map[int32]assignment.Standby {
 	return suspects
 }
 
-// margin halves the thresholds for a standby, so that a loss near one of them does not move partitions
-// back and forth.
-func (w witness) margin() time.Duration {
+// weigh doubles the loss of a standby, so that a loss near a threshold does not move partitions back and
+// forth.
+func (w witness) weigh(lost time.Duration) time.Duration {
 	if w.standby {
-		return 2
+		return 2 * lost
 	}
-	return 1
+	return lost
 }
 
 // worseThanAny returns the reason of the highest loss that another broker clearly does not have.
@@ -71,9 +71,9 @@ func (w witness) worseThanAny(all []witness) assignment.Standby {
 			if own.reason != assignment.WriteErrors { // a broker without load may be faster for that reason alone
 				measured = measured && !other.idle && other.losses[subject].reason != ""
 			}
-			return measured && !other.losses[subject].unsure && other.id != w.id && clearly*peak < own.time*w.margin()
+			return measured && !other.losses[subject].unsure && other.id != w.id && clearly*peak < w.weigh(own.time)
 		}
-		if own.time > worst.time && own.time*w.margin() >= tolerated && slices.ContainsFunc(all, better) {
+		if own.time > worst.time && w.weigh(own.time) >= tolerated && slices.ContainsFunc(all, better) {
 			worst = own
 		}
 	}
@@ -110,7 +110,7 @@ func endsOfBadLinks(all []witness) (ends []int32) {
 // probe.
 func badLink(a, b witness) bool {
 	lost := max(a.links[b.id], b.links[a.id])
-	return lost*max(a.margin(), b.margin()) >= tolerated && lost > 2*max(a.waited(), b.waited())
+	return max(a.weigh(lost), b.weigh(lost)) >= tolerated && lost > 2*max(a.waited(), b.waited())
 }
 
 func (w witness) waited() (longest time.Duration) {

@@ -10,9 +10,10 @@ import (
 
 type trait func(*witness)
 
-func loses(subject string, seconds time.Duration, reason assignment.Standby) trait {
+func loses(subject string, seconds int, reason assignment.Standby) trait {
+	lost := time.Duration(seconds) * time.Second
 	return func(w *witness) {
-		w.losses[subject], w.peaks[subject] = loss{time: seconds * time.Second, reason: reason}, seconds*time.Second
+		w.losses[subject], w.peaks[subject] = loss{time: lost, reason: reason}, lost
 	}
 }
 
@@ -27,7 +28,7 @@ func cutFrom(ids ...int32) trait {
 func TestFindSuspects(t *testing.T) {
 	const slow, failing, frozen, cut = assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable
 	var (
-		waits   = func(seconds time.Duration) trait { return loses("data", seconds, slow) }
+		waits   = func(seconds int) trait { return loses("data", seconds, slow) }
 		fails   = loses("data", 90, failing)
 		pauses  = loses("", 60, frozen)
 		standby = func(w *witness) { w.standby = true }

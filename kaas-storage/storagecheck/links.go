@@ -24,7 +24,7 @@ func (t *taker) links(ctx context.Context, s *step) error {
 	if err := linkAndMove(t.dir, name); err != nil {
 		s.Warning, s.Detail = true, err.Error()
 		t.report.advise("Snapshots and clones will fail on this volume: they need hard links, and renames between directories.")
-		return nil
+		return nil //nolint:nilerr // a warning, because brokers run without links
 	}
 	return t.linkCost(ctx, s)
 }

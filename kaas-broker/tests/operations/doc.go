@@ -2,7 +2,7 @@
 // them meet. Races are the job of package simulation.
 //
 // A seed enables a few features, and draws a script of command lines, client requests and events,
-// which replays alone. Package model predicts each line. One line in ten is cancelled or loses a
+// which replays alone. Package model predicts each line. One line in ten is canceled or loses a
 // broker, and is then repeated. After each line, these rules must hold:
 //
 //	outcome, state  The exit code, and everything that clients can list or read, match the model.

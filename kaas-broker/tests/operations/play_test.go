@@ -84,7 +84,7 @@ func (w *world) checkDryRun(l model.Line, dry, actual outcome, p model.Predictio
 		return &failure{"dry-run", "prediction", fmt.Sprintf("the dry run says:\n%sand the real run:\n%s", dry.output, actual.output)}
 	}
 	if actual.err != nil {
-		return nil
+		return nil //nolint:nilerr // the dry run has predicted the refusal
 	}
 	for _, name := range model.Losses(w.model, p.After) {
 		if name = strings.TrimSuffix(name, "*"); !strings.Contains(dry.output, name[:min(len(name), 30)]) {

@@ -19,8 +19,6 @@ type step struct {
 	draw       func(*generator) string
 }
 
-func (s step) verb() string { return strings.Split(s.usage, " --")[0] }
-
 func (s step) flagNames() []string { return strings.Split(s.usage, " --")[1:] }
 
 const once, repeatable = false, true

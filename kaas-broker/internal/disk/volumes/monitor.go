@@ -59,8 +59,9 @@ func (m *monitor) run(ctx context.Context) {
 	const round = evidence.Round
 	for last := time.Now(); retry.Sleep(ctx, time.Until(time.Now().Truncate(round).Add(round))) == nil; {
 		now := time.Now()
-		due := func(rounds time.Duration) bool {
-			return !now.Truncate(rounds * round).Equal(last.Truncate(rounds * round))
+		due := func(rounds int) bool {
+			period := time.Duration(rounds) * round
+			return !now.Truncate(period).Equal(last.Truncate(period))
 		}
 		_, offline := m.pool.Mounted(m.member.Name)
 		sample := due(sampleRounds)

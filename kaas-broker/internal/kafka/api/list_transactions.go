@@ -38,7 +38,7 @@ func (h *Handlers) listTransactions(ctx context.Context, r *protocol.Request, re
 	}
 	if err = cmp.Or(incomplete, err); err != nil {
 		response.ErrorCode = codeOf(err)
-		return response, nil
+		return response, nil //nolint:nilerr // the response has the error
 	}
 	response.UnknownStateFilters = append(response.UnknownStateFilters, list.UnknownStates...)
 	for _, listed := range list.Transactions {

@@ -58,28 +58,26 @@ func (m *Model) Check(here, source *View) Result {
 	return c.result
 }
 
-func (c *checker) report(rule, subject, format string, arguments ...any) {
+func (c *checker) reportf(rule, subject, format string, arguments ...any) {
 	if c.Cluster != c.Here {
 		subject += " of the source"
 	}
 	c.result.Findings = append(c.result.Findings, Finding{rule, subject, fmt.Sprintf(format, arguments...)})
 }
 
-func (c *checker) expect(subject string, got, want any) bool {
-	same := fmt.Sprint(got) == fmt.Sprint(want)
-	if !same {
-		c.report(RuleState, subject, "it is %v, want %v", got, want)
+func (c *checker) expect(subject string, got, want any) {
+	if fmt.Sprint(got) != fmt.Sprint(want) {
+		c.reportf(RuleState, subject, "it is %v, want %v", got, want)
 	}
-	return same
 }
 
 // isGone checks something that can expire.
 func (c *checker) isGone(subject string, e *expiry, present bool) bool {
 	switch {
 	case present && c.overdue(*e):
-		c.report(RuleDeadline, subject, "it is still there, %v after its deadline", c.since(e.due))
+		c.reportf(RuleDeadline, subject, "it is still there, %v after its deadline", c.since(e.due))
 	case !present && !e.optional:
-		c.report(RuleState, subject, Missing)
+		c.reportf(RuleState, subject, Missing)
 	case !present:
 		c.result.Expired = append(c.result.Expired, subject)
 	}
@@ -120,7 +118,7 @@ func (c *checker) checkCluster() {
 
 func (c *checker) refuseOthers(kind string, names []string) {
 	for _, name := range names {
-		c.report(RuleState, kind+name, "it should not exist")
+		c.reportf(RuleState, kind+name, "it should not exist")
 	}
 }
 
@@ -141,7 +139,7 @@ func (c *checker) checkGroups() {
 		case seen != nil:
 			c.expect("group "+name, *seen, GroupView{g.Share, g.Protocol != ""})
 		case c.isListed(name):
-			c.report(RuleState, "group "+name, "it is missing")
+			c.reportf(RuleState, "group "+name, "it is missing")
 		case !hidden:
 			delete(c.Groups, name)
 		}
@@ -180,7 +178,7 @@ func (c *checker) checkProblems() {
 	}
 	for _, kind := range sorted(c.view.Problems) {
 		if !expected[kind] {
-			c.report(RuleProblems, "problem "+kind, "%s", c.view.Problems[kind])
+			c.reportf(RuleProblems, "problem "+kind, "%s", c.view.Problems[kind])
 		}
 	}
 }

@@ -7,14 +7,14 @@ import (
 
 func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 	if seen == nil {
-		c.report(RuleState, "topic "+t.Name, "it is missing")
+		c.reportf(RuleState, "topic "+t.Name, "it is missing")
 		return
 	}
 	if t.ID == "" && !c.usedIDs[seen.ID] {
 		t.ID, c.usedIDs[seen.ID] = seen.ID, true
 	}
 	if t.ID != seen.ID {
-		c.report(RuleState, "topic "+t.Name, "it has the id %s, want %q, where none means a new one", seen.ID, t.ID)
+		c.reportf(RuleState, "topic "+t.Name, "it has the id %s, want %q, where none means a new one", seen.ID, t.ID)
 		return
 	}
 	if t.adopted && seen.Config[tiered] == "true" && seen.Config["retention.ms"] == "-1" {
@@ -32,7 +32,7 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 	for i := range min(len(seen.Partitions), len(t.Partitions)) {
 		p, got, name := t.Partitions[i], seen.Partitions[i], t.label(i)
 		if !slices.Contains(p.volumes, got.Volume) {
-			c.report(RuleState, "volume of "+name, "it is %s, want one of %v", got.Volume, p.volumes)
+			c.reportf(RuleState, "volume of "+name, "it is %s, want one of %v", got.Volume, p.volumes)
 		}
 		if p.leader != 0 {
 			c.expect("leader of "+name, got.Leader, p.leader)
@@ -75,7 +75,7 @@ func (c *checker) checkRecords(name string, p *Partition, got *PartitionView) {
 		}
 		kept := func(later *record) bool { return later.Offset > r.Offset && later.Key == r.Key && !later.aborted }
 		if !r.aborted && slices.ContainsFunc(all, deleted) && !slices.ContainsFunc(p.records, kept) {
-			c.report(RuleState, "key "+r.Key+" of "+name, "its older value at offset %d has outlived the newer one", r.Offset)
+			c.reportf(RuleState, "key "+r.Key+" of "+name, "its older value at offset %d has outlived the newer one", r.Offset)
 		}
 	}
 	c.expect("records of "+name, got.Uncommitted, uncommitted)
@@ -92,7 +92,7 @@ func (c *checker) checkPositions(name string, p *Partition, got *PartitionView, 
 		if c.isGone(subject, &at.expiry, present) {
 			delete(p.positions, group)
 		} else if offset < at.low || offset > at.high {
-			c.report(RuleState, subject, "it is %d, want from %d to %d", offset, at.low, at.high)
+			c.reportf(RuleState, subject, "it is %d, want from %d to %d", offset, at.low, at.high)
 		}
 		at.low, at.high = offset, offset
 	}
