@@ -75,6 +75,7 @@ func (m *Model) follow() {
 
 func (m *Model) copyFrom(source, t *Topic) {
 	t.Met["mirror"] = true
+	maps.DeleteFunc(t.Config, func(key, _ string) bool { return isMirrored(key) }) // such as those of an adoption
 	maps.Copy(t.Config, source.Config)
 	m.Here.grow(t, len(source.Partitions))
 	for i, original := range source.Partitions {
