@@ -88,7 +88,7 @@ func (c *checker) checkProgram(at place, name string, args []string) {
 
 // checkSettingArguments checks the KEY=VALUE arguments of the commands that change settings.
 func (c *checker) checkSettingArguments(at place, command string, args []string) {
-	ofTopic := strings.HasPrefix(command, "kaas topics ")
+	ofTopic := strings.HasPrefix(command, "kaas topics ") && command != "kaas topics restore" // it has TOPIC=NEW
 	if !ofTopic && command != "kaas config set" {
 		return
 	}

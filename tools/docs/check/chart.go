@@ -41,12 +41,13 @@ func (c *checker) checkValue(at place, keys []string) {
 var (
 	setKey    = regexp.MustCompile(`(?:^|,)((?:[\w\[\]./-]|\\\.)+)=`)
 	listIndex = regexp.MustCompile(`\[\d+\]`)
+	listValue = regexp.MustCompile(`=\{[^}]*\}`)
 	keyPart   = regexp.MustCompile(`(?:\\\.|[^.])+`)
 )
 
 // checkSet checks the argument of helm's --set.
 func (c *checker) checkSet(at place, argument string) {
-	for _, match := range setKey.FindAllStringSubmatch(argument, -1) {
+	for _, match := range setKey.FindAllStringSubmatch(listValue.ReplaceAllString(argument, "="), -1) {
 		keys := keyPart.FindAllString(listIndex.ReplaceAllString(match[1], ""), -1)
 		for i := range keys {
 			keys[i] = strings.ReplaceAll(keys[i], `\.`, ".")

@@ -54,6 +54,7 @@ func TestGoodPages(t *testing.T) {
 		fenced("console", "$ bin/kaas users add ada -o json \\\n    --dry-run\nkaas said (this\n$ cat <<EOF\nmake nothing\nEOF"),
 		fenced("sh", `KAAS_DATA_DIR=d make run ARGS="--data-dir $PWD --override listener.name.a.num.partitions=1"`),
 		fenced("sh", `kaas --override zookeeper.connect=x; helm install --set 'listeners[0].port=1,broker.config.num\.partitions=2'`),
+		fenced("sh", `helm install --set 'listeners={a,old=new}'`),
 		"1. a\n    - b\n\n" + fenced("yaml", "a:\n  - b"),
 		fenced("yaml", "apiVersion: v1\nbroker: {anything: 1}"),
 	} {
