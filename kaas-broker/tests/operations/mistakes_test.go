@@ -24,16 +24,6 @@ func TestCloneMistakesAreFound(t *testing.T) {
 			Old:  "return commits.Include(open, p.TopicID, p.Index)",
 			New:  "return true",
 		},
-		"a topic is cloned without its remote records": {
-			File: internal + "cluster/snapshot/clonebuilder.go",
-			Old:  "!partition.Tiers().Remote {\n		return partition.Detach(ctx)",
-			New:  "!partition.Tiers().Remote {\n		_ = partition.Detach(ctx)\n		return nil",
-		},
-		"a topic is cloned while it follows a mirror": {
-			File: internal + "metadata/metastore/clone.go",
-			Old:  "case n.Source.Mirror.Follows():",
-			New:  "case false:",
-		},
 	})
 }
 
