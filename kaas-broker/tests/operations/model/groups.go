@@ -16,7 +16,7 @@ var groupRules = map[string]rule{
 	"delete-offsets":            (*step).deleteOffsets,
 	"kaas groups reset-offsets": (*step).resetOffsets,
 	"kaas groups delete":        (*step).deleteGroup,
-	"kaas groups describe":      func(s *step) error { return undefinedIf(!s.isListed(s.Args[0])) },
+	"kaas groups describe":      (*step).describeGroup,
 	"kaas groups list":          (*step).listGroups,
 }
 
@@ -177,6 +177,13 @@ func (s *step) deleteGroup() error {
 func (c *Cluster) dropGroup(name string) {
 	delete(c.Groups, name)
 	c.eachPartition(func(_ *Topic, p *Partition) { delete(p.positions, name) })
+}
+
+func (s *step) describeGroup() error {
+	// A member keeps the partitions of a deleted topic until its next rebalance, and their lag is an error.
+	g := s.Groups[s.Args[0]]
+	s.mayFailIf(g != nil && g.Topic != "" && s.Topics[g.Topic] == nil)
+	return undefinedIf(!s.isListed(s.Args[0]))
 }
 
 func (s *step) listGroups() error {
