@@ -22,7 +22,15 @@ func (l LeaderEpochs) Note(e logdir.Epoch, first int64) LeaderEpochs {
 	if n := len(l); n > 0 && l[n-1].Epoch >= e {
 		return l
 	}
-	return append(l, epochStart{e, first})
+	return append(l, epochStart{e, first}).withoutEmpty()
+}
+
+// withoutEmpty drops the epoch that Trim keeps for an empty log, once the next one begins at its offset.
+func (l LeaderEpochs) withoutEmpty() LeaderEpochs {
+	if len(l) > 1 && l[0].First == l[1].First && l[0].Epoch < l[1].Epoch {
+		return l[1:]
+	}
+	return l
 }
 
 // Last is the epoch of the last batch, or 0.

@@ -148,6 +148,7 @@ func Decode(data []byte) (*Manifest, error) {
 	if m.version() > e.Version {
 		return nil, fmt.Errorf("version %d with compacted files, a journal, a mirror or remote segments", e.Version)
 	}
+	m.LeaderEpochs = m.LeaderEpochs.withoutEmpty() // v0.0.6 and earlier wrote it to remote objects
 	return &m, m.Validate()
 }
 
