@@ -15,6 +15,11 @@ type Losses struct {
 	Incomplete string `json:"incomplete,omitempty"`
 }
 
+// IsEmpty reports whether there is nothing to tell.
+func (l Losses) IsEmpty() bool {
+	return l.ShareGroupCount+len(l.GroupSettings)+len(l.TopicSettings) == 0 && l.LockedOut+l.Incomplete == ""
+}
+
 // CheckDeletion is the tagged field of a DeleteTopics request that names no topics, so that an
 // earlier release deletes nothing. The response has the Outcome that the topic's deletion would have.
 type CheckDeletion struct {

@@ -21,6 +21,8 @@ var (
 	ErrNotController = errors.New("this broker is not the active controller")
 )
 
+var errTermEnded = fmt.Errorf("%w, and the next active controller continues it", ErrUnfinished)
+
 // electionTimeout is how long Update waits for a term that is about to begin.
 const electionTimeout = 5 * time.Second
 
@@ -70,7 +72,12 @@ func (b *Broker) Update(ctx context.Context, change Change) error {
 	if accepted.err != nil || change.ValidateOnly {
 		return accepted.err
 	}
-	return c.await(ctx, change.Level, accepted.epoch)
+	err := c.await(ctx, change.Level, accepted.epoch)
+	// A repetition awaits the same change at the next controller, which cannot report what is deleted already.
+	if errors.Is(err, errTermEnded) && accepted.losses.IsEmpty() {
+		return ErrNotController
+	}
+	return err
 }
 
 // submit hands a change to the controller's goroutine.
@@ -123,7 +130,7 @@ func (c *controller) await(ctx context.Context, level clusterdir.Level, epoch in
 		select {
 		case <-last.next:
 		case <-c.ended:
-			return fmt.Errorf("%w, and the next active controller continues it", ErrUnfinished)
+			return errTermEnded
 		case <-ctx.Done():
 			if last.failure == nil {
 				return fmt.Errorf("%w, and continues in the background", ErrUnfinished)
