@@ -84,9 +84,15 @@ func (c *Cluster) postponeExpiry(stopped time.Duration) {
 
 // Restarted notes that a broker has started, which lets countdowns begin again.
 func (m *Model) Restarted(now time.Time) {
-	if now.After(m.started) {
-		m.started = now
+	if !now.After(m.started) {
+		return
 	}
+	m.started = now
+	m.Here.eachPartition(func(_ *Topic, p *Partition) {
+		for _, r := range p.records {
+			r.closed = false // a takeover may copy the last segments into one
+		}
+	})
 }
 
 func (m *Model) age(c *Cluster) {
