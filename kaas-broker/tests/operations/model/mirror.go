@@ -88,6 +88,7 @@ func (m *Model) copyFrom(source, t *Topic) {
 		}
 		for group, at := range original.positions {
 			m.Here.group(group)
+			at.copied, at.time = true, m.now
 			p.positions[group] = at
 		}
 	}

@@ -105,6 +105,8 @@ type record struct {
 
 // position is a committed offset, or the start offset of a share group.
 type position struct {
+	copied bool // by a mirror, which renews its commit time only after half of the retention
+
 	low, high int64
 	time      time.Time
 	// implied means that it is only shown, for a partition that was added later and never fetched.
