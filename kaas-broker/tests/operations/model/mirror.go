@@ -120,17 +120,22 @@ func (s *step) promote() error {
 		return errUndefined
 	}
 	for _, t := range topics {
-		t.follows, s.Mirror.promoted[t.Name] = false, true
-		s.abortAll(t)
-		for _, p := range t.Partitions {
-			for _, at := range p.positions {
-				at.time = s.began
-			}
-		}
+		s.Mirror.promoted[t.Name] = true
+		s.detach(t)
 	}
 	s.touch(topics...)
 	s.Mirror.final = s.Mirror.final || s.Has("all")
 	return nil
+}
+
+func (s *step) detach(t *Topic) {
+	t.follows = false
+	s.abortAll(t)
+	for _, p := range t.Partitions {
+		for _, at := range p.positions {
+			at.time = s.began
+		}
+	}
 }
 
 func (s *step) resync() error {

@@ -160,6 +160,10 @@ func (s *step) restoreTopic() error {
 	s.mayFailIf(t.deletion.optional)
 	s.purge(t)
 	s.Topics[t.Name], t.deletion = t, nil
+	if t.follows && s.Mirror == nil { // the deletion of its mirror has promoted it
+		t.mirrored = false
+		s.detach(t)
+	}
 	s.touch(t)
 	return nil
 }
