@@ -174,7 +174,7 @@ func (c *checker) checkProblems() {
 		"MirrorStopped":           c.isBlocked(),
 		"MirrorBehind":            paused,
 		"MirrorOffsetsStale":      paused,
-		"MirrorRecordsLeftBehind": c.Mirror != nil && len(c.Mirror.promoted) > 0,
+		"MirrorRecordsLeftBehind": c.Mirror != nil && (len(c.Mirror.promoted) > 0 || slices.ContainsFunc(c.stored(), func(t *Topic) bool { return t.orphaned })),
 	}
 	for _, kind := range sorted(c.view.Problems) {
 		if !expected[kind] {

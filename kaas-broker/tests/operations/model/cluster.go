@@ -120,6 +120,7 @@ func (s *step) setLevel() error {
 func (s *step) leaveHighestLevel() error {
 	err := refuseIf(s.Mirror != nil, "a mirror exists")
 	for _, t := range s.stored() {
+		s.mayFailIf(t.orphaned)
 		if used := t.is(tiered) || t.mirrored; used && t.deletion == nil {
 			err = cmp.Or(err, fmt.Errorf("%s is tiered or mirrored", t.Name))
 		} else if used {

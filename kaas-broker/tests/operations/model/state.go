@@ -64,6 +64,7 @@ type Topic struct {
 	created  time.Time
 	follows  bool // a mirror
 	mirrored bool // it follows, or was promoted by the present mirror
+	orphaned bool // it was restored after the deletion of its mirror, which promotes it within seconds
 	deletion *deletion
 	// adopted means that an adoption of the remote store may just have protected its objects.
 	adopted bool

@@ -161,7 +161,7 @@ func (s *step) restoreTopic() error {
 	s.purge(t)
 	s.Topics[t.Name], t.deletion = t, nil
 	if t.follows && s.Mirror == nil { // the deletion of its mirror has promoted it
-		t.mirrored = false
+		t.mirrored, t.orphaned = false, true
 		s.detach(t)
 	}
 	s.touch(t)
