@@ -17,6 +17,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testwait"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/harness"
 	"github.com/kaas-rs/kaas/kaas-broker/tests/internal/stalls"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
 )
 
 const partitions = 6
@@ -165,7 +166,8 @@ func (l *faultRun) play(number int) {
 	l.check(l.records, l.ledger, retrying, once...)
 	l.check(orders, ordersLedger, nil, ordering)
 	admin.judge()
-	harness.Eventually(l.t, waitTimeout, l.cluster.Problems)
+	// Repeated freezes stay a problem for the whole window.
+	harness.Eventually(l.t, office.EvidenceWindow+waitTimeout, l.cluster.Problems)
 	for _, topic := range []string{l.records, orders, copies} {
 		admin.delete(topic)
 	}
