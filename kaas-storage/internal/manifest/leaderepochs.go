@@ -22,7 +22,7 @@ func (l LeaderEpochs) Note(e logdir.Epoch, first int64) LeaderEpochs {
 	if n := len(l); n > 0 && l[n-1].Epoch >= e {
 		return l
 	}
-	return append(l, epochStart{e, first}).withoutEmpty()
+	return append(l, epochStart{e, first})
 }
 
 // withoutEmpty drops the epoch that Trim keeps for an empty log, once the next one begins at its offset.
@@ -99,7 +99,7 @@ func (l LeaderEpochs) End(asked, current logdir.Epoch, logEnd int64) (logdir.Epo
 	return l[i].Epoch, l[i+1].First
 }
 
-// Below returns a copy without the epochs that begin at or after end.
+// Below returns a copy with the epochs of the records below end.
 func (l LeaderEpochs) Below(end int64) LeaderEpochs {
-	return slices.DeleteFunc(slices.Clone(l), func(e epochStart) bool { return e.First >= end })
+	return slices.DeleteFunc(slices.Clone(l.withoutEmpty()), func(e epochStart) bool { return e.First >= end })
 }
