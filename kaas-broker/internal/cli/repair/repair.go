@@ -153,6 +153,9 @@ func (r *repair) writeRows(ctx context.Context, topics []*topic) error {
 	if err != nil {
 		return fmt.Errorf("write the assignment: %w", err)
 	}
+	for _, t := range topics {
+		r.storeSettings(t)
+	}
 	return nil
 }
 

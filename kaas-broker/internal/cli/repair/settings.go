@@ -33,6 +33,29 @@ func (r *repair) storedSettings(t *topic) (copies []map[string]string, _ error) 
 	return copies, nil
 }
 
+// storeSettings writes a topic's settings beside its data, where a later rebuild needs them. A
+// restored volume has none, and the controller writes them only in the background.
+//
+// Atomic? Yes, a rename. Repeatable? Yes. Other writers? The lock excludes them, and the next
+// controller corrects a frozen one's late write. Names again? The topic's id is in the path.
+func (r *repair) storeSettings(t *topic) {
+	written := make(map[string]bool)
+	for _, p := range t.row.Partitions {
+		name := p.Home().Volume
+		if written[name] || t.row.State != assignment.Live {
+			continue
+		}
+		written[name] = true
+		stored, err := topicdir.ReadConfig(r.Volumes[name], t.onDisk())
+		if err == nil && maps.Equal(stored, t.row.Config) {
+			continue
+		}
+		if err := topicdir.WriteConfig(r.Volumes[name], t.onDisk(), t.row.Config); err != nil {
+			r.reportf("volume %s: %v; the active controller will try again", name, err)
+		}
+	}
+}
+
 // reviewSettings pauses the cleanup of a topic whose settings may be outdated. If the assignment is
 // the older side, the topic first gets the settings from its directory.
 func (r *repair) reviewSettings(t *topic, listed bool) error {

@@ -17,11 +17,12 @@ import (
 // writeConfigs writes the configuration of each topic into its directories, on each volume that has
 // partitions of it, where people and tools find it beside the data. Only a repair reads it. It goes
 // from topic to topic slowly, so that it does not delay other disk I/O. It reports whether
-// a write has failed. The next call repeats that, and those whose volume is back.
+// a file is still unwritten. The next call repeats the writes whose volumes are online.
 func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) (incomplete bool) {
 	for _, t := range a.Topics() {
 		known := s.files[t.ID]
 		if t.State != assignment.Live || known.topic == t && !slices.ContainsFunc(known.unwritten, s.isOpen) || ctx.Err() != nil {
+			incomplete = incomplete || t.State == assignment.Live && len(known.unwritten) > 0
 			continue
 		}
 		now := shown{topic: t}
@@ -34,9 +35,9 @@ func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) (inc
 			if err == nil {
 				continue
 			}
-			now.unwritten = append(now.unwritten, name)
+			now.unwritten, incomplete = append(now.unwritten, name), true
 			if !errors.Is(err, volumes.ErrOffline) && !errors.Is(err, volumes.ErrUnknown) {
-				failed, incomplete = errors.Join(failed, err), true
+				failed = errors.Join(failed, err)
 			}
 		}
 		s.files[t.ID] = now

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -33,6 +34,24 @@ func TestFailedWriteOfAConfigFileIsRetried(t *testing.T) {
 		time.Sleep(time.Minute)
 		if problems := p.Problems(); len(problems) != 0 {
 			t.Errorf("problems a minute later: %v", problems)
+		}
+	})
+}
+
+func TestConfigFileIsWrittenWhenItsVolumeIsBack(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := startPooled(t)
+		topic, err := p.create("t", 1, map[string]string{"kaas.volumes": "bulk"})
+		must(t, err)
+		p.setOffline("bulk")
+		must(t, p.set("t", "retention.ms", "1000"))
+		defer p.run(t)()
+		time.Sleep(5 * time.Minute)
+		p.isBack("bulk")
+		time.Sleep(time.Minute)
+		stored, err := topicdir.ReadConfig(p.open["bulk"], topicdir.Topic{Name: "t", ID: topic.ID})
+		if stored["retention.ms"] != "1000" {
+			t.Errorf("a minute later, the volume has the settings %v: %v", stored, err)
 		}
 	})
 }
