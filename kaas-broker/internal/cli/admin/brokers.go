@@ -22,8 +22,8 @@ var (
 	errUnfinished  = errors.New("the request stays in effect")
 )
 
-// SetDrained drains a broker and waits until it leads nothing, or ends its drain. A dry run only
-// checks that the broker is running.
+// SetDrained drains a broker and waits until it leads nothing, or ends its drain. A dry run
+// checks that the broker is running, and that another one could take its partitions.
 func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool) Outcome {
 	o := Outcome{Name: fmt.Sprint("broker ", id), Action: Undrained}
 	if drained {
@@ -33,11 +33,14 @@ func (c *Client) SetDrained(ctx context.Context, id int32, drained, dryRun bool)
 	if err == nil && dryRun {
 		err = MayAlterCluster(ctx, c.raw)
 	}
+	broker := route.To(ctx, c.raw, id)
+	if err == nil && dryRun && drained {
+		err = checkSuccessor(ctx, broker, id)
+	}
 	if err != nil || dryRun {
 		o.finish(dryRun, err)
 		return o
 	}
-	broker := route.To(ctx, c.raw, id)
 	if err = requestDrain(ctx, broker, id, drained); err == nil {
 		err = retry(ctx, func() error {
 			_, roles, err := describeBrokers(ctx, broker)
@@ -115,6 +118,15 @@ func (c *Client) checkRunning(ctx context.Context, id int32) error {
 		return fmt.Errorf("it is not running; the live brokers are %v", live)
 	}
 	return nil
+}
+
+func checkSuccessor(ctx context.Context, broker kmsg.Requestor, id int32) error {
+	_, roles, err := describeBrokers(ctx, broker)
+	succeeds := func(r adminapi.BrokerRole) bool { return r.Broker != id && outranksDrained(r) }
+	if err == nil && !slices.ContainsFunc(roles, succeeds) {
+		return errors.New("no other broker can take its partitions")
+	}
+	return err
 }
 
 func requestDrain(ctx context.Context, broker kmsg.Requestor, id int32, drained bool) error {

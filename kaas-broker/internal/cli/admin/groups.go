@@ -178,6 +178,9 @@ func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedG
 			continue
 		}
 		end, err := offsetOf(ends, unknown[lag.Topic], lag.Topic, lag.Partition)
+		if isDeleted(err) {
+			continue
+		}
 		g.Lag += max(lag.Lag, 0)
 		one := PartitionLag{lag.Topic, lag.Partition, lag.Commit.At, end, lag.Lag, nil, errorText(cmp.Or(err, lag.Err))}
 		if owner := owners[topicPartition{lag.Topic, lag.Partition}]; owner != nil {
@@ -187,6 +190,9 @@ func (c *Client) addLag(ctx context.Context, g *Group, described kadm.DescribedG
 		g.Partitions = append(g.Partitions, one)
 	}
 }
+
+// isDeleted recognizes the partitions of a deleted topic, which a member keeps until it rebalances.
+func isDeleted(err error) bool { return errors.Is(err, kerr.UnknownTopicOrPartition) }
 
 // checkTopic fails if a topic is named and does not exist.
 func (c *Client) checkTopic(ctx context.Context, topic string) error {

@@ -82,6 +82,9 @@ func (c *Client) addShareLag(ctx context.Context, g *Group, share *shareGroup, t
 				o.StartOffset, o.Lag = -1, -1
 			}
 			end, err := offsetOf(ends, unknown, name, index)
+			if isDeleted(err) {
+				continue
+			}
 			g.Partitions = append(g.Partitions, PartitionLag{name, index, o.StartOffset, end, o.Lag, nil, errorText(cmp.Or(o.Err, err))})
 			g.Lag += max(o.Lag, 0)
 		}

@@ -180,9 +180,6 @@ func (c *Cluster) dropGroup(name string) {
 }
 
 func (s *step) describeGroup() error {
-	// A member keeps the partitions of a deleted topic until its next rebalance, and their lag is an error.
-	g := s.Groups[s.Args[0]]
-	s.mayFailIf(g != nil && g.Topic != "" && s.Topics[g.Topic] == nil)
 	return undefinedIf(!s.isListed(s.Args[0]))
 }
 
