@@ -98,6 +98,14 @@ func (g *generator) firstLines() (lines []string) {
 			"admin: kaas acls create ada --allow='all topic *' --allow='all group *' --allow='all transactional-id *' --allow='alter cluster'",
 			"admin: kaas acls create bob --allow='read,create,delete topic *' --allow='write topic or*' --allow='read group *'")
 	}
+	// Otherwise the other steps take the names first, and few topics are ever mirrored or promoted.
+	if topic := g.topics[1]; g.features["mirror"] && g.IntN(3) > 0 {
+		lines = append(lines, "source: kaas topics create "+topic, line("source: produce %s 0 %s", topic, g.record()),
+			line("admin: kaas mirror create %s --source-config=source", mirrorName))
+		if g.IntN(2) == 0 {
+			lines = append(lines, line("admin: kaas mirror promote %s %s", mirrorName, topic))
+		}
+	}
 	return append(lines, "admin: kaas topics create orders --partitions=2"+g.configFlags())
 }
 
