@@ -96,6 +96,12 @@ const skippedNumbers = 1_000_000
 
 // aboveAll returns a number that no broker has taken, when the highest one is not known for certain.
 // Counters grow by far less than one a millisecond, so the time is also above an earlier result.
+// A result ahead of the time would break that, and is only for a clock that is behind. It still
+// depends on the time, so that two restores of one snapshot get different numbers.
 func aboveAll(highest int64, now time.Time) int64 {
-	return max(highest+skippedNumbers, now.UnixMilli())
+	clock := max(now.UnixMilli(), 0)
+	if clock > max(highest, skippedNumbers) {
+		return clock
+	}
+	return highest + skippedNumbers + clock%skippedNumbers
 }
