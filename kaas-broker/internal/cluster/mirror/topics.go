@@ -65,9 +65,12 @@ func (o *observations) noteListing(l listing) {
 // missing names the source's topics that the mirror should copy and does not, sorted.
 func (m *mirror) missing(l listing) (names []string) {
 	d, a := m.definition(), m.Assignments.Current()
+	// The patterns may have changed since the listing, which a paused mirror does not repeat.
+	included, excluded := matcher(d.Topics), matcher(d.ExcludeTopics)
 	for name, t := range l.topics {
 		row, exists := a.Named(name)
-		if t.selected && !d.Final && !has(d.Promoted, name) && (!exists || row.Mirror.Name != m.name) {
+		selected := t.selected && included(name) && !excluded(name)
+		if selected && !d.Final && !has(d.Promoted, name) && (!exists || row.Mirror.Name != m.name) {
 			names = append(names, name)
 		}
 	}
