@@ -23,6 +23,9 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		}
 		t.Config["retention.ms"], t.Config["retention.bytes"] = "-1", "-1"
 	}
+	if t.adopted && t.follows && seen.Config[tiered] == "true" { // the mirror has reset the retention
+		t.Config[tiered] = "true"
+	}
 	if t.mayPause && seen.Config[cleanupPaused] == "true" {
 		t.Config[cleanupPaused] = "true"
 	}

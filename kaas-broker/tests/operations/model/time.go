@@ -105,8 +105,9 @@ func (m *Model) age(c *Cluster) {
 		end := s.taken.Add(s.keep)
 		m.expire(&s.expiry, m.since(end) >= 0, m.since(end) > time.Minute && end.After(m.started) && !m.distrusted)
 	}
-	for _, t := range c.Transactions {
-		m.expire(&t.expiry, false, !m.now.Before(t.deadline))
+	for id, t := range c.Transactions {
+		late := !m.now.Before(t.deadline)
+		m.expire(&t.expiry, late, late && (!m.distrusted || m.since(m.started) > TransactionTimeout(id)))
 	}
 	c.eachPartition(func(t *Topic, p *Partition) {
 		if t.deletion == nil {
