@@ -194,6 +194,8 @@ func (c *Client) addOffsets(ctx context.Context, t *Topic) {
 func offsetOf(offsets kadm.ListedOffsets, listErr error, topic string, partition int32) (int64, error) {
 	listed, found := offsets.Lookup(topic, partition)
 	switch {
+	case !found && listErr == nil && len(offsets[topic]) > 0:
+		return -1, kerr.UnknownTopicOrPartition
 	case !found:
 		return -1, cmp.Or(listErr, errNoAnswer)
 	case listed.Err != nil:
