@@ -136,6 +136,7 @@ func (r *request) acknowledge() (output string, _ error) {
 		if err != nil {
 			return output, err
 		}
+		outputBefore, leftBefore := output, left
 		accepted := kmsg.ShareAcknowledgeRequestTopicPartition{Partition: partition}
 		for _, row := range partitionsOf(fetched) {
 			records, _, err := decode(&kmsg.FetchResponseTopicPartition{RecordBatches: row.Records}, 0, kgo.ReadUncommitted())
@@ -159,7 +160,10 @@ func (r *request) acknowledge() (output string, _ error) {
 		} else {
 			closing.Topics = []kmsg.ShareAcknowledgeRequestTopic{{TopicID: id, Partitions: []kmsg.ShareAcknowledgeRequestTopicPartition{accepted}}}
 		}
-		if err := tell(r.client, leader, closing); err != nil {
+		err = tell(r.client, leader, closing)
+		if errors.Is(err, kerr.ShareSessionNotFound) { // the partition has moved, so fetch again
+			output, left, empty = outputBefore, leftBefore, empty+1
+		} else if err != nil {
 			return output, err
 		}
 	}

@@ -74,7 +74,7 @@ func (s *step) clone() error {
 		return err
 	}
 	for _, p := range t.Partitions {
-		s.mayFailIf(p.evicted)
+		s.mayFailIf(p.evicted || p.localStart > p.start) // a trim of remote records may be pending
 		if p.localStart > p.start && !p.trimmed {
 			return errors.New("records are only in remote storage")
 		}

@@ -206,7 +206,8 @@ func (s *step) inspect() error {
 	if err != nil {
 		return errors.Join(err, errUndefined)
 	}
-	if len(s.Transactions)+len(s.Model.Source.Transactions) == 0 {
+	// A paused mirror lacks the marker of a transaction that has ended on the source.
+	if len(s.Transactions)+len(s.Model.Source.Transactions) == 0 && p.stable() == p.end {
 		s.prints(fmt.Sprintf("the epoch ends at %d; 0 open transactions", p.end))
 	}
 	return nil
