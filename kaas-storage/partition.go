@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"iter"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -187,6 +188,17 @@ func (p *Partition) Size() int64 {
 		size += s.Committed.Load()
 	}
 	return size
+}
+
+// SegmentSizes yields the readable bytes of each local segment, the oldest first. It takes no lock.
+func (p *Partition) SegmentSizes() iter.Seq[int64] {
+	return func(yield func(int64) bool) {
+		for _, s := range *p.segments.Load() {
+			if !yield(s.Committed.Load()) {
+				return
+			}
+		}
+	}
 }
 
 // EpochForOffset returns the leader epoch under which the record at offset was appended, NoEpoch
