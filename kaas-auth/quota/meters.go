@@ -1,6 +1,7 @@
 package quota
 
 import (
+	"cmp"
 	"hash/maphash"
 	"net/netip"
 	"sync"
@@ -24,7 +25,8 @@ const (
 type Meters struct {
 	now    func() time.Time
 	seed   maphash.Seed
-	limits atomic.Pointer[limits] // nil: nothing is limited
+	limits atomic.Pointer[limits]    // nil: nothing is limited
+	group  func(Kind, string) string // see Share; may be nil
 
 	mutex   sync.Mutex
 	buckets map[owner]*bucket
@@ -49,6 +51,11 @@ func New(now func() time.Time) *Meters {
 // Apply replaces all quotas. What clients owe, they still owe.
 func (m *Meters) Apply(quotas []auth.Quota) { m.limits.Store(newLimits(quotas)) }
 
+// Share makes users with the same group count against one bucket, each at the rate of its own quota.
+// group returns "" for a user without one, and must be fast. Quotas for a user's client ids are not
+// shared. Call Share before any other method.
+func (m *Meters) Share(group func(kind Kind, user string) string) { m.group = group }
+
 // Limited reports whether there is any quota.
 func (m *Meters) Limited() bool { return m.limits.Load() != nil }
 
@@ -56,7 +63,7 @@ func (m *Meters) Limited() bool { return m.limits.Load() != nil }
 // asks.
 func (m *Meters) Use(kind Kind, c Client, amount float64) time.Duration {
 	if l := m.limits.Load(); l != nil {
-		if rate, shared := l.find(kind, c); rate > 0 {
+		if rate, shared := m.find(l, kind, c); rate > 0 {
 			return m.use(m.ownerOf(kind, shared), rate, amount)
 		}
 	}
@@ -67,7 +74,7 @@ func (m *Meters) Use(kind Kind, c Client, amount float64) time.Duration {
 // client gets nothing.
 func (m *Meters) Take(kind Kind, c Client, amount float64) (wait time.Duration) {
 	if l := m.limits.Load(); l != nil {
-		if rate, shared := l.find(kind, c); rate > 0 {
+		if rate, shared := m.find(l, kind, c); rate > 0 {
 			return m.take(m.ownerOf(kind, shared), rate, amount)
 		}
 	}
@@ -83,7 +90,7 @@ func (m *Meters) Hold(kind Kind, c Client, maxWait time.Duration) time.Duration 
 	if l == nil {
 		return 0
 	}
-	rate, shared := l.find(kind, c)
+	rate, shared := m.find(l, kind, c)
 	if rate == 0 {
 		return 0
 	}
@@ -111,7 +118,7 @@ func (m *Meters) Connect(address netip.Addr) bool {
 // limited is false without a quota.
 func (m *Meters) Window(kind Kind, c Client) (amount float64, limited bool) {
 	if l := m.limits.Load(); l != nil {
-		rate, _ := l.find(kind, c)
+		rate, _ := m.find(l, kind, c)
 		return free * rate, rate > 0
 	}
 	return 0, false
@@ -121,7 +128,7 @@ func (m *Meters) Window(kind Kind, c Client) (amount float64, limited bool) {
 // without a quota.
 func (m *Meters) Owner(kind Kind, c Client) Client {
 	if l := m.limits.Load(); l != nil {
-		_, shared := l.find(kind, c)
+		_, shared := m.find(l, kind, c)
 		return shared
 	}
 	return Client{}
@@ -132,6 +139,13 @@ func (m *Meters) Len() int {
 	m.mutex.Lock()
 	defer m.mutex.Unlock()
 	return len(m.buckets)
+}
+
+func (m *Meters) find(l *limits, kind Kind, c Client) (rate float64, shared Client) {
+	if rate, shared = l.find(kind, c); m.group != nil && shared.User != "" && shared.ID == "" {
+		shared.User = cmp.Or(m.group(kind, shared.User), shared.User)
+	}
+	return rate, shared
 }
 
 func (m *Meters) ownerOf(kind Kind, shared Client) owner {
