@@ -43,12 +43,20 @@ type DeclaredUser struct {
 }
 
 // TopicLimit applies to all topics whose names begin with a prefix, however they are created or
-// changed. They cannot name or select a further reserved volume. Limits only refuse growth.
+// changed. They cannot name or select a further reserved volume. Limits refuse growth, and delete no
+// live topic.
 type TopicLimit struct {
 	// Prefix is empty for a topic without limits.
 	Prefix string
-	// MaxPartitions is the limit for all of these topics together.
+	// Team names the owner of the prefix in messages. Empty: the prefix does.
+	Team string
+	// MaxPartitions is the limit for all of these topics together. Soft-deleted topics may have as
+	// many partitions again; beyond that, the oldest are purged.
 	MaxPartitions int
+	// MaxBytes limits the local bytes of their live and soft-deleted topics, in which each closed
+	// segment counts as at least 1 MiB. At the limit, soft-deleted topics are purged if that is
+	// enough. Otherwise Produce and clones are refused, a few heartbeats late. 0: no limit.
+	MaxBytes int64
 	// Unread means that their declarations have not been read, so none is created automatically.
 	Unread bool
 }

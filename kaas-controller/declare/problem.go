@@ -18,6 +18,8 @@ type Problem struct {
 	Volume string `json:"volume,omitempty"`
 	// Topic is the name of the topic that Message names, if any.
 	Topic string `json:"topic,omitempty"`
+	// Prefix is that of the TopicLimit that Message is about, if any.
+	Prefix string `json:"prefix,omitempty"`
 	// TopicID and Partition identify a damaged partition. A coordinator partition has no id.
 	TopicID   uuid.UUID `json:"topicId,omitzero"`
 	Partition int32     `json:"partition,omitempty"`

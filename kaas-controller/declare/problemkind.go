@@ -62,6 +62,13 @@ const (
 	OtherProblem ProblemKind = "Other"
 	// VolumeAlmostFull means that less than a tenth of a volume is free.
 	VolumeAlmostFull ProblemKind = "VolumeAlmostFull"
+	// TeamFull means that the topics of a prefix have reached TopicLimit.MaxBytes, and refuse records.
+	// It is a warning, because the cluster is healthy and serves all other topics.
+	TeamFull ProblemKind = "TeamFull"
+	// TeamAlmostFull means that the topics of a prefix use at least 80% of TopicLimit.MaxBytes.
+	TeamAlmostFull ProblemKind = "TeamAlmostFull"
+	// TeamsOvercommitted means that the sum of all TopicLimit.MaxBytes exceeds the volumes.
+	TeamsOvercommitted ProblemKind = "TeamsOvercommitted"
 	// CommitsSlow means that writes to a volume are slow, or that its file calls hang.
 	CommitsSlow ProblemKind = "CommitsSlow"
 	// CompactionFailing means that a partition's last compaction failed or skipped batches.
@@ -161,6 +168,9 @@ var problemClasses = [...]ProblemClass{
 	{MirrorStalled, SeverityError, ScopeCluster, "KaasMirrorStalled"},
 	{OtherProblem, SeverityError, ScopeBroker, "KaasProblem"},
 	{VolumeAlmostFull, SeverityWarning, ScopeSubject, "KaasVolumeAlmostFull"},
+	{TeamFull, SeverityWarning, ScopeCluster, "KaasTeamFull"},
+	{TeamAlmostFull, SeverityWarning, ScopeCluster, "KaasTeamAlmostFull"},
+	{TeamsOvercommitted, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{BackupFailed, SeverityWarning, ScopeCluster, "KaasBackupFailed"},
 	{CommitsSlow, SeverityWarning, ScopeCluster, "KaasCommitsSlow"},
 	{CompactionFailing, SeverityWarning, ScopeCluster, "KaasProblem"},

@@ -70,6 +70,9 @@ type Report struct {
 	// Load is the latest measurement; a session sends it only when the pointer changes. While an
 	// available broker reports nil, no partition moves for load.
 	Load *Load
+	// Sizes are those of the led partitions whose prefix has a byte limit. A session may leave out
+	// those that have not changed, for up to SizeInterval.
+	Sizes []PartitionSize
 	// Led lists all partitions that the broker leads now, in any order and without duplicates. The
 	// controller takes ownership of the slice.
 	Led []Led

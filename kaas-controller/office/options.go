@@ -31,6 +31,8 @@ type Options struct {
 	// It must not block. It is called again each second as long as that is so. nil: partitions are
 	// never moved.
 	Arrived func([]Led)
+	// Sizes is called with each Report.Sizes that is not empty. It must not block. May be nil.
+	Sizes func([]PartitionSize)
 	// Dead lists brokers that count as dead until they join: the replaced controller, if its
 	// heartbeat had stopped or its port refused connections. A controller that removed its
 	// heartbeat is not dead.

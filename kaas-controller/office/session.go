@@ -56,6 +56,9 @@ func (s *session) Report(r Report) {
 	if b.session != s || b.left {
 		return
 	}
+	if record := s.office.options.Sizes; record != nil && len(r.Sizes) > 0 {
+		record(r.Sizes)
+	}
 	// Sorted, so that a report that differs only in order does not trigger a new plan each second.
 	slices.SortFunc(r.Led, compareLed)
 	b.heard = time.Now()

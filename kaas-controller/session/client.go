@@ -43,6 +43,9 @@ type ClientOptions struct {
 	// must ignore outdated ones too. It is not called while the controller is in this process. It
 	// may be nil.
 	Decide func(*policy.Policy)
+	// Usage is called with each ServerOptions.Usage that arrives, and must not block. It is not
+	// called while the controller is in this process. It may be nil.
+	Usage func(*office.Usage)
 	// Report returns this broker's state; its slice must not be modified afterwards. ReportChanged
 	// receives when that should be reported at once.
 	Report        func() office.Report

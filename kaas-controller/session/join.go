@@ -130,6 +130,9 @@ func (c *Client) receive(ctx context.Context, stream *clientStream, silent *time
 		if err != nil {
 			return last != nil, err
 		}
+		if usage := response.GetUsage(); usage != nil && c.options.Usage != nil {
+			c.options.Usage(decodeUsage(usage))
+		}
 		last = next
 	}
 }
@@ -146,9 +149,11 @@ func (c *Client) send(ctx context.Context, stream *clientStream, hello office.He
 	}
 	known := led{}
 	var sentLoad *office.Load
+	var sizes sentSizes
 	_ = c.report(ctx, func(r office.Report) error {
 		r.RoundTrip, _ = c.RoundTrip()
 		report := known.encode(r)
+		report.Sizes = sizes.encode(r.Sizes)
 		if r.Load != nil && r.Load != sentLoad {
 			report.Load, sentLoad = encodeLoad(r.Load), r.Load
 		}

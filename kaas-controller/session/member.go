@@ -52,7 +52,7 @@ func (s service) Session(ctx context.Context, stream *stream) error {
 		cancel(err)
 		heard <- err
 	}()
-	sendErr := tell(ctx, stream, c, member, &clock, d.policy)
+	sendErr := tell(ctx, stream, c, member, &clock, d.policy, sentUsage{newest: s.options.Usage})
 	_ = c.stream.SetReadDeadline(time.Now().Add(-time.Second)) // ends listen, if it still runs
 	err = <-heard
 	silent := errors.Is(err, os.ErrDeadlineExceeded)
@@ -85,7 +85,7 @@ func listen(stream *stream, c caller, member office.Member, clock *echo) error {
 
 // tell sends assignments until ctx or the session ends, and each policy before the assignment that
 // names it. While one is sent, newer ones replace each other, so that a slow reader costs no memory.
-func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, decided func() *policy.Policy) error {
+func tell(ctx context.Context, stream *stream, c caller, member office.Member, clock *echo, decided func() *policy.Policy, usage sentUsage) error {
 	send := func(response *controllerv1.SessionResponse) error {
 		_ = c.stream.SetWriteDeadline(time.Now().Add(silence))
 		response.Echo = clock.now()
@@ -98,7 +98,7 @@ func tell(ctx context.Context, stream *stream, c caller, member office.Member, c
 		if err != nil {
 			return err
 		}
-		response := &controllerv1.SessionResponse{}
+		response := &controllerv1.SessionResponse{Usage: usage.encode(next == nil)}
 		switch {
 		case next == nil: // a heartbeat
 		case sent == nil:

@@ -124,7 +124,10 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 	if len(m.GetLost())+len(m.GetLed()) > 0 {
 		r.list()
 	}
-	var err error
+	sizes, err := decodeSizes(m.GetSizes())
+	if err != nil {
+		return office.Report{}, err
+	}
 	if r.load, err = decodeLoad(m.GetLoad(), r.load); err != nil {
 		return office.Report{}, err
 	}
@@ -134,6 +137,7 @@ func (r *reports) decode(m *controllerv1.Report) (office.Report, error) {
 		RoundTrip: time.Duration(m.GetRoundTripNs()),
 		Standby:   assignment.Standby(m.GetStandby()), Probes: mapAll(m.GetProbes(), decodeProbe), Load: r.load,
 		Evidence: decodeEvidence(m.GetEvidence()),
+		Sizes:    sizes,
 		Led:      slices.Clone(r.all), // the controller keeps the slice
 	}, nil
 }

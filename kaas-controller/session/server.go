@@ -34,13 +34,15 @@ type Controller struct {
 	Epoch   int32
 }
 
-// ServerOptions supply the data for a server's answers. All are required except Session and Logger.
+// ServerOptions supply the data for a server's answers. All are required except Session, Usage and
+// Logger.
 type ServerOptions struct {
 	ClusterID  string
 	Current    func() *assignment.Assignment // the newest that this broker knows, never nil
 	Controller func() (Controller, bool)     // false: none is known
 	InOffice   func() bool                   // this broker is the controller, perhaps before Open
 	Session    func() *Client                // for forwarding calls to the controller
+	Usage      func() *office.Usage          // the newest, for the sessions; nil while it is unknown
 	Logger     zerolog.Logger
 }
 

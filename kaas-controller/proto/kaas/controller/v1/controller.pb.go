@@ -124,6 +124,7 @@ type SessionResponse struct {
 	Content isSessionResponse_Content `protobuf_oneof:"content"`
 	// Echo is the clock of the last request, plus the time since that request arrived.
 	Echo          *int64 `protobuf:"varint,4,opt,name=echo,proto3,oneof" json:"echo,omitempty"`
+	Usage         *Usage `protobuf:"bytes,5,opt,name=usage,proto3" json:"usage,omitempty"` // missing: as before
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -199,6 +200,13 @@ func (x *SessionResponse) GetEcho() int64 {
 	return 0
 }
 
+func (x *SessionResponse) GetUsage() *Usage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
 type isSessionResponse_Content interface {
 	isSessionResponse_Content()
 }
@@ -223,6 +231,180 @@ func (*SessionResponse_Change) isSessionResponse_Content() {}
 
 func (*SessionResponse_Policy) isSessionResponse_Content() {}
 
+// Usage lists the topic prefixes that have a byte limit.
+type Usage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Prefixes      []*PrefixUsage         `protobuf:"bytes,1,rep,name=prefixes,proto3" json:"prefixes,omitempty"` // sorted
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Usage) Reset() {
+	*x = Usage{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Usage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Usage) ProtoMessage() {}
+
+func (x *Usage) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Usage.ProtoReflect.Descriptor instead.
+func (*Usage) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Usage) GetPrefixes() []*PrefixUsage {
+	if x != nil {
+		return x.Prefixes
+	}
+	return nil
+}
+
+type PrefixUsage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Prefix        string                 `protobuf:"bytes,1,opt,name=prefix,proto3" json:"prefix,omitempty"`
+	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Partial       bool                   `protobuf:"varint,3,opt,name=partial,proto3" json:"partial,omitempty"` // the sizes of some partitions are missing
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PrefixUsage) Reset() {
+	*x = PrefixUsage{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PrefixUsage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PrefixUsage) ProtoMessage() {}
+
+func (x *PrefixUsage) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PrefixUsage.ProtoReflect.Descriptor instead.
+func (*PrefixUsage) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *PrefixUsage) GetPrefix() string {
+	if x != nil {
+		return x.Prefix
+	}
+	return ""
+}
+
+func (x *PrefixUsage) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
+func (x *PrefixUsage) GetPartial() bool {
+	if x != nil {
+		return x.Partial
+	}
+	return false
+}
+
+// PartitionSize is what a partition counts against the byte limit of its prefix.
+type PartitionSize struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Topic         []byte                 `protobuf:"bytes,1,opt,name=topic,proto3" json:"topic,omitempty"` // the 16 bytes of its id
+	Partition     int32                  `protobuf:"varint,2,opt,name=partition,proto3" json:"partition,omitempty"`
+	Epoch         int32                  `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"` // of the leader that reports it
+	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PartitionSize) Reset() {
+	*x = PartitionSize{}
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PartitionSize) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PartitionSize) ProtoMessage() {}
+
+func (x *PartitionSize) ProtoReflect() protoreflect.Message {
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PartitionSize.ProtoReflect.Descriptor instead.
+func (*PartitionSize) Descriptor() ([]byte, []int) {
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *PartitionSize) GetTopic() []byte {
+	if x != nil {
+		return x.Topic
+	}
+	return nil
+}
+
+func (x *PartitionSize) GetPartition() int32 {
+	if x != nil {
+		return x.Partition
+	}
+	return 0
+}
+
+func (x *PartitionSize) GetEpoch() int32 {
+	if x != nil {
+		return x.Epoch
+	}
+	return 0
+}
+
+func (x *PartitionSize) GetBytes() int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return 0
+}
+
 // Hello identifies a broker.
 type Hello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -237,7 +419,7 @@ type Hello struct {
 
 func (x *Hello) Reset() {
 	*x = Hello{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[2]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +431,7 @@ func (x *Hello) String() string {
 func (*Hello) ProtoMessage() {}
 
 func (x *Hello) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[2]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +444,7 @@ func (x *Hello) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Hello.ProtoReflect.Descriptor instead.
 func (*Hello) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{2}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Hello) GetNode() int32 {
@@ -316,13 +498,14 @@ type Report struct {
 	Probes         []*Probe               `protobuf:"bytes,11,rep,name=probes,proto3" json:"probes,omitempty"`
 	Load           *Load                  `protobuf:"bytes,12,opt,name=load,proto3" json:"load,omitempty"`         // missing: as before
 	Evidence       *Evidence              `protobuf:"bytes,13,opt,name=evidence,proto3" json:"evidence,omitempty"` // missing: the broker measures no losses
+	Sizes          []*PartitionSize       `protobuf:"bytes,20,rep,name=sizes,proto3" json:"sizes,omitempty"`       // those that have changed, and all of them every 10 seconds
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Report) Reset() {
 	*x = Report{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[3]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -334,7 +517,7 @@ func (x *Report) String() string {
 func (*Report) ProtoMessage() {}
 
 func (x *Report) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[3]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -347,7 +530,7 @@ func (x *Report) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Report.ProtoReflect.Descriptor instead.
 func (*Report) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{3}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Report) GetApplied() *Version {
@@ -441,6 +624,13 @@ func (x *Report) GetEvidence() *Evidence {
 	return nil
 }
 
+func (x *Report) GetSizes() []*PartitionSize {
+	if x != nil {
+		return x.Sizes
+	}
+	return nil
+}
+
 // Evidence is how much of the last five minutes a broker has lost, apart from its volumes.
 type Evidence struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -453,7 +643,7 @@ type Evidence struct {
 
 func (x *Evidence) Reset() {
 	*x = Evidence{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -465,7 +655,7 @@ func (x *Evidence) String() string {
 func (*Evidence) ProtoMessage() {}
 
 func (x *Evidence) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[4]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -478,7 +668,7 @@ func (x *Evidence) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Evidence.ProtoReflect.Descriptor instead.
 func (*Evidence) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{4}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Evidence) GetPausedMs() int64 {
@@ -516,7 +706,7 @@ type Probe struct {
 
 func (x *Probe) Reset() {
 	*x = Probe{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -528,7 +718,7 @@ func (x *Probe) String() string {
 func (*Probe) ProtoMessage() {}
 
 func (x *Probe) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[5]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -541,7 +731,7 @@ func (x *Probe) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Probe.ProtoReflect.Descriptor instead.
 func (*Probe) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{5}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Probe) GetVolume() string {
@@ -590,7 +780,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -602,7 +792,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[6]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -615,7 +805,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{6}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Load) GetTotal() int64 {
@@ -643,7 +833,7 @@ type PartitionLoad struct {
 
 func (x *PartitionLoad) Reset() {
 	*x = PartitionLoad{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -655,7 +845,7 @@ func (x *PartitionLoad) String() string {
 func (*PartitionLoad) ProtoMessage() {}
 
 func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[7]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -668,7 +858,7 @@ func (x *PartitionLoad) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PartitionLoad.ProtoReflect.Descriptor instead.
 func (*PartitionLoad) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{7}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PartitionLoad) GetTopic() []byte {
@@ -705,7 +895,7 @@ type Led struct {
 
 func (x *Led) Reset() {
 	*x = Led{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +907,7 @@ func (x *Led) String() string {
 func (*Led) ProtoMessage() {}
 
 func (x *Led) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[8]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +920,7 @@ func (x *Led) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Led.ProtoReflect.Descriptor instead.
 func (*Led) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{8}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Led) GetTopic() []byte {
@@ -773,7 +963,7 @@ type Home struct {
 
 func (x *Home) Reset() {
 	*x = Home{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -785,7 +975,7 @@ func (x *Home) String() string {
 func (*Home) ProtoMessage() {}
 
 func (x *Home) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[9]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -798,7 +988,7 @@ func (x *Home) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Home.ProtoReflect.Descriptor instead.
 func (*Home) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{9}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Home) GetPartition() int32 {
@@ -833,7 +1023,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +1035,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[10]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +1048,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{10}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Version) GetEpoch() int32 {
@@ -890,7 +1080,7 @@ type Assignment struct {
 
 func (x *Assignment) Reset() {
 	*x = Assignment{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -902,7 +1092,7 @@ func (x *Assignment) String() string {
 func (*Assignment) ProtoMessage() {}
 
 func (x *Assignment) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[11]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -915,7 +1105,7 @@ func (x *Assignment) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Assignment.ProtoReflect.Descriptor instead.
 func (*Assignment) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{11}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Assignment) GetVersion() *Version {
@@ -976,7 +1166,7 @@ type Change struct {
 
 func (x *Change) Reset() {
 	*x = Change{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -988,7 +1178,7 @@ func (x *Change) String() string {
 func (*Change) ProtoMessage() {}
 
 func (x *Change) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[12]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1001,7 +1191,7 @@ func (x *Change) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Change.ProtoReflect.Descriptor instead.
 func (*Change) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{12}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Change) GetVersion() *Version {
@@ -1062,7 +1252,7 @@ type Brokers struct {
 
 func (x *Brokers) Reset() {
 	*x = Brokers{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1074,7 +1264,7 @@ func (x *Brokers) String() string {
 func (*Brokers) ProtoMessage() {}
 
 func (x *Brokers) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[13]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1087,7 +1277,7 @@ func (x *Brokers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Brokers.ProtoReflect.Descriptor instead.
 func (*Brokers) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{13}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Brokers) GetBrokers() []*Broker {
@@ -1106,7 +1296,7 @@ type Slots struct {
 
 func (x *Slots) Reset() {
 	*x = Slots{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1118,7 +1308,7 @@ func (x *Slots) String() string {
 func (*Slots) ProtoMessage() {}
 
 func (x *Slots) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[14]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1131,7 +1321,7 @@ func (x *Slots) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Slots.ProtoReflect.Descriptor instead.
 func (*Slots) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{14}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Slots) GetSlots() []*Partition {
@@ -1161,7 +1351,7 @@ type Broker struct {
 
 func (x *Broker) Reset() {
 	*x = Broker{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1173,7 +1363,7 @@ func (x *Broker) String() string {
 func (*Broker) ProtoMessage() {}
 
 func (x *Broker) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[15]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1186,7 +1376,7 @@ func (x *Broker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Broker.ProtoReflect.Descriptor instead.
 func (*Broker) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{15}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Broker) GetId() int32 {
@@ -1284,7 +1474,7 @@ type Endpoint struct {
 
 func (x *Endpoint) Reset() {
 	*x = Endpoint{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1296,7 +1486,7 @@ func (x *Endpoint) String() string {
 func (*Endpoint) ProtoMessage() {}
 
 func (x *Endpoint) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[16]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1309,7 +1499,7 @@ func (x *Endpoint) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Endpoint.ProtoReflect.Descriptor instead.
 func (*Endpoint) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{16}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Endpoint) GetName() string {
@@ -1351,7 +1541,7 @@ type Topic struct {
 
 func (x *Topic) Reset() {
 	*x = Topic{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1363,7 +1553,7 @@ func (x *Topic) String() string {
 func (*Topic) ProtoMessage() {}
 
 func (x *Topic) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[17]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1376,7 +1566,7 @@ func (x *Topic) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Topic.ProtoReflect.Descriptor instead.
 func (*Topic) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{17}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Topic) GetName() string {
@@ -1461,7 +1651,7 @@ type Mirror struct {
 
 func (x *Mirror) Reset() {
 	*x = Mirror{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1663,7 @@ func (x *Mirror) String() string {
 func (*Mirror) ProtoMessage() {}
 
 func (x *Mirror) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[18]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1676,7 @@ func (x *Mirror) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Mirror.ProtoReflect.Descriptor instead.
 func (*Mirror) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{18}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Mirror) GetName() string {
@@ -1519,7 +1709,7 @@ type Replicas struct {
 
 func (x *Replicas) Reset() {
 	*x = Replicas{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1531,7 +1721,7 @@ func (x *Replicas) String() string {
 func (*Replicas) ProtoMessage() {}
 
 func (x *Replicas) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[19]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1544,7 +1734,7 @@ func (x *Replicas) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Replicas.ProtoReflect.Descriptor instead.
 func (*Replicas) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{19}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Replicas) GetNodes() []int32 {
@@ -1569,7 +1759,7 @@ type Partition struct {
 
 func (x *Partition) Reset() {
 	*x = Partition{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1771,7 @@ func (x *Partition) String() string {
 func (*Partition) ProtoMessage() {}
 
 func (x *Partition) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[20]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1784,7 @@ func (x *Partition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Partition.ProtoReflect.Descriptor instead.
 func (*Partition) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{20}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Partition) GetVolume() string {
@@ -1656,7 +1846,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1668,7 +1858,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[21]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1681,7 +1871,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{21}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ConfirmRequest) GetNode() int32 {
@@ -1707,7 +1897,7 @@ type ConfirmResponse struct {
 
 func (x *ConfirmResponse) Reset() {
 	*x = ConfirmResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1909,7 @@ func (x *ConfirmResponse) String() string {
 func (*ConfirmResponse) ProtoMessage() {}
 
 func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[22]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1922,7 @@ func (x *ConfirmResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmResponse.ProtoReflect.Descriptor instead.
 func (*ConfirmResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{22}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ConfirmResponse) GetVersion() *Version {
@@ -1753,7 +1943,7 @@ type GetTopicRequest struct {
 
 func (x *GetTopicRequest) Reset() {
 	*x = GetTopicRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1765,7 +1955,7 @@ func (x *GetTopicRequest) String() string {
 func (*GetTopicRequest) ProtoMessage() {}
 
 func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[23]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1778,7 +1968,7 @@ func (x *GetTopicRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicRequest.ProtoReflect.Descriptor instead.
 func (*GetTopicRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{23}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *GetTopicRequest) GetNode() int32 {
@@ -1811,7 +2001,7 @@ type GetTopicResponse struct {
 
 func (x *GetTopicResponse) Reset() {
 	*x = GetTopicResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +2013,7 @@ func (x *GetTopicResponse) String() string {
 func (*GetTopicResponse) ProtoMessage() {}
 
 func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[24]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +2026,7 @@ func (x *GetTopicResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetTopicResponse.ProtoReflect.Descriptor instead.
 func (*GetTopicResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{24}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *GetTopicResponse) GetTopic() *Topic {
@@ -1854,7 +2044,7 @@ type DescribeClusterRequest struct {
 
 func (x *DescribeClusterRequest) Reset() {
 	*x = DescribeClusterRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1866,7 +2056,7 @@ func (x *DescribeClusterRequest) String() string {
 func (*DescribeClusterRequest) ProtoMessage() {}
 
 func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[25]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1879,7 +2069,7 @@ func (x *DescribeClusterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterRequest.ProtoReflect.Descriptor instead.
 func (*DescribeClusterRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{25}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
 }
 
 type DescribeClusterResponse struct {
@@ -1899,7 +2089,7 @@ type DescribeClusterResponse struct {
 
 func (x *DescribeClusterResponse) Reset() {
 	*x = DescribeClusterResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2101,7 @@ func (x *DescribeClusterResponse) String() string {
 func (*DescribeClusterResponse) ProtoMessage() {}
 
 func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[26]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2114,7 @@ func (x *DescribeClusterResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DescribeClusterResponse.ProtoReflect.Descriptor instead.
 func (*DescribeClusterResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{26}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DescribeClusterResponse) GetClusterId() string {
@@ -1999,7 +2189,7 @@ type ListBrokersRequest struct {
 
 func (x *ListBrokersRequest) Reset() {
 	*x = ListBrokersRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2011,7 +2201,7 @@ func (x *ListBrokersRequest) String() string {
 func (*ListBrokersRequest) ProtoMessage() {}
 
 func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[27]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2024,7 +2214,7 @@ func (x *ListBrokersRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersRequest.ProtoReflect.Descriptor instead.
 func (*ListBrokersRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{27}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ListBrokersRequest) GetForwarded() bool {
@@ -2044,7 +2234,7 @@ type ListBrokersResponse struct {
 
 func (x *ListBrokersResponse) Reset() {
 	*x = ListBrokersResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2246,7 @@ func (x *ListBrokersResponse) String() string {
 func (*ListBrokersResponse) ProtoMessage() {}
 
 func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[28]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2259,7 @@ func (x *ListBrokersResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListBrokersResponse.ProtoReflect.Descriptor instead.
 func (*ListBrokersResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{28}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ListBrokersResponse) GetBrokers() []*Broker {
@@ -2094,7 +2284,7 @@ type GetAssignmentRequest struct {
 
 func (x *GetAssignmentRequest) Reset() {
 	*x = GetAssignmentRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2106,7 +2296,7 @@ func (x *GetAssignmentRequest) String() string {
 func (*GetAssignmentRequest) ProtoMessage() {}
 
 func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[29]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2119,7 +2309,7 @@ func (x *GetAssignmentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentRequest.ProtoReflect.Descriptor instead.
 func (*GetAssignmentRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{29}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
 }
 
 type GetAssignmentResponse struct {
@@ -2131,7 +2321,7 @@ type GetAssignmentResponse struct {
 
 func (x *GetAssignmentResponse) Reset() {
 	*x = GetAssignmentResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2143,7 +2333,7 @@ func (x *GetAssignmentResponse) String() string {
 func (*GetAssignmentResponse) ProtoMessage() {}
 
 func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[30]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2156,7 +2346,7 @@ func (x *GetAssignmentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetAssignmentResponse.ProtoReflect.Descriptor instead.
 func (*GetAssignmentResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{30}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *GetAssignmentResponse) GetAssignment() *Assignment {
@@ -2178,7 +2368,7 @@ type GetPartitionRequest struct {
 
 func (x *GetPartitionRequest) Reset() {
 	*x = GetPartitionRequest{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2190,7 +2380,7 @@ func (x *GetPartitionRequest) String() string {
 func (*GetPartitionRequest) ProtoMessage() {}
 
 func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[31]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2203,7 +2393,7 @@ func (x *GetPartitionRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionRequest.ProtoReflect.Descriptor instead.
 func (*GetPartitionRequest) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{31}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *GetPartitionRequest) GetTopic() string {
@@ -2238,7 +2428,7 @@ type GetPartitionResponse struct {
 
 func (x *GetPartitionResponse) Reset() {
 	*x = GetPartitionResponse{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2250,7 +2440,7 @@ func (x *GetPartitionResponse) String() string {
 func (*GetPartitionResponse) ProtoMessage() {}
 
 func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[32]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2263,7 +2453,7 @@ func (x *GetPartitionResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetPartitionResponse.ProtoReflect.Descriptor instead.
 func (*GetPartitionResponse) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{32}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *GetPartitionResponse) GetPartition() *Partition {
@@ -2300,7 +2490,7 @@ type Move struct {
 
 func (x *Move) Reset() {
 	*x = Move{}
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2312,7 +2502,7 @@ func (x *Move) String() string {
 func (*Move) ProtoMessage() {}
 
 func (x *Move) ProtoReflect() protoreflect.Message {
-	mi := &file_kaas_controller_v1_controller_proto_msgTypes[33]
+	mi := &file_kaas_controller_v1_controller_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2515,7 @@ func (x *Move) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Move.ProtoReflect.Descriptor instead.
 func (*Move) Descriptor() ([]byte, []int) {
-	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{33}
+	return file_kaas_controller_v1_controller_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Move) GetTime() *timestamppb.Timestamp {
@@ -2366,22 +2556,34 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	"\x06report\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ReportH\x00R\x06report\x12\x19\n" +
 	"\x05clock\x18\x03 \x01(\x03H\x01R\x05clock\x88\x01\x01B\t\n" +
 	"\acontentB\b\n" +
-	"\x06_clock\"\xd0\x01\n" +
+	"\x06_clock\"\x81\x02\n" +
 	"\x0fSessionResponse\x12@\n" +
 	"\n" +
 	"assignment\x18\x01 \x01(\v2\x1e.kaas.controller.v1.AssignmentH\x00R\n" +
 	"assignment\x124\n" +
 	"\x06change\x18\x02 \x01(\v2\x1a.kaas.controller.v1.ChangeH\x00R\x06change\x12\x18\n" +
 	"\x06policy\x18\x03 \x01(\fH\x00R\x06policy\x12\x17\n" +
-	"\x04echo\x18\x04 \x01(\x03H\x01R\x04echo\x88\x01\x01B\t\n" +
+	"\x04echo\x18\x04 \x01(\x03H\x01R\x04echo\x88\x01\x01\x12/\n" +
+	"\x05usage\x18\x05 \x01(\v2\x19.kaas.controller.v1.UsageR\x05usageB\t\n" +
 	"\acontentB\a\n" +
-	"\x05_echo\"\xa1\x01\n" +
+	"\x05_echo\"D\n" +
+	"\x05Usage\x12;\n" +
+	"\bprefixes\x18\x01 \x03(\v2\x1f.kaas.controller.v1.PrefixUsageR\bprefixes\"U\n" +
+	"\vPrefixUsage\x12\x16\n" +
+	"\x06prefix\x18\x01 \x01(\tR\x06prefix\x12\x14\n" +
+	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x18\n" +
+	"\apartial\x18\x03 \x01(\bR\apartial\"o\n" +
+	"\rPartitionSize\x12\x14\n" +
+	"\x05topic\x18\x01 \x01(\fR\x05topic\x12\x1c\n" +
+	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x14\n" +
+	"\x05epoch\x18\x03 \x01(\x05R\x05epoch\x12\x14\n" +
+	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\"\xa1\x01\n" +
 	"\x05Hello\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\x03R\vincarnation\x12\x12\n" +
 	"\x04rack\x18\x03 \x01(\tR\x04rack\x12:\n" +
 	"\tlisteners\x18\x04 \x03(\v2\x1c.kaas.controller.v1.EndpointR\tlisteners\x12\x12\n" +
-	"\x04peer\x18\x05 \x01(\tR\x04peer\"\x84\x04\n" +
+	"\x04peer\x18\x05 \x01(\tR\x04peer\"\xbd\x04\n" +
 	"\x06Report\x125\n" +
 	"\aapplied\x18\x01 \x01(\v2\x1b.kaas.controller.v1.VersionR\aapplied\x12\x18\n" +
 	"\areached\x18\x02 \x01(\bR\areached\x12\x18\n" +
@@ -2396,7 +2598,8 @@ const file_kaas_controller_v1_controller_proto_rawDesc = "" +
 	" \x01(\tR\astandby\x121\n" +
 	"\x06probes\x18\v \x03(\v2\x19.kaas.controller.v1.ProbeR\x06probes\x12,\n" +
 	"\x04load\x18\f \x01(\v2\x18.kaas.controller.v1.LoadR\x04load\x128\n" +
-	"\bevidence\x18\r \x01(\v2\x1c.kaas.controller.v1.EvidenceR\bevidence\"\xc8\x01\n" +
+	"\bevidence\x18\r \x01(\v2\x1c.kaas.controller.v1.EvidenceR\bevidence\x127\n" +
+	"\x05sizes\x18\x14 \x03(\v2!.kaas.controller.v1.PartitionSizeR\x05sizes\"\xc8\x01\n" +
 	"\bEvidence\x12\x1b\n" +
 	"\tpaused_ms\x18\x01 \x01(\x03R\bpausedMs\x12D\n" +
 	"\blinks_ms\x18\x02 \x03(\v2).kaas.controller.v1.Evidence.LinksMsEntryR\alinksMs\x12\x1d\n" +
@@ -2585,113 +2788,119 @@ func file_kaas_controller_v1_controller_proto_rawDescGZIP() []byte {
 	return file_kaas_controller_v1_controller_proto_rawDescData
 }
 
-var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_kaas_controller_v1_controller_proto_msgTypes = make([]protoimpl.MessageInfo, 40)
 var file_kaas_controller_v1_controller_proto_goTypes = []any{
 	(*SessionRequest)(nil),          // 0: kaas.controller.v1.SessionRequest
 	(*SessionResponse)(nil),         // 1: kaas.controller.v1.SessionResponse
-	(*Hello)(nil),                   // 2: kaas.controller.v1.Hello
-	(*Report)(nil),                  // 3: kaas.controller.v1.Report
-	(*Evidence)(nil),                // 4: kaas.controller.v1.Evidence
-	(*Probe)(nil),                   // 5: kaas.controller.v1.Probe
-	(*Load)(nil),                    // 6: kaas.controller.v1.Load
-	(*PartitionLoad)(nil),           // 7: kaas.controller.v1.PartitionLoad
-	(*Led)(nil),                     // 8: kaas.controller.v1.Led
-	(*Home)(nil),                    // 9: kaas.controller.v1.Home
-	(*Version)(nil),                 // 10: kaas.controller.v1.Version
-	(*Assignment)(nil),              // 11: kaas.controller.v1.Assignment
-	(*Change)(nil),                  // 12: kaas.controller.v1.Change
-	(*Brokers)(nil),                 // 13: kaas.controller.v1.Brokers
-	(*Slots)(nil),                   // 14: kaas.controller.v1.Slots
-	(*Broker)(nil),                  // 15: kaas.controller.v1.Broker
-	(*Endpoint)(nil),                // 16: kaas.controller.v1.Endpoint
-	(*Topic)(nil),                   // 17: kaas.controller.v1.Topic
-	(*Mirror)(nil),                  // 18: kaas.controller.v1.Mirror
-	(*Replicas)(nil),                // 19: kaas.controller.v1.Replicas
-	(*Partition)(nil),               // 20: kaas.controller.v1.Partition
-	(*ConfirmRequest)(nil),          // 21: kaas.controller.v1.ConfirmRequest
-	(*ConfirmResponse)(nil),         // 22: kaas.controller.v1.ConfirmResponse
-	(*GetTopicRequest)(nil),         // 23: kaas.controller.v1.GetTopicRequest
-	(*GetTopicResponse)(nil),        // 24: kaas.controller.v1.GetTopicResponse
-	(*DescribeClusterRequest)(nil),  // 25: kaas.controller.v1.DescribeClusterRequest
-	(*DescribeClusterResponse)(nil), // 26: kaas.controller.v1.DescribeClusterResponse
-	(*ListBrokersRequest)(nil),      // 27: kaas.controller.v1.ListBrokersRequest
-	(*ListBrokersResponse)(nil),     // 28: kaas.controller.v1.ListBrokersResponse
-	(*GetAssignmentRequest)(nil),    // 29: kaas.controller.v1.GetAssignmentRequest
-	(*GetAssignmentResponse)(nil),   // 30: kaas.controller.v1.GetAssignmentResponse
-	(*GetPartitionRequest)(nil),     // 31: kaas.controller.v1.GetPartitionRequest
-	(*GetPartitionResponse)(nil),    // 32: kaas.controller.v1.GetPartitionResponse
-	(*Move)(nil),                    // 33: kaas.controller.v1.Move
-	nil,                             // 34: kaas.controller.v1.Evidence.LinksMsEntry
-	nil,                             // 35: kaas.controller.v1.Topic.ConfigEntry
-	nil,                             // 36: kaas.controller.v1.Topic.ReplicasEntry
-	(*timestamppb.Timestamp)(nil),   // 37: google.protobuf.Timestamp
-	(*durationpb.Duration)(nil),     // 38: google.protobuf.Duration
+	(*Usage)(nil),                   // 2: kaas.controller.v1.Usage
+	(*PrefixUsage)(nil),             // 3: kaas.controller.v1.PrefixUsage
+	(*PartitionSize)(nil),           // 4: kaas.controller.v1.PartitionSize
+	(*Hello)(nil),                   // 5: kaas.controller.v1.Hello
+	(*Report)(nil),                  // 6: kaas.controller.v1.Report
+	(*Evidence)(nil),                // 7: kaas.controller.v1.Evidence
+	(*Probe)(nil),                   // 8: kaas.controller.v1.Probe
+	(*Load)(nil),                    // 9: kaas.controller.v1.Load
+	(*PartitionLoad)(nil),           // 10: kaas.controller.v1.PartitionLoad
+	(*Led)(nil),                     // 11: kaas.controller.v1.Led
+	(*Home)(nil),                    // 12: kaas.controller.v1.Home
+	(*Version)(nil),                 // 13: kaas.controller.v1.Version
+	(*Assignment)(nil),              // 14: kaas.controller.v1.Assignment
+	(*Change)(nil),                  // 15: kaas.controller.v1.Change
+	(*Brokers)(nil),                 // 16: kaas.controller.v1.Brokers
+	(*Slots)(nil),                   // 17: kaas.controller.v1.Slots
+	(*Broker)(nil),                  // 18: kaas.controller.v1.Broker
+	(*Endpoint)(nil),                // 19: kaas.controller.v1.Endpoint
+	(*Topic)(nil),                   // 20: kaas.controller.v1.Topic
+	(*Mirror)(nil),                  // 21: kaas.controller.v1.Mirror
+	(*Replicas)(nil),                // 22: kaas.controller.v1.Replicas
+	(*Partition)(nil),               // 23: kaas.controller.v1.Partition
+	(*ConfirmRequest)(nil),          // 24: kaas.controller.v1.ConfirmRequest
+	(*ConfirmResponse)(nil),         // 25: kaas.controller.v1.ConfirmResponse
+	(*GetTopicRequest)(nil),         // 26: kaas.controller.v1.GetTopicRequest
+	(*GetTopicResponse)(nil),        // 27: kaas.controller.v1.GetTopicResponse
+	(*DescribeClusterRequest)(nil),  // 28: kaas.controller.v1.DescribeClusterRequest
+	(*DescribeClusterResponse)(nil), // 29: kaas.controller.v1.DescribeClusterResponse
+	(*ListBrokersRequest)(nil),      // 30: kaas.controller.v1.ListBrokersRequest
+	(*ListBrokersResponse)(nil),     // 31: kaas.controller.v1.ListBrokersResponse
+	(*GetAssignmentRequest)(nil),    // 32: kaas.controller.v1.GetAssignmentRequest
+	(*GetAssignmentResponse)(nil),   // 33: kaas.controller.v1.GetAssignmentResponse
+	(*GetPartitionRequest)(nil),     // 34: kaas.controller.v1.GetPartitionRequest
+	(*GetPartitionResponse)(nil),    // 35: kaas.controller.v1.GetPartitionResponse
+	(*Move)(nil),                    // 36: kaas.controller.v1.Move
+	nil,                             // 37: kaas.controller.v1.Evidence.LinksMsEntry
+	nil,                             // 38: kaas.controller.v1.Topic.ConfigEntry
+	nil,                             // 39: kaas.controller.v1.Topic.ReplicasEntry
+	(*timestamppb.Timestamp)(nil),   // 40: google.protobuf.Timestamp
+	(*durationpb.Duration)(nil),     // 41: google.protobuf.Duration
 }
 var file_kaas_controller_v1_controller_proto_depIdxs = []int32{
-	2,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
-	3,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
-	11, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	12, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
-	16, // 4: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
-	10, // 5: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
-	8,  // 6: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
-	8,  // 7: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
-	5,  // 8: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
-	6,  // 9: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
-	4,  // 10: kaas.controller.v1.Report.evidence:type_name -> kaas.controller.v1.Evidence
-	34, // 11: kaas.controller.v1.Evidence.links_ms:type_name -> kaas.controller.v1.Evidence.LinksMsEntry
-	7,  // 12: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
-	9,  // 13: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
-	10, // 14: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
-	15, // 15: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
-	20, // 16: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
-	17, // 17: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
-	10, // 18: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
-	10, // 19: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
-	13, // 20: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
-	14, // 21: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
-	17, // 22: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
-	10, // 23: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
-	15, // 24: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
-	20, // 25: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
-	16, // 26: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
-	37, // 27: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
-	38, // 28: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
-	38, // 29: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
-	10, // 30: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
-	35, // 31: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
-	20, // 32: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
-	37, // 33: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
-	36, // 34: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
-	18, // 35: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
-	10, // 36: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
-	17, // 37: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
-	10, // 38: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
-	15, // 39: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
-	11, // 40: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
-	20, // 41: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
-	33, // 42: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
-	37, // 43: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
-	19, // 44: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
-	0,  // 45: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
-	21, // 46: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
-	23, // 47: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
-	25, // 48: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
-	27, // 49: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
-	29, // 50: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
-	31, // 51: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
-	1,  // 52: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
-	22, // 53: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
-	24, // 54: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
-	26, // 55: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
-	28, // 56: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
-	30, // 57: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
-	32, // 58: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
-	52, // [52:59] is the sub-list for method output_type
-	45, // [45:52] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	5,  // 0: kaas.controller.v1.SessionRequest.hello:type_name -> kaas.controller.v1.Hello
+	6,  // 1: kaas.controller.v1.SessionRequest.report:type_name -> kaas.controller.v1.Report
+	14, // 2: kaas.controller.v1.SessionResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	15, // 3: kaas.controller.v1.SessionResponse.change:type_name -> kaas.controller.v1.Change
+	2,  // 4: kaas.controller.v1.SessionResponse.usage:type_name -> kaas.controller.v1.Usage
+	3,  // 5: kaas.controller.v1.Usage.prefixes:type_name -> kaas.controller.v1.PrefixUsage
+	19, // 6: kaas.controller.v1.Hello.listeners:type_name -> kaas.controller.v1.Endpoint
+	13, // 7: kaas.controller.v1.Report.applied:type_name -> kaas.controller.v1.Version
+	11, // 8: kaas.controller.v1.Report.led:type_name -> kaas.controller.v1.Led
+	11, // 9: kaas.controller.v1.Report.lost:type_name -> kaas.controller.v1.Led
+	8,  // 10: kaas.controller.v1.Report.probes:type_name -> kaas.controller.v1.Probe
+	9,  // 11: kaas.controller.v1.Report.load:type_name -> kaas.controller.v1.Load
+	7,  // 12: kaas.controller.v1.Report.evidence:type_name -> kaas.controller.v1.Evidence
+	4,  // 13: kaas.controller.v1.Report.sizes:type_name -> kaas.controller.v1.PartitionSize
+	37, // 14: kaas.controller.v1.Evidence.links_ms:type_name -> kaas.controller.v1.Evidence.LinksMsEntry
+	10, // 15: kaas.controller.v1.Load.heaviest:type_name -> kaas.controller.v1.PartitionLoad
+	12, // 16: kaas.controller.v1.Led.homes:type_name -> kaas.controller.v1.Home
+	13, // 17: kaas.controller.v1.Assignment.version:type_name -> kaas.controller.v1.Version
+	18, // 18: kaas.controller.v1.Assignment.brokers:type_name -> kaas.controller.v1.Broker
+	23, // 19: kaas.controller.v1.Assignment.slots:type_name -> kaas.controller.v1.Partition
+	20, // 20: kaas.controller.v1.Assignment.topics:type_name -> kaas.controller.v1.Topic
+	13, // 21: kaas.controller.v1.Assignment.policy:type_name -> kaas.controller.v1.Version
+	13, // 22: kaas.controller.v1.Change.version:type_name -> kaas.controller.v1.Version
+	16, // 23: kaas.controller.v1.Change.brokers:type_name -> kaas.controller.v1.Brokers
+	17, // 24: kaas.controller.v1.Change.slots:type_name -> kaas.controller.v1.Slots
+	20, // 25: kaas.controller.v1.Change.topics:type_name -> kaas.controller.v1.Topic
+	13, // 26: kaas.controller.v1.Change.policy:type_name -> kaas.controller.v1.Version
+	18, // 27: kaas.controller.v1.Brokers.brokers:type_name -> kaas.controller.v1.Broker
+	23, // 28: kaas.controller.v1.Slots.slots:type_name -> kaas.controller.v1.Partition
+	19, // 29: kaas.controller.v1.Broker.listeners:type_name -> kaas.controller.v1.Endpoint
+	40, // 30: kaas.controller.v1.Broker.last_heartbeat:type_name -> google.protobuf.Timestamp
+	41, // 31: kaas.controller.v1.Broker.heartbeat_age:type_name -> google.protobuf.Duration
+	41, // 32: kaas.controller.v1.Broker.round_trip:type_name -> google.protobuf.Duration
+	13, // 33: kaas.controller.v1.Broker.applied:type_name -> kaas.controller.v1.Version
+	38, // 34: kaas.controller.v1.Topic.config:type_name -> kaas.controller.v1.Topic.ConfigEntry
+	23, // 35: kaas.controller.v1.Topic.partitions:type_name -> kaas.controller.v1.Partition
+	40, // 36: kaas.controller.v1.Topic.cleared:type_name -> google.protobuf.Timestamp
+	39, // 37: kaas.controller.v1.Topic.replicas:type_name -> kaas.controller.v1.Topic.ReplicasEntry
+	21, // 38: kaas.controller.v1.Topic.mirror:type_name -> kaas.controller.v1.Mirror
+	13, // 39: kaas.controller.v1.ConfirmResponse.version:type_name -> kaas.controller.v1.Version
+	20, // 40: kaas.controller.v1.GetTopicResponse.topic:type_name -> kaas.controller.v1.Topic
+	13, // 41: kaas.controller.v1.DescribeClusterResponse.version:type_name -> kaas.controller.v1.Version
+	18, // 42: kaas.controller.v1.ListBrokersResponse.brokers:type_name -> kaas.controller.v1.Broker
+	14, // 43: kaas.controller.v1.GetAssignmentResponse.assignment:type_name -> kaas.controller.v1.Assignment
+	23, // 44: kaas.controller.v1.GetPartitionResponse.partition:type_name -> kaas.controller.v1.Partition
+	36, // 45: kaas.controller.v1.GetPartitionResponse.moves:type_name -> kaas.controller.v1.Move
+	40, // 46: kaas.controller.v1.Move.time:type_name -> google.protobuf.Timestamp
+	22, // 47: kaas.controller.v1.Topic.ReplicasEntry.value:type_name -> kaas.controller.v1.Replicas
+	0,  // 48: kaas.controller.v1.ControllerService.Session:input_type -> kaas.controller.v1.SessionRequest
+	24, // 49: kaas.controller.v1.ControllerService.Confirm:input_type -> kaas.controller.v1.ConfirmRequest
+	26, // 50: kaas.controller.v1.ControllerService.GetTopic:input_type -> kaas.controller.v1.GetTopicRequest
+	28, // 51: kaas.controller.v1.ControllerService.DescribeCluster:input_type -> kaas.controller.v1.DescribeClusterRequest
+	30, // 52: kaas.controller.v1.ControllerService.ListBrokers:input_type -> kaas.controller.v1.ListBrokersRequest
+	32, // 53: kaas.controller.v1.ControllerService.GetAssignment:input_type -> kaas.controller.v1.GetAssignmentRequest
+	34, // 54: kaas.controller.v1.ControllerService.GetPartition:input_type -> kaas.controller.v1.GetPartitionRequest
+	1,  // 55: kaas.controller.v1.ControllerService.Session:output_type -> kaas.controller.v1.SessionResponse
+	25, // 56: kaas.controller.v1.ControllerService.Confirm:output_type -> kaas.controller.v1.ConfirmResponse
+	27, // 57: kaas.controller.v1.ControllerService.GetTopic:output_type -> kaas.controller.v1.GetTopicResponse
+	29, // 58: kaas.controller.v1.ControllerService.DescribeCluster:output_type -> kaas.controller.v1.DescribeClusterResponse
+	31, // 59: kaas.controller.v1.ControllerService.ListBrokers:output_type -> kaas.controller.v1.ListBrokersResponse
+	33, // 60: kaas.controller.v1.ControllerService.GetAssignment:output_type -> kaas.controller.v1.GetAssignmentResponse
+	35, // 61: kaas.controller.v1.ControllerService.GetPartition:output_type -> kaas.controller.v1.GetPartitionResponse
+	55, // [55:62] is the sub-list for method output_type
+	48, // [48:55] is the sub-list for method input_type
+	48, // [48:48] is the sub-list for extension type_name
+	48, // [48:48] is the sub-list for extension extendee
+	0,  // [0:48] is the sub-list for field type_name
 }
 
 func init() { file_kaas_controller_v1_controller_proto_init() }
@@ -2708,15 +2917,15 @@ func file_kaas_controller_v1_controller_proto_init() {
 		(*SessionResponse_Change)(nil),
 		(*SessionResponse_Policy)(nil),
 	}
-	file_kaas_controller_v1_controller_proto_msgTypes[15].OneofWrappers = []any{}
-	file_kaas_controller_v1_controller_proto_msgTypes[20].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[18].OneofWrappers = []any{}
+	file_kaas_controller_v1_controller_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_kaas_controller_v1_controller_proto_rawDesc), len(file_kaas_controller_v1_controller_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   40,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -1,0 +1,71 @@
+package session
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	controllerv1 "github.com/kaas-rs/kaas/kaas-controller/proto/kaas/controller/v1"
+)
+
+// sentSizes are the sizes that a session has sent lately. The zero value is ready to use.
+type sentSizes struct {
+	sizes map[office.Key]office.PartitionSize
+	since time.Time
+}
+
+// encode returns the sizes that have changed. It repeats all of them after office.SizeInterval, by
+// which the controller tells an idle partition from one whose leader reports no sizes.
+func (s *sentSizes) encode(all []office.PartitionSize) (changed []*controllerv1.PartitionSize) {
+	if time.Since(s.since) >= office.SizeInterval {
+		s.sizes, s.since = make(map[office.Key]office.PartitionSize, len(all)), time.Now()
+	}
+	for _, size := range all {
+		if s.sizes[size.Key] != size {
+			s.sizes[size.Key] = size
+			changed = append(changed, &controllerv1.PartitionSize{Topic: size.Topic[:], Partition: size.Partition, Epoch: size.Epoch, Bytes: size.Bytes})
+		}
+	}
+	return changed
+}
+
+func decodeSizes(all []*controllerv1.PartitionSize) (sizes []office.PartitionSize, _ error) {
+	for _, m := range all {
+		topic, err := uuid.FromBytes(m.GetTopic())
+		if err != nil {
+			return nil, fmt.Errorf("%w: %w", errMessage, err)
+		}
+		sizes = append(sizes, office.PartitionSize{Key: office.Key{Topic: topic, Partition: m.GetPartition()}, Epoch: m.GetEpoch(), Bytes: m.GetBytes()})
+	}
+	return sizes, nil
+}
+
+// sentUsage adds the usage to the responses of one session.
+type sentUsage struct {
+	newest func() *office.Usage // may be nil
+	last   *office.Usage
+}
+
+// encode is nil if there is nothing to send. A heartbeat repeats the usage, which a broker that was
+// the controller may have replaced with its own.
+func (s *sentUsage) encode(heartbeat bool) *controllerv1.Usage {
+	if s.newest == nil {
+		return nil
+	}
+	usage := s.newest()
+	if usage == nil || usage == s.last && !heartbeat {
+		return nil
+	}
+	s.last = usage
+	return &controllerv1.Usage{Prefixes: mapAll(usage.Prefixes, func(p office.PrefixUsage) *controllerv1.PrefixUsage {
+		return &controllerv1.PrefixUsage{Prefix: p.Prefix, Bytes: p.Bytes, Partial: p.Partial}
+	})}
+}
+
+func decodeUsage(m *controllerv1.Usage) *office.Usage {
+	return &office.Usage{Prefixes: mapAll(m.GetPrefixes(), func(p *controllerv1.PrefixUsage) office.PrefixUsage {
+		return office.PrefixUsage{Prefix: p.GetPrefix(), Bytes: p.GetBytes(), Partial: p.GetPartial()}
+	})}
+}

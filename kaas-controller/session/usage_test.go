@@ -1,0 +1,32 @@
+package session
+
+import (
+	"slices"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+)
+
+func TestOnlyChangedSizesAreSentUntilTheIntervalEnds(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var sent sentSizes
+		topic := uuid.New()
+		sizes := []office.PartitionSize{{Key: office.Key{Topic: topic}}, {Key: office.Key{Topic: topic, Partition: 1}, Epoch: 3, Bytes: 5}}
+		expect := func(want []office.PartitionSize) {
+			t.Helper()
+			if got, err := decodeSizes(sent.encode(sizes)); err != nil || !slices.Equal(got, want) {
+				t.Errorf("sent %v, %v; want %v", got, err, want)
+			}
+		}
+		expect(sizes)
+		expect(nil)
+		sizes[1].Bytes++
+		expect(sizes[1:])
+		time.Sleep(office.SizeInterval)
+		expect(sizes)
+	})
+}
