@@ -1,7 +1,6 @@
 package topics
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -28,7 +27,9 @@ type fault struct {
 
 // stopsClients reports whether a fault makes a topic not ready. Other faults only set the condition
 // Warning.
-func (f fault) stopsClients() bool { return f.why == reasonDamaged || f.why == reasonTieringStopped }
+func (f fault) stopsClients() bool {
+	return f.why == reasonDamaged || f.why == reasonTieringStopped || f.refusesRecords()
+}
 
 // damageReport is what the brokers' problems mean for the topics. It is never changed.
 type damageReport struct {
@@ -51,10 +52,10 @@ func (r *reconciler) watchDamage(ctx context.Context) {
 		if now.complete = complete || before.complete; !complete {
 			maps.Copy(now.byTopic, before.byTopic)
 		}
-		for id, f := range faultsOf(problems, r.term.Assignment()) {
+		for id, f := range faultsOf(problems, r.ownTopics(r.term.Assignment())) {
 			switch former := before.byTopic[id]; {
 			case !complete && former.stopsClients() && !f.stopsClients():
-			case former.why == f.why && f.why != reasonDamaged:
+			case former.why == f.why && f.why != reasonDamaged && !f.isAboutSpace():
 				now.byTopic[id] = former // the error of each retry may read differently
 			default:
 				now.byTopic[id] = f
@@ -72,8 +73,8 @@ func (r *reconciler) watchDamage(ctx context.Context) {
 	}
 }
 
-// faultsOf finds the gravest problem of each topic.
-func faultsOf(problems []decl.Problem, a *assignment.Assignment) map[uuid.UUID]fault {
+// faultsOf finds the gravest problem of each of the topics.
+func faultsOf(problems []decl.Problem, topics []*assignment.Topic) map[uuid.UUID]fault {
 	faults := map[uuid.UUID]fault{}
 	for id, message := range damageMessages(problems) {
 		faults[id] = fault{reasonDamaged, message}
@@ -83,29 +84,40 @@ func faultsOf(problems []decl.Problem, a *assignment.Assignment) map[uuid.UUID]f
 			if p.Kind.Class() != class {
 				continue
 			}
-			for _, t := range affectedBy(p, a) {
-				faults[t.ID] = cmp.Or(faults[t.ID], fault{reason(class.Condition()), fmt.Sprintf("%.2000s", p.Line())})
+			f := fault{reason(class.Condition()), fmt.Sprintf("%.2000s", p.Line())}
+			if p.Kind == decl.VolumeFull {
+				f.text = fullVolumeText(p.Volume)
+			}
+			for _, t := range affectedBy(p, topics) {
+				if former, has := faults[t.ID]; !has || f.stopsClients() && !former.stopsClients() {
+					faults[t.ID] = f
+				}
 			}
 		}
 	}
 	return faults
 }
 
-func affectedBy(p decl.Problem, a *assignment.Assignment) (topics []*assignment.Topic) {
+func affectedBy(p decl.Problem, topics []*assignment.Topic) (affected []*assignment.Topic) {
+	var affects func(*assignment.Topic) bool
 	switch p.Kind {
 	case decl.PartitionDamaged, decl.PartitionFailed: // see damageMessages and outages
+		return nil
 	case decl.TieringStopped:
-		for _, t := range a.Topics() {
-			if strings.EqualFold(strings.TrimSpace(t.Config["remote.storage.enable"]), "true") {
-				topics = append(topics, t)
-			}
+		affects = func(t *assignment.Topic) bool {
+			return strings.EqualFold(strings.TrimSpace(t.Config["remote.storage.enable"]), "true")
 		}
+	case decl.VolumeFull, decl.TeamFull, decl.TeamAlmostFull:
+		affects = func(t *assignment.Topic) bool { return lacksSpace(t, p) }
 	default:
-		if t, exists := a.Named(p.Topic); exists {
-			topics = append(topics, t)
+		affects = func(t *assignment.Topic) bool { return t.Name == p.Topic && t.HoldsName() }
+	}
+	for _, t := range topics {
+		if affects(t) {
+			affected = append(affected, t)
 		}
 	}
-	return topics
+	return affected
 }
 
 // shownFault is the fault for which a resource's status says that it is not ready.

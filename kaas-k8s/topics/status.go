@@ -12,6 +12,7 @@ import (
 	"sigs.k8s.io/controller-runtime/pkg/client"
 
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	decl "github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
@@ -39,6 +40,9 @@ const (
 	reasonOffline        reason = "PartitionsOffline"
 	reasonDamaged        reason = "PartitionDamaged"
 	reasonTieringStopped reason = v1alpha1.ConditionTieringStopped
+	reasonVolumeFull            = reason(decl.VolumeFull)
+	reasonTeamFull              = reason(decl.TeamFull)
+	reasonTeamAlmostFull        = reason(decl.TeamAlmostFull)
 	reasonMoved          reason = "Moved" // the move is done, so the annotation can be removed
 
 	// reasonInvalidBinding: there is no volume that the topic may be on.
@@ -64,6 +68,9 @@ func (r *reconciler) show(ctx context.Context, s *situation, outcome step) error
 			setReady(&changed.Status, o, readiness(outcome.reason), outcome.reason, outcome.message)
 		default:
 			changed.Status = servedStatus(o, s)
+		}
+		if i == 0 && s.live != nil {
+			warnOfSpace(&changed.Status, o, s.damage.byTopic[s.live.ID])
 		}
 		if reflect.DeepEqual(o.Status, changed.Status) {
 			continue

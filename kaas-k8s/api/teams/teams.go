@@ -10,12 +10,20 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"github.com/kaas-rs/kaas/kaas-k8s/api/v1alpha1"
 )
 
-const defaultMaxPartitions = 1000
+const (
+	defaultMaxPartitions = 1000
+	// mostBytes is exact as a float, which is how Helm reads numbers.
+	mostBytes = 1 << 52
+)
+
+// validSize is also in the chart. It excludes m, which means a thousandth in a Kubernetes quantity.
+var validSize = regexp.MustCompile(`^[0-9]{1,20}([.][0-9]{1,20})?([eE][+]?[0-9]{1,2}| ?([kMGTP]|[KMGTP]i)?B?)$`)
 
 // validPrefix excludes Kafka's internal topics, and the underscore, which collides with a dot.
 var validPrefix = regexp.MustCompile(`^[a-z0-9]([a-z0-9.-]{0,98})[.-]$`)
@@ -28,7 +36,10 @@ type Team struct {
 	Prefix string `json:"prefix"`
 	// MaxPartitions limits the partitions of all of its topics together. The default is 1000.
 	MaxPartitions int `json:"maxPartitions"`
-	// Quotas apply to each of its users. nil: none.
+	// MaxBytes limits the local bytes of its live and soft-deleted topics. 0: no limit. In the file it
+	// is a positive number, or a Kubernetes quantity with an optional B, such as 10Gi or 10GB.
+	MaxBytes int64 `json:"maxBytes,omitempty"`
+	// Quotas apply to all of its users together, on each broker. nil: none.
 	Quotas *v1alpha1.UserQuotas `json:"quotas"`
 }
 
@@ -44,8 +55,11 @@ type Teams struct {
 // home is the brokers' namespace. The result is nil if there is no team.
 func Parse(data []byte, home string) (*Teams, error) {
 	var file struct {
-		Teams        []Team `json:"teams"`
-		MappingRules bool   `json:"principalMappingRules"`
+		Teams []struct {
+			Team
+			MaxBytes json.RawMessage `json:"maxBytes"`
+		} `json:"teams"`
+		MappingRules bool `json:"principalMappingRules"`
 	}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.DisallowUnknownFields()
@@ -59,10 +73,13 @@ func Parse(data []byte, home string) (*Teams, error) {
 	if len(file.Teams) > 0 {
 		t = &Teams{home: home, mappingRules: file.MappingRules}
 	}
-	for _, team := range file.Teams {
+	for _, written := range file.Teams {
+		team := written.Team
 		team.Prefix = cmp.Or(team.Prefix, team.Namespace+".")
 		team.MaxPartitions = cmp.Or(team.MaxPartitions, defaultMaxPartitions)
-		if err := t.check(&team); err != nil {
+		var err error
+		team.MaxBytes, err = parseMaxBytes(written.MaxBytes)
+		if err = cmp.Or(t.check(&team), err); err != nil {
 			return nil, fmt.Errorf("the team %.70q: %w", team.Namespace, err)
 		}
 		at, _ := t.search(team.Prefix)
@@ -90,6 +107,19 @@ func (t *Teams) check(team *Team) error {
 		}
 	}
 	return nil
+}
+
+func parseMaxBytes(written json.RawMessage) (int64, error) {
+	if written == nil || string(written) == "null" {
+		return 0, nil
+	}
+	if text := strings.Trim(string(written), `"`); validSize.MatchString(text) {
+		size, err := resource.ParseQuantity(strings.TrimSuffix(strings.ReplaceAll(text, " ", ""), "B"))
+		if err == nil && size.CmpInt64(1) >= 0 && size.CmpInt64(mostBytes) <= 0 {
+			return size.Value(), nil
+		}
+	}
+	return 0, fmt.Errorf("maxBytes must be a size from 1 byte to 4Pi, such as 10Gi or 500G, not %.40s", written)
 }
 
 func arePositive(q *v1alpha1.UserQuotas) bool {

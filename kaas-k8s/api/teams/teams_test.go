@@ -38,6 +38,23 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
+func TestMaxBytes(t *testing.T) {
+	const refused = -1
+	for written, want := range map[string]int64{
+		`null`: 0, `1`: 1, `10737418240`: 10 << 30, `1e9`: 1e9, `1.073741824e+10`: 10 << 30, `"1e9"`: 1e9, `"10Gi"`: 10 << 30,
+		`"10GiB"`: 10 << 30, `"10 GiB"`: 10 << 30, `"10G"`: 1e10, `"10GB"`: 1e10, `"1.5Ti"`: 3 << 39, `"4Pi"`: 1 << 52,
+		`0`: refused, `-1`: refused, `0.5`: refused, `""`: refused, `"500m"`: refused, `"10gb"`: refused, `"5Pi"`: refused,
+		`1e99`: refused, `"18446744073709552640"`: refused, `true`: refused, `{}`: refused,
+	} {
+		all, err := teams.Parse([]byte(`{"teams": [{"namespace": "a", "maxBytes": `+written+`}]}`), "kafka")
+		if want == refused && (err == nil || !strings.Contains(err.Error(), "maxBytes must be")) {
+			t.Errorf("%s: %v, want a refusal", written, err)
+		} else if want != refused && (err != nil || all.All()[0].MaxBytes != want) {
+			t.Errorf("%s: %+v, %v; want %d", written, all.All(), err, want)
+		}
+	}
+}
+
 func FuzzOwner(f *testing.F) {
 	const file = `{"teams": [{"namespace": "shop"}, {"namespace": "b", "prefix": "shop-"}, {"namespace": "a"}, {"namespace": "shops"}]}`
 	for _, name := range []string{"", "a", "a.", "shop", "shop.x", "shop-x", "shop_x", "shops.x", "z"} {
