@@ -6,11 +6,14 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/config"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/kafka/throttle"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 )
 
 // openAccess creates the policy's followers. The policy itself comes from the controller.
 func (b *Broker) openAccess(context.Context) error {
 	b.policies, b.throttle = access.NewPolicies(), throttle.New(nil)
+	b.throttle.Share(b.options.QuotaGroup)
+	b.limits = usage.NewLimits(b.options.TopicLimit)
 	b.acls, b.settings = access.NewACLs(b.config.Authorization), access.NewSettings(b.config)
 	b.policies.Follow(b.acls.Apply)
 	b.policies.Follow(b.settings.Apply)

@@ -27,6 +27,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/snapshotpart"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/observe"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/status/statuspage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -61,6 +62,7 @@ type Broker struct {
 	settings       *access.Settings
 	authentication *access.Authentication
 	throttle       *throttle.Throttle
+	limits         *usage.Limits // nil without Options.TopicLimit
 	audit          *audit.Log
 
 	// Metadata and the control plane.

@@ -23,7 +23,7 @@ func (b *Broker) openCluster(ctx context.Context) (err error) {
 			Config: b.config, Stores: b.stores, Catalog: b.catalog, Policies: b.policies, Settings: b.settings, Format: b.format,
 			DataPlane: dataplane.NewRef(), Files: b.fileBudget(), Elected: b.options.elected(b.audit), Logger: b.log,
 			MissingData: b.options.MissingData, SourceDialer: b.sourceDialer(), RemoteOwner: b.remote.owner, Now: b.options.now,
-			TopicLimit: b.options.TopicLimit,
+			TopicLimit: b.options.TopicLimit, TopicPrefixes: b.options.TopicPrefixes, Limits: b.limits,
 		},
 		Load:     b.traffic.Load.Latest,
 		Follower: b.follower, Advertised: b.advertised, Listen: b.options.Listen, Dial: b.options.Dial, Fenced: b.fenced,

@@ -71,8 +71,16 @@ type Options struct {
 	// creates no topic automatically. It must not block. nil: no data is missing.
 	MissingData func() (topics []string, known bool)
 	// TopicLimit returns the limits for a topic's name. For a topic with limits, their Unread replaces
-	// the known of MissingData. It must be fast, and must not call the broker. nil: there are none.
+	// the known of MissingData. No prefix may begin with another, and a prefix is itself a name with
+	// its limits. It must be fast, and must not call the broker. nil: there are none.
 	TopicLimit func(topic string) declare.TopicLimit
+	// TopicPrefixes lists the prefixes of TopicLimit, so that the metrics and warnings about MaxBytes
+	// include those without topics. It must be fast. May be nil.
+	TopicPrefixes func() []string
+	// QuotaGroup returns a name for the users that share one bucket on this broker for a quota, such
+	// as producer_byte_rate, or "" if the user has its own. Each of them needs that quota in the
+	// policy. It is called for each request, so it must be fast. nil: no users share a bucket.
+	QuotaGroup func(user, quota string) string
 	// DelayReady makes /readyz fail with its error although the broker is ready. It must not block.
 	// nil: /readyz follows Broker.Ready.
 	DelayReady func() error

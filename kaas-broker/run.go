@@ -70,6 +70,7 @@ func (b *Broker) tasks() map[string]func(context.Context) error {
 		"format level":    b.format.Run,
 		"keys of issuers": b.authentication.Run,
 		"load":            b.traffic.Load.Run,
+		"team limits":     b.limits.Run,
 		"audit log":       b.audit.Run,
 		"certificates":    b.watchCertificates,
 		"addresses":       b.watchOutsideListeners,

@@ -89,6 +89,7 @@ func (b *Broker) handlerDeps() api.Deps {
 		Authorizer: b.acls.Authorizer(),
 		Audit:      b.audit,
 		FetchQuota: b.throttle,
+		Limits:     b.limits,
 
 		Verifications:  b.counters.Verifications,
 		Reasons:        b.counters.Reasons,

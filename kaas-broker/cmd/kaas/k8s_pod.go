@@ -85,7 +85,7 @@ func (p *pod) prepare(_ context.Context, o *broker.Options) error {
 	if err := p.teams.open(p.Namespace, o.Config); err != nil {
 		return err
 	}
-	o.TopicLimit = p.topicLimit
+	o.TopicLimit, o.TopicPrefixes, o.QuotaGroup = p.topicLimit, p.teams.prefixes, p.teams.quotaGroup
 	api, err := connect(p.log, &p.calls)
 	if err != nil {
 		p.log.Warn().Err(err).Msg("Kubernetes gives this pod no access, so that KafkaTopic resources have no effect and the pod does not become ready; " +

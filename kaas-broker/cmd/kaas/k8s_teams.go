@@ -9,9 +9,11 @@ import (
 	"fmt"
 	"io/fs"
 	"reflect"
+	"strings"
 	"sync/atomic"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-auth/names"
 	"github.com/kaas-rs/kaas/kaas-auth/userfile"
 	"github.com/kaas-rs/kaas/kaas-broker/config"
@@ -154,5 +156,33 @@ func (p *pod) topicLimit(topic string) declare.TopicLimit {
 		return declare.TopicLimit{}
 	}
 	controller := p.topics.Load()
-	return declare.TopicLimit{Prefix: team.Prefix, MaxPartitions: team.MaxPartitions, Unread: controller == nil || !controller.HasRead(team.Namespace)}
+	return declare.TopicLimit{
+		Prefix: team.Prefix, Team: team.Namespace, MaxPartitions: team.MaxPartitions, MaxBytes: team.MaxBytes,
+		Unread: controller == nil || !controller.HasRead(team.Namespace),
+	}
+}
+
+// prefixes is broker.Options.TopicPrefixes.
+func (f *teamsFile) prefixes() (all []string) {
+	for _, team := range f.current().All() {
+		all = append(all, team.Prefix)
+	}
+	return all
+}
+
+// quotaGroup is broker.Options.QuotaGroup. The group's name is the prefix, which no user outside of
+// the team can have. A quota that the team lacks, such as an administrator's default, is not shared.
+func (f *teamsFile) quotaGroup(user, quota string) string {
+	team := f.current().Owner(strings.TrimPrefix(user, "CN="))
+	if team == nil || team.Quotas == nil {
+		return ""
+	}
+	switch q := team.Quotas; {
+	case quota == auth.ProduceByteRate && q.ProducerRate() != nil,
+		quota == auth.FetchByteRate && q.ConsumerRate() != nil,
+		quota == auth.RequestPercentage && q.RequestPercentage != nil,
+		quota == auth.ControllerMutationRate && q.ControllerMutationRate != nil:
+		return team.Prefix
+	}
+	return ""
 }

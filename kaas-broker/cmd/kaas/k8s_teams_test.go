@@ -58,6 +58,26 @@ func TestUnsafeSettingsStopTheStartWithTeams(t *testing.T) {
 	}
 }
 
+func TestTeamsLimitsReachTheBroker(t *testing.T) {
+	p := &pod{}
+	p.teams.path = filepath.Join(t.TempDir(), "teams.json")
+	p.teams.write(t, `{"teams": [{"namespace": "shop", "maxBytes": 1024, "quotas": {"producerByteRate": 1}}, {"namespace": "billing"}]}`)
+	if err := p.teams.open("kafka", safeConfig(t)); err != nil {
+		t.Fatal(err)
+	}
+	if limit := p.topicLimit("shop."); limit.Team != "shop" || limit.MaxBytes != 1024 || len(p.teams.prefixes()) != 2 {
+		t.Errorf("the limit is %+v, of the prefixes %q", limit, p.teams.prefixes())
+	}
+	for of, want := range map[[2]string]string{
+		{"shop.a", "producer_byte_rate"}: "shop.", {"CN=shop.b", "producer_byte_rate"}: "shop.",
+		{"shop.a", "consumer_byte_rate"}: "", {"billing.a", "producer_byte_rate"}: "", {"other", "producer_byte_rate"}: "",
+	} {
+		if got := p.teams.quotaGroup(of[0], of[1]); got != want {
+			t.Errorf("%q has the group %q, want %q", of, got, want)
+		}
+	}
+}
+
 func TestInvalidTeamsChangeNothing(t *testing.T) {
 	f := &teamsFile{path: filepath.Join(t.TempDir(), "teams.json")}
 	f.write(t, "{")

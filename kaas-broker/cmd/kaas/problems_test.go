@@ -42,6 +42,8 @@ var measurements = map[declare.ProblemKind][]string{
 	declare.CertificateExpiring:     {"kaas_certificate_expiry_seconds 600000"},
 	declare.TransactionHanging:      {"kaas_transactions_oldest_age_seconds 3601"},
 	declare.VolumeAlmostFull:        {"kaas_log_dir_usable_bytes 9", "kaas_log_dir_total_bytes 100"},
+	declare.TeamFull:                {"kaas_team_used_bytes 100", "kaas_team_limit_bytes 100"},
+	declare.TeamAlmostFull:          {"kaas_team_used_bytes 80", "kaas_team_limit_bytes 100"},
 	declare.TieringBehind:           {"kaas_storage_remote_copy_lag_bytes 268435457", "kaas_partition_size_bytes 1"},
 	declare.MirrorStopped:           {`kaas_mirror_topics{state="blocked"} 1`},
 	declare.MirrorBehind:            {"kaas_mirror_lag_seconds 301"},

@@ -93,6 +93,7 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	b.office = office.New(office.Options{
 		Node: o.Config.BrokerID, Ledger: assignments, Check: b.checkClaim, Signs: b.heartbeats, Dead: dead,
 		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived,
+		Sizes:   b.self.controller.ReportSizes,
 		MinLoad: o.Config.Balance.MinLoad, Logger: o.Logger,
 	})
 	b.closeSessions = b.self.sessions.Open(b.office, assignments.Current, policies.Current)

@@ -62,12 +62,13 @@ func (m *membership) connect() {
 	m.sessions = session.NewServer(session.ServerOptions{
 		ClusterID: o.Stores.Cluster.ClusterID(), Current: m.Assignment, Controller: m.activeController, InOffice: m.IsController,
 		Session: func() *session.Client { return m.session },
+		Usage:   m.controller.Usage,
 		Logger:  o.Logger,
 	})
 	m.session = session.NewClient(session.ClientOptions{
 		Hello:      office.Hello{Node: node, Incarnation: m.incarnation, Rack: o.Config.Rack, Listeners: o.Advertised.Endpoints(), Peer: m.address},
 		Controller: m.activeController, ControllerChanged: controllerChanged, Server: m.sessions,
-		Apply: m.applyAssignment, Decide: o.Policies.Apply,
+		Apply: m.applyAssignment, Decide: o.Policies.Apply, Usage: o.Limits.Apply,
 		Report: m.reporter.report, ReportChanged: m.reporter.changed,
 		TLS: m.peers.clientTLS, Dial: m.peers.connect, Logger: o.Logger,
 	})

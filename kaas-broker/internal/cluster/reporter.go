@@ -35,6 +35,7 @@ func (r *reporter) report() office.Report {
 	if plane, err := o.DataPlane.Get(); err == nil {
 		health := plane.Partitions.Health()
 		report.Led, report.Stalled = plane.Partitions.Led(), health.Stalled
+		report.Sizes = o.LedSizes()
 		r.pacer.reported(health.Recovering)
 	}
 	// A broker whose mount hangs becomes a standby, and then has no partition that could stall.

@@ -32,6 +32,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-k8s/topics"
 	"github.com/kaas-rs/kaas/kaas-k8s/users"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs/fileserver"
 )
 
 const (
@@ -44,6 +45,8 @@ const (
 type cluster struct {
 	*apiServer
 	t        *testing.T
+	broker   *broker.Broker
+	volume   *fileserver.Server // the default one
 	term     *broker.Term
 	client   *kgo.Client
 	pruning  *pruning.Detector
@@ -63,17 +66,20 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 			fields, err := runtime.DefaultUnstructuredConverter.ToUnstructured(c.in(namespace).topics.Find(name))
 			return &unstructured.Unstructured{Object: fields}, err
 		})
+		c.volume = fileserver.New(fileserver.Policy{})
+		premium := fileserver.New(fileserver.Policy{}).Client("broker")
 		network := memnet.New()
 		loaded, err := config.Load(config.Input{Args: []string{
 			"--listeners", "PLAINTEXT://10.0.0.1:9092", "--health-addr", "off", "--data-dir", "/data",
 			"--log-dirs", "premium=/premium:class=fast:reserved",
 			"--override", "authorizer.class.name=" + config.StandardAuthorizer, "--override", "super.users=User:ANONYMOUS",
+			"--override", "kaas.storage.reserve.bytes=0",
 		}})
 		c.must(err)
 		elected := make(chan *broker.Term, 1)
 		b, err := broker.Open(t.Context(), broker.Options{
-			Config: loaded, Listen: network.Host("10.0.0.1").Listen, Memory: vfs.NewMem(1 << 30),
-			OpenVolume:  func(config.Volume) (vfs.FS, error) { return vfs.NewMem(1 << 30), nil },
+			Config: loaded, Listen: network.Host("10.0.0.1").Listen, Memory: c.volume.Client("broker").Process("broker"),
+			OpenVolume:  func(config.Volume) (vfs.FS, error) { return premium.Process("broker"), nil },
 			Elected:     func(_ context.Context, term *broker.Term) { elected <- term },
 			MissingData: func() ([]string, bool) { return c.topics.Load().MissingData() }, TopicLimit: c.topicLimit,
 		})
@@ -81,7 +87,7 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 		ctx, cancel := context.WithCancel(context.Background())
 		ended := make(chan error, 1)
 		go func() { ended <- b.Run(ctx) }()
-		c.term = <-elected
+		c.broker, c.term = b, <-elected
 		dial := network.Host("10.0.0.2").Dial
 		c.client, err = kgo.NewClient(kgo.SeedBrokers("10.0.0.1:9092"), kgo.Dialer(func(ctx context.Context, network, host string) (net.Conn, error) {
 			return dial(ctx, network, host)
@@ -103,7 +109,10 @@ func inCluster(t *testing.T, list string, test func(c *cluster)) {
 
 func (c *cluster) topicLimit(topic string) declare.TopicLimit {
 	if team := c.teams.Load().Owner(topic); team != nil {
-		return declare.TopicLimit{Prefix: team.Prefix, MaxPartitions: team.MaxPartitions, Unread: !c.topics.Load().HasRead(team.Namespace)}
+		return declare.TopicLimit{
+			Prefix: team.Prefix, Team: team.Namespace, MaxPartitions: team.MaxPartitions, MaxBytes: team.MaxBytes,
+			Unread: !c.topics.Load().HasRead(team.Namespace),
+		}
 	}
 	return declare.TopicLimit{}
 }
@@ -119,6 +128,7 @@ func (c *cluster) setTeams(list string) {
 	c.teams.Store(all)
 	c.topics.Store(topics.New(topics.Options{
 		Client: c.apiServer, Namespace: home, Cluster: "kaas", Teams: all, ArgoCD: &topics.ArgoCD{Application: "kaas"}, Pruning: c.pruning,
+		Problems: c.broker.ClusterProblems,
 	}))
 	ctx, cancel := context.WithCancel(context.Background())
 	var work sync.WaitGroup

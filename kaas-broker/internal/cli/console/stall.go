@@ -60,13 +60,14 @@ func (s *sender) describe(ctx context.Context, code string) string {
 	defer cancel()
 	var damage, full string
 	for _, p := range s.admin().Problems(ctx) {
-		if p.Kind == declare.VolumeFull {
+		if p.Kind == declare.VolumeFull || p.Kind == declare.TeamFull && strings.HasPrefix(s.topic, p.Prefix) {
 			full = strings.TrimSpace(full + " " + p.Message)
 		} else if p.Kind == declare.PartitionDamaged && p.Offline && p.Topic == s.topic {
 			damage = cmp.Or(damage, p.Message)
 		}
 	}
-	const unknown = "a volume is full or offline, or the partition is damaged (kaas status says which)"
+	const unknown = "a volume is full or offline, or the partition is damaged (kaas status says which), " +
+		"or the topic's team is at its limit (its KafkaTopic says so)"
 	return code + ": " + strings.TrimSuffix(cmp.Or(damage, full, unknown), ".")
 }
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
@@ -20,6 +21,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/access"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
 )
@@ -49,6 +51,10 @@ type Options struct {
 	MissingData func() (topics []string, known bool)
 	// TopicLimit is broker.Options.TopicLimit, and may be nil.
 	TopicLimit func(topic string) declare.TopicLimit
+	// TopicPrefixes is broker.Options.TopicPrefixes, and may be nil.
+	TopicPrefixes func() []string
+	// Limits is nil without TopicLimit.
+	Limits *usage.Limits
 	// Now is the wall clock.
 	Now    func() time.Time
 	Logger zerolog.Logger
@@ -73,6 +79,7 @@ type Controller struct {
 	options Options
 	node    Node
 	topics  *metastore.Access
+	usage   atomic.Pointer[usage.Table] // set before the first broker joins a term
 
 	mu      sync.Mutex
 	term    *Term         // nil between terms

@@ -10,6 +10,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cluster/snapshot"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
@@ -30,6 +31,7 @@ type Term struct {
 	mirrors     *mirror.Manager
 	snapshots   *snapshot.Manager
 	arrivals    arrivals
+	usage       *usage.Table // nil without limits
 }
 
 // Begin starts a term. It reads the assignment and the policy, or imports the topics of a directory
@@ -40,6 +42,8 @@ func (c *Controller) Begin(ctx context.Context, epoch storage.Epoch, brokers Bro
 	if err := t.openLedgers(ctx, epoch); err != nil {
 		return nil, t.Stores.ClusterDirError(err)
 	}
+	t.usage = t.newUsageTable()
+	c.usage.Store(t.usage)
 	brokers.Open(t.assignments, t.policies, t.arrivals.offer)
 	t.store = metastore.New(t.storeOptions())
 	t.store.CheckMissingData(t.MissingData)
@@ -104,6 +108,9 @@ func (t *Term) storeOptions() metastore.Options {
 
 		EnforceGuards: t.Elected != nil,
 	}
+	if t.usage != nil {
+		o.Usage = storeUsage{t.usage, t.Limits}
+	}
 	t.brokers.ConfigureStore(&o)
 	return o
 }
@@ -138,6 +145,9 @@ func (t *Term) Run(ctx context.Context) error {
 	work.Go(func() { t.runMirrors(ctx) })
 	work.Go(func() { t.runSnapshots(ctx) })
 	work.Go(func() { t.renewRemoteOwner(ctx) })
+	if t.usage != nil {
+		work.Go(func() { t.usage.Run(ctx) })
+	}
 	if t.Elected != nil {
 		work.Go(func() { t.Elected(ctx, t) })
 	}
@@ -177,6 +187,7 @@ func (t *Term) End() {
 // Close closes the last term of a process. Further changes fail.
 func (t *Term) Close() {
 	t.brokers.Close()
+	t.controller.usage.Store(nil)
 	t.policies.Close()
 	t.assignments.Close()
 }

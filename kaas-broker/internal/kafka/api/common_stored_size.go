@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
 	"github.com/kaas-rs/kaas/kaas-storage"
 	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
 )
@@ -106,18 +107,10 @@ func survey(ctx context.Context, volume *storage.Volume, partitions []*heldParti
 // storedSize is the bytes of a partition's records by its files.
 func storedSize(volume *storage.Volume, topic *catalog.Topic, index int32) (int64, error) {
 	of := topicdir.Topic{Name: topic.Name, ID: topic.ID, Partitions: topic.Partitions}
-	dir, err := topicdir.OpenPartition(volume, of, index, storage.Epoch(topic.Home(index).Copy))
-	if err != nil {
-		return 0, err
-	}
-	defer func() { _ = dir.Close() }()
-	log, err := storage.Inspect(dir)
-	if err != nil {
-		return 0, err
-	}
+	segments, err := metastore.StoredSegments(volume, of, index, topic.Home(index))
 	var size int64
-	for _, segment := range log.Segments {
-		size += segment.Valid
+	for _, bytes := range segments {
+		size += bytes
 	}
-	return size, nil
+	return size, err
 }

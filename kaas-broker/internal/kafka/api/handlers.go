@@ -23,6 +23,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/policy"
@@ -135,6 +136,8 @@ type Deps struct {
 	Policies Policies
 	// FetchQuota says how much clients may fetch; nil: no limit.
 	FetchQuota FetchQuota
+	// Limits refuses the records of teams that have reached their byte limit; nil: no limits.
+	Limits *usage.Limits
 	// Problems are described to `kaas status`; nil: there are none.
 	Problems *problems.Board
 	// Levels are those of this process's loggers; nil: no logger follows them.

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 
@@ -18,7 +19,7 @@ func (h *Handlers) problemsEntry(conn *protocol.Conn, key string) ([]configdef.E
 		all = slices.DeleteFunc(all, func(p declare.Problem) bool { return p.Warning })
 	}
 	for i, p := range all {
-		if p.Topic != "" && p.Topic != declare.CoordinatorTopic && !h.seesTopic(conn, p.Topic) {
+		if name := cmp.Or(p.Topic, p.Prefix); name != "" && name != declare.CoordinatorTopic && !h.seesTopic(conn, name) {
 			all[i] = declare.Problem{
 				Kind: declare.OtherProblem, Broker: p.Broker, Warning: p.Warning,
 				Message: "a topic has a problem: the details need Describe on that topic",

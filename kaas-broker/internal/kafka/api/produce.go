@@ -19,6 +19,7 @@ package api
 // Deviations:
 //   - A request waits up to maxHold for a partition that this broker is taking over.
 //   - A mirror topic gets POLICY_VIOLATION, and NOT_ENOUGH_REPLICAS during its promotion.
+//   - The topics of a team that has reached its byte limit get KAFKA_STORAGE_ERROR.
 //   - Null records, an unknown codec or undecodable records get INVALID_RECORD or CORRUPT_MESSAGE
 //     (Kafka 3.7: UNKNOWN_SERVER_ERROR).
 //   - A timeout of 0 or less counts as one second, because Kafka with one replica completes such
@@ -40,6 +41,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-protocol"
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
@@ -142,7 +144,8 @@ func (c *produceCall) find() {
 			rows = append(rows, newProduceRow(sent.Partition))
 			pending := pendingAppend{sent: sent, row: &rows[len(rows)-1], topic: topic, err: err}
 			if err == nil {
-				pending.found(c.writable(topic, sent.Partition))
+				partition, err := c.writable(topic, sent.Partition)
+				pending.found(partition, err, c.handlers.Limits)
 			}
 			c.appends = append(c.appends, pending)
 		}
@@ -196,10 +199,14 @@ func (c *produceCall) writable(topic *catalog.Topic, index int32) (*storage.Part
 }
 
 // found records the result of looking for the partition.
-func (p *pendingAppend) found(partition *storage.Partition, err error) {
-	p.partition, p.err = partition, err
-	if err == nil && partition.Following() {
+func (p *pendingAppend) found(partition *storage.Partition, err error, limits *usage.Limits) {
+	if p.partition, p.err = partition, err; err != nil {
+		return
+	}
+	if partition.Following() {
 		p.refuseFollowing()
+	} else if full := limits.Check(p.topic.Name); full != nil {
+		p.refuseFull(full)
 	}
 }
 

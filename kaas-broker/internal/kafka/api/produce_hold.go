@@ -22,7 +22,8 @@ func (c *produceCall) awaitTakeovers(ctx context.Context, received time.Time, ti
 	for i := range c.appends {
 		pending := &c.appends[i]
 		if until, held := holdDeadline(pending.err, received, min(maxHold, timeout/2)); held {
-			pending.found(c.handlers.hold(ctx, pending.topic, pending.sent.Partition, until))
+			partition, err := c.handlers.hold(ctx, pending.topic, pending.sent.Partition, until)
+			pending.found(partition, err, c.handlers.Limits)
 		}
 	}
 	c.handlers.earlyBatches.keepOrder(c.conn, c.appends)

@@ -26,6 +26,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/sharepartition"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/metastore"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/topicconfig"
 	"github.com/kaas-rs/kaas/kaas-codec"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
@@ -117,6 +118,7 @@ type setup struct {
 	targets api.Targets // nil: those of the bench
 
 	leaderless func(*catalog.Topic)
+	limits     *usage.Limits
 
 	sharePartitions *sharepartition.Manager
 	shareSessions   *sharesession.Cache
@@ -204,7 +206,7 @@ func newBench(t testing.TB, choose ...func(*setup)) *bench {
 		Logger: s.logger, Audit: s.audit,
 		Broker:  api.Identity{ClusterID: cluster.ClusterID(), NodeID: nodeID},
 		Cluster: brokers, Office: s.office, Volumes: pool, Moves: s.moves, Targets: s.targets, Leaderless: s.leaderless,
-		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions,
+		SharePartitions: s.sharePartitions, ShareSessions: s.shareSessions, Limits: s.limits,
 	})
 	b.rows = map[int16]protocol.API{}
 	for _, row := range handlers.Table().APIs() {

@@ -44,8 +44,8 @@ type Clone struct {
 	before *assignment.Assignment // MinEpoch covers its topics
 }
 
-// CloneRefusedError says why a clone cannot be added. It wraps an error of CreateTopics, ErrMirrored or
-// ErrCordoned.
+// CloneRefusedError says why a clone cannot be added. It wraps an error of CreateTopics or of
+// Usage.Check, ErrMirrored or ErrCordoned.
 type CloneRefusedError struct{ Reason error }
 
 func (e *CloneRefusedError) Error() string { return e.Reason.Error() }
@@ -59,9 +59,15 @@ func (n NewClone) config() map[string]string {
 	return config
 }
 
-// CheckClone returns a *CloneRefusedError if AddClone would do so now.
+// CheckClone returns a *CloneRefusedError if AddClone would do so now, or if the clone's prefix has
+// reached its byte limit.
 func (s *Store) CheckClone(n NewClone) (err error) {
 	s.options.Ledger.Current().Edit(func(draft *assignment.Draft) { err = s.checkClone(draft, n) })
+	if err == nil && s.options.Usage != nil {
+		if full := s.options.Usage.Check(n.Name); full != nil {
+			return &CloneRefusedError{full}
+		}
+	}
 	return err
 }
 

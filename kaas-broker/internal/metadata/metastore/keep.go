@@ -107,6 +107,10 @@ func expires(t *assignment.Topic) bool {
 	return t.State == assignment.Kept && (t.PausedBeforeDeletion || !topicconfig.IsCleanupPaused(t.Config))
 }
 
+// isPurgeable reports whether a topic may be purged before its time, to make room. A tiered topic may
+// not: its few local files would take all of its remote records with them.
+func isPurgeable(t *assignment.Topic) bool { return expires(t) && !topicconfig.Tiered(t.Config) }
+
 // firstToGo returns the soft-deleted topic with the least time left on a volume that is full, so
 // that deleting topics does free space. Topics are purged one at a time, because one may free
 // enough space. It returns nil when none has to go.
@@ -120,12 +124,11 @@ func (s *Store) firstToGo(ctx context.Context, a *assignment.Assignment) *assign
 }
 
 // firstOn is the soft-deleted topic with the least time left of those on a volume. It is nil when
-// there is none, or when space is about to be freed. A tiered topic is never chosen: its few local
-// files would take all of its remote records with them.
+// there is none, or when space is about to be freed.
 func (s *Store) firstOn(a *assignment.Assignment, volume string) *assignment.Topic {
 	var first *assignment.Topic
 	for _, t := range a.Topics() {
-		softDeleted := expires(t) && !topicconfig.Tiered(t.Config) && (first == nil || t.KeepFor < first.KeepFor)
+		softDeleted := isPurgeable(t) && (first == nil || t.KeepFor < first.KeepFor)
 		going := t.State == assignment.Deleting && t.Cleared.IsZero()
 		if !softDeleted && !going || !slices.Contains(volumesOf(t), volume) {
 			continue
@@ -195,10 +198,14 @@ func (s *Store) expireSoftDeleted(ctx context.Context, a *assignment.Assignment,
 		next = min(next, fullInterval, max(wait, time.Second))
 	}
 	s.countdowns.Store(&countdowns)
-	early := s.firstToGo(ctx, a)
+	// A team's own topics go first: that may be enough for a full volume too.
+	early, why := s.firstOverLimit(a, now), "a team is at its limit"
+	if early == nil {
+		early, why = s.firstToGo(ctx, a), "a volume is full"
+	}
 	if early != nil {
 		s.options.Logger.Warn().Str("topic", early.Name).Stringer("id", early.ID).Dur("left", early.KeepFor).
-			Msg("a volume is full: the records of a deleted topic go before their time")
+			Msg(why + ": the records of a deleted topic go before their time")
 	}
 	if !due && early == nil {
 		return next

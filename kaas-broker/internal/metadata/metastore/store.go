@@ -75,7 +75,9 @@ type Options struct {
 	CheckCapacity func(partitions int) error
 	// TopicLimit is broker.Options.TopicLimit. nil if there are no such limits.
 	TopicLimit func(topic string) declare.TopicLimit
-	Logger     zerolog.Logger
+	// Usage is nil if there are no byte limits.
+	Usage  Usage
+	Logger zerolog.Logger
 }
 
 // Store changes topics. Run must be running while it is used.

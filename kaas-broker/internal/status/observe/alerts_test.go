@@ -45,6 +45,9 @@ func TestThresholdsAreThoseOfTheAlertRules(t *testing.T) {
 			t.Errorf("%s fires at %v, and the problem is listed at %v", alert, got, want)
 		}
 	}
+	if rule := alertRule(t, "KaasTeamAlmostFull"); !strings.Contains(rule, ">= "+strconv.FormatFloat(almostFullTeam, 'g', -1, 64)+"\n") {
+		t.Errorf("the problem is listed at %v, and the rule is %s", almostFullTeam, rule)
+	}
 	const total = 1_000_000
 	if free := int64(threshold("KaasVolumeAlmostFull") * total); !display.AlmostFull(free-1, total) || display.AlmostFull(free+1, total) {
 		t.Errorf("KaasVolumeAlmostFull fires at %d of %d free bytes, and the problem is not listed there", free, total)

@@ -14,6 +14,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/formatlevel"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-coordinator"
 	"github.com/kaas-rs/kaas/kaas-protocol"
@@ -36,6 +37,7 @@ type Broker struct {
 	Partitions     *ownership.Manager
 	Groups         *coordinator.Coordinator
 	Throttle       *throttle.Throttle
+	Limits         *usage.Limits // may be nil
 	Traffic        *traffic.Topics
 	DecodeCounters *batch.Tripwires
 	Server         *protocol.Server

@@ -29,6 +29,7 @@ type Gauges struct {
 	logStart, highWatermark, size                        metric.Int64Observable
 	records, received, sent, decoded, reencoded          metric.Int64Observable
 	groups, groupOffset, omittedOffsets, transactions    metric.Int64Observable
+	teamUsed, teamLimit                                  metric.Int64Observable
 	snapshots, lastBackup                                metric.Int64Observable
 	consumerGroups, load, standby, assignmentSize        metric.Int64Observable
 	mirrorTopics, mirrorLagRecords, mirrorLeftBehind     metric.Int64Observable
@@ -83,6 +84,8 @@ func (g *Gauges) create(meter metric.Meter) ([]metric.Observable, error) {
 		{&g.volumeUnsafe, "kaas.log.dir.unsafe", "", "1 once this broker has found that a volume does not fence."},
 		{&g.moves, "kaas.log.dir.moves", "{partition}", "Partitions that this broker is moving to a volume, by state: moving (or queued), or failed."},
 		{&g.moveLeft, "kaas.log.dir.moves.left", "By", "Bytes still to be copied for partitions that are moving to a volume."},
+		{&g.teamUsed, "kaas.team.used", "By", "Bytes that count against a team's maxBytes, in the whole cluster, by the team's prefix. Every broker reports it."},
+		{&g.teamLimit, "kaas.team.limit", "By", "The maxBytes of each team that has one, by its prefix. Every broker reports it."},
 		{&g.remoteSize, "kaas.storage.remote.size", "By", "Bytes in the remote store of the partitions that this broker leads, by topic."},
 		{&g.copyLag, "kaas.storage.remote.copy.lag", "By", "Bytes that this broker has yet to upload to the remote store, by topic."},
 		{&g.copyAge, "kaas.storage.remote.copy.age", "s", "How long the oldest record that this broker has yet to upload has waited, by topic."},
@@ -189,6 +192,7 @@ func (g *Gauges) observe(_ context.Context, o metric.Observer) error {
 	g.observeTraffic(o)
 	g.observeCoordinator(o)
 	g.observeQuotas(o)
+	g.observeTeams(o)
 	return nil
 }
 

@@ -32,6 +32,7 @@ func (b *Broker) FindProblems() []declare.Problem {
 		b.Waits.problems(),
 		b.tieringProblems(),
 		b.backupProblems(),
+		b.teamProblems(),
 		mirrorProblems(b.Cluster.Mirrors().Statuses()),
 	)
 	if sampled := b.sampled.Load(); sampled != nil {

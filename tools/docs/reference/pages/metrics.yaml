@@ -244,6 +244,12 @@
       attributes: [volume]
       advice: >-
         Not falling: the volumes are slow, or `kaas.volume.move.bytes.per.second` is low.
+    - name: kaas.team.used
+      attributes: [prefix]
+      advice: >-
+        At the next metric, the team's producers are refused.
+    - name: kaas.team.limit
+      attributes: [prefix]
     - name: kaas.storage.commit.duration
       advice: >-
         A 99th percentile above a second: see the next two metrics.

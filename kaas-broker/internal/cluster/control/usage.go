@@ -1,0 +1,76 @@
+package control
+
+import (
+	"context"
+	"slices"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/usage"
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+)
+
+// LedSizes returns the sizes of this broker's partitions that count against a byte limit.
+func (o *Options) LedSizes() (sizes []office.PartitionSize) {
+	counts := o.Limits.Counts()
+	plane, err := o.DataPlane.Get()
+	if counts == nil || err != nil {
+		return nil
+	}
+	for _, led := range plane.Partitions.Leading() {
+		if counts(led.Topic) {
+			sizes = append(sizes, office.PartitionSize{
+				Key:   office.Key{Topic: led.TopicID, Partition: led.Index},
+				Epoch: int32(led.Partition.Epoch()), Bytes: usage.Size(led.Partition.SegmentSizes()),
+			})
+		}
+	}
+	return sizes
+}
+
+// ReportSizes passes a leader's sizes to the current term.
+func (c *Controller) ReportSizes(sizes []office.PartitionSize) {
+	if table := c.usage.Load(); table != nil {
+		table.Report(sizes)
+	}
+}
+
+// Usage is that of the current term, or nil.
+func (c *Controller) Usage() *office.Usage {
+	if table := c.usage.Load(); table != nil {
+		return table.Usage()
+	}
+	return nil
+}
+
+// newUsageTable is nil on a broker without limits.
+func (t *Term) newUsageTable() *usage.Table {
+	if t.Limits == nil {
+		return nil
+	}
+	return usage.NewTable(usage.TableOptions{
+		Limits: t.Limits, Assignment: t.assignments.Current, Prefixes: t.TopicPrefixes, Led: t.LedSizes,
+		Measure: func(ctx context.Context, topic *assignment.Topic, partition int32) (int64, error) {
+			segments, err := t.store.SegmentSizes(ctx, topic, partition)
+			return usage.Size(slices.Values(segments)), err
+		},
+		Full: func() { t.store.ApplyLimits() },
+	})
+}
+
+// storeUsage is metastore.Usage.
+type storeUsage struct {
+	*usage.Table
+	limits *usage.Limits
+}
+
+// Check adds the sizes up first, because a team can make many clones within a heartbeat.
+func (u storeUsage) Check(topic string) error {
+	u.Publish()
+	if err := u.limits.Check(topic); err != nil {
+		return adminapi.Refuse(kerr.PolicyViolation, "%v", err)
+	}
+	return nil
+}

@@ -1,0 +1,82 @@
+package metastore
+
+import (
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-controller/assignment"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+)
+
+// Usage is what the store needs of the byte limits of prefixes.
+type Usage interface {
+	// Size is what a live or soft-deleted topic counts. complete is false if a part is unknown.
+	Size(topic *assignment.Topic) (bytes int64, complete bool)
+	// Check returns an error if a topic's prefix has reached its limit.
+	Check(topic string) error
+}
+
+// ApplyLimits has Run purge the soft-deleted topics that exceed a limit now. It does not block.
+func (s *Store) ApplyLimits() { s.notify() }
+
+// holdings are the live and soft-deleted topics of one prefix.
+type holdings struct {
+	limit declare.TopicLimit
+
+	livePartitions, deletedPartitions int
+	bytes, purgeableBytes             int64
+	partial                           bool              // some sizes are unknown
+	first                             *assignment.Topic // the purgeable topic with the least time left
+}
+
+// firstOverLimit returns a soft-deleted topic that its prefix has no room for, or nil.
+func (s *Store) firstOverLimit(a *assignment.Assignment, now time.Time) *assignment.Topic {
+	var h holdings
+	for _, t := range a.Topics() { // by name, so those of a prefix are adjacent
+		if limit := s.limitOf(t.Name); limit.Prefix != h.limit.Prefix {
+			if h.mustPurge() {
+				break
+			}
+			h = holdings{limit: limit}
+		}
+		if h.limit.Prefix != "" {
+			s.addHolding(&h, t, now)
+		}
+	}
+	if h.mustPurge() {
+		return h.first
+	}
+	return nil
+}
+
+func (s *Store) addHolding(h *holdings, t *assignment.Topic, now time.Time) {
+	switch t.State {
+	case assignment.Live:
+		h.livePartitions += len(t.Partitions)
+	case assignment.Kept:
+		h.deletedPartitions += len(t.Partitions)
+	default:
+		return
+	}
+	var bytes int64
+	if h.limit.MaxBytes > 0 && s.options.Usage != nil {
+		var complete bool
+		bytes, complete = s.options.Usage.Size(t)
+		h.bytes, h.partial = h.bytes+bytes, h.partial || !complete
+	}
+	if !isPurgeable(t) {
+		return
+	}
+	h.purgeableBytes += bytes
+	if h.first == nil || s.countdownOf(t, now).timeLeft(now) < s.countdownOf(h.first, now).timeLeft(now) {
+		h.first = t
+	}
+}
+
+// mustPurge is false for a limit that the live topics exceed by themselves. So a limit that is
+// mistyped far too low purges nothing.
+func (h *holdings) mustPurge() bool {
+	maxBytes, maxPartitions := h.limit.MaxBytes, h.limit.MaxPartitions
+	forBytes := !h.partial && h.bytes >= maxBytes && h.bytes-h.purgeableBytes < maxBytes
+	forPartitions := maxPartitions > 0 && h.deletedPartitions > maxPartitions && h.livePartitions <= maxPartitions
+	return h.first != nil && (forBytes || forPartitions)
+}

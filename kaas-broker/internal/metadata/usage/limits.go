@@ -1,0 +1,166 @@
+package usage
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"iter"
+	"slices"
+	"sort"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi/display"
+	"github.com/kaas-rs/kaas/kaas-controller/declare"
+	"github.com/kaas-rs/kaas/kaas-controller/office"
+	"github.com/kaas-rs/kaas/kaas-storage/retry"
+)
+
+const (
+	// minSegmentBytes is the least that a closed segment counts. Topic settings and record timestamps
+	// can both roll a segment for each record, which would exhaust the inodes within the limit.
+	minSegmentBytes = 1 << 20
+	// interval is how often sums and limits are compared.
+	interval = time.Second
+)
+
+// Size is what a partition with these local segments counts against its limit. The last one is the
+// active segment.
+func Size(segments iter.Seq[int64]) int64 {
+	var total, padding int64
+	for size := range segments {
+		total, padding = total+padding+size, max(minSegmentBytes-size, 0)
+	}
+	return total
+}
+
+// Team is the usage and the limit of a prefix, in bytes.
+type Team struct {
+	Name, Prefix string
+	Used, Limit  int64
+}
+
+// FullError means that a team has reached its limit. Its text stays the same while that lasts.
+type FullError struct{ Team }
+
+func (e *FullError) Error() string {
+	return fmt.Sprintf("team %s has reached its limit of %s (maxBytes), so topics that begin with %s refuse records: "+
+		"delete topics or records, shorten the retention, or have the limit raised", e.Name, display.Bytes(e.Limit), e.Prefix)
+}
+
+// Limits holds what one broker knows of the teams' usage. It keeps that while there is no active
+// controller, and applies this broker's own limits to it, so raising a limit needs no controller. It
+// is safe for concurrent use. A nil *Limits refuses nothing.
+type Limits struct {
+	limitOf func(topic string) declare.TopicLimit
+
+	mu    sync.Mutex                   // orders the writers
+	known atomic.Pointer[office.Usage] // never nil
+	full  atomic.Pointer[[]*FullError] // by prefix; nil if there are none
+}
+
+// NewLimits takes broker.Options.TopicLimit, and returns nil without one.
+func NewLimits(limitOf func(topic string) declare.TopicLimit) *Limits {
+	if limitOf == nil {
+		return nil
+	}
+	l := &Limits{limitOf: limitOf}
+	l.known.Store(&office.Usage{})
+	return l
+}
+
+// Check returns a *FullError if a topic's team has reached its limit. Call it before each append of
+// records that a team causes. It takes no lock and allocates nothing.
+func (l *Limits) Check(topic string) error {
+	if l == nil {
+		return nil
+	}
+	if full := l.full.Load(); full != nil {
+		if err, found := find(*full, topic, func(e *FullError) string { return e.Prefix }); found {
+			return err
+		}
+	}
+	return nil
+}
+
+// Counts returns whether the active controller needs the sizes of a topic's partitions. It is nil if
+// that holds for no topic.
+func (l *Limits) Counts() func(topic string) bool {
+	if l == nil || len(l.known.Load().Prefixes) == 0 {
+		return nil
+	}
+	known := l.known.Load().Prefixes
+	return func(topic string) bool {
+		_, found := find(known, topic, prefixOf)
+		return found
+	}
+}
+
+// Teams lists the teams that have a limit, by prefix.
+func (l *Limits) Teams() (all []Team) {
+	if l == nil {
+		return nil
+	}
+	for _, p := range l.known.Load().Prefixes {
+		if limit := l.limitOf(p.Prefix); limit.Prefix == p.Prefix && limit.MaxBytes > 0 {
+			all = append(all, Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes})
+		}
+	}
+	return all
+}
+
+// Apply takes the active controller's sums. A partial sum lowers nothing, so a new controller frees a
+// prefix only when it has all of its sizes.
+func (l *Limits) Apply(u *office.Usage) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	next := slices.Clone(u.Prefixes)
+	for i, p := range next {
+		if before, found := find(l.known.Load().Prefixes, p.Prefix, prefixOf); found && p.Partial && before.Prefix == p.Prefix {
+			next[i].Bytes = max(p.Bytes, before.Bytes)
+		}
+	}
+	l.known.Store(&office.Usage{Prefixes: next})
+	l.compareLocked()
+}
+
+// Run follows changes of the limits until ctx ends.
+func (l *Limits) Run(ctx context.Context) error {
+	for l != nil && retry.Sleep(ctx, interval) == nil {
+		l.mu.Lock()
+		l.compareLocked()
+		l.mu.Unlock()
+	}
+	return nil
+}
+
+func (l *Limits) compareLocked() {
+	var full []*FullError
+	for _, team := range l.Teams() {
+		if team.Used >= team.Limit {
+			full = append(full, &FullError{team})
+		}
+	}
+	if full == nil {
+		l.full.Store(nil)
+	} else {
+		l.full.Store(&full)
+	}
+}
+
+func prefixOf(p office.PrefixUsage) string { return p.Prefix }
+
+// find returns the element whose prefix begins a name. The prefixes are sorted, and none begins with
+// another.
+func find[T any](all []T, name string, prefix func(T) string) (element T, found bool) {
+	at := sort.Search(len(all), func(i int) bool { return prefix(all[i]) > name })
+	if at == 0 || !strings.HasPrefix(name, prefix(all[at-1])) {
+		return element, false
+	}
+	return all[at-1], true
+}
