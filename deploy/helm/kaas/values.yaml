@@ -289,7 +289,8 @@ users:
   secretNamespaces: []
 
 # Namespaces that declare their own topics and users, each inside a prefix. An entry has a namespace, and
-# optionally a prefix (the namespace and a dot), maxPartitions (1000) and the quotas of each of its users.
+# optionally a prefix (the namespace and a dot), maxPartitions (1000), maxBytes (no limit; a size such as
+# 100Gi) and the quotas that its users share.
 # The operator may read and write all Secrets in these namespaces. Brokers restart when this becomes a list,
 # also an empty one, and not when the list changes. See docs/kubernetes/teams.md.
 teams: null
@@ -496,7 +497,8 @@ networkPolicy:
   # Whether the chart creates them. networkPolicyPeers on any listener, or metricsPeers, enable them
   # too.
   enabled: false
-  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers.
+  # Who may reach port 8080 of brokers and operator, like `from` of a NetworkPolicy. Empty: all peers, or
+  # with teams the pods of all other namespaces.
   metricsPeers: []
 
 # Limits evictions of brokers when nodes are drained.

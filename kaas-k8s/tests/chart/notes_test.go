@@ -97,6 +97,16 @@ func TestNotes(t *testing.T) {
 			[]string{"add up to 1024Mi. Brokers reduce them to 715Mi"},
 			nil,
 		},
+		"teams without NetworkPolicies, and a size without a unit": {
+			[]string{"teams[0].namespace=shop", "teams[0].maxBytes=10", "authorization.type=simple"},
+			[]string{"WARNING: port 8080 of the brokers shows each team", "WARNING: maxBytes of the team shop is only 10 bytes."},
+			nil,
+		},
+		"teams with NetworkPolicies": {
+			[]string{"teams[0].namespace=shop", "teams[0].maxBytes=10737418240", "authorization.type=simple", "networkPolicy.enabled=true"},
+			nil,
+			[]string{"WARNING: port 8080", "WARNING: maxBytes"},
+		},
 		"no memory limit":    {[]string{"remoteStorage.url=s3://cold", "remoteStorage.cacheSize=2Gi", "broker.resources.limits=null"}, nil, []string{"WARNING"}},
 		"nothing to forward": {[]string{"portForward.enabled=false"}, []string{"kaas-bootstrap.kafka:9092"}, []string{"port-forward"}},
 	} {

@@ -114,6 +114,23 @@ groups:
         annotations:
           summary: 'Volume {{ $labels.volume }} has {{ $value | humanizePercentage }} left'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasvolumealmostfull
+      - alert: KaasTeamFull
+        # Retention frees a team that writes steadily for a moment, again and again.
+        expr: max by (job, namespace, prefix) (max_over_time(kaas_team_used_bytes[5m]) / kaas_team_limit_bytes) >= 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The team with the prefix {{ $labels.prefix }} has reached its limit, and cannot write'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasteamfull
+      - alert: KaasTeamAlmostFull
+        expr: |-
+          max by (job, namespace, prefix) (kaas_team_used_bytes / kaas_team_limit_bytes) >= 0.8
+            unless max by (job, namespace, prefix) (max_over_time(kaas_team_used_bytes[5m]) / kaas_team_limit_bytes) >= 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The team with the prefix {{ $labels.prefix }} uses {{ $value | humanizePercentage }} of its limit'
+          runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasteamalmostfull
       - alert: KaasWritesFailing
         expr: max by (job, namespace) (kaas_problems{kind="WritesFailing"}) > 0
         for: 2m
@@ -152,14 +169,22 @@ groups:
           summary: 'A broker does not accept new connections'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasconnectionswaiting
       - alert: KaasProblem
-        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|SettingsDiffer"}) > 0
+        expr: max by (job, namespace, kind) (kaas_problems{kind=~"Other|BrokerUnreachable|RequestsSlow|CompactionFailing|MoveFailing|CleanupPaused|FileRemoved|ConnectionsRefused|ListenerPending|FieldsLost|MirrorEpochsLow|SettingsDiffer|TeamsOvercommitted"}) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: 'kaas status lists a problem of the kind {{ $labels.kind }}'
           runbook_url: https://github.com/kaas-rs/kaas/blob/main/docs/runbook.md#kaasproblem
       - alert: KaasServerErrors
-        expr: sum by (job, namespace, api, error) (rate(kaas_response_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[5m])) > 0
+        # A team at its limit gets the same error as a faulty volume causes, and has its own alert.
+        expr: |-
+          sum by (job, namespace, api, error) (
+            rate(kaas_response_errors_total{error=~"UNKNOWN_SERVER_ERROR|KAFKA_STORAGE_ERROR"}[5m])
+              unless (
+                rate(kaas_response_errors_total{api="Produce", error="KAFKA_STORAGE_ERROR"}[5m])
+                  and on (job, namespace) max_over_time(kaas_problems{kind="TeamFull"}[10m]) > 0
+              )
+          ) > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -5,7 +5,10 @@ names must not fall back to the brokers' namespace. The values of an earlier rel
 {{- define "kaas.teams" -}}
 {{- $teams := list -}}
 {{- range .Values.teams -}}
-{{- $teams = append $teams (set (deepCopy .) "prefix" (default (printf "%s." .namespace) .prefix)) -}}
+{{- $team := set (omit . "maxBytes") "prefix" (default (printf "%s." .namespace) .prefix) -}}
+{{- /* Only where it is set: earlier releases refuse a file with this key. */ -}}
+{{- with include "kaas.teamMaxBytes" . }}{{ $_ := set $team "maxBytes" (int64 .) }}{{ end -}}
+{{- $teams = append $teams $team -}}
 {{- end -}}
 {{- $file := dict "teams" $teams -}}
 {{- if $teams -}}
@@ -18,6 +21,15 @@ names must not fall back to the brokers' namespace. The values of an earlier rel
 {{- end -}}
 {{- end -}}
 {{- toJson $file -}}
+{{- end -}}
+
+{{/* teamMaxBytes is a team's maxBytes in bytes, and empty if it is missing or no valid size. */}}
+{{- define "kaas.teamMaxBytes" -}}
+{{- $text := toString .maxBytes -}}
+{{- if regexMatch "^[0-9]{1,20}([.][0-9]{1,20})?([eE][+]?[0-9]{1,2}| ?([kMGTP]|[KMGTP]i)?B?)$" $text -}}
+{{- $bytes := include "kaas.bytes" (nospace $text) | int64 -}}
+{{- if and (ge $bytes 1) (le $bytes 4503599627370496) }}{{ $bytes }}{{ end -}}
+{{- end -}}
 {{- end -}}
 
 {{/* teamNamespaces are those of the teams as {present, missing}. See kaas.secretNamespaces. */}}
@@ -43,6 +55,11 @@ teams cannot be kept apart without authorization. Set authorization.type=simple.
 {{- if and $teams (eq (get .Values.broker.config "allow.everyone.if.no.acl.found" | toString | trim | lower) "true") }}
 broker.config: allow.everyone.if.no.acl.found would open the topics of each team to the others. Remove it.
 {{ end -}}
+{{- range .Values.teams -}}
+{{- if not (or (kindIs "invalid" .maxBytes) (include "kaas.teamMaxBytes" .)) }}
+teams: maxBytes of {{ .namespace }} is {{ toString .maxBytes | quote }}. Write a size from 1 byte to 4Pi, such as 10Gi or 500G, or remove the key for no limit.
+{{ end -}}
+{{- end -}}
 {{- $namespaces := dict .Release.Namespace true -}}
 {{- $prefixes := list -}}
 {{- range $team := $teams -}}

@@ -20,12 +20,22 @@ WARNING: the namespace {{ . }} of users.secretNamespaces does not exist or is be
 WARNING: the namespace {{ . }} of teams does not exist or is being deleted, so kaas cannot read it. Create it and run `helm upgrade`.
 
 {{ end -}}
+{{- range $team := .Values.teams -}}
+{{- with include "kaas.teamMaxBytes" . }}{{ if lt (int64 .) 1048576 -}}
+WARNING: maxBytes of the team {{ $team.namespace }} is only {{ . }} bytes. Add a unit, as in 10Gi.
+
+{{ end }}{{ end -}}
+{{- end -}}
+{{- if and .Values.teams (not (include "kaas.hasNetworkPolicies" .)) -}}
+WARNING: port 8080 of the brokers shows each team the topics and groups of all others. Set networkPolicy.enabled=true, or close that port with a policy of your own.
+
+{{ end -}}
 {{- end -}}
 
 {{/* bytes is the number that a Kubernetes quantity stands for, such as 1.5Gi, 500M or 1e9, or a broker's size, such as 64MiB. */}}
 {{- define "kaas.bytes" -}}
-{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 -}}
+{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
 {{- $text := toString . | trimSuffix "B" -}}
-{{- $unit := regexFind "([KMGT]i|[mkMGT])$" $text -}}
+{{- $unit := regexFind "([KMGTP]i|[mkMGTP])$" $text -}}
 {{- mulf (trimSuffix $unit $text) (dig $unit 1 $units) | int64 -}}
 {{- end -}}

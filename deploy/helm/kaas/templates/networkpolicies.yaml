@@ -1,13 +1,16 @@
 {{- $metricsPeers := .Values.networkPolicy.metricsPeers -}}
-{{- $enabled := or .Values.networkPolicy.enabled $metricsPeers -}}
+{{- if and .Values.teams (not $metricsPeers) -}}
+{{- /* Port 8080 shows the topics and groups of every team. */ -}}
+{{- $teams := list -}}
+{{- range .Values.teams }}{{ $teams = append $teams .namespace }}{{ end -}}
+{{- $others := dict "key" "kubernetes.io/metadata.name" "operator" "NotIn" "values" $teams -}}
+{{- $metricsPeers = list (dict "namespaceSelector" (dict "matchExpressions" (list $others))) -}}
+{{- end -}}
 {{- $listeners := list -}}
 {{- range .Values.listeners -}}
-{{- if ne .enabled false -}}
-{{- $listeners = append $listeners . -}}
-{{- $enabled = or $enabled .networkPolicyPeers -}}
+{{- if ne .enabled false }}{{ $listeners = append $listeners . }}{{ end -}}
 {{- end -}}
-{{- end -}}
-{{- if $enabled }}
+{{- if include "kaas.hasNetworkPolicies" . }}
 {{- $brokers := include "kaas.selectorLabels" . | fromYaml }}
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -194,3 +194,27 @@ tests:
           - {labels: '{alertname="KaasWritesFailing", job="kaas"}', value: 1}
           - {labels: '{alertname="KaasBrokerSlow", job="kaas"}', value: 1}
           - {labels: '{alertname="KaasProblem", job="kaas"}', value: 1}
+
+  # Retention frees the team shop every other minute. Its errors are no fault of the brokers, unlike
+  # those of Fetch, and those of another cluster.
+  - interval: 1m
+    input_series:
+      - {series: 'kaas_team_used_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="shop."}', values: '90 101 90 101 90 101 90 101 90 101 90 101 90 101 90 101 90 101 90 101 90'}
+      - {series: 'kaas_problems{job="kaas", namespace="kafka", pod="kaas-0", kind="TeamFull"}', values: '0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0'}
+      - {series: 'kaas_team_limit_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="shop."}', values: '100x20'}
+      - {series: 'kaas_team_used_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="billing."}', values: '80x20'}
+      - {series: 'kaas_team_limit_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="billing."}', values: '100x20'}
+      - {series: 'kaas_team_used_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="raised."}', values: '100x20'}
+      - {series: 'kaas_team_limit_bytes{job="kaas", namespace="kafka", pod="kaas-0", prefix="raised."}', values: '100x18 200x1'}
+      - {series: 'kaas_response_errors_total{job="kaas", namespace="kafka", pod="kaas-1", api="Produce", error="KAFKA_STORAGE_ERROR"}', values: '0+5x20'}
+      - {series: 'kaas_response_errors_total{job="kaas", namespace="kafka", pod="kaas-1", api="Fetch", error="KAFKA_STORAGE_ERROR"}', values: '0+5x20'}
+      - {series: 'kaas_response_errors_total{job="other", namespace="kafka", pod="other-0", api="Produce", error="KAFKA_STORAGE_ERROR"}', values: '0+5x20'}
+      - {series: 'kaas_problems{job="other", namespace="kafka", pod="other-0", kind="TeamFull"}', values: '0x20'}
+    promql_expr_test:
+      - expr: count by (alertname, job, prefix, api) (ALERTS{alertstate="firing", alertname=~"Kaas(Team.*|ServerErrors)"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="KaasTeamFull", job="kaas", prefix="shop."}', value: 1}
+          - {labels: '{alertname="KaasTeamAlmostFull", job="kaas", prefix="billing."}', value: 1}
+          - {labels: '{alertname="KaasServerErrors", job="kaas", api="Fetch"}', value: 1}
+          - {labels: '{alertname="KaasServerErrors", job="other", api="Produce"}', value: 1}
