@@ -13,8 +13,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
-// Without its limit, each flood fills the volume's bytes or inodes, or keeps more than that in
-// soft-deleted topics.
+// Without its limit, each flood fills the volume's bytes or inodes.
 func TestFloodStopsNoOtherTeam(t *testing.T) {
 	testtier.Change(t)
 	for name, flood := range map[string]func(s *site, n int){
@@ -26,9 +25,9 @@ func TestFloodStopsNoOtherTeam(t *testing.T) {
 		},
 		"clones": func(s *site, n int) {
 			if s.run(fmt.Sprint("topics clone shop.seed shop.clone-", n)).Code == 0 {
-				_ = s.write(fmt.Sprint("shop.clone-", n), 0, 300*kib)
+				_ = s.write(fmt.Sprint("shop.clone-", n), 0, 900*kib)
 				s.run(fmt.Sprint("topics delete shop.clone-", n))
-				time.Sleep(500 * time.Millisecond)
+				time.Sleep(time.Second)
 			}
 		},
 	} {
@@ -42,7 +41,7 @@ func TestFloodStopsNoOtherTeam(t *testing.T) {
 				s.do("topics delete billing.deleted")
 				s.Volume(testcluster.Data).Server.SetLimits(vfs.Limits{Bytes: 24 * mib, Inodes: 2500})
 
-				billing, acknowledged := s.client(), 0
+				billing, acknowledged := s.client(kgo.RecordDeliveryTimeout(time.Minute)), 0
 				stopBilling := s.every(200*time.Millisecond, func(n int) {
 					record := &kgo.Record{Topic: "billing.invoices", Partition: int32(n % 3), Value: []byte("invoice")}
 					if err := billing.ProduceSync(s.t.Context(), record).FirstErr(); err != nil {

@@ -58,6 +58,7 @@ type Limits struct {
 
 	mu    sync.Mutex                   // orders the writers
 	known atomic.Pointer[office.Usage] // never nil
+	teams atomic.Pointer[[]Team]       // never nil
 	full  atomic.Pointer[[]*FullError] // by prefix; nil if there are none
 }
 
@@ -68,6 +69,7 @@ func NewLimits(limitOf func(topic string) declare.TopicLimit) *Limits {
 	}
 	l := &Limits{limitOf: limitOf}
 	l.known.Store(&office.Usage{})
+	l.teams.Store(new([]Team))
 	return l
 }
 
@@ -98,17 +100,12 @@ func (l *Limits) Counts() func(topic string) bool {
 	}
 }
 
-// Teams lists the teams that have a limit, by prefix.
-func (l *Limits) Teams() (all []Team) {
+// Teams lists the teams that have a limit, by prefix, as Check sees them. Do not modify the slice.
+func (l *Limits) Teams() []Team {
 	if l == nil {
 		return nil
 	}
-	for _, p := range l.known.Load().Prefixes {
-		if limit := l.limitOf(p.Prefix); limit.Prefix == p.Prefix && limit.MaxBytes > 0 {
-			all = append(all, Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes})
-		}
-	}
-	return all
+	return *l.teams.Load()
 }
 
 // Apply takes the active controller's sums. A partial sum lowers nothing, so a new controller frees a
@@ -140,9 +137,15 @@ func (l *Limits) Run(ctx context.Context) error {
 }
 
 func (l *Limits) compareLocked() {
+	var teams []Team
 	var full []*FullError
-	for _, team := range l.Teams() {
-		if team.Used >= team.Limit {
+	for _, p := range l.known.Load().Prefixes {
+		limit := l.limitOf(p.Prefix)
+		if limit.Prefix != p.Prefix || limit.MaxBytes <= 0 {
+			continue
+		}
+		team := Team{Name: cmp.Or(limit.Team, p.Prefix), Prefix: p.Prefix, Used: p.Bytes, Limit: limit.MaxBytes}
+		if teams = append(teams, team); team.Used >= team.Limit {
 			full = append(full, &FullError{team})
 		}
 	}
@@ -151,6 +154,7 @@ func (l *Limits) compareLocked() {
 	} else {
 		l.full.Store(&full)
 	}
+	l.teams.Store(&teams)
 }
 
 func prefixOf(p office.PrefixUsage) string { return p.Prefix }

@@ -103,6 +103,7 @@ func TestLimitsAboveTheVolumeWarn(t *testing.T) {
 		time.Sleep(15 * time.Second)
 		s.expect("status", 0, "!add up to more")
 		s.setLimit("billing", 40*mib)
+		time.Sleep(heartbeats)
 		s.expect("status", 0, "add up to more than the 67.1 MB")
 	})
 }
