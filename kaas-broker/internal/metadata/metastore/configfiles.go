@@ -16,13 +16,12 @@ import (
 
 // writeConfigs writes the configuration of each topic into its directories, on each volume that has
 // partitions of it, where people and tools find it beside the data. Only a repair reads it. It goes
-// from topic to topic slowly, so that it does not delay other disk I/O. It reports whether
-// a file is still unwritten. The next call repeats the writes whose volumes are online.
-func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) (incomplete bool) {
+// from topic to topic slowly, so that it does not delay other disk I/O. The next call
+// repeats the writes that have failed, if their volumes are online.
+func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) {
 	for _, t := range a.Topics() {
 		known := s.files[t.ID]
 		if t.State != assignment.Live || known.topic == t && !slices.ContainsFunc(known.unwritten, s.isOpen) || ctx.Err() != nil {
-			incomplete = incomplete || t.State == assignment.Live && len(known.unwritten) > 0
 			continue
 		}
 		now := shown{topic: t}
@@ -35,7 +34,7 @@ func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) (inc
 			if err == nil {
 				continue
 			}
-			now.unwritten, incomplete = append(now.unwritten, name), true
+			now.unwritten = append(now.unwritten, name)
 			if !errors.Is(err, volumes.ErrOffline) && !errors.Is(err, volumes.ErrUnknown) {
 				failed = errors.Join(failed, err)
 			}
@@ -44,7 +43,6 @@ func (s *Store) writeConfigs(ctx context.Context, a *assignment.Assignment) (inc
 		s.note(ctx, t, "its configuration could not be written beside its data", failed)
 	}
 	maps.DeleteFunc(s.files, func(id uuid.UUID, _ shown) bool { _, still := a.Topic(id); return !still })
-	return incomplete
 }
 
 // shown is the configuration of a topic that its directories have. The zero value: none is known.

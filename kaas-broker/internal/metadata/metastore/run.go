@@ -81,7 +81,8 @@ func (s *Store) adopt() {
 
 // pass does what is due, and returns the time until something else is.
 func (s *Store) pass(ctx context.Context) time.Duration {
-	now, next := time.Now(), clearedAge
+	// Nothing wakes Run when a partition has moved, or a volume is back.
+	now, next := time.Now(), maxRetryBackoff
 	due := func(t *assignment.Topic, first time.Duration) bool {
 		todo := chore{t.ID, t.State}
 		a, known := s.retryAt[todo]
@@ -121,9 +122,7 @@ func (s *Store) pass(ctx context.Context) time.Duration {
 	s.clear(ctx, deleted)
 	s.forgetRows(ctx, cleared)
 	s.unlinkRestored(ctx, restored)
-	if s.writeConfigs(ctx, a) {
-		next = min(next, maxRetryBackoff)
-	}
+	s.writeConfigs(ctx, a)
 	a = s.options.Ledger.Current()
 	over := func(c chore) bool {
 		t, still := a.Topic(c.topic)
