@@ -1,6 +1,8 @@
 #!/usr/bin/env bash
 # image.sh: compiles kaas and its operator for Kubernetes on both platforms, and makes the container image for this one where Docker or Podman runs.
-# IMAGE names the image, by default as the chart does. LOAD=kind or LOAD=minikube hands it to that cluster.
+# IMAGE names the image, by default as the chart does. Unless IMAGE has a tag, the image also gets one that
+# no other build has: a node would keep its old image of the same name.
+# LOAD=kind or LOAD=minikube hands it to that cluster.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 PATH=$PATH:$PWD/.cache/bin # where kind.sh installs kind
@@ -36,6 +38,18 @@ dockerfile() {
   sed -n '/^FROM scratch$/,$p' Dockerfile
 }
 
+# own_tag prints the version for a release, and else adds the commit or a checksum of what was built.
+own_tag() {
+  local changes
+  if [[ ! -e .git ]] || ! changes=$(git status --porcelain --untracked-files=normal) || [[ -n $changes ]]; then
+    echo "$version-dirty-$(cat Dockerfile "$programs"/kaas* | cksum | cut -d' ' -f1)"
+  elif [[ -n $(git tag --points-at HEAD --list "kaas-broker/cmd/kaas/v$version") ]]; then
+    echo "$version"
+  else
+    echo "$version-g$(git rev-parse --short=12 HEAD)"
+  fi
+}
+
 # load FILE: hands an image to the cluster that LOAD names.
 load() {
   case $LOAD in
@@ -44,7 +58,8 @@ load() {
   esac
 }
 
-image=${IMAGE:-$(value values.yaml repository):$(value Chart.yaml appVersion)}
+version=$(value Chart.yaml appVersion)
+image=${IMAGE:-$(value values.yaml repository):$version}
 case ${LOAD:=} in
   '' | kind | minikube) ;;
   *)
@@ -67,10 +82,21 @@ if [[ -z $engine ]]; then
 fi
 programs=bin/linux-$(architecture)
 dockerfile | "$engine" build --file - --tag "$image" "$programs"
-echo "$image"
+repository=$image
+[[ ${image##*/} != *:* ]] || repository=${image%:*} # an earlier colon precedes the registry's port
+if [[ -n ${IMAGE:-} && $image != "$repository" ]]; then tag=${image##*:}; else tag=$(own_tag); fi
+names=("$repository:$tag")
+if [[ $image != "${names[0]}" ]]; then
+  "$engine" tag "$image" "${names[0]}"
+  names+=("$image")
+fi
+echo "${names[0]}"
 if [[ -n $LOAD ]]; then
   archive=$(mktemp -d)
   trap 'rm -r "$archive"' EXIT
-  "$engine" save -o "$archive/kaas.tar" "$image"
+  "$engine" save -o "$archive/kaas.tar" "${names[@]}"
   load "$archive/kaas.tar"
 fi
+echo "To install or upgrade the chart with this image:"
+[[ -n $LOAD || -z ${IMAGE:-} ]] || echo "  $engine push ${names[0]}"
+echo "  helm upgrade --install kaas deploy/helm/kaas --reset-then-reuse-values --set-string image.repository=$repository,image.tag=$tag,image.digest="
