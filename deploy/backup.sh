@@ -20,9 +20,19 @@ portable() {
       \"creationTimestamp\": null, \"generation\": null ${1:-}}, \"status\": null ${2:-}}"
 }
 
+# larger QUANTITY BYTES prints the larger of the two sizes. BYTES may be empty.
+larger() {
+  awk -v quantity="$1" -v bytes="$2" 'BEGIN {
+    unit = quantity
+    sub(/^[0-9.]+/, "", unit)
+    power = unit == "m" ? -1 : unit ~ /^[kKMGTPE]i?$/ ? index("KMGTPE", toupper(substr(unit, 1, 1))) : 0
+    print (bytes + 0 > quantity * (unit ~ /i$/ ? 1024 : 1000) ^ power ? bytes "" : quantity "")
+  }'
+}
+
 # snapshot takes one of a claim, and prints the objects that bring the claim back.
 snapshot() {
-  local claim=$1 name=$1-$stamp content driver handle
+  local claim=$1 name=$1-$stamp content driver handle request needed
   kube create --filename - >&2 <<END
 apiVersion: snapshot.storage.k8s.io/v1
 kind: VolumeSnapshot
@@ -35,6 +45,9 @@ END
   kubectl patch "$content" --type merge --patch '{"spec": {"deletionPolicy": "Retain"}}' >&2
   driver=$(kubectl get "$content" -o jsonpath='{.spec.driver}')
   handle=$(kubectl get "$content" -o jsonpath='{.status.snapshotHandle}')
+  # A driver may round a volume's size up, and a claim below its snapshot's size is never provisioned.
+  request=$(kube get pvc "$claim" -o jsonpath='{.spec.resources.requests.storage}')
+  needed=$(kubectl get "$content" -o jsonpath='{.status.restoreSize}')
   cat <<END
 ---
 apiVersion: snapshot.storage.k8s.io/v1
@@ -56,7 +69,8 @@ END
       "pv.kubernetes.io/bind-completed": null, "pv.kubernetes.io/bound-by-controller": null,
       "volume.kubernetes.io/selected-node": null, "volume.kubernetes.io/storage-provisioner": null,
       "volume.beta.kubernetes.io/storage-provisioner": null, "kubectl.kubernetes.io/last-applied-configuration": null}' \
-    ", \"spec\": {\"volumeName\": null, \"dataSourceRef\": null, \"dataSource\":
+    ", \"spec\": {\"volumeName\": null, \"dataSourceRef\": null,
+      \"resources\": {\"requests\": {\"storage\": \"$(larger "$request" "$needed")\"}}, \"dataSource\":
       {\"apiGroup\": \"snapshot.storage.k8s.io\", \"kind\": \"VolumeSnapshot\", \"name\": \"$name-restore\"}}"
 }
 

@@ -68,6 +68,35 @@ func TestBackupScriptSavesTeams(t *testing.T) {
 	}
 }
 
+// kubectlWithSizes prints each patch in place of its result.
+const kubectlWithSizes = `#!/bin/sh
+case "$*" in
+*"get statefulset"*kaas-teams*) ;;
+*"get statefulset"*) echo data kaas-data ;;
+*requests.storage*) printf %s "$REQUEST" ;;
+*restoreSize*) printf %s "$SNAPSHOT" ;;
+"patch --local"*) echo "$*" ;;
+esac
+`
+
+func TestBackupScriptMakesClaimsAsLargeAsTheirSnapshots(t *testing.T) {
+	for _, c := range []struct{ request, snapshot, want string }{
+		{"10Gi", "", "10Gi"},
+		{"10Gi", "10737418240", "10Gi"},
+		{"10Gi", "4096", "10Gi"},
+		{"10G", "10737418240", "10737418240"},
+		{"1536Mi", "2147483648", "2147483648"},
+		{"1181116006400m", "2147483648", "2147483648"},
+		{"2Ti", "2147483648", "2Ti"},
+		{"3e9", "2147483648", "3e9"},
+	} {
+		folder, output, err := runBackupScript(t, kubectlWithSizes, "REQUEST="+c.request, "SNAPSHOT="+c.snapshot)
+		if volumes, _ := os.ReadFile(filepath.Join(folder, "volumes.yaml")); err != nil || !strings.Contains(string(volumes), `"storage": "`+c.want+`"`) {
+			t.Errorf("%+v: the script ended with %v, and saved:\n%s\n%s", c, err, volumes, output)
+		}
+	}
+}
+
 func runBackupScript(t *testing.T, kubectl string, environment ...string) (folder, output string, _ error) {
 	t.Helper()
 	dir := t.TempDir()
