@@ -70,7 +70,8 @@ type KafkaTopicSpec struct {
 	// +kubebuilder:validation:Maximum=32767
 	Replicas *int32 `json:"replicas,omitempty"`
 	// Topic settings by Kafka's names, such as retention.ms. Unset ones follow the
-	// brokers' settings. Values may be strings, numbers or booleans.
+	// brokers' settings. Values may be strings, numbers or booleans. Durations and
+	// sizes may have a unit, such as 7d or 256MiB.
 	Config TopicConfig `json:"config,omitempty"`
 	// Volumes of the pool on which partitions are created. The default is all
 	// volumes that are not reserved. A change applies to new partitions and moves

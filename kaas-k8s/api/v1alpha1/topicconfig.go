@@ -7,17 +7,21 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/api/internal/units"
 )
 
 // Errors of Overrides.
 var (
 	// ErrConfigSpelling means that a key of spec.config stands there twice, in two spellings.
 	ErrConfigSpelling = errors.New("config key in two spellings")
-	// ErrConfigValue means that a value of spec.config is a list or an object, or was cut at a comma.
+	// ErrConfigValue means that a value of spec.config is a list or an object, has a wrong unit, or
+	// was cut at a comma.
 	ErrConfigValue = errors.New("invalid config value")
 )
 
@@ -48,9 +52,10 @@ func ConfigFields() map[string]string {
 	return fields
 }
 
-// Overrides returns the configuration under Kafka's names; null values are left out. The error
-// wraps ErrConfigSpelling for each key that stands there twice and ErrConfigValue for each list,
-// each object, and each piece that YAML has cut off a value with commas.
+// Overrides returns the configuration under Kafka's names, with durations and sizes such as 7d and
+// 1GiB as plain numbers; null values are left out. The error wraps ErrConfigSpelling for each key
+// that stands there twice and ErrConfigValue for each list, each object, each wrong unit, and each
+// piece that YAML has cut off a value with commas.
 func (c TopicConfig) Overrides() (map[string]string, error) {
 	spelled := make([]string, 0, len(c))
 	for name := range c {
@@ -72,13 +77,26 @@ func (c TopicConfig) Overrides() (map[string]string, error) {
 			continue
 		}
 		if text, ok := c[name].Text(); ok {
-			overrides[kafka] = text
+			var err error
+			if overrides[kafka], err = plainValue(kafka, text); err != nil {
+				problems = append(problems, fmt.Errorf("%w: %s is %.100q: %w", ErrConfigValue, name, text, err))
+			}
 		} else if c.isPiece(name) {
 			problems = append(problems, fmt.Errorf("%w: %q has no value. Between braces YAML ends a value at each comma: "+
 				`write numbers without commas, quote a list such as "compact,delete", and put a blank after each colon`, ErrConfigValue, name))
 		}
 	}
 	return overrides, errors.Join(problems...)
+}
+
+// plainValue returns a value without its unit, and unchanged after an error. The broker checks the
+// range of each key.
+func plainValue(key, text string) (string, error) {
+	plain, err := units.Plain(key, text, math.MaxInt64)
+	if err != nil {
+		return text, err
+	}
+	return plain, nil
 }
 
 var configKey = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9._-]*$`)
@@ -104,7 +122,8 @@ func (c TopicConfig) SetOverrides(overrides map[string]string) {
 			continue
 		}
 		kept[kafka] = true
-		if text, set := value.Text(); !set || text != wanted {
+		text, set := value.Text()
+		if plain, _ := plainValue(kafka, text); !set || text != wanted && plain != wanted {
 			c[spelled] = TextValue(wanted)
 		}
 	}

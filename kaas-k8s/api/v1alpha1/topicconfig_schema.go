@@ -14,29 +14,8 @@ import "k8s.io/apimachinery/pkg/util/intstr"
 //
 // +kubebuilder:validation:XIntOrString
 // +kubebuilder:validation:MaxLength=32
-// +kubebuilder:validation:XValidation:rule="type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')",message="write a whole number without a unit: bytes, milliseconds or a count"
+// +kubebuilder:validation:XValidation:rule="type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')",message="write a whole number without a unit"
 type wholeNumber intstr.IntOrString
-
-// orUnlimited is a whole number of -1 or more.
-//
-// +kubebuilder:validation:XIntOrString
-// +kubebuilder:validation:MaxLength=32
-// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= -1 : self.matches('^ *([+]?[0-9]+|-0*1) *$')",message="write milliseconds as a whole number without a unit, for example 604800000 for 7 days; -1 sets no limit"
-type orUnlimited intstr.IntOrString
-
-// orInherited is a whole number of -2 or more.
-//
-// +kubebuilder:validation:XIntOrString
-// +kubebuilder:validation:MaxLength=32
-// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= -2 : self.matches('^ *([+]?[0-9]+|-0*[12]) *$')",message="write a whole number of -2 or more, without a unit"
-type orInherited intstr.IntOrString
-
-// zeroOrMore is a whole number of 0 or more.
-//
-// +kubebuilder:validation:XIntOrString
-// +kubebuilder:validation:MaxLength=32
-// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 0 : self.matches('^ *([+]?[0-9]+|-0+) *$')",message="write a whole number of 0 or more, without a unit"
-type zeroOrMore intstr.IntOrString
 
 // oneOrMore is a whole number of 1 or more.
 //
@@ -44,6 +23,62 @@ type zeroOrMore intstr.IntOrString
 // +kubebuilder:validation:MaxLength=32
 // +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 1 : self.matches('^ *[+]?0*[1-9][0-9]* *$')",message="write a whole number of 1 or more, without a unit"
 type oneOrMore intstr.IntOrString
+
+// duration is a number of milliseconds from 0, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 0 : self.matches('^ *([+]?[0-9]+|-0+) *$') || self.matches('^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd]) ?)+ *$')",message="write milliseconds as a whole number of 0 or more, or a duration with ms, s, m, h or d, such as 7d"
+type duration intstr.IntOrString
+
+// positiveDuration is a number of milliseconds from 1, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 1 : self.matches('^ *[+]?0*[1-9][0-9]* *$') || self.matches('^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd]) ?)+ *$') && self.matches('[1-9]')",message="write milliseconds as a whole number of 1 or more, or a duration with ms, s, m, h or d, such as 7d"
+type positiveDuration intstr.IntOrString
+
+// durationOrUnlimited is a number of milliseconds from -1, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= -1 : self.matches('^ *([+]?[0-9]+|-0*1) *$') || self.matches('^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd]) ?)+ *$')",message="write milliseconds as a whole number, or a duration with ms, s, m, h or d, such as 7d; -1 sets no limit"
+type durationOrUnlimited intstr.IntOrString
+
+// durationOrInherited is a number of milliseconds from -2, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= -2 : self.matches('^ *([+]?[0-9]+|-0*[12]) *$') || self.matches('^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd]) ?)+ *$')",message="write milliseconds as a whole number of -2 or more, or a duration with ms, s, m, h or d, such as 7d"
+type durationOrInherited intstr.IntOrString
+
+// size is a number of bytes from 0, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 0 : self.matches('^ *([+]?[0-9]+|-0+) *$') || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?)) *$')",message="write bytes as a whole number of 0 or more, or a size with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB"
+type size intstr.IntOrString
+
+// positiveSize is a number of bytes from 1, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= 1 : self.matches('^ *[+]?0*[1-9][0-9]* *$') || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?)) *$') && self.matches('[1-9]')",message="write bytes as a whole number of 1 or more, or a size with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB"
+type positiveSize intstr.IntOrString
+
+// sizeOrUnlimited is a number of bytes, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int || self.matches('^ *[+-]?[0-9]+ *$') || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?)) *$')",message="write bytes as a whole number, or a size with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB; -1 sets no limit"
+type sizeOrUnlimited intstr.IntOrString
+
+// sizeOrInherited is a number of bytes from -2, or has a unit.
+//
+// +kubebuilder:validation:XIntOrString
+// +kubebuilder:validation:MaxLength=32
+// +kubebuilder:validation:XValidation:rule="type(self) == int ? self >= -2 : self.matches('^ *([+]?[0-9]+|-0*[12]) *$') || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?)) *$')",message="write bytes as a whole number of -2 or more, or a size with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB"
+type sizeOrInherited intstr.IntOrString
 
 // TopicConfig is the schema of spec.config.
 //
@@ -81,21 +116,21 @@ type TopicConfig struct {
 	// +kubebuilder:validation:Enum=uncompressed;zstd;lz4;snappy;gzip;producer
 	CompressionType string `json:"compression.type,omitempty"`
 	// How long a tombstone stays readable in a compacted topic.
-	DeleteRetentionMs zeroOrMore `json:"delete.retention.ms,omitempty"`
+	DeleteRetentionMs duration `json:"delete.retention.ms,omitempty"`
 	// No effect: kaas deletes an expired file when its last reader is done.
-	FileDeleteDelayMs zeroOrMore `json:"file.delete.delay.ms,omitempty"`
+	FileDeleteDelayMs duration `json:"file.delete.delay.ms,omitempty"`
 	// Number of records that may wait for an fsync. With 1, the default in kaas,
 	// acks=all is acknowledged only after the fsync. With more, acknowledged
 	// records can be lost.
 	FlushMessages oneOrMore `json:"flush.messages,omitempty"`
 	// Longest time that written records wait for an fsync if flush.messages is
 	// above 1. kaas waits one second at most.
-	FlushMs zeroOrMore `json:"flush.ms,omitempty"`
+	FlushMs duration `json:"flush.ms,omitempty"`
 	// No effect: kaas does not replicate.
 	// +kubebuilder:validation:MaxLength=262144
 	FollowerReplicationThrottledReplicas string `json:"follower.replication.throttled.replicas,omitempty"`
 	// Bytes of log between two entries of the offset index.
-	IndexIntervalBytes zeroOrMore `json:"index.interval.bytes,omitempty"`
+	IndexIntervalBytes size `json:"index.interval.bytes,omitempty"`
 	// Which compressed batches are decompressed to check their records: auto for
 	// those that are most likely to be wrong, or all, as in Kafka, which costs CPU.
 	// Uncompressed records are always checked.
@@ -106,14 +141,14 @@ type TopicConfig struct {
 	LeaderReplicationThrottledReplicas string `json:"leader.replication.throttled.replicas,omitempty"`
 	// Size of a tiered partition on the volume above which its oldest uploaded
 	// segments are deleted there. -2 means retention.bytes.
-	LocalRetentionBytes orInherited `json:"local.retention.bytes,omitempty"`
+	LocalRetentionBytes sizeOrInherited `json:"local.retention.bytes,omitempty"`
 	// How long the uploaded records of a tiered topic also stay on the volume. -2
 	// means retention.ms.
-	LocalRetentionMs orInherited `json:"local.retention.ms,omitempty"`
+	LocalRetentionMs durationOrInherited `json:"local.retention.ms,omitempty"`
 	// Maximum age of a record before its partition is due for compaction.
-	MaxCompactionLagMs oneOrMore `json:"max.compaction.lag.ms,omitempty"`
+	MaxCompactionLagMs positiveDuration `json:"max.compaction.lag.ms,omitempty"`
 	// Largest record batch that a producer may send, after compression.
-	MaxMessageBytes zeroOrMore `json:"max.message.bytes,omitempty"`
+	MaxMessageBytes size `json:"max.message.bytes,omitempty"`
 	// Whether records are converted for consumers that know only old record
 	// formats. If not, these consumers get an error.
 	// +kubebuilder:validation:Schemaless
@@ -125,13 +160,13 @@ type TopicConfig struct {
 	MessageFormatVersion string `json:"message.format.version,omitempty"`
 	// How far a record's timestamp may be ahead of the broker's clock before the
 	// record is refused.
-	MessageTimestampAfterMaxMs zeroOrMore `json:"message.timestamp.after.max.ms,omitempty"`
+	MessageTimestampAfterMaxMs duration `json:"message.timestamp.after.max.ms,omitempty"`
 	// How far a record's timestamp may be behind the broker's clock before the
 	// record is refused.
-	MessageTimestampBeforeMaxMs zeroOrMore `json:"message.timestamp.before.max.ms,omitempty"`
+	MessageTimestampBeforeMaxMs duration `json:"message.timestamp.before.max.ms,omitempty"`
 	// Older form of the before and after limits on timestamps. It replaces
 	// whichever of them is at its default.
-	MessageTimestampDifferenceMaxMs zeroOrMore `json:"message.timestamp.difference.max.ms,omitempty"`
+	MessageTimestampDifferenceMaxMs duration `json:"message.timestamp.difference.max.ms,omitempty"`
 	// Source of record timestamps: the producer (CreateTime) or the broker
 	// (LogAppendTime).
 	// +kubebuilder:validation:Enum=CreateTime;LogAppendTime
@@ -142,7 +177,7 @@ type TopicConfig struct {
 	// +kubebuilder:pruning:PreserveUnknownFields
 	MinCleanableDirtyRatio any `json:"min.cleanable.dirty.ratio,omitempty"`
 	// Minimum age of a record before compaction may remove it.
-	MinCompactionLagMs zeroOrMore `json:"min.compaction.lag.ms,omitempty"`
+	MinCompactionLagMs duration `json:"min.compaction.lag.ms,omitempty"`
 	// No effect on durability, and never a reason to refuse a write: kaas stores
 	// one copy, on the shared volume. Metadata lists at least this many brokers as
 	// replicas, if the cluster has them.
@@ -172,18 +207,18 @@ type TopicConfig struct {
 	RemoteStorageEnable any `json:"remote.storage.enable,omitempty"`
 	// Size of a partition above which its oldest segments are deleted. -1 means no
 	// limit.
-	RetentionBytes wholeNumber `json:"retention.bytes,omitempty"`
+	RetentionBytes sizeOrUnlimited `json:"retention.bytes,omitempty"`
 	// How long records are retained. -1 means forever.
-	RetentionMs orUnlimited `json:"retention.ms,omitempty"`
+	RetentionMs durationOrUnlimited `json:"retention.ms,omitempty"`
 	// Size at which a segment is rolled. Retention and compaction work on closed
 	// segments.
-	SegmentBytes oneOrMore `json:"segment.bytes,omitempty"`
+	SegmentBytes positiveSize `json:"segment.bytes,omitempty"`
 	// No effect: an index grows with its segment.
-	SegmentIndexBytes oneOrMore `json:"segment.index.bytes,omitempty"`
+	SegmentIndexBytes positiveSize `json:"segment.index.bytes,omitempty"`
 	// No effect: segments roll without jitter.
-	SegmentJitterMs zeroOrMore `json:"segment.jitter.ms,omitempty"`
+	SegmentJitterMs duration `json:"segment.jitter.ms,omitempty"`
 	// Age at which a segment is rolled even if it is not full.
-	SegmentMs oneOrMore `json:"segment.ms,omitempty"`
+	SegmentMs positiveDuration `json:"segment.ms,omitempty"`
 	// No effect: every new leader has all acknowledged records.
 	// +kubebuilder:validation:Schemaless
 	// +kubebuilder:pruning:PreserveUnknownFields
@@ -191,21 +226,21 @@ type TopicConfig struct {
 	UncleanLeaderElectionEnable any `json:"unclean.leader.election.enable,omitempty"`
 
 	// Alias of retention.ms.
-	RetentionMsField orUnlimited `json:"retentionMs,omitempty"`
+	RetentionMsField durationOrUnlimited `json:"retentionMs,omitempty"`
 	// Alias of retention.bytes.
-	RetentionBytesField wholeNumber `json:"retentionBytes,omitempty"`
+	RetentionBytesField sizeOrUnlimited `json:"retentionBytes,omitempty"`
 	// Alias of segment.bytes.
-	SegmentBytesField oneOrMore `json:"segmentBytes,omitempty"`
+	SegmentBytesField positiveSize `json:"segmentBytes,omitempty"`
 	// Alias of segment.ms.
-	SegmentMsField oneOrMore `json:"segmentMs,omitempty"`
+	SegmentMsField positiveDuration `json:"segmentMs,omitempty"`
 	// Alias of cleanup.policy.
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:XValidation:rule="self.matches('^ *((compact|delete) *(, *(compact|delete) *)*)?$')",message="write delete, compact, or compact,delete"
 	CleanupPolicyField string `json:"cleanupPolicy,omitempty"`
 	// Alias of min.compaction.lag.ms.
-	MinCompactionLagMsField zeroOrMore `json:"minCompactionLagMs,omitempty"`
+	MinCompactionLagMsField duration `json:"minCompactionLagMs,omitempty"`
 	// Alias of delete.retention.ms.
-	DeleteRetentionMsField zeroOrMore `json:"deleteRetentionMs,omitempty"`
+	DeleteRetentionMsField duration `json:"deleteRetentionMs,omitempty"`
 	// Alias of flush.messages.
 	FlushMessagesField oneOrMore `json:"flushMessages,omitempty"`
 }

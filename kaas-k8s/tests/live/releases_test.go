@@ -51,11 +51,18 @@ func TestUpgradeAndRollback(t *testing.T) {
 	n.applyCRDs(chart)
 	n.install(values...)
 	works("upgraded", image)
+	n.apply(strings.NewReplacer("orders", "units", "86400000", "3d").Replace(orders))
+	n.ready("units")
 
 	if _, err := n.run("", "helm", "rollback", "kaas", "--namespace", n.name, "--wait"); err != nil {
 		t.Fatal(err)
 	}
 	works("rolled-back", previousImage)
+	// Releases up to v0.0.6 refuse the resource, but the volume has only the plain number.
+	n.write("units", "served")
+	if config := n.kubectl("exec", "kaas-0", "--", "/kaas", "config", "describe", "--topic", "units", "retention.ms"); !strings.Contains(config, "259200000") {
+		t.Errorf("the retention of 3d has become:\n%s", config)
+	}
 	n.applyCRDs(previousChart)
 	works("previous-crds", previousImage)
 

@@ -16,7 +16,7 @@ import (
 )
 
 // keysOfBroker checks that spec.config lists the topic keys that a broker has, describes them as
-// the broker does, and accepts the broker's own values.
+// the broker does, and accepts the broker's own values and all units.
 func keysOfBroker(t *testing.T, server *apiserver.Server, config property) {
 	values := make(map[string]string)
 	for _, key := range describeTopic(t, slices.Collect(maps.Keys(config.Properties))) {
@@ -41,6 +41,32 @@ func keysOfBroker(t *testing.T, server *apiserver.Server, config property) {
 			t.Errorf("%s is not listed in spec.config", field)
 		}
 	}
+	applyConfig(t, server, values)
+
+	// A unit converts to a number only where the key has that kind of unit.
+	for _, samples := range [][]string{{"7d", " 1d 12h ", "1.5h", ".5s", "5.s", "1000us"}, {"1GiB", "256Mi", "1.5 gb", "5kB", "100B"}} {
+		for _, sample := range samples {
+			withUnits := map[string]string{}
+			for name := range config.Properties {
+				plain, err := v1alpha1.TopicConfig{name: v1alpha1.TextValue(sample)}.Overrides()
+				if err == nil && !slices.Contains(slices.Collect(maps.Values(plain)), sample) {
+					withUnits[name] = sample
+				}
+			}
+			if len(withUnits) < 8 {
+				t.Errorf("only %v take %q", withUnits, sample)
+			}
+			aliases := maps.Clone(withUnits)
+			maps.DeleteFunc(withUnits, func(name, _ string) bool { return fields[name] != "" })
+			maps.DeleteFunc(aliases, func(name, _ string) bool { return fields[name] == "" })
+			applyConfig(t, server, withUnits)
+			applyConfig(t, server, aliases)
+		}
+	}
+}
+
+func applyConfig(t *testing.T, server *apiserver.Server, values map[string]string) {
+	t.Helper()
 	topic := v1alpha1.KafkaTopic{Spec: v1alpha1.KafkaTopicSpec{Config: v1alpha1.TopicConfig{}}}
 	topic.APIVersion, topic.Kind, topic.Name = v1alpha1.APIVersion, v1alpha1.KindKafkaTopic, "values-of-the-broker"
 	topic.Spec.Config.SetOverrides(values)
@@ -48,7 +74,9 @@ func keysOfBroker(t *testing.T, server *apiserver.Server, config property) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server.MustKubectl(t, string(manifest), "apply", "-f", "-")
+	if err := server.Client(t).DryRun(t.Context(), string(manifest)); err != nil {
+		t.Errorf("%v: %v", values, err)
+	}
 }
 
 // describeTopic asks a broker for the configuration of a topic that has none of its own. Keys

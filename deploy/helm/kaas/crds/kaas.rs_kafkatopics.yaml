@@ -92,7 +92,8 @@ spec:
               config:
                 description: |-
                   Topic settings by Kafka's names, such as retention.ms. Unset ones follow the
-                  brokers' settings. Values may be strings, numbers or booleans.
+                  brokers' settings. Values may be strings, numbers or booleans. Durations and
+                  sizes may have a unit, such as 7d or 256MiB.
                 maxProperties: 64
                 properties:
                   cleanup.policy:
@@ -124,8 +125,7 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: 'write a whole number without a unit: bytes, milliseconds
-                        or a count'
+                    - message: write a whole number without a unit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   compression.lz4.level:
                     anyOf:
@@ -138,8 +138,7 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: 'write a whole number without a unit: bytes, milliseconds
-                        or a count'
+                    - message: write a whole number without a unit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   compression.type:
                     description: |-
@@ -165,8 +164,7 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: 'write a whole number without a unit: bytes, milliseconds
-                        or a count'
+                    - message: write a whole number without a unit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
                   delete.retention.ms:
                     anyOf:
@@ -177,9 +175,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   deleteRetentionMs:
                     anyOf:
                     - type: integer
@@ -188,9 +188,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   file.delete.delay.ms:
                     anyOf:
                     - type: integer
@@ -200,9 +202,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   flush.messages:
                     anyOf:
                     - type: integer
@@ -227,9 +231,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   flushMessages:
                     anyOf:
                     - type: integer
@@ -253,8 +259,10 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write bytes as a whole number of 0 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   kaas.record.validation:
                     description: |-
@@ -279,8 +287,10 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of -2 or more, without a unit
+                    - message: write bytes as a whole number of -2 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= -2 : self.matches(''^ *([+]?[0-9]+|-0*[12])
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   local.retention.ms:
                     anyOf:
@@ -292,9 +302,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of -2 or more, without a unit
+                    - message: write milliseconds as a whole number of -2 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= -2 : self.matches(''^ *([+]?[0-9]+|-0*[12])
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   max.compaction.lag.ms:
                     anyOf:
                     - type: integer
@@ -304,9 +316,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write milliseconds as a whole number of 1 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'') && self.matches(''[1-9]'')'
                   max.message.bytes:
                     anyOf:
                     - type: integer
@@ -316,8 +330,10 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write bytes as a whole number of 0 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
                         *$'')'
                   message.downconversion.enable:
                     description: |-
@@ -347,9 +363,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   message.timestamp.before.max.ms:
                     anyOf:
                     - type: integer
@@ -360,9 +378,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   message.timestamp.difference.max.ms:
                     anyOf:
                     - type: integer
@@ -373,9 +393,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   message.timestamp.type:
                     description: |-
                       Source of record timestamps: the producer (CreateTime) or the broker
@@ -398,9 +420,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   min.insync.replicas:
                     anyOf:
                     - type: integer
@@ -423,9 +447,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   preallocate:
                     description: 'No effect: kaas does not preallocate segments.'
                     enum:
@@ -490,9 +516,12 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: 'write a whole number without a unit: bytes, milliseconds
-                        or a count'
+                    - message: write bytes as a whole number, or a size with B, kB,
+                        MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB; -1 sets
+                        no limit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
+                        || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
+                        *$')
                   retention.ms:
                     anyOf:
                     - type: integer
@@ -501,10 +530,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write milliseconds as a whole number without a unit,
-                        for example 604800000 for 7 days; -1 sets no limit
+                    - message: write milliseconds as a whole number, or a duration
+                        with ms, s, m, h or d, such as 7d; -1 sets no limit
                       rule: 'type(self) == int ? self >= -1 : self.matches(''^ *([+]?[0-9]+|-0*1)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   retentionBytes:
                     anyOf:
                     - type: integer
@@ -513,9 +543,12 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: 'write a whole number without a unit: bytes, milliseconds
-                        or a count'
+                    - message: write bytes as a whole number, or a size with B, kB,
+                        MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB; -1 sets
+                        no limit
                       rule: type(self) == int || self.matches('^ *[+-]?[0-9]+ *$')
+                        || self.matches('^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
+                        *$')
                   retentionMs:
                     anyOf:
                     - type: integer
@@ -524,10 +557,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write milliseconds as a whole number without a unit,
-                        for example 604800000 for 7 days; -1 sets no limit
+                    - message: write milliseconds as a whole number, or a duration
+                        with ms, s, m, h or d, such as 7d; -1 sets no limit
                       rule: 'type(self) == int ? self >= -1 : self.matches(''^ *([+]?[0-9]+|-0*1)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   segment.bytes:
                     anyOf:
                     - type: integer
@@ -538,9 +572,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write bytes as a whole number of 1 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
+                        *$'') && self.matches(''[1-9]'')'
                   segment.index.bytes:
                     anyOf:
                     - type: integer
@@ -549,9 +585,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write bytes as a whole number of 1 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
+                        *$'') && self.matches(''[1-9]'')'
                   segment.jitter.ms:
                     anyOf:
                     - type: integer
@@ -560,9 +598,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 0 or more, without a unit
+                    - message: write milliseconds as a whole number of 0 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 0 : self.matches(''^ *([+]?[0-9]+|-0+)
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'')'
                   segment.ms:
                     anyOf:
                     - type: integer
@@ -572,9 +612,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write milliseconds as a whole number of 1 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'') && self.matches(''[1-9]'')'
                   segmentBytes:
                     anyOf:
                     - type: integer
@@ -583,9 +625,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write bytes as a whole number of 1 or more, or a size
+                        with B, kB, MB, GB, TB, KiB, MiB, GiB or TiB, such as 256MiB
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *([0-9]+[.]?[0-9]*|[.][0-9]+) ?(?i:b|[kmgt](b|ib?))
+                        *$'') && self.matches(''[1-9]'')'
                   segmentMs:
                     anyOf:
                     - type: integer
@@ -594,9 +638,11 @@ spec:
                     maxLength: 32
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
-                    - message: write a whole number of 1 or more, without a unit
+                    - message: write milliseconds as a whole number of 1 or more,
+                        or a duration with ms, s, m, h or d, such as 7d
                       rule: 'type(self) == int ? self >= 1 : self.matches(''^ *[+]?0*[1-9][0-9]*
-                        *$'')'
+                        *$'') || self.matches(''^ *(([0-9]+[.]?[0-9]*|[.][0-9]+) ?([num]?s|[mhd])
+                        ?)+ *$'') && self.matches(''[1-9]'')'
                   unclean.leader.election.enable:
                     description: 'No effect: every new leader has all acknowledged
                       records.'

@@ -51,29 +51,59 @@ kind: KafkaTopic
 metadata: {name: wrong}
 spec: {storage: {volumes: [premium], volumeSelector: {tier: fast}}}
 ---
-# refused: write milliseconds as a whole number without a unit, for example 604800000 for 7 days; -1 sets no limit
+# refused: write milliseconds as a whole number, or a duration with ms, s, m, h or d, such as 7d; -1 sets no limit
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaTopic
 metadata: {name: wrong}
-spec: {config: {retention.ms: 7d}}
+spec: {config: {retention.ms: 7 days}}
 ---
-# refused: write milliseconds as a whole number without a unit
+# refused: write milliseconds as a whole number
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaTopic
 metadata: {name: wrong}
 spec: {config: {retentionMs: -2}}
 ---
-# refused: write a whole number without a unit: bytes, milliseconds or a count
+# refused: write bytes as a whole number, or a size with B, kB
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaTopic
 metadata: {name: wrong}
-spec: {config: {retention.bytes: 10Gi}}
+spec: {config: {retention.bytes: 10G}}
+---
+# refused: write bytes as a whole number of 1 or more
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaTopic
+metadata: {name: wrong}
+spec: {config: {segment.bytes: "0"}}
+---
+# refused: write milliseconds as a whole number of 1 or more
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaTopic
+metadata: {name: wrong}
+spec: {config: {segment.ms: 0s}}
+---
+# refused: write milliseconds
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaTopic
+metadata: {name: wrong}
+spec: {config: {retention.ms: -1d}}
+---
+# refused: write milliseconds
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaTopic
+metadata: {name: wrong}
+spec: {config: {retention.ms: 1GiB}}
+---
+# refused: write bytes
+apiVersion: kaas.rs/v1alpha1
+kind: KafkaTopic
+metadata: {name: wrong}
+spec: {config: {segment.bytes: 7d}}
 ---
 # refused: write a whole number of 1 or more, without a unit
 apiVersion: kaas.rs/v1alpha1
 kind: KafkaTopic
 metadata: {name: wrong}
-spec: {config: {segment.bytes: "0"}}
+spec: {config: {flush.messages: 1kB}}
 ---
 # refused: write delete, compact, or compact,delete
 apiVersion: kaas.rs/v1alpha1
