@@ -26,8 +26,11 @@ storage:
   # ReadWriteMany or ReadWriteOnce. Empty: ReadWriteMany with a className, else ReadWriteOnce. It cannot
   # be changed later. With ReadWriteOnce, all brokers run on one node.
   accessMode: ""
-  # Size of the claim. It can be raised if the class allows that, but never lowered.
+  # Size of the claim. It can be raised if the class allows that. A larger claim keeps its size.
   size: 10Gi
+  # Whether Helm refuses a larger size of any claim if it expects that change to fail. Set it to false for
+  # --force-conflicts, or if you may not read StorageClasses.
+  checkExpansion: true
   # An existing claim to use instead of creating one.
   existingClaim: ""
   # Claims that this upgrade may replace with others, such as a copy. Helm refuses to replace any other

@@ -38,6 +38,7 @@ func TestOnCluster(t *testing.T) {
 	t.Run("a claim that cannot be what is wanted", c.refusesOtherClaim)
 	t.Run("an upgrade that replaces a claim", c.refusesClaimChange)
 	t.Run("an upgrade after a restore", c.upgradesRestoredClaims)
+	t.Run("a claim that was enlarged with kubectl", c.keepsEnlargedClaims)
 	t.Run("one release in a namespace", c.refusesNeighbor)
 	t.Run("a namespace whose name is a number", c.acceptsNumberAsNamespace)
 }

@@ -1,7 +1,7 @@
 {{/* problems lists all that is wrong with the values, each with what to do, as {problems: [text]}. */}}
 {{- define "kaas.problems" -}}
 {{- $problems := list -}}
-{{- range $check := list "Refusals" "Names" "Storage" "ClaimChange" "Claim" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
+{{- range $check := list "Refusals" "Names" "Storage" "ClaimChange" "Claims" "Selector" "IPFamily" "MountPaths" "ControlPlane" "Pool" "Autoscaling" "Listeners" "InternalServices" "Authorization" "Broker" "ConfigKeys" "ClaimAnnotations" "Alerts" "Operator" "Teams" "Mirrors" "RemoteStorage" "RemoteChange" "Backup" "ArgoCD" "Telemetry" "Neighbor" -}}
 {{- range splitList "\n\n" (include (printf "kaas.check%s" $check) $ | trim) -}}
 {{- with trim . }}{{ $problems = append $problems . }}{{ end -}}
 {{- end -}}
@@ -69,27 +69,6 @@ remoteStorage.url: {{ $remote }} overlaps {{ . }}. Choose another path.
 {{ else if not (regexMatch "^[0-9]+([.][0-9]+)?([KMGTPE]i|[kMGTPE])$" $size) }}
 {{ index . 0 }}: {{ quote $size }} is no size. Write it like 10Gi.
 {{ end -}}
-{{- end -}}
-
-{{/* A claim that an earlier install has left, or that this release has. */}}
-{{- define "kaas.checkClaim" -}}
-{{- $name := include "kaas.dataClaim" . -}}
-{{- with include "kaas.presentClaim" (list . $name) | fromYaml -}}
-{{- $flags := list -}}
-{{- if ne .mode (include "kaas.accessMode" $) -}}
-{{- $flags = append $flags (printf "--set storage.accessMode=%s" .mode) -}}
-{{- end -}}
-{{- if and (ne .class (include "kaas.className" $)) (not $.Values.storage.existingClaim) -}}
-{{- $flags = append $flags (printf "--set storage.className=%s" .class) -}}
-{{- end -}}
-{{- if and $flags (eq .phase "Bound") }}
-The volume claim {{ $name }} is there already. Its class and its access mode cannot be changed. To use it, add
-  {{ join " " $flags }}
-{{ else if $flags }}
-The volume claim {{ $name }} has no volume yet. Its class and its access mode cannot be changed. Delete it, and it is created again:
-  kubectl delete pvc --namespace {{ $.Release.Namespace }} {{ $name }}
-{{ end -}}
-{{- end -}}
 {{- end -}}
 
 {{- define "kaas.checkListeners" -}}

@@ -1,11 +1,10 @@
-{{/* The claim of storage.controlPlane, as {name, size, mode, class, annotations}. */}}
+{{/* The claim of storage.controlPlane, as in kaas.claims. */}}
 {{- define "kaas.controlPlaneClaim" -}}
 {{- with .Values.storage.controlPlane -}}
 {{- $name := default (printf "%s-cluster" (include "kaas.fullname" $)) .existingClaim -}}
-{{- $present := include "kaas.presentClaim" (list $ $name) | fromYaml -}}
 {{- $mode := include "kaas.modeOfClaim" (list $ $name . (include "kaas.accessMode" $)) -}}
-{{- $class := coalesce .className $present.class (include "kaas.className" $) -}}
-{{- dict "name" $name "size" .size "mode" $mode "class" $class "annotations" .annotations | toYaml -}}
+{{- $class := include "kaas.classOfClaim" (list $ $name . (include "kaas.className" $)) -}}
+{{- dict "name" $name "at" "storage.controlPlane" "size" .size "mode" $mode "class" $class "annotations" .annotations | toYaml -}}
 {{- end -}}
 {{- end -}}
 

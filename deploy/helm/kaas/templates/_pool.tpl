@@ -1,17 +1,16 @@
 {{/*
-pool lists the volumes beside the data volume, as {pool: [{name, claim, existing, size, mode, class, annotations}]}. Their
+pool lists the volumes beside the data volume, as {pool: [{name, at, claim, existing, size, mode, class, annotations}]}. Their
 class and access mode are those of the data volume where they have none of their own.
 */}}
 {{- define "kaas.pool" -}}
 {{- $pool := list -}}
-{{- range .Values.storage.pool -}}
+{{- range $i, $_ := .Values.storage.pool -}}
 {{- if and .name (ne .name "default") -}}
 {{- $claim := default (printf "%s-vol-%s" (include "kaas.fullname" $) .name) .existingClaim -}}
-{{- $class := default (include "kaas.presentClaim" (list $ $claim) | fromYaml).class .className -}}
 {{- $pool = append $pool (dict
-  "name" .name "claim" $claim "existing" (not (not .existingClaim)) "size" .size "annotations" .annotations
+  "name" .name "at" (printf "storage.pool[%d]" $i) "claim" $claim "existing" (not (not .existingClaim)) "size" .size "annotations" .annotations
   "mode" (include "kaas.modeOfClaim" (list $ $claim . (include "kaas.accessMode" $)))
-  "class" (default (include "kaas.className" $) $class)) -}}
+  "class" (include "kaas.classOfClaim" (list $ $claim . (include "kaas.className" $)))) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "pool" $pool | toYaml -}}
@@ -82,22 +81,8 @@ class and access mode are those of the data volume where they have none of their
 {{- end -}}
 {{- end -}}
 {{- range (include "kaas.pool" . | fromYaml).pool -}}
-{{- include "kaas.checkPoolClaim" (list $ .) -}}
-{{- end -}}
-{{- end -}}
-
-{{/* It takes (list $ VOLUME), a volume as in kaas.pool. */}}
-{{- define "kaas.checkPoolClaim" -}}
-{{- $root := index . 0 -}}
-{{- with index . 1 -}}
-{{- if and (gt (int (include "kaas.maxBrokers" $root)) 1) (ne .mode "ReadWriteMany") (eq (include "kaas.accessMode" $root) "ReadWriteMany") }}
+{{- if and (gt (int (include "kaas.maxBrokers" $)) 1) (ne .mode "ReadWriteMany") (eq (include "kaas.accessMode" $) "ReadWriteMany") }}
 storage.pool: only one node can mount the volume {{ quote .name }}, and brokers run on several. Set its className to a StorageClass that can do ReadWriteMany.
-{{ end -}}
-{{- $present := include "kaas.presentClaim" (list $root .claim) | fromYaml -}}
-{{- if and $present (not .existing) (or (ne $present.mode .mode) (ne $present.class .class)) }}
-The volume claim {{ .claim }} is there already. Its class and its access mode cannot be changed. To use it, give the volume {{ quote .name }} in storage.pool
-  className: {{ quote $present.class }}
-  accessMode: {{ $present.mode }}
 {{ end -}}
 {{- end -}}
 {{- end -}}

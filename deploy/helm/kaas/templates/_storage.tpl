@@ -4,6 +4,7 @@
 mode: {{ first .spec.accessModes }}
 class: {{ default "" .spec.storageClassName | quote }}
 phase: {{ default "Pending" (default dict .status).phase }}
+size: {{ quote .spec.resources.requests.storage }}
 {{- end -}}
 {{- end -}}
 
@@ -27,8 +28,13 @@ ReadWriteMany
 {{- include "kaas.modeOfClaim" (list . (include "kaas.dataClaim" .) .Values.storage $otherwise) -}}
 {{- end -}}
 
+{{/* With no class named, a present claim keeps its own, even none. It takes (list $ CLAIM VALUES OTHERWISE). */}}
+{{- define "kaas.classOfClaim" -}}
+{{- default (include "kaas.presentClaim" . | fromYaml | dig "class" (index . 3)) (index . 2).className -}}
+{{- end -}}
+
 {{- define "kaas.className" -}}
-{{- default (include "kaas.presentClaim" (list . (include "kaas.dataClaim" .)) | fromYaml).class .Values.storage.className | default "" -}}
+{{- include "kaas.classOfClaim" (list . (include "kaas.dataClaim" .) .Values.storage "") -}}
 {{- end -}}
 
 {{- define "kaas.dataClaim" -}}
@@ -49,13 +55,13 @@ ReadWriteMany
 {{- dict "volumes" $volumes | toYaml -}}
 {{- end -}}
 
-{{/* claims lists what the chart makes, as {claims: [{name, size, mode, class, annotations}]}. */}}
+{{/* claims lists what the chart makes, as {claims: [{name, at, size, mode, class, annotations}]}. at is the path of its values. */}}
 {{- define "kaas.claims" -}}
 {{- $mode := include "kaas.accessMode" . -}}
 {{- $class := include "kaas.className" . -}}
 {{- $claims := list -}}
 {{- if not .Values.storage.existingClaim -}}
-{{- $claims = append $claims (dict "name" (include "kaas.dataClaim" .) "size" .Values.storage.size "mode" $mode "class" $class) -}}
+{{- $claims = append $claims (dict "name" (include "kaas.dataClaim" .) "at" "storage" "size" .Values.storage.size "mode" $mode "class" $class) -}}
 {{- end -}}
 {{- with .Values.storage.controlPlane -}}
 {{- if and (or .enabled .move) (not .existingClaim) -}}
@@ -64,7 +70,7 @@ ReadWriteMany
 {{- end -}}
 {{- range (include "kaas.pool" . | fromYaml).pool -}}
 {{- if not .existing -}}
-{{- $claims = append $claims (dict "name" .claim "size" .size "mode" .mode "class" .class "annotations" .annotations) -}}
+{{- $claims = append $claims (dict "name" .claim "at" .at "size" .size "mode" .mode "class" .class "annotations" .annotations) -}}
 {{- end -}}
 {{- end -}}
 {{- dict "claims" $claims | toYaml -}}

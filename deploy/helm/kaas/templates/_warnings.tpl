@@ -34,8 +34,9 @@ WARNING: port 8080 of the brokers shows each team the topics and groups of all o
 
 {{/* bytes is the number that a Kubernetes quantity stands for, such as 1.5Gi, 500M or 1e9, or a broker's size, such as 64MiB. */}}
 {{- define "kaas.bytes" -}}
-{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 -}}
+{{- $units := dict "m" 1e-3 "k" 1e3 "M" 1e6 "G" 1e9 "T" 1e12 "P" 1e15 "E" 1e18
+  "Ki" 1024 "Mi" 1048576 "Gi" 1073741824 "Ti" 1099511627776 "Pi" 1125899906842624 "Ei" 1152921504606846976 -}}
 {{- $text := toString . | trimSuffix "B" -}}
-{{- $unit := regexFind "([KMGTP]i|[mkMGTP])$" $text -}}
+{{- $unit := regexFind "([KMGTPE]i|[mkMGTPE])$" $text -}}
 {{- mulf (trimSuffix $unit $text) (dig $unit 1 $units) | int64 -}}
 {{- end -}}

@@ -16,5 +16,5 @@ spec:
   {{- end }}
   resources:
     requests:
-      storage: {{ .size }}
+      storage: {{ include "kaas.requestedSize" (list $ .) | quote }}
 {{- end }}

@@ -1,3 +1,6 @@
+{{- include "kaas.immutableJob" (list . (include "kaas.moveJob" .)) }}
+
+{{- define "kaas.moveJob" -}}
 {{- $storage := .Values.storage -}}
 {{- if $storage.controlPlane.move }}
 {{- $paths := list (printf "%s/__cluster" $storage.mountPath) $storage.controlPlane.mountPath }}
@@ -51,4 +54,5 @@ spec:
         - name: cluster
           persistentVolumeClaim:
             claimName: {{ (include "kaas.controlPlaneClaim" . | fromYaml).name }}
+{{- end }}
 {{- end }}

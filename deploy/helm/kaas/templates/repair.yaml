@@ -1,3 +1,6 @@
+{{- include "kaas.immutableJob" (list . (include "kaas.repairJob" .)) }}
+
+{{- define "kaas.repairJob" -}}
 {{- $storage := .Values.storage -}}
 {{- $backup := include "kaas.backup" . | fromYaml -}}
 {{- if or $storage.repair $backup.restore $storage.rotateKeys }}
@@ -120,4 +123,5 @@ spec:
         {{- with $extra }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
+{{- end }}
 {{- end }}
