@@ -27,6 +27,7 @@ var tour = []string{
 var (
 	scheduledBackup = []string{"../operate/backup.md#On Kubernetes", "../operate/restore.md#On Kubernetes", "../operate/backup.md#After a restore"}
 	csiBackup       = []string{"../operate/backup.md#With CSI snapshots", "../operate/restore.md#From CSI snapshots"}
+	production      = []string{"install.md#For production"}
 )
 
 func TestPage(t *testing.T) { followPages(t, tour...) }

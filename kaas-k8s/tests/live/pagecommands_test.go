@@ -41,6 +41,7 @@ func TestCommandsOfPagesAreFound(t *testing.T) {
 		{"backup", scheduledBackup, 18, []string{
 			"restic init", "schedule:", "kubectl delete", "kubectl create namespace", "restic dump", "backup.restore", "kubectl rollout status", ".data.adopt",
 		}},
+		{"production", production, 9, []string{"restic init", "values-production.yaml", "helm install", "kind: KafkaUser", "helm test"}},
 		{"volume snapshots", csiBackup, 9, []string{
 			"deploy/backup.sh", "kubectl create -f", "storage.repair=true", "helm upgrade",
 		}},
@@ -68,7 +69,7 @@ func TestEveryPageWithCommandsIsFollowed(t *testing.T) {
 		t.Fatalf("found the pages %q: %v", pages, err)
 	}
 	followed := map[string]int{}
-	for _, page := range append([]string{"users.md", "teams.md"}, tour...) {
+	for _, page := range slices.Concat([]string{"users.md", "teams.md"}, production, tour) {
 		file, _, _ := strings.Cut(page, "#")
 		followed[file] += len(commandsOfPages(t, root, page))
 	}

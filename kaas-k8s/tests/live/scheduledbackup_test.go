@@ -166,10 +166,11 @@ func (p *resticPage) enter(text string) {
 	p.t.Helper()
 	p.t.Logf("$ %s", text)
 	text = strings.NewReplacer(
-		" kafka", " "+p.name, "kaas.kafka", "kaas."+p.name, "24h", waitTimeout.String(),
+		" kafkauser", " kafkauser", " kafka", " "+p.name, "kaas.kafka", "kaas."+p.name, "24h", waitTimeout.String(),
 		") restic ", ") "+os.Getenv("KAAS_LIVE_RESTIC")+" --no-cache ",
 	).Replace(text)
 	switch {
+	case strings.HasPrefix(text, "helm test "):
 	case strings.HasPrefix(text, "helm "):
 		helm, _, _ := strings.Cut(text, " | ")
 		text = fmt.Sprintf("%s --values rig.yaml --set-string %q --set %q --set %q%s",

@@ -1,0 +1,55 @@
+package live
+
+import (
+	"os"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-k8s/tests/internal/testtier"
+)
+
+// TestProductionValues follows the install page, and checks that each part of the file has its effect.
+func TestProductionValues(t *testing.T) {
+	testtier.Nightly(t)
+	needRig(t, "keeps restic's repository in a folder of the node")
+	if os.Getenv("KAAS_LIVE_RESTIC") == "" {
+		t.Skip("the rig has no image of restic")
+	}
+	n := newNamespace(t, "production")
+	n.installStandInCRD("monitoring.coreos.com", "PodMonitor", "Namespaced", "v1", "")
+	n.installStandInCRD("monitoring.coreos.com", "PrometheusRule", "Namespaced", "v1", "")
+	page := n.openResticPage()
+	page.commands = commandsOfPages(t, checkout(t), production...)[1:] // the namespace exists
+	page.followThrough("helm test")
+
+	if ready := n.pods(); len(ready) != 3 {
+		t.Errorf("the brokers %q are ready", ready)
+	}
+	n.kubectl("get", "pvc/kaas-cluster", "networkpolicy/kaas-brokers", "podmonitor/kaas", "prometheusrule/kaas")
+	n.apply(userManifest("shop", "type: scram-sha-512"))
+	n.kubectl("wait", "--for=condition=Ready", "kafkauser/shop", "--timeout", waitTimeout.String())
+	shop := n.credentialsOf("shop")
+	if protocol := string(shop["security.protocol"]); protocol != "SASL_SSL" {
+		t.Errorf("clients use %s", protocol)
+	}
+	if err := shop.tryProduce("kaas-helm-test"); !isDenial(err) {
+		t.Errorf("a user without an ACL gets %v", err)
+	}
+
+	admin := func(command string) string {
+		t.Helper()
+		return n.kubectl(strings.Fields("exec kaas-0 -- /kaas " + command +
+			" --data-dir /cluster --bootstrap-server kaas-bootstrap:9093 --command-config /client/apps.properties")...)
+	}
+	admin("topics create shop")
+	if err := shop.produce("shop"); err != nil {
+		t.Error(err)
+	}
+	admin("topics delete shop")
+	admin("topics restore shop")
+	n.ready("shop")
+
+	n.kubectl("create", "job", "first-backup", "--from", "cronjob/kaas-backup")
+	n.awaitBackupAfter("")
+	n.eventually("the cluster has no problems", func() bool { return strings.Contains(admin("status"), "No problems.") })
+}
