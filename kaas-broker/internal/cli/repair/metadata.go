@@ -132,6 +132,9 @@ func (r *repair) openLedger(ctx context.Context, s *stores.Stores, o assignment.
 	o.Replacement = r.before.assignment.Edit(func(draft *assignment.Draft) {
 		for _, t := range topics {
 			draft.Put(t.row)
+			if r.restore != nil && t.row.State == assignment.Kept && len(t.dirs) == 0 {
+				draft.Remove(t.row.ID) // it has expired since the snapshot, and would come back empty
+			}
 		}
 		// Metadata would otherwise send the clients of a copy to the brokers of the original.
 		brokers := slices.Clone(draft.Brokers())
