@@ -63,7 +63,9 @@ type Reading struct {
 	// Lost leaves out the longest outage that is over: a single one counts only while it lasts.
 	Lost time.Duration
 	// Recurring leaves out the longest outage, also if it still lasts.
-	Recurring   time.Duration
+	Recurring time.Duration
+	// Second is the loss of the second longest outage.
+	Second      time.Duration
 	First, Last time.Time
 }
 
@@ -79,6 +81,7 @@ func (m *Meter) Read() (r Reading) {
 		if inside, length := office.EvidenceWindow-now.Sub(o.ended), o.ended.Sub(o.began); inside < length {
 			lost = time.Duration(float64(lost) * float64(inside) / float64(length))
 		}
+		r.Second = max(r.Second, min(longest, lost))
 		if sum, longest = sum+lost, max(longest, lost); !now.Before(o.over) {
 			longestOver = max(longestOver, lost)
 		}
@@ -88,9 +91,10 @@ func (m *Meter) Read() (r Reading) {
 	return r
 }
 
-// Acute reports whether the loss is above Tolerated, and has grown in the last 50 seconds.
+// Acute reports whether the loss is a problem, and has grown in the last 50 seconds. Two outages of
+// seconds are one before they move anything: Lost has only the shorter, and probes miss its start.
 func (r Reading) Acute() bool {
-	return r.Lost >= Tolerated && time.Since(r.Last) < office.EvidenceWindow/6
+	return (r.Lost >= Tolerated || r.Second >= Tolerated/3) && time.Since(r.Last) < office.EvidenceWindow/6
 }
 
 // WatchTimer records the pauses of this process, until ctx ends.

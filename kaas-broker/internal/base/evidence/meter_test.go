@@ -39,3 +39,31 @@ func TestMeter(t *testing.T) {
 		})
 	}
 }
+
+func TestOutagesOfSecondsAreAcuteWhenTheyRecur(t *testing.T) {
+	const s = time.Second
+	for name, tc := range map[string]struct {
+		outages []time.Duration
+		after   time.Duration
+		acute   bool
+	}{
+		"one outage":                    {[]time.Duration{20 * s}, 2 * s, false},
+		"one outage and a short wait":   {[]time.Duration{20 * s, s}, 2 * s, false},
+		"short waits":                   {[]time.Duration{s, s, s, s}, 2 * s, false},
+		"two outages":                   {[]time.Duration{3 * s, 5 * s}, 2 * s, true},
+		"two outages, the longer first": {[]time.Duration{5 * s, 3 * s}, 0, true},
+		"two outages, a minute ago":     {[]time.Duration{5 * s, 5 * s}, time.Minute, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var m evidence.Meter
+			for _, outage := range tc.outages {
+				time.Sleep(20 * s)
+				m.Add(time.Now().Add(-outage))
+			}
+			time.Sleep(tc.after)
+			if r := m.Read(); r.Acute() != tc.acute {
+				t.Errorf("%s: acute is %v: %+v", name, !tc.acute, r)
+			}
+		})
+	}
+}
