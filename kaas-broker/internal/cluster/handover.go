@@ -114,9 +114,7 @@ func (h *handover) awaitResignation(ctx context.Context) error {
 // check adds the active controller's verdict and the platform to what the volumes show.
 func (h *handover) check(ctx context.Context) fitness.Fitness {
 	fit := h.options.Stores.Volumes.Fitness()
-	self, _ := h.Assignment().Broker(h.options.Config.BrokerID)
-	faults := []assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}
-	if self.Incarnation == h.incarnation && slices.Contains(faults, self.Standby) {
+	if h.isSuspect() {
 		fit.Demote(fitness.Impaired, errSuspect)
 	}
 	ctx, cancel := context.WithTimeout(ctx, platformTimeout)
@@ -126,6 +124,17 @@ func (h *handover) check(ctx context.Context) fitness.Fitness {
 	}
 	return fit
 }
+
+// isSuspect reports whether the active controller has made this process a standby for a fault.
+func (h *handover) isSuspect() bool {
+	self, _ := h.Assignment().Broker(h.options.Config.BrokerID)
+	faults := []assignment.Standby{assignment.Slow, assignment.WriteErrors, assignment.Unstable, assignment.Unreachable}
+	return self.Incarnation == h.incarnation && slices.Contains(faults, self.Standby)
+}
+
+// lastInLine is election.Options.LastInLine. A standby does not rely on its last check: that may
+// precede the verdict, and its fault may hide the better brokers from it.
+func (h *handover) lastInLine() bool { return h.outranked.Load() || h.isSuspect() }
 
 // hasCandidate asks the other live brokers whether one of them has a lower rank.
 func (h *handover) hasCandidate(ctx context.Context, own fitness.Rank) bool {

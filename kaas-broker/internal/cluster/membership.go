@@ -89,7 +89,7 @@ func (m *membership) connect() {
 		Serve:         m.serveTerm,
 		PeerHeartbeat: m.office.peerHeartbeat,
 		Eligible:      func() bool { return o.Stores.Volumes.Fitness().Stands(m.handover.outranked.Load()) },
-		LastInLine:    m.handover.outranked.Load,
+		LastInLine:    m.handover.lastInLine,
 		Unsafe:        func(err error) { m.trials.Fail(volumes.ClusterDir, err) },
 		Logger:        o.Logger,
 	})
