@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-controller/internal/claimed"
-	"github.com/kaas-rs/kaas/kaas-controller/internal/nospace"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -35,7 +34,7 @@ func (l *Ledger) commit() {
 
 		next := edited(base, batch)
 		err := l.settle(next, unsaved || next != base)
-		if nospace.Untouched(err) || len(batch) == 0 && errors.Is(err, vfs.ErrNotReplaced) {
+		if errors.Is(err, vfs.ErrNotReplaced) {
 			l.postpone(unsaved)
 			refuse(batch, fmt.Errorf("%w: %w", ErrNotWritten, err))
 			continue
@@ -45,9 +44,9 @@ func (l *Ledger) commit() {
 	}
 }
 
-// postpone handles a write that has left the file as it was, because the volume is full, or for any
-// reason if no client waits for it. The epoch continues, because a successor may not be able to write
-// either, and brokers need a controller for sessions and revocations.
+// postpone handles a write that has left the file as it was. The epoch continues, because a
+// successor may not be able to write either, and brokers need a controller for sessions and
+// revocations.
 func (l *Ledger) postpone(unsaved bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

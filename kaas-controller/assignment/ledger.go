@@ -24,11 +24,12 @@ var (
 	// ErrUncertain: the caller's context ended while the change was being written. It may still
 	// take effect.
 	ErrUncertain = errors.New("the change is still being written")
-	// ErrEnded: a write or a check of the claim failed, or Close was called. It is unknown whether
-	// the last changes are in the file. Open a ledger of a later epoch, which reads the file again.
+	// ErrEnded: a check of the claim failed, a write failed that may have replaced the file, or Close
+	// was called. It is unknown whether the last changes are in the file. Open a ledger of a later
+	// epoch, which reads the file again.
 	ErrEnded = errors.New("the controller's epoch has ended")
-	// ErrNotWritten: the volume is full, and the file is as it was. Nothing was changed, and the
-	// ledger stays usable.
+	// ErrNotWritten: a write failed, for example on a full volume, and the file is as it was.
+	// Nothing was changed, and the ledger stays usable.
 	ErrNotWritten = errors.New("the list of topics cannot be written; nothing was changed")
 )
 

@@ -370,10 +370,10 @@ func BenchmarkChangeOfOneTopicAmongMany(b *testing.B) {
 	}
 }
 
-// A full volume refuses changes, but the ledger stays usable. Changes from Tell are written when
-// there is space.
-func TestFullVolume(t *testing.T) {
-	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT} {
+// A volume that takes no new file refuses changes, but the ledger stays usable. Changes from Tell are
+// written when it has recovered.
+func TestFullOrFailingVolume(t *testing.T) {
+	for _, refusal := range []error{syscall.ENOSPC, syscall.EDQUOT, syscall.EIO, syscall.EROFS} {
 		synctest.Test(t, func(t *testing.T) {
 			var full atomic.Bool
 			files := vfs.NewFault(vfs.NewMem(1<<20), func(op vfs.Op) error {

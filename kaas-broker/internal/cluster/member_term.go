@@ -91,7 +91,7 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	}
 	b.assignments = assignments
 	b.office = office.New(office.Options{
-		Node: o.Config.BrokerID, Ledger: assignments, Check: b.checkClaim, Signs: b.heartbeats, Dead: dead,
+		Node: o.Config.BrokerID, Ledger: assignments, Check: b.CheckClaim, Signs: b.heartbeats, Dead: dead,
 		Settled: b.elected.Settled, Refuses: b.self.peers.refusalProbe(), Arrived: arrived,
 		Sizes:   b.self.controller.ReportSizes,
 		MinLoad: o.Config.Balance.MinLoad, Logger: o.Logger,
@@ -100,11 +100,11 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 	b.self.office.current.Store(b.office)
 }
 
-// checkClaim repeats an inconclusive check while no other broker can write to the cluster directory
+// CheckClaim repeats an inconclusive check while no other broker can write to the cluster directory
 // either. An error would end the term, and a successor would have the same fault.
-func (b *clusterBrokers) checkClaim() error {
+func (b *clusterBrokers) CheckClaim() error {
 	for began := time.Now(); ; {
-		peerWrote := b.office.PeerHeartbeat()
+		peerWrote := b.self.office.peerHeartbeat()
 		err := b.self.options.Stores.Claim.Check()
 		if err == nil || errors.Is(err, clusterdir.ErrFenced) || errors.Is(err, clusterdir.ErrNotClaimed) ||
 			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) {

@@ -87,6 +87,8 @@ type soleBroker struct {
 
 func (b soleBroker) Publish(a *assignment.Assignment) { b.options.Follower.Apply(a) }
 
+func (b soleBroker) CheckClaim() error { return b.options.Stores.Claim.Check() }
+
 func (soleBroker) Prepare(context.Context, *assignment.Ledger) error { return nil }
 
 func (soleBroker) Open(*assignment.Ledger, *policy.Ledger, func([]office.Led)) {}

@@ -12,10 +12,13 @@ import (
 )
 
 // Brokers are the brokers that one term governs. They are all that differs between a single broker
-// and a cluster. A term calls the methods up to Run once each, in this order, except for Publish.
+// and a cluster. A term calls the methods up to Run once each, in this order, except for the
+// first two.
 type Brokers interface {
 	// Publish applies each new assignment on this broker.
 	Publish(*assignment.Assignment)
+	// CheckClaim follows each write of the assignment or the policy. An error ends the term.
+	CheckClaim() error
 	// Prepare adapts the inherited assignment before anything else uses it.
 	Prepare(context.Context, *assignment.Ledger) error
 	// Open lets the brokers join. arrived takes the partitions that they report on a new volume, and

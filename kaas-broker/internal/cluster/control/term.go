@@ -18,8 +18,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-storage"
 )
 
-// Term is the work of the active controller under one epoch. After a failed write the state on disk
-// is unknown, so the term ends and the next one reads it.
+// Term is the work of the active controller under one epoch. When a failed write leaves the state on
+// disk unknown, the term ends and the next one reads it.
 type Term struct {
 	Options
 
@@ -58,7 +58,7 @@ func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error)
 	t.assignments, err = assignment.Open(root, assignment.Options{
 		Epoch: int32(epoch), Controller: t.Config.BrokerID,
 		Known:   t.Stores.AssignmentVersion(ctx),
-		Check:   t.Stores.Claim.Check,
+		Check:   t.brokers.CheckClaim,
 		Import:  func() ([]*assignment.Topic, error) { return metastore.Import(root, t.Stores.Data) },
 		Publish: t.brokers.Publish,
 		Logger:  t.Logger,
@@ -76,7 +76,7 @@ func (t *Term) openLedgers(ctx context.Context, epoch storage.Epoch) (err error)
 	}
 	retireImported(root, t.Logger.With().Str("cluster_dir", t.Config.ClusterDir).Logger())
 	t.policies, err = policy.Open(root, policy.Options{
-		Epoch: int32(epoch), Known: t.assignments.Current().Policy, Check: t.Stores.Claim.Check, Publish: t.publishPolicy, Logger: t.Logger,
+		Epoch: int32(epoch), Known: t.assignments.Current().Policy, Check: t.brokers.CheckClaim, Publish: t.publishPolicy, Logger: t.Logger,
 	})
 	return err
 }

@@ -131,7 +131,7 @@ func (s *Store) place(draft *assignment.Draft, row *assignment.Topic, from int32
 // which saw an error does not find the topic later. Once begun, it finishes even if ctx ends.
 func (s *Store) makeLive(ctx context.Context, rows []*assignment.Topic) map[uuid.UUID]error {
 	rows = slices.DeleteFunc(rows, func(row *assignment.Topic) bool {
-		_, written := s.options.Ledger.Current().Topic(row.ID) // not if an interrupted write found the volume full
+		_, written := s.options.Ledger.Current().Topic(row.ID) // not if an interrupted write has failed
 		return !written
 	})
 	if len(rows) == 0 {

@@ -23,8 +23,8 @@ func (s *Store) change(ctx context.Context, edit func(*assignment.Draft) error) 
 }
 
 // changeOrResume is Ledger.Change for an edit after which the caller has more to do. If the error
-// is assignment.ErrUncertain, Run calls resume instead, once the edit is durable, or was refused
-// on a full volume.
+// is assignment.ErrUncertain, Run calls resume instead, once the edit is durable, or could not be
+// written.
 func (s *Store) changeOrResume(ctx context.Context, edit func(*assignment.Draft) error, resume func(context.Context)) error {
 	_, err := s.options.Ledger.Change(ctx, edit)
 	if errors.Is(err, assignment.ErrUncertain) {
