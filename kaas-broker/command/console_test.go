@@ -124,7 +124,7 @@ func TestConsoleSaysWhatToDo(t *testing.T) {
 	}{
 		"no broker":                     {nowhere, []string{"produce", "--topic", "a", "x"}, []string{"no Kafka broker answers at " + nowhere, "refused", "--bootstrap-server", "gave up after 2s", "waiting: "}},
 		"no broker to read from":        {nowhere, []string{"consume", "--topic", "a"}, []string{"no Kafka broker answers at " + nowhere}},
-		"advertised address":            {unreachable, []string{"produce", "--topic", "a", "x"}, []string{unreachable + " answers", "sends its clients to " + nowhere, "--advertised-listeners"}},
+		"advertised address":            {unreachable, []string{"produce", "--topic", "a", "x"}, []string{"does not answer at " + nowhere, "--advertised-listeners"}},
 		"unknown topic":                 {plain, []string{"consume", "--topic", "a"}, []string{"there is no topic a", "kaas produce --topic a hello"}},
 		"topics are not made":           {noTopics, []string{"produce", "--topic", "a", "x"}, []string{"there is no topic a", "auto.create.topics.enable=false", "kaas apply"}},
 		"no such partition":             {brokerWithTopic.Addr(), []string{"consume", "--topic", "orders", "--partition", "2"}, []string{"no partition 2", "2 are counted from 0"}},

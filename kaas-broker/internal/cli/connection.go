@@ -120,7 +120,6 @@ func within[T any](ctx context.Context, c *connection, do call[T]) (result T, er
 		return result, err
 	}
 	defer client.Close()
-	defer admin.Watch(ctx, c.cluster)()
 	asking := admin.New(client, c.timeout)
 	result, err = do(ctx, asking)
 	return result, c.explainEnd(asking.Explain(ctx, err))

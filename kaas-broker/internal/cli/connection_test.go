@@ -222,22 +222,12 @@ func TestWrongAdvertisedAddressIsNamed(t *testing.T) {
 	t.Parallel()
 	b := brokertest.Start(t, brokertest.Config("advertised.listeners", "PLAINTEXT://127.0.0.1:1"))
 	sh := clitest.NewShell(t, b.Addr())
-	for _, line := range []string{"groups list", "topics create orders --timeout 300ms", "users add ada --timeout 300ms", "volumes --timeout 300ms"} {
-		sh.Await(line, 1, "sends its clients to 127.0.0.1:1", "--advertised-listeners")
-	}
-	sh.Await("status --timeout 2s", 1, "does not answer at 127.0.0.1:1", "--advertised-listeners")
-}
-
-func TestSlowCommandsNameAnUnreachableBroker(t *testing.T) {
-	t.Parallel()
-	b := brokertest.Start(t, brokertest.Config("advertised.listeners", "PLAINTEXT://127.0.0.1:1"))
-	for _, line := range []string{"topics create orders", "apply -f -"} {
-		t.Run(line, func(t *testing.T) {
-			t.Parallel()
-			sh := clitest.NewShell(t, b.Addr())
-			sh.Stdin = "{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: orders}, spec: {partitions: 1}}"
-			sh.Await(line+" --timeout 3s", 1, "waiting: "+b.Addr()+" answers, but sends its clients to 127.0.0.1:1")
-		})
+	sh.Stdin = "{apiVersion: kaas.rs/v1alpha1, kind: KafkaTopic, metadata: {name: orders}, spec: {partitions: 1}}"
+	for _, line := range []string{
+		"groups list", "topics create orders --timeout 300ms", "users add ada --timeout 300ms", "volumes --timeout 300ms",
+		"apply -f - --timeout 300ms", "status --timeout 2s",
+	} {
+		sh.Await(line, 1, "does not answer at 127.0.0.1:1", "--advertised-listeners")
 	}
 }
 

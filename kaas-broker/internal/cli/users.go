@@ -67,7 +67,6 @@ func (f *usersFlags) ask(verb func(ctx context.Context, cluster kmsg.Requestor) 
 		return usersResult{}, err
 	}
 	defer cluster.Close()
-	defer admin.Watch(ctx, f.cluster)()
 	steps := &users.Sequence{Cluster: cluster}
 	result, err := verb(ctx, steps)
 	if err == nil && f.dryRun {

@@ -93,7 +93,6 @@ func (f *volumesFlags) look(ctx context.Context) (*kgo.Client, *logdirs.View, er
 	if err != nil {
 		return nil, nil, err
 	}
-	defer admin.Watch(ctx, f.cluster)()
 	view, err := logdirs.Look(ctx, cluster)
 	if err != nil {
 		defer cluster.Close()

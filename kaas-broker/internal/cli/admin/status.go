@@ -100,10 +100,12 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 		software             implementation
 		quorumErr, volumeErr error
 	)
-	for _, b := range cluster.Brokers {
+	ids, unreachable := make([]int32, len(cluster.Brokers)), make([]error, len(cluster.Brokers))
+	for i, b := range cluster.Brokers {
 		s.Brokers = append(s.Brokers, BrokerStatus{ID: b.NodeID, Address: address(b.Host, b.Port), Rack: b.Rack, State: brokerUp})
+		ids[i] = b.NodeID
+		checks.Go(func() { unreachable[i] = c.reach(ctx, b) })
 	}
-	pings, ids := c.pingAll(ctx, &checks, cluster.Brokers)
 	quorumCtx, skipQuorum := context.WithCancel(ctx)
 	defer skipQuorum()
 	checks.Go(func() { quorum, quorumErr = awaitQuorum(quorumCtx, live) })
@@ -123,8 +125,7 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	})
 	checks.Go(func() { awaitHandovers(ctx, live, cluster.Topics) })
 	checks.Wait()
-	c.explainPings(ctx, pings)
-	s.addBrokers(pings, fenced, roles)
+	s.addBrokers(unreachable, fenced, roles)
 	s.addController(&quorum, quorumErr)
 	// kaas does not replicate: it lists a fenced broker as a replica that is out of sync.
 	s.addPartitions(cluster.Topics, software == apacheKafka || software == unidentified && len(fenced) == 0)
@@ -134,28 +135,21 @@ func (c *Client) Status(ctx context.Context) (Status, error) {
 	return s, nil
 }
 
-const (
-	// checkTimeout is how long the checks wait for a broker.
-	checkTimeout = 10 * time.Second
-	// slowPing is how long a broker may take to answer before that is a problem. Only a client can
-	// see a network between clients and a broker that fails for seconds at a time.
-	slowPing = 4 * time.Second
-)
+// checkTimeout is how long the checks wait for a broker.
+const checkTimeout = 10 * time.Second
 
 func address(host string, port int32) string { return net.JoinHostPort(host, strconv.Itoa(int(port))) }
 
-func (s *Status) addBrokers(pings []timedPing, fenced []BrokerStatus, roles []adminapi.BrokerRole) {
+func (s *Status) addBrokers(unreachable []error, fenced []BrokerStatus, roles []adminapi.BrokerRole) {
 	for _, role := range roles {
 		if b := s.broker(role.Broker); b != nil {
 			b.Standby = role.Standby
 		}
 	}
-	for i, p := range pings {
-		if b := &s.Brokers[i]; p.err != nil {
-			b.State = brokerUnreachable
-			s.problemf("broker %d does not answer at %s: %v", b.ID, b.Address, p.err)
-		} else if p.took > slowPing {
-			s.problemf("broker %d took %.1f s to answer at %s", b.ID, p.took.Seconds(), b.Address)
+	for i, err := range unreachable {
+		if err != nil {
+			s.Brokers[i].State = brokerUnreachable
+			s.problemf("%v", err)
 		}
 	}
 	for _, b := range fenced {

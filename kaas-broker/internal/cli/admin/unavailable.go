@@ -11,22 +11,18 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
-	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 	"github.com/kaas-rs/kaas/kaas-controller/declare"
-	backoff "github.com/kaas-rs/kaas/kaas-storage/retry"
 )
 
 const (
-	// reachTimeout is how long a broker has to accept a connection and answer.
-	reachTimeout = 5 * time.Second
+	// reachTimeout is how long a broker has to accept a connection and answer. Only a client can see
+	// a network between clients and a broker that fails for seconds at a time.
+	reachTimeout = 4 * time.Second
 	// causeTimeout bounds the search for a cause, because a broker may be frozen.
 	causeTimeout = time.Second
-	// watchDelay is how long a command may take before Watch looks for a cause.
-	watchDelay = 2 * time.Second
 )
 
 // Unavailable returns the cause for each partition of a topic that clients cannot use now. A cause
@@ -82,30 +78,10 @@ func (c *Client) Explain(ctx context.Context, err error) error {
 	}
 }
 
-// Watch names an unreachable broker while a command is slow, because franz-go repeats a failed dial
-// silently until the timeout. The caller must not use cluster.Notice until stop has returned.
-func Watch(ctx context.Context, cluster clientconfig.Cluster) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var watching sync.WaitGroup
-	watching.Go(func() {
-		if cluster.StartTimeout == nil || backoff.Sleep(ctx, watchDelay) != nil {
-			return
-		}
-		// On the command's connections, a probe would queue behind its requests, or abort them.
-		cluster.StartTimeout = nil
-		client, err := cluster.Connect(ctx)
-		if err != nil {
-			return
-		}
-		defer client.Close()
-		if cause := New(client, reachTimeout).firstUnreachable(ctx); cause != nil {
-			cluster.Notice("waiting: " + cause.Error())
-		}
-	})
-	return func() {
-		cancel()
-		watching.Wait()
-	}
+// Request implements kmsg.Requestor, with the errors of Explain.
+func (c *Client) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
+	response, err := c.raw.Request(ctx, request)
+	return response, c.Explain(ctx, err)
 }
 
 // firstUnreachable returns why a listed broker cannot be reached, or nil if it finds none in time.
@@ -125,23 +101,40 @@ func isDial(err error) bool {
 	return is && failure.Op == "dial"
 }
 
-// reach connects to a broker at its advertised address. It blames that address only if the broker is
-// known to run: a cluster also lists a killed broker until it is fenced.
+// reach connects to a broker at its advertised address, and returns an *unreachableError or nil.
 func (c *Client) reach(ctx context.Context, b kmsg.MetadataResponseBroker) error {
 	reaching, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
-	_, err := c.raw.Broker(int(b.NodeID)).Request(reaching, kmsg.NewPtrApiVersionsRequest())
+	err := route.Ping(reaching, c.raw.Broker(int(b.NodeID)))
 	if err == nil {
 		return nil
 	}
 	c.raw.ForceMetadataRefresh() // it may have another address by now
-	if !route.Running(ctx, c.raw, b.NodeID) {
-		return withMessage(kerr.LeaderNotAvailable, fmt.Sprintf("broker %d does not answer at %s (%s): it has stopped, or is cut off",
-			b.NodeID, address(b.Host, b.Port), Reason(err)))
+	return &unreachableError{broker: b, reason: Reason(err), running: route.Running(ctx, c.raw, b.NodeID)}
+}
+
+// unreachableError blames a broker's address only if the broker is known to run: a cluster also lists
+// a killed broker until it is fenced.
+type unreachableError struct {
+	broker  kmsg.MetadataResponseBroker
+	reason  string
+	running bool
+}
+
+func (e *unreachableError) Error() string {
+	cause := "it has stopped, or is cut off"
+	if e.running {
+		cause = "it is running, so check the network and its --advertised-listeners (advertised.listeners of Apache Kafka)"
 	}
-	return fmt.Errorf("%s answers, but sends its clients to %s for broker %d, which cannot be reached from here (%s): "+
-		"let that broker advertise an address that can be, with --advertised-listeners (advertised.listeners of Apache Kafka)",
-		strings.Join(c.raw.OptValue(kgo.SeedBrokers).([]string), ", "), address(b.Host, b.Port), b.NodeID, Reason(err))
+	return fmt.Sprintf("broker %d does not answer at %s (%s): %s", e.broker.NodeID, address(e.broker.Host, e.broker.Port), e.reason, cause)
+}
+
+// Unwrap makes the error transient if a failover will end it.
+func (e *unreachableError) Unwrap() error {
+	if e.running {
+		return nil
+	}
+	return kerr.LeaderNotAvailable
 }
 
 // Reason shortens the error of a connection, for a message that already names the address.

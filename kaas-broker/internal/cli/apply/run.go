@@ -56,22 +56,22 @@ func (r *Result) run(ctx context.Context, o Options, objects manifest.Objects) e
 		return err
 	}
 	defer client.Close()
-	defer admin.Watch(ctx, o.Cluster)()
+	asking := admin.New(client, time.Minute)
 	if len(objects.Topics) > 0 {
 		if r.Topics, err = look(ctx, client, objects.Topics); err != nil {
-			return err
+			return asking.Explain(ctx, err)
 		}
 	}
 	r.Users = lookAtUsers(ctx, client, objects.Users)
-	request(ctx, client, r.Topics, true)
+	request(ctx, asking, r.Topics, true)
 	for i := range r.Topics {
-		r.Topics[i].warn(ctx, admin.New(client, time.Minute))
+		r.Topics[i].warn(ctx, asking)
 	}
 	if r.refused() || o.DryRun {
 		return nil
 	}
 	r.begun = true
-	request(ctx, client, r.Topics, false)
+	request(ctx, asking, r.Topics, false)
 	for i := range r.Topics {
 		c := &r.Topics[i]
 		c.Done = c.Action != None && len(c.Errors) == 0

@@ -3,21 +3,14 @@ package console
 import (
 	"context"
 	"fmt"
-	"slices"
-	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/route"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
-
-// serverGrace is how much slower than the fastest one a bootstrap server may be.
-const serverGrace = time.Second
 
 // Cluster is the Kafka to talk to.
 type Cluster struct {
@@ -74,35 +67,16 @@ func (c Cluster) connect(ctx context.Context, topic string, partition int32, opt
 	return &connection{Client: client, cluster: c, topic: topic, partition: partition}, nil
 }
 
-// dropFrozenServers keeps the bootstrap servers that answer or fail soon after the first answer. A
-// client tries its servers in turn, and would wait for a frozen one again and again.
-func (c *Cluster) dropFrozenServers(ctx context.Context) {
-	probe, err := c.connect(ctx, "", AllPartitions)
-	if err != nil {
-		return // the command reports it
-	}
-	defer probe.Close()
-	servers := probe.cluster.Servers
-	if len(servers) == 1 {
+// chooseServer keeps only the bootstrap server that answers first. If none does, the command finds
+// out why.
+func (c *Cluster) chooseServer(ctx context.Context) {
+	if len(c.Servers) < 2 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, min(answerTime, c.Timeout))
 	defer cancel()
-	var answered atomic.Bool
-	var pings sync.WaitGroup
-	responsive := make([]string, len(servers))
-	for i, seed := range probe.SeedBrokers() {
-		pings.Go(func() {
-			if route.Ping(ctx, seed) == nil && !answered.Swap(true) {
-				time.AfterFunc(serverGrace, cancel)
-			}
-			if ctx.Err() == nil {
-				responsive[i] = servers[i]
-			}
-		})
-	}
-	pings.Wait()
-	if responsive = slices.DeleteFunc(responsive, func(server string) bool { return server == "" }); answered.Load() && len(responsive) > 0 {
-		c.Servers = responsive
+	if client, err := (clientconfig.Cluster{Servers: c.Servers, ClientConfig: c.ClientConfig}).Connect(ctx); err == nil {
+		c.Servers = client.OptValue(kgo.SeedBrokers).([]string)
+		client.Close()
 	}
 }

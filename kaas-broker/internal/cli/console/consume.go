@@ -59,7 +59,7 @@ type Consumption struct {
 
 // Consume prints records until one of the bounds is reached or ctx ends, and returns how many.
 func Consume(ctx context.Context, c *Consumption) (count int, err error) {
-	c.dropFrozenServers(ctx)
+	c.chooseServer(ctx)
 	scout, err := c.connect(ctx, c.Topic, c.Partition)
 	if err != nil {
 		return 0, err

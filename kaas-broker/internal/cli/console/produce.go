@@ -44,7 +44,7 @@ type Production struct {
 // all replicas (acks=all). When ctx ends, it writes what has been read so far and returns
 // ErrInterrupted.
 func Produce(ctx context.Context, p *Production) (acknowledged int, err error) {
-	p.dropFrozenServers(ctx)
+	p.chooseServer(ctx)
 	if err := p.awaitTopic(ctx); err != nil {
 		return 0, err
 	}

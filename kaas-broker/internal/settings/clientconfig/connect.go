@@ -130,12 +130,11 @@ func Addresses(servers []string) (addresses []string, err error) {
 	return addresses, nil
 }
 
-// clients returns a client for each bootstrap server. A single client would try them in turn, and
-// wait for one that is frozen.
+// clients returns a client for each bootstrap server. A client with several would use them in
+// turn, and wait for a frozen one again and again.
 func (c Cluster) clients(options []kgo.Opt) (clients []*kgo.Client, err error) {
-	for i := range c.Servers {
-		seeds := slices.Concat(c.Servers[i:], c.Servers[:i])
-		client, err := kgo.NewClient(append(slices.Clip(options), kgo.SeedBrokers(seeds...))...)
+	for _, server := range c.Servers {
+		client, err := kgo.NewClient(append(slices.Clip(options), kgo.SeedBrokers(server))...)
 		if err != nil {
 			for _, made := range clients {
 				made.Close()

@@ -148,7 +148,7 @@ func first(ctx context.Context, brokers []*kgo.Broker, try func(context.Context,
 // broker answers for itself if an API is not adminapi.Addressable. If there is no route, requests
 // fail with the error of the broker's own connection.
 func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
-	direct := way{client.Broker(int(id)), id}
+	direct := way{through: client.Broker(int(id)), to: id}
 	answered := make(chan error, 1)
 	go func() { answered <- Ping(ctx, direct.through) }() // ends with ctx
 	select {
@@ -160,11 +160,11 @@ func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 	}
 	forwarding := make(chan way, 1)
 	go func() { // ends with ctx
-		other, err := first(ctx, known(client), forwardsTo(id))
-		if err != nil {
-			other = direct.through
+		if other, err := first(ctx, known(client), forwardsTo(id)); err == nil {
+			forwarding <- way{through: other, to: id}
+		} else {
+			forwarding <- way{through: direct.through, to: id, lost: true}
 		}
-		forwarding <- way{other, id}
 	}()
 	for {
 		select {
@@ -181,12 +181,13 @@ func To(ctx context.Context, client *kgo.Client, id int32) kmsg.Requestor {
 type way struct {
 	through *kgo.Broker
 	to      int32
+	lost    bool // there is no route, and franz-go would repeat a failed dial until the timeout
 }
 
 func (w way) Request(ctx context.Context, request kmsg.Request) (kmsg.Response, error) {
 	adminapi.SetAddressee(request, adminapi.Addressee{Broker: w.to})
 	send := w.through.RetriableRequest
-	if request.Key() == kmsg.ElectLeaders.Int16() { // a repeated repair would lose the first one's report
+	if w.lost || request.Key() == kmsg.ElectLeaders.Int16() { // a repeated repair would lose the first one's report
 		send = w.through.Request
 	}
 	response, err := send(ctx, request)
