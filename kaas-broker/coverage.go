@@ -3,13 +3,9 @@ package broker
 import (
 	"slices"
 
-	"github.com/twmb/franz-go/pkg/kerr"
-
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/leader/ownership"
 	"github.com/kaas-rs/kaas/kaas-controller/assignment"
 	"github.com/kaas-rs/kaas/kaas-controller/office"
-	"github.com/kaas-rs/kaas/kaas-coordinator"
 )
 
 // coverage implements api.Coverage.
@@ -23,30 +19,19 @@ func (c coverage) Served() adminapi.Coverage {
 	return adminapi.Coverage{Served: served, Total: c.broker.stores.Slots.Count()}
 }
 
-func (c coverage) Missing(served adminapi.Coverage) (err error) {
-	a, self := c.broker.cluster.Assignment(), c.broker.config.BrokerID
+func (c coverage) Complete(served adminapi.Coverage) bool {
+	a := c.broker.cluster.Assignment()
 	for slot := range served.Total {
-		owner := self // a single broker's assignment has no slots
-		if slot < len(a.Slots) {
-			owner = a.Slots[slot].Assigned
+		if slices.Contains(served.Served, slot) {
+			continue
 		}
-		other, known := a.Broker(owner)
-		switch {
-		case slices.Contains(served.Served, slot):
-		case owner != self && known && other.State != assignment.Fenced:
-		case owner == self && c.offline(slot):
-			return kerr.CoordinatorNotAvailable
-		default:
-			err = kerr.CoordinatorLoadInProgress
+		if slot >= len(a.Slots) { // a single broker's assignment has no slots
+			return false
+		}
+		owner, known := a.Broker(a.Slots[slot].Assigned)
+		if !known || owner.ID == c.broker.config.BrokerID || owner.State == assignment.Fenced {
+			return false
 		}
 	}
-	return err
-}
-
-// offline reports whether the last takeover or replay of a coordinator partition has failed.
-func (c coverage) offline(slot int) bool {
-	return slices.ContainsFunc(c.broker.groups.Problems(), func(p coordinator.Problem) bool { return p.Slot == slot }) ||
-		slices.ContainsFunc(c.broker.partitions.Health().Slots.Failed, func(f ownership.Failure) bool {
-			return f.Key == office.Slot(int32(slot)) && !f.Replaced
-		})
+	return true
 }

@@ -125,7 +125,7 @@ func TestListsSayThatACoordinatorPartitionIsOffline(t *testing.T) {
 				}, f.nodes[0])
 				restarted := f.startAs(0)
 				time.Sleep(5 * time.Second)
-				f.expectLists(restarted, kerr.CoordinatorNotAvailable)
+				f.expectLists(restarted, kerr.CoordinatorLoadInProgress)
 
 				// The command line and mirrors ask what is missing, and use the rest.
 				request := kmsg.NewPtrListGroupsRequest()

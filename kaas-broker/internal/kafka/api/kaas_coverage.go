@@ -2,7 +2,6 @@ package api
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -18,9 +17,8 @@ import (
 type Coverage interface {
 	// Served returns those that this broker serves.
 	Served() adminapi.Coverage
-	// Missing returns nil if the others are assigned to other live brokers. Otherwise it returns
-	// COORDINATOR_LOAD_IN_PROGRESS, or COORDINATOR_NOT_AVAILABLE if waiting would not help.
-	Missing(served adminapi.Coverage) error
+	// Complete reports whether all others are assigned to other live brokers.
+	Complete(served adminapi.Coverage) bool
 }
 
 // listCovered calls list, which lists groups or transactions, and returns why its result is
@@ -43,10 +41,12 @@ func (h *Handlers) listCovered(ctx context.Context, r *protocol.Request, request
 	case tagged:
 		adminapi.Put(response, coverage)
 		return nil
-	case len(coverage.Served) < before:
+	case len(coverage.Served) < before, !h.Coverage.Complete(coverage):
+		// Also for a takeover that has failed: the broker repeats it, and Java's listTransactions
+		// retries no other error.
 		return kerr.CoordinatorLoadInProgress
 	default:
-		return h.Coverage.Missing(coverage)
+		return nil
 	}
 }
 
@@ -56,7 +56,7 @@ func (h *Handlers) awaitCoordinators(ctx context.Context, r *protocol.Request) {
 	defer worktime.Pause(ctx)()
 	ctx, cancel := context.WithDeadline(ctx, r.Received.Add(maxHold))
 	defer cancel()
-	for errors.Is(h.Coverage.Missing(h.Coverage.Served()), kerr.CoordinatorLoadInProgress) {
+	for !h.Coverage.Complete(h.Coverage.Served()) {
 		if retry.Sleep(ctx, metadataHoldRecheck) != nil {
 			return
 		}

@@ -7,11 +7,9 @@ package api
 //
 // Deviations:
 //   - In v4 the state filter is case-sensitive, as in Kafka 3.7.
-//   - While a coordinator partition is loading here, or is assigned to no live broker, a request
-//     waits up to 2 s. Then the other groups come with COORDINATOR_LOAD_IN_PROGRESS (Kafka: at once,
-//     and only while it loads).
-//   - If this broker cannot open a coordinator partition, the other groups come with
-//     COORDINATOR_NOT_AVAILABLE (Kafka leaves an offline partition out without an error).
+//   - While a coordinator partition is loading or offline here, or is assigned to no live broker, a
+//     request waits up to 2 s. Then the other groups come with COORDINATOR_LOAD_IN_PROGRESS (Kafka:
+//     at once, and only while it loads; it leaves an offline partition out without an error).
 
 import (
 	"context"
