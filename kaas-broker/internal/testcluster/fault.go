@@ -66,11 +66,13 @@ func (c *Cluster) healAtEnd(heal func()) func() {
 	return heal
 }
 
-// Crash kills the broker of a node when it begins, and starts the next one when it ends.
+// Crash kills the broker of a node when it begins, and starts the next one when it ends. The
+// killed process has no Broker afterwards, because a crash loop would keep hundreds in memory.
 func (c *Cluster) Crash(node int) Fault {
 	return func(on bool) {
 		if p := c.Process(node); on {
 			p.Kill()
+			p.broker.Store(nil)
 		} else if !p.Lives() {
 			c.StartBroker(node)
 		}
