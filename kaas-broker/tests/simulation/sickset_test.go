@@ -15,7 +15,7 @@ import (
 // TestSickSets gives any set of brokers the same fault, on any set of their volumes or links.
 func TestSickSets(t *testing.T) {
 	testtier.Nightly(t)
-	bubble.Play(t, 9, playSickSet)
+	bubble.Play(t, uint64(len(intermittent)-1), playSickSet)
 }
 
 func playSickSet(t *testing.T, seed uint64) {
