@@ -91,18 +91,18 @@ func (g *mixedGroup) partitions() []topicPartition {
 
 // watchOffsets adds the coordinator's committed offsets to the history.
 func (g *mixedGroup) watchOffsets(ctx context.Context) {
-	known := map[topicPartition]int64{}
+	known := map[topicPartition]kmsg.OffsetFetchResponseGroupTopicPartition{}
 	for ; ctx.Err() == nil; time.Sleep(5 * again) {
 		client := g.faultRun.newClient()
 		for ; ; time.Sleep(5 * again) {
 			g.history.write("fetching test")
-			offsets, ok := committedOffsets(ctx, client, g.name)
+			offsets, ok := fetchCommits(ctx, client, g.name)
 			if !ok {
 				break
 			}
 			maps.Copy(known, offsets)
 			for p := range known { // an offset that has vanished counts as 0
-				g.history.write("fetched test", p.partition, max(offsets[p], 0), p.topic)
+				g.history.write("fetched test", p.partition, max(offsets[p].Offset, 0), p.topic)
 			}
 		}
 		client.Close()
