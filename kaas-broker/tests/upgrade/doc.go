@@ -18,4 +18,6 @@
 //
 // rollback_test.go checks the other direction: a release opens what this build leaves, at a format
 // level that it supports. The package cluster tests a rolling upgrade and a rollback under load.
+//
+// partial_faults_linux_test.go gives one broker of a mixed cluster a fault that comes and goes.
 package upgrade
