@@ -24,12 +24,11 @@ func BenchmarkValidate(b *testing.B) {
 	}
 }
 
-// BenchmarkValidateEvents checks 1 MB of JSON events. A small batch that is repeated would teach
-// the processor a decoder's branches.
-func BenchmarkValidateEvents(b *testing.B) {
-	random, builder := rand.New(rand.NewPCG(1, 1)), batch.NewBuilder()
+// events returns an uncompressed batch of JSON events of about 200 bytes.
+func events(b *testing.B, random *rand.Rand, count int64) batch.Batch {
+	builder := batch.NewBuilder()
 	pick := func(words ...string) string { return words[random.IntN(len(words))] }
-	for i := range int64(4700) {
+	for i := range count {
 		builder.Add(now+i/100, nil, fmt.Appendf(nil, `{"id":"%016x","time":%d,"user":"user-%06d","type":%q,`+
 			`"path":"/products/%05d","amount":%d,"country":%q,"agent":"Mozilla/5.0 (%s)"}`,
 			random.Uint64(), now+random.Int64N(1e6), random.IntN(1e6), pick("view", "click", "add_to_cart", "purchase"),
@@ -39,6 +38,13 @@ func BenchmarkValidateEvents(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	return plain
+}
+
+// BenchmarkValidateEvents checks 1 MB of JSON events. A small batch that is repeated would teach
+// the processor a decoder's branches.
+func BenchmarkValidateEvents(b *testing.B) {
+	plain := events(b, rand.New(rand.NewPCG(1, 1)), 4700)
 	for _, codec := range codecs {
 		b.Run(codec.String(), func(b *testing.B) {
 			sent, rules := compressed(b, codec, plain), batch.DefaultRules()

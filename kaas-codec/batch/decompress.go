@@ -9,8 +9,6 @@ import (
 	"github.com/klauspost/compress/s2"
 	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
-
-	"github.com/kaas-rs/kaas/kaas-codec/internal/gunzip"
 )
 
 const (
@@ -56,9 +54,6 @@ func decompressProduced(dst, src []byte, codec Compression, limit Limit) ([]byte
 }
 
 func decompressGzip(dst, src []byte, limit int) ([]byte, error) {
-	if out, ok := gunzip.Decode(dst, src, limit); ok {
-		return out, nil
-	}
 	reader := take(&pools.gzipReaders, newGzipReader)
 	defer pools.gzipReaders.Put(reader)
 	if err := reader.Reset(bytes.NewReader(src)); err != nil {
