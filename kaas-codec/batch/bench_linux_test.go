@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
-	"github.com/kaas-rs/kaas/kaas-codec/internal/gunzip"
 )
 
 // BenchmarkGzipCPU reports the CPU time that checking the records of gzip batches takes, for each GB
@@ -21,11 +20,10 @@ func BenchmarkGzipCPU(b *testing.B) {
 			for size < 2<<20 {
 				plain := events(b, random, count)
 				size += len(plain)
-				for _, codec := range []batch.Compression{batch.None, batch.Gzip, batch.Zstd} {
+				for _, codec := range []batch.Compression{batch.Gzip, batch.Zstd} {
 					sent[codec] = append(sent[codec], compressed(b, codec, plain))
 				}
 			}
-			inflater, buffer := time.Duration(0), make([]byte, 2<<20)
 			for b.Loop() {
 				for codec, batches := range sent {
 					began := cpuTime(b)
@@ -36,18 +34,10 @@ func BenchmarkGzipCPU(b *testing.B) {
 					}
 					spent[codec] += cpuTime(b) - began
 				}
-				began := cpuTime(b)
-				for _, one := range sent[batch.Gzip] {
-					if _, ok := gunzip.Decode(buffer, one[batch.HeaderSize:], len(buffer)); !ok {
-						b.Fatal("not decoded")
-					}
-				}
-				inflater += cpuTime(b) - began
 			}
 			gigabytes := float64(size) * float64(b.N) / 1e9
 			b.ReportMetric(spent[batch.Gzip].Seconds()/gigabytes, "cpu-s/GB")
 			b.ReportMetric(spent[batch.Gzip].Seconds()/spent[batch.Zstd].Seconds(), "gzip/zstd")
-			b.ReportMetric(spent[batch.Gzip].Seconds()/(inflater+spent[batch.None]).Seconds(), "library/inflater")
 		})
 	}
 }
