@@ -13,8 +13,8 @@ import (
 // An abandoned call may still take effect, at any later time.
 type BoundedCall struct {
 	// Slots is a semaphore that limits concurrent calls. An abandoned call keeps its permit until
-	// it returns, so calls that hang cannot pile up. A call is not made if the context ends while
-	// it waits for a permit. nil: no limit.
+	// it returns, so calls that hang cannot pile up. A call is not made if the context ends before
+	// it has a permit. nil: no limit.
 	Slots chan struct{}
 	// Go starts the goroutine, for an owner that waits for it at shutdown. Run returns its error
 	// without making the call. nil: a go statement.
@@ -73,6 +73,9 @@ func (b BoundedCall) start(ctx context.Context, call func() error, result chan<-
 
 func (b BoundedCall) withPermit(ctx context.Context, call func() error) error {
 	if b.Slots != nil {
+		if ctx.Err() != nil { // the select would choose at random
+			return context.Cause(ctx)
+		}
 		select {
 		case b.Slots <- struct{}{}:
 			defer func() { <-b.Slots }()

@@ -96,6 +96,10 @@ const maxReclaims = 8
 // open is openat, repeated after EMFILE. That is safe with O_EXCL too, because the kernel reserves
 // the descriptor before it creates the file.
 func (m *osMount) open(dir int, name string, flags int, mode uint32) (int, error) {
+	// O_PATH opens a claim, whose check can write.
+	if m.readOnly && flags&(unix.O_WRONLY|unix.O_RDWR|unix.O_PATH) != 0 {
+		return -1, unix.EROFS
+	}
 	for attempt := 0; ; attempt++ {
 		fd, err := m.openat(dir, name, flags, mode)
 		if !errors.Is(err, unix.EMFILE) || m.reclaimer == nil || attempt == maxReclaims {

@@ -21,7 +21,9 @@ type Cache interface {
 }
 
 // CacheOf returns the result of the file's method Cache() Cache. It is nil without that method, and
-// where all writers share the reader's cache. A File that wraps another one must pass the method on.
+// where all writers share the reader's cache. A File that wraps another one should pass the method on.
+// Otherwise it reads through the cache, and OS only drops the pages of CephFS, at the first read and
+// at each File.Size.
 func CacheOf(file File) Cache {
 	if cached, has := file.(interface{ Cache() Cache }); has {
 		return cached.Cache()

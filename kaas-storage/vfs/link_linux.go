@@ -27,7 +27,9 @@ func (d *osDir) between(operation, name string, to Dir, newName string, call fun
 		return err
 	}
 	var result error = unix.EXDEV
-	if target, is := to.(*osDir); is {
+	if target, is := to.(*osDir); is && (d.handle.mount.readOnly || target.handle.mount.readOnly) {
+		result = unix.EROFS
+	} else if is {
 		result = fs.ErrClosed // unless both handles are open
 		_ = d.handle.raw.Control(func(from uintptr) {
 			_ = target.handle.raw.Control(func(to uintptr) {

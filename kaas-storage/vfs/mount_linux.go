@@ -18,6 +18,7 @@ type osMount struct {
 	mountinfo string // path
 	modes     Modes
 	reclaimer Reclaimer
+	readOnly  bool
 	counter   atomic.Pointer[CallCounter]
 
 	// The system calls whose flags matter only on a file server, so that tests can see them.

@@ -27,7 +27,7 @@ func OS(root string) (FS, error) { return OSWith(root, OSOptions{}) }
 func OSWith(root string, o OSOptions) (FS, error) {
 	opened, err := openOS(root, o.Check, mountinfoPath)
 	if disk, is := opened.(*osFS); is {
-		disk.root.mount.modes, disk.root.mount.reclaimer = o.Modes, o.Reclaimer
+		disk.root.mount.modes, disk.root.mount.reclaimer, disk.root.mount.readOnly = o.Modes, o.Reclaimer, o.ReadOnly
 	}
 	return opened, err
 }

@@ -23,7 +23,35 @@ func (f *osFile) Cache() Cache {
 	if f.handle.mount.Mount.Local() {
 		return nil
 	}
+	f.cacheKnown.Store(true)
 	return osCache{f.handle}
+}
+
+// unprotected reports whether reads may get stale pages of CephFS, because the file's user has not
+// asked for its Cache. That is so behind a wrapper that lacks the method.
+func (f *osFile) unprotected() bool {
+	return f.handle.mount.Mount.Type == "ceph" && !f.cacheKnown.Load()
+}
+
+// freshSize is Size. It drops the pages of an unprotected file after the forced statx, which waits
+// until CephFS has recovered from the eviction of a writer.
+func (f *osFile) freshSize() (int64, error) {
+	stat, err := f.handle.force("stat")
+	if err == nil && f.unprotected() {
+		err = f.handle.dropCachedPages("stat")
+	}
+	if err == nil {
+		f.fresh.Store(true)
+	}
+	return int64(stat.Size), err
+}
+
+// refreshOnce covers the reads of an unprotected file that no call of Size precedes.
+func (f *osFile) refreshOnce() (err error) {
+	if f.unprotected() && !f.fresh.Load() {
+		_, err = f.freshSize()
+	}
+	return err
 }
 
 // setFlags replaces the flags that fcntl can change. O_DIRECT is not given to open, because a FUSE
@@ -139,7 +167,7 @@ func (c osCache) explainEmptyRead(off int64) (again bool, err error) {
 
 // raiseSize makes the kernel accept that the file has at least size bytes, which the server has
 // shown. Of the calls that change a kept size, only fallocate cannot change or remove a byte. It
-// sets the modification time.
+// sets the modification time, so with OSOptions.ReadOnly the open for it fails.
 //
 // Four questions: fallocate is one step, and can be repeated; it allocates a byte that exists, so no
 // writer needs a fence; it uses no name. An empty file that has blocks gains one zero byte, which

@@ -84,3 +84,25 @@ func TestDropNoticesAPageThatStays(t *testing.T) {
 		t.Errorf("the file is not read through its empty cache: flags %#x", flags())
 	}
 }
+
+func TestWrapperWithoutCacheDropsThePagesOfCephFS(t *testing.T) {
+	for name, use := range map[string]func(File){
+		"Size":   func(f File) { f.Size() },
+		"ReadAt": func(f File) { f.ReadAt(make([]byte, 1), 0); f.ReadAt(make([]byte, 1), 0) },
+		"OSFile": func(f File) { f.OSFile() },
+	} {
+		for line, want := range map[string]int{"ceph mon:/ rw": 1, "nfs4 filer:/ rw": 0, "ext4 /dev/vda rw": 0} {
+			for _, wrapped := range []bool{true, false} {
+				file, drops := sharedFile(t, line, []byte("x")), 0
+				file.(*osFile).handle.mount.fadvise = func(int, int64, int64, int) error { drops++; return nil }
+				if wrapped {
+					file = struct{ File }{file}
+				}
+				CacheOf(file) // as the engine does with each file of another machine
+				if use(file); wrapped && drops != want || !wrapped && drops != 0 {
+					t.Errorf("%s on %s, wrapped: %t: %d drops", name, line, wrapped, drops)
+				}
+			}
+		}
+	}
+}

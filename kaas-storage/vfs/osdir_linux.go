@@ -32,10 +32,13 @@ func (d *osDir) Close() error {
 	return d.handle.close()
 }
 
-// named runs a call on a checked name.
+// named runs a call that changes a checked name.
 func (d *osDir) named(operation, name string, call func(fd int) error) error {
 	if err := checkName(operation, d.handle.path, name); err != nil {
 		return err
+	}
+	if d.handle.mount.readOnly {
+		return pathError(operation, d.handle.path, name, syscall.EROFS)
 	}
 	return d.handle.use(operation, name, call)
 }
@@ -111,7 +114,9 @@ func (d *osDir) openFile(operation, name string, flags int) (File, error) {
 		handle.close()
 		return nil, err
 	}
-	return &osFile{handle: handle, name: name}, nil
+	file := &osFile{handle: handle, name: name}
+	file.fresh.Store(flags&unix.O_RDWR != 0)
+	return file, nil
 }
 
 func (d *osDir) Stat(name string) (Entry, error) {

@@ -3,6 +3,7 @@ package vfs
 import (
 	"io"
 	"os"
+	"sync/atomic"
 
 	"golang.org/x/sys/unix"
 )
@@ -20,10 +21,19 @@ const (
 type osFile struct {
 	handle *descriptor
 	name   string
+
+	cacheKnown atomic.Bool // Cache was called
+	fresh      atomic.Bool // it was measured, or opened by its only writer
 }
 
-func (f *osFile) Name() string     { return f.name }
-func (f *osFile) OSFile() *os.File { return f.handle.file }
+func (f *osFile) Name() string { return f.name }
+
+func (f *osFile) OSFile() *os.File {
+	if f.refreshOnce() != nil {
+		return nil // the caller falls back to ReadAt, which reports the error
+	}
+	return f.handle.file
+}
 
 func (f *osFile) Close() error {
 	f.handle.count(OpCloseFile)
@@ -32,6 +42,9 @@ func (f *osFile) Close() error {
 
 func (f *osFile) ReadAt(p []byte, off int64) (int, error) {
 	f.handle.count(OpReadAt)
+	if err := f.refreshOnce(); err != nil {
+		return 0, err
+	}
 	return f.handle.file.ReadAt(p, off)
 }
 
@@ -113,6 +126,5 @@ func (f *osFile) Sync() error {
 // Size is a forced statx, which most clients pass on to the server.
 func (f *osFile) Size() (int64, error) {
 	f.handle.count(OpSize)
-	stat, err := f.handle.force("stat")
-	return int64(stat.Size), err
+	return f.freshSize()
 }

@@ -7,6 +7,9 @@ type OSOptions struct {
 	Modes Modes
 	// Reclaimer, if set, is called when an open fails with EMFILE. The open is then tried again.
 	Reclaimer Reclaimer
+	// ReadOnly makes every call that could change the file system fail with syscall.EROFS, Dir.Hold
+	// included. On FUSE, Direct then returns ErrStaleSize where it would correct a file's cached size.
+	ReadOnly bool
 }
 
 // Reclaimer owns file descriptors that matter less than those of a file system.
