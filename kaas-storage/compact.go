@@ -27,12 +27,8 @@ var errInputsGone = errors.New("a file that was being compacted is gone")
 //
 // Errors: that of ctx, the reason why the leadership ended, *StorageError, *CorruptionError.
 func (p *Partition) Compact(ctx context.Context) error {
-	select {
-	case p.upkeep.compactions.token <- struct{}{}:
-	case <-p.ended:
-		return p.Err()
-	case <-ctx.Done():
-		return context.Cause(ctx)
+	if err := p.acquire(ctx, p.upkeep.compactions.token); err != nil {
+		return err
 	}
 	defer func() { <-p.upkeep.compactions.token }()
 	candidate, err := p.compactable(p.now())

@@ -101,7 +101,7 @@ func (r *compactionRun) prepare() error {
 	// No reader holds a file of an earlier compaction: then no fetch can ask about records that
 	// the inputs do not have any more.
 	unread := p.lingering.Load() == 0
-	overlapping, err := abortedIn(*p.segments.Load(), first, end)
+	overlapping, err := segment.AbortedIn(*p.segments.Load(), first, end)
 	if err != nil {
 		return err
 	}

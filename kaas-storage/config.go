@@ -27,7 +27,8 @@ type Config struct {
 	// RetentionBytes deletes closed segments while the log is larger. Negative means no limit
 	// [retention.bytes].
 	RetentionBytes int64
-	// Delete enables retention. DeleteRecords works without it [cleanup.policy has delete].
+	// Delete enables RetentionAge and RetentionBytes, which have no effect without it. DeleteRecords
+	// does not need it [cleanup.policy has delete].
 	Delete bool
 	// Compact enables compaction [cleanup.policy has compact].
 	Compact bool

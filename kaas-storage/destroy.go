@@ -38,6 +38,9 @@ func (v *Volume) DestroyPartition(ctx context.Context, parent vfs.Dir, name stri
 }
 
 func destroyPartition(ctx context.Context, v *volume.Volume, parent vfs.Dir, name string) error {
+	if err := context.Cause(ctx); err != nil {
+		return fmt.Errorf("delete partition: %w", err)
+	}
 	for try := 1; ; try++ {
 		err := destroyOnce(v, parent, name)
 		again := errors.Is(err, vfs.ErrNotEmpty) || errors.Is(err, fs.ErrExist) || errors.Is(err, ErrDeleted) || logdir.IsGone(err)

@@ -1,15 +1,44 @@
-// Package storage keeps durable logs of records in a file system, each with one fenced writer.
-// [OpenLog] opens or creates a log:
+// Package storage keeps durable logs of records in a file system, each with one fenced writer. Most
+// programs need only [Log], [Reader] and [Record].
+//
+// # Writing a log
+//
+// [OpenLog] opens or creates a [Log], and fences its previous writer:
 //
 //	disk, err := vfs.OS("/var/lib/shop")
-//	orders, err := storage.OpenLog(ctx, disk, "orders")
+//	orders, err := storage.OpenLog(ctx, disk, "orders", storage.WithRetention(24*time.Hour, 1<<30))
 //	offset, err := orders.Append(ctx, storage.Record{Value: []byte("two apples")})
 //	for record, err := range orders.ReadContext(ctx, offset) { ... }
 //	err = orders.Close(ctx)
 //
-// Most programs need only [Log], [Record] and the options [WithConfig], [WithRepair] and
-// [WithRemotePrefix]. For several logs, use [OpenVolume], [NewEngine] and [Engine.OpenLog];
-// [WithJournal] lets them share their syncs.
+// [Log.Follow] waits for new records, [Log.Trim] removes old ones, and [Log.Snapshot] stores a copy.
+// The options are [WithRetention], [WithConfig], [WithOptions], [WithRepair] and [WithRemotePrefix].
+//
+// # Reading without writing
+//
+// [OpenReader] opens a [Reader] of a log, a snapshot or a broker's partition. It creates nothing and
+// fences no writer, so it also works on a read-only mount:
+//
+//	disk, err := vfs.OSWith("/var/lib/shop", vfs.OSOptions{ReadOnly: true})
+//	orders, err := storage.OpenReader(disk, "orders")
+//	bounds, err := orders.Bounds()
+//	for record, err := range orders.Read(ctx, bounds.Start) { ... }
+//
+// # Several logs
+//
+// [OpenVolume], [NewEngine] and [Engine.OpenLog] open logs that share their background work. With
+// [WithJournal] they also share their syncs.
+//
+// # Errors
+//
+// Branch on the sentinels with errors.Is, and get details from [StorageError] and [CorruptionError]
+// with errors.As.
+//
+// # Concurrency
+//
+// All types are safe for concurrent use. A call whose context has already ended changes no file.
+// Canceling a context later ends a wait, never a write. Every goroutine belongs to an engine or a
+// partition; a file call that never returns leaks its goroutine.
 //
 // # For brokers
 //
@@ -19,19 +48,8 @@
 //
 // [NewEngine] starts the background work of a process; [Engine.Close] ends it. [InitPartition]
 // prepares a directory once. [Engine.Take] makes this process its leader and returns a [Partition].
-// The leadership ends when another leader takes over, or when a file operation fails or hangs
-// ([Partition.Done], [Partition.Err]). In any case, close it with [Partition.Handover] or
-// [Partition.Abandon]. The directory can then be taken over again. [OpenLog] does all of it for one
-// log, and [Engine.OpenLog] for each of several.
-//
-// # Concurrency
-//
-// All types are safe for concurrent use. [Partition.Append] does not block on I/O: wait with its
-// [Ticket]. Canceling a context ends a wait, never a write. Every goroutine belongs to an engine or
-// a partition; a file call that never returns leaks its goroutine.
-//
-// # Errors
-//
-// Branch on the sentinels with errors.Is, and get details from [StorageError] and [CorruptionError]
-// with errors.As.
+// [Partition.Append] does not block on I/O: wait with its [Ticket]. The leadership ends when another
+// leader takes over, or when a file operation fails or hangs ([Partition.Done], [Partition.Err]). In
+// any case, close it with [Partition.Handover] or [Partition.Abandon]. The directory can then be
+// taken over again. [OpenLog] does all of it for one log, and [Engine.OpenLog] for each of several.
 package storage

@@ -2,6 +2,7 @@ package storage
 
 import (
 	"errors"
+	"fmt"
 
 	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
 )
@@ -12,7 +13,7 @@ var (
 	// ErrFenced: another leader claimed the partition with a higher epoch. Nothing more is
 	// acknowledged here.
 	ErrFenced = logdir.ErrFenced
-	// ErrClosed: this leader closed or handed over the partition.
+	// ErrClosed: this leader closed or handed over the partition, or the Reader is closed.
 	ErrClosed = errors.New("partition is closed")
 	// ErrStalled: a file operation did not finish within Options.IODeadline; whether it will is
 	// unknown.
@@ -20,12 +21,15 @@ var (
 	// ErrStorageFull: the volume has no free space for more records. Reads still work.
 	ErrStorageFull = logdir.ErrStorageFull
 	// ErrOffsetOutOfRange: the offset is below the log start or above the log end.
-	ErrOffsetOutOfRange = errors.New("offset out of range")
+	ErrOffsetOutOfRange = logdir.ErrOffsetOutOfRange
+	// ErrRewritten: the log no longer has the last record that a Reader has returned, but another
+	// leader's at its offset. Only a repair or a restore does that. Open a new Reader to start over.
+	ErrRewritten = logdir.ErrRewritten
 	// ErrNotCached: the records are being loaded, from the remote store or for Loads. Read again when
 	// Partition.Watch signals.
 	ErrNotCached = errors.New("records are not loaded from the remote store yet")
 	// ErrRemote: the remote store has failed, or an object is missing or damaged. The leadership goes
-	// on, and a later call may succeed.
+	// on, and a later call may succeed. From a Reader: only the remote store has the records.
 	ErrRemote = logdir.ErrRemote
 	// ErrOutOfOrderSequence: an idempotent producer's batch does not follow its last one (Kafka's
 	// OUT_OF_ORDER_SEQUENCE_NUMBER).
@@ -78,6 +82,15 @@ type StorageError = logdir.StorageError //nolint:revive // storage.Error would s
 // is guessed or skipped.
 // Its fields are listed at [logdir.CorruptionError].
 type CorruptionError = logdir.CorruptionError
+
+// withRemedy tells the user of a Log or a Reader what to do about damage. A broker has its own advice.
+func withRemedy(err error) error {
+	if _, damaged := errors.AsType[*CorruptionError](err); !damaged {
+		return err
+	}
+	return fmt.Errorf("%w; restore a backup, or discard the damaged records with storage.WithRepair "+
+		"(for a broker's partition, with kaas repair-partition)", err)
+}
 
 // MovedError is what Take returns for a partition that has moved. It names the new volume, and the
 // epoch that identifies the directory there. It matches ErrMoved.

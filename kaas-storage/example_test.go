@@ -3,6 +3,7 @@ package storage_test
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -32,6 +33,52 @@ func ExampleOpenLog() {
 	// Output:
 	// 0 42: two apples
 	// 1 : a pear
+}
+
+// A reader does not disturb the writer, and reads a snapshot to its end.
+func ExampleOpenReader() {
+	ctx, disk := context.Background(), vfs.NewMem(64<<20)
+	log, err := storage.OpenLog(ctx, disk, "orders")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer log.Close(ctx)
+	if _, err = log.Append(ctx, storage.Record{Value: []byte("two apples")}); err == nil {
+		err = log.Snapshot(ctx, "monday")
+	}
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+
+	reader, err := storage.OpenReader(disk, "monday")
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer reader.Close()
+	for record, err := range reader.Read(ctx, 0) {
+		if err != nil {
+			fmt.Println(err)
+			return
+		}
+		fmt.Printf("%d: %s\n", record.Offset, record.Value)
+	}
+	// Output: 0: two apples
+}
+
+func ExampleWithRetention() {
+	ctx := context.Background()
+	// The log keeps a day of records, and about 10 MiB at most.
+	log, err := storage.OpenLog(ctx, vfs.NewMem(64<<20), "orders", storage.WithRetention(24*time.Hour, 10<<20))
+	if err != nil {
+		fmt.Println(err)
+		return
+	}
+	defer log.Close(ctx)
+	fmt.Println(log.Partition().Config().RetentionAge)
+	// Output: 24h0m0s
 }
 
 func ExampleLog_Follow() {

@@ -14,7 +14,7 @@ import (
 
 // Inspection describes a partition's log from its directory, without a claim and without changes.
 // If the partition has a leader, the view may be inconsistent: files may be missing, and the last
-// batch may be incomplete.
+// batch may be incomplete. To read records, use OpenReader.
 type Inspection struct {
 	Claims       []string        `json:"claims"`
 	MovedTo      string          `json:"movedTo,omitempty"` // the volume that it has moved to
@@ -78,6 +78,10 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 		return i, err
 	}
 	i.describe()
+	// A leader may have rolled and written that manifest since the first listing.
+	if i.log.Names, err = logdir.List(dir); err != nil {
+		return i, err
+	}
 	if err := i.log.FindSegments(); err != nil {
 		return i, err
 	}
@@ -86,7 +90,7 @@ func Inspect(dir vfs.Dir) (*Inspection, error) {
 	}
 	// Garbage is the unreferenced files of older epochs. Files of the newest epoch count as part of
 	// the log even if the manifest does not name them yet.
-	i.Garbage = i.log.Manifest.Garbage(names, i.log.Segments)
+	i.Garbage = i.log.Manifest.Garbage(i.log.Names, i.log.Segments)
 	return i, nil
 }
 

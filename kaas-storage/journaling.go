@@ -37,6 +37,9 @@ type binding struct{ journal *ownJournal }
 // before Abandon in a planned release of the partition: abandoning a bound partition closes the
 // journal, and all other partitions have to bind again. Handover and Move unbind by themselves.
 func (p *Partition) Unbind(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil {
+		return fmt.Errorf("unbind %s: %w", p.label, err)
+	}
 	p.journaling.never.Store(true)
 	if err := p.journaling.rebind(ctx); err != nil {
 		return fmt.Errorf("unbind %s: %w", p.label, err)

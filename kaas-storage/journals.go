@@ -70,6 +70,9 @@ func (e *Engine) EnableJournal(owner string) {
 // unless a partition whose leadership has ended needs them. After an error the unbinding goes on in
 // the background, and the call can be repeated.
 func (e *Engine) DisableJournal(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil {
+		return fmt.Errorf("disable journal: %w", err)
+	}
 	e.journals.mu.Lock()
 	e.journals.owner = ""
 	takeovers := slices.Collect(maps.Keys(e.journals.takeovers))

@@ -1,6 +1,7 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -177,6 +178,9 @@ func (p *Partition) runLocked(ctx context.Context, lock chan struct{}, f func() 
 }
 
 func (p *Partition) acquire(ctx context.Context, lock chan struct{}) error {
+	if ctx.Err() != nil { // the select would choose at random
+		return cmp.Or(p.Err(), context.Cause(ctx))
+	}
 	select {
 	case lock <- struct{}{}:
 		return nil

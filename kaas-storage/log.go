@@ -32,12 +32,16 @@ type Record struct {
 // Append writes the records atomically, at consecutive offsets, and returns the first offset. When
 // it succeeds they are on disk and survive a crash of the machine.
 //
-// After an error the records may still have been written: canceling ctx does not cancel the write,
-// and a disk can fail after it. A retry can therefore create duplicates, so give records an id if
-// that matters. A disk error or ErrFenced ends the log: open it again to continue.
+// If ctx has already ended, nothing is written. After any other error the records may have been:
+// canceling ctx does not cancel a write that has begun, and a disk can fail after it. A retry can
+// therefore create duplicates, so give records an id if that matters. A disk error or ErrFenced ends
+// the log: open it again to continue.
 //
 // With Config.Compact, a record without a key is [batch.ErrInvalidRecord], and nothing is written.
 func (l *Log) Append(ctx context.Context, records ...Record) (first int64, err error) {
+	if err := context.Cause(ctx); err != nil {
+		return 0, fmt.Errorf("append: %w", err)
+	}
 	builder := batch.NewBuilder()
 	compacted := l.partition.config.Load().Compact
 	for i, r := range records {
@@ -81,7 +85,8 @@ func (l *Log) Trim(ctx context.Context, offset int64) error {
 
 // Read iterates over the records from an offset until it reaches the end of the log. An offset
 // below the start or above the end yields ErrOffsetOutOfRange. An error ends the iteration. The
-// caller may retain the records. If the remote store fails or times out, the error is ErrRemote.
+// caller may retain the records. Damage is a *CorruptionError with its file and position. If the
+// remote store fails or times out, the error is ErrRemote.
 func (l *Log) Read(from int64) iter.Seq2[Record, error] {
 	return l.ReadContext(context.Background(), from)
 }
@@ -126,73 +131,6 @@ func (l *Log) Follow(ctx context.Context, from int64) iter.Seq2[Record, error] {
 			}
 		}
 	}
-}
-
-// errStopped means that the caller has left its range loop.
-var errStopped = errors.New("range stopped")
-
-// readSize is how much of a file is read at a time.
-const readSize = 256 << 10
-
-// readOn yields the records from an offset to the watermark and returns the offset to go on at.
-func (l *Log) readOn(ctx context.Context, from int64, yield func(Record, error) bool) (int64, error) {
-	for {
-		if ctx.Err() != nil {
-			return from, context.Cause(ctx)
-		}
-		section, err := l.partition.ReadWait(ctx, from, ReadOptions{MaxBytes: readSize, AtLeastOneBatch: true})
-		if err != nil || section == nil {
-			return from, err
-		}
-		data := make([]byte, section.Size())
-		_, err = section.ReadAt(data, 0)
-		section.Release()
-		if err != nil {
-			return from, fmt.Errorf("read at offset %d: %w", from, err)
-		}
-		if from, err = l.decode(data, from, yield); err != nil {
-			return from, err
-		}
-	}
-}
-
-// decode yields the records of whole batches; the last batch of a section may be cut.
-func (l *Log) decode(data []byte, from int64, yield func(Record, error) bool) (int64, error) {
-	for {
-		b, rest, err := batch.Next(data)
-		if errors.Is(err, batch.ErrTruncated) {
-			return from, nil
-		}
-		if err == nil && !b.ValidCRC() {
-			err = batch.ErrMalformed
-		}
-		if err != nil {
-			return from, &CorruptionError{Dir: l.partition.dir.Path(), File: l.partition.label, Offset: -1, Cause: fmt.Sprintf("batch at offset %d: %v", from, err)}
-		}
-		if !b.Control() {
-			if err := l.yieldBatch(b, from, yield); err != nil {
-				return from, err
-			}
-		}
-		from, data = b.LastOffset()+1, rest
-	}
-}
-
-func (l *Log) yieldBatch(b batch.Batch, from int64, yield func(Record, error) bool) error {
-	for r, err := range b.Records(l.tripwires, batch.SiteTool, 0) {
-		if err != nil {
-			return fmt.Errorf("batch at offset %d: %w", b.BaseOffset(), err)
-		}
-		timestamp := b.BaseTimestamp() + r.TimestampDelta
-		if b.AppendTime() {
-			timestamp = b.MaxTimestamp()
-		}
-		record := Record{Offset: b.BaseOffset() + int64(r.OffsetDelta), Timestamp: time.UnixMilli(timestamp), Key: r.Key, Value: r.Value, Headers: r.Headers}
-		if record.Offset >= from && !yield(record, nil) {
-			return errStopped
-		}
-	}
-	return nil
 }
 
 // Partition returns the underlying partition, for tickets, offsets by timestamp and the like.

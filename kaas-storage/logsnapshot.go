@@ -37,8 +37,10 @@ func (l *Log) Snapshot(ctx context.Context, dir string) error {
 // the rename replaces no other snapshot, because that is not empty; the temporary name is random.
 func (l *Log) snapshot(ctx context.Context, dir string) error {
 	switch {
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
 	case !fs.ValidPath(dir) || dir == ".":
-		return fmt.Errorf("%w: it must be a relative path below the root of the file system", vfs.ErrName)
+		return vfs.ErrName
 	case l.partition.Config().Remote.Enabled || l.partition.tier.current().InUse:
 		return fmt.Errorf("%w: two logs cannot share the records in a remote store", errors.ErrUnsupported)
 	}

@@ -100,6 +100,9 @@ type mover struct {
 }
 
 func (m *mover) move(ctx context.Context) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	if m.target.ID == "" {
 		return errors.New("the target volume has no name")
 	}

@@ -25,12 +25,16 @@ type logOptions struct {
 	engine  *Options
 	take    TakeOptions
 	journal bool
+	retain  func(Config) Config // nil without WithRetention
 }
 
 func newLogOptions(path string, opts []LogOption) logOptions {
 	o := logOptions{take: TakeOptions{Label: path, Config: DefaultLogConfig()}}
 	for _, opt := range opts {
 		opt(&o)
+	}
+	if o.retain != nil {
+		o.take.Config = o.retain(o.take.Config)
 	}
 	return o
 }
@@ -39,7 +43,7 @@ func newLogOptions(path string, opts []LogOption) logOptions {
 func WithOptions(o Options) LogOption { return func(l *logOptions) { l.engine = &o } }
 
 // WithConfig replaces the log's configuration. Pass a literal, whose zeros get defaults, or begin
-// with DefaultLogConfig: DefaultConfig deletes records after a week.
+// with DefaultLogConfig: DefaultConfig deletes records after a week. For a retention, use WithRetention.
 func WithConfig(c Config) LogOption { return func(l *logOptions) { l.take.Config = c } }
 
 // WithJournal lets the small appends of the engine's logs share one sync. It is for Engine.OpenLog,
@@ -64,10 +68,13 @@ func WithRepair() LogOption { return func(l *logOptions) { l.take.Repair = true 
 // creates directory and log if they do not exist. Another process that has it open is fenced: its
 // next Append fails with ErrFenced, and nothing that it acknowledged is lost.
 //
-// Records stay until Trim removes them, or retention where WithConfig sets it.
+// Records stay until Trim or WithRetention removes them. To only read a log, use OpenReader.
+//
+// path is relative to the root of filesystem, such as "orders" or "shop/orders". For an absolute
+// path, pass its parent directory to vfs.OS.
 //
 // Errors: *CorruptionError and ErrNoManifest for a damaged log (see WithRepair), ErrFutureVersion,
-// ErrFenced if another process opens it at the same time, *StorageError.
+// ErrFenced if another process opens it at the same time, vfs.ErrName, *StorageError.
 func OpenLog(ctx context.Context, filesystem vfs.FS, path string, opts ...LogOption) (*Log, error) {
 	o := newLogOptions(path, opts)
 	switch {
@@ -127,6 +134,9 @@ func (e *Engine) openJournaledLog(ctx context.Context, v *Volume, path string, o
 }
 
 func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o TakeOptions) (*Log, error) {
+	if err := context.Cause(ctx); err != nil {
+		return nil, fmt.Errorf("open log %s: %w", path, err)
+	}
 	if o.Config.Remote.Enabled && (o.RemotePrefix == "" || e.RemoteStore() == nil) {
 		return nil, fmt.Errorf("open log %s: Config.Remote needs WithRemotePrefix and a store in Options.Remote", path)
 	}
@@ -139,7 +149,10 @@ func (e *Engine) openLog(ctx context.Context, filesystem vfs.FS, path string, o 
 		partition, err = e.Take(ctx, dir, o)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open log %s: %w", path, err)
+		return nil, fmt.Errorf("open log %s: %w", path, withRemedy(err))
+	}
+	if o.Config.complete { // Take has looked at a literal
+		partition.warnOfUnusedRetention(o.Config)
 	}
 	return &Log{partition: partition, tripwires: e.options.Tripwires, filesystem: filesystem}, nil
 }

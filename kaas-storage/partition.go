@@ -179,7 +179,10 @@ func (p *Partition) Offsets() Offsets {
 func (p *Partition) Config() Config { return *p.config.Load() }
 
 // SetConfig replaces the configuration, for later appends and the next retention pass.
-func (p *Partition) SetConfig(c Config) { p.config.Store(new(c.withDefaults())) }
+func (p *Partition) SetConfig(c Config) {
+	p.config.Store(new(c.withDefaults()))
+	p.checkLiteral(c)
+}
 
 // Size returns the readable bytes of all local segments.
 func (p *Partition) Size() int64 {

@@ -259,7 +259,7 @@ type AbortedTransaction = segment.AbortedTransaction
 func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {
 	var found []AbortedTransaction
 	err := p.unlessReplaced(func() (err error) {
-		found, err = abortedIn(*p.segments.Load(), max(from, p.logStart.Load()), to)
+		found, err = segment.AbortedIn(*p.segments.Load(), max(from, p.logStart.Load()), to)
 		return err
 	})
 	// Afterwards, because files that local retention has removed meanwhile were not searched.
@@ -268,32 +268,6 @@ func (p *Partition) AbortedIn(from, to int64) ([]AbortedTransaction, error) {
 	}
 	if err != nil {
 		return nil, p.readError(from, err)
-	}
-	return found, nil
-}
-
-// abortedIn begins in the segment that holds from, because a marker follows the records that it
-// ends. It stops at an entry which shows that all later transactions begin at or after to.
-func abortedIn(segments []*segment.Segment, from, to int64) ([]AbortedTransaction, error) {
-	var found []AbortedTransaction
-	if from >= to {
-		return found, nil
-	}
-	for i, s := range segment.From(segments, from) {
-		done := false
-		err := s.VisitAborted(from, func(a AbortedTransaction) bool {
-			if a.LastOffset >= from && a.FirstOffset < to {
-				found = append(found, a)
-			}
-			done = a.LastStable >= to
-			return !done
-		})
-		if i > 0 {
-			s.Transactions.CloseUnused() // a long transaction can make this visit any number of segments
-		}
-		if err != nil || done {
-			return found, err
-		}
 	}
 	return found, nil
 }

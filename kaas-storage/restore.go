@@ -113,6 +113,9 @@ func (p *Partition) HasUnexpiredFiles() bool {
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func (p *Partition) SettleTransactions(ctx context.Context, commitDecided func(ProducerState) bool, report func(ProducerState)) error {
+	if err := context.Cause(ctx); err != nil {
+		return fmt.Errorf("settle transactions: %w", err)
+	}
 	for _, open := range p.Producers() {
 		if open.TransactionStart < 0 {
 			continue

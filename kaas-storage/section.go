@@ -259,6 +259,11 @@ func (s *Section) checkHeader(r *segment.HeaderReader, header batch.Batch, posit
 
 // failedScan is only for local sections: reading a remote one cannot fail.
 func (p *Partition) failedScan(s *Section, position int64, err error) error {
+	return p.failedRead(s.segment.ReadFailed(s.filePosition(position), err))
+}
+
+// filePosition converts the position of a batch in a local section to its position in the file.
+func (s *Section) filePosition(position int64) int64 {
 	fillers, _ := slices.BinarySearch(s.fillers(), position+1)
-	return p.failedRead(s.segment.ReadFailed(s.offset+position+int64(fillers)*fillerSize, err))
+	return s.offset + position + int64(fillers)*fillerSize
 }

@@ -85,6 +85,7 @@ func (o *TakeOptions) recoveryOptions(journals *journalSet) recovery.Options {
 // takeover won: read the assignment again); ErrNotFencing (the volume is unsafe, see
 // Volume.FencingError); ErrStorageFull, *StorageError and that of ctx (retriable).
 func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*Partition, error) {
+	given := o.Config
 	o = o.withDefaults(e)
 	v := o.Volume.core
 	dir, journals := claim.NewDir(v.Guard(directory)), e.journalsAt(v, o.JournalRoot)
@@ -134,6 +135,7 @@ func (e *Engine) Take(ctx context.Context, directory vfs.Dir, o TakeOptions) (*P
 	v.WarnIfNotFencing(&e.options.Logger)
 	e.metrics.takeover(ctx, time.Since(began))
 	p.reportRecovery(t)
+	p.checkLiteral(given)
 	p.logger().Debug().Ctx(ctx).Int64("log_start", t.Manifest.LogStart).Int64("log_end", t.Tail.End).Dur("took", time.Since(began)).Msg("took over partition")
 	return p, nil
 }

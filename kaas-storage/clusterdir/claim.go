@@ -54,6 +54,9 @@ func (d *Dir) noteClaim(epoch int64) {
 type claimRemover func(dir vfs.Dir, name string) error
 
 func takeClaim(ctx context.Context, dir vfs.Dir, least int64, remove claimRemover) (*claim, error) {
+	if err := context.Cause(ctx); err != nil {
+		return nil, fmt.Errorf("claim cluster directory: %w", err)
+	}
 	names := numbers{dir: dir, format: claimFormat, least: least}
 	epoch, err := names.takeNext()
 	if err != nil {

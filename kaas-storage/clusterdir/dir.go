@@ -90,6 +90,9 @@ func Open(ctx context.Context, fs vfs.FS, o Options) (*Dir, error) {
 }
 
 func (d *Dir) open(ctx context.Context, o Options) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	var err error
 	if d.root, err = openMade(d.fs, o.Path); err != nil {
 		return err

@@ -38,6 +38,9 @@ const quietPeriod = 5 * time.Second
 // carry a random id of the move, so a retired source is never copied to, or removed for, any other
 // target.
 func Move(ctx context.Context, from, to vfs.Dir) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	m := &move{from: from, to: to}
 	if err := m.readState(); err != nil {
 		return err

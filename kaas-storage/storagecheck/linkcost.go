@@ -40,6 +40,9 @@ const (
 //
 // It is exported for kaas-broker. Programs that embed a log do not need it.
 func MeasureLinks(ctx context.Context, disk vfs.FS, dir vfs.Dir, budget int64) (LinkCost, error) {
+	if err := context.Cause(ctx); err != nil {
+		return LinksUnclear, err
+	}
 	const name, original = "link-probe", "original"
 	size := min(budget/(probeLinks+1), maxProbeBytes)
 	if size < minProbeBytes {

@@ -20,6 +20,9 @@ const secondMountTimeout = 30 * time.Second
 // Run makes a check, or one side of it. It writes the report to out and what it waits for to
 // progress. It returns nil for a safe volume, ErrUnsafe, or why the check could not be completed.
 func Run(ctx context.Context, o Options, out, progress io.Writer) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	check, err := o.complete()
 	if err != nil {
 		return err

@@ -64,18 +64,28 @@ func listCopies(dir vfs.Dir) ([]Copy, error) {
 	return copies, nil
 }
 
-// Copies lists the directories that the partitions of a topic have on a volume, in order.
-func Copies(v *storage.Volume, t Topic) ([]Copy, error) {
-	dir, err := v.OpenDir(t.path())
+// dirOpener is a *storage.Volume, or the vfs.FS of a volume that must not be written.
+type dirOpener interface {
+	OpenDir(path string) (vfs.Dir, error)
+}
+
+// listAt lists a directory of a volume. One that is missing has no entries.
+func listAt[T any](volume dirOpener, path string, list func(vfs.Dir) ([]T, error)) (entries []T, err error) {
+	dir, err := volume.OpenDir(path)
+	if err == nil {
+		entries, err = list(dir)
+		_ = dir.Close()
+	}
 	if isMissing(err) {
 		return nil, nil
 	}
+	return entries, err
+}
+
+// Copies lists the directories that the partitions of a topic have on a volume, in order.
+func Copies(v *storage.Volume, t Topic) ([]Copy, error) {
+	copies, err := listAt(v, t.path(), listCopies)
 	if err != nil {
-		return nil, fmt.Errorf("list directories of topic %s: %w", t.Name, err)
-	}
-	defer func() { _ = dir.Close() }()
-	copies, err := listCopies(dir)
-	if err != nil && !isMissing(err) {
 		return nil, fmt.Errorf("list directories of topic %s: %w", t.Name, err)
 	}
 	return copies, nil
@@ -121,6 +131,9 @@ func DestroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error 
 }
 
 func destroyCopy(ctx context.Context, v *storage.Volume, t Topic, c Copy) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil
@@ -156,16 +169,20 @@ func LastLed(v *storage.Volume, t Topic, partition int32) (last Copy, found bool
 	if err != nil {
 		return Copy{}, false, err
 	}
+	return lastLed(v, t, partition, copies)
+}
+
+func lastLed(v dirOpener, t Topic, partition int32, copies []Copy) (last Copy, found bool, err error) {
 	for _, c := range slices.Backward(copies) {
 		if c.Partition != partition || c.Of == 0 {
 			continue
 		}
-		dir, err := OpenPartition(v, t, partition, c.Of)
+		dir, err := v.OpenDir(PartitionPath(t, partition, c.Of))
 		if isMissing(err) {
 			continue
 		}
 		if err != nil {
-			return Copy{}, false, err
+			return Copy{}, false, fmt.Errorf("open partition %s-%d: %w", t.Name, partition, err)
 		}
 		highest, err := storage.HighestEpoch(dir)
 		_ = dir.Close()

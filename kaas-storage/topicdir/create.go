@@ -49,6 +49,9 @@ func Create(ctx context.Context, v *storage.Volume, t Topic, from int32, floor s
 // volumes. It creates the directories concurrently, and siblings share one sync of their parent.
 // There is one result for each topic, and one failure does not stop the others.
 func CreateAll(ctx context.Context, v *storage.Volume, all []Growth, floor storage.Epoch) []error {
+	if err := context.Cause(ctx); err != nil {
+		return slices.Repeat([]error{fmt.Errorf("create topics: %w", err)}, len(all))
+	}
 	errs := make([]error, len(all))
 	// The names first, with one sync for all; makeTopic then finds them durable and syncs only
 	// below.

@@ -118,6 +118,9 @@ func removeRecords(partition vfs.Dir) error {
 }
 
 func deletePartitions(ctx context.Context, v *storage.Volume, t Topic, raise func(storage.Epoch) error) error {
+	if err := context.Cause(ctx); err != nil {
+		return err
+	}
 	dir, err := v.OpenDir(t.path())
 	if isMissing(err) {
 		return nil

@@ -4,7 +4,8 @@
 //	<escaped topic>/<topic id>/<partition>/          what the log engine keeps
 //	<escaped topic>/<topic id>/<partition>.<epoch>/  the same, moved here by the leader of that epoch
 //
-// A topic may have partitions on several volumes, and then has a directory on each of them.
+// A topic may have partitions on several volumes, and then has a directory on each of them. [Lookup]
+// and [OpenReader] read a topic without a broker, and without a write.
 //
 // The id is part of the path so that a process that still works on an earlier topic of the same
 // name cannot touch the present one. The package does not decide which topics there are: the caller

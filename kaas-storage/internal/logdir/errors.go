@@ -13,6 +13,8 @@ import (
 var (
 	ErrFenced             = errors.New("fenced by a higher epoch")
 	ErrStorageFull        = errors.New("storage is full")
+	ErrOffsetOutOfRange   = errors.New("offset out of range")
+	ErrRewritten          = errors.New("a repair or a restore has replaced records that were read")
 	ErrRemote             = errors.New("remote storage failed")
 	ErrOutOfOrderSequence = errors.New("out of order sequence number")
 	ErrProducerEpoch      = errors.New("producer epoch is too old")

@@ -117,6 +117,33 @@ func DecodeAborted(b []byte) (AbortedTransaction, error) {
 	return a, nil
 }
 
+// AbortedIn lists the aborted transactions that overlap the offsets [from, to), ordered by marker. It
+// begins in the segment that holds from, because a marker follows the records that it ends. It stops
+// at an entry which shows that all later transactions begin at or after to.
+func AbortedIn(segments []*Segment, from, to int64) ([]AbortedTransaction, error) {
+	var found []AbortedTransaction
+	if from >= to {
+		return found, nil
+	}
+	for i, s := range From(segments, from) {
+		done := false
+		err := s.VisitAborted(from, func(a AbortedTransaction) bool {
+			if a.LastOffset >= from && a.FirstOffset < to {
+				found = append(found, a)
+			}
+			done = a.LastStable >= to
+			return !done
+		})
+		if i > 0 {
+			s.Transactions.CloseUnused() // a long transaction can make this visit any number of segments
+		}
+		if err != nil || done {
+			return found, err
+		}
+	}
+	return found, nil
+}
+
 // VisitAborted calls visit for each entry whose marker is at from or behind, until it returns
 // false.
 func (s *Segment) VisitAborted(from int64, visit func(AbortedTransaction) bool) error {

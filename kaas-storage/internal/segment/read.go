@@ -25,7 +25,7 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 	if position, err = s.seek(headers, offset); err != nil {
 		return 0, 0, err
 	}
-	for next := s.Base; ; {
+	for next, known := s.Base, position == 0; ; known = true { // an index entry has no base offset
 		header, size, err := headers.Header(position)
 		switch {
 		case errors.Is(err, io.EOF) && s.Compacted():
@@ -38,6 +38,8 @@ func (s *Segment) Locate(file vfs.File, offset int64) (position, size int64, err
 			return 0, 0, s.Corrupt(position, fmt.Sprintf("batch at offset %d comes behind offset %d", header.BaseOffset(), next))
 		case header.LastOffset() >= offset && header.BaseOffset() > max(offset, s.Base) && !s.Compacted():
 			return 0, 0, s.Corrupt(position, fmt.Sprintf("no batch holds offset %d", offset))
+		case header.LastOffset() >= offset && header.BaseOffset() > next && known && !s.Compacted():
+			return 0, 0, s.misplaced(position, header, next)
 		case header.LastOffset() >= offset && headers.hasWrongChecksum(position, size):
 			return 0, 0, s.WrongChecksum(position, header)
 		case header.LastOffset() >= offset:
@@ -212,6 +214,22 @@ func (s *Segment) checkBatches(file vfs.File, position, size int64) (int64, erro
 		}
 		position, data = position+int64(len(b)), rest
 	}
+}
+
+// CheckBatch verifies the batch at position before its records are decoded. The checksum does not
+// cover its offsets, so it must begin at next, or later in a compacted file, and end in the segment.
+func (s *Segment) CheckBatch(b batch.Batch, position, next int64) error {
+	switch base, end := b.BaseOffset(), max(s.Reaching.Load(), s.End.Load()); {
+	case !b.ValidCRC():
+		return s.WrongChecksum(position, b)
+	case base < next, base > next && !s.Compacted(), base >= end, b.LastOffset() >= end:
+		return s.misplaced(position, b, next)
+	}
+	return nil
+}
+
+func (s *Segment) misplaced(position int64, b batch.Batch, next int64) error {
+	return s.Corrupt(position, fmt.Sprintf("the batch has the offsets %d to %d, but the log continues at offset %d", b.BaseOffset(), b.LastOffset(), next))
 }
 
 // WrongChecksum is Corrupt for a batch that fails its checksum.

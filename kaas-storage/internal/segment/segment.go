@@ -4,7 +4,6 @@ package segment
 
 import (
 	"errors"
-	"fmt"
 	"math"
 	"sort"
 	"sync/atomic"
@@ -134,6 +133,9 @@ func From(segments []*Segment, offset int64) []*Segment {
 	return segments[max(i-1, 0):]
 }
 
+// Path is the path of the log file, for messages.
+func (s *Segment) Path() string { return s.Log.dir.Path() + "/" + s.Log.Name.String() }
+
 // Corrupt returns a *CorruptionError for a position of the log file, or -1 for the whole file.
 func (s *Segment) Corrupt(position int64, cause string) error {
 	return &logdir.CorruptionError{Dir: s.Log.dir.Path(), File: s.Log.Name.String(), Offset: position, Cause: cause}
@@ -144,5 +146,5 @@ func (s *Segment) WrapError(op string, err error) error {
 	if errors.Is(err, batch.ErrMalformed) || errors.Is(err, batch.ErrMagic) {
 		return s.Corrupt(-1, "impossible batch header below the watermark")
 	}
-	return &logdir.StorageError{Op: op, Path: fmt.Sprintf("%s/%s", s.Log.dir.Path(), s.Log.Name), Err: err}
+	return &logdir.StorageError{Op: op, Path: s.Path(), Err: err}
 }

@@ -1,0 +1,203 @@
+package reader
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"slices"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/logdir"
+	"github.com/kaas-rs/kaas/kaas-storage/internal/segment"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Run is consecutive verified batches of one file. Its bytes may be retained.
+type Run struct {
+	Segment *segment.Segment
+	Omitted int // how many batches Committed has left out
+
+	position int64 // of data in the file
+	data     []byte
+	end      int64                        // offset after the last batch
+	aborted  []segment.AbortedTransaction // by producer, then by marker
+	visited  int64                        // last offset of the last batch that Committed has yielded, or -1
+}
+
+// Committed yields the batches with their positions in the file, except for the records of aborted
+// transactions. The first batch may begin below the offset that was asked for.
+func (r *Run) Committed(yield func(position int64, b batch.Batch) bool) {
+	for at := int64(0); at < int64(len(r.data)); {
+		size := segment.BatchSize(r.data[at:])
+		if b := batch.Batch(r.data[at : at+size : at+size]); r.isAborted(b) {
+			r.Omitted++
+		} else if r.visited = b.LastOffset(); !yield(r.position+at, b) {
+			return
+		}
+		at += size
+	}
+}
+
+func (r *Run) isAborted(b batch.Batch) bool {
+	if len(r.aborted) == 0 || !b.Transactional() || b.Control() {
+		return false
+	}
+	i, _ := slices.BinarySearchFunc(r.aborted, segment.AbortedTransaction{ProducerID: b.ProducerID(), LastOffset: b.LastOffset()}, byProducer)
+	return i < len(r.aborted) && r.aborted[i].ProducerID == b.ProducerID() && r.aborted[i].FirstOffset <= b.LastOffset()
+}
+
+func byProducer(a, b segment.AbortedTransaction) int {
+	return cmp.Or(cmp.Compare(a.ProducerID, b.ProducerID), cmp.Compare(a.LastOffset, b.LastOffset))
+}
+
+// errBreak means that the caller has left its range loop.
+var errBreak = errors.New("range stopped")
+
+// runs yields the runs from an offset to the view's end. An offset above the end is no error: a
+// fenced leader's last manifest can reach further than its successor's first.
+func (v *view) runs(from int64) iter.Seq2[*Run, error] {
+	return func(yield func(*Run, error) bool) {
+		if err := v.readFrom(from, yield); err != nil && !errors.Is(err, errBreak) {
+			yield(nil, err)
+		}
+	}
+}
+
+func (v *view) readFrom(from int64, yield func(*Run, error) bool) error {
+	bounds := v.bounds()
+	switch {
+	case from < bounds.Start:
+		return fmt.Errorf("offset %d is below the log start %d: %w", from, bounds.Start, logdir.ErrOffsetOutOfRange)
+	case from >= bounds.End:
+		return nil
+	case from < bounds.LocalStart:
+		return fmt.Errorf("offset %d is only in the remote store, and the first local offset is %d: %w", from, bounds.LocalStart, errNotLocal{})
+	}
+	if err := v.findSegments(); err != nil {
+		return err
+	}
+	for _, s := range segment.From(v.segments, from) {
+		if s.Base >= bounds.End {
+			break
+		}
+		if err := v.readSegment(s, max(from, s.Base), bounds.End, yield); err != nil {
+			return err
+		}
+		s.Close()
+	}
+	return nil
+}
+
+// errNotLocal matches ErrRemote, whose text would speak of a failure.
+type errNotLocal struct{}
+
+func (errNotLocal) Error() string        { return "read earlier records through the log's leader" }
+func (errNotLocal) Is(target error) bool { return target == logdir.ErrRemote }
+
+func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run, error) bool) error {
+	file, err := logdir.OpenDirect(v.dir, s.Log.Name.String())
+	if err != nil {
+		return s.WrapError("open segment", err)
+	}
+	defer file.Close()
+	c := cursor{segment: s, file: file, next: s.Base, end: min(end, s.End.Load())}
+	if from > s.Base {
+		if c.position, c.size, err = s.Locate(file, from); errors.Is(err, io.EOF) {
+			return nil // compaction has removed the rest
+		} else if err != nil {
+			return err
+		}
+		c.next = located
+	}
+	for c.position < s.Size && c.next < c.end {
+		run, transactional, err := c.read()
+		if err != nil {
+			return err
+		}
+		if run == nil {
+			break
+		}
+		if transactional {
+			// From the same view: a later compaction may have dropped both the records and their entry.
+			if run.aborted, err = segment.AbortedIn(v.segments, from, run.end); err != nil {
+				return err
+			}
+			slices.SortFunc(run.aborted, byProducer)
+		}
+		if from = run.end; !yield(run, nil) {
+			return errBreak
+		}
+	}
+	if c.next < c.end && !s.Compacted() {
+		return s.Corrupt(c.position, fmt.Sprintf("the file ends, and no other has the offsets %d to %d", c.next, c.end-1))
+	}
+	return nil
+}
+
+// runBytes is the size of a read, unless the next batch is large.
+const runBytes = 256 << 10
+
+// located is cursor.next for a batch whose offsets Segment.Locate has checked.
+const located = -1
+
+// cursor reads a segment's batches below the offset end.
+type cursor struct {
+	segment   *segment.Segment
+	file      vfs.File
+	position  int64
+	size      int64 // of the batch at position, or 0 if that is unknown
+	next, end int64
+}
+
+// read returns the intact batches that one read brings, or nil if the next one is beyond the end.
+// Damage is reported when it comes first, so that all batches before it are returned.
+func (c *cursor) read() (run *Run, transactional bool, err error) {
+	s := c.segment
+	want := int64(runBytes)
+	if c.size > runBytes/4 { // most of a second batch would be read twice
+		want = c.size + batch.HeaderSize
+	}
+	data := make([]byte, min(want, s.Size-c.position))
+	n, readErr := c.file.ReadAt(data, c.position)
+	rest, taken := data[:n], int64(0)
+	for c.next < c.end {
+		var b batch.Batch
+		if b, err = c.check(rest, c.position+taken); err != nil || b.BaseOffset() >= c.end {
+			break
+		}
+		rest, taken, c.next, transactional = rest[len(b):], taken+int64(len(b)), b.LastOffset()+1, transactional || b.Transactional()
+	}
+	if c.size = 0; len(rest) >= batch.HeaderSize {
+		c.size = segment.BatchSize(rest)
+	}
+	switch {
+	case taken > 0:
+		run = &Run{Segment: s, position: c.position, data: data[:taken], end: c.next, visited: -1}
+		c.position += taken
+		return run, transactional, nil
+	case !errors.Is(err, batch.ErrTruncated):
+		return nil, false, err
+	case n < len(data):
+		return nil, false, s.ReadFailed(c.position, logdir.OrUnexpectedEOF(readErr))
+	case c.size == 0 || c.position+c.size > s.Size:
+		return nil, false, s.Corrupt(c.position, "the batch reaches beyond the end of the file")
+	}
+	return c.read() // with the size of the first batch
+}
+
+// check returns the first batch of data, which is at a position of the file. batch.ErrTruncated means
+// that data ends before it does.
+func (c *cursor) check(data []byte, position int64) (batch.Batch, error) {
+	b, _, err := batch.Next(data)
+	if errors.Is(err, batch.ErrTruncated) {
+		return nil, err
+	} else if err != nil {
+		return nil, c.segment.ReadFailed(position, err)
+	}
+	if c.next == located {
+		c.next = b.BaseOffset()
+	}
+	return b, c.segment.CheckBatch(b, position, c.next)
+}

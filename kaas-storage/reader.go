@@ -1,0 +1,115 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"sync/atomic"
+
+	"github.com/kaas-rs/kaas/kaas-storage/internal/reader"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+// Reader reads a log, a snapshot or a broker's partition. It writes nothing and fences no writer. It
+// is safe for concurrent use. Each call sees the log anew, and no file stays open between calls.
+//
+// It returns only committed records below the log's recovery point, which every later writer has at
+// the same offsets. It omits aborted transactions, and stops at the first open one.
+//
+// A closed log and a snapshot are read to their end. While a log is being written, its recovery point
+// moves after 16 MiB, or after 5 s without an append (up to two minutes on a broker's file server).
+// So a slow, steady writer can keep its records from a Reader for any length of time, and so can one
+// that has crashed. To get every record, read a snapshot; for live records, use Log.Follow or a broker.
+type Reader struct {
+	path   string
+	log    *reader.Reader
+	closed atomic.Bool
+}
+
+// ReaderBounds says which offsets a Reader can read, and whether the log may have more.
+type ReaderBounds struct {
+	// Start is the log start offset. A writer whose Trim fails can show a higher one for a while.
+	Start int64
+	// LocalStart is the first offset that Read accepts. It is above Start only if tiered storage has
+	// moved the earlier records to the remote store.
+	LocalStart int64
+	// End is the offset at which Read stops. It can fall for a while when the log gets a new writer.
+	End int64
+	// Tail reports that acknowledged records may follow the recovery point: in the log's files, in a
+	// journal, or on the volume that it has moved to. It is false for a closed log and a snapshot.
+	Tail bool
+	// OpenTransaction reports that a transaction is open at End, which hides all records after it.
+	OpenTransaction bool
+}
+
+// OpenReader opens the existing log in the directory path of a file system, for reading only. path
+// is as for OpenLog. Open a real file system with vfs.OSOptions.ReadOnly: otherwise a read on FUSE
+// can change a file's modification time. For a broker's partitions, see topicdir.OpenReader.
+//
+// Errors: fs.ErrNotExist, ErrNoManifest for a directory that is no log, vfs.ErrName, ErrDeleted,
+// ErrFutureVersion, *CorruptionError, or that of a file call.
+func OpenReader(filesystem vfs.FS, path string) (*Reader, error) {
+	if filesystem == nil {
+		return nil, fmt.Errorf("read log %s: the file system is nil; pass one from vfs.OSWith or vfs.NewMem", path)
+	}
+	r := &Reader{path: path, log: reader.New(filesystem, path)}
+	if _, err := r.Bounds(); err != nil {
+		return nil, err
+	}
+	return r, nil
+}
+
+// Bounds describes the log as it is now. Errors: those of OpenReader, ErrRewritten, ErrClosed.
+func (r *Reader) Bounds() (ReaderBounds, error) {
+	if r.closed.Load() {
+		return ReaderBounds{}, r.wrap(ErrClosed)
+	}
+	bounds, err := r.log.Bounds()
+	if err != nil {
+		return ReaderBounds{}, r.wrap(err)
+	}
+	return ReaderBounds(bounds), nil
+}
+
+// Read iterates over the committed records from an offset to ReaderBounds.End. From an offset above
+// that, it yields nothing. An error ends the iteration. The caller may retain the records.
+//
+// It continues by offset while a writer compacts, trims or takes over the log. So a slow reader can
+// miss a tombstone. ctx is checked before each read of a file.
+//
+// Errors: ErrOffsetOutOfRange below the log start, also if retention overtakes the iteration;
+// ErrRemote below ReaderBounds.LocalStart; that of ctx; those of Bounds.
+func (r *Reader) Read(ctx context.Context, from int64) iter.Seq2[Record, error] {
+	return func(yield func(Record, error) bool) {
+		if err := r.read(ctx, from, yield); err != nil && !errors.Is(err, errStopped) {
+			yield(Record{}, r.wrap(err))
+		}
+	}
+}
+
+func (r *Reader) read(ctx context.Context, from int64, yield func(Record, error) bool) error {
+	if r.closed.Load() {
+		return ErrClosed
+	}
+	return r.log.Read(ctx, from, func(run *reader.Run) error {
+		if r.closed.Load() {
+			return ErrClosed
+		}
+		for position, b := range run.Committed {
+			if err := yieldRecords(b, from, nil, yield); err != nil {
+				return undecodable(err, b, placeOf(run.Segment.Path(), position))
+			}
+		}
+		return nil
+	})
+}
+
+func (r *Reader) wrap(err error) error { return fmt.Errorf("read log %s: %w", r.path, withRemedy(err)) }
+
+// Close makes later calls fail with ErrClosed, and a running Read at its next read of a file. It does
+// not close the file system.
+func (r *Reader) Close() error {
+	r.closed.Store(true)
+	return nil
+}
