@@ -10,6 +10,7 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
 // Owner is one process with an engine. Its commands run on a goroutine of its own.
@@ -23,6 +24,7 @@ type Owner struct {
 	directReads atomic.Int32
 	lead        *leadership // the latest; only the owner's goroutine changes it, while no other process runs
 	work        sync.WaitGroup
+	reading     reading
 	// unchecked is the claim that the owner has held last, until its first check.
 	unchecked atomic.Pointer[watchedClaim]
 
@@ -49,6 +51,7 @@ func Take() Step {
 }
 
 func (o *Owner) take() error {
+	o.world.takeovers.Add(1)
 	p, err := o.takeWhereItIs()
 	if err == nil {
 		o.lead = o.world.judge.tookOver(o, p)
@@ -108,6 +111,7 @@ func DeleteRecords(keep int64) Step {
 			return
 		}
 		offset := max(o.lead.partition.Offsets().HighWatermark-keep, 0)
+		o.world.deletions.Add(1)
 		_, err := o.lead.partition.DeleteRecords(context.Background(), offset)
 		o.note("delete records ends", strconv.FormatInt(offset, 10), err)
 	}}
@@ -170,8 +174,8 @@ func Destroy() Step {
 		root, err := o.fs.OpenDir(".")
 		if err == nil {
 			once, cancel := context.WithCancel(context.Background())
+			err = storage.DestroyPartition(once, cancelingDir{root, cancel}, directory)
 			cancel()
-			err = storage.DestroyPartition(once, root, directory)
 			_ = root.Close()
 		}
 		o.note("delete partition ends", "", err)
@@ -179,6 +183,18 @@ func Destroy() Step {
 			o.world.judge.destroyed.Store(true)
 		}
 	}}
+}
+
+// cancelingDir ends a context when the first attempt of a deletion begins.
+type cancelingDir struct {
+	vfs.Dir
+
+	cancel context.CancelFunc
+}
+
+func (d cancelingDir) OpenDir(name string) (vfs.Dir, error) {
+	d.cancel()
+	return d.Dir.OpenDir(name)
 }
 
 // Producers of a run: idempotent ones, and one that is not.

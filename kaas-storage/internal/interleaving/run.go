@@ -1,7 +1,9 @@
 package interleaving
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"testing/synctest"
 	"time"
@@ -34,6 +36,8 @@ type outcome struct {
 	script   []string
 	cut      bool // ended early by the chooser
 	restored int  // snapshots
+
+	recordsRead int // by storage.Readers
 }
 
 func (o outcome) String() string {
@@ -58,9 +62,9 @@ func run(plan Plan, choose chooser) (out outcome) {
 		err = w.epilogue()
 	}
 	if err == nil && !cut {
-		err = w.examineSnapshots()
+		err = cmp.Or(w.examineReaders(), w.examineSnapshots())
 	}
-	return outcome{verdict: err, script: w.script, cut: cut, restored: w.restored}
+	return outcome{verdict: err, script: w.script, cut: cut, restored: w.restored, recordsRead: w.recordsRead}
 }
 
 // prelude lets the first owner run alone.
@@ -133,7 +137,8 @@ func (w *world) happen(o option) {
 // work of its owner may hold it. A goroutine that waits for a mutex is not blocked in the sense of
 // synctest, so the run would hang.
 func contends(c *call, calls []*call) bool {
-	if !strings.HasPrefix(c.text, "* hand over") && !strings.HasPrefix(c.text, "* delete all") && !strings.HasPrefix(c.text, "* compact") && !strings.HasPrefix(c.text, "* move") {
+	maintenance := []string{"* hand over", "* delete all", "* compact", "* move", "* checkpoint"}
+	if !slices.ContainsFunc(maintenance, func(step string) bool { return strings.HasPrefix(c.text, step) }) {
 		return false
 	}
 	for _, other := range calls {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"sync/atomic"
 
 	"github.com/kaas-rs/kaas/kaas-codec/batch"
 	"github.com/kaas-rs/kaas/kaas-storage"
@@ -75,6 +76,9 @@ type world struct {
 	pauses      int
 	readers     int // clients that the judge has made
 	restored    int // snapshots that it has examined
+	recordsRead int // by storage.Readers
+
+	takeovers, deletions atomic.Int32 // that have begun
 }
 
 func newWorld(plan Plan) (*world, error) {
