@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -26,14 +27,19 @@ coordinator partitions (in __cluster/__coordinator) are JSON and shown as they a
     kaas-log dump /var/lib/kaas/orders/6b1f…/0
     kaas-log dump /var/lib/kaas/__cluster/__coordinator/17 --records
 
+It shows the batches that a read_committed consumer gets, up to the recovery
+point, and says where the log may have more. That is safe beside a broker. With
+--all it shows whatever the files hold: aborted and open transactions, deleted
+and damaged batches, and the tail after the recovery point, which a crash can
+still replace. What a broker appends or removes meanwhile may then be cut.
+
 Given a journal's directory, it shows the journal's entries and their batches.
 The segments of a partition that is bound to a journal may lack acknowledged
 records, which are then only there.
 
     kaas-log dump /var/lib/kaas/__cluster.journal/3-17.K4… --partition orders/6b1f…/0
 
-It makes no claim and changes nothing, and so may be used beside a broker; what
-the broker appends or removes meanwhile may then be cut in the middle.
+It makes no claim and writes nothing, so it works on a read-only mount.
 `
 
 // recordLimit bounds what the records of one batch may take in memory, in bytes.
@@ -43,16 +49,18 @@ const recordLimit = 256 << 20
 type dumper struct {
 	out       io.Writer
 	records   bool
+	all       bool
 	from      int64
 	limit     int
 	partition string // the only one whose journal entries are shown
 	shown     int    // batches
 }
 
-func dump(args []string, s streams) error {
+func dump(ctx context.Context, args []string, s streams) error {
 	d := dumper{out: s.out}
 	set := newFlags("dump", dumpHelp, s)
 	set.BoolVar(&d.records, "records", false, "show records, too")
+	set.BoolVar(&d.all, "all", false, "show uncommitted, deleted and damaged batches, too")
 	set.Int64Var(&d.from, "from", 0, "`OFFSET` of the first record to be shown")
 	set.IntVar(&d.limit, "limit", 0, "`COUNT` of batches to be shown; 0 means all")
 	set.StringVar(&d.partition, "partition", "", "`PATH` of the only partition whose journal entries are shown")
@@ -60,7 +68,7 @@ func dump(args []string, s streams) error {
 	if err != nil {
 		return err
 	}
-	disk, err := vfs.OS(path)
+	disk, err := openReadOnly(path)
 	if err != nil {
 		return err
 	}
@@ -77,16 +85,23 @@ func dump(args []string, s streams) error {
 		return d.journal(path, dir)
 	case d.partition != "":
 		return fmt.Errorf("--partition needs a journal, and %s is none", path)
+	case d.all:
+		return d.reportDamage(d.log(path, dir))
 	}
-	return d.log(path, dir)
+	return d.reportDamage(d.committed(ctx, path, disk, dir))
+}
+
+func (d *dumper) reportDamage(err error) error {
+	if _, damaged := errors.AsType[*storage.CorruptionError](err); damaged {
+		fmt.Fprintln(d.out, "DAMAGED ", printable.Text(err.Error()))
+		fmt.Fprintln(d.out, `"kaas-log verify" lists all damage, and "kaas repair-partition" repairs it.`)
+		return errBad
+	}
+	return err
 }
 
 func (d *dumper) log(path string, dir vfs.Dir) error {
 	inspection, err := storage.Inspect(dir)
-	if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
-		fmt.Fprintln(d.out, "DAMAGED ", printable.Text(err.Error()))
-		return errBad
-	}
 	if err != nil {
 		return err
 	}
@@ -149,7 +164,7 @@ func (d *dumper) batches(i *storage.Inspection) error {
 		if s.End >= 0 && s.End <= d.from {
 			continue
 		}
-		fmt.Fprintf(d.out, "\nsegment %s, epoch %d, %d bytes of %d\n", printable.Text(s.Name), s.Epoch, s.Valid, s.Bytes)
+		d.segment(s)
 		for placed, err := range i.Batches(number) {
 			if corrupt := (*storage.CorruptionError)(nil); errors.As(err, &corrupt) {
 				fmt.Fprintf(d.out, "  at byte %d: %s\n", placed.Position, printable.Text(corrupt.Cause))
@@ -168,6 +183,10 @@ func (d *dumper) batches(i *storage.Inspection) error {
 		}
 	}
 	return nil
+}
+
+func (d *dumper) segment(s storage.SegmentInfo) {
+	fmt.Fprintf(d.out, "\nsegment %s, epoch %d, %d bytes of %d\n", printable.Text(s.Name), s.Epoch, s.Valid, s.Bytes)
 }
 
 func (d *dumper) batch(placed storage.PlacedBatch) {

@@ -171,8 +171,12 @@ func mayBeMirror(path string) bool {
 	return err != nil || state.Following || state.Promoted
 }
 
+func openReadOnly(path string) (vfs.FS, error) {
+	return vfs.OSWith(path, vfs.OSOptions{ReadOnly: true})
+}
+
 func withDir(path string, use func(vfs.Dir) error) error {
-	disk, err := vfs.OS(path)
+	disk, err := openReadOnly(path)
 	if err != nil {
 		return err
 	}

@@ -164,7 +164,7 @@ func TestJournaledMirror(t *testing.T) {
 	check(t, ticket.WaitDurable(t.Context()))
 	check(t, engine.Close())
 	wantOutput(t, exitOK, []string{"verify", root}, "1 journals, 0 damaged")
-	wantOutput(t, exitOK, []string{"dump", filepath.Join(root, "t/0")}, "following", "offset 0 to 4", ", filler")
+	wantOutput(t, exitOK, []string{"dump", "--all", filepath.Join(root, "t/0")}, "following", "offset 0 to 4", ", filler")
 }
 
 func TestVerifyNoticesALostJournal(t *testing.T) {

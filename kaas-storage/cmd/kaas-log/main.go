@@ -70,7 +70,7 @@ func run(ctx context.Context, args []string, s streams) int {
 	case "substrate":
 		err = substrate(ctx, args[1:], s)
 	case "dump":
-		err = dump(args[1:], s)
+		err = dump(ctx, args[1:], s)
 	case "verify":
 		err = verify(args[1:], s)
 	case "help", "-h", "-help", "--help":

@@ -58,7 +58,7 @@ func verify(args []string, s streams) error {
 	if err != nil {
 		return err
 	}
-	disk, err := vfs.OS(root)
+	disk, err := openReadOnly(root)
 	if err != nil {
 		return err
 	}

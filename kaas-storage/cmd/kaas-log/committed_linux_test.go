@@ -1,0 +1,57 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/storagetest"
+)
+
+func TestDumpShowsUncommittedBatchesOnlyWithAll(t *testing.T) {
+	root := t.TempDir()
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	log, err := storage.OpenLog(t.Context(), openDisk(t, root), "p", storage.WithConfig(storage.Config{Delete: true}))
+	check(nil, err)
+	defer log.Close(t.Context())
+	p := log.Partition()
+	check(log.Append(t.Context(), storage.Record{}))
+	check(p.Append(storagetest.Transactional(t, 1, 0, 0, 1), storage.AppendOptions{}))
+	check(p.AppendMarker(storage.MarkerAppend{ProducerID: 1}))
+	check(log.Append(t.Context(), storage.Record{Value: []byte("three")}))
+	check(p.Append(storagetest.Transactional(t, 2, 0, 0, 1), storage.AppendOptions{}))
+	check(nil, log.Trim(t.Context(), 1))
+	check(log.Append(t.Context(), storage.Record{}))
+
+	expect := func(code int, offsets, says string, flags ...string) {
+		t.Helper()
+		exit, out, problems := call(append([]string{"dump", filepath.Join(root, "p")}, flags...)...)
+		shown := ""
+		for _, match := range regexp.MustCompile(`(?m)^  offset (\d) to`).FindAllStringSubmatch(out, -1) {
+			shown += match[1]
+		}
+		if exit != code || shown != offsets || !regexp.MustCompile("(?s)"+says).MatchString(out) || len(flags) > 0 && strings.Contains(out, "not shown") {
+			t.Errorf("%v: exit %d:\n%s%s", flags, exit, out, problems)
+		}
+	}
+	expect(exitOK, "23", "aborted transactions.*from offset 4 on.*after the recovery point")
+	expect(exitOK, "012345", "", "--all")
+	expect(exitOK, "3", "", "--from", "3", "--limit", "1", "--all")
+
+	segment := filepath.Join(root, "p/00000000000000000000.00000001.log")
+	data, err := os.ReadFile(segment)
+	check(nil, err)
+	data[bytes.Index(data, []byte("three"))] ^= 1
+	check(nil, os.WriteFile(segment, data, 0o600))
+	expect(exitBad, "2", `DAMAGED .*00000001.log at byte \d+: .*wrong checksum.*repair-partition`)
+	expect(exitOK, "012345", "CHECKSUM IS WRONG", "--all")
+}
