@@ -1,0 +1,87 @@
+package main
+
+import (
+	"errors"
+	"io"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/google/uuid"
+
+	"github.com/kaas-rs/kaas/kaas-codec/batch"
+	storage "github.com/kaas-rs/kaas/kaas-storage"
+	"github.com/kaas-rs/kaas/kaas-storage/topicdir"
+	"github.com/kaas-rs/kaas/kaas-storage/vfs"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// snapshot writes the topic "orders", and returns the directory of a snapshot of it. Each partition
+// has an aborted transaction, a committed one and an open one.
+func snapshot(t *testing.T) string {
+	root := t.TempDir()
+	disk, err := vfs.OS(root)
+	must(t, err)
+	defer disk.Close()
+	topic := topicdir.Topic{Name: "orders", ID: uuid.UUID{1}}
+	for partition, value := range [][]byte{[]byte("<two>\napples"), {0xff, 0}} {
+		path := topicdir.PartitionPath(topic, int32(partition), 0)
+		log, err := storage.OpenLog(t.Context(), disk, path)
+		must(t, err)
+		p := log.Partition()
+		for producer := range int64(3) {
+			builder := batch.NewBuilder()
+			builder.ProducerID, builder.ProducerEpoch, builder.BaseSequence, builder.Transactional = producer, 0, 0, true
+			builder.Compression = batch.Gzip
+			builder.Add(1000, nil, value, batch.Header{Key: "h", Value: []byte{}})
+			b, err := builder.Build()
+			must(t, err)
+			verified, _ := p.Verify(producer, 0)
+			ticket, err := p.Append(b, storage.AppendOptions{Verified: verified})
+			if err == nil && producer < 2 {
+				ticket, err = p.AppendMarker(storage.MarkerAppend{ProducerID: producer, Marker: batch.Marker{Commit: producer == 1}})
+			}
+			must(t, err)
+			must(t, ticket.WaitDurable(t.Context()))
+		}
+		must(t, errors.Join(log.Snapshot(t.Context(), "monday/"+path), log.Close(t.Context())))
+	}
+	return filepath.Join(root, "monday")
+}
+
+// readOnlyMount skips the test unless it may mount.
+func readOnlyMount(t *testing.T, dir string) string {
+	point := t.TempDir()
+	if err := syscall.Mount(dir, point, "", syscall.MS_BIND, ""); err != nil {
+		t.Skipf("mount: %v", err)
+	}
+	t.Cleanup(func() { must(t, syscall.Unmount(point, 0)) })
+	must(t, syscall.Mount("", point, "", syscall.MS_BIND|syscall.MS_REMOUNT|syscall.MS_RDONLY, ""))
+	return point
+}
+
+func TestExport(t *testing.T) {
+	const want = `{"partition":0,"offset":2,"timestamp":1000,"key":null,"value":"<two>\napples","headers":[{"key":"h","value":""}]}
+{"partition":1,"offset":2,"timestamp":1000,"key":null,"value":{"base64":"/wA="},"headers":[{"key":"h","value":""}]}
+`
+	dir := snapshot(t)
+	exports := func(t *testing.T, dir string) {
+		var out, warnings strings.Builder
+		must(t, run(t.Context(), "orders", "", []string{dir}, &out, &warnings))
+		if out.String() != want || strings.Count(warnings.String(), "open transaction hides the records from offset 4") != 2 {
+			t.Errorf("printed\n%s%s", &out, &warnings)
+		}
+	}
+	exports(t, dir)
+	t.Run("read-only mount", func(t *testing.T) { exports(t, readOnlyMount(t, dir)) })
+	if err := run(t.Context(), "odrers", "", []string{dir}, io.Discard, io.Discard); err == nil || !strings.Contains(err.Error(), "not found") {
+		t.Errorf("a misspelled topic: %v", err)
+	}
+}
