@@ -46,6 +46,7 @@ func TestInstallWithoutTags(t *testing.T) {
 			t.Errorf("--version prints %q, and the broker is %q", got, pinned)
 		}
 		servesRecords(t, s.dir)
+		contains(t, s.run(t, "./kaas-log verify data"), "greetings")
 	})
 	r := open(t, clone)
 	turn, sampled := strings.CutPrefix(os.Getenv("TIER"), "change/")
@@ -86,7 +87,7 @@ func runReadme(t *testing.T, r *repository, dir, version string, env []string) {
 	}
 }
 
-// servesRecords writes a record to the kaas in dir, reads it, and has kaas-log verify the data.
+// servesRecords writes a record to the kaas in dir, and reads it.
 func servesRecords(t *testing.T, dir string) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
@@ -108,5 +109,4 @@ func servesRecords(t *testing.T, dir string) {
 	if got := s.run(t, "./kaas consume --topic greetings --from-beginning --max-messages 1"); got != "hello" {
 		t.Errorf("consumed %q", got)
 	}
-	contains(t, s.run(t, "./kaas-log verify data"), "greetings")
 }

@@ -1,0 +1,59 @@
+package main
+
+import (
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/mod/modfile"
+)
+
+// A user's `go get` raises one library and what that requires, and leaves the other modules at an
+// earlier release.
+func TestLastReleaseWithEachNewLibrary(t *testing.T) {
+	if tier := os.Getenv("TIER"); tier != "nightly" && tier != "soak" {
+		t.Skip("builds a broker for each library: set TIER=nightly")
+	}
+	clone := cloneHead(t)
+	env := user(t, clone)
+	release := clone.run(t, "grep -v '^#' releases.txt | tail -1 | cut -d' ' -f1")
+	released := shell{dir: t.TempDir(), env: env}
+	released.run(t, "go mod init example.com/use && go get "+pathPrefix+product+"@"+release)
+	for library := range strings.FieldsSeq(clone.run(t, "scripts/modules.sh libraries")) {
+		t.Run(library, func(t *testing.T) {
+			s := shell{dir: t.TempDir(), env: env}
+			for _, name := range []string{"go.mod", "go.sum"} {
+				s.write(t, name, released.read(t, name))
+			}
+			s.run(t, "go get "+pathPrefix+library+"@main")
+			before, after := ownModules(t, released), ownModules(t, s)
+			if after[library] == before[library] || after[product] != before[product] {
+				t.Fatalf("go get changed %v to %v", before, after)
+			}
+			var raised []string
+			for dir, version := range after {
+				if version != before[dir] {
+					raised = append(raised, dir)
+				}
+			}
+			slices.Sort(raised)
+			t.Logf("raised: %s", raised)
+			s.run(t, "go build -mod=mod -ldflags='-s -w' -o kaas "+pathPrefix+product)
+			servesRecords(t, s.dir)
+		})
+	}
+}
+
+// ownModules returns the versions that a module's go.mod selects of this repository, by folder.
+func ownModules(t *testing.T, s shell) map[string]string {
+	file, err := modfile.Parse("go.mod", []byte(s.read(t, "go.mod")), nil)
+	must(t, err)
+	versions := map[string]string{}
+	for _, required := range file.Require {
+		if dir, own := strings.CutPrefix(required.Mod.Path, pathPrefix); own {
+			versions[dir] = required.Mod.Version
+		}
+	}
+	return versions
+}
