@@ -124,6 +124,7 @@ func Open(ctx context.Context, o Options) (*Broker, error) {
 		b.openDataPlane,
 		b.openServer,
 		b.openInstruments,
+		b.openTestHooks,
 	} {
 		if err := step(ctx); err != nil {
 			return nil, errors.Join(err, b.Close())
