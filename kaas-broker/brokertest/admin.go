@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"testing"
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -28,7 +27,7 @@ type permanentError struct{ error }
 var errStopped = permanentError{errors.New("no broker is running")}
 
 // await repeats attempt until it succeeds. It fails the test after a permanent error or the timeout.
-func await(t testing.TB, what string, attempt func(context.Context) error) {
+func await(t reporter, what string, attempt func(context.Context) error) {
 	t.Helper()
 	// Not the test's context, which has ended when cleanup functions run.
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)

@@ -3,6 +3,7 @@ package brokertest
 import (
 	"context"
 	"maps"
+	"sync"
 	"sync/atomic"
 	"testing"
 
@@ -12,26 +13,38 @@ import (
 
 // Broker is a broker that runs in this process, alone or in a [Cluster].
 type Broker struct {
-	t         testing.TB
-	cluster   *Cluster // nil for a single broker
-	id        int32
-	settings  settings
-	address   string
-	memory    *vfs.Mem
-	rules     rules
-	files     fileHooks
-	log       *testLog
-	running   atomic.Pointer[run] // nil while it is stopped
-	clusterID string
+	*node
+
+	t        reporter
+	cluster  *Cluster // nil for a single broker
+	borrowed bool     // from For
+}
+
+// node is the state that a Broker shares with the results of its For.
+type node struct {
+	id         int32
+	settings   settings
+	address    string
+	memory     *vfs.Mem
+	rules      rules
+	files      fileHooks
+	log        *testLog
+	running    atomic.Pointer[run] // nil while it is stopped
+	clusterID  string
+	topicNames sync.Map // by topic id
 }
 
 // Start runs a broker on a free port of 127.0.0.1 until the test ends. It fails the test when that
 // is not possible.
 func Start(t testing.TB, options ...Option) *Broker {
 	t.Helper()
-	b := &Broker{t: t, settings: newSettings(options)}
-	b.memory = vfs.NewMem(b.settings.memory)
-	b.log = newTestLog(t, b.settings.verbose)
+	return start(t, options)
+}
+
+func start(t reporter, options []Option) *Broker {
+	t.Helper()
+	s := newSettings(t, options)
+	b := &Broker{t: t, node: &node{settings: s, memory: vfs.NewMem(s.memory), log: newTestLog(t, s.verbose)}}
 	t.Cleanup(b.cleanUp)
 	b.startAnywhere()
 	return b
@@ -67,10 +80,10 @@ func (b *Broker) CreateTopic(name string, partitions int32, config map[string]st
 	if r == nil {
 		b.t.Fatalf("create topic %s: the broker is stopped", name)
 	}
-	ctx, cancel := context.WithTimeout(b.t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	if err := r.broker.CreateTopic(ctx, name, partitions, config); err != nil {
-		b.t.Fatal(err)
+		b.t.Fatalf("%v", err)
 	}
 }
 
@@ -116,7 +129,7 @@ func kill(brokers ...*Broker) {
 func (b *Broker) Start() {
 	b.t.Helper()
 	if b.running.Load() != nil {
-		b.t.Fatal("start broker: it runs")
+		b.t.Fatalf("start broker: it runs")
 	}
 	if err := b.start(); err != nil {
 		b.t.Fatalf("start broker: %v", err)
@@ -142,7 +155,7 @@ func (b *Broker) Tripwires() map[batch.Site]batch.Counts {
 	b.t.Helper()
 	r := b.running.Load()
 	if r == nil {
-		b.t.Fatal("tripwires: the broker is stopped")
+		b.t.Fatalf("tripwires: the broker is stopped")
 	}
 	counts := r.broker.Tripwires().Snapshot()
 	maps.DeleteFunc(counts, func(site batch.Site, c batch.Counts) bool {

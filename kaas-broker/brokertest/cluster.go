@@ -15,7 +15,7 @@ import (
 
 // Cluster is several brokers that run in this process and share one file system in memory.
 type Cluster struct {
-	t       testing.TB
+	t       reporter
 	brokers []*Broker
 	log     *testLog
 }
@@ -25,14 +25,19 @@ type Cluster struct {
 // and fails the test when that is not possible.
 func StartCluster(t testing.TB, n int, options ...Option) *Cluster {
 	t.Helper()
+	return startCluster(t, n, options)
+}
+
+func startCluster(t reporter, n int, options []Option) *Cluster {
+	t.Helper()
 	if n < 1 {
 		t.Fatalf("start cluster: it needs at least one broker, not %d", n)
 	}
-	s := newSettings(options)
+	s := newSettings(t, options)
 	c := &Cluster{t: t, log: newTestLog(t, s.verbose)}
 	memory := vfs.NewMem(s.memory)
 	for i := range n {
-		c.brokers = append(c.brokers, &Broker{t: t, cluster: c, id: int32(i + 1), settings: s, memory: memory, log: c.log})
+		c.brokers = append(c.brokers, &Broker{t: t, cluster: c, node: &node{id: int32(i + 1), settings: s, memory: memory, log: c.log}})
 	}
 	t.Cleanup(c.cleanUp)
 	for _, b := range c.brokers {

@@ -10,7 +10,7 @@ import (
 
 const (
 	host = "127.0.0.1"
-	// adminListener serves this package's own requests when clients must authenticate.
+	// adminListener serves this package's own requests when clients need TLS or must authenticate.
 	adminListener  = "BROKERTEST"
 	adminPrincipal = "User:ANONYMOUS"
 	// clusterDataDir is only a name: the files of a cluster are in memory, too. It is absolute,
@@ -20,18 +20,12 @@ const (
 
 // config is what the options say, over what suits a test.
 func (b *Broker) config() (*config.Config, error) {
-	listeners := "PLAINTEXT://" + b.address
-	overrides := []string{"group.initial.rebalance.delay.ms=0"}
+	listeners, overrides := b.listeners()
+	overrides = append(overrides, "group.initial.rebalance.delay.ms=0")
 	arguments := []string{"--health-addr", "off"}
 	if b.cluster != nil {
 		arguments = append(arguments, "--node-id", strconv.Itoa(int(b.id)), "--data-dir", clusterDataDir, "--peer-listener", host+":0")
 		overrides = append(overrides, "kaas.storage.reserve.bytes=0")
-	}
-	if b.settings.authentication {
-		listeners = "SASL_PLAINTEXT://" + b.address + "," + adminListener + "://" + host + ":0"
-		overrides = append(overrides,
-			"listener.security.protocol.map=SASL_PLAINTEXT:SASL_PLAINTEXT,"+adminListener+":PLAINTEXT",
-			"sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256,PLAIN", "kaas.sasl.plaintext.mechanisms=PLAIN")
 	}
 	if b.settings.remote != nil {
 		arguments = append(arguments, "--remote-storage", "memory://brokertest")
@@ -60,4 +54,21 @@ func (b *Broker) config() (*config.Config, error) {
 		c.Authorization.SuperUsers = append(c.Authorization.SuperUsers, adminPrincipal)
 	}
 	return c, nil
+}
+
+// listeners returns the value of --listeners, and the settings that it needs.
+func (b *Broker) listeners() (listeners string, overrides []string) {
+	s, protocol := &b.settings, b.settings.protocol()
+	listeners = protocol + "://" + b.address
+	if s.secured() {
+		listeners += "," + adminListener + "://" + host + ":0"
+		overrides = append(overrides, "listener.security.protocol.map="+protocol+":"+protocol+","+adminListener+":PLAINTEXT")
+	}
+	if s.authentication {
+		overrides = append(overrides, "sasl.enabled.mechanisms=SCRAM-SHA-512,SCRAM-SHA-256,PLAIN", "kaas.sasl.plaintext.mechanisms=PLAIN")
+	}
+	if s.tls {
+		overrides = append(overrides, "ssl.keystore.type=PEM", "ssl.keystore.certificate.chain="+string(s.certificate), "ssl.keystore.key="+string(s.key))
+	}
+	return listeners, overrides
 }

@@ -24,11 +24,16 @@
 //	cluster.CreateTopic("orders", 3, nil)
 //	cluster.Leader("orders", 0).Kill()
 //	cluster.Controller().Restart()
+//	cluster.MoveLeader("orders", 0, cluster.Broker(2))
 //
-// # Users and ACLs
+// # Groups and compaction
 //
-// With the option [Authentication] clients need a password, and with [Authorization] also ACLs.
-// Both work for a broker and for a cluster:
+// [Broker.WaitForGroup] waits for the end of a rebalance, and [Broker.Compact] compacts a topic at once.
+//
+// # TLS, users and ACLs
+//
+// With the option [TLS] clients need [Broker.TLSConfig], with [Authentication] a password, and with
+// [Authorization] also ACLs. All work for a broker and for a cluster:
 //
 //	broker := brokertest.Start(t, brokertest.Authorization())
 //	broker.CreateUser("ada", "secret")
@@ -37,16 +42,16 @@
 // # Fault injection
 //
 // [Broker.Intercept] makes the next requests of an API fail, wait or lose their connection, so that
-// retries and timeouts of the code under test run for real. [Broker.HookFiles] does the same to the
-// broker's file operations: a full disk ([FullDisk]), a failing sync. [Broker.Stop] and
-// [Broker.Start] let a client live through a restart; records and topics are still there
-// afterwards.
+// retries and timeouts of the code under test run for real. [Broker.InterceptFunc] chooses them by
+// their content. [Broker.HookFiles] does the same to the broker's file operations: a full disk
+// ([FullDisk]), a failing sync. [Broker.Stop] and [Broker.Start] let a client live through a restart;
+// records and topics are still there afterwards.
 //
 // # Life cycle
 //
 // Start returns when the broker is ready. The broker stops when the test ends, and its log is
 // printed if the test has failed. All methods may be called concurrently, except Stop, Kill, Start
-// and Restart of one broker.
+// and Restart of one broker. [StartShared] starts a broker in TestMain, for all tests of a package.
 //
 // It works wherever Go does, Windows and macOS included.
 package brokertest

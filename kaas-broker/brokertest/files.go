@@ -15,6 +15,12 @@ type fileHooks struct {
 
 func (f *fileHooks) wrap(fs vfs.FS) vfs.FS { return vfs.NewFault(fs, f.call) }
 
+func (f *fileHooks) set(hook vfs.Hook) {
+	f.mutex.Lock()
+	defer f.mutex.Unlock()
+	f.hook = hook
+}
+
 func (f *fileHooks) call(op vfs.Op) error {
 	f.mutex.RLock()
 	hook := f.hook
@@ -41,9 +47,8 @@ func (f *fileHooks) call(op vfs.Op) error {
 //
 // [FullDisk] is a hook for the most common failure.
 func (b *Broker) HookFiles(hook vfs.Hook) {
-	b.files.mutex.Lock()
-	defer b.files.mutex.Unlock()
-	b.files.hook = hook
+	b.files.set(hook)
+	b.untilTestEnds(func() { b.files.set(nil) })
 }
 
 // FullDisk is a hook for HookFiles that refuses all writes of records until it is replaced. Reads

@@ -6,13 +6,15 @@ import (
 	"sync"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kmsg"
+
 	"github.com/kaas-rs/kaas/kaas-protocol"
 )
 
 // AnyKey stands for every API in Intercept.
 const AnyKey int16 = -1
 
-// Action is what Intercept does to a request.
+// Action is what Intercept does to a request. The zero Action leaves the request alone.
 type Action struct {
 	begin func(start protocol.StartFunc) protocol.StartFunc
 }
@@ -94,18 +96,48 @@ func release(sections [][]protocol.Section) {
 // connections. A negative n means all future requests. If several interceptions match, the oldest
 // applies. ApiVersions (18) and this package's own requests are never intercepted.
 func (b *Broker) Intercept(key int16, n int, action Action) *Interception {
-	i := &Interception{rules: &b.rules, key: key, left: n, action: action}
+	return b.intercept(n, func(_ context.Context, request kmsg.Request) Action {
+		if key != AnyKey && key != request.Key() {
+			return Action{}
+		}
+		return action
+	})
+}
+
+// InterceptFunc is Intercept with a function that chooses the action for each request, for example by
+// its topics or its group. The function returns the zero Action for a request to leave alone:
+//
+//	broker.InterceptFunc(func(request kmsg.Request) brokertest.Action {
+//		if produce, ok := request.(*kmsg.ProduceRequest); ok && produce.Topics[0].Topic == "audit" {
+//			return brokertest.Fail(kerr.PolicyViolation.Code)
+//		}
+//		return brokertest.Action{}
+//	})
+//
+// Produce, Fetch and offset requests have their topics' names also in versions that send only ids.
+// choose is called concurrently for different connections, and must not change or keep the request.
+func (b *Broker) InterceptFunc(choose func(kmsg.Request) Action) *Interception {
+	return b.intercept(-1, func(ctx context.Context, request kmsg.Request) (action Action) {
+		b.withTopicNames(ctx, request, func() { action = choose(request) })
+		return action
+	})
+}
+
+type chooser func(context.Context, kmsg.Request) Action
+
+func (b *Broker) intercept(n int, choose chooser) *Interception {
+	i := &Interception{rules: &b.rules, left: n, choose: choose}
+	b.untilTestEnds(i.Stop)
 	b.rules.mutex.Lock()
 	defer b.rules.mutex.Unlock()
 	b.rules.active = append(b.rules.active, i)
 	return i
 }
 
-// Interception is an action that Intercept has installed.
+// Interception is what Intercept or InterceptFunc has installed.
 type Interception struct {
 	rules  *rules
-	key    int16
-	action Action
+	choose chooser
 	// What follows is guarded by the rules' mutex.
 	left int
 	hits int
@@ -138,27 +170,37 @@ func (r *rules) wrap(api protocol.API) protocol.API {
 		if id := request.Header.ClientID; id != nil && *id == adminClientID {
 			return start(ctx, request)
 		}
-		if i := r.next(api.Key); i != nil {
-			return i.action.begin(start)(ctx, request)
+		if action := r.next(ctx, request.Message); action.begin != nil {
+			return action.begin(start)(ctx, request)
 		}
 		return start(ctx, request)
 	}
 	return api
 }
 
-// next takes a request of the key into account and returns what applies to it, nil for nothing.
-func (r *rules) next(key int16) *Interception {
+// next returns the action of the oldest interception that wants the request. It does not hold the
+// mutex while they choose, so that a test's function may wait, or call Hits and Stop.
+func (r *rules) next(ctx context.Context, request kmsg.Request) Action {
 	r.mutex.Lock()
-	defer r.mutex.Unlock()
-	for _, i := range r.active {
-		if i.left == 0 || i.key != AnyKey && i.key != key {
-			continue
+	active := slices.Clone(r.active)
+	r.mutex.Unlock()
+	for _, i := range active {
+		if action := i.choose(ctx, request); action.begin != nil && i.count() {
+			return action
 		}
-		i.hits++
-		if i.left > 0 {
-			i.left--
-		}
-		return i
 	}
-	return nil
+	return Action{}
+}
+
+// count reports false if the interception has had its n requests.
+func (i *Interception) count() bool {
+	i.rules.mutex.Lock()
+	defer i.rules.mutex.Unlock()
+	if i.left == 0 {
+		return false
+	}
+	if i.hits++; i.left > 0 {
+		i.left--
+	}
+	return true
 }

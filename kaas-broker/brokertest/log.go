@@ -3,7 +3,6 @@ package brokertest
 import (
 	"bytes"
 	"sync"
-	"testing"
 )
 
 // logLimit is how many bytes of the end of the log are kept for a test that fails.
@@ -11,7 +10,7 @@ const logLimit = 64 << 10
 
 // testLog takes the broker's log lines and shows them at the end of a test that failed, or at once.
 type testLog struct {
-	t       testing.TB
+	t       reporter
 	verbose bool
 
 	mutex    sync.Mutex
@@ -19,7 +18,7 @@ type testLog struct {
 	finished bool
 }
 
-func newTestLog(t testing.TB, verbose bool) *testLog { return &testLog{t: t, verbose: verbose} }
+func newTestLog(t reporter, verbose bool) *testLog { return &testLog{t: t, verbose: verbose} }
 
 // Write takes one line.
 func (l *testLog) Write(line []byte) (int, error) {
@@ -39,10 +38,16 @@ func (l *testLog) Write(line []byte) (int, error) {
 }
 
 func (l *testLog) finish() {
+	l.printIfFailed(l.t)
 	l.mutex.Lock()
 	defer l.mutex.Unlock()
 	l.finished = true
-	if l.t.Failed() && len(l.text) > 0 {
-		l.t.Logf("the broker's log:\n%s", l.text)
+}
+
+func (l *testLog) printIfFailed(t reporter) {
+	l.mutex.Lock()
+	defer l.mutex.Unlock()
+	if t.Failed() && len(l.text) > 0 {
+		t.Logf("the broker's log:\n%s", l.text)
 	}
 }

@@ -21,20 +21,45 @@ type settings struct {
 	remote    remote.Store
 
 	authentication, authorization bool
+
+	tls              bool
+	certificate, key []byte // in PEM format
 }
 
-func newSettings(options []Option) settings {
+func newSettings(t reporter, options []Option) settings {
+	t.Helper()
 	s := settings{memory: DefaultMemory, level: zerolog.InfoLevel}
 	for _, option := range options {
 		option(&s)
 	}
+	if s.tls {
+		var err error
+		if s.certificate, s.key, err = selfSigned(); err != nil {
+			t.Fatalf("create a certificate: %v", err)
+		}
+	}
 	return s
 }
 
+// protocol is the security protocol of the clients' listener.
+func (s *settings) protocol() string {
+	protocol := "PLAINTEXT"
+	if s.tls {
+		protocol = "SSL"
+	}
+	if s.authentication {
+		return "SASL_" + protocol
+	}
+	return protocol
+}
+
+// secured reports whether this package's own requests need a listener of their own.
+func (s *settings) secured() bool { return s.tls || s.authentication }
+
 // Authentication makes clients authenticate as users that [Broker.CreateUser] has created. The
-// protocol is SASL_PLAINTEXT, with the mechanisms SCRAM-SHA-512, SCRAM-SHA-256 and PLAIN. Every
-// user may do everything. The broker also opens a port on 127.0.0.1 without authentication, for
-// this package's own requests.
+// protocol is SASL_PLAINTEXT, or SASL_SSL with [TLS], and the mechanisms are SCRAM-SHA-512,
+// SCRAM-SHA-256 and PLAIN. Every user may do everything. The broker also opens a port on 127.0.0.1
+// without authentication, for this package's own requests.
 func Authentication() Option {
 	return func(s *settings) { s.authentication = true }
 }

@@ -7,12 +7,14 @@ import (
 	"math/rand/v2"
 	"net"
 	"strconv"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/rs/zerolog"
 
 	broker "github.com/kaas-rs/kaas/kaas-broker"
+	"github.com/kaas-rs/kaas/kaas-broker/internal/base/testhook"
 	"github.com/kaas-rs/kaas/kaas-storage/vfs"
 )
 
@@ -24,6 +26,8 @@ type run struct {
 	terms   atomic.Int32 // above 0 while the broker is the active controller of a cluster
 	stop    context.CancelFunc
 	ended   chan error
+	hooks   testhook.Hooks
+	rolling sync.Mutex // held while Compact changes a partition's configuration
 }
 
 // startAnywhere tries ports until one is free.
@@ -87,10 +91,10 @@ func (b *Broker) start() error {
 	}
 	opening, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
-	if r.broker, err = broker.Open(opening, o); err != nil {
+	if r.broker, err = broker.Open(testhook.With(opening, &r.hooks), o); err != nil {
 		return err
 	}
-	if b.settings.authentication {
+	if b.settings.secured() {
 		r.admin = r.broker.Addr(adminListener).String()
 	}
 	var running context.Context
