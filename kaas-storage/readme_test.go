@@ -44,10 +44,41 @@ func ExampleLog_Trim() {
 	// 1: two apples
 }
 
+// list is the code of README.md.
+func list(ctx context.Context, disk vfs.FS) error {
+	reader, err := storage.OpenReader(disk, "orders")
+	if err != nil {
+		return err
+	}
+	defer reader.Close()
+	bounds, err := reader.Bounds()
+	if err != nil {
+		return err
+	}
+	for record, err := range reader.Read(ctx, bounds.Start) {
+		if err != nil {
+			return err
+		}
+		fmt.Printf("%d: %s\n", record.Offset, record.Value)
+	}
+	return nil
+}
+
+func TestReadmeListsAClosedLog(t *testing.T) {
+	disk := vfs.NewMem(64 << 20)
+	if err := list(t.Context(), disk); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("without a log: %v", err)
+	}
+	log, err := storage.OpenLog(t.Context(), disk, "orders")
+	must(t, err)
+	_, err = log.Append(t.Context(), storage.Record{Value: []byte("two apples")})
+	must(t, errors.Join(err, log.Close(t.Context()), list(t.Context(), disk)))
+}
+
 func TestReadmeHasTheCodeThatRuns(t *testing.T) {
 	readme, err := os.ReadFile("README.md")
 	must(t, err)
-	for file, function := range map[string]string{"readme_test.go": "func sell(", "logsnapshot_test.go": "func backUp("} {
+	for function, file := range map[string]string{"func sell(": "readme_test.go", "func list(": "readme_test.go", "func backUp(": "logsnapshot_test.go"} {
 		source, err := os.ReadFile(file)
 		must(t, err)
 		_, code, _ := strings.Cut(string(readme), function)

@@ -55,6 +55,9 @@ func aborting() []Step { return []Step{Transact(0), Transact(0)} }
 func readerPrograms() []Plan {
 	compaction := withReader("compaction", checkpointed(appends(5)...), []Step{Compact()}, nil, 1)
 	compaction.Config = compactedSegments()
+	// The first segment has the last record of a key, which stays.
+	survivor := withReader("surviving record", checkpointed(Append(0), Append(1), Append(Plain), Append(1)), []Step{Compact()}, nil, 1)
+	survivor.Config = compactedSegments()
 	twice := withReader("two compactions", checkpointed(slices.Concat(aborting(), appends(4))...),
 		slices.Concat([]Step{Compact()}, appends(3), []Step{Compact()}), nil, 1)
 	twice.Config = compactedSegments()
@@ -64,7 +67,7 @@ func readerPrograms() []Plan {
 		withReader("takeover", append(checkpointed(appends(2)...), appends(2)...), nil, []Step{Take(), Checkpoint()}, 1),
 		withReader("transactions", checkpointed(slices.Concat(aborting(), []Step{Append(0), Transact(1), Append(0)})...), nil, nil, 1),
 		oldPages(withReader("stale pages", checkpointed(appends(3)...), nil, nil, 1)),
-		compaction, twice,
+		compaction, survivor, twice,
 	}
 }
 
@@ -109,7 +112,7 @@ func TestReaderSchedules(t *testing.T) {
 		turns []turn
 		read  int
 	}{
-		"unsynced record": {unsynced, []turn{{"old", "sync"}, {"reader", ""}, {"crash", ""}, {"old", ""}, {"taker", ""}}, 1},
+		"unsynced record": {unsynced, []turn{{"old", "sync"}, {"reader", ""}, {"crash", ""}, {"taker", ""}, {"old", ""}}, 1},
 		"copied tail": {
 			withReader("", append(checkpointed(), Transact(0)), nil, []Step{Take()}, 1),
 			[]turn{{"taker", ""}, {"reader", ""}},

@@ -39,7 +39,7 @@ func logOnDisk(t testing.TB, bytes, records int) vfs.FS {
 func BenchmarkReaderAgainstLog(b *testing.B) {
 	for _, records := range []int{1, 75, 5000} {
 		b.Run(fmt.Sprint(records, " records a batch"), func(b *testing.B) {
-			disk := logOnDisk(b, 32<<20, records)
+			disk := logOnDisk(b, 8<<20, records)
 			log, reader := newWriter(b, disk), open(b, disk, "p")
 			var ofLog, ofReader time.Duration
 			for b.Loop() {
@@ -47,7 +47,7 @@ func BenchmarkReaderAgainstLog(b *testing.B) {
 				ofReader += cpuOf(b, reader.Read(b.Context(), 0))
 			}
 			b.ReportMetric(ofReader.Seconds()/ofLog.Seconds(), "reader/log")
-			b.ReportMetric(ofReader.Seconds()/float64(b.N)/(32<<20)*1e9, "cpu-s/GB")
+			b.ReportMetric(ofReader.Seconds()/float64(b.N)/(8<<20)*1e9, "cpu-s/GB")
 		})
 	}
 }
@@ -65,9 +65,9 @@ func cpuOf(b *testing.B, records iter.Seq2[storage.Record, error]) time.Duration
 	return time.Duration(after.Utime.Nano() + after.Stime.Nano() - before.Utime.Nano() - before.Stime.Nano())
 }
 
-// BenchmarkReaderMemory reports the most memory that a read keeps, for 16 MiB and for ten times that.
+// BenchmarkReaderMemory reports the most memory that a read keeps, for 8 MiB and for ten times that.
 func BenchmarkReaderMemory(b *testing.B) {
-	short, long := logOnDisk(b, 16<<20, 75), logOnDisk(b, 160<<20, 75)
+	short, long := logOnDisk(b, 8<<20, 75), logOnDisk(b, 80<<20, 75)
 	for b.Loop() {
 		small, large := peakMemory(b, short), peakMemory(b, long)
 		b.ReportMetric(small/1024, "KiB")
@@ -95,7 +95,7 @@ func peakMemory(t testing.TB, disk vfs.FS) float64 {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if r.Offset%5000 == 0 {
+		if r.Offset%20_000 == 0 {
 			peak = max(peak, live()-before)
 		}
 	}

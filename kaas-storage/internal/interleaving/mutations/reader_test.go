@@ -32,7 +32,7 @@ var readers = []mutation{
 	readerRule("missing files are left out", "TestReaderPrograms/compaction", "run.go",
 		"if c.next < c.end && !s.Compacted() {", "if false {").and(reader+"view.go", "v.segments, err = manifest.Place", "v.segments, _ = manifest.Place"),
 	readerRule("a removed file is damage", "TestReaderPrograms/compaction", "reader.go", "v.equals(failed)", "v.equals(failed) || true"),
-	readerRule("a new view begins at the first offset", "TestReaderPrograms/compaction", "reader.go", "from, progressed = run.end, true", "progressed = true"),
+	readerRule("a new view begins at the first offset", "TestReaderPrograms/surviving_record", "reader.go", "from, progressed = run.end, true", "progressed = true"),
 	readerRule("a replaced manifest is the same view", "TestManifestIsReplacedAgainAndAgain", "view.go", "!v.replaced && ", "").in(reader),
 	readerRule("deleted records are skipped", "TestReaderPrograms/deletion", "run.go",
 		"	bounds := v.bounds()\n", "	bounds := v.bounds()\n	from = max(from, bounds.Start)\n"),
