@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"io/fs"
-	"iter"
 	"maps"
 	"slices"
 	"strings"
@@ -16,18 +15,14 @@ import (
 
 // storedSettings returns the readable copies of a topic's settings. It skips the volumes that the
 // topic has left, because the controller no longer updates those.
-func (r *repair) storedSettings(t *topic) ([]map[string]string, error) {
+func (r *repair) storedSettings(t *topic) (copies []map[string]string, _ error) {
 	used := make(map[string]bool)
 	for _, dirs := range t.dirs {
 		if d, found := newest(dirs); found {
 			used[d.home.Volume] = true
 		}
 	}
-	return r.settingsOn(t, maps.Keys(used))
-}
-
-func (r *repair) settingsOn(t *topic, volumes iter.Seq[string]) (copies []map[string]string, _ error) {
-	for _, name := range slices.Sorted(volumes) {
+	for _, name := range slices.Sorted(maps.Keys(used)) {
 		config, err := topicdir.ReadConfig(r.Volumes[name], t.onDisk())
 		if err == nil {
 			copies = append(copies, config)
@@ -65,9 +60,6 @@ func (r *repair) storeSettings(t *topic) {
 // the older side, the topic first gets the settings from its directory.
 func (r *repair) reviewSettings(t *topic, listed bool) error {
 	copies, err := r.storedSettings(t)
-	if err == nil && len(copies) == 0 && !listed { // a topic that has just moved has only its old copy
-		copies, err = r.settingsOn(t, maps.Keys(r.Volumes))
-	}
 	if err != nil {
 		return err
 	}

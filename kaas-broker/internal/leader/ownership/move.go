@@ -226,7 +226,11 @@ func (m *Manager) makeCopy(ctx context.Context, volume *storage.Volume, a *attem
 	ctx, cancel := context.WithTimeout(ctx, m.options.TakeoverTimeout)
 	defer cancel()
 	return openDir(ctx, func() (vfs.Dir, error) {
-		return topicdir.MakeCopy(volume, a.place.directories(), a.place.index, a.partition.Epoch())
+		dir, err := topicdir.MakeCopy(volume, a.place.directories(), a.place.index, a.partition.Epoch())
+		if err == nil {
+			a.place.ensureConfigFile(volume)
+		}
+		return dir, err
 	})
 }
 

@@ -2,7 +2,9 @@ package ownership
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/metadata/catalog"
@@ -76,6 +78,17 @@ func (p topicPlace) open(v *storage.Volume, home assignment.Home) (vfs.Dir, erro
 
 func (p topicPlace) replace(v *storage.Volume, home assignment.Home) (vfs.Dir, error) {
 	return topicdir.MakeCopy(v, p.directories(), p.index, storage.Epoch(home.Copy))
+}
+
+// ensureConfigFile writes the topic's settings on the target of a move, because the source's file is
+// removed with its last partition, and a rebuild needs one. The controller makes up for a failure.
+//
+// Atomic? Yes, a rename. Repeatable? Yes. Other writers? The controller, which writes here after the
+// move. A repair pauses the cleanup in case this write was later. Names again? The path has the id.
+func (p topicPlace) ensureConfigFile(v *storage.Volume) {
+	if _, err := topicdir.ReadConfig(v, p.directories()); errors.Is(err, fs.ErrNotExist) {
+		_ = topicdir.WriteConfig(v, p.directories(), p.topic.Overrides)
+	}
 }
 
 func (p topicPlace) journal(home assignment.Home) (root, path string) {
