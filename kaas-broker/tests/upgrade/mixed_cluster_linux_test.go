@@ -78,7 +78,7 @@ func startMixedCluster(t *testing.T, binaries [3]string, mounted bool) *mixedClu
 		// cannot be executed.
 		harness.Command{Program: "install", Arguments: []string{"/dev/stdin", o.Binary}, Input: script}.Run(t)
 		if i == 1 && mounted {
-			o.Dir = m.mount(dir)
+			o.Dir = m.mount(dir, clientGroup+1+i)
 		}
 		m.Add(t, o)
 		m.Settle(t)
@@ -91,10 +91,13 @@ func startMixedCluster(t *testing.T, binaries [3]string, mounted bool) *mixedClu
 	return m
 }
 
-func (m *mixedCluster) mount(dir string) (point string) {
+// mount runs the filer in the broker's Unix group, because FUSE refuses processes of any other.
+func (m *mixedCluster) mount(dir string, group int) (point string) {
 	point, mounted := m.t.TempDir(), make(chan string, 1)
 	m.t.Cleanup(func() { _ = syscall.Unmount(point, syscall.MNT_DETACH) })
-	filer := harness.Command{Program: os.Getenv(filerVariable), Arguments: []string{"-profile", "count", dir, point}}
+	filer := harness.Command{Program: "setpriv", Arguments: []string{
+		"--regid", strconv.Itoa(group), "--clear-groups", os.Getenv(filerVariable), "-profile", "count", dir, point,
+	}}
 	m.filer = harness.Launch(m.t, filer, func(line string) { mounted <- line })
 	select {
 	case <-mounted:
