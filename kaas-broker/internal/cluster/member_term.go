@@ -101,13 +101,14 @@ func (b *clusterBrokers) Open(assignments *assignment.Ledger, policies *policy.L
 }
 
 // CheckClaim repeats an inconclusive check while no other broker can write to the cluster directory
-// either. An error would end the term, and a successor would have the same fault.
+// either. An error would end the term, and a successor would have the same fault. A shutdown
+// ends the wait, because it waits for the requests whose changes need this check.
 func (b *clusterBrokers) CheckClaim() error {
 	for began := time.Now(); ; {
 		peerWrote := b.self.office.peerHeartbeat()
 		err := b.self.options.Stores.Claim.Check()
 		if err == nil || errors.Is(err, clusterdir.ErrFenced) || errors.Is(err, clusterdir.ErrNotClaimed) ||
-			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) {
+			peerWrote.IsZero() || peerWrote.After(began.Add(evidence.Round)) || b.self.reporter.draining.Load() {
 			return err
 		}
 		select {
