@@ -23,6 +23,9 @@ func (c *checker) checkTopic(t *Topic, seen *TopicView) {
 		}
 		t.Config["retention.ms"], t.Config["retention.bytes"] = "-1", "-1"
 	}
+	if t.adopted && seen.Config[tiered] == "true" { // a later segment has the later count
+		c.grow(t, len(seen.Partitions))
+	}
 	if t.adopted && t.follows && seen.Config[tiered] == "true" { // the mirror has reset the retention
 		t.Config[tiered] = "true"
 	}
