@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"crypto/x509"
 	"fmt"
 	"slices"
 	"strings"
@@ -35,11 +36,10 @@ func (p *pass) announceSwitch(status *v1alpha1.KafkaClusterStatus) []metav1.Cond
 		p.caSecret, p.caSwitch.UTC().Format(time.RFC3339), pki.BundleSecret(p.cluster.Name+clusterCASuffix)))}
 }
 
-// checkAuthorities returns the condition CAExpiring if one of these Secrets holds a CA that needs
-// renewal, and otherwise removes it from status. Empty names are generated CAs.
+// checkAuthorities returns the condition CAExpiring if one of these Secrets or a listener's holds a
+// CA that needs renewal, and otherwise removes it from status. Empty names are generated CAs.
 func (p *pass) checkAuthorities(ctx context.Context, status *v1alpha1.KafkaClusterStatus, secrets ...string) []metav1.Condition {
-	var messages []string
-	for _, name := range slices.Compact(secrets) {
+	for _, name := range secrets {
 		if name == "" {
 			continue
 		}
@@ -48,18 +48,42 @@ func (p *pass) checkAuthorities(ctx context.Context, status *v1alpha1.KafkaClust
 			p.fail(err)
 			return nil
 		}
-		if first == nil || time.Until(first.NotAfter) >= caWarning {
-			continue
-		}
-		format := "the CA %q in the Secret %s expires at %s, and clients cannot connect after that; renew it"
-		if !time.Now().Before(first.NotAfter) {
-			format = "the CA %q in the Secret %s expired at %s, so clients cannot connect; renew it"
-		}
-		messages = append(messages, fmt.Sprintf(format, first.Subject, name, first.NotAfter.UTC().Format(time.RFC3339)))
+		p.warnIfExpiring(name, first, "renew it")
 	}
-	if len(messages) == 0 {
+	if len(p.expiringCAs) == 0 {
 		meta.RemoveStatusCondition(&status.Conditions, condition.CAExpiring)
 		return nil
 	}
-	return []metav1.Condition{condition.True(condition.CAExpiring, condition.CAExpiring, strings.Join(messages, " | "))}
+	return []metav1.Condition{condition.True(condition.CAExpiring, condition.CAExpiring, strings.Join(p.expiringCAs, " | "))}
+}
+
+// checkPublished warns if a listener's certificate outlasts the CA that clients get for it, which
+// the brokers do not measure. cert-manager issues such certificates, and updates their ca.crt only
+// with the certificate, not when it renews the CA.
+func (p *pass) checkPublished(secret string, chain, authorities []*x509.Certificate) {
+	var last *x509.Certificate
+	for _, ca := range authorities {
+		signed := func(c *x509.Certificate) bool { return c.CheckSignatureFrom(ca) == nil }
+		if slices.ContainsFunc(chain, signed) && (last == nil || ca.NotAfter.After(last.NotAfter)) {
+			last = ca
+		}
+	}
+	if last != nil && last.NotAfter.Before(chain[0].NotAfter) {
+		p.warnIfExpiring(secret, last, "renew it, and then the certificate in that Secret")
+	}
+}
+
+// warnIfExpiring adds a CA, which may be nil, to the condition CAExpiring.
+func (p *pass) warnIfExpiring(secret string, ca *x509.Certificate, remedy string) {
+	if ca == nil || time.Until(ca.NotAfter) >= caWarning {
+		return
+	}
+	format := "the CA %q in the Secret %s expires at %s, and clients cannot connect after that; %s"
+	if !time.Now().Before(ca.NotAfter) {
+		format = "the CA %q in the Secret %s expired at %s, so clients cannot connect; %s"
+	}
+	message := fmt.Sprintf(format, ca.Subject, secret, ca.NotAfter.UTC().Format(time.RFC3339), remedy)
+	if !slices.Contains(p.expiringCAs, message) {
+		p.expiringCAs = append(p.expiringCAs, message)
+	}
 }

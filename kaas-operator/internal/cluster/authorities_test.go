@@ -108,3 +108,49 @@ func TestBrokerCertificateEndsWithItsCA(t *testing.T) {
 		}
 	})
 }
+
+// cert-manager issues certificates that outlast their CA, and leaves the former certificate of a
+// renewed CA in their Secrets, from where it gets into those of the users.
+func TestListenerWarnsBeforeItsPublishedCAExpires(t *testing.T) {
+	const expires = `"CN=root" in the Secret kaas-a-issued expires at 2000-01-21`
+	for name, test := range map[string]struct {
+		chain, trusted []string
+		later          time.Duration
+		want           string
+	}{
+		"outlasted":               {chain: []string{"leaf", "signer"}, trusted: []string{"root"}, want: expires},
+		"expired":                 {chain: []string{"leaf", "signer"}, trusted: []string{"root"}, later: 21 * pki.Day, want: "expired at 2000-01-21"},
+		"root in the chain":       {chain: []string{"leaf", "signer", "root"}, want: expires},
+		"beside an unrelated CA":  {chain: []string{"leaf", "signer"}, trusted: []string{"other", "root"}, want: expires},
+		"renewed":                 {chain: []string{"leaf", "signer"}, trusted: []string{"renewed"}},
+		"beside its renewal":      {chain: []string{"leaf", "signer"}, trusted: []string{"root", "renewed"}},
+		"not the certificate's":   {chain: []string{"other"}, trusted: []string{"root"}},
+		"ends with a certificate": {chain: []string{"root"}, trusted: []string{"root"}},
+	} {
+		for _, source := range []string{"issuerRef: {name: ca}", "brokerCertChainAndKey: {secretName: kaas-a-issued}"} {
+			t.Run(name+"/"+source, func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					f, root := newFixture(t), operatortest.NewCA(t, "root", nil)
+					signer := operatortest.NewCA(t, "signer", root)
+					pem := map[string][]byte{
+						"renewed": root.Certificate, "signer": signer.Certificate,
+						"leaf": operatortest.NewCA(t, "leaf", signer).Certificate, "other": operatortest.NewCA(t, "other", nil).Certificate,
+					}
+					extend(t, root, 20)
+					pem["root"] = root.Certificate
+					data := map[string][]byte{"tls.key": root.Key}
+					for key, names := range map[string][]string{"tls.crt": test.chain, "ca.crt": test.trusted} {
+						for _, name := range names {
+							data[key] = append(data[key], pem[name]...)
+						}
+					}
+					f.served = []string{certManager}
+					f.must(f.Admin.Create(t.Context(), &corev1.Secret{ObjectMeta: named("kaas-a-issued"), Data: data}))
+					time.Sleep(test.later)
+					f.declare(1, "name: a, port: 9093, tls: true, type: internal, configuration: {"+source+"}")
+					f.expectCAWarning(test.want)
+				})
+			})
+		}
+	}
+}

@@ -104,17 +104,19 @@ func (p *pass) readTrusted(ctx context.Context, ref v1alpha1.CertificateSecret) 
 		return nil, nil
 	}
 	p.checkExpiry(ref.SecretName, chain)
-	switch authorities, err := userfile.Certificates(secret.Data[pki.CertificateKey]); {
+	authorities, err := userfile.Certificates(secret.Data[pki.CertificateKey])
+	switch last := chain[len(chain)-1]; {
 	case err == nil:
-		return cert.EncodeCertificates(authorities...)
 	case !errors.Is(err, userfile.ErrNoCertificate):
 		p.problemf(reasonCertificatePending, "%s of the Secret %s: %v", pki.CertificateKey, ref.SecretName, err)
 		return nil, nil
+	case bytes.Equal(last.RawIssuer, last.RawSubject):
+		authorities = []*x509.Certificate{last}
+	default:
+		return nil, nil
 	}
-	if last := chain[len(chain)-1]; bytes.Equal(last.RawIssuer, last.RawSubject) {
-		return cert.EncodeCertificates(last)
-	}
-	return nil, nil
+	p.checkPublished(ref.SecretName, chain, authorities)
+	return cert.EncodeCertificates(authorities...)
 }
 
 // checkExpiry ignores a root after the server's certificate, because clients use their own copy.

@@ -144,10 +144,11 @@ type pass struct {
 
 	tlsRoutes, openShiftRoutes, certificates optionalKind
 
-	exposed  map[string][]*endpoint // by listener, without those that failed
-	caSwitch time.Time              // when the brokers' certificates move to a new CA; zero: there is none
-	problems []problem
-	stale    bool // a write was based on an outdated cache
+	exposed     map[string][]*endpoint // by listener, without those that failed
+	caSwitch    time.Time              // when the brokers' certificates move to a new CA; zero: there is none
+	expiringCAs []string               // the messages of the condition CAExpiring
+	problems    []problem
+	stale       bool // a write was based on an outdated cache
 }
 
 func (p *pass) run(ctx context.Context) []v1alpha1.ListenerStatus {
