@@ -7,14 +7,17 @@ import (
 	"testing"
 )
 
-// needAddon returns the path of a program of rigs/k8s-rig/addons.txt, or skips the test.
+// needAddon returns the path of a program that only the nightly tier provides, or skips the test.
 func needAddon(t *testing.T, name string) string {
 	t.Helper()
 	needRig(t, "runs "+name+" in the cluster's network")
-	if os.Getenv("KAAS_LIVE_ADDONS") == "" {
-		t.Skip("needs " + name + ": `make test SUITE=kubernetes TIER=nightly` installs it with micromamba, as does the nightly stage")
+	for _, dir := range filepath.SplitList(os.Getenv("KAAS_LIVE_ADDONS")) {
+		if path, err := exec.LookPath(filepath.Join(dir, name)); err == nil {
+			return path
+		}
 	}
-	return filepath.Join(os.Getenv("KAAS_LIVE_ADDONS"), name)
+	t.Skip("needs " + name + ": `make test SUITE=kubernetes TIER=nightly` compiles it, or installs it with micromamba")
+	return ""
 }
 
 // runAddon runs a program until the test ends, and shows its log if the test has failed.
@@ -47,3 +50,6 @@ func (n *namespace) startTraefik(traefik string, providers ...string) {
 	n.runAddon(traefik, append(providers, "--entrypoints.tls.address="+proxyAddress,
 		"--global.checknewversion=false", "--global.sendanonymoususage=false", "--log.level=INFO")...)
 }
+
+// rigNetwork has the addresses of the rig's nodes, pods and Services.
+const rigNetwork = "198.18.0.0/15"

@@ -39,8 +39,7 @@ func TestPrometheus(t *testing.T) {
 	prometheus := needAddon(t, "prometheus")
 	a, b := newNamespace(t, "monitored"), newNamespace(t, "annotated")
 	ofA, ofB := a.installMonitored("observability.podMonitor.enabled=true"), b.installMonitored()
-	config := fmt.Sprintf(prometheusConfig, ofA.rules, ofB.rules, os.Getenv("KUBECONFIG"), a.name, b.name) + ofA.jobs
-	a.runAddon(prometheus, "--config.file", a.tempFile([]byte(config)), "--storage.tsdb.path", t.TempDir(), "--web.listen-address", prometheusAddress)
+	a.startPrometheus(prometheus, fmt.Sprintf(prometheusConfig, ofA.rules, ofB.rules, os.Getenv("KUBECONFIG"), a.name, b.name)+ofA.jobs)
 
 	const firing = `count by (alertname, kaas_release) (ALERTS{alertstate="firing", alertname=~"Kaas(NotMeasured|OperatorDown)"})`
 	expect := func(query string, want ...string) {
@@ -50,24 +49,20 @@ func TestPrometheus(t *testing.T) {
 			return err == nil && slices.Equal(got, want)
 		})
 	}
-	controllers := func(m monitored) string {
-		return m.queries[slices.IndexFunc(m.queries, func(query string) bool { return strings.HasPrefix(query, "sum(kaas_controller") })]
+	controllers := func(n *namespace) string {
+		queries := n.dashboardQueries()
+		return queries[slices.IndexFunc(queries, func(q panelQuery) bool { return q.panel == "Controllers" })].Expr
 	}
-	expect(controllers(ofA), "map[] 1")
-	expect(controllers(ofB), "map[] 1")
+	expect(controllers(a), "map[] 1")
+	expect(controllers(b), "map[] 1")
 	expect("sum(leader_election_master_status)", "map[] 3") // both jobs scrape the first operator
 	expect(firing)
-	for _, query := range slices.Concat(ofA.queries, ofB.queries) {
-		if _, err := queryPrometheus(query); err != nil {
-			t.Errorf("%s: %v", query, err)
-		}
-	}
 
 	a.kubectl("scale", "statefulset/kaas", "--replicas=0")
 	b.kubectl("scale", "deployment/kaas-operator", "--replicas=0")
 	expect(firing, "map[alertname:KaasNotMeasured kaas_release:monitored/kaas] 1", "map[alertname:KaasOperatorDown kaas_release:annotated/kaas] 1")
-	expect(controllers(ofA))
-	expect(controllers(ofB), "map[] 1")
+	expect(controllers(a))
+	expect(controllers(b), "map[] 1")
 	var rules struct {
 		Groups []struct {
 			Rules []struct{ Name, Health string }
@@ -85,11 +80,15 @@ func TestPrometheus(t *testing.T) {
 	}
 }
 
-// monitored is what the Prometheus operator and Grafana would make of a release.
+func (n *namespace) startPrometheus(prometheus, config string) {
+	n.t.Helper()
+	n.runAddon(prometheus, "--config.file", n.tempFile([]byte(config)), "--storage.tsdb.path", n.t.TempDir(), "--web.listen-address", prometheusAddress)
+}
+
+// monitored is what the Prometheus operator would make of a release.
 type monitored struct {
-	rules   string // a file
-	jobs    string // items of scrape_configs
-	queries []string
+	rules string // a file
+	jobs  string // items of scrape_configs
 }
 
 func (n *namespace) installMonitored(values ...string) (m monitored) {
@@ -117,14 +116,6 @@ func (n *namespace) installMonitored(values ...string) (m monitored) {
 		case "PodMonitor":
 			m.jobs += "  - " + n.scrapeJob(o.Metadata.Name, o.Spec) + "\n"
 		}
-	}
-	variables := strings.NewReplacer("$__rate_interval", "1m", "$__range", "1h")
-	for _, match := range regexp.MustCompile(`"expr":"((?:\\.|[^"])*)"`).FindAllStringSubmatch(n.get("configmap/kaas-dashboard", "{.data.*}"), -1) {
-		var query string
-		if err := json.Unmarshal([]byte(`"`+match[1]+`"`), &query); err != nil {
-			n.t.Fatal(err)
-		}
-		m.queries = append(m.queries, variables.Replace(query))
 	}
 	return m
 }
