@@ -11,7 +11,9 @@ for file in "$root"/rigs/*/go.mod; do
     (cd "$(dirname "$file")" && "$root/scripts/module.sh" "$step") || status=1
   done
 done
-# The modules in mods only pin other projects. Linting the list of CoreDNS's plugins would compile
-# all of CoreDNS.
-(cd "$root/rigs/k8s-rig/mods/coredns" && "$root/scripts/module.sh" format) || status=1
+# The modules in mods only pin other projects. Linting their short main packages would compile
+# all of those.
+for file in "$root"/rigs/k8s-rig/mods/*/main.go; do
+  (cd "$(dirname "$file")" && "$root/scripts/module.sh" format) || status=1
+done
 exit "$status"

@@ -6,7 +6,7 @@
 # both always on the rig. For the other tests, a machine without cgroup v1 uses kind.
 # KUBECONFIG            a cluster to use instead of the rig; see kaas-k8s/tests/README.md
 # KAAS_KEEP_KUBERNETES  1 leaves the rig or kind up, or the tests' objects in the cluster
-# TIER                  nightly adds tests, also with Prometheus and Traefik; soak adds an upgrade and long outages
+# TIER                  nightly adds tests, also with real add-ons; soak adds an upgrade and long outages
 # KAAS_PREVIOUS         the git ref that the upgrade starts from (default: the last release)
 set -euo pipefail
 # Relative paths are the caller's.
@@ -72,15 +72,16 @@ load_restic() {
   export KAAS_LIVE_RESTIC=$restic
 }
 
-# From the nightly tier on, tests run Prometheus and Traefik. Only conda-forge has both.
+# From the nightly tier on, tests run real add-ons. Only conda-forge has both Prometheus and Traefik.
 install_addons() {
   [[ ${TIER:-} == nightly || ${TIER:-} == soak ]] || return 0
+  "$rig/build.sh" addons
+  export KAAS_LIVE_ADDONS=$home/addons/bin:$home/bin
   if ! command -v micromamba >/dev/null; then
     echo "test-kubernetes.sh: without micromamba, the tests with Prometheus and Traefik are skipped" >&2
     return
   fi
   "$rig/install.sh" addons
-  export KAAS_LIVE_ADDONS=$home/addons/bin
 }
 
 load_previous() {
@@ -96,7 +97,8 @@ load_previous() {
   load "$KAAS_LIVE_PREVIOUS_IMAGE" "$made/previous/bin"
 }
 
-module_dir() { (cd tools/crds && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
+# module_dir MODULE [FOLDER] prints the folder of the version that tools/crds or FOLDER pins.
+module_dir() { (cd "${2:-tools/crds}" && go mod download "$1" && go list -m -f '{{.Dir}}' "$1"); }
 
 # These tests need only an API server, which they start themselves.
 test_manifests() {
@@ -129,7 +131,7 @@ start_rig() {
   KUBECONFIG=$("$rig/up.sh")
   KAAS_LIVE_APISERVER=$(cut -d' ' -f1 "$home/run/kube-apiserver.pid")
   # The tests have no network, so the modules with other projects' CRDs are fetched here.
-  KAAS_LIVE_CERT_MANAGER=$(module_dir github.com/cert-manager/cert-manager)
+  KAAS_LIVE_CERT_MANAGER=$(module_dir github.com/cert-manager/cert-manager "$rig/mods/cert-manager")
   KAAS_LIVE_GATEWAY_API=$(module_dir sigs.k8s.io/gateway-api)
   KAAS_LIVE_OPENSHIFT_API=$(module_dir github.com/openshift/api)
   export KUBECONFIG KAAS_LIVE_APISERVER KAAS_LIVE_CERT_MANAGER KAAS_LIVE_GATEWAY_API KAAS_LIVE_OPENSHIFT_API

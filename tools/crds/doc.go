@@ -3,7 +3,6 @@ package crds
 
 import (
 	// The imports keep go mod tidy from dropping the modules.
-	_ "github.com/cert-manager/cert-manager/pkg/apis/certmanager"
 	_ "github.com/openshift/api/route/v1/zz_generated.crd-manifests"
 	_ "sigs.k8s.io/gateway-api/pkg/consts"
 )

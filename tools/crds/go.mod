@@ -3,7 +3,6 @@ module github.com/kaas-rs/kaas/tools/crds
 go 1.26.0
 
 require (
-	github.com/cert-manager/cert-manager v1.21.3
 	github.com/openshift/api v0.0.0-20251015095338-264e80a2b6e7
 	sigs.k8s.io/gateway-api v1.6.3
 )
