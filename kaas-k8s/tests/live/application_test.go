@@ -58,8 +58,10 @@ func (l credentials) tryProduce(topic string) error {
 	defer cancel()
 	ctx, refuse := context.WithCancelCause(ctx)
 	defer refuse(nil)
-	encryption := &tls.Config{RootCAs: x509.NewCertPool()}
-	encryption.RootCAs.AppendCertsFromPEM(l["ssl.truststore.crt"])
+	encryption, err := l.tlsConfig()
+	if err != nil {
+		return err
+	}
 	options := []kgo.Opt{
 		kgo.SeedBrokers(strings.Split(string(l["bootstrap.servers"]), ",")...), kgo.DialTLSConfig(encryption),
 		kgo.AllowAutoTopicCreation(), kgo.UnknownTopicRetries(-1), kgo.WithHooks(refusals(refuse)),
@@ -70,12 +72,6 @@ func (l credentials) tryProduce(topic string) error {
 		options = append(options, kgo.SASL(password.AsSha512Mechanism()))
 	case "SCRAM-SHA-256":
 		options = append(options, kgo.SASL(password.AsSha256Mechanism()))
-	default:
-		certificate, err := tls.X509KeyPair(l["user.crt"], l["user.key"])
-		if err != nil {
-			return err
-		}
-		encryption.Certificates = []tls.Certificate{certificate}
 	}
 	client, err := kgo.NewClient(options...)
 	if err != nil {
@@ -84,6 +80,18 @@ func (l credentials) tryProduce(topic string) error {
 	defer client.Close()
 	err = client.ProduceSync(ctx, &kgo.Record{Topic: topic}).FirstErr()
 	return errors.Join(err, context.Cause(ctx))
+}
+
+// tlsConfig has the user's certificate, unless the user has a password.
+func (l credentials) tlsConfig() (*tls.Config, error) {
+	config := &tls.Config{RootCAs: x509.NewCertPool()}
+	config.RootCAs.AppendCertsFromPEM(l["ssl.truststore.crt"])
+	if len(l["sasl.mechanism"]) > 0 {
+		return config, nil
+	}
+	certificate, err := tls.X509KeyPair(l["user.crt"], l["user.key"])
+	config.Certificates = []tls.Certificate{certificate}
+	return config, err
 }
 
 func (l credentials) isRefused() bool {

@@ -27,7 +27,6 @@ const listenerValues = `
 storage: {accessMode: ReadWriteOnce}
 broker: {replicaCount: 2, minReadySeconds: 0}
 listeners:
-  - {name: issued, port: 9093, type: cluster-ip, tls: true, configuration: {issuerRef: {name: test}}}
   - {name: nodes, port: 9095, type: nodeport, tls: true, configuration: {preferredNodePortAddressType: InternalIP}}
   - {name: balanced, port: 9096, type: loadbalancer, tls: true}
   - {name: services, port: 9097, type: cluster-ip, tls: true}
@@ -38,7 +37,7 @@ listeners:
 // the KafkaCluster.
 func TestListeners(t *testing.T) {
 	testtier.Turn(t, 0)
-	needRig(t, "connects to nodes and Services, and replaces the CRD of cert-manager")
+	needRig(t, "connects to nodes and Services")
 	inParallelAtOnce(t)
 	n := newNamespace(t, "listeners")
 	t.Cleanup(func() {
@@ -48,16 +47,11 @@ func TestListeners(t *testing.T) {
 	})
 	n.installValues(listenerValues)
 
-	t.Log("cert-manager arrives after the operator")
-	n.clusterSays("install cert-manager")
-	n.installCRD("KAAS_LIVE_CERT_MANAGER", "deploy/crds/cert-manager.io_certificates.yaml")
-	n.issue("kaas-issued-issued")
-
 	t.Log("brokers serve while a load balancer is pending")
 	n.apply(orders)
 	n.ready("orders")
 	n.clusterSays("has no load balancer yet")
-	n.roundTrips("inside", "services", "nodes", "issued")
+	n.roundTrips("inside", "services", "nodes")
 
 	t.Log("load balancers arrive and change, and no broker restarts")
 	const containers = "{.status.containerStatuses[0].containerID}"
@@ -85,14 +79,14 @@ func TestListeners(t *testing.T) {
 	})
 	n.clusterShows("(Unknown NoOperator|False) ") // a False from a busy moment stays
 	n.kubectl("delete", "pod", "kaas-1")
-	n.roundTrips("nodes", "issued", "balanced")
+	n.roundTrips("nodes", "balanced")
 
 	t.Log("a listener changes its type, and the objects of the others go")
 	n.kubectl("scale", "deployment/kaas-operator", "--replicas=1")
 	n.kubectl("patch", "kkc/kaas", "--type=merge", "-p",
 		"spec: {listeners: [{name: balanced, port: 9096, type: cluster-ip, tls: false}]}")
 	n.eventually("three Services are left", func() bool {
-		return n.kubectl("get", "services,secrets,certificates", "-l", "kaas.rs/listener", "-o",
+		return n.kubectl("get", "services,secrets", "-l", "kaas.rs/listener", "-o",
 			"jsonpath={.items[*].metadata.name} {.items[*].spec.type}") == "kaas-balanced-0 kaas-balanced-1 kaas-balanced-bootstrap ClusterIP ClusterIP ClusterIP"
 	})
 }

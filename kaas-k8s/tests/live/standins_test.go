@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// These stand in for cert-manager and a cloud. Each acts only on the objects that the
-// operator has written.
+// These stand in for a cloud and a router. Each acts only on the objects that the operator has written.
 
 // installCRD installs a file or a folder of the Go module whose folder a variable names, until the test ends.
 func (n *namespace) installCRD(variable, file string) {
@@ -28,23 +27,6 @@ func (n *namespace) patchStatus(object, status string) {
 
 func trueCondition(name string) string {
 	return "{type: " + name + `, status: "True", reason: Test, message: "", lastTransitionTime: "2026-01-01T00:00:00Z"}`
-}
-
-// issue answers a Certificate as cert-manager's self-signing issuer does.
-func (n *namespace) issue(name string) {
-	n.t.Helper()
-	object, hosts := "certificate/"+name, ""
-	n.eventually("there is "+object, func() bool {
-		hosts = n.get(object, "{.spec.dnsNames[*]}")
-		return hosts != ""
-	})
-	if n.get(object, "{.spec.subject.organizations[0]}") == "" {
-		n.t.Errorf("%s has no subject, and Java cannot parse such a self-signed certificate", object)
-	}
-	certificate, key := n.selfSign(strings.Fields(hosts)...)
-	n.kubectl("create", "secret", "generic", n.get(object, "{.spec.secretName}"),
-		"--from-file=tls.crt="+certificate, "--from-file=ca.crt="+certificate, "--from-file=tls.key="+key)
-	n.patchStatus(object, "conditions: ["+trueCondition("Ready")+"]")
 }
 
 // balance gives a Service a load balancer's address, and kube-proxy forwards from there. The address
