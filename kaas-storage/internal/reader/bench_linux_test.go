@@ -39,15 +39,17 @@ func logOnDisk(t testing.TB, bytes, records int) vfs.FS {
 func BenchmarkReaderAgainstLog(b *testing.B) {
 	for _, records := range []int{1, 75, 5000} {
 		b.Run(fmt.Sprint(records, " records a batch"), func(b *testing.B) {
-			disk := logOnDisk(b, 8<<20, records)
+			disk := logOnDisk(b, 32<<20, records)
 			log, reader := newWriter(b, disk), open(b, disk, "p")
 			var ofLog, ofReader time.Duration
 			for b.Loop() {
 				ofLog += cpuOf(b, log.Read(0))
 				ofReader += cpuOf(b, reader.Read(b.Context(), 0))
+				ofReader += cpuOf(b, reader.Read(b.Context(), 0))
+				ofLog += cpuOf(b, log.Read(0))
 			}
 			b.ReportMetric(ofReader.Seconds()/ofLog.Seconds(), "reader/log")
-			b.ReportMetric(ofReader.Seconds()/float64(b.N)/(8<<20)*1e9, "cpu-s/GB")
+			b.ReportMetric(ofReader.Seconds()/float64(2*b.N)/(32<<20)*1e9, "cpu-s/GB")
 		})
 	}
 }

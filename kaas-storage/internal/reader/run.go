@@ -102,14 +102,11 @@ func (v *view) readSegment(s *segment.Segment, from, end int64, yield func(*Run,
 		return s.WrapError("open segment", err)
 	}
 	defer file.Close()
-	c := cursor{segment: s, file: file, next: s.Base, end: min(end, s.End.Load())}
-	if from > s.Base {
-		if c.position, c.size, err = s.Locate(file, from); errors.Is(err, io.EOF) {
-			return nil // compaction has removed the rest
-		} else if err != nil {
-			return err
-		}
-		c.next = located
+	c := cursor{segment: s, file: file, next: located, end: min(end, s.End.Load())}
+	if c.position, c.size, err = s.Locate(file, from); errors.Is(err, io.EOF) {
+		return nil // compaction has removed the rest
+	} else if err != nil {
+		return err
 	}
 	for c.position < s.Size && c.next < c.end {
 		run, transactional, err := c.read()
