@@ -17,7 +17,8 @@ func mirrorCommand(p *Process) *cobra.Command {
 		Long: `kaas mirror copies the records, topic settings and group offsets of another cluster, at the same offsets.
 
 --bootstrap-server names the kaas that holds the copy. Its brokers read the source, and never write to it. A mirrored
-topic is read-only until it is promoted. A change needs Alter on the cluster; list and describe need Describe.`,
+topic is read-only until it is promoted. A change needs Alter on the cluster; list and describe need Describe.
+Only push writes to another cluster.`,
 		Example: `Move in from Kafka. Stop its clients before the last command:
   kaas mirror create old --source-config old.properties
   kaas mirror describe old --watch
@@ -27,7 +28,7 @@ topic is read-only until it is promoted. A change needs Alter on the cluster; li
 	c := newConnection(cmd, p)
 	defaultVerb(cmd, listMirrors(c))
 	cmd.AddCommand(
-		createMirror(c), alterMirror(c), describeMirror(c), checkMirror(c), promoteMirror(c), resyncMirror(c), copyACLs(c),
+		createMirror(c), alterMirror(c), describeMirror(c), checkMirror(c), promoteMirror(c), resyncMirror(c), copyACLs(c), pushMirror(c),
 		setMirrorKey(c, admin.Paused, adminapi.KeyPaused, "true", &cobra.Command{
 			Use: "pause NAME", Short: "Stop copying; the topics stay read-only", SuggestFor: []string{"stop"},
 		}),

@@ -8,11 +8,9 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin/users"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
 func copyACLs(c *connection) *cobra.Command {
@@ -31,14 +29,14 @@ It copies the rest, and then exits with 1, also in a dry run.`,
   kaas mirror copy-acls --source-config old.properties`,
 		Args: noArguments, ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			properties, err := readSourceConfig(cmd, c)
+			properties, err := readRemoteConfig(cmd, c, "source")
 			if err != nil {
 				return err
 			}
 			return c.session(func(ctx context.Context, client *admin.Client) error {
 				ctx, cancel := context.WithTimeout(ctx, c.timeout)
 				defer cancel()
-				source, err := connectSource(ctx, properties, c.process.Dial)
+				source, err := connectRemote(ctx, properties, c.process.Dial, "source")
 				if err != nil {
 					return err
 				}
@@ -64,23 +62,6 @@ It copies the rest, and then exits with 1, also in a dry run.`,
 	addSourceConfig(cmd)
 	addDryRun(cmd.Flags(), &dryRun)
 	return cmd
-}
-
-func connectSource(ctx context.Context, properties string, dial clientconfig.Dialer) (*kgo.Client, error) {
-	source, err := clientconfig.ParseInline(properties)
-	if err != nil {
-		return nil, err
-	}
-	client, err := kgo.NewClient(append(dial.AddTo(source.Options()), kgo.ClientID("kaas"), kgo.DisableClientMetrics())...)
-	if err != nil {
-		return nil, fmt.Errorf("--source-config: %w", err)
-	}
-	if err := client.Ping(ctx); err != nil {
-		client.Close()
-		return nil, fmt.Errorf("cannot connect to the source at %s: %w (check the address and the security settings in --source-config)",
-			strings.Join(source.Servers, ", "), err)
-	}
-	return client, nil
 }
 
 func writeACLPlan(p *page, plan *admin.ACLCopy) {

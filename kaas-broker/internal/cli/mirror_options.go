@@ -9,7 +9,6 @@ import (
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/adminapi"
 	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
-	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
 const flagSourceConfig = "source-config"
@@ -18,21 +17,7 @@ func addSourceConfig(cmd *cobra.Command) {
 	cmd.Flags().String(flagSourceConfig, "", "read the source's Kafka client properties, with bootstrap.servers, from `FILE`")
 }
 
-// readSourceConfig returns the source's client properties, without references to files.
-func readSourceConfig(cmd *cobra.Command, c *connection) (string, error) {
-	file := clientconfig.File{Path: cmd.Flag(flagSourceConfig).Value.String(), Environ: c.process.Environ}
-	if file.Path == "" {
-		return "", usagef("--source-config is missing: name a file of Kafka client properties, with the source's bootstrap.servers")
-	}
-	if err := checkTimeout(c.timeout); err != nil {
-		return "", err
-	}
-	ctx, cancel := context.WithTimeout(cmd.Context(), c.timeout)
-	defer cancel()
-	return file.Inline(ctx)
-}
-
-// mirrorPatterns are the options of create and alter that take a regular expression.
+// mirrorPatterns are the options of create, alter and push that take a regular expression.
 var mirrorPatterns = []struct{ flag, key, initial, usage string }{
 	{"topics", adminapi.KeyTopics, adminapi.DefaultTopics, "copy the topics whose whole name matches `REGEX`"},
 	{"exclude-topics", adminapi.KeyExcludeTopics, adminapi.DefaultExcludeTopics, "leave out the topics that match `REGEX`"},
@@ -76,7 +61,7 @@ func (o *mirrorOptions) keys(cmd *cobra.Command, c *connection) (keys map[string
 		keys[adminapi.KeyMaxBytesPerSecond] = flag.Value.String()
 	}
 	if o.create || cmd.Flags().Changed(flagSourceConfig) {
-		keys[adminapi.KeySource], err = readSourceConfig(cmd, c)
+		keys[adminapi.KeySource], err = readRemoteConfig(cmd, c, "source")
 	}
 	return keys, err
 }

@@ -1,0 +1,308 @@
+package push
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kadm"
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+	"golang.org/x/sync/errgroup"
+
+	"github.com/kaas-rs/kaas/kaas-broker/internal/cli/admin"
+)
+
+var errActiveGroup = errors.New("it has members on the target, so its offsets cannot be set: stop them, or leave the group out with --groups")
+
+// group is a consumer group or a share group of kaas. Only the goroutine of Run uses it.
+type group struct {
+	name  string
+	share bool
+	// active means that it has members on kaas.
+	active  bool
+	offsets map[*partition]*groupOffset
+	// written are the partitions in which this command has set its offset, or would.
+	written map[*partition]bool
+	err     error
+}
+
+// groupOffset is a committed offset, or the start offset of a share group.
+type groupOffset struct {
+	source   int64
+	metadata string
+	// target is the translation of source. It is final if the records before source are copied.
+	target int64
+	final  bool
+	// ahead is the group's offset on the target, if that is higher.
+	ahead int64
+}
+
+// readGroups updates the groups that have offsets in the selected topics.
+func (p *Push) readGroups(ctx context.Context) error {
+	listed, err := p.kaas.ListGroups(ctx)
+	if err != nil {
+		return p.source.explain(err, "Describe on the groups")
+	}
+	var all []*group
+	for _, l := range listed {
+		if p.Groups.MatchString(l.Name) {
+			g := cmp.Or(p.groups[l.Name], &group{name: l.Name, written: map[*partition]bool{}})
+			g.share, g.active, all = l.IsShare(), isActive(l), append(all, g)
+		}
+	}
+	fetched := p.source.groupOffsets(ctx, all)
+	groups := map[string]*group{}
+	for _, g := range all {
+		f := fetched[g.name]
+		if isTransient(f.Err) {
+			return fmt.Errorf("group %s: %w", g.name, f.Err)
+		}
+		if g.err = f.Err; p.adoptOffsets(g, f.Fetched) {
+			p.changedAt = time.Now()
+		}
+		if len(g.offsets) > 0 || g.err != nil {
+			groups[g.name] = g
+		}
+	}
+	p.groups = groups
+	return nil
+}
+
+func isActive(g admin.GroupSummary) bool { return g.State != "Empty" && g.State != "Dead" }
+
+func (p *Push) adoptOffsets(g *group, fetched kadm.OffsetResponses) (changed bool) {
+	offsets := map[*partition]*groupOffset{}
+	fetched.Each(func(o kadm.OffsetResponse) {
+		t := p.topics[o.Topic]
+		if t == nil || t.gone || t.err != nil || o.At < 0 || o.Partition < 0 || int(o.Partition) >= len(t.partitions) {
+			return
+		}
+		part := t.partitions[o.Partition]
+		if offsets[part] = g.offsets[part]; offsets[part] == nil || offsets[part].source != o.At {
+			offsets[part], changed = &groupOffset{source: o.At}, true
+		}
+		offsets[part].metadata = o.Metadata
+	})
+	g.offsets = offsets
+	return changed
+}
+
+// groupOffsets has an entry for each group.
+func (c *cluster) groupOffsets(ctx context.Context, groups []*group) kadm.FetchOffsetsResponses {
+	var consumers []string
+	for _, g := range groups {
+		if !g.share {
+			consumers = append(consumers, g.name)
+		}
+	}
+	all := c.adm.FetchManyOffsets(ctx, consumers...)
+	for _, g := range groups {
+		f, found := all[g.name]
+		if g.share {
+			f = c.shareOffsets(ctx, g.name)
+		} else if !found {
+			f.Err = errNoAnswer
+		}
+		if f.Err = cmp.Or(f.Err, f.Fetched.Error()); errors.Is(f.Err, kerr.GroupIDNotFound) {
+			f.Err = nil
+		}
+		f.Err = c.explain(f.Err, "Describe on the group")
+		all[g.name] = f
+	}
+	return all
+}
+
+func (c *cluster) shareOffsets(ctx context.Context, group string) kadm.FetchOffsetsResponse {
+	described, err := c.adm.DescribeShareGroupOffsets(ctx, group)
+	f := kadm.FetchOffsetsResponse{Fetched: kadm.OffsetResponses{}, Err: cmp.Or(unwrapShards(err), described[group].Err)}
+	described[group].Offsets.Each(func(o kadm.ShareOffset) {
+		f.Fetched.Add(kadm.OffsetResponse{Offset: kadm.Offset{Topic: o.Topic, Partition: o.Partition, At: o.StartOffset}, Err: o.Err})
+	})
+	return f
+}
+
+// copyableGroups are the groups whose offsets are known, and of a kind that the target has.
+func (p *Push) copyableGroups() (groups []*group) {
+	for _, name := range slices.Sorted(maps.Keys(p.groups)) {
+		if g := p.groups[name]; g.share && !p.mayShare {
+			p.warnf("share group %s is not copied, because the target cannot set the offsets of share groups", name)
+		} else if g.err == nil {
+			groups = append(groups, g)
+		}
+	}
+	return groups
+}
+
+// checkGroups finds the groups whose offsets must change and cannot. It changes nothing.
+func (p *Push) checkGroups(ctx context.Context) error {
+	listed, err := admin.New(p.target.raw, p.Timeout).ListGroups(ctx)
+	if err != nil {
+		return p.target.explain(err, "Describe on the groups")
+	}
+	groups, there := p.copyableGroups(), map[string]admin.GroupSummary{}
+	for _, l := range listed {
+		there[l.Name] = l
+	}
+	fetched := p.target.groupOffsets(ctx, groups)
+	for _, g := range groups {
+		behind := map[*partition]bool{}
+		for part, o := range g.offsets {
+			if present, found := fetched[g.name].Fetched.Lookup(part.topic.name, part.source.partition); !found || present.At < o.source {
+				behind[part] = true
+			}
+		}
+		switch l, exists := there[g.name]; {
+		case fetched[g.name].Err != nil || len(behind) == 0:
+			g.err = fetched[g.name].Err
+		case exists && l.IsShare() != g.share:
+			g.err = refusef("it is a share group in only one cluster: delete it on the target, or leave it out with --groups")
+		case exists && isActive(l):
+			g.err = refusalError{errActiveGroup}
+		default:
+			g.err = p.mayCommit(ctx, g.name)
+		}
+		if isTransient(g.err) {
+			return fmt.Errorf("group %s: %w", g.name, g.err)
+		}
+		if p.DryRun {
+			g.written = behind
+		}
+	}
+	return nil
+}
+
+// mayCommit sends a heartbeat of no member. It needs the same ACL as a commit, and changes nothing.
+func (p *Push) mayCommit(ctx context.Context, group string) error {
+	request := kmsg.NewPtrHeartbeatRequest()
+	request.Group, request.MemberID = group, absentTopic
+	response, err := request.RequestWith(ctx, p.target.raw)
+	if err == nil && response.ErrorCode == kerr.GroupAuthorizationFailed.Code {
+		err = kerr.GroupAuthorizationFailed
+	}
+	return p.target.explain(err, "Read on the group")
+}
+
+// copyGroups raises the offsets on the target. The error is the first transient one.
+func (p *Push) copyGroups(ctx context.Context) (transient error) {
+	groups := p.copyableGroups()
+	fetched := p.target.groupOffsets(ctx, groups)
+	for _, g := range groups {
+		if g.err = fetched[g.name].Err; g.err == nil {
+			g.err = p.copyGroup(ctx, g, fetched[g.name].Fetched)
+		}
+		if isTransient(g.err) {
+			transient, g.err = cmp.Or(transient, fmt.Errorf("group %s: %w", g.name, g.err)), nil
+		} else if g.err != nil {
+			p.noticeStop("group "+g.name, g.err)
+		}
+	}
+	return transient
+}
+
+func (p *Push) copyGroup(ctx context.Context, g *group, present kadm.OffsetResponses) error {
+	var translations errgroup.Group
+	translations.SetLimit(maxSearches)
+	for part, o := range g.offsets {
+		if !o.final {
+			translations.Go(func() error { return part.translate(ctx, o) })
+		}
+	}
+	if err := translations.Wait(); err != nil {
+		return err
+	}
+	commits, parts := kadm.Offsets{}, []*partition{}
+	for part, o := range g.offsets {
+		old, found := present.Lookup(part.topic.name, part.source.partition)
+		switch o.ahead = 0; {
+		case o.target < 0:
+		case !found || old.At < o.target || old.At == o.target && o.final && old.Metadata != o.metadata:
+			commits.Add(kadm.Offset{Topic: part.topic.name, Partition: part.source.partition, At: o.target, LeaderEpoch: -1, Metadata: o.metadata})
+			parts = append(parts, part)
+		case old.At > o.target && o.final:
+			o.ahead = old.At
+		}
+	}
+	if len(parts) == 0 {
+		return nil
+	}
+	if err := p.commit(ctx, g, commits); err != nil {
+		return err
+	}
+	for _, part := range parts {
+		g.written[part] = true
+	}
+	return nil
+}
+
+func (p *Push) commit(ctx context.Context, g *group, offsets kadm.Offsets) (err error) {
+	if g.share {
+		var results kadm.AlterShareGroupOffsetsResponses
+		results, err = p.target.adm.AlterShareGroupOffsets(ctx, g.name, offsets)
+		results.EachError(func(_ string, _ int32, failure error) { err = cmp.Or(err, failure) })
+	} else {
+		var results kadm.OffsetResponses
+		results, err = p.target.adm.CommitOffsets(ctx, g.name, offsets)
+		err = cmp.Or(err, results.Error())
+	}
+	if errors.Is(err, kerr.UnknownMemberID) || errors.Is(err, kerr.NonEmptyGroup) || errors.Is(err, kerr.RebalanceInProgress) {
+		return refusalError{errActiveGroup}
+	}
+	return p.target.explain(err, "Read on the group")
+}
+
+// translate finds the offset on the target at which a group gets the same next record. It never
+// passes what has been copied. The result is -1 while the partition has no position.
+func (p *partition) translate(ctx context.Context, o *groupOffset) (err error) {
+	at := p.progress()
+	switch offset := min(o.source, at.next); {
+	case !at.known:
+		o.target = -1
+	case offset >= at.since:
+		o.target = min(offset+at.shift, at.end)
+		o.final = offset == o.source && (p.topic.policy.mayMove || o.target == offset)
+	default:
+		o.target, err = p.searchOffset(ctx, offset, at.position)
+		o.final = err == nil
+	}
+	return err
+}
+
+func (p *partition) searchOffset(ctx context.Context, offset int64, at position) (int64, error) {
+	if err := p.push.searches.Acquire(ctx, 1); err != nil {
+		return 0, err
+	}
+	defer p.push.searches.Release(1)
+	source, err := p.source.span(ctx)
+	if err != nil {
+		return 0, err
+	}
+	target, err := p.target.span(ctx)
+	if err != nil {
+		return 0, err
+	}
+	next, err := source.first(ctx, offset)
+	if err != nil {
+		return 0, err
+	}
+	found := int64(notFound)
+	if next != nil && next.offset < at.next {
+		if found, err = target.find(ctx, next, source); err != nil || found == next.offset && !at.moved {
+			return offset, err
+		}
+	}
+	if found == notFound && !at.moved {
+		return min(offset, at.end), nil
+	}
+	if found == notFound {
+		found, err = target.findAny(ctx, source, offset, at.next)
+	}
+	if found == notFound {
+		return at.end, err
+	}
+	return found, err
+}

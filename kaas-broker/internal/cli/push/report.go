@@ -1,0 +1,138 @@
+package push
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+)
+
+// Report says what a command has done. In a dry run, it says what it would do.
+type Report struct {
+	// Written is false in a dry run, and if a check has failed.
+	Written bool `json:"written"`
+	// Complete means that the target has all selected records and offsets.
+	Complete bool          `json:"complete"`
+	Topics   []TopicReport `json:"topics"`
+	Groups   []GroupReport `json:"groups"`
+	Warnings []string      `json:"warnings,omitempty"`
+}
+
+// TopicReport is the part of a Report about one topic.
+type TopicReport struct {
+	Name            string            `json:"name"`
+	Partitions      int               `json:"partitions"`
+	Created         bool              `json:"created"`
+	AddedPartitions int               `json:"addedPartitions"`
+	Settings        map[string]string `json:"settings"`
+	Records         int64             `json:"records"`
+	Markers         int64             `json:"markers"`
+	// Left counts the offsets that are still to be copied.
+	Left int64 `json:"left"`
+	// NewOffsets means that offsets differ between the clusters.
+	NewOffsets bool   `json:"newOffsets"`
+	Error      string `json:"error,omitempty"`
+}
+
+// GroupReport is the part of a Report about one group.
+type GroupReport struct {
+	Name  string `json:"name"`
+	Share bool   `json:"share"`
+	// Partitions counts its offsets in the selected topics, and Changed those that are set on the target.
+	Partitions int    `json:"partitions"`
+	Changed    int    `json:"changed"`
+	Error      string `json:"error,omitempty"`
+}
+
+// Failed reports whether a topic or a group has an error.
+func (r *Report) Failed() bool {
+	return slices.ContainsFunc(r.Topics, func(t TopicReport) bool { return t.Error != "" }) ||
+		slices.ContainsFunc(r.Groups, func(g GroupReport) bool { return g.Error != "" })
+}
+
+func (p *Push) report() *Report {
+	r := &Report{Written: p.copying, Topics: []TopicReport{}, Groups: []GroupReport{}}
+	for _, t := range p.sortedTopics() {
+		r.Topics = append(r.Topics, t.report())
+	}
+	for _, name := range slices.Sorted(maps.Keys(p.groups)) {
+		g := p.groups[name]
+		r.Groups = append(r.Groups, GroupReport{name, g.share, len(g.offsets), len(g.written), errorText(g.err)})
+		p.warnOfGroup(g)
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	r.Warnings = slices.Clone(p.warnings)
+	return r
+}
+
+func (t *topic) report() TopicReport {
+	r := TopicReport{
+		Name: t.name, Partitions: len(t.partitions), Created: t.created, AddedPartitions: t.added, Settings: t.settings, Error: errorText(t.err),
+	}
+	stopped := 0
+	for _, part := range t.partitions {
+		s := part.progress()
+		r.Records, r.Markers, r.Left, r.NewOffsets = r.Records+s.records, r.Markers+s.markers, r.Left+s.left, r.NewOffsets || s.moved
+		if s.stopped && s.err != nil && !t.gone {
+			r.Error, stopped = cmp.Or(r.Error, fmt.Sprintf("partition %d: %v", part.source.partition, s.err)), stopped+1
+		}
+	}
+	if stopped > 1 {
+		r.Error += fmt.Sprintf(" (%d partitions have errors)", stopped)
+	}
+	return r
+}
+
+func (p *Push) warnOfGroup(g *group) {
+	if g.active && !p.Follow && (p.copying || p.DryRun) {
+		p.warnf("group %s still has members on kaas: stop them before the last push", g.name)
+	}
+	for _, part := range slices.SortedFunc(maps.Keys(g.offsets), func(a, b *partition) int { return cmp.Compare(a.String(), b.String()) }) {
+		if o := g.offsets[part]; o.ahead > 0 {
+			p.warnf("group %s keeps its offset %d of %s on the target, and would continue at %d with that of kaas; "+
+				"to lower it, run kaas groups reset-offsets there", g.name, o.ahead, part, o.target)
+		}
+	}
+}
+
+func errorText(err error) string {
+	if err == nil {
+		return ""
+	}
+	return err.Error()
+}
+
+// Progress says in one line what the command is doing. Any goroutine may call it.
+func (p *Push) Progress() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if !p.copying {
+		return "checking both clusters"
+	}
+	var records, left int64
+	obstacle := errorText(p.roundErr)
+	for _, t := range p.sortedTopics() {
+		if t.gone {
+			continue
+		} else if t.err != nil {
+			obstacle = cmp.Or(obstacle, t.name+": "+t.err.Error())
+		}
+		for _, part := range t.partitions {
+			s := part.progress()
+			if records, left = records+s.records, left+s.left; obstacle == "" && s.err != nil {
+				obstacle = fmt.Sprintf("%s: %v", part, s.err)
+			} else if obstacle == "" && s.openTransaction {
+				obstacle = fmt.Sprintf("waiting for an open transaction in %s on kaas (see kaas transactions)", part)
+			}
+		}
+	}
+	line := fmt.Sprintf("records: %d copied, %d left", records, left)
+	switch {
+	case obstacle != "":
+		return line + "; " + obstacle
+	case left == 0 && !p.Follow:
+		return fmt.Sprintf("%s; waiting until kaas has been quiet for %v", line, quietTime)
+	}
+	return line
+}
