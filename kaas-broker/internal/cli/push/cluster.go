@@ -5,6 +5,7 @@ import (
 	"math"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kadm"
 	"github.com/twmb/franz-go/pkg/kerr"
@@ -29,9 +30,11 @@ type cluster struct {
 	markers   merger[markerQuery, struct{}]
 	producers merger[int64, int32]
 
-	lookup   *semaphore.Weighted // guards leaders, also during a request
-	leaders  map[string]leaders
 	outdated atomic.Bool
+	lookup   *semaphore.Weighted // guards what follows, also during a request
+	leaders  map[string]leaders
+	loadedAt time.Time
+	loadErr  error
 }
 
 // topicRef has the id of a topic, so that a new topic of the same name is not mistaken for it.
@@ -86,21 +89,23 @@ func (l log) leader(ctx context.Context) (int32, error) {
 		return 0, err
 	}
 	defer c.lookup.Release(1)
-	if c.outdated.Swap(false) || c.leaders[l.name].id != l.id || len(c.leaders[l.name].nodes) <= int(l.partition) {
-		if err := c.loadLeaders(ctx); err != nil {
-			c.outdated.Store(true)
-			return 0, err
-		}
-	}
 	topic := c.leaders[l.name]
 	node, found := topic.nodes[l.partition]
+	// Partitions that fail together share one request, and its error.
+	if (c.outdated.Load() || c.loadErr != nil || !found || node < 0 || topic.id != l.id) && time.Since(c.loadedAt) >= minBackoff {
+		c.outdated.Store(false)
+		c.loadErr = c.loadLeaders(c.ctx)
+		c.loadedAt, topic = time.Now(), c.leaders[l.name]
+		node, found = topic.nodes[l.partition]
+	}
 	switch {
+	case c.loadErr != nil:
+		return 0, c.loadErr
 	case !found:
 		return 0, kerr.UnknownTopicOrPartition
 	case topic.id != l.id:
 		return 0, retryf("the topic was deleted and created again: repeat the command")
 	case node < 0:
-		c.outdated.Store(true)
 		return 0, kerr.LeaderNotAvailable
 	}
 	return node, nil
