@@ -32,17 +32,22 @@ var migratedSettings = map[string]map[string]string{
 }
 
 func TestRecipeMigration(t *testing.T) {
+	kaas, old, moved := startMigration(t)
+	moveIn(t, kaas, old, moved)
+	goBack(t, kaas, moved, old)
+}
+
+// startMigration returns an empty kaas, and clients of a populated Kafka and of kaas.
+func startMigration(t *testing.T) (kaas securedKaas, old, moved *client) {
 	needJVMs(t)
 	settings := authorizing()
 	settings["group.initial.rebalance.delay.ms"] = "0"
-	kaas := startSecuredKaas(t, settings)
+	kaas = startSecuredKaas(t, settings)
 	ofKafka := maps.Clone(settings)
 	ofKafka["log.retention.ms"] = kafkaRetention
-	old := connect(t, harness.StartApache(t, harness.Options{Overrides: ofKafka}).Bootstrap())
-	moved := connect(t, kaas.Bootstrap())
+	old = connect(t, harness.StartApache(t, harness.Options{Overrides: ofKafka}).Bootstrap())
 	populate(old)
-	moveIn(t, kaas, old, moved)
-	goBack(t, kaas, moved, old.address)
+	return kaas, old, connect(t, kaas.Bootstrap())
 }
 
 // moveIn follows the migration with a mirror.
@@ -74,34 +79,62 @@ func moveIn(t *testing.T, kaas securedKaas, old, moved *client) {
 	}
 }
 
-// goBack follows the way back with MirrorMaker 2.
-func goBack(t *testing.T, kaas securedKaas, moved *client, kafka string) {
-	r := openRecipe(t, "from-kafka.md#With MirrorMaker 2", "localhost:19092", kafka)
-	r.write("old.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
-	r.write("new.properties", "bootstrap.servers="+kafka+"\n")
-	// A position from before MirrorMaker's start may have no translation.
-	moved.consume(laggingGroup, "orders", len(moved.unread(laggingGroup, "orders")))
-	r.shell("kaas acls delete shop --all -b " + kafka + " && kaas quotas delete --user shop -b " + kafka).Run(t)
-	r.run("topics delete")
+// goBack follows the way back.
+func goBack(t *testing.T, kaas securedKaas, moved, old *client) {
+	r := openPage(t, "migrate/go-back.md#Go back", "localhost:19092", old.address)
+	r.env = append(r.env, "KAAS_BOOTSTRAP_SERVER="+kaas.sasl, "KAAS_COMMAND_CONFIG=kaas.properties")
+	r.write("kaas.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
+	r.write("old.properties", "bootstrap.servers="+old.address+"\n")
+	r.shell("kaas acls delete shop --all --command-config= -b " + old.address).Run(t)
+	moved.transact("payments", "on-kaas", kgo.TryCommit)
+	moved.transact("orders", "on-kaas-aborted", kgo.TryAbort)
+	moved.produce("orders", "unread", 4)
+
+	r.run("type=CreateTime")
+	r.repeat("--dry-run")
+	follower := r.start("--follow")
+	moved.produce("orders", "late", 4)
+	moved.consume(drainedGroup, "orders", 8)
+	harness.Eventually(t, recipeTimeout, func() error { return equal("ends of orders", old.ends("orders"), moved.ends("orders")) })
+	follower.Terminate(t, recipeTimeout)
+	follower.Succeeded(t)
+	r.run("push --target-config old.properties\n", "type=LogAppendTime", "copy-acls")
+
+	for topic := range migratedSettings {
+		old.must(equal("records of "+topic, contents(old.log(topic)), contents(moved.log(topic))))
+		old.must(equal("offsets of "+topic, offsets(old.log(topic)), offsets(moved.log(topic))))
+	}
+	harness.Eventually(t, recipeTimeout, func() error { return equal("ACLs", old.acls(), moved.acls()) })
+	old.must(equal("unread offsets", offsets(old.unread(laggingGroup, "orders")), offsets(moved.unread(laggingGroup, "orders"))))
+	continues(t, moved, old, old.produce("orders", "back", 10))
+}
+
+func TestRecipeMirrorMaker(t *testing.T) {
+	kaas, old, moved := startMigration(t)
+	r := openRecipe(t, "from-kafka.md#With MirrorMaker 2")
+	r.write("old.properties", "bootstrap.servers="+old.address+"\n")
+	r.write("new.properties", "bootstrap.servers="+kaas.sasl+"\n"+kaas.admin)
+	onKaas := " -b " + kaas.Bootstrap()
+	r.shell("kaas config set --broker all log.retention.ms=" + kafkaRetention + onKaas).Run(t)
 	mirror := startMirrorMaker(r)
 	r.repeat("Cutover.java check")
 
 	// The check notices settings and records that MirrorMaker has not copied.
 	mirror.Terminate(t, recipeTimeout)
-	r.shell("kaas config set -t payments retention.ms=604800000 -b " + kafka).Run(t)
+	r.shell("kaas config set -t payments retention.ms=604800000" + onKaas).Run(t)
 	awaitProblems(r, "topic payments: retention.ms is 604800000, not "+kafkaRetention)
-	r.shell("kaas config set -t payments retention.ms=" + kafkaRetention + " -b " + kafka).Run(t)
-	moved.produce("orders", "late", 4)
+	r.shell("kaas config set -t payments retention.ms=" + kafkaRetention + onKaas).Run(t)
+	old.produce("orders", "late", 4)
 	awaitProblems(r, "partition orders-0: records are missing", "partition orders-1: records are missing")
 
 	mirror = startMirrorMaker(r)
-	moved.consume(drainedGroup, "orders", 4)
+	old.consume(drainedGroup, "orders", 4)
 	r.repeat("Cutover.java check")
 	mirror.Terminate(t, recipeTimeout)
 	r.run("Cutover.java copy")
-	back := connect(t, kafka)
-	compare(t, moved, back)
-	continues(t, moved, back, back.produce("orders", "back", 10))
+	r.shell("kaas config unset -t orders min.insync.replicas" + onKaas).Run(t) // MirrorMaker copies it, and a mirror does not
+	compare(t, old, moved)
+	continues(t, old, moved, moved.produce("orders", "on-kaas", 10))
 }
 
 // populate gives Kafka what a migration can get wrong: deleted, aborted and large records, settings
