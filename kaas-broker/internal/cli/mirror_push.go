@@ -124,8 +124,8 @@ func runPush(cmd *cobra.Command, c *connection, o push.Options, properties strin
 	return cmp.Or(err, printResult(cmd, c, "", func(p *page, r *push.Report) { writePush(p, r, o.DryRun) }, report))
 }
 
-// sharedLine lets notices from any goroutine interrupt a line of progress. Unlike showProgressAt, it
-// never waits for the display, so a notice may come while its activity is locked.
+// sharedLine lets notices from any goroutine interrupt a line of progress. Unlike showProgressAt,
+// it never waits for the display, so a notice may come while its activity is locked.
 type sharedLine struct {
 	process *Process
 	mu      sync.Mutex

@@ -12,7 +12,8 @@ import (
 	"github.com/kaas-rs/kaas/kaas-broker/internal/settings/clientconfig"
 )
 
-// The other cluster of a mirror command has the role "source" or "target", which also names its flag.
+// The other cluster of a mirror command has the role "source" or "target", which also names its
+// flag.
 
 // remoteMetadataAge lets a retry find a new topic or coordinator at once.
 const remoteMetadataAge = 100 * time.Millisecond

@@ -28,8 +28,8 @@ const (
 	followSeconds    = 5
 )
 
-// mirrorMakerSettings have larger batches than the default, which would hold MirrorMaker back, and a
-// session that outlasts a pause.
+// mirrorMakerSettings have larger batches than the default, which would hold MirrorMaker back, and
+// a session that outlasts a pause.
 const mirrorMakerSettings = `clusters=kaas,kafka
 kaas.bootstrap.servers=%s
 kafka.bootstrap.servers=%s

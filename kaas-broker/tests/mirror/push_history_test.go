@@ -29,7 +29,8 @@ const (
 	historyPartitions = 3
 )
 
-// history is each committed record, as its producer has seen it. A value is "TOPIC-PARTITION KEY NUMBER".
+// history is each committed record, as its producer has seen it. A value is "TOPIC-PARTITION KEY
+// NUMBER".
 type history struct {
 	t      *testing.T
 	topics []string

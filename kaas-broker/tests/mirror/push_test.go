@@ -132,8 +132,8 @@ func startKafkaCluster(t *testing.T, version string) (_ *site, brokers []*harnes
 
 var refusedTopic = regexp.MustCompile(`(?m)^kaas mirror: ([a-z]+): partition \d+: .*--new-offsets`)
 
-// movable returns the topics for --new-offsets. A marker that arrives late can move offsets, and the
-// command must then name the topic.
+// movable returns the topics for --new-offsets. A marker that arrives late can move offsets, and
+// the command must then name the topic.
 func (w *wayBack) movable() []string {
 	topics := []string{movedTopic}
 	for _, match := range refusedTopic.FindAllStringSubmatch(w.push("--dry-run", "--new-offsets", movedTopic).Try(w.t).Errors, -1) {
@@ -187,7 +187,8 @@ func (w *wayBack) awaitProgress(command *harness.Process) {
 	w.kafka.catchUp(w.kaas, plainTopic)
 }
 
-// awaitLeadership waits until a broker leads a partition of each topic, and all replicas are in sync.
+// awaitLeadership waits until a broker leads a partition of each topic, and all replicas are in
+// sync.
 func (w *wayBack) awaitLeadership(node int) {
 	w.t.Helper()
 	harness.Eventually(w.t, mirrorcli.Timeout, func() error {

@@ -20,9 +20,9 @@ const (
 	transactionTimeoutMillis = 10_000 // no transaction is ever begun
 )
 
-// claim is the command's transactional id on the target. It gives all commands the same producer id.
-// Each command raises its epoch, and stops when another has. That keeps two commands from filling
-// the same hole. Records do not depend on it, because their sequences guard them.
+// claim is the command's transactional id on the target. It gives all commands the same producer
+// id. Each command raises its epoch, and stops when another has. That keeps two commands from
+// filling the same hole. Records do not depend on it, because their sequences guard them.
 type claim struct {
 	target     *cluster
 	id         string

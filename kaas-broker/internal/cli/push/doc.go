@@ -1,6 +1,6 @@
-// Package push implements `kaas mirror push`: it copies to a Kafka cluster, the target, the records,
-// topics and group offsets that only kaas has. It is a client of both clusters, stores nothing, and
-// deletes nothing.
+// Package push implements `kaas mirror push`: it copies to a Kafka cluster, the target, the
+// records, topics and group offsets that only kaas has. It is a client of both clusters, stores
+// nothing, and deletes nothing.
 //
 // A producer cannot choose offsets, so the copy must be right even where offsets move:
 //
@@ -8,13 +8,14 @@
 //     searches kaas for the target's last committed record, and continues after it (resume.go,
 //     search.go).
 //   - A partition has one write in flight. All commands use one producer id and epoch, and continue
-//     its sequence, so the target discards a late batch and that of a second command (partition.go).
-//   - Abort markers take the offsets that have no committed record on kaas. They have no sequence, so
-//     they are never resent, late ones are fenced by their coordinator epoch, and a new command makes
-//     the previous one stop (claim.go).
+//     its sequence, so the target discards a late batch and that of a second command
+//     (partition.go).
+//   - Abort markers take the offsets that have no committed record on kaas. They have no sequence,
+//     so they are never resent, late ones are fenced by their coordinator epoch, and a new command
+//     makes the previous one stop (claim.go).
 //   - A partition stops before a record would get another offset, unless its topic may get new
 //     offsets (position.go).
-//   - A group's offset is translated by searching the target for its next record (groups.go).
+//   - A group's offset is translated by searching the target for its next record (translate.go).
 //
 // Each partition has a goroutine that makes blocking calls. The calls that wait for one broker are
 // merged into one request (merger.go). The goroutine of Run finds new topics, copies settings and

@@ -36,7 +36,8 @@ type partition struct {
 	// fenced means that no earlier marker can arrive any more. fences counts the attempts at that.
 	fenced bool
 	fences int32
-	// lastSequence follows the target's last batch if that is from this producer, and is otherwise 0.
+	// lastSequence follows the target's last batch if that is from this producer, and is otherwise
+	// 0.
 	lastSequence int32
 	sequence     int32
 	stable       int64     // of kaas
@@ -223,9 +224,9 @@ func (p *partition) write(ctx context.Context, b outgoing) error {
 
 // fill appends markers to the target.
 //
-// An earlier request for the same hole may still be on its way. So after an error, and in a new command,
-// the first marker goes alone and has a higher coordinator epoch, which makes the target refuse older
-// ones. The hole overflows only if all of those arrive just before it.
+// An earlier request for the same hole may still be on its way. So after an error, and in a new
+// command, the first marker goes alone and has a higher coordinator epoch, which makes the target
+// refuse older ones. The hole overflows only if all of those arrive just before it.
 func (p *partition) fill(ctx context.Context, markers int64) error {
 	for markers > 0 {
 		if err := p.push.claim.check(ctx); err != nil {
@@ -261,7 +262,8 @@ func (p *partition) expectEnd(ctx context.Context, want int64) error {
 	return err
 }
 
-// verify fills the hole at the end of a partition that has caught up, and notes whether it is complete.
+// verify fills the hole at the end of a partition that has caught up, and notes whether it is
+// complete.
 func (p *partition) verify(ctx context.Context) error {
 	began := time.Now()
 	end, err := p.source.offset(ctx, replicated, latest)

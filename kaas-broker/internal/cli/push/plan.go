@@ -133,7 +133,8 @@ func unwrapShards(err error) error {
 	return err
 }
 
-// create creates the topic with the target's default replication factor, and returns all its settings.
+// create creates the topic with the target's default replication factor, and returns all its
+// settings.
 func (p *Push) create(ctx context.Context, plan *plan, settings map[string]string, validateOnly bool) (map[string]string, error) {
 	t := kmsg.CreateTopicsRequestTopic{Topic: plan.topic.name, NumPartitions: int32(plan.count), ReplicationFactor: -1}
 	for _, key := range slices.Sorted(maps.Keys(settings)) {

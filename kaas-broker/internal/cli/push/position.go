@@ -70,8 +70,8 @@ func (o offsetPolicy) hole(at *position, offset int64) (int64, error) {
 	}
 }
 
-// tail is hole for the offsets after the last record. Stored offsets may point behind them. A target
-// that ends later is no error yet, because each record has its offset.
+// tail is hole for the offsets after the last record. Stored offsets may point behind them. A
+// target that ends later is no error yet, because each record has its offset.
 func (o offsetPolicy) tail(at *position) (int64, error) {
 	if at.next <= at.end {
 		return 0, nil

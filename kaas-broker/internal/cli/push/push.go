@@ -24,8 +24,9 @@ const (
 	// between two comparisons of settings.
 	roundInterval, settingsInterval = time.Second, 10 * time.Second
 
-	// copyBudget is how many fetched bytes may wait for the target. With maxSearches and maxEncoders,
-	// which hold decompressed batches, it bounds the memory for any number of partitions.
+	// copyBudget is how many fetched bytes may wait for the target. With maxSearches and
+	// maxEncoders, which hold decompressed batches, it bounds the memory for any number of
+	// partitions.
 	copyBudget               = 12 << 20
 	maxSearches, maxEncoders = 8, 4
 )
@@ -81,7 +82,8 @@ func New(o Options) *Push {
 }
 
 // Run checks both clusters, and then copies. If a check fails, it writes nothing. It may be called
-// once. The report has the errors of single topics and groups, and is nil if the checks have not ended.
+// once. The report has the errors of single topics and groups, and is nil if the checks have not
+// ended.
 func (p *Push) Run(ctx context.Context, kaas, target *kgo.Client) (*Report, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	p.source, p.target, p.kaas = newCluster(ctx, "kaas", kaas), newCluster(ctx, "the target", target), admin.New(kaas, p.Timeout)

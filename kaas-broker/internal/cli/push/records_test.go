@@ -300,7 +300,8 @@ func TestLargeRecords(t *testing.T) {
 		noise := make([]byte, 3<<20)
 		_, _ = rand.NewChaCha8([32]byte{}).Read(noise)
 		w.kaas.send(&kgo.Record{Topic: "large", Value: noise}, &kgo.Record{Topic: "lowered", Value: noise})
-		// This record fits only because it is compressed, and the small ones do not fit into one batch.
+		// This record fits only because it is compressed, and the small ones do not fit into one
+		// batch.
 		w.kaas.send(&kgo.Record{Topic: "large", Value: bytes.Repeat([]byte("x"), 6<<20)})
 		for i := range 50 {
 			w.kaas.send(&kgo.Record{Topic: "lowered", Value: noise[i*2000:][:2000]})

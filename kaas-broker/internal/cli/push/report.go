@@ -38,7 +38,8 @@ type TopicReport struct {
 type GroupReport struct {
 	Name  string `json:"name"`
 	Share bool   `json:"share"`
-	// Partitions counts its offsets in the selected topics, and Changed those that are set on the target.
+	// Partitions counts its offsets in the selected topics, and Changed those that are set on the
+	// target.
 	Partitions int    `json:"partitions"`
 	Changed    int    `json:"changed"`
 	Error      string `json:"error,omitempty"`

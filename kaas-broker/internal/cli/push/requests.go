@@ -27,15 +27,16 @@ const (
 
 const (
 	readCommitted = 1
-	// debuggingConsumer is the replica id for which Kafka lists the log end offset. It needs no ACL.
+	// debuggingConsumer is the replica id for which Kafka lists the log end offset. It needs no
+	// ACL.
 	debuggingConsumer = -2
 	// fetchWaitMillis is for remote records. A partition only fetches what it knows to exist.
 	fetchWaitMillis      = 500
 	requestTimeoutMillis = 15_000
 	// maxMarkers keeps a request short, because a broker appends each marker separately.
 	maxMarkers = 100
-	// producerEpoch is fixed. A higher epoch would restart the sequence, and the target could no longer
-	// tell whether a batch follows the previous command's last one.
+	// producerEpoch is fixed. A higher epoch would restart the sequence, and the target could no
+	// longer tell whether a batch follows the previous command's last one.
 	producerEpoch = 0
 )
 
@@ -131,8 +132,8 @@ type markerQuery struct {
 	count            int
 }
 
-// patientMarkers makes the client wait longer than Kafka does for the replicas. Without the response,
-// the outcome would be unknown.
+// patientMarkers makes the client wait longer than Kafka does for the replicas. Without the
+// response, the outcome would be unknown.
 type patientMarkers struct{ *kmsg.WriteTxnMarkersRequest }
 
 func (patientMarkers) Timeout() int32 { return 2 * requestTimeoutMillis }

@@ -260,35 +260,3 @@ func hasDeletedKey(ctx context.Context, source, target span) (bool, error) {
 	}
 	return false, nil
 }
-
-// preview returns the position that the copy would reach, and the error that would stop it there.
-// Unless whole is set, it looks only at the next record.
-func (p *partition) preview(ctx context.Context, whole bool) (position, error) {
-	at, policy := p.at, p.topic.policy
-	if err := p.push.searches.Acquire(ctx, 1); err != nil {
-		return at, err
-	}
-	defer p.push.searches.Release(1)
-	var (
-		markers int64
-		stop    error
-		seen    bool
-	)
-	err := span{p.source, at.next, p.stable}.scan(ctx, at.next, p.stable, func(r record) bool {
-		if markers, stop = policy.hole(&at, r.offset); stop == nil {
-			at.pad(markers)
-			at.advance(run{first: r.offset, next: r.offset + 1, count: 1, unbroken: r.offset})
-		}
-		seen = true
-		return whole && stop == nil
-	})
-	if err == nil && stop == nil && (whole || !seen) {
-		at.next = max(at.next, p.stable)
-		markers, stop = policy.tail(&at)
-		at.pad(markers)
-	}
-	if err != nil {
-		return at, err
-	}
-	return at, stop
-}

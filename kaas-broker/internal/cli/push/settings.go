@@ -29,7 +29,8 @@ const (
 // allowances are the settings with which a lower value makes the target delete or refuse more.
 var allowances = []string{retentionMs, retentionBytes, deleteRetention, "min.compaction.lag.ms", maxMessageBytes, "message.timestamp.after.max.ms"}
 
-// afterCutover are the settings with which the target would replace or refuse the copied timestamps.
+// afterCutover are the settings with which the target would replace or refuse the copied
+// timestamps.
 var afterCutover = []string{timestampType, "message.timestamp.before.max.ms", "message.timestamp.difference.max.ms"}
 
 // settings are those of a topic in one cluster.

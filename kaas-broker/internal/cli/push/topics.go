@@ -103,34 +103,6 @@ func (p *Push) survey(ctx context.Context, all bool) (plans []*plan, _ error) {
 	return plans, context.Cause(ctx)
 }
 
-// check finds the partition's position, and stops it if it cannot be copied.
-func (p *partition) check(ctx context.Context, exists bool) {
-	// Without markers, any hole would stop the copy halfway.
-	whole := p.push.DryRun || p.topic.policy == offsetPolicy{}
-	var reached position
-	err := p.push.persist(ctx, func(ctx context.Context) (err error) {
-		if exists {
-			err = p.resume(ctx)
-		} else {
-			var source span
-			source, err = p.source.span(ctx)
-			p.at, p.stable, p.known = position{next: source.start, since: source.start}, source.stable, true
-		}
-		if reached = p.at; err == nil {
-			reached, err = p.preview(ctx, whole)
-		}
-		return err
-	})
-	if p.push.DryRun {
-		p.at = reached
-	}
-	if err != nil {
-		p.stop(err)
-	} else {
-		p.publish(func(*progress) {})
-	}
-}
-
 func (p *Push) topicFor(listed *kmsg.MetadataResponseTopic) *topic {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -142,7 +114,8 @@ func (p *Push) topicFor(listed *kmsg.MetadataResponseTopic) *topic {
 	return p.topics[ref.name]
 }
 
-// dropGone stops the topics that kaas no longer lists. A new topic of the same name is checked anew.
+// dropGone stops the topics that kaas no longer lists. A new topic of the same name is checked
+// anew.
 func (p *Push) dropGone(listed []*kmsg.MetadataResponseTopic) {
 	present := map[topicRef]bool{}
 	for _, l := range listed {
