@@ -29,6 +29,7 @@ func TestResourceDefinitions(t *testing.T) {
 	t.Run("types read what is accepted", func(t *testing.T) { readAll(t, server) })
 	t.Run("partitions that exist", func(t *testing.T) { lowerThanStatus(t, server) })
 	t.Run("columns", func(t *testing.T) { columns(t, server) })
+	t.Run("examples", func(t *testing.T) { checkExamples(t, server) })
 	schemas := readSchemas(t, server)
 	for kind, schema := range schemas {
 		delete(schema.Properties, "metadata") // which Kubernetes describes
