@@ -105,7 +105,8 @@ func (m *mechanism) isPassword(user string, password auth.Secret) bool {
 			return true
 		}
 	}
-	unknownUser := auth.Verifier{Salt: []byte("nobody"), Iterations: scram.DefaultIterations}
+	// With GODEBUG=fips140=only, a salt below 16 bytes would be refused at once.
+	unknownUser := auth.Verifier{Salt: []byte("the salt of an unknown user"), Iterations: scram.DefaultIterations}
 	for _, name := range missing {
 		scram.Matches(name, unknownUser, password)
 	}

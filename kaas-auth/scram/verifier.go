@@ -12,6 +12,7 @@ import (
 	"fmt"
 	"hash"
 	"math/big"
+	"slices"
 
 	"github.com/kaas-rs/kaas/kaas-auth"
 )
@@ -169,7 +170,15 @@ func (a algorithm) verifier(salt, salted []byte, iterations int) auth.Verifier {
 	}
 }
 
+// minKeyBytes is the shortest key for which HMAC does not panic with GODEBUG=fips140=only.
+const minKeyBytes = 14
+
+// mac accepts short keys, such as the empty one of a verifier without a previous password. HMAC
+// pads every key with zeros, so the padding here does not change the result.
 func (a algorithm) mac(key, message []byte) []byte {
+	if len(key) < minKeyBytes {
+		key = slices.Concat(key, make([]byte, minKeyBytes))
+	}
 	mac := hmac.New(a.hash, key)
 	mac.Write(message)
 	return mac.Sum(nil)
