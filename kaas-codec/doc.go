@@ -11,7 +11,7 @@
 // arguments; the tables are never changed after the package is loaded.
 //
 // The package's functions know the versions of Apache Kafka 3.7. Latest has the
-// same functions for those of Kafka 4.3.1.
+// same functions for those of Kafka 4.4.0.
 //
 // Records stay opaque here. Package batch views, checks and converts them.
 package codec

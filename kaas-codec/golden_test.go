@@ -180,9 +180,9 @@ func kafkaVersions(t *testing.T, release string) map[int16]map[int16]string {
 	return kafka
 }
 
-// The latest registry ends at the versions of Kafka 4.3.1, and has their headers.
+// The latest registry ends at the versions of Kafka 4.4.0, and has their headers.
 func TestGoldenLatestVersions(t *testing.T) {
-	kafka := kafkaVersions(t, "4.3.1")
+	kafka := kafkaVersions(t, "4.4.0")
 	for _, spec := range latest.Specs() {
 		if _, has := kafka[spec.Key][spec.MaxVersion]; !has {
 			t.Errorf("Kafka has no %s v%d", spec.Name, spec.MaxVersion)

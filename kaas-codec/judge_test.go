@@ -25,7 +25,7 @@ const (
 func TestGuardAgreesWithKafka(t *testing.T) {
 	home := os.Getenv("KAFKA_HOME")
 	if home == "" {
-		t.Skip("KAFKA_HOME is not set: it names a directory with the jars of Apache Kafka 3.7.2 or 4.3.1 in libs")
+		t.Skip("KAFKA_HOME is not set: it names a directory with the jars of Apache Kafka 3.7.2 or 4.4.0 in libs")
 	}
 	jars, _ := filepath.Glob(filepath.Join(home, "libs", "kafka-clients-4.*.jar")) // the pattern is valid
 	headers, bodies := damagedRequests(len(jars) > 0)

@@ -12,7 +12,7 @@ type Registry struct {
 	specs []ApiSpec // ascending by key
 }
 
-// newerVersions are the highest versions in Apache Kafka 4.3.1, where they are above those of
+// newerVersions are the highest versions in Apache Kafka 4.4.0, where they are above those of
 // specs.
 var newerVersions = map[int16]int16{
 	0:  13, // Produce
@@ -24,14 +24,15 @@ var newerVersions = map[int16]int16{
 	10: 6,  // FindCoordinator
 	15: 6,  // DescribeGroups
 	16: 5,  // ListGroups
-	18: 4,  // ApiVersions
+	18: 5,  // ApiVersions
 	22: 5,  // InitProducerId; Kafka marks v6 as unstable and does not advertise it
 	24: 5,  // AddPartitionsToTxn
 	25: 4,  // AddOffsetsToTxn
 	26: 5,  // EndTxn
 	27: 2,  // WriteTxnMarkers
-	28: 5,  // TxnOffsetCommit
+	28: 6,  // TxnOffsetCommit
 	35: 5,  // DescribeLogDirs
+	42: 3,  // DeleteGroups
 	45: 1,  // AlterPartitionReassignments
 	55: 2,  // DescribeQuorum
 	57: 2,  // UpdateFeatures
@@ -68,7 +69,7 @@ func newLatest() Registry {
 
 // Latest returns the registry of everything that this release decodes: the keys of Specs and those
 // of the consumer group protocol (KIP-848) and of share groups (KIP-932), up to their versions in
-// Apache Kafka 4.3.1. It grows with later releases, so a server should advertise only the versions
+// Apache Kafka 4.4.0. It grows with later releases, so a server should advertise only the versions
 // that it implements.
 func Latest() Registry { return latest }
 

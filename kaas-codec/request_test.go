@@ -124,7 +124,7 @@ func TestDecodeRequestRefusals(t *testing.T) {
 	}{
 		{"unknown key", codec.RequestHeader{Key: 7}, codec.ErrUnknownKey},
 		{"negative key", codec.RequestHeader{Key: -1}, codec.ErrUnknownKey},
-		{"version above", codec.RequestHeader{Key: 18, Version: 5}, codec.ErrUnsupportedVersion},
+		{"version above", codec.RequestHeader{Key: 18, Version: 6}, codec.ErrUnsupportedVersion},
 		{"version below", codec.RequestHeader{Key: 18, Version: -1}, codec.ErrUnsupportedVersion},
 		{"empty body", codec.RequestHeader{Key: 0, Version: 3}, codec.ErrMalformed},
 	}

@@ -6,6 +6,8 @@ package codec
 var apiVersionsSchema = []field{
 	{name: "ClientSoftwareName", kind: text, since: 3},
 	{name: "ClientSoftwareVersion", kind: text, since: 3},
+	{name: "ClusterId", kind: text, null: true, since: 5},
+	{name: "NodeId", kind: int32Field, since: 5},
 }
 
 var saslHandshakeSchema = []field{

@@ -66,7 +66,8 @@ var txnOffsetCommitSchema = []field{
 	{name: "MemberId", kind: text, since: 3},
 	{name: "GroupInstanceId", kind: text, null: true, since: 3},
 	{name: "Topics", kind: list, of: []field{
-		{name: "Name", kind: text},
+		{name: "Name", kind: text, before: 6},
+		{name: "TopicId", kind: uuidField, since: 6},
 		{name: "Partitions", kind: list, of: []field{
 			{name: "PartitionIndex", kind: int32Field},
 			{name: "CommittedOffset", kind: int64Field},

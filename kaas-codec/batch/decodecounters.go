@@ -30,6 +30,8 @@ const (
 	SiteControlRecord Site = "control-record"
 	// SiteCoordinator reads the coordinator's own records.
 	SiteCoordinator Site = "coordinator"
+	// SiteDeadLetter copies keys and values to the dead-letter topic of a share group.
+	SiteDeadLetter Site = "dead-letter"
 	// SiteTool is a person looking at records.
 	SiteTool Site = "tool"
 )
@@ -45,7 +47,7 @@ type Counts struct {
 // siteOrder gives each site its counters' index.
 var siteOrder = [...]Site{
 	SiteValidation, SiteCompactKeys, SiteMaxTimestamp, SiteTimestampBounds, SiteUpConvert, SiteDownConvert,
-	SiteRecompress, SiteTimestampLookup, SiteCompaction, SiteControlRecord, SiteCoordinator, SiteTool,
+	SiteRecompress, SiteTimestampLookup, SiteCompaction, SiteControlRecord, SiteCoordinator, SiteDeadLetter, SiteTool,
 }
 
 // Tripwires counts decodes and re-encodes by [Site]. The zero value is ready; a nil *Tripwires

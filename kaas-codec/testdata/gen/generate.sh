@@ -25,6 +25,7 @@ write() { # FILE RELEASE ARGUMENT...
 
 build 3.7.2 '*.java'
 build 4.3.1 GoldenMessages.java
+build 4.4.0 GoldenMessages.java
 write core 3.7.2 write 0 1 2 3 18 19 20 21 22 23 32 37 44 60
 write groups 3.7.2 write 8 9 10 11 12 13 14 15 16 42 47
 write transactions 3.7.2 write 24 25 26 27 28 61 65 66
@@ -36,5 +37,6 @@ write groups 4.3.1 write 8:10 9:10 10:5 15:6 16:5 68 69
 write transactions 4.3.1 write 24:5 25:4 26:4 27:2 28:4 66:1
 write admin 4.3.1 write 35:5 45:1 55:2 57:2 74:1
 write share 4.3.1 write 76:1 77:1 78:1 79:1 90 91 92
-write versions 4.3.1 versions
+write core 4.4.0 write 18:5 28:6 42:3
+write versions 4.4.0 versions
 run 3.7.2 GoldenBatches "$here/../../batch/testdata/golden"
