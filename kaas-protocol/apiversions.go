@@ -1,11 +1,15 @@
 package protocol
 
-// ApiVersions, key 18, v0-v4 (KIP-511: client software from v3, KIP-584: features).
+// ApiVersions, key 18, v0-v5 (KIP-511: client software from v3, KIP-584: features, KIP-1242: the
+// expected cluster and node from v5).
 //
 // Clients may send it any number of times, also before authentication. A later version gets
 // UNSUPPORTED_VERSION in a v0 response, with the range of versions to retry with. Features
 // whose range begins at level 0 are listed as supported only from v4, and those at level 0 are not
 // listed as finalized.
+//
+// A client that names another cluster id or node id than Metadata shows for this broker gets
+// REBOOTSTRAP_REQUIRED. It must name both or neither.
 //
 // The advertised versions follow the format level. A request at a version that is no longer offered
 // closes its connection, and the client negotiates again.
@@ -24,9 +28,16 @@ import (
 
 // Kafka error codes that the gate answers itself.
 const (
-	unsupportedVersion = 35
-	invalidRequest     = 42
+	unsupportedVersion  = 35
+	invalidRequest      = 42
+	rebootstrapRequired = 129
 )
+
+// Identity is how Metadata responses name a server.
+type Identity struct {
+	ClusterID string
+	NodeID    int32
+}
 
 // softwareNamed is the form of a client's software name and version (KIP-511): letters, digits,
 // dots and hyphens, beginning and ending with a letter or digit.
@@ -39,8 +50,7 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 	response := kmsg.NewPtrApiVersionsResponse()
 	response.Version = request.Version
 	if request.Version >= 3 {
-		if !softwareNamed.MatchString(request.ClientSoftwareName) || !softwareNamed.MatchString(request.ClientSoftwareVersion) {
-			response.ErrorCode = invalidRequest
+		if response.ErrorCode = g.checkClient(request); response.ErrorCode != 0 {
 			return answer(response)
 		}
 		r.Conn.SetClientSoftware(request.ClientSoftwareName, request.ClientSoftwareVersion)
@@ -52,6 +62,21 @@ func (g *gate) startAPIVersions(ctx context.Context, r *Request) FinishFunc {
 		response.ApiKeys = append(response.ApiKeys, versionRow(spec.Key, spec.MinVersion, spec.MaxVersion))
 	}
 	return answer(response)
+}
+
+// checkClient returns the error code for what a client says about itself and about this server.
+func (g *gate) checkClient(request *kmsg.ApiVersionsRequest) int16 {
+	switch {
+	case !softwareNamed.MatchString(request.ClientSoftwareName) || !softwareNamed.MatchString(request.ClientSoftwareVersion):
+		return invalidRequest
+	case request.Version < 5:
+		return 0
+	case (request.ClusterID == nil) != (request.NodeID == -1):
+		return invalidRequest
+	case request.ClusterID != nil && *g.identity != Identity{*request.ClusterID, request.NodeID}:
+		return rebootstrapRequired
+	}
+	return 0
 }
 
 // listFeatures adds the supported and the finalized features. Older Java clients fail on a range

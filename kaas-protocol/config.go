@@ -39,6 +39,9 @@ type Config struct {
 	// does: a feature at Level 0 is not listed as finalized, and one with Lowest 0 is listed as
 	// supported only from v4.
 	APIVersionsV4 bool
+	// Identity, if it is not nil, implies APIVersionsV4 and also offers v5. A client that expects
+	// another cluster or node is then told to bootstrap again (KIP-1242).
+	Identity *Identity
 	// Logger receives the server's log. The zero value logs nothing.
 	Logger zerolog.Logger
 	// MeterProvider receives metrics; nil records none.

@@ -29,6 +29,7 @@ type gate struct {
 	features        []Feature
 	currentFeatures func() (features []Feature, epoch int64) // replaces features; may be nil
 	zeroIsDisabled  bool                                     // see Config.APIVersionsV4
+	identity        *Identity                                // nil: ApiVersions v5 is not offered
 	meters          *meters
 	// refusedVersion answers ApiVersions at a version that is not served.
 	refusedVersion *row
@@ -46,10 +47,12 @@ type row struct {
 func newGate(c Config, m *meters) *gate {
 	g := &gate{
 		rows: make(map[int16]*row, len(c.APIs)+3), meters: m,
-		features: c.Features, currentFeatures: c.CurrentFeatures, zeroIsDisabled: c.APIVersionsV4,
+		features: c.Features, currentFeatures: c.CurrentFeatures, zeroIsDisabled: c.APIVersionsV4 || c.Identity != nil,
 	}
 	versions := API{Key: keyAPIVersions, BeforeAuth: true, Start: g.startAPIVersions}
-	if c.APIVersionsV4 {
+	if c.Identity != nil {
+		g.identity, versions.MaxVersion = new(*c.Identity), func() int16 { return 5 }
+	} else if c.APIVersionsV4 {
 		versions.MaxVersion = func() int16 { return 4 }
 	}
 	g.add(versions, m)
