@@ -191,7 +191,7 @@ func (l *leadership) append(id string, e *entry, offsets []CommitOffset, retenti
 	values, records := l.encode(offsets, retention, now, func(at offset.Partition) slot.Key {
 		return slot.OffsetKey(id, at.Topic, at.Partition)
 	})
-	pending, err := l.slot.Append(records...)
+	pending, err := l.appendOffsets(records)
 	if err != nil {
 		return slot.Pending{}, appendError(err)
 	}

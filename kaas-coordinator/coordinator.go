@@ -144,6 +144,8 @@ func (c *Coordinator) acquireAndServe(ctx context.Context, number int) (*storage
 	led.shortenSessions(outage)
 	c.serve(number, led)
 	c.log.Debug().Int("slot", number).Int32("epoch", int32(p.Epoch())).Int("groups", led.count()).Dur("took", time.Since(began)).Msg("coordinator partition is served")
+	awaitEcho := c.startEcho(led)
+	defer awaitEcho()
 	select {
 	case <-p.Done():
 	case <-ctx.Done():

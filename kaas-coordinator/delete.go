@@ -49,6 +49,9 @@ func (l *leadership) removeAll(id string, e *entry) error {
 	if err := l.removeOffsets(id, e, e.offsets.All(), e.tombstones()...); err != nil {
 		return err
 	}
+	if e.groupType() != group.Share {
+		l.noteChange(slot.Key{Kind: slot.KindGroup, ID: id})
+	}
 	e.close(group.ErrNotAvailable)
 	delete(l.groups, id)
 	return nil
@@ -65,7 +68,7 @@ func (l *leadership) removeOffsets(id string, e *entry, partitions []offset.Part
 		if len(partitions) == 0 {
 			records = append(records, more...)
 		}
-		if _, err := l.slot.Append(records...); err != nil {
+		if _, err := l.appendOffsets(records); err != nil {
 			return appendError(err)
 		}
 		e.offsets.Forget(piece)

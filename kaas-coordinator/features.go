@@ -10,7 +10,7 @@ type Features struct {
 	ConsumerGroups bool
 	// TransactionsV2 enables the second transaction protocol (KIP-890) [transaction.version=2].
 	TransactionsV2 bool
-	// ShareGroups enables share groups (KIP-932) [share.version=1].
+	// ShareGroups enables share groups (KIP-932) [share.version].
 	ShareGroups bool
 }
 

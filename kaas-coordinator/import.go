@@ -130,7 +130,7 @@ func (c *Coordinator) appendImported(led *leadership, id string, from offset.Sna
 		values[o.Partition] = value
 		records = append(records, slot.Record{Key: slot.OffsetKey(id, o.Topic, o.Partition.Partition), Value: value.AppendJSON(nil)})
 	}
-	if _, err := led.slot.Append(records...); err != nil {
+	if _, err := led.appendOffsets(records); err != nil {
 		return appendError(err)
 	}
 	for at, value := range values {

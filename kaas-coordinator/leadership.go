@@ -32,6 +32,8 @@ type leadership struct {
 	consumers *consumers
 	lookups   sync.WaitGroup // of consumer groups
 
+	changed map[slot.Key]struct{} // since the last echo; nil without Options.Echo
+
 	transactions map[string]*transaction
 	marks        map[int64]placed // by producer id
 	uptime       uptime

@@ -26,6 +26,9 @@ func (c *Coordinator) load(ctx context.Context, p *storage.Partition) (*leadersh
 	if err != nil {
 		return nil, err
 	}
+	if c.options.Echo != nil {
+		led.changed = map[slot.Key]struct{}{}
+	}
 	led.slot, led.epoch, led.began = opened, int32(p.Epoch()), time.Now()
 	led.ctx, led.cancel = context.WithCancel(context.Background())
 	if err := c.restore(led, &loaded); err != nil {

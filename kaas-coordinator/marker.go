@@ -63,7 +63,7 @@ func (l *leadership) place(m Marker, now time.Time) (rests slot.Pending, whole b
 	if whole {
 		records = append(records, slot.Record{Key: slot.MarkerKey(m.ProducerID), Value: value})
 	}
-	if rests, err = l.slot.Append(records...); err != nil {
+	if rests, err = l.appendOffsets(records); err != nil {
 		return slot.Pending{}, false, appendError(err)
 	}
 	for e, partitions := range ended {

@@ -44,6 +44,7 @@ type Options struct {
 	Consumers consumer.Config // for groups of the consumer protocol, see Features
 	Shares    share.Config    // for share groups, which get their topics from Consumers.Topics
 	Offsets   OffsetConfig
+	Echo      OffsetEcho // gets the changes of committed offsets; may be nil
 	Logger    zerolog.Logger
 	Tripwires *batch.Tripwires
 	Clock     *clock.Clock // measures the age of offsets, ids and markers; nil: a new clock

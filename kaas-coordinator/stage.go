@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/offset"
 	"github.com/kaas-rs/kaas/kaas-coordinator/slot"
@@ -22,6 +23,9 @@ type StageRequest struct {
 	AddGroup bool
 	// AlwaysVerify overrides SkipVerification for this request.
 	AlwaysVerify bool
+	// ExactErrors is set from v6 (KIP-1319): a member gets ErrGroupNotFound or consumer.ErrStaleEpoch
+	// where older producers get group.ErrIllegalGeneration.
+	ExactErrors bool
 }
 
 // StageOffsets is a TxnOffsetCommit request: the offsets become the group's when the transaction
@@ -104,7 +108,13 @@ func (c *Coordinator) admitGroup(ctx context.Context, id string, r StageRequest)
 
 // stage appends what can be taken. The caller holds the lock.
 func (c *Coordinator) stage(led *leadership, id string, r StageRequest, now time.Time) (committed, error) {
+	if refusal := led.checkCommitter(id, CommitRequest{Identity: r.Identity, RequireGroup: true}); refusal != nil && r.ExactErrors {
+		return committed{refusal: refusal, rests: led.Barrier()}, nil //nolint:nilerr // a refusal is settled first
+	}
 	answer, accepted := c.judge(led, id, r.Identity, true, r.Offsets)
+	if !r.ExactErrors && errors.Is(answer.refusal, consumer.ErrStaleEpoch) {
+		answer.refusal = group.ErrIllegalGeneration
+	}
 	if len(accepted) == 0 {
 		return answer, nil
 	}

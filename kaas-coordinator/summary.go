@@ -7,6 +7,7 @@ import (
 	"github.com/kaas-rs/kaas/kaas-coordinator/consumer"
 	"github.com/kaas-rs/kaas/kaas-coordinator/group"
 	"github.com/kaas-rs/kaas/kaas-coordinator/internal/consumergroup"
+	"github.com/kaas-rs/kaas/kaas-coordinator/share"
 )
 
 // GroupSummary describes a group for monitoring.
@@ -16,6 +17,8 @@ type GroupSummary struct {
 	State   group.State
 	Members int
 	Offsets []GroupOffset
+	// DeadLetters is the sum over the partitions of a share group.
+	DeadLetters share.DeadLetters
 	// Consumer is nil for a classic group, and for one whose members did not fit.
 	Consumer *consumer.Description
 	// ClassicMembers are the members of a classic group, if they fit. They have only their IDs, client
@@ -45,6 +48,9 @@ func (c *Coordinator) Summaries(maxGroups, maxOffsets int) (groups []GroupSummar
 			if len(summary.Offsets) > maxOffsets {
 				omitted++
 				continue
+			}
+			for _, o := range c.shareOffsets(led, id) {
+				summary.DeadLetters.Add(o.State.DeadLetters)
 			}
 			switch {
 			case summary.Members > budget:

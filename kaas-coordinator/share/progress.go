@@ -1,6 +1,25 @@
 package share
 
-import "fmt"
+import (
+	"fmt"
+	"math"
+)
+
+// AwaitsDeadLetter is the delivery count of records that are not delivered again, and stay
+// unfinished until their dead letters are durable (KIP-1191). Earlier releases deliver them once more.
+const AwaitsDeadLetter int16 = math.MaxInt16
+
+// DeadLetters counts records that were meant for a dead-letter topic.
+type DeadLetters struct {
+	// Written have a letter there. Dropped have none, because the topic could not take it.
+	Written, Dropped int64
+}
+
+// Add adds other counts.
+func (d *DeadLetters) Add(other DeadLetters) {
+	d.Written += other.Written
+	d.Dropped += other.Dropped
+}
 
 // Range is a run of records with the same delivery count. First and Last are inclusive offsets.
 type Range struct {
@@ -15,6 +34,8 @@ type Progress struct {
 	End int64
 	// Unfinished lists the records below End that may be delivered again, in ascending order.
 	Unfinished []Range
+	// DeadLetters counts from the last reset of the start offset.
+	DeadLetters DeadLetters
 }
 
 // Start returns the share-partition start offset: the first unfinished record, or else End.
@@ -28,6 +49,17 @@ func (p Progress) Start() int64 {
 // Count returns the number of unfinished records.
 func (p Progress) Count() int64 { return p.Lag(0, p.End) }
 
+// Waiting returns the unfinished records that await their dead letters.
+func (p Progress) Waiting() Progress {
+	waiting := Progress{End: p.End}
+	for _, r := range p.Unfinished {
+		if r.Deliveries == AwaitsDeadLetter {
+			waiting.Unfinished = append(waiting.Unfinished, r)
+		}
+	}
+	return waiting
+}
+
 // Lag returns how many offsets of a log with these bounds remain to be delivered (KIP-1226).
 func (p Progress) Lag(logStart, highWatermark int64) int64 {
 	lag := max(0, highWatermark-max(p.End, logStart))
@@ -39,7 +71,7 @@ func (p Progress) Lag(logStart, highWatermark int64) int64 {
 
 // Cut returns the progress without what it says about offsets from end on.
 func (p Progress) Cut(end int64) Progress {
-	cut := Progress{End: min(p.End, end)}
+	cut := Progress{End: min(p.End, end), DeadLetters: p.DeadLetters}
 	for _, r := range p.Unfinished {
 		if r.Last = min(r.Last, end-1); r.First <= r.Last {
 			cut.Unfinished = append(cut.Unfinished, r)

@@ -23,6 +23,9 @@ type jsonState struct {
 	ImportCounter int64 `json:"import_counter,omitempty"`
 	// v0.0.4 ignores this field, and drops it at its next write.
 	InitialPartitions int32 `json:"initial_partitions,omitempty"`
+	// v0.0.6 ignores these two, and drops them at its next write.
+	LettersWritten int64 `json:"letters_written,omitempty"`
+	LettersDropped int64 `json:"letters_dropped,omitempty"`
 }
 
 // AppendJSON appends the value of a record.
@@ -30,7 +33,7 @@ func (s State) AppendJSON(b []byte) []byte {
 	value := jsonState{
 		Version: slot.Version, Epoch: s.Epoch, Sequence: s.Sequence, LoadedBy: s.LoadedBy, WrittenBy: s.WrittenBy,
 		End: s.End, Unfinished: make([][3]int64, len(s.Unfinished)), ImportEpoch: s.Imported.Epoch, ImportCounter: s.Imported.Counter,
-		InitialPartitions: s.InitialPartitions,
+		InitialPartitions: s.InitialPartitions, LettersWritten: s.DeadLetters.Written, LettersDropped: s.DeadLetters.Dropped,
 	}
 	next := int64(0)
 	for i, r := range s.Unfinished {
@@ -52,7 +55,7 @@ func Decode(kind slot.Kind, value []byte) (State, error) {
 	}
 	s := State{Epoch: read.Epoch, Sequence: read.Sequence, LoadedBy: read.LoadedBy, WrittenBy: read.WrittenBy}
 	s.End, s.Imported.Epoch, s.Imported.Counter = read.End, read.ImportEpoch, read.ImportCounter
-	s.InitialPartitions = read.InitialPartitions
+	s.InitialPartitions, s.DeadLetters = read.InitialPartitions, DeadLetters{Written: read.LettersWritten, Dropped: read.LettersDropped}
 	next := int64(0)
 	for _, r := range read.Unfinished {
 		if r[2] < 0 || r[2] > math.MaxInt16 {

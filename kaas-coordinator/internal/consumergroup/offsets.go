@@ -24,9 +24,6 @@ func (m *Machine) CheckCommit(who group.Identity, transactional bool, partitions
 	if who.Generation < member.Epoch && member.holdsSince(who.Generation, partitions) {
 		return nil
 	}
-	if transactional { // producers do not know STALE_MEMBER_EPOCH
-		return group.ErrIllegalGeneration
-	}
 	return member.staleEpoch()
 }
 
