@@ -105,6 +105,13 @@ const (
 	SettingsDiffer ProblemKind = "SettingsDiffer"
 	// BackupFailed means that a backup has failed or was refused, and that none has succeeded since.
 	BackupFailed ProblemKind = "BackupFailed"
+	// DeadLettersDropped means that a share group has lately dropped records, because its dead-letter
+	// topic could not take them.
+	DeadLettersDropped ProblemKind = "DeadLettersDropped"
+	// DeadLettersWaiting means that writes to a share group's dead-letter topic keep failing.
+	DeadLettersWaiting ProblemKind = "DeadLettersWaiting"
+	// OffsetsTopicBehind means that writes to __consumer_offsets keep failing.
+	OffsetsTopicBehind ProblemKind = "OffsetsTopicBehind"
 )
 
 // Severity says how urgent a problem is.
@@ -187,6 +194,9 @@ var problemClasses = [...]ProblemClass{
 	{MirrorRecordsMissed, SeverityWarning, ScopeCluster, "KaasMirrorRecordsMissed"},
 	{MirrorRecordsLeftBehind, SeverityWarning, ScopeCluster, "KaasMirrorRecordsLeftBehind"},
 	{MirrorEpochsLow, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{DeadLettersDropped, SeverityWarning, ScopeCluster, "KaasDeadLettersDropped"},
+	{DeadLettersWaiting, SeverityWarning, ScopeCluster, "KaasProblem"},
+	{OffsetsTopicBehind, SeverityWarning, ScopeCluster, "KaasProblem"},
 	{SettingsDiffer, SeverityWarning, ScopeCluster, "KaasProblem"},
 }
 
