@@ -2,6 +2,8 @@ package broker
 
 import (
 	"context"
+	"crypto/fips140"
+	"errors"
 	"io"
 
 	"github.com/kaas-rs/kaas/kaas-broker/internal/disk/remoteowner"
@@ -22,6 +24,9 @@ func (o *Options) openRemoteStore(ctx context.Context) (remote.Store, error) {
 	c := o.Config
 	if c.RemoteStorage.URL == "" {
 		return nil, nil
+	}
+	if fips140.Enforced() {
+		return nil, errors.New("tiered storage does not work with GODEBUG=fips140=only, because uploads have MD5 checksums; use fips140=on")
 	}
 	return remotestore.Open(ctx, c.RemoteStorage.URL, c.Storage.GroupAccess, o.OpenRemoteStore)
 }

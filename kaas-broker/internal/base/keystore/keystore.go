@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto"
+	"crypto/fips140"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
@@ -131,7 +132,9 @@ func wrongPassword(password auth.Secret, setting string) error {
 // recoverDamage turns a panic of a decoding library into an error. Their ciphers panic on a length
 // that does not fit, and a damaged file must not end a broker that reloads it.
 func recoverDamage(err *error) {
-	if cause := recover(); cause != nil {
+	if cause := recover(); cause != nil && fips140.Enforced() && strings.Contains(fmt.Sprint(cause), "FIPS") {
+		*err = fmt.Errorf("the file's format cannot be read with GODEBUG=fips140=only; convert it to PEM: %v", cause)
+	} else if cause != nil {
 		*err = fmt.Errorf("the file is damaged: %v", cause)
 	}
 }
