@@ -72,7 +72,9 @@ type Options struct {
 	MissingData func() (topics []string, known bool)
 	// TopicLimit returns the limits for a topic's name. For a topic with limits, their Unread replaces
 	// the known of MissingData. No prefix may begin with another, and a prefix is itself a name with
-	// its limits. It must be fast, and must not call the broker. nil: there are none.
+	// its limits. The Prefix for a share group's id is the one that the group's dead-letter topic
+	// must have; Unread without a Prefix makes dead letters wait. It must be fast, and must not call
+	// the broker. nil: there are none.
 	TopicLimit func(topic string) declare.TopicLimit
 	// TopicPrefixes lists the prefixes of TopicLimit, so that the metrics and warnings about MaxBytes
 	// include those without topics. It must be fast. May be nil.

@@ -151,9 +151,10 @@ func (f *teamsFile) run(ctx context.Context, duty func(context.Context, *teams.T
 
 // topicLimit is broker.Options.TopicLimit.
 func (p *pod) topicLimit(topic string) declare.TopicLimit {
-	team := p.teams.current().Owner(topic)
+	all := p.teams.current()
+	team := all.Owner(topic)
 	if team == nil {
-		return declare.TopicLimit{}
+		return declare.TopicLimit{Unread: all.unknown}
 	}
 	controller := p.topics.Load()
 	return declare.TopicLimit{
